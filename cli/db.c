@@ -10,7 +10,7 @@
 #include "base/core/hex.h"
 #include "chain/snapshot/load.h"
 #include "common/exit_codes.h"
-#include "home/options.h"
+#include "home/home.h"
 #include "storage/chain.h"
 
 #define DATABASE_IN_HOME "data/chain.db"
@@ -103,7 +103,7 @@ static int find_database(struct options *o, FILE *err)
     if (code == NODE_EXIT_OK)
         code = node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK)
-        node_cli_path(o->path, &cli, NODE_OPT_STORAGE_PATH, DATABASE_IN_HOME);
+        code = node_home_database(&cli, err, o->path);
     node_cli_free(&cli);
     return code;
 }

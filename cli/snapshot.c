@@ -199,10 +199,11 @@ static int run(struct context *c, FILE *out)
     c->secp = td_secp_new();
     c->clock = td_clock_system();
     c->told_ns = td_clock_mono_ns(&c->clock);
-    node_cli_path(c->database, &c->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     if (c->secp == NULL)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_INTERNAL, "no memory or no randomness");
-    int code = node_home_genesis(&c->cli, c->err, &c->genesis);
+    int code = node_home_database(&c->cli, c->err, c->database);
+    if (code == NODE_EXIT_OK)
+        code = node_home_genesis(&c->cli, c->err, &c->genesis);
     if (code != NODE_EXIT_OK)
         return code;
     code = makes ? make(c, out) : load(c, out);

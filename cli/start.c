@@ -154,7 +154,9 @@ static const struct node_l1_watch_config *watch_l1(struct starting *s)
 static int run(struct starting *s, FILE *err)
 {
     node_home_guard_path(s->guard, &s->cli);
-    node_cli_path(s->database, &s->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    const int code = node_home_database(&s->cli, err, s->database);
+    if (code != NODE_EXIT_OK)
+        return code;
     if (s->has_key && !node_home_has_guard(&s->cli))
         return node_home_guard_fail(&s->cli, err, TD_E_NOTFOUND, NULL);
     s->run.config = &s->cli.config;

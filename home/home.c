@@ -34,6 +34,17 @@ int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bo
                          "cannot create the folder %s: %s", path, strerror(errno));
 }
 
+int node_home_database(const struct node_cli *cli, FILE *err, char out[NODE_PATH_BYTES])
+{
+    char folder[NODE_PATH_BYTES], usual[NODE_PATH_BYTES];
+    node_cli_path(out, cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    node_cli_home_path(usual, cli, "data/chain.db");
+    node_cli_home_path(folder, cli, "data");
+    return strcmp(out, usual) == 0 && access(cli->home, F_OK) == 0
+               ? node_home_folder(cli, err, folder, NULL)
+               : NODE_EXIT_OK;
+}
+
 enum td_error node_home_write(const char *path, const char *text, size_t len, unsigned mode)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, (mode_t)mode);

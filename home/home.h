@@ -42,6 +42,9 @@ struct node_key_file {
 /* Make the folder and those above it, 0700; one that is there stays as it is.  `made` may be NULL.
  */
 int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bool *made);
+/* The chain database's path, for a command that creates it.  HOME/data is made if it was deleted;
+ * the folder of storage.path is not, since it may be a disk that is not mounted. */
+int node_home_database(const struct node_cli *cli, FILE *err, char out[NODE_PATH_BYTES]);
 
 /* Write `text` as a new file.  TD_E_EXISTS, TD_E_IO with errno. */
 TD_MUST_CHECK enum td_error node_home_write(const char *path, const char *text, size_t len,

@@ -2,6 +2,7 @@
 """New nodes of a chain that has run for a while: one fetches the state from its peers, one is filled from a file. Both reach the
 head, have the others' roots, execute what follows and know what they do not have. Usage: snapshot.py TANDEM"""
 import contextlib
+import shutil
 import sys
 import unittest
 
@@ -32,6 +33,7 @@ class Snapshot(unittest.TestCase):
         self.run_tandem("init", "--home", home, "--genesis", self.home(0) / "genesis.json")
         peer = next(line for line in (self.home(1) / "tandem.toml").read_text().splitlines() if line.startswith("peers"))
         (home / "tandem.toml").write_text(f'[node]\nrole = "follower"\n[p2p]\n{peer}\n[storage]\nmin_free_bytes = 0\n')
+        (home / "data").rmdir()  # as after `rm -r data`
 
     def start(self, node):
         return self.net.start_node(node, *self.net.listening(node), f"--storage.snapshot_blocks={EVERY}",
@@ -61,8 +63,7 @@ class Snapshot(unittest.TestCase):
                 return node
             node.kill()
             node.wait()
-            for file in (self.home(FETCHER) / "data").iterdir():
-                file.unlink()
+            shutil.rmtree(self.home(FETCHER) / "data")
         raise AssertionError("never fetched a state:\n" + log.read_text()[-2000:])
 
     def test_new_nodes_begin_with_the_state(self):
@@ -93,8 +94,7 @@ class Snapshot(unittest.TestCase):
         home, copy = self.home(FETCHER), self.dir / "copy.db"
         self.assertIn("no damage", self.run_tandem("db", "check", "--home", home))
         self.run_tandem("db", "backup", "--home", home, copy)
-        for file in (home / "data").iterdir():
-            file.unlink()
+        shutil.rmtree(home / "data")
         self.run_tandem("db", "restore", "--home", home, copy)
         self.start(FETCHER)
         until("head", lambda: self.height(FETCHER) >= self.height(0) - 5)
