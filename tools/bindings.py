@@ -23,7 +23,7 @@ LIBRARY = "node_modules/@openzeppelin/contracts"
 CONTRACTS = {
     "Bridge": "Bridge", "Chain": "Chain", "ChainFactory": "Factory", "Council": "Council", "FinalVerifier": "Verifier",
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
-    "ProxyAdmin": "ProxyAdmin", "Registry2": "Registry", "Rewards": "Rewards", "TeeFactor": "Tee",
+    "ProxyAdmin": "ProxyAdmin", "Registry2": "Registry", "Rewards": "Rewards", "TeeFactor2": "Tee",
     "TestToken": "TestToken", "Timelock": "Timelock", "TransparentUpgradeableProxy": "Proxy",
     "VerifierHub": "VerifierHub",
 }

@@ -94,7 +94,7 @@ bool gov_proposal_sign(struct l1_session *s, struct gov_proposal *p);
 
 /* The deployment's TeeFactor, and whether it is on for the chain. */
 bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required);
-/* Calldata of admitPlatform and admitMeasurement, from cli->words[1]. */
+/* Calldata of a platform's or a measurement's admission, from cli->words[1]. */
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w);
 bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w);
 

@@ -77,16 +77,17 @@ static bool need_development(struct l1_session *s)
 
 /* Of the command's argument: "software", or a file whose certificates lead to Intel's root. */
 static bool read_quote(struct l1_session *s, struct node_quote_fields *fields,
-                       struct node_p256_key *platform)
+                       struct node_quote_platform *platform)
 {
     static const uint8_t NO_DATA[NODE_QUOTE_DATA_BYTES];
     const char *path = s->cli->words[1];
-    char why[NODE_QUOTE_WHY_BYTES] = "not a version 4 quote of Intel TDX";
+    char why[NODE_QUOTE_WHY_BYTES] = NODE_QUOTE_UNKNOWN;
     struct node_quote quote;
     size_t len;
+    *platform = (struct node_quote_platform){.id = {{0}}};
     if (strcmp(path, "software") == 0)
         return need_development(s) &&
-               ((node_quote_software(&quote, NO_DATA) && node_quote_software_key(platform) &&
+               ((node_quote_software(&quote, NO_DATA) && node_quote_software_key(&platform->key) &&
                  node_quote_read(fields, td_bytes_of(quote.bytes, quote.len))) ||
                 session_fail(s, NODE_EXIT_INTERNAL, "out of memory"));
     uint8_t *bytes = td_file_read(path, NODE_QUOTE_BYTES_MAX, &len);
@@ -95,7 +96,7 @@ static bool read_quote(struct l1_session *s, struct node_quote_fields *fields,
     const struct td_bytes file = td_bytes_of(bytes, len);
     const bool certified = node_quote_read(fields, file) &&
                            node_quote_platform(platform, file, time(NULL), why) == TD_OK;
-    const bool good = certified && node_quote_is_from(file, platform);
+    const bool good = certified && node_quote_is_from(file, &platform->key);
     free(bytes);
     return good ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
@@ -105,14 +106,35 @@ static bool read_quote(struct l1_session *s, struct node_quote_fields *fields,
 
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
 {
+    struct node_quote_platform platform;
     struct node_quote_fields fields;
-    struct node_p256_key platform;
     struct abi_bytes16 tcb_svn;
-    struct td_hash key[2];
-    if (!read_quote(s, &fields, &platform))
+    struct td_hash key[2], previous;
+    struct node_l1_at at;
+    struct td_addr factor;
+    bool required;
+    if (!read_quote(s, &fields, &platform) || !gov_tee_factor(s, &factor, &required) ||
+        !gov_head(s, &at))
         return false;
     memcpy(tcb_svn.b, fields.tcb_svn, sizeof tcb_svn.b);
-    memcpy(key, platform.xy, sizeof key);
+    memcpy(key, platform.key.xy, sizeof key);
+    const enum td_error err =
+        node_l1_view(&at, &factor, abi_tee_platform_keys(platform.id, &previous));
+    if (err == TD_OK) {
+        abi_tee_admit_platform_key(w, platform.id, key[0], key[1], tcb_svn, fields.qe_svn);
+        return true;
+    }
+    if (err != TD_E_NOTFOUND)
+        return l1_failed(s);
+    if (fields.version != 4)
+        node_cli_warn(s->cli, s->err,
+                      "this deployment's TEE factor registers no key from a quote of version %u\n"
+                      "Its attester needs a host that gives version 4",
+                      fields.version);
+    node_cli_warn(s->cli, s->err,
+                  "with this deployment's TEE factor, a platform's earlier key stays admitted\n"
+                  "If it has one, find its number with `tandem gov tee`, and end it: tandem gov "
+                  "schedule tee-revoke NUMBER");
     abi_tee_admit_platform(w, key[0], key[1], tcb_svn, fields.qe_svn);
     return true;
 }
@@ -120,12 +142,17 @@ bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
 bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w)
 {
     const char *word = s->cli->words[1];
-    struct node_quote_fields fields;
-    struct node_p256_key platform;
+    struct node_quote_fields fields = {.has_service_tds = false};
+    struct node_quote_platform platform;
     if (td_hex_decode_fixed(fields.measurement.b, TD_HASH_BYTES, TD_HEX_PREFIXED, word,
                             strlen(word)) != TD_OK &&
         !read_quote(s, &fields, &platform))
         return false;
+    if (fields.has_service_tds)
+        node_cli_warn(s->cli, s->err,
+                      "the host has bound service TDs to this virtual machine, and the measurement "
+                      "includes their hash\n"
+                      "Whoever rebuilds the image needs that hash to get the same measurement");
     abi_tee_admit_measurement(w, fields.measurement);
     return true;
 }

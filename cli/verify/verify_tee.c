@@ -13,6 +13,15 @@
 
 #define FILE_BYTES_MAX (1u << 20)
 
+/* The certified platforms so far.  Each takes a file of tee.quotes. */
+struct platforms {
+    uint32_t count;
+    struct {
+        uint64_t number;
+        struct td_hash id;
+    } items[NODE_OPTION_ITEMS_MAX];
+};
+
 void verify_check_data(struct verifying *v)
 {
     struct node_l1_committee c = {.count = 0}, published;
@@ -33,8 +42,25 @@ void verify_check_data(struct verifying *v)
     verify_pass(v, "a rollup: each batch's data is on L1");
 }
 
+static void note_platform(struct verifying *v, struct platforms *seen, uint64_t number,
+                          const struct td_hash *id)
+{
+    for (uint32_t i = 0; i < seen->count; i++)
+        if (td_hash_eq(&seen->items[i].id, id))
+            verify_say(v, NODE_L1_FAILED,
+                       "admissions %" PRIu64 " and %" PRIu64
+                       " are keys of one platform, before and after a microcode update\n"
+                       "End the older key: tandem gov schedule tee-revoke NUMBER",
+                       seen->items[i].number, number);
+    if (seen->count < sizeof seen->items / sizeof seen->items[0]) {
+        seen->items[seen->count].number = number;
+        seen->items[seen->count++].id = *id;
+    }
+}
+
 /* Whether a file in tee.quotes is about this key; a chain that does not hold is reported. */
-static bool find_certificate(struct verifying *v, const struct node_l1_admission *a)
+static bool find_certificate(struct verifying *v, struct platforms *seen,
+                             const struct node_l1_admission *a)
 {
     const struct node_config *o = v->c->options;
     char why[NODE_QUOTE_WHY_BYTES] = "";
@@ -42,20 +68,23 @@ static bool find_certificate(struct verifying *v, const struct node_l1_admission
     for (uint32_t i = 0; o != NULL && i < node_config_count(o, NODE_OPT_TEE_QUOTES); i++) {
         const char *path = node_config_item(o, NODE_OPT_TEE_QUOTES, i)->text;
         char wrong[NODE_QUOTE_WHY_BYTES];
-        struct node_p256_key key;
+        struct node_quote_platform platform;
         size_t len;
         uint8_t *file = td_file_read(path, FILE_BYTES_MAX, &len);
         if (file == NULL)
             (void)snprintf(wrong, sizeof wrong, "%s", strerror(errno));
         const enum td_error err =
-            file == NULL ? TD_E_MALFORMED
-                         : node_quote_platform(&key, td_bytes_of(file, len), time(NULL), wrong);
+            file == NULL
+                ? TD_E_MALFORMED
+                : node_quote_platform(&platform, td_bytes_of(file, len), time(NULL), wrong);
         free(file);
         if (err == TD_E_MALFORMED) {
             verify_say(v, NODE_L1_FAILED, "tee.quotes: %.200s: %s", path, wrong);
-        } else if (memcmp(key.xy, a->xy, sizeof key.xy) == 0) {
-            if (err == TD_OK)
+        } else if (memcmp(platform.key.xy, a->xy, sizeof a->xy) == 0) {
+            if (err == TD_OK) {
+                note_platform(v, seen, a->number, &platform.id);
                 return true;
+            }
             named = true;
             memcpy(why, wrong, sizeof why);
         }
@@ -66,7 +95,8 @@ static bool find_certificate(struct verifying *v, const struct node_l1_admission
     return named;
 }
 
-static void check_platform(struct verifying *v, const struct node_l1_admission *a, bool required)
+static void check_platform(struct verifying *v, struct platforms *seen,
+                           const struct node_l1_admission *a, bool required)
 {
     struct node_p256_key software;
     if (node_quote_software_key(&software) && memcmp(software.xy, a->xy, sizeof a->xy) == 0)
@@ -74,7 +104,7 @@ static void check_platform(struct verifying *v, const struct node_l1_admission *
                    "platform %" PRIu64 " is the software key, with which anybody can attest; it is "
                    "for development chains only",
                    a->number);
-    else if (!find_certificate(v, a))
+    else if (!find_certificate(v, seen, a))
         verify_say(v, required ? NODE_L1_FAILED : NODE_L1_NOTICE,
                    "there is no certificate of platform %" PRIu64
                    "\nGet a quote from its operator, and add --tee.quotes FILE",
@@ -85,6 +115,7 @@ void verify_check_tee(struct verifying *v)
 {
     struct node_l1_admission a = {.number = 0};
     struct td_addr factor = {{0}};
+    struct platforms seen = {.count = 0};
     uint32_t platforms = 0;
     bool required = false;
     if (!v->upgraded)
@@ -94,18 +125,23 @@ void verify_check_tee(struct verifying *v)
         v->err = node_l1_tee_required(&v->at, &v->is.council, &v->is.chain, &factor, &required);
     const struct td_addr governor = verify_address(v, &factor, abi_tee_governor);
     const struct td_addr council = verify_address(v, &factor, abi_tee_council);
-    if (!verify_is(v, &factor, "TeeFactor", "TeeFactor", NULL) ||
+    const bool old = verify_is(v, &factor, "TeeFactor", "TeeFactor", NULL);
+    if ((!old && !verify_is(v, &factor, "TeeFactor2", "TeeFactor2", NULL)) ||
         !td_addr_eq(&governor, &v->is.timelock) || !td_addr_eq(&council, &v->is.council)) {
         verify_say(v, NODE_L1_FAILED,
                    "%s is not this release's TeeFactor under the chain's timelock and council",
                    verify_name(v, &factor));
         return;
     }
+    if (old && required)
+        verify_say(v, NODE_L1_NOTICE,
+                   "version 5 quotes are refused, and a platform's old key stays admitted until it "
+                   "is revoked");
     while (v->err == TD_OK && (v->err = node_l1_tee_next(&v->at, &factor, &a)) == TD_OK &&
            a.number != 0) {
         if (a.kind != NODE_L1_PLATFORM)
             continue;
-        check_platform(v, &a, required);
+        check_platform(v, &seen, &a, required);
         platforms++;
     }
     verify_pass(v, "the TEE factor is %s; %" PRIu32 " platforms are admitted%s",

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "services/attest/quote.h"
 
 /* The public key of "Intel SGX Root CA". */
@@ -14,6 +15,10 @@ static const char INTEL_ROOT[] = "0ba9c4c0c0c86193a3fe23d6b02cda10a8bbd4e88e48b4
                                  "67918e2edc88e40d860bd0cc4ee26aacc988e505a953558c453f6b0904ae7394";
 /* Intel also certifies keys that sign collateral.  Only a platform's has this extension. */
 static const char SGX_EXTENSION[] = "1.2.840.113741.1.13.1";
+/* Its first field in DER, up to the PPID: the identifier above with ".1", and a string's header. */
+#define PPID_BYTES 16u
+static const uint8_t PPID_FIELD[] = {6,    10, 0x2a, 0x86, 0x48, 0x86, 0xf8,
+                                     0x4d, 1,  13,   1,    1,    4,    PPID_BYTES};
 static const char PEM_BEGIN[] = "-----BEGIN CERTIFICATE-----";
 #define CERTIFICATES_MAX 8
 
@@ -40,12 +45,23 @@ static bool is_intel_root(const X509 *certificate)
            strcmp(text, INTEL_ROOT) == 0;
 }
 
-static bool is_platform(const X509 *certificate)
+/* False: the certificate is not a platform's. */
+static bool id_of(struct td_hash *out, const X509 *certificate)
 {
-    ASN1_OBJECT *id = OBJ_txt2obj(SGX_EXTENSION, 1);
-    const bool has = id != NULL && X509_get_ext_by_OBJ(certificate, id, -1) >= 0;
-    ASN1_OBJECT_free(id);
-    return has;
+    ASN1_OBJECT *name = OBJ_txt2obj(SGX_EXTENSION, 1);
+    const int index = name != NULL ? X509_get_ext_by_OBJ(certificate, name, -1) : -1;
+    ASN1_OBJECT_free(name);
+    if (index < 0)
+        return false;
+    const ASN1_OCTET_STRING *value = X509_EXTENSION_get_data(X509_get_ext(certificate, index));
+    const uint8_t *der = ASN1_STRING_get0_data(value);
+    const size_t len = (size_t)ASN1_STRING_length(value);
+    for (size_t at = 0; at + sizeof PPID_FIELD + PPID_BYTES <= len; at++)
+        if (memcmp(der + at, PPID_FIELD, sizeof PPID_FIELD) == 0) {
+            td_keccak256(out, der + at + sizeof PPID_FIELD, PPID_BYTES);
+            return true;
+        }
+    return false;
 }
 
 /* In a quote, binary fields stand before the first one. */
@@ -83,15 +99,14 @@ static const char *check_chain(STACK_OF(X509) * all, time_t now)
         X509_STORE_CTX_set_time(ctx, 0, now);
         why = X509_verify_cert(ctx) != 1
                   ? X509_verify_cert_error_string(X509_STORE_CTX_get_error(ctx))
-              : is_platform(sk_X509_value(all, 0)) ? NULL
-                                                   : "the first certificate is not a platform's";
+                  : NULL;
     }
     X509_STORE_CTX_free(ctx);
     X509_STORE_free(roots);
     return why;
 }
 
-enum td_error node_quote_platform(struct node_p256_key *out, struct td_bytes file, time_t now,
+enum td_error node_quote_platform(struct node_quote_platform *out, struct td_bytes file, time_t now,
                                   char why[NODE_QUOTE_WHY_BYTES])
 {
     STACK_OF(X509) *all = sk_X509_new_null();
@@ -99,8 +114,11 @@ enum td_error node_quote_platform(struct node_p256_key *out, struct td_bytes fil
     enum td_error err = TD_E_MALFORMED;
     if (all != NULL)
         read_all(all, file);
-    if (sk_X509_num(all) > 0 && key_of(out, sk_X509_value(all, 0))) {
-        wrong = check_chain(all, now);
+    if (sk_X509_num(all) > 0 && key_of(&out->key, sk_X509_value(all, 0))) {
+        out->id = (struct td_hash){{0}};
+        wrong = id_of(&out->id, sk_X509_value(all, 0))
+                    ? check_chain(all, now)
+                    : "the first certificate is not a platform's";
         err = wrong == NULL ? TD_OK : TD_E_SIGNATURE;
     }
     (void)snprintf(why, NODE_QUOTE_WHY_BYTES, "%s", wrong != NULL ? wrong : "");

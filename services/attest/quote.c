@@ -10,27 +10,36 @@
 
 #include "base/core/keccak.h"
 
-/* Offsets in a quote, */
+/* Offsets in the header, which in version 5 also has the TD report's type and size, */
 enum {
+    KEY_TYPE = 2,
     VENDOR = 12,
-    TCB_SVN = 48,
-    MRTD = 184,
-    RTMRS = 376,
-    REPORT_DATA = 568,
-    SIGNED_BYTES = 632,
-    SIGNATURE = 636,
-    KEY = 700,
-    CERTIFICATION_TYPE = 764,
-    QE_REPORT = 770,
-    QE_SIGNATURE = 1154,
-    AUTH_LENGTH = 1218,
-    AUTH = 1220,
+    REPORT_4 = 48,
+    REPORT_TYPE = 48,
+    REPORT_SIZE = 50,
+    REPORT_5 = 54
+};
+/* in the TD report, */
+enum { TCB_SVN = 0, MRTD = 136, RTMRS = 328, REPORT_DATA = 520, SERVICE_TDS = 600 };
+/* in the signature data behind it, */
+enum {
+    SIGNATURE = 4,
+    KEY = 68,
+    CERTIFICATION_TYPE = 132,
+    QE_REPORT = 138,
+    QE_SIGNATURE = 522,
+    AUTH_LENGTH = 586,
+    AUTH = 588,
 };
 /* and in the quoting enclave's report. */
 enum { QE_ATTRIBUTES = 48, QE_SIGNER = 128, QE_PRODUCT = 256, QE_SVN = 258, QE_DATA = 320 };
 #define MRTD_BYTES 48u
 #define QE_REPORT_BYTES ((size_t)QE_SIGNATURE - QE_REPORT)
 #define DER_BYTES_MAX 80u
+
+/* Each type of TD report begins with the one before it. */
+enum { TDX_1_0 = 2, TDX_1_5, TDX_1_5_EXTENDED };
+static const size_t REPORT_BYTES[] = {[TDX_1_0] = 584, [TDX_1_5] = 648, [TDX_1_5_EXTENDED] = 885};
 
 static const uint8_t HEADER[] = {4, 0, 2, 0, 0x81, 0, 0, 0};
 static const uint8_t INTEL[] = {0x93, 0x9a, 0x72, 0x33, 0xf7, 0x9c, 0x4c, 0xa9,
@@ -52,19 +61,48 @@ static void put_u16(uint8_t *at, uint32_t v)
     at[1] = (uint8_t)(v >> 8);
 }
 
-bool node_quote_read(struct node_quote_fields *out, struct td_bytes quote)
+struct parts {
+    const uint8_t *report, *signatures; /* at least AUTH bytes of the latter */
+    size_t report_len;
+};
+
+static bool split(struct parts *out, struct td_bytes quote)
 {
     const uint8_t *q = quote.ptr;
-    struct td_keccak k;
-    if (quote.len < AUTH || memcmp(q, HEADER, sizeof HEADER) != 0)
+    if (quote.len < REPORT_5 ||
+        memcmp(q + KEY_TYPE, HEADER + KEY_TYPE, sizeof HEADER - KEY_TYPE) != 0)
         return false;
-    out->checked_len = (size_t)AUTH + get_u16(q + AUTH_LENGTH);
-    out->qe_svn = get_u16(q + QE_REPORT + QE_SVN);
-    memcpy(out->tcb_svn, q + TCB_SVN, sizeof out->tcb_svn);
-    memcpy(out->data, q + REPORT_DATA, sizeof out->data);
+    const uint16_t version = get_u16(q);
+    const size_t type = version == 4 ? TDX_1_0 : version == 5 ? get_u16(q + REPORT_TYPE) : 0u;
+    const size_t begin = version == 5 ? REPORT_5 : REPORT_4;
+    const size_t len = type <= TDX_1_5_EXTENDED ? REPORT_BYTES[type] : 0u;
+    if (len == 0 || quote.len < begin + len + AUTH ||
+        (version == 5 && (get_u16(q + REPORT_SIZE) != len || get_u16(q + REPORT_SIZE + 2) != 0)))
+        return false;
+    *out = (struct parts){.report = q + begin, .signatures = q + begin + len, .report_len = len};
+    return true;
+}
+
+bool node_quote_read(struct node_quote_fields *out, struct td_bytes quote)
+{
+    static const uint8_t NONE[MRTD_BYTES];
+    struct td_keccak k;
+    struct parts p;
+    if (!split(&p, quote))
+        return false;
+    out->checked_len =
+        (size_t)(p.signatures - quote.ptr) + AUTH + get_u16(p.signatures + AUTH_LENGTH);
+    out->version = get_u16(quote.ptr);
+    out->has_service_tds =
+        p.report_len > SERVICE_TDS && memcmp(p.report + SERVICE_TDS, NONE, sizeof NONE) != 0;
+    out->qe_svn = get_u16(p.signatures + QE_REPORT + QE_SVN);
+    memcpy(out->tcb_svn, p.report + TCB_SVN, sizeof out->tcb_svn);
+    memcpy(out->data, p.report + REPORT_DATA, sizeof out->data);
     td_keccak_init(&k);
-    td_keccak_update(&k, q + MRTD, MRTD_BYTES);
-    td_keccak_update(&k, q + RTMRS, REPORT_DATA - RTMRS);
+    td_keccak_update(&k, p.report + MRTD, MRTD_BYTES);
+    td_keccak_update(&k, p.report + RTMRS, REPORT_DATA - RTMRS);
+    if (out->has_service_tds)
+        td_keccak_update(&k, p.report + SERVICE_TDS, sizeof NONE);
     td_keccak_final(&k, &out->measurement);
     return out->checked_len <= quote.len;
 }
@@ -112,14 +150,16 @@ static size_t signature_encode(uint8_t out[DER_BYTES_MAX], const uint8_t rs[64])
 bool node_quote_is_from(struct td_bytes quote, const struct node_p256_key *platform)
 {
     uint8_t der[DER_BYTES_MAX];
-    if (quote.len < AUTH)
+    struct parts p;
+    if (!split(&p, quote))
         return false;
-    const size_t len = signature_encode(der, quote.ptr + QE_SIGNATURE);
+    const size_t len = signature_encode(der, p.signatures + QE_SIGNATURE);
     EVP_PKEY *key = key_new(platform, NULL);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-    const bool good = key != NULL && ctx != NULL &&
-                      EVP_DigestVerifyInit(ctx, NULL, EVP_sha256(), NULL, key) == 1 &&
-                      EVP_DigestVerify(ctx, der, len, quote.ptr + QE_REPORT, QE_REPORT_BYTES) == 1;
+    const bool good =
+        key != NULL && ctx != NULL &&
+        EVP_DigestVerifyInit(ctx, NULL, EVP_sha256(), NULL, key) == 1 &&
+        EVP_DigestVerify(ctx, der, len, p.signatures + QE_REPORT, QE_REPORT_BYTES) == 1;
     EVP_MD_CTX_free(ctx);
     EVP_PKEY_free(key);
     return good;
@@ -172,30 +212,32 @@ bool node_quote_software_key(struct node_p256_key *out)
     return made;
 }
 
-/* One key serves as the platform's and as the attestation key. */
+/* One key serves as the platform's and as the attestation key.  Version 4, which every factor
+ * takes. */
 bool node_quote_software(struct node_quote *out, const uint8_t data[NODE_QUOTE_DATA_BYTES])
 {
-    uint8_t *q = out->bytes, *report = q + QE_REPORT;
+    const size_t signed_len = REPORT_4 + REPORT_BYTES[TDX_1_0];
+    uint8_t *q = out->bytes, *signatures = q + signed_len, *report = signatures + QE_REPORT;
     struct node_p256_key platform;
     EVP_PKEY *key = software_new(&platform);
     if (key == NULL)
         return false;
-    out->len = AUTH;
+    out->len = signed_len + AUTH;
     memset(q, 0, out->len);
     memcpy(q, HEADER, sizeof HEADER);
     memcpy(q + VENDOR, INTEL, sizeof INTEL);
-    memcpy(q + MRTD, SOFTWARE, sizeof SOFTWARE);
-    memcpy(q + REPORT_DATA, data, NODE_QUOTE_DATA_BYTES);
-    put_u16(q + SIGNED_BYTES, AUTH - SIGNATURE);
-    memcpy(q + KEY, platform.xy, sizeof platform.xy);
-    put_u16(q + CERTIFICATION_TYPE, 6);
-    put_u16(q + CERTIFICATION_TYPE + 2, AUTH - QE_REPORT);
+    memcpy(q + REPORT_4 + MRTD, SOFTWARE, sizeof SOFTWARE);
+    memcpy(q + REPORT_4 + REPORT_DATA, data, NODE_QUOTE_DATA_BYTES);
+    put_u16(signatures, AUTH - SIGNATURE);
+    memcpy(signatures + KEY, platform.xy, sizeof platform.xy);
+    put_u16(signatures + CERTIFICATION_TYPE, 6);
+    put_u16(signatures + CERTIFICATION_TYPE + 2, AUTH - QE_REPORT);
     report[QE_ATTRIBUTES] = 0x11;
     memcpy(report + QE_SIGNER, INTEL_QE_SIGNER, sizeof INTEL_QE_SIGNER);
     put_u16(report + QE_PRODUCT, 2);
     SHA256(platform.xy, sizeof platform.xy, report + QE_DATA);
-    const bool good = sign(q + SIGNATURE, key, q, SIGNED_BYTES) &&
-                      sign(q + QE_SIGNATURE, key, report, QE_REPORT_BYTES);
+    const bool good = sign(signatures + SIGNATURE, key, q, signed_len) &&
+                      sign(signatures + QE_SIGNATURE, key, report, QE_REPORT_BYTES);
     EVP_PKEY_free(key);
     return good;
 }

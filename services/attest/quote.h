@@ -1,6 +1,6 @@
-/* Version 4 quotes of Intel TDX: reading one, getting one from the kernel, and making one in
- * software for development chains.  settlement/contracts/chain/TdxQuote.sol has the layout, and is
- * what judges a quote.  Source: Intel TDX DCAP Quoting Library API, appendix 3. */
+/* Quotes of Intel TDX, versions 4 and 5: reading one, getting one from the kernel, and making one
+ * in software for development chains.  settlement/contracts/chain/TdxQuote.sol has the layout, and
+ * is what judges a quote.  Source: Intel TDX DCAP Quoting Library API, appendix 3. */
 #pragma once
 
 #include <time.h>
@@ -11,10 +11,16 @@
 #define NODE_QUOTE_BYTES_MAX 16384u /* Intel's have about 5,000, most of it certificates */
 #define NODE_QUOTE_WHY_BYTES 200u
 #define NODE_QUOTE_DATA_BYTES 64u
+#define NODE_QUOTE_UNKNOWN "not a quote of Intel TDX, version 4 or 5"
 
 /* A point of P-256: x and y, big-endian. */
 struct node_p256_key {
     uint8_t xy[64];
+};
+
+struct node_quote_platform {
+    struct node_p256_key key; /* changes with the microcode */
+    struct td_hash id;        /* does not: Keccak-256 of the PPID */
 };
 
 struct node_quote {
@@ -24,8 +30,10 @@ struct node_quote {
 
 struct node_quote_fields {
     size_t checked_len; /* of the beginning that L1 needs */
+    uint16_t version;
+    bool has_service_tds; /* which the measurement then includes */
     struct td_hash measurement;
-    uint8_t tcb_svn[16];
+    uint8_t tcb_svn[16]; /* when the virtual machine started */
     uint16_t qe_svn;
     uint8_t data[NODE_QUOTE_DATA_BYTES];
 };
@@ -53,9 +61,10 @@ TD_MUST_CHECK enum td_error node_quote_tsm(struct node_quote *out, const char *f
 
 /* ---- certificates.c */
 
-/* The platform key of the PEM certificates in `file`, which may be a quote: the first is the
+/* The platform of the PEM certificates in `file`, which may be a quote: the first is the
  * platform's, and the others must lead from it to Intel's root at the time `now`.  Revocation lists
  * are not consulted.  TD_E_MALFORMED: there is no such certificate.  TD_E_SIGNATURE: the chain does
  * not hold; *out is filled.  `why` says either. */
-TD_MUST_CHECK enum td_error node_quote_platform(struct node_p256_key *out, struct td_bytes file,
-                                                time_t now, char why[NODE_QUOTE_WHY_BYTES]);
+TD_MUST_CHECK enum td_error node_quote_platform(struct node_quote_platform *out,
+                                                struct td_bytes file, time_t now,
+                                                char why[NODE_QUOTE_WHY_BYTES]);

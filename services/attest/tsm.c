@@ -64,7 +64,7 @@ static enum td_error exchange(struct node_quote *out, const char *folder,
     memcpy(out->bytes, bytes, out->len);
     free(bytes);
     if (!node_quote_read(&fields, td_bytes_of(out->bytes, out->len)))
-        return fail(why, TD_E_MALFORMED, path, "not a version 4 quote of TDX");
+        return fail(why, TD_E_MALFORMED, path, NODE_QUOTE_UNKNOWN);
     return memcmp(fields.data, data, sizeof fields.data) == 0
                ? TD_OK
                : fail(why, TD_E_MALFORMED, path, "a quote of other data; is another attester on?");

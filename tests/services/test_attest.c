@@ -254,12 +254,45 @@ Test(tsm, takes_only_a_tdx_quote_of_its_data, .init = make_folder, .fini = remov
     free(written);
 }
 
+Test(quote, reads_each_report_type_of_version_5_whole_or_not_at_all)
+{
+    static const uint16_t SIZES[] = {584, 648, 885};
+    static struct node_quote old;
+    struct node_quote_fields expected, got;
+    struct node_p256_key platform;
+    cr_assert(node_quote_software(&old, (uint8_t[NODE_QUOTE_DATA_BYTES]){7}) &&
+              node_quote_software_key(&platform));
+    cr_assert(node_quote_read(&expected, td_bytes_of(old.bytes, old.len)));
+    for (uint8_t i = 0; i < 3; i++) {
+        uint8_t q[2000] = {
+            [48] = (uint8_t)(2u + i), [50] = (uint8_t)SIZES[i], [51] = (uint8_t)(SIZES[i] >> 8)};
+        const size_t len = old.len + 6u + SIZES[i] - SIZES[0];
+        memcpy(q, old.bytes, 48);
+        memcpy(q + 54, old.bytes + 48, SIZES[0]);
+        memcpy(q + 54 + SIZES[i], old.bytes + 632, old.len - 632u);
+        q[0] = 5;
+        cr_assert(node_quote_read(&got, td_bytes_of(q, len)));
+        cr_expect(got.checked_len == len && got.data[0] == 7 &&
+                  td_hash_eq(&got.measurement, &expected.measurement));
+        cr_expect(node_quote_is_from(td_bytes_of(q, len), &platform));
+        for (size_t cut = 0; cut < len; cut++)
+            cr_assert_not(node_quote_read(&got, td_bytes_of(q, cut)));
+        for (size_t at = 48; at < 54; at++) {
+            q[at] ^= 1;
+            cr_expect_not(node_quote_read(&got, td_bytes_of(q, len)), "type %d, byte %zu", 2 + i,
+                          at);
+            q[at] ^= 1;
+        }
+    }
+}
+
 /* ---- certificates */
 
 Test(certificates, the_software_platform_has_none)
 {
     static struct node_quote quote;
-    struct node_p256_key key, found;
+    struct node_quote_platform found;
+    struct node_p256_key key;
     cr_assert(node_quote_software(&quote, (uint8_t[NODE_QUOTE_DATA_BYTES]){0}));
     cr_assert(node_quote_software_key(&key));
     const struct td_bytes bytes = td_bytes_of(quote.bytes, quote.len);
@@ -278,14 +311,18 @@ static uint8_t *read_vector(const char *name, size_t *len)
 Test(certificates, a_recorded_quote_leads_to_intels_root)
 {
     static const char BEGIN[] = "-----BEGIN CERTIFICATE-----";
-    struct node_p256_key key, software;
+    struct node_quote_platform key;
+    struct node_p256_key software;
     size_t len = 0, root_len = 0;
     uint8_t *quote = read_vector("tdx_prod_quote_SPR_E4.dat", &len);
     if (quote == NULL)
         cr_skip_test("no tdx/tdx_prod_quote_SPR_E4.dat in the folder of -Dvectors");
     const struct td_bytes all = td_bytes_of(quote, len);
     cr_expect_eq(node_quote_platform(&key, all, JANUARY_2025, why), TD_OK, "%s", why);
-    cr_expect(node_quote_is_from(all, &key));
+    cr_expect(node_quote_is_from(all, &key.key));
+    struct td_hash id; /* the PPID as `openssl asn1parse` shows it */
+    td_keccak256(&id, "\x08\x9d\xdf\xdb\x9c\x03\x59\xc8\x2a\x3b\xc7\x71\x92\x39\x57\x4e", 16);
+    cr_expect(td_hash_eq(&key.id, &id));
     cr_expect(node_quote_software_key(&software) && !node_quote_is_from(all, &software));
     cr_expect_eq(node_quote_platform(&key, all, JANUARY_2025 + TWENTY_YEARS_S, why),
                  TD_E_SIGNATURE);

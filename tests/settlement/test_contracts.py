@@ -23,7 +23,7 @@ UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge",
-             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor",
+             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor", "TeeFactor2",
              "ChainFactory", "L2Code"]
 RELEASE = L1 / "release-0.1"
 CODE_BYTES_MAX = 24576  # EIP-170

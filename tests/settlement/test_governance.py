@@ -10,8 +10,8 @@ import sys
 import unittest
 import unittest.mock
 
-from tests.lib.abi import ETHER
-from tests.lib.anvil import Anvil
+from tests.lib.abi import ETHER, word
+from tests.lib.anvil import Anvil, artifact
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import ANVIL, CONTRACTS, scratch, secret
 from tests.lib.process import Process, run
@@ -22,7 +22,8 @@ from tests.settlement.deployment import CHAIN_ID, DELAY_S, FREEZE_S, Deployment,
 TANDEM = sys.argv[1]
 PROPOSER, STRANGER, PROVER, MEMBER = 0, 17, 18, 5
 REFUSED, USAGE = 1, 64
-QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")) / "tdx/tdx_prod_quote_SPR_E4.dat"
+QUOTES = [pathlib.Path(os.environ.get("TD_VECTORS", "")) / f"tdx/{name}.dat"
+          for name in ("tdx_prod_quote_SPR_E4", "quote_v5_google", "quote_v5_alibaba")]
 
 
 class Case(unittest.TestCase):
@@ -204,7 +205,7 @@ class Tee(Case):
         self.govern(["tee-revoke", 2])
         self.assertEqual(self.shown(), (False, []))
         self.file.write_bytes(bytes(2000))
-        self.refused("not a version 4 quote", "gov", "schedule", "tee-platform", self.file, sender=PROPOSER)
+        self.refused("not a quote of Intel TDX", "gov", "schedule", "tee-platform", self.file, sender=PROPOSER)
         self.refused("is a rollup", "gov", "schedule", "set-committee", self.d.accounts[1], sender=PROPOSER)
 
     def test_the_software_platform_is_refused_behind_a_real_timelock(self):
@@ -214,27 +215,51 @@ class Tee(Case):
             self.refused("development chains only", "gov", "schedule", operation, "software", sender=PROPOSER,
                          code=USAGE)
 
-    @unittest.skipUnless(QUOTE.exists(), "no tdx/tdx_prod_quote_SPR_E4.dat in the folder of -Dvectors")
-    def test_a_recorded_quote_passes_all_checks_but_the_last(self):
-        """Its report data is not ours, and nobody can change that."""
-        quote, factor = QUOTE.read_bytes(), self.tandem("gov", "tee")["teeFactor"]
+    @unittest.skipUnless(all(map(pathlib.Path.exists, QUOTES)), "no tdx/*.dat in the folder of -Dvectors")
+    def test_recorded_quotes_pass_all_checks_but_the_last(self):
+        """Their report data is not ours, and nobody can change that."""
+        self.check_recorded(QUOTES[0], 1)
+        warned = self.text("gov", "schedule", "tee-platform", QUOTES[1], "--print").stderr
+        self.assertRegex(warned, r"(?s)no key from a quote of version 5.*tee-revoke NUMBER")
+        self.use_the_second_factor()
+        self.check_recorded(QUOTES[1], 3)
+        self.check_recorded(QUOTES[2], 5)
+        self.assertEqual([kind for _, kind in self.shown()[1]], ["platform", "measurement"] * 3)
+
+    def test_a_platforms_new_key_ends_its_old_one(self):
+        """The software platform's id is zero."""
+        self.use_the_second_factor()
+        old = call_of("TeeFactor2", "admitPlatformKey", 0, 1, 2, 0, 0)
+        self.govern(["call", self.tandem("gov", "tee")["teeFactor"], "0x" + old.hex()])
+        self.govern(["tee-platform", "software"])
+        self.assertEqual(self.shown(), (False, [(2, "platform")]))
+
+    def use_the_second_factor(self):
+        code = artifact("TeeFactor2", "TeeFactor2")["bytecode"]["object"] + word(self.d.at["Timelock"]).hex()
+        runtime = self.l1("eth_call", {"from": self.d.at["Council"], "data": code}, "latest")
+        self.l1("anvil_setCode", self.tandem("gov", "tee")["teeFactor"], runtime)
+        self.l1("evm_mine")
+
+    def check_recorded(self, file, number):
+        quote, factor = file.read_bytes(), self.tandem("gov", "tee")["teeFactor"]
+        moved = 70 if quote[0] == 5 else 0  # what follows the TD report
 
         def expect(error, data):
             block = self.l1.height() - 1
-            call = {"to": factor, "data": "0x" + call_of("TeeFactor", "register", data, 1, factor, block).hex()}
+            call = {"to": factor, "data": "0x" + call_of("TeeFactor", "register", data, number, factor, block).hex()}
             with self.assertRaisesRegex(Refused, self.d.keccak(error.encode())[:10], msg=error):
                 self.l1("eth_call", call, "latest")
 
         def changed(offset):
             return quote[:offset] + bytes([quote[offset] ^ 1]) + quote[offset + 1:]
         expect("UnknownPlatform()", quote)
-        self.govern(["tee-platform", QUOTE])
+        self.govern(["tee-platform", file])
         expect("UnknownMeasurement(bytes32)", quote)
-        self.govern(["tee-measurement", QUOTE])
+        self.govern(["tee-measurement", file])
         expect("ReportDataMismatch()", quote)
-        expect("BadQuoteSignature()", changed(568))
-        expect("AttestationKeyUnbound()", changed(1220))
-        expect("BadPlatformSignature()", changed(800))
+        expect("BadQuoteSignature()", changed(600))
+        expect("AttestationKeyUnbound()", changed(1220 + moved))
+        expect("BadPlatformSignature()", changed(800 + moved))
 
 
 class Rewards(Case):

@@ -34,17 +34,17 @@ library TdxQuote {
 
     /// Version 4, ECDSA with P-256, TDX.
     bytes8 private constant HEADER = 0x0400020081000000;
-    bytes16 private constant INTEL = 0x939a7233f79c4ca9940a0db3957f0607;
+    bytes16 internal constant INTEL = 0x939a7233f79c4ca9940a0db3957f0607;
     /// The identity that Intel publishes for its TD quoting enclave. Of the attributes, INIT and PROVISION_KEY are
     /// set, MODE64BIT is free, and all others, DEBUG among them, are clear.
-    bytes32 private constant QE_SIGNER = 0xdc9e2a7c6f948f17474e34a7fc43ed030f7c1563f1babddf6340c82e0e54a8c5;
-    uint16 private constant QE_PRODUCT = 2;
-    bytes8 private constant QE_ATTRIBUTES = 0x1100000000000000;
-    bytes8 private constant QE_ATTRIBUTES_MASK = 0xfbffffffffffffff;
+    bytes32 internal constant QE_SIGNER = 0xdc9e2a7c6f948f17474e34a7fc43ed030f7c1563f1babddf6340c82e0e54a8c5;
+    uint16 internal constant QE_PRODUCT = 2;
+    bytes8 internal constant QE_ATTRIBUTES = 0x1100000000000000;
+    bytes8 internal constant QE_ATTRIBUTES_MASK = 0xfbffffffffffffff;
     /// The host chooses a virtual machine's attributes, and they are not measured. Only LASS (bit 27),
     /// SEPT_VE_DISABLE (28), PKS (30), KL (31) and PERFMON (63) may be set. Among the others are those for debugging
     /// and profiling, and MIGRATABLE (29), with which the host can take the key away. Source: Linux's asm/shared/tdx.h.
-    bytes8 private constant TD_ATTRIBUTES_ALLOWED = 0x000000d800000080;
+    bytes8 internal constant TD_ATTRIBUTES_ALLOWED = 0x000000d800000080;
 
     /// Too short, or not a version 4 quote of TDX with a report of the quoting enclave.
     error BadQuote();
@@ -101,7 +101,7 @@ library TdxQuote {
 
     /// Intel's signatures may have either s; P256 takes only the lower one.
     function _signed(bytes calldata message, bytes calldata signature, bytes32 x, bytes32 y)
-        private
+        internal
         view
         returns (bool)
     {
@@ -110,7 +110,7 @@ library TdxQuote {
         return P256.verifyNative(sha256(message), bytes32(signature), bytes32(s), x, y);
     }
 
-    function _u16(bytes calldata data, uint256 offset) private pure returns (uint16) {
+    function _u16(bytes calldata data, uint256 offset) internal pure returns (uint16) {
         return uint16(uint8(data[offset])) | uint16(uint8(data[offset + 1])) << 8;
     }
 }

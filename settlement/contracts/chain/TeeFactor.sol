@@ -39,7 +39,7 @@ contract TeeFactor {
         uint64 measurement;
     }
 
-    uint256 private constant KEY_LIFETIME = 30 days;
+    uint256 internal constant KEY_LIFETIME = 30 days;
 
     address public immutable governor;
     address public immutable council = msg.sender;
@@ -110,7 +110,7 @@ contract TeeFactor {
     /// @param quote       its report data is keccak(abi.encode(key, this contract, hash of the block)) and 32 zeros
     /// @param platform    number of the admission of the platform that made it
     /// @param blockNumber of L1
-    function register(bytes calldata quote, uint64 platform, address key, uint256 blockNumber) external {
+    function register(bytes calldata quote, uint64 platform, address key, uint256 blockNumber) external virtual {
         Admission memory p = admissions[platform];
         if (p.kind != Kind.Platform) revert UnknownPlatform();
         TdxQuote.authenticate(quote, p.x, p.y);
@@ -145,7 +145,7 @@ contract TeeFactor {
         if (!_stands(k)) revert KeyRevoked(key);
     }
 
-    function _admit(Admission memory a) private {
+    function _admit(Admission memory a) internal {
         if (msg.sender != governor) revert Unauthorized();
         bytes32 id = _id(a.x, a.y);
         if (admitted[id] != 0) _revoke(admitted[id]);
@@ -154,7 +154,7 @@ contract TeeFactor {
         emit Admitted(number, a);
     }
 
-    function _revoke(uint64 number) private {
+    function _revoke(uint64 number) internal {
         Admission storage a = admissions[number];
         a.kind = Kind.Revoked;
         delete admitted[_id(a.x, a.y)];
@@ -165,7 +165,7 @@ contract TeeFactor {
         return admissions[k.platform].kind != Kind.Revoked && admissions[k.measurement].kind != Kind.Revoked;
     }
 
-    function _id(bytes32 x, bytes32 y) private pure returns (bytes32) {
+    function _id(bytes32 x, bytes32 y) internal pure returns (bytes32) {
         return keccak256(abi.encode(x, y));
     }
 }

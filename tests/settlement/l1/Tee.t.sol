@@ -8,6 +8,7 @@ import {IChain2} from "../../../settlement/contracts/chain/IChain2.sol";
 import {IChain3} from "../../../settlement/contracts/chain/IChain3.sol";
 import {TdxQuote} from "../../../settlement/contracts/chain/TdxQuote.sol";
 import {TeeFactor} from "../../../settlement/contracts/chain/TeeFactor.sol";
+import {TeeFactor2} from "../../../settlement/contracts/chain/TeeFactor2.sol";
 import {CHEATS} from "./Cheats.sol";
 import {System} from "./System.sol";
 
@@ -19,17 +20,17 @@ interface P256Cheats {
 
 /// Quotes by a platform whose key is at hand. tests/settlement/test_governance.py has one that hardware made.
 contract TeeTest is System {
-    P256Cheats private constant P256 = P256Cheats(address(CHEATS));
-    uint256 private constant PLATFORM = 0x9c4;
-    uint256 private constant QUOTING = 0xa77e57;
-    uint256 private constant SECRET = 0x7ee;
-    uint256 private constant BLOCK = 1000;
-    uint256 private constant QE = 770;
-    uint256 private constant NINE = 0x1ff;
-    bytes16 private constant TCB_SVN = hex"030004";
+    P256Cheats internal constant P256 = P256Cheats(address(CHEATS));
+    uint256 internal constant PLATFORM = 0x9c4;
+    uint256 internal constant QUOTING = 0xa77e57;
+    uint256 internal constant SECRET = 0x7ee;
+    uint256 internal constant BLOCK = 1000;
+    uint256 internal constant QE = 770;
+    uint256 internal constant NINE = 0x1ff;
+    bytes16 internal constant TCB_SVN = hex"030004";
 
-    TeeFactor private _factor;
-    address private _key;
+    TeeFactor internal _factor;
+    address internal _key;
 
     function setUp() external {
         _deployNew();
@@ -43,7 +44,7 @@ contract TeeTest is System {
         _factor.setRequired(address(chain), true);
     }
 
-    function _admitPlatform() private {
+    function _admitPlatform() internal virtual {
         (uint256 x, uint256 y) = P256.publicKeyP256(PLATFORM);
         CHEATS.prank(GOVERNOR);
         _factor.admitPlatform(bytes32(x), bytes32(y), TCB_SVN, 4);
@@ -51,14 +52,14 @@ contract TeeTest is System {
 
     // ---- quotes
 
-    function _put(bytes memory quote, uint256 offset, bytes memory value) private pure returns (bytes memory) {
+    function _put(bytes memory quote, uint256 offset, bytes memory value) internal pure returns (bytes memory) {
         for (uint256 i = 0; i < value.length; ++i) {
             quote[offset + i] = value[i];
         }
         return quote;
     }
 
-    function _cut(bytes memory quote, uint256 offset, uint256 length) private pure returns (bytes memory part) {
+    function _cut(bytes memory quote, uint256 offset, uint256 length) internal pure returns (bytes memory part) {
         part = new bytes(length);
         assembly {
             mcopy(add(part, 32), add(add(quote, 32), offset), length)
@@ -66,7 +67,7 @@ contract TeeTest is System {
     }
 
     /// Without its two signatures.
-    function _draft() private view returns (bytes memory quote) {
+    function _draft() internal view returns (bytes memory quote) {
         (uint256 x, uint256 y) = P256.publicKeyP256(QUOTING);
         quote = new bytes(1222);
         _put(quote, 0, hex"040002008100000000000000939a7233f79c4ca9940a0db3957f0607");
@@ -81,28 +82,29 @@ contract TeeTest is System {
         _put(quote, 1218, hex"0200abcd");
     }
 
-    function _signed(bytes memory quote, uint256 platform) private pure returns (bytes memory) {
-        (bytes32 r, bytes32 s) = P256.signP256(QUOTING, sha256(_cut(quote, 0, 632)));
-        _put(quote, 636, abi.encode(r, s));
-        (r, s) = P256.signP256(platform, sha256(_cut(quote, QE, 384)));
-        return _put(quote, 1154, abi.encode(r, s));
+    function _signed(bytes memory quote, uint256 platform) internal pure returns (bytes memory) {
+        uint256 end = quote.length - 590; // of the TD report
+        (bytes32 r, bytes32 s) = P256.signP256(QUOTING, sha256(_cut(quote, 0, end)));
+        _put(quote, end + 4, abi.encode(r, s));
+        (r, s) = P256.signP256(platform, sha256(_cut(quote, end + 138, 384)));
+        return _put(quote, end + 522, abi.encode(r, s));
     }
 
-    function _quote() private view returns (bytes memory) {
+    function _quote() internal view returns (bytes memory) {
         return _signed(_draft(), PLATFORM);
     }
 
-    function _register() private {
+    function _register() internal {
         _factor.register(_quote(), 1, _key, BLOCK);
     }
 
-    function _refusedQuote(bytes4 reason, bytes memory quote) private {
+    function _refusedQuote(bytes4 reason, bytes memory quote) internal {
         CHEATS.expectPartialRevert(reason);
         _factor.register(quote, 1, _key, BLOCK);
     }
 
     /// The platform signs a quote with this field.
-    function _refusedField(bytes4 reason, uint256 offset, bytes memory value) private {
+    function _refusedField(bytes4 reason, uint256 offset, bytes memory value) internal {
         _refusedQuote(reason, _signed(_put(_draft(), offset, value), PLATFORM));
     }
 
@@ -178,26 +180,26 @@ contract TeeTest is System {
 
     // ---- finalizing
 
-    function _teeSign(bytes32 chainDigest, Batch memory b) private view returns (bytes memory) {
+    function _teeSign(bytes32 chainDigest, Batch memory b) internal view returns (bytes memory) {
         (bytes32 r, bytes32 vs) =
             CHEATS.signCompact(SECRET, keccak256(abi.encodePacked("TandemTee1", chainDigest, _hash(b))));
         return abi.encode(r, vs);
     }
 
     /// Expects `reason`, unless that is zero.
-    function _send(bytes4 reason, Batch memory b, bytes memory attestation) private {
+    function _send(bytes4 reason, Batch memory b, bytes memory attestation) internal {
         Batch[] memory one = new Batch[](1);
         one[0] = b;
         if (reason != 0) CHEATS.expectPartialRevert(reason);
         chain.finalizeAttested(one, new Import[][](1), attestation);
     }
 
-    function _attested(bytes4 reason, Batch memory b) private {
+    function _attested(bytes4 reason, Batch memory b) internal {
         _send(reason, b, _teeSign(_chainDigest(), b));
     }
 
     /// A proven batch whose usual delay is over.
-    function _due() private returns (Batch memory b) {
+    function _due() internal returns (Batch memory b) {
         b = _advance(_next());
         _prove(b);
         _wait(DAY / 2);
@@ -285,7 +287,7 @@ contract TeeTest is System {
 
     // ---- governance
 
-    function _action(Council.Kind kind, address about, uint64 count) private view returns (bytes32) {
+    function _action(Council.Kind kind, address about, uint64 count) internal view returns (bytes32) {
         return council.digest(kind, about, count, type(uint64).max);
     }
 
@@ -345,5 +347,95 @@ contract TeeTest is System {
         _factor.admitMeasurement(0);
         CHEATS.expectRevert(TeeFactor.Unauthorized.selector);
         _factor.admitPlatform(0, 0, 0, 0);
+    }
+}
+
+/// The cases above and more, with the second factor's code in place of the first one's.
+contract Tee2Test is TeeTest {
+    function _admitPlatform() internal override {
+        CHEATS.prank(address(council));
+        CHEATS.etch(address(_factor), address(new TeeFactor2(GOVERNOR)).code);
+        (uint256 x, uint256 y) = P256.publicKeyP256(PLATFORM);
+        CHEATS.prank(GOVERNOR);
+        _second().admitPlatformKey("platform", bytes32(x), bytes32(y), TCB_SVN, 4);
+    }
+
+    function _second() private view returns (TeeFactor2) {
+        return TeeFactor2(address(_factor));
+    }
+
+    /// The draft as version 5, with a report of this type, whose added fields are zero but for the security versions.
+    function _draft5(uint8 kind, uint16 size) private view returns (bytes memory quote) {
+        bytes memory old = _draft();
+        bytes memory descriptor = abi.encodePacked(kind, hex"00", uint8(size), uint8(size >> 8), hex"0000");
+        quote = bytes.concat(_cut(old, 0, 48), descriptor, _cut(old, 48, 584), new bytes(size - 584));
+        quote[0] = 0x05;
+        if (size > 584) _put(quote, 54 + 584, abi.encodePacked(TCB_SVN));
+        return bytes.concat(quote, _cut(old, 632, 590));
+    }
+
+    function test_each_report_type_of_version_5() external {
+        uint16[3] memory sizes = [584, 648, 885];
+        for (uint8 i = 0; i < 3; ++i) {
+            uint256 before = CHEATS.snapshotState();
+            bytes memory quote = _signed(_draft5(2 + i, sizes[i]), PLATFORM);
+            _refusedQuote(TdxQuote.BadQuote.selector, _cut(quote, 0, quote.length - 3));
+            _refusedQuote(TdxQuote.BadQuoteSignature.selector, _put(bytes.concat(quote), 53 + sizes[i], hex"01"));
+            _refusedQuote(TdxQuote.DebugQuote.selector, _signed(_put(bytes.concat(quote), 174, hex"01"), PLATFORM));
+            _factor.register(quote, 1, _key, BLOCK);
+            require(_factor.valid(_key), "not valid");
+            require(CHEATS.revertToState(before), "no snapshot");
+        }
+    }
+
+    function test_unknown_versions_types_and_sizes() external {
+        _refusedQuote(TdxQuote.BadQuote.selector, _signed(_draft5(1, 584), PLATFORM));
+        _refusedQuote(TdxQuote.BadQuote.selector, _signed(_draft5(5, 885), PLATFORM));
+        _refusedQuote(TdxQuote.BadQuote.selector, _signed(_draft5(2, 648), PLATFORM));
+        _refusedQuote(TdxQuote.BadQuote.selector, _signed(_put(_draft5(3, 648), 53, hex"01"), PLATFORM));
+        _refusedQuote(TdxQuote.BadQuote.selector, _signed(_put(_draft5(3, 648), 0, hex"06"), PLATFORM));
+    }
+
+    function test_a_machine_that_started_before_an_update_keeps_its_old_security_versions() external {
+        for (uint256 offset = 54; offset <= 54 + 584; offset += 584) {
+            bytes memory quote = _signed(_put(_draft5(3, 648), offset, hex"02"), PLATFORM);
+            _refusedQuote(TeeFactor.SecurityVersionTooLow.selector, quote);
+        }
+    }
+
+    function test_service_tds_are_part_of_the_measurement() external {
+        bytes memory quote = _signed(_put(_draft5(3, 648), 54 + 647, hex"01"), PLATFORM);
+        _refusedQuote(TeeFactor.UnknownMeasurement.selector, quote);
+        CHEATS.prank(GOVERNOR);
+        _factor.admitMeasurement(keccak256(bytes.concat(new bytes(6 * 48 - 1), hex"01")));
+        _factor.register(quote, 1, _key, BLOCK);
+        require(_factor.valid(_key), "not valid");
+    }
+
+    function test_a_platforms_new_key_ends_its_old_one_and_no_other() external {
+        _register();
+        CHEATS.prank(GOVERNOR);
+        _second().admitPlatformKey("another", "x1", "y", TCB_SVN, 4);
+        require(_factor.valid(_key), "ended by another platform");
+        CHEATS.prank(GOVERNOR);
+        _second().admitPlatformKey("platform", "x2", "y", hex"030005", 4);
+        _attested(TeeFactor.KeyRevoked.selector, _due());
+        _refusedQuote(TeeFactor.UnknownPlatform.selector, _quote());
+        require(_factor.admitted(keccak256(abi.encode(bytes32("x1"), bytes32("y")))) == 3, "the other one ended");
+    }
+
+    function test_an_older_admission_does_not_replace_a_newer_one() external {
+        CHEATS.prank(GOVERNOR);
+        CHEATS.expectPartialRevert(TeeFactor2.PlatformDowngrade.selector);
+        _second().admitPlatformKey("platform", "x", "y", hex"030003", 4);
+        CHEATS.prank(GOVERNOR);
+        _factor.revoke(1);
+        CHEATS.prank(GOVERNOR);
+        _second().admitPlatformKey("platform", "x", "y", hex"030003", 4);
+    }
+
+    function test_only_the_timelock_admits_a_platforms_key() external {
+        CHEATS.expectRevert(TeeFactor.Unauthorized.selector);
+        _second().admitPlatformKey("platform", "x", "y", TCB_SVN, 4);
     }
 }

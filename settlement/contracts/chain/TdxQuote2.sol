@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {TdxQuote} from "./TdxQuote.sol";
+
+/// @title Reads and authenticates a quote of Intel TDX, of version 4 or 5
+/// @notice Source: Intel TDX DCAP Quoting Library API, appendix 3. Intel's identities and the errors are TdxQuote's.
+///
+///     header, 48 bytes   version, key type, TEE type, vendor
+///     version 5 only     type (2 bytes) and size (4) of the report
+///     TD report          security versions, measurements, attributes, report data; from TDX 1.5 on also
+///                        the security versions after an update without a restart, and the service TDs
+///     signature data   4 signature of all of the above, by the attestation key
+///                     68 attestation key
+///                    138 report of the quoting enclave (QE), whose data is SHA-256(attestation key, authentication data)
+///                    522 signature of that report, by the platform key (PCK)
+///                    586 length of the authentication data, which follows
+///
+/// The host chooses the version and the type. The certificates at the end are not read, and may be left out.
+library TdxQuote2 {
+    uint256 private constant HEADER_BYTES = 48;
+    // In the TD report.
+    uint256 private constant SEAM_SIGNER = 64;
+    uint256 private constant TD_ATTRIBUTES = 120;
+    uint256 private constant MRTD = 136;
+    uint256 private constant RTMRS = 328;
+    uint256 private constant REPORT_DATA = 520;
+    uint256 private constant CURRENT_TCB_SVN = 584;
+    uint256 private constant SERVICE_TDS = 600;
+    // In the signature data.
+    uint256 private constant SIGNATURE = 4;
+    uint256 private constant KEY = 68;
+    uint256 private constant CERTIFICATION_TYPE = 132;
+    uint256 private constant QE_REPORT = 138;
+    uint256 private constant QE_SIGNATURE = 522;
+    uint256 private constant AUTH_LENGTH = 586;
+    uint256 private constant AUTH = 588;
+
+    /// After the version: ECDSA with P-256, TDX.
+    bytes6 private constant KEY_AND_TEE_TYPE = 0x020081000000;
+
+    /// @notice Reverts unless the platform with the key (x, y) vouches for the quote, and debugging is off.
+    /// @return report the TD report, for the functions below
+    /// @return qeSvn  the security version of the quoting enclave
+    function authenticate(bytes calldata quote, bytes32 x, bytes32 y)
+        internal
+        view
+        returns (bytes calldata report, uint16 qeSvn)
+    {
+        (uint256 begin, uint256 end) = _findReport(quote);
+        report = quote[begin:end];
+        bytes calldata data = quote[end:];
+        qeSvn = _authenticateKey(data, x, y);
+        if (!TdxQuote._signed(quote[:end], data[SIGNATURE:], bytes32(data[KEY:]), bytes32(data[KEY + 32:]))) {
+            revert TdxQuote.BadQuoteSignature();
+        }
+        // The module's signer (48 bytes) and attributes (8), then the virtual machine's attributes.
+        if (
+            bytes32(report[SEAM_SIGNER:]) != 0 || bytes24(report[SEAM_SIGNER + 32:]) != 0
+                || bytes8(report[TD_ATTRIBUTES:]) & ~TdxQuote.TD_ATTRIBUTES_ALLOWED != 0
+        ) revert TdxQuote.DebugQuote();
+    }
+
+    /// @notice keccak(MRTD, RTMR0 to RTMR3): firmware, configuration, kernel and what it loaded. If the host has bound
+    /// service TDs to the machine, their hash follows: that is another thing to trust, and so another measurement.
+    function measurement(bytes calldata report) internal pure returns (bytes32) {
+        bytes memory measured = bytes.concat(report[MRTD:MRTD + 48], report[RTMRS:REPORT_DATA]);
+        if (report.length > SERVICE_TDS) {
+            bytes calldata services = report[SERVICE_TDS:SERVICE_TDS + 48];
+            if (bytes32(services) != 0 || bytes16(services[32:]) != 0) measured = bytes.concat(measured, services);
+        }
+        return keccak256(measured);
+    }
+
+    /// @notice Whether TDX's security versions reach `least`, both when the machine started and now: an update does
+    /// not undo what an older module has leaked.
+    function reaches(bytes calldata report, bytes16 least) internal pure returns (bool) {
+        return allReach(bytes16(report), least)
+            && (report.length <= CURRENT_TCB_SVN || allReach(bytes16(report[CURRENT_TCB_SVN:]), least));
+    }
+
+    /// @notice Whether each of sixteen security versions is at least as given.
+    function allReach(bytes16 tcbSvn, bytes16 least) internal pure returns (bool) {
+        for (uint256 i = 0; i < 16; ++i) {
+            if (tcbSvn[i] < least[i]) return false;
+        }
+        return true;
+    }
+
+    /// @notice Whether the report data is this hash and 32 zeros.
+    function binds(bytes calldata report, bytes32 hash) internal pure returns (bool) {
+        return bytes32(report[REPORT_DATA:]) == hash && bytes32(report[REPORT_DATA + 32:]) == 0;
+    }
+
+    /// At least AUTH bytes follow it. Types 2 to 4 are TDX 1.0, 1.5 and its extension; each begins with the one before.
+    function _findReport(bytes calldata quote) private pure returns (uint256 begin, uint256 end) {
+        if (
+            quote.length < HEADER_BYTES + 6 || bytes6(quote[2:]) != KEY_AND_TEE_TYPE
+                || bytes16(quote[12:]) != TdxQuote.INTEL
+        ) {
+            revert TdxQuote.BadQuote();
+        }
+        uint256 version = TdxQuote._u16(quote, 0);
+        uint256 kind = version == 4 ? 2 : version == 5 ? TdxQuote._u16(quote, HEADER_BYTES) : 0;
+        uint256 size = kind == 2 ? 584 : kind == 3 ? 648 : kind == 4 ? 885 : 0;
+        begin = version == 5 ? HEADER_BYTES + 6 : HEADER_BYTES;
+        end = begin + size;
+        if (size == 0 || quote.length < end + AUTH) revert TdxQuote.BadQuote();
+        if (version == 5 && (TdxQuote._u16(quote, begin - 4) != size || TdxQuote._u16(quote, begin - 2) != 0)) {
+            revert TdxQuote.BadQuote();
+        }
+    }
+
+    /// Reverts unless Intel's quoting enclave on this platform has the attestation key; returns its security version.
+    function _authenticateKey(bytes calldata data, bytes32 x, bytes32 y) private view returns (uint16) {
+        uint256 end = AUTH + TdxQuote._u16(data, AUTH_LENGTH);
+        if (TdxQuote._u16(data, CERTIFICATION_TYPE) != 6 || data.length < end) revert TdxQuote.BadQuote();
+        bytes calldata report = data[QE_REPORT:QE_SIGNATURE];
+        if (!TdxQuote._signed(report, data[QE_SIGNATURE:], x, y)) revert TdxQuote.BadPlatformSignature();
+        if (
+            bytes32(report[128:]) != TdxQuote.QE_SIGNER || TdxQuote._u16(report, 256) != TdxQuote.QE_PRODUCT
+                || bytes4(report[16:]) != 0
+                || bytes8(report[48:]) & TdxQuote.QE_ATTRIBUTES_MASK != TdxQuote.QE_ATTRIBUTES
+        ) revert TdxQuote.UnknownQuotingEnclave();
+        bytes32 bound = sha256(bytes.concat(data[KEY:CERTIFICATION_TYPE], data[AUTH:end]));
+        if (bytes32(report[320:]) != bound || bytes32(report[352:]) != 0) revert TdxQuote.AttestationKeyUnbound();
+        return TdxQuote._u16(report, 258);
+    }
+}

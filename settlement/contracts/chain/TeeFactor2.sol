@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {TdxQuote2} from "./TdxQuote2.sol";
+import {TeeFactor} from "./TeeFactor.sol";
+
+/// @title The TEE factor for quotes of version 4 or 5, in which a platform has one key at a time
+/// @notice TeeFactor cannot change: its code is part of the council's creation code, and so of the addresses that
+/// upgraded chains have. An admission by `admitPlatform` names no platform, so only `revoke` ends it.
+contract TeeFactor2 is TeeFactor {
+    /// keccak(x, y) of the key that was last admitted for a platform.
+    mapping(bytes32 platformId => bytes32) public platformKeys;
+
+    /// The platform is admitted with higher security versions.
+    error PlatformDowngrade(uint64 admission);
+
+    constructor(address governor_) TeeFactor(governor_) {}
+
+    /// @notice Admit a platform's key, and end its previous one. The key changes with the microcode, and whoever
+    /// broke the old microcode may have the old key.
+    /// @param platformId keccak of the PPID in the key's certificate, which stays the same
+    function admitPlatformKey(bytes32 platformId, bytes32 x, bytes32 y, bytes16 tcbSvn, uint16 qeSvn) external {
+        if (msg.sender != governor) revert Unauthorized();
+        uint64 previous = admitted[platformKeys[platformId]];
+        if (previous != 0) {
+            // Anybody may execute the timelock's operations, in any order: an older one must not undo a newer one.
+            Admission storage p = admissions[previous];
+            if (TdxQuote2.allReach(p.tcbSvn, tcbSvn) && p.qeSvn >= qeSvn && (p.tcbSvn != tcbSvn || p.qeSvn != qeSvn)) {
+                revert PlatformDowngrade(previous);
+            }
+            _revoke(previous);
+        }
+        platformKeys[platformId] = _id(x, y);
+        _admit(Admission(Kind.Platform, tcbSvn, qeSvn, x, y));
+    }
+
+    /// @inheritdoc TeeFactor
+    function register(bytes calldata quote, uint64 platform, address key, uint256 blockNumber) external override {
+        Admission memory p = admissions[platform];
+        if (p.kind != Kind.Platform) revert UnknownPlatform();
+        (bytes calldata report, uint16 qeSvn) = TdxQuote2.authenticate(quote, p.x, p.y);
+        bytes32 measured = TdxQuote2.measurement(report);
+        uint64 measurement = admitted[_id(measured, 0)];
+        if (admissions[measurement].kind != Kind.Measurement) revert UnknownMeasurement(measured);
+        if (!TdxQuote2.reaches(report, p.tcbSvn) || qeSvn < p.qeSvn) revert SecurityVersionTooLow();
+        bytes32 recent = blockhash(blockNumber);
+        if (recent == 0) revert QuoteTooOld();
+        // A malformed signature recovers to address 0.
+        if (key == address(0) || !TdxQuote2.binds(report, keccak256(abi.encode(key, address(this), recent)))) {
+            revert ReportDataMismatch();
+        }
+        if (keys[key].expiry != 0) revert KeyKnown();
+        uint64 expiry = uint64(block.timestamp + KEY_LIFETIME);
+        keys[key] = Key(expiry, platform, measurement);
+        emit KeyRegistered(key, expiry, platform, measurement);
+    }
+}

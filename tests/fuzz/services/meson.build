@@ -1,0 +1,3 @@
+if get_option('fuzz')
+  executable('fuzz_services_quote', 'fuzz_quote.c', dependencies: [services_attest], link_args: fuzz_link_args)
+endif
