@@ -171,6 +171,8 @@ static void sync_prepare(struct node_rpc_call *c)
     const json_t *v = node_rpc_param(c, 1);
     const double number = json_number_value(v);
     uint64_t ms = number > SYNC_MAX_MS ? SYNC_MAX_MS : number > 0 ? (uint64_t)number : 0;
+    if (number != 0 && number < 1)
+        node_rpc_bad(c, (struct node_rpc_place){.argument = 1}, "want whole milliseconds, or 0");
     if (!node_rpc_params(c, 1, 2) ||
         (v != NULL && !json_is_number(v) && !node_rpc_param_u64(c, 1, &ms)))
         return;

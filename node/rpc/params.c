@@ -83,7 +83,8 @@ bool node_rpc_known(struct node_rpc_call *c, struct node_rpc_place at, const jso
         char text[384];
         if (node_rpc_is_blank(value) || is_among(names, key))
             continue;
-        snprintf(text, sizeof text, "unknown member %.64s", key);
+        snprintf(text, sizeof text, "unknown member %.64s (known: %s)", key,
+                 names[0] == '\0' ? "none" : names);
         node_rpc_bad(c, at, text);
         break;
     }

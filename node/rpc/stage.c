@@ -118,9 +118,6 @@ bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
                                        &out->overridden) ||
         !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades, false))
         return false;
-    if (out->env.gas_limit > c->rpc->backend.genesis->params.gas_limit)
-        node_rpc_bad(c, (struct node_rpc_place){block_overrides.argument, "gasLimit"},
-                     "want 1 up to the chain's block gas limit");
     out->reader = node_rpc_state_reader(&out->state);
     out->at = (struct exec_call_at){
         .block = &out->env,

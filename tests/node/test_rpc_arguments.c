@@ -103,6 +103,7 @@ Test(rpc_arguments, gas_is_bounded_by_the_cap_and_not_by_the_block)
         {"eth_call", RUN(RETURNS("5a"), ""), "02fa9e76'", NULL}, /* 50 M less 21,002 */
         {"eth_call", RUN(RETURNS("5a"), ",'gas':'0xffffffffffffffff'"), "02fa9e76'", NULL},
         {"eth_call", RUN(RETURNS("45"), ""), "01c9c380'", NULL}, /* GASLIMIT stays the block's */
+        {"eth_call", RUN(RETURNS("45"), "") ",{'gasLimit':'0x40000000'}", "0040000000'", NULL},
         {"eth_call", RUN(GAS_52M, ""), "out of gas (used 50000000 of the 50000000 gas that rpc",
          NULL},
         {"eth_call", RUN(GAS_52M, ",'gas':'0x2faf080'"), "'out of gas'", NULL},
@@ -264,6 +265,7 @@ Test(rpc_arguments, blocks_logs_and_lists)
         {"eth_subscribe", "'newHeads',{}", "'0x", NULL},
         {"eth_subscribe", "'newHeads',true", "too many arguments", NULL},
         {"eth_subscribe", "'transactionReceipts',{'from':'" A "'}", "member from", NULL},
+        {"eth_sendRawTransactionSync", "'0x00',-1", "whole milliseconds", NULL},
         {"tandem_getWithdrawals", "{'from':'" A "'}", "member from", NULL},
         {"tandem_getTransfers", "{'token':'" A "'}", "member token", NULL},
         {"tandem_getWithdrawal", "{'batch':'0x0','index':'0x0','to':'" A "'}", "member to", NULL},

@@ -272,9 +272,10 @@ Test(rpc_chain, wrong_arguments_are_named)
         {"eth_call", "{},\"latest\",{\"0x1\":{}}",
          ERROR("-32602", "invalid argument 2: want addresses for keys, 0x and 40 hex digits")},
         {"eth_call", "{},\"latest\",{\"0x7700000000000000000000000000000000000001\":{\"x\":1}}",
-         ERROR("-32602", "invalid argument 2: unknown member x")},
-        {"eth_call", "{},\"latest\",{},{\"gasLimit\":\"0xffffffffff\"}",
-         ERROR("-32602", "invalid argument 3: gasLimit: want 1 up to the chain's block gas limit")},
+         ERROR("-32602", "invalid argument 2: unknown member x (known: balance nonce code state "
+                         "stateDiff movePrecompileToAddress)")},
+        {"eth_call", "{},\"latest\",{},{\"gasLimit\":\"0x0\"}",
+         ERROR("-32602", "invalid argument 3: gasLimit: want 1 or more")},
         {"eth_feeHistory", "\"0x1\",\"latest\",[50,50]",
          ERROR("-32000", "invalid reward percentile: want 0 to 100, each above the one before")},
         {"eth_feeHistory", "1.5,\"latest\"",
