@@ -132,7 +132,8 @@ class Gov(Case):
         (listed,) = self.pending()
         self.assertEqual((listed["id"], listed["readyAt"], listed["ready"]), (first["id"], first["readyAt"], False))
         self.assertEqual(listed["calls"][0]["data"], "0x" + call_of("Council", "setVersion", 3, 2).hex())
-        self.assertIn("setVersion", self.text("gov", "list").stdout)
+        self.assertIn("(the council)  setVersion: verify proofs of protocol version 3, by entry 2",
+                      self.text("gov", "list").stdout)
         self.refused("the delay is not over", "gov", "execute", first["id"], sender=STRANGER)
         self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", first["id"][:10], sender=STRANGER)
@@ -145,6 +146,27 @@ class Gov(Case):
         self.assertEqual(self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"], again)
         self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", again, sender=STRANGER)
+
+    def test_calls_are_shown_in_words_and_what_is_not_understood_as_it_is(self):
+        d, members = self.d, self.d.accounts[1:13]
+        stranger, version = "0x" + "11" * 20, call_of("Council", "setVersion", 9, 0)
+        upgrade = call_of("ProxyAdmin", "upgradeAndCall", stranger, stranger, call_of("Chain", "resume"))
+        for operation, words in (
+                (["set-council", ", ".join(members) + ","], f"replace the council by [{', '.join(members)}]"),
+                (["set-council", "\r\n".join(members)], f"replace the council by [{', '.join(members)}]"),
+                (["set-council", "none"], "replace the council by nobody"),
+                (["admit", stranger], f"(the registry)  admit: let the validator {stranger} register"),
+                (["call", d.at["Timelock"], call_of("Timelock", "updateDelay", 90000)], "delay to 90000 s (1 d 1 h)"),
+                (["call", stranger, version], "(another contract: check it)  setVersion: refuse proofs of protocol"),
+                (["call", stranger, upgrade], f"by that of {stranger}, then call its resume: end the fault freeze"),
+                (["call", stranger, version + b"\xee"], f"malformed or too long\n    {9:064}\n    {0:064}\n    ee\n"),
+                (["call", stranger, b"\xde\xad\xbe\xef\x01"], "unknown function 0xdeadbeef\n    01\n"),
+                (["call", stranger, b"", "--value", "1.5ether"], "send 1.5ether, and call no function")):
+            typed = ["0x" + word.hex() if isinstance(word, bytes) else word for word in operation]
+            self.assertIn(words.lower(), self.text("gov", "schedule", *typed, "--print").stdout.lower())
+        self.assertIn("5 without a unit is 5 wei",
+                      self.text("gov", "schedule", "call", stranger, "0x", "--value", 5, "--print").stderr)
+        self.refused("not an address", "gov", "schedule", "set-council", ",,".join(members), "--print", code=USAGE)
 
     def test_each_named_operation_and_batches_of_other_tools(self):
         d, accounts = self.d, self.d.accounts
