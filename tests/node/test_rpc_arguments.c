@@ -239,7 +239,8 @@ static uint64_t half_a_second_later(void *ctx)
 {
     static _Atomic uint64_t now_ns;
     (void)ctx;
-    return now_ns += UINT64_C(500000000);
+    now_ns += UINT64_C(500000000);
+    return now_ns;
 }
 
 Test(rpc_arguments, a_timeout_gives_a_trace_more_time)
