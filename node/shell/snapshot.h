@@ -81,7 +81,8 @@ struct shell_fetch {
     struct bft_set *senders; /* owned; the only peers to ask for parts; NULL: any */
     uint64_t bytes;
     struct shell_asked asked[SHELL_PARTS_ASKED];
-    uint64_t lacks[BFT_PEERS_MAX]; /* serial of a connection that does not hold it */
+    /* Serials of connections: that do not hold this snapshot, and that are asked for no other. */
+    uint64_t lacks[BFT_PEERS_MAX], excluded[BFT_PEERS_MAX];
     atomic_uint loaded, to_load;
     /* [work] */
     struct node_snapshot_check *check;

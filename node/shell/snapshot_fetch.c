@@ -300,7 +300,7 @@ static void ask_head(struct shell_snapshots *n, uint32_t peer)
 {
     struct shell_fetch *f = &n->fetch;
     const struct shell_peer *p = &n->s->peers[peer];
-    if (!p->up || f->head_count == SHELL_HEADS || f->lacks[peer] == p->serial ||
+    if (!p->up || f->head_count == SHELL_HEADS || f->excluded[peer] == p->serial ||
         p->final_height <= n->s->executed + n->blocks)
         return;
     for (uint32_t i = 0; i < f->head_count; i++)
@@ -599,6 +599,7 @@ static void begin_parts(struct shell_snapshots *n, struct fetch_job *q)
     f->began_ns = f->moved_ns = f->told_ns = shell_mono(n->s);
     memset(f->asked, 0, sizeof f->asked);
     memset(f->lacks, 0, sizeof f->lacks);
+    memset(f->excluded, 0, sizeof f->excluded);
     TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "fetching state", TD_LOG_U64("h", f->height),
            TD_LOG_U64("parts", f->taken), TD_LOG_U64("of", f->parts));
     next_step(n);
@@ -608,7 +609,7 @@ static void blame(struct shell_snapshots *n, uint32_t peer, uint64_t serial, con
 {
     if (peer >= BFT_PEERS_MAX || !n->s->peers[peer].up || n->s->peers[peer].serial != serial)
         return;
-    n->fetch.lacks[peer] = serial; /* not asked again on this connection */
+    n->fetch.lacks[peer] = n->fetch.excluded[peer] = serial;
     p2p_penalize(n->s->net, peer, 50, why);
 }
 
@@ -675,11 +676,11 @@ static void fetch_done(struct node_job *job)
     } else if (q->verdict == NODE_SNAPSHOT_OK) {
         begin_parts(n, q);
     } else if (q->newer) { /* [P-16.5] no lie, and no proof either: block sync will tell */
-        f->lacks[q->peer] = q->serial;
+        f->excluded[q->peer] = q->serial;
         TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot",
                "a peer offers a snapshot that needs a newer release", TD_LOG_U64("peer", q->peer));
     } else if (q->older) {
-        f->lacks[q->peer] = q->serial;
+        f->excluded[q->peer] = q->serial;
         TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "a peer's snapshot cannot be used",
                TD_LOG_U64("peer", q->peer), TD_LOG_STR("why", q->why));
     } else if (q->what == WORK_HEAD && q->verdict == NODE_SNAPSHOT_BAD) {

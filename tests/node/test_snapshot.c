@@ -529,6 +529,43 @@ Test(snapshot, a_fetch_goes_on_after_a_restart, .fini = tear_down)
     cr_expect_eq(bed.errors, 0);
 }
 
+/* The only peer replaces the snapshot that is half fetched, and has pruned the first blocks. */
+Test(snapshot, a_fetch_goes_on_with_a_newer_snapshot_of_the_same_peer, .fini = tear_down)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+    struct node_snapshot_file *a, *b;
+    struct node_shell_status status;
+    static uint8_t bytes[NODE_SNAPSHOT_PART_BYTES];
+    shell_bed_init_as(&bed,
+                      &(struct shell_bed_chain){
+                          .validators = 1, .interval_ms = 5, .batch_blocks = 16, .writer = true});
+    bed.snapshot_blocks = 48;
+    bed.node[0].prune = 1;
+    shell_bed_start(&bed, 0);
+    shell_snapshot_path(bed.node[0].shell, from, "", until_served(1));
+    snprintf(to, sizeof to, "%.200s.snapshot-fetched", bed.node[3].database);
+    cr_assert_eq(node_snapshot_file_open(&a, from, NODE_SNAPSHOT_READ), TD_OK);
+    cr_assert_eq(node_snapshot_file_open(&b, to, NODE_SNAPSHOT_MAKE), TD_OK);
+    for (uint32_t p = 0; p < 2; p++) { /* head and headers */
+        cr_assert_eq(node_snapshot_file_get(a, p, bytes), TD_OK);
+        cr_assert_eq(
+            node_snapshot_file_put(b, p, td_bytes_of(bytes, node_snapshot_file_bytes(a, p))),
+            TD_OK);
+    }
+    node_snapshot_file_close(a);
+    node_snapshot_file_close(b);
+    bed.node[0].shell->snapshots->blocks = bed.snapshot_blocks;
+    SHELL_BED_UNTIL(&bed, 60,
+                    (node_shell_status(bed.node[0].shell, &status),
+                     status.oldest > 0 && access(from, F_OK) != 0));
+    bed.node[0].shell->snapshots->blocks = UINT64_MAX;
+    shell_bed_start(&bed, 3);
+    struct shell_fetch *f = &bed.node[3].shell->snapshots->fetch;
+    SHELL_BED_UNTIL(&bed, 30,
+                    (f->again_ns = 0, node_shell_exit_code(bed.node[3].shell) == NODE_SHELL_AGAIN));
+    cr_expect(fetched(3));
+}
+
 static bool votes_after(uint32_t i, uint64_t epoch)
 {
     struct node_shell_status s;
