@@ -88,6 +88,12 @@ static void review_accounts(const struct node_genesis *g, struct node_genesis_re
         if (exec_u256_u64_or_max(&g->accounts[i].balance) > 1u)
             note_reserved(g, r, "alloc", &g->accounts[i].addr);
     note_reserved(g, r, "feeVault", &g->params.fee_vault);
+    /* Exits.sol tells a request from L1 by a gas price below the base fee. */
+    a = node_genesis_account(g, &(struct td_addr){{0x42, [19] = 0x16}});
+    if (a != NULL && node_predeploy_is(a) && exec_u256_is_zero(&g->params.base_fee_min))
+        node_genesis_note(r, NODE_FINDING_UNSAFE,
+                          "baseFeeMin: at 0, the predeploys could withdraw to an L1 contract's "
+                          "alias, which nobody owns; make it 1 or more");
     if (g->development)
         return;
     for (uint32_t i = 0; i < NODE_GENESIS_PUBLISHED; i++) {

@@ -142,6 +142,10 @@ static bool is_on_wrong_layer(struct node_loss *out, const struct node_loss_chai
 bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
                      const struct td_addr *to)
 {
+    /* Founders may have put a contract of their own at another rollup's address. */
+    const struct node_reserved *r = node_reserved_of(to);
+    if (r != NULL && r->kind == NODE_RESERVED_FOREIGN && has_contract(chain, to))
+        return false;
     return is_ownerless(out, chain, to) || is_on_wrong_layer(out, chain, to) ||
            (is_bridged_token(chain, to) && lost(out, to, "a bridged token's contract", OWNED));
 }
@@ -264,13 +268,29 @@ bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *c
            is_on_wrong_layer(out, chain, to);
 }
 
+static bool is_event(const struct exec_log *log, const char *signature)
+{
+    struct td_hash topic;
+    td_keccak256(&topic, signature, strlen(signature));
+    return td_hash_eq(&topic, &log->topic[0]);
+}
+
 bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain,
                       const struct exec_log *log)
 {
-    static const uint8_t TRANSFER[] = {0xdd, 0xf2, 0x52, 0xad, 0x1b, 0xe2, 0xc8, 0x9b};
     struct td_addr to;
-    if (log->topic_count < 3u || memcmp(log->topic[0].b, TRANSFER, sizeof TRANSFER) != 0)
+    if (log->topic_count < 3u)
         return false;
     memcpy(to.b, log->topic[2].b + PADDING, TD_ADDR_BYTES);
-    return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
+    if (is_event(log, "Transfer(address,address,uint256)"))
+        return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
+    if (td_addr_eq(&log->addr, &EXEC_BRIDGE_ADDRESS)) /* its only event is Withdrawal */
+        return td_addr_is_zero(&chain->contract) && !chain->development
+                   ? lost(out, &log->addr, "a way out to L1, and this chain has no L1", NO_L1)
+                   : node_loss_on_l1(out, chain, &to);
+    if (!is(&log->addr, &chain->l1.l2_bridge) || log->topic_count < 4u ||
+        !is_event(log, "TokenWithdrawal(address,address,address,uint256)"))
+        return false;
+    memcpy(to.b, log->topic[3].b + PADDING, TD_ADDR_BYTES);
+    return node_loss_on_l1(out, chain, &to);
 }

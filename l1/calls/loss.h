@@ -38,6 +38,6 @@ bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chai
  * at a precompile's address, and calls that succeed may leave ether in any contract. */
 bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
                           const struct td_addr *to);
-/* The same for a contract's ERC-20 or ERC-721 transfer, by its log. */
+/* The same for a contract's ERC-20 or ERC-721 transfer, or its withdrawal, by the log. */
 bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain,
                       const struct exec_log *log);

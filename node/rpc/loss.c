@@ -62,27 +62,37 @@ bool node_rpc_loss_check_tx(struct node_rpc_call *c, const struct exec_tx *tx)
     return check(c, &state, tx, false);
 }
 
-/* The account as a run left it: it may have made the contract that it pays. */
+struct after {
+    const struct exec_state *run;
+    const struct exec_reader *before;
+};
+
+/* An account as a run left it: it may have made the contract that it pays. */
 static enum td_error account_after(void *self, const struct td_addr *addr, struct exec_account *out)
 {
-    const struct exec_state_account *a = self;
-    TD_ASSERT(td_addr_eq(addr, &a->addr));
-    *out = a->now;
-    return TD_OK;
+    const struct after *after = self;
+    for (uint32_t i = 0; i < exec_state_account_count(after->run); i++) {
+        const struct exec_state_account *a = exec_state_account_at(after->run, i);
+        if (td_addr_eq(addr, &a->addr)) {
+            *out = a->now;
+            return TD_OK;
+        }
+    }
+    return after->before->account(after->before->self, addr, out);
 }
 
 static void check_run(void *self, const struct exec_call_at *at, const struct exec_call_result *run)
 {
     struct node_rpc_call *c = self;
-    struct node_loss_chain chain = chain_of(c, at->reader);
+    struct after after = {.run = run->state, .before = at->reader};
+    const struct exec_reader state = {.self = &after, .account = account_after};
+    const struct node_loss_chain chain = chain_of(c, &state);
     struct node_loss loss;
     for (uint32_t i = 0; i < run->receipt.log_count && !c->done; i++)
         if (node_loss_of_log(&loss, &chain, &run->receipt.logs[i]))
             refuse(c, &loss, true);
     for (uint32_t i = 0; i < exec_state_account_count(run->state) && !c->done; i++) {
-        struct exec_state_account a = *exec_state_account_at(run->state, i);
-        const struct exec_reader after = {.self = &a, .account = account_after};
-        chain.state = &after;
+        const struct exec_state_account a = *exec_state_account_at(run->state, i);
         /* The fee vault is the founders' choice, and gets the tip of every transaction. */
         if (exec_u256_cmp(&a.now.balance, &a.original.balance) > 0 &&
             !td_addr_eq(&a.addr, &c->rpc->backend.genesis->params.fee_vault) &&

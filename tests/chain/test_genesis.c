@@ -437,6 +437,11 @@ Test(genesis, doubtful_files_load_with_findings)
           {"{", "{"}},
          "is a precompile, where nobody can spend",
          NODE_FINDING_WARNING},
+        {{{"\"alloc\":{",
+           "\"alloc\":{\"4200000000000000000000000000000000000016\":{\"code\":\"0x00\"},"},
+          {"\"baseFeeMin\":\"0x7\"", "\"baseFeeMin\":0"}},
+         "baseFeeMin: at 0",
+         NODE_FINDING_UNSAFE},
         {{{":31337", ":1"}, {"{", "{"}}, "mainnet", NODE_FINDING_WARNING},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {

@@ -383,6 +383,41 @@ Test(new_chain, tokens_for_nobody_are_refused)
     expect_verdicts(ROWS, COUNT(ROWS));
 }
 
+Test(old_chain, an_estimate_sees_where_contracts_withdraw)
+{
+    /* Passes its calldata and value on to 0x8001. */
+    static const char WALLET[] = "\"0x" CREATED "\":{\"code\":\"0x365f5f375f5f365f346180015af1\"}";
+    /* Logs TokenWithdrawal(0, 0, the word behind the selector). */
+    static const char LOGGER[] = "\"0x" L2_BRIDGE "\":{\"code\":\"0x6004355f5f7f"
+                                 "297c89b9493cedd61609c95723ac93bda70d8d00a3ceebe187ba836db2d84045"
+                                 "5f5fa4\"}";
+    struct row ether = {CREATED, 7, "withdraw(address)", {BRIDGE}, NULL};
+    struct row token = {L2_BRIDGE, 0, "f(address)", {BRIDGE}, NULL};
+    EXPECT_IN(simulate("eth_estimateGas", &ether, WALLET), "the bridge on L1");
+    EXPECT_IN(simulate("eth_estimateGas", &token, LOGGER), "the bridge on L1");
+    ether.words[0] = token.words[0] = FRIEND;
+    cr_expect_eq(simulate("eth_estimateGas", &ether, WALLET)[0], '"');
+    cr_expect_eq(simulate("eth_estimateGas", &token, LOGGER)[0], '"');
+}
+
+Test(old_chain, tokens_may_go_to_a_contract_at_a_listed_address)
+{
+    const struct row row = {
+        TOKEN, 0, TRANSFER, {"4200000000000000000000000000000000000011", "7"}, NULL};
+    cr_expect_eq(
+        simulate("eth_estimateGas", &row,
+                 "\"0x4200000000000000000000000000000000000011\":{\"code\":\"0x5b5b5b00\"}")[0],
+        '"');
+    /* A constructor mints to itself, at the address that the chain's contract has on L1. */
+    w.bed.genesis->contract = address(CREATED);
+    const char *answer =
+        rpc_call(&w, 0, "eth_estimateGas",
+                 "{\"from\":\"0x" SENDER
+                 "\",\"data\":\"0x305f7fddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a116"
+                 "28f55a4df523b3ef5f5fa360095ff3\"}");
+    cr_expect_eq(answer[0], '"', "%s", answer);
+}
+
 Test(old_chain, an_estimate_sees_what_contracts_pay)
 {
     /* Logs Transfer(0, the word behind the selector). */
