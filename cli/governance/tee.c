@@ -101,7 +101,8 @@ static bool read_quote(struct l1_session *s, struct node_quote_fields *fields,
     return good ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "%.200s: %s\nMake a quote on the machine: tandem attest --quote FILE", path,
-                        certified ? "the certified key did not sign it" : why);
+                        certified ? "it was altered, or the certified platform did not make it"
+                                  : why);
 }
 
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
@@ -109,7 +110,8 @@ bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
     struct node_quote_platform platform;
     struct node_quote_fields fields;
     struct abi_bytes16 tcb_svn;
-    struct td_hash key[2], previous;
+    struct td_hash key[2];
+    uint64_t previous = 0;
     struct node_l1_at at;
     struct td_addr factor;
     bool required;
@@ -119,9 +121,10 @@ bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
     memcpy(tcb_svn.b, fields.tcb_svn, sizeof tcb_svn.b);
     memcpy(key, platform.key.xy, sizeof key);
     const enum td_error err =
-        node_l1_view(&at, &factor, abi_tee_platform_keys(platform.id, &previous));
+        node_l1_view(&at, &factor, abi_tee_last_admission(platform.id, &previous));
     if (err == TD_OK) {
-        abi_tee_admit_platform_key(w, platform.id, key[0], key[1], tcb_svn, fields.qe_svn);
+        abi_tee_admit_platform_key(w, platform.id, previous, key[0], key[1], tcb_svn,
+                                   fields.qe_svn);
         return true;
     }
     if (err != TD_E_NOTFOUND)

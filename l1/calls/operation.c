@@ -45,9 +45,9 @@ static const struct function {
     {&ABI_TEE_ADMIT_MEASUREMENT, "trust TEEs with the measurement $0"},
     {&ABI_TEE_ADMIT_PLATFORM, "trust the TEE platform with the key $0 $1, from TCB version $2 and "
                               "quoting enclave version $3"},
-    {&ABI_TEE_ADMIT_PLATFORM_KEY,
-     "trust the TEE platform $0 with the key $1 $2 and no earlier one, from TCB version $3 and "
-     "quoting enclave version $4"},
+    {&ABI_TEE_ADMIT_PLATFORM_KEY, "trust the TEE platform $0 with the key $2 $3 in place of "
+                                  "admission $1, from TCB version $4 and "
+                                  "quoting enclave version $5"},
     {&ABI_TEE_REVOKE, "end TEE admission $0, and its keys"},
     {&ABI_TEE_SET_REQUIRED, "switch the TEE factor $1{on|off} for the chain $0"},
     {&ABI_TIMELOCK_GRANT_ROLE, "give $1 the role $0r"},

@@ -33,6 +33,7 @@ enum {
 };
 /* and in the quoting enclave's report. */
 enum { QE_ATTRIBUTES = 48, QE_SIGNER = 128, QE_PRODUCT = 256, QE_SVN = 258, QE_DATA = 320 };
+#define QE_DEBUG 2u /* among its attributes */
 #define MRTD_BYTES 48u
 #define QE_REPORT_BYTES ((size_t)QE_SIGNATURE - QE_REPORT)
 #define DER_BYTES_MAX 80u
@@ -147,22 +148,50 @@ static size_t signature_encode(uint8_t out[DER_BYTES_MAX], const uint8_t rs[64])
     return len > 0 ? (size_t)len : 0;
 }
 
-bool node_quote_is_from(struct td_bytes quote, const struct node_p256_key *platform)
+static bool is_signed(const uint8_t xy[64], const uint8_t rs[64], const uint8_t *message,
+                      size_t len)
 {
+    struct node_p256_key point;
     uint8_t der[DER_BYTES_MAX];
-    struct parts p;
-    if (!split(&p, quote))
-        return false;
-    const size_t len = signature_encode(der, p.signatures + QE_SIGNATURE);
-    EVP_PKEY *key = key_new(platform, NULL);
+    memcpy(point.xy, xy, sizeof point.xy);
+    const size_t der_len = signature_encode(der, rs);
+    EVP_PKEY *key = key_new(&point, NULL);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-    const bool good =
-        key != NULL && ctx != NULL &&
-        EVP_DigestVerifyInit(ctx, NULL, EVP_sha256(), NULL, key) == 1 &&
-        EVP_DigestVerify(ctx, der, len, p.signatures + QE_REPORT, QE_REPORT_BYTES) == 1;
+    const bool good = key != NULL && ctx != NULL &&
+                      EVP_DigestVerifyInit(ctx, NULL, EVP_sha256(), NULL, key) == 1 &&
+                      EVP_DigestVerify(ctx, der, der_len, message, len) == 1;
     EVP_MD_CTX_free(ctx);
     EVP_PKEY_free(key);
     return good;
+}
+
+/* Whether Intel's quoting enclave vouches for the attestation key.  The platform key signs the
+ * report of any enclave. */
+static bool binds_key(const uint8_t *signatures, size_t auth_len)
+{
+    const uint8_t *report = signatures + QE_REPORT;
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+    const bool hashed = ctx != NULL && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) == 1 &&
+                        EVP_DigestUpdate(ctx, signatures + KEY, CERTIFICATION_TYPE - KEY) == 1 &&
+                        EVP_DigestUpdate(ctx, signatures + AUTH, auth_len) == 1 &&
+                        EVP_DigestFinal_ex(ctx, hash, NULL) == 1;
+    EVP_MD_CTX_free(ctx);
+    return hashed && memcmp(report + QE_DATA, hash, sizeof hash) == 0 &&
+           memcmp(report + QE_SIGNER, INTEL_QE_SIGNER, sizeof INTEL_QE_SIGNER) == 0 &&
+           get_u16(report + QE_PRODUCT) == 2 && (report[QE_ATTRIBUTES] & QE_DEBUG) == 0;
+}
+
+bool node_quote_is_from(struct td_bytes quote, const struct node_p256_key *platform)
+{
+    struct node_quote_fields fields;
+    struct parts p;
+    if (!node_quote_read(&fields, quote) || !split(&p, quote))
+        return false;
+    const uint8_t *s = p.signatures;
+    return is_signed(platform->xy, s + QE_SIGNATURE, s + QE_REPORT, QE_REPORT_BYTES) &&
+           binds_key(s, get_u16(s + AUTH_LENGTH)) &&
+           is_signed(s + KEY, s + SIGNATURE, quote.ptr, (size_t)(s - quote.ptr));
 }
 
 static bool sign(uint8_t rs[64], EVP_PKEY *key, const uint8_t *message, size_t len)

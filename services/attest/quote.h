@@ -40,7 +40,7 @@ struct node_quote_fields {
 
 /* False: it is no such quote.  No signature is checked. */
 bool node_quote_read(struct node_quote_fields *out, struct td_bytes quote);
-/* Whether this platform key signed the report of the quoting enclave. */
+/* Whether the quote is unaltered and from Intel's quoting enclave on the platform with this key. */
 bool node_quote_is_from(struct td_bytes quote, const struct node_p256_key *platform);
 
 /* ---- the software platform.  Its key is published, so its quotes prove nothing. */

@@ -259,9 +259,7 @@ Test(quote, reads_each_report_type_of_version_5_whole_or_not_at_all)
     static const uint16_t SIZES[] = {584, 648, 885};
     static struct node_quote old;
     struct node_quote_fields expected, got;
-    struct node_p256_key platform;
-    cr_assert(node_quote_software(&old, (uint8_t[NODE_QUOTE_DATA_BYTES]){7}) &&
-              node_quote_software_key(&platform));
+    cr_assert(node_quote_software(&old, (uint8_t[NODE_QUOTE_DATA_BYTES]){7}));
     cr_assert(node_quote_read(&expected, td_bytes_of(old.bytes, old.len)));
     for (uint8_t i = 0; i < 3; i++) {
         uint8_t q[2000] = {
@@ -274,7 +272,6 @@ Test(quote, reads_each_report_type_of_version_5_whole_or_not_at_all)
         cr_assert(node_quote_read(&got, td_bytes_of(q, len)));
         cr_expect(got.checked_len == len && got.data[0] == 7 &&
                   td_hash_eq(&got.measurement, &expected.measurement));
-        cr_expect(node_quote_is_from(td_bytes_of(q, len), &platform));
         for (size_t cut = 0; cut < len; cut++)
             cr_assert_not(node_quote_read(&got, td_bytes_of(q, cut)));
         for (size_t at = 48; at < 54; at++) {
@@ -320,6 +317,12 @@ Test(certificates, a_recorded_quote_leads_to_intels_root)
     const struct td_bytes all = td_bytes_of(quote, len);
     cr_expect_eq(node_quote_platform(&key, all, JANUARY_2025, why), TD_OK, "%s", why);
     cr_expect(node_quote_is_from(all, &key.key));
+    /* Security versions, MRTD, the attestation key and the authentication data. */
+    for (const size_t *at = (const size_t[]){48, 184, 700, 1220, 0}; *at != 0; at++) {
+        quote[*at] ^= 1;
+        cr_expect_not(node_quote_is_from(all, &key.key), "byte %zu", *at);
+        quote[*at] ^= 1;
+    }
     struct td_hash id; /* the PPID as `openssl asn1parse` shows it */
     td_keccak256(&id, "\x08\x9d\xdf\xdb\x9c\x03\x59\xc8\x2a\x3b\xc7\x71\x92\x39\x57\x4e", 16);
     cr_expect(td_hash_eq(&key.id, &id));

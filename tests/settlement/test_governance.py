@@ -251,7 +251,7 @@ class Tee(Case):
     def test_a_platforms_new_key_ends_its_old_one(self):
         """The software platform's id is zero."""
         self.use_the_second_factor()
-        old = call_of("TeeFactor2", "admitPlatformKey", 0, 1, 2, 0, 0)
+        old = call_of("TeeFactor2", "admitPlatformKey", 0, 0, 1, 2, 0, 0)
         self.govern(["call", self.tandem("gov", "tee")["teeFactor"], "0x" + old.hex()])
         self.govern(["tee-platform", "software"])
         self.assertEqual(self.shown(), (False, [(2, "platform")]))

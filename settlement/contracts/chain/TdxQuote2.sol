@@ -61,8 +61,8 @@ library TdxQuote2 {
         ) revert TdxQuote.DebugQuote();
     }
 
-    /// @notice keccak(MRTD, RTMR0 to RTMR3): firmware, configuration, kernel and what it loaded. If the host has bound
-    /// service TDs to the machine, their hash follows: that is another thing to trust, and so another measurement.
+    /// @notice keccak(MRTD, RTMR0 to RTMR3): firmware, configuration, kernel and what it loaded. If the report names
+    /// service TDs, their hash follows. Safety does not rest on that: they serve migration, which must be off.
     function measurement(bytes calldata report) internal pure returns (bytes32) {
         bytes memory measured = bytes.concat(report[MRTD:MRTD + 48], report[RTMRS:REPORT_DATA]);
         if (report.length > SERVICE_TDS) {
@@ -75,12 +75,12 @@ library TdxQuote2 {
     /// @notice Whether TDX's security versions reach `least`, both when the machine started and now: an update does
     /// not undo what an older module has leaked.
     function reaches(bytes calldata report, bytes16 least) internal pure returns (bool) {
-        return allReach(bytes16(report), least)
-            && (report.length <= CURRENT_TCB_SVN || allReach(bytes16(report[CURRENT_TCB_SVN:]), least));
+        return _allReach(bytes16(report), least)
+            && (report.length <= CURRENT_TCB_SVN || _allReach(bytes16(report[CURRENT_TCB_SVN:]), least));
     }
 
     /// @notice Whether each of sixteen security versions is at least as given.
-    function allReach(bytes16 tcbSvn, bytes16 least) internal pure returns (bool) {
+    function _allReach(bytes16 tcbSvn, bytes16 least) private pure returns (bool) {
         for (uint256 i = 0; i < 16; ++i) {
             if (tcbSvn[i] < least[i]) return false;
         }

@@ -8,30 +8,29 @@ import {TeeFactor} from "./TeeFactor.sol";
 /// @notice TeeFactor cannot change: its code is part of the council's creation code, and so of the addresses that
 /// upgraded chains have. An admission by `admitPlatform` names no platform, so only `revoke` ends it.
 contract TeeFactor2 is TeeFactor {
-    /// keccak(x, y) of the key that was last admitted for a platform.
-    mapping(bytes32 platformId => bytes32) public platformKeys;
+    /// The number of a platform's latest admission, which may have ended; 0: none.
+    mapping(bytes32 platformId => uint64) public lastAdmission;
 
-    /// The platform is admitted with higher security versions.
-    error PlatformDowngrade(uint64 admission);
+    /// The platform has had another admission since this one was proposed.
+    error AdmissionOutdated(uint64 last);
 
     constructor(address governor_) TeeFactor(governor_) {}
 
     /// @notice Admit a platform's key, and end its previous one. The key changes with the microcode, and whoever
     /// broke the old microcode may have the old key.
     /// @param platformId keccak of the PPID in the key's certificate, which stays the same
-    function admitPlatformKey(bytes32 platformId, bytes32 x, bytes32 y, bytes16 tcbSvn, uint16 qeSvn) external {
+    /// @param previous   the platform's `lastAdmission`. Anybody may execute the timelock's operations, in any order,
+    /// and an older one must not undo a newer one.
+    function admitPlatformKey(bytes32 platformId, uint64 previous, bytes32 x, bytes32 y, bytes16 tcbSvn, uint16 qeSvn)
+        external
+    {
         if (msg.sender != governor) revert Unauthorized();
-        uint64 previous = admitted[platformKeys[platformId]];
-        if (previous != 0) {
-            // Anybody may execute the timelock's operations, in any order: an older one must not undo a newer one.
-            Admission storage p = admissions[previous];
-            if (TdxQuote2.allReach(p.tcbSvn, tcbSvn) && p.qeSvn >= qeSvn && (p.tcbSvn != tcbSvn || p.qeSvn != qeSvn)) {
-                revert PlatformDowngrade(previous);
-            }
-            _revoke(previous);
-        }
-        platformKeys[platformId] = _id(x, y);
+        if (previous != lastAdmission[platformId]) revert AdmissionOutdated(lastAdmission[platformId]);
+        // By its key, which `admitPlatform` may have admitted again under another number.
+        uint64 standing = previous == 0 ? 0 : admitted[_id(admissions[previous].x, admissions[previous].y)];
+        if (standing != 0) _revoke(standing);
         _admit(Admission(Kind.Platform, tcbSvn, qeSvn, x, y));
+        lastAdmission[platformId] = admissionCount;
     }
 
     /// @inheritdoc TeeFactor

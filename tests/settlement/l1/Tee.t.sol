@@ -356,8 +356,9 @@ contract Tee2Test is TeeTest {
         CHEATS.prank(address(council));
         CHEATS.etch(address(_factor), address(new TeeFactor2(GOVERNOR)).code);
         (uint256 x, uint256 y) = P256.publicKeyP256(PLATFORM);
+        uint64 previous = _second().lastAdmission("platform");
         CHEATS.prank(GOVERNOR);
-        _second().admitPlatformKey("platform", bytes32(x), bytes32(y), TCB_SVN, 4);
+        _second().admitPlatformKey("platform", previous, bytes32(x), bytes32(y), TCB_SVN, 4);
     }
 
     function _second() private view returns (TeeFactor2) {
@@ -415,27 +416,29 @@ contract Tee2Test is TeeTest {
     function test_a_platforms_new_key_ends_its_old_one_and_no_other() external {
         _register();
         CHEATS.prank(GOVERNOR);
-        _second().admitPlatformKey("another", "x1", "y", TCB_SVN, 4);
+        _second().admitPlatformKey("another", 0, "x1", "y", TCB_SVN, 4);
         require(_factor.valid(_key), "ended by another platform");
         CHEATS.prank(GOVERNOR);
-        _second().admitPlatformKey("platform", "x2", "y", hex"030005", 4);
+        _second().admitPlatformKey("platform", 1, "x2", "y", hex"030005", 4);
         _attested(TeeFactor.KeyRevoked.selector, _due());
         _refusedQuote(TeeFactor.UnknownPlatform.selector, _quote());
         require(_factor.admitted(keccak256(abi.encode(bytes32("x1"), bytes32("y")))) == 3, "the other one ended");
     }
 
-    function test_an_older_admission_does_not_replace_a_newer_one() external {
+    function test_an_older_operation_does_not_undo_a_newer_one_even_after_its_revocation() external {
         CHEATS.prank(GOVERNOR);
-        CHEATS.expectPartialRevert(TeeFactor2.PlatformDowngrade.selector);
-        _second().admitPlatformKey("platform", "x", "y", hex"030003", 4);
-        CHEATS.prank(GOVERNOR);
-        _factor.revoke(1);
-        CHEATS.prank(GOVERNOR);
-        _second().admitPlatformKey("platform", "x", "y", hex"030003", 4);
+        _second().admitPlatformKey("platform", 1, "new", "y", TCB_SVN, 4);
+        for (uint256 round = 0; round < 2; ++round) {
+            CHEATS.prank(GOVERNOR);
+            CHEATS.expectPartialRevert(TeeFactor2.AdmissionOutdated.selector);
+            _second().admitPlatformKey("platform", 1, "old", "y", TCB_SVN, 4);
+            CHEATS.prank(GOVERNOR);
+            _factor.revoke(uint64(3 - round));
+        }
     }
 
     function test_only_the_timelock_admits_a_platforms_key() external {
         CHEATS.expectRevert(TeeFactor.Unauthorized.selector);
-        _second().admitPlatformKey("platform", "x", "y", TCB_SVN, 4);
+        _second().admitPlatformKey("platform", 1, "x", "y", TCB_SVN, 4);
     }
 }
