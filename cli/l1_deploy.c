@@ -165,8 +165,9 @@ static int open_account(struct deploying *d)
         td_addr_print(made, &chain);
         if (!td_addr_eq(&chain, &c->genesis.contract))
             code = fail(d, NODE_EXIT_CONFIG,
-                        "the genesis file names the contract %s\nThis account would make %s", text,
-                        made);
+                        "the genesis file names the contract %s, and this account would make "
+                        "%s\nName the deployer's key: --sender FILE",
+                        text, made);
     }
     return code;
 }

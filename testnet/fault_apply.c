@@ -74,8 +74,8 @@ static int all_run(const struct testnet *t, uint64_t set, const struct node_cli 
         if (in(set, i) && !testnet_alive(&t->nodes[i]))
             return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                                  "n%" PRIu32 " does not run\nStart it: tandem testnet fault "
-                                 "restart n%" PRIu32,
-                                 i, i);
+                                 "restart n%" PRIu32 " --dir %s",
+                                 i, i, t->dir);
     return NODE_EXIT_OK;
 }
 
@@ -207,8 +207,8 @@ int testnet_fault_begin(struct testnet *t, struct testnet_fault *fault, const st
     if (code == NODE_EXIT_OK && !testnet_faults_add(&list, fault))
         code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "%u faults are active, and there is no room for more\nClear some: "
-                             "tandem testnet fault clear ID",
-                             TESTNET_FAULTS_MAX);
+                             "tandem testnet fault clear ID --dir %s",
+                             TESTNET_FAULTS_MAX, t->dir);
     if (code == NODE_EXIT_OK)
         code = act(t, fault, cli, err, bound);
     return code == NODE_EXIT_OK ? save(&list, t, cli, err) : code;
@@ -267,8 +267,9 @@ int testnet_fault_end(struct testnet *t, uint32_t id, const struct node_cli *cli
     }
     if (code == NODE_EXIT_OK)
         code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
-                             "no fault %" PRIu32 " is active\nWhich are: tandem testnet fault list",
-                             id);
+                             "no fault %" PRIu32
+                             " is active\nWhich are: tandem testnet fault list --dir %s",
+                             id, t->dir);
     return code;
 }
 

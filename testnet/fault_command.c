@@ -174,7 +174,7 @@ static int begin(struct fault_command *c, enum testnet_fault_kind kind)
         return code;
     fprintf(c->out, "fault %" PRIu32 ": ", f.id);
     testnet_fault_print(&f, c->out);
-    fprintf(c->out, "\nUndo: tandem testnet fault clear %" PRIu32 "\n", f.id);
+    fprintf(c->out, "\nUndo: tandem testnet fault clear %" PRIu32 " --dir %s\n", f.id, c->net.dir);
     return NODE_EXIT_OK;
 }
 

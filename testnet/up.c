@@ -518,9 +518,10 @@ static void print_table(const struct up *u)
         fprintf(u->out, "  L1    http://127.0.0.1:%-21u as n0 sees it, with the profile %s\n",
                 (unsigned)testnet_gateway_port(t, 0), testnet_profile(t->l1_profile)->name);
     if (t->has_l1 && testnet_profile(t->l1_profile)->checkpoints)
-        fputs("L1 finalizes a block after 13 to 19 minutes; skip that: tandem testnet fault l1 "
-              "mine 96\n",
-              u->out);
+        fprintf(u->out,
+                "L1 finalizes a block after 13 to 19 minutes; skip that: tandem testnet fault l1 "
+                "mine 96 --dir %s\n",
+                t->dir);
     if (t->upgrades)
         fprintf(u->out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",

@@ -75,9 +75,10 @@ static void report(struct shell_remote *r, const char *trouble)
     const struct td_log_field fields[] = {TD_LOG_STR("host", s->o.remote->signer.host),
                                           TD_LOG_U64("port", s->o.remote->signer.port),
                                           TD_LOG_STR("why", trouble)};
-    const char *hint = trouble == BEHIND
-                           ? "stop both; `tandem guard export` here, `tandem guard import` there"
-                           : "it follows the chain and signs again once the signer serves it";
+    const char *hint =
+        trouble == BEHIND
+            ? "stop both; `tandem guard export > FILE` here, `tandem guard import FILE` there"
+            : "it follows the chain and signs again once the signer serves it";
     td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
                                                 .mod = "signer",
                                                 .msg = "this node is without its remote signer",
