@@ -136,6 +136,11 @@ void store_chain_prune(struct store_chain *c, uint64_t height, uint32_t rows, ui
 TD_MUST_CHECK enum td_error store_chain_reader_open(struct store_chain_reader **out,
                                                     const char *path, const struct td_hash *genesis,
                                                     struct store_error *error);
+/* A reader, if store_chain_open would take the file but for its lock; else that function's error.
+ * Changes and leaves nothing on disk.  genesis NULL: any.  TD_E_NOTFOUND: it would be made. */
+TD_MUST_CHECK enum td_error store_chain_inspect(struct store_chain_reader **out, const char *path,
+                                                const struct td_hash *genesis,
+                                                struct store_error *error);
 /* Another connection to the file of `like`. */
 TD_MUST_CHECK enum td_error store_chain_reader_another(struct store_chain_reader **out,
                                                        const struct store_chain_reader *like,
@@ -253,6 +258,9 @@ TD_MUST_CHECK enum td_error store_chain_remove(const char *path, struct store_er
  * beside it: then it was not closed whole. */
 TD_MUST_CHECK enum td_error store_chain_replace(const char *path, const char *with,
                                                 struct store_error *error);
+/* What that would return, but for TD_E_BUSY, without doing it. */
+TD_MUST_CHECK enum td_error store_chain_may_replace(const char *path, const char *with,
+                                                    struct store_error *error);
 /* Which genesis a file is of; errors as store_chain_reader_open. */
 TD_MUST_CHECK enum td_error store_chain_identity(const char *path, struct td_hash *genesis,
                                                  struct store_error *error);

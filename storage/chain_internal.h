@@ -133,6 +133,17 @@ int store_sql_finish(sqlite3_stmt *q);
 /* "SELECT columns, sum FROM table tail", kept prepared. */
 int store_sql_select(sqlite3 *db, sqlite3_stmt **q, enum store_table table, const char *tail);
 
+/* ---- inspect.c */
+
+/* Whether the file has a write-ahead log: it is open, or was not closed. */
+bool store_has_log(const char *path);
+/* Whether this user may write the file, its side files and its folder.  TD_E_NOTFOUND: there is no
+ * such folder.  TD_E_IO. */
+TD_MUST_CHECK enum td_error store_check_access(const char *path, struct store_error *error);
+/* That, and a read-only connection that takes no lock from a writer and leaves no file behind. */
+TD_MUST_CHECK enum td_error store_sql_inspect(sqlite3 **db, const char *path,
+                                              struct store_error *error);
+
 /* ---- chain_log.c */
 
 #define STORE_LOG_BYTES (96 << 10) /* SQLite's file layer takes less than 128 KiB at a time */
@@ -200,6 +211,7 @@ struct store_chain_reader {
     sqlite3_stmt *begin, *end;
     sqlite3_stmt *q[STORE_Q_END]; /* NULL: the file has no such table */
     int tables_end;               /* of the file's version */
+    bool alone;                   /* as it was opened */
     bool reading;                 /* in a transaction of the caller's or ours */
 };
 

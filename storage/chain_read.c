@@ -59,6 +59,7 @@ enum td_error store_reader_open(struct store_chain_reader **out, const char *pat
         free(r);
         return store_fail(error, TD_E_NOMEM, path, "out of memory");
     }
+    r->alone = alone;
     int flags = SQLITE_OPEN_READONLY | (alone ? SQLITE_OPEN_URI : 0);
     enum td_error err = store_sql_open(&r->db, path, flags, error);
     if (err == TD_OK)
@@ -87,7 +88,8 @@ enum td_error store_chain_reader_another(struct store_chain_reader **out,
                                          const struct store_chain_reader *like,
                                          struct store_error *error)
 {
-    return store_chain_reader_open(out, like->path, NULL, error);
+    struct td_hash found;
+    return store_reader_open(out, like->path, NULL, like->alone, &found, error);
 }
 
 void store_chain_reader_close(struct store_chain_reader *r)

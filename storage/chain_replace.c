@@ -47,7 +47,8 @@ static bool has_more(const char *path, const char *with)
         return false;
     if (store_reader_open(&a, with, NULL, true, &genesis, &ignored) != TD_OK)
         return true; /* whatever `path` is, this is no better */
-    enum td_error err = store_reader_open(&b, path, &genesis, false, &same, &ignored);
+    enum td_error err =
+        store_reader_open(&b, path, &genesis, !store_has_log(path), &same, &ignored);
     bool more = err == TD_E_RANGE || err == TD_E_UNSUPPORTED;
     if (err == TD_OK)
         more = store_chain_heights(a, &final, &new) != TD_OK ||
@@ -57,20 +58,28 @@ static bool has_more(const char *path, const char *with)
     return more;
 }
 
-enum td_error store_chain_replace(const char *path, const char *with, struct store_error *error)
+enum td_error store_chain_may_replace(const char *path, const char *with, struct store_error *error)
 {
-    char log[PATH_MAX];
-    int lock;
     if (access(with, F_OK) != 0)
         return store_fail(error, TD_E_NOTFOUND, with, "it is not there");
-    if ((size_t)snprintf(log, sizeof log, "%s-wal", with) >= sizeof log || access(log, F_OK) == 0)
+    if (store_has_log(with))
         return store_fail(error, TD_E_IO, with, "it was not closed whole");
+    return has_more(path, with)
+               ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it")
+               : TD_OK;
+}
+
+enum td_error store_chain_replace(const char *path, const char *with, struct store_error *error)
+{
+    int lock;
+    if (access(with, F_OK) != 0) /* the usual case, which needs no lock */
+        return store_fail(error, TD_E_NOTFOUND, with, "it is not there");
     enum td_error err = store_lock_take(&lock, path, error);
     if (err != TD_OK)
         return err;
-    err = has_more(path, with)
-              ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it")
-              : remove_parts(path, error);
+    err = store_chain_may_replace(path, with, error);
+    if (err == TD_OK)
+        err = remove_parts(path, error);
     if (err == TD_OK && (td_folder_sync(path) != 0 || td_file_rename(with, path) != 0))
         err = store_fail(error, TD_E_IO, path, "cannot put it in place: %s", strerror(errno));
     close(lock);

@@ -10,3 +10,10 @@ enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const
     return store_fail(error, TD_E_UNSUPPORTED, "on PostgreSQL",
                       "this program was built without libpq; build it with -Dqueue=enabled");
 }
+
+enum td_error store_jobs_check_server(const char *url, const char *schema,
+                                      struct store_error *error)
+{
+    struct store_jobs *none;
+    return store_jobs_connect(&none, url, schema, false, NULL, error);
+}

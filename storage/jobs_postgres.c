@@ -409,18 +409,21 @@ static enum td_error migrate(struct store_jobs *jobs, struct store_error *error)
     return store_call_end(&call);
 }
 
-static enum td_error identify(struct store_jobs *jobs, bool create, struct store_error *error)
+enum opening { OPEN_CHECK, OPEN_EXISTING, OPEN_CREATE };
+
+static enum td_error identify(struct store_jobs *jobs, enum opening how, struct store_error *error)
 {
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
     uint64_t version = read_version(&call);
-    if (version == 0 && !create)
+    if (version == 0 && how != OPEN_CREATE)
         store_call_fail(&call, TD_E_NOTFOUND, "it has no job store");
     enum td_error err = store_call_end(&call);
-    return err == TD_OK && version < STORE_JOBS_VERSION ? migrate(jobs, error) : err;
+    return err == TD_OK && how != OPEN_CHECK && version < STORE_JOBS_VERSION ? migrate(jobs, error)
+                                                                             : err;
 }
 
-enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const char *schema,
-                                 bool create, const struct td_clock *clock,
+static enum td_error open_server(struct store_jobs **out, const char *url, const char *schema,
+                                 enum opening how, const struct td_clock *clock,
                                  struct store_error *error)
 {
     *out = NULL;
@@ -440,10 +443,26 @@ enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const
     if (clock != NULL)
         s->jobs.clock = *clock;
     td_url_redact(s->jobs.name, sizeof s->jobs.name, td_bytes_of_text(url));
-    enum td_error err = identify(&s->jobs, create, error);
+    enum td_error err = identify(&s->jobs, how, error);
     if (err == TD_OK)
         *out = &s->jobs;
     else
         server_close(&s->jobs);
+    return err;
+}
+
+enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const char *schema,
+                                 bool create, const struct td_clock *clock,
+                                 struct store_error *error)
+{
+    return open_server(out, url, schema, create ? OPEN_CREATE : OPEN_EXISTING, clock, error);
+}
+
+enum td_error store_jobs_check_server(const char *url, const char *schema,
+                                      struct store_error *error)
+{
+    struct store_jobs *jobs;
+    const enum td_error err = open_server(&jobs, url, schema, OPEN_CHECK, NULL, error);
+    store_jobs_close(jobs);
     return err;
 }

@@ -231,23 +231,37 @@ static void hash_of(sqlite3_context *context, int count, sqlite3_value **values)
     sqlite3_result_blob(context, hash.b, TD_HASH_BYTES, SQLITE_TRANSIENT);
 }
 
-static int identify(sqlite3 *db, bool create)
+static int read_version(sqlite3 *db, bool create, int64_t *version)
 {
-    int64_t application = 0, version = 0;
-    int rc = store_sql_run(db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
+    int64_t application = 0;
+    int rc = store_sql_number(db, "PRAGMA application_id", &application);
     if (rc == SQLITE_OK)
-        rc = store_sql_number(db, "PRAGMA application_id", &application);
-    if (rc == SQLITE_OK)
-        rc = store_sql_number(db, "PRAGMA user_version", &version);
+        rc = store_sql_number(db, "PRAGMA user_version", version);
     if (rc != SQLITE_OK)
         return rc;
-    bool fresh = version == 0 && application == 0 && create;
+    bool fresh = *version == 0 && application == 0 && create;
     if (application != APPLICATION && !fresh)
         return SQLITE_NOTADB;
-    if (version > (int64_t)STORE_JOBS_VERSION)
-        return SQLITE_RANGE;
-    if (version == (int64_t)STORE_JOBS_VERSION)
-        return SQLITE_OK;
+    return *version > (int64_t)STORE_JOBS_VERSION ? SQLITE_RANGE : SQLITE_OK;
+}
+
+static enum td_error refusal(struct store_error *error, const char *path, sqlite3 *db, int rc)
+{
+    if (rc == SQLITE_NOTADB)
+        return store_fail(error, TD_E_RANGE, path, "not a job store");
+    if (rc == SQLITE_RANGE)
+        return store_fail(error, TD_E_UNSUPPORTED, path, "made by a newer version; use that one");
+    return rc == SQLITE_OK ? TD_OK : store_sql_fail(error, path, db, rc);
+}
+
+static int identify(sqlite3 *db, bool create)
+{
+    int64_t version = 0;
+    int rc = store_sql_run(db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
+    if (rc == SQLITE_OK)
+        rc = read_version(db, create, &version);
+    if (rc != SQLITE_OK || version == (int64_t)STORE_JOBS_VERSION)
+        return rc;
     rc = sqlite3_create_function(db, "hash_of", 2, SQLITE_UTF8, NULL, hash_of, NULL, NULL);
     return rc == SQLITE_OK ? store_schema_migrate(db, MIGRATIONS, STORE_JOBS_VERSION) : rc;
 }
@@ -266,14 +280,7 @@ enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool cr
     if (err == TD_OK) {
         sqlite3_limit(file->db, SQLITE_LIMIT_LENGTH, (int)(STORE_JOB_BYTES_MAX + (1u << 20)));
         sqlite3_wal_hook(file->db, on_commit, file);
-        int rc = identify(file->db, create);
-        if (rc == SQLITE_NOTADB)
-            err = store_fail(error, TD_E_RANGE, path, "not a job store");
-        else if (rc == SQLITE_RANGE)
-            err =
-                store_fail(error, TD_E_UNSUPPORTED, path, "made by a newer version; use that one");
-        else if (rc != SQLITE_OK)
-            err = store_sql_fail(error, path, file->db, rc);
+        err = refusal(error, path, file->db, identify(file->db, create));
     }
     if (err != TD_OK) {
         file_close(&file->jobs);
@@ -281,4 +288,19 @@ enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool cr
     }
     *out = &file->jobs;
     return TD_OK;
+}
+
+enum td_error store_jobs_check_file(const char *path, struct store_error *error)
+{
+    sqlite3 *db;
+    int64_t version = 0, sum;
+    enum td_error err = store_sql_inspect(&db, path, error);
+    if (err != TD_OK)
+        return err;
+    int rc = read_version(db, true, &version);
+    if (rc == SQLITE_OK && version > 0) /* reads every job, but no input or proof */
+        rc = store_sql_number(db, "SELECT total(kind) FROM jobs", &sum);
+    err = refusal(error, path, db, rc);
+    sqlite3_close(db);
+    return err;
 }

@@ -156,8 +156,35 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
     return rc == SQLITE_OK ? TD_OK : store_sql_fail(error, o->path, o->db, rc);
 }
 
-enum td_error store_outbox_open(struct store_outbox **out, const char *path,
-                                const struct store_outbox_owner *owner, struct store_error *error)
+static enum td_error attach_file(struct store_outbox *o, struct store_error *error)
+{
+    const enum td_error err = store_lock_take(&o->lock, o->path, error);
+    return err != TD_OK
+               ? err
+               : store_sql_open(&o->db, o->path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, error);
+}
+
+static enum td_error attach_copy(struct store_outbox *o, struct store_error *error)
+{
+    sqlite3 *file;
+    enum td_error err = store_sql_inspect(&file, o->path, error);
+    if (err == TD_OK)
+        err = store_sql_open(&o->db, ":memory:", SQLITE_OPEN_READWRITE, error);
+    if (err == TD_OK) {
+        sqlite3_backup *copy = sqlite3_backup_init(o->db, "main", file, "main");
+        const int rc = copy == NULL ? SQLITE_NOMEM : sqlite3_backup_step(copy, -1);
+        (void)sqlite3_backup_finish(copy);
+        if (rc != SQLITE_DONE)
+            err = store_sql_fail(error, o->path, file, rc);
+    }
+    sqlite3_close(file);
+    return err;
+}
+
+static enum td_error open_by(struct store_outbox **out, const char *path,
+                             const struct store_outbox_owner *owner,
+                             enum td_error (*attach)(struct store_outbox *, struct store_error *),
+                             struct store_error *error)
 {
     struct store_outbox *o = calloc(1, sizeof *o);
     *out = NULL;
@@ -167,9 +194,7 @@ enum td_error store_outbox_open(struct store_outbox **out, const char *path,
         free(o);
         return store_fail(error, TD_E_NOMEM, path, "out of memory");
     }
-    enum td_error err = store_lock_take(&o->lock, path, error);
-    if (err == TD_OK)
-        err = store_sql_open(&o->db, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, error);
+    enum td_error err = attach(o, error);
     if (err == TD_OK)
         err = identify(o, owner, error);
     if (err == TD_OK)
@@ -177,6 +202,19 @@ enum td_error store_outbox_open(struct store_outbox **out, const char *path,
     else
         store_outbox_close(o);
     return err;
+}
+
+enum td_error store_outbox_open(struct store_outbox **out, const char *path,
+                                const struct store_outbox_owner *owner, struct store_error *error)
+{
+    return open_by(out, path, owner, attach_file, error);
+}
+
+enum td_error store_outbox_open_copy(struct store_outbox **out, const char *path,
+                                     const struct store_outbox_owner *owner,
+                                     struct store_error *error)
+{
+    return open_by(out, path, owner, attach_copy, error);
 }
 
 void store_outbox_close(struct store_outbox *o)
@@ -258,8 +296,9 @@ enum td_error store_outbox_summarize(struct store_outbox_summary *out, const cha
     sqlite3 *db;
     int64_t version = 0;
     *out = (struct store_outbox_summary){.version = 0};
-    /* Writable, so that SQLite can recover a log and removes the side files that it makes. */
-    enum td_error err = store_sql_open(&db, path, SQLITE_OPEN_READWRITE, error);
+    /* Writable without a log, so that SQLite removes the side files that it makes. */
+    const int flags = store_has_log(path) ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE;
+    enum td_error err = store_sql_open(&db, path, flags, error);
     if (err != TD_OK)
         return err;
     int rc = store_sql_number(db, "PRAGMA user_version", &version);

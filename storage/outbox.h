@@ -82,6 +82,11 @@ struct store_outbox;
 TD_MUST_CHECK enum td_error store_outbox_open(struct store_outbox **out, const char *path,
                                               const struct store_outbox_owner *owner,
                                               struct store_error *error);
+/* The same on a copy in memory, also beside the process that has the file, which stays as it is.
+ * TD_E_NOTFOUND: there is none. */
+TD_MUST_CHECK enum td_error store_outbox_open_copy(struct store_outbox **out, const char *path,
+                                                   const struct store_outbox_owner *owner,
+                                                   struct store_error *error);
 /* NULL is allowed. */
 void store_outbox_close(struct store_outbox *o);
 

@@ -44,6 +44,18 @@ enum td_error node_archive_open(const char *dir)
     return td_folder_sync(path) == 0 && td_folder_sync(dir) == 0 ? TD_OK : TD_E_IO;
 }
 
+bool node_archive_writable(char *path, size_t cap, const char *dir)
+{
+    const size_t count = sizeof KINDS / sizeof KINDS[0];
+    for (size_t i = 0; i <= count; i++) {
+        /* With the slash, a plain file is ENOTDIR. */
+        snprintf(path, cap, "%s/%s%s", dir, i == 0 ? "" : KINDS[i - 1u], i == 0 ? "" : "/");
+        if (access(path, R_OK | W_OK | X_OK) != 0 && errno != ENOENT)
+            return false;
+    }
+    return true;
+}
+
 /* ---- whole files */
 
 static enum td_error put(const char *dir, enum kind kind, uint64_t number,

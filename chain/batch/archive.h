@@ -60,6 +60,9 @@ struct node_archive_proof {
 
 /* Make the folders.  TD_E_IO. */
 TD_MUST_CHECK enum td_error node_archive_open(const char *dir);
+/* Whether those of them that exist can be written.  If not, path[cap] names one and errno says why.
+ */
+bool node_archive_writable(char *path, size_t cap, const char *dir);
 
 /* TD_E_IO: the disk is full, or not there. */
 TD_MUST_CHECK enum td_error node_archive_put_block(const char *dir, uint64_t height,

@@ -145,6 +145,8 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
     const struct node_state_options state = {options->cache_bytes, options->keep_history};
     struct node_chain_point at;
     enum td_error err = read_point(&at, reader);
+    if (err == TD_E_NOTFOUND && writer == NULL)
+        return TD_E_CANCELLED;
     if (err == TD_E_NOTFOUND && (err = node_chain_first_state(c->genesis, writer, error)) == TD_OK)
         err = read_point(&at, reader);
     if (err != TD_OK)
@@ -153,6 +155,8 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
                    : fail(error, err, "chain database, the state's cursor: %s", td_error_text(err));
     const struct exec_tree_head head = {at.cursor.tree_root, at.cursor.leaf_count};
     err = node_state_open(&c->state, &state, reader, &head, error);
+    if (err == TD_E_NOTFOUND && writer == NULL)
+        return TD_E_CANCELLED;
     if (err == TD_E_NOTFOUND) {
         error->text[0] = '\0';
         err = node_chain_migrate(options, &at.cursor, writer, reader, error);
@@ -189,6 +193,8 @@ static enum td_error switch_history(struct node_chain *c, bool on, struct store_
     const struct exec_cursor *cursor = &c->ledger.cursor;
     uint8_t from[sizeof(uint64_t)], point[NODE_CURSOR_BYTES_MAX];
     struct td_writer w;
+    if (writer == NULL)
+        return TD_OK;
     const enum td_error err = store_chain_begin(writer);
     if (err != TD_OK)
         return fail(error, err, "chain database: %s", td_error_text(err));
@@ -237,7 +243,7 @@ static enum td_error open_pack(struct node_chain *c, const struct node_chain_opt
     const enum td_error err = node_pack_load(&c->pack, &c->ledger.cursor, reader);
     if (err == TD_E_IO)
         return fail(error, err, "the newest blocks' data cannot be read or written in %.130s",
-                    c->archive);
+                    options->archive);
     return err == TD_OK ? TD_OK
                         : fail(error, err,
                                "chain database, the newest blocks' data for L1: %s.\n"
@@ -262,9 +268,10 @@ enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
-enum td_error node_chain_open(struct node_chain **out, const struct node_chain_options *options,
-                              struct store_chain *writer, struct store_chain_reader *reader,
-                              struct store_error *error)
+/* `writer` NULL, and `in_use`: see node_chain_check. */
+static enum td_error open_chain(struct node_chain **out, const struct node_chain_options *options,
+                                struct store_chain *writer, struct store_chain_reader *reader,
+                                bool in_use, struct store_error *error)
 {
     struct td_arena arena = {.base = NULL};
     *out = NULL;
@@ -275,7 +282,7 @@ enum td_error node_chain_open(struct node_chain **out, const struct node_chain_o
     enum td_error err = TD_OK;
     if (options->paranoid)
         err = node_paranoid_new(&c->paranoid, options->guest, error);
-    c->archive = options->archive;
+    c->archive = writer != NULL ? options->archive : NULL;
     c->runs = options->paranoid || (options->archive != NULL && options->archive_runs);
     c->ledger.hints = c->runs;
     if (err == TD_OK && c->archive != NULL && node_archive_open(c->archive) != TD_OK)
@@ -287,13 +294,13 @@ enum td_error node_chain_open(struct node_chain **out, const struct node_chain_o
     if (err == TD_OK && store_chain_item(reader, NODE_ITEM_REBUILD, &arena, &unfinished) == TD_OK)
         err = fail(error, TD_E_BUSY,
                    "its rebuild from L1 is not finished.\nRun tandem rebuild --from-l1 again.");
-    if (err == TD_OK)
+    if (err == TD_OK && !in_use)
         err = open_state(c, options, writer, reader, error);
-    if (err == TD_OK)
+    if (err == TD_OK && !in_use)
         err = check_block(c, reader, &arena, error);
     if (err == TD_OK)
         err = open_history(c, options, writer, reader, &arena, error);
-    if (err == TD_OK && c->archive != NULL)
+    if (err == TD_OK && options->archive != NULL && !in_use)
         err = open_pack(c, options, reader, error);
     td_mem_arena_free(&arena);
     if (err != TD_OK) {
@@ -303,6 +310,23 @@ enum td_error node_chain_open(struct node_chain **out, const struct node_chain_o
     atomic_store(&c->executed, c->ledger.cursor.number);
     *out = c;
     return TD_OK;
+}
+
+enum td_error node_chain_open(struct node_chain **out, const struct node_chain_options *options,
+                              struct store_chain *writer, struct store_chain_reader *reader,
+                              struct store_error *error)
+{
+    return open_chain(out, options, writer, reader, false, error);
+}
+
+enum td_error node_chain_check(const struct node_chain_options *options,
+                               struct store_chain_reader *reader, bool in_use,
+                               struct store_error *error)
+{
+    struct node_chain *c;
+    const enum td_error err = open_chain(&c, options, NULL, reader, in_use, error);
+    node_chain_close(c);
+    return err;
 }
 
 /* ---- the state */

@@ -77,6 +77,13 @@ TD_MUST_CHECK enum td_error node_chain_open(struct node_chain **out,
                                             struct store_error *error);
 void node_chain_close(struct node_chain *c);
 
+/* What node_chain_open would say, by the same code; nothing is written.
+ * TD_E_CANCELLED: no fault up to where a state would be built or converted.  With `in_use`,
+ * when another process writes the database, the state is left out. */
+TD_MUST_CHECK enum td_error node_chain_check(const struct node_chain_options *options,
+                                             struct store_chain_reader *reader, bool in_use,
+                                             struct store_error *error);
+
 /* Whether all leaves in the database hash to its cursor's root (node_state_verify).  A database
  * without a state, or with one of version 1, passes: opening checks that. */
 TD_MUST_CHECK enum td_error node_chain_verify(struct store_chain_reader *r,

@@ -143,7 +143,8 @@ enum td_error node_pack_load(struct node_pack *p, const struct exec_cursor *curs
                              struct store_chain_reader *reader)
 {
     /* Files come first: the database may be another node's backup, without rows or witnesses. */
-    const enum td_error in_file = node_archive_split(p->dir, cursor->number);
+    const enum td_error in_file =
+        p->dir == NULL ? TD_E_NOTFOUND : node_archive_split(p->dir, cursor->number);
     if (in_file != TD_E_NOTFOUND && in_file != TD_E_CORRUPT)
         return in_file;
     const size_t size = 2u * ROW_BYTES_MAX;
@@ -154,7 +155,7 @@ enum td_error node_pack_load(struct node_pack *p, const struct exec_cursor *curs
     td_arena_init(&arena, memory, size);
     const enum td_error err = load_rows(p, cursor, reader, &arena);
     free(memory);
-    if (err != TD_OK)
+    if (err != TD_OK || p->dir == NULL)
         p->open.count = 0;
     return err;
 }

@@ -27,7 +27,7 @@ struct node_pack {
 };
 
 /* The pack that was open after the cursor's block, unless a file has that block.  Close *p after
- * any result.  TD_E_CORRUPT, TD_E_NOMEM, TD_E_IO. */
+ * any result.  Without p->dir the rows are only checked.  TD_E_CORRUPT, TD_E_NOMEM, TD_E_IO. */
 TD_MUST_CHECK enum td_error node_pack_load(struct node_pack *p, const struct exec_cursor *cursor,
                                            struct store_chain_reader *reader);
 /* Also writes the open pack, so that a stopped node's archive is whole without its database. */

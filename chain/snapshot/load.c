@@ -322,6 +322,17 @@ enum td_error node_snapshot_adopt(const char *path, struct store_error *error)
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
+enum td_error node_snapshot_successor(char *out, size_t cap, const char *path,
+                                      struct store_error *error)
+{
+    char loading[PATH_MAX], loaded[PATH_MAX];
+    const enum td_error err = names_of(path, loading, loaded)
+                                  ? store_chain_may_replace(path, loaded, error)
+                                  : TD_E_NOTFOUND;
+    (void)snprintf(out, cap, "%s", err == TD_OK ? loaded : path);
+    return err == TD_E_NOTFOUND || err == TD_E_EXISTS ? TD_OK : err;
+}
+
 enum td_error node_snapshot_forget(const char *path, struct store_error *error)
 {
     char loading[PATH_MAX], loaded[PATH_MAX];

@@ -27,5 +27,9 @@ TD_MUST_CHECK enum td_error node_snapshot_load(const char *file, const char *pat
 /* PATH.loaded, if there is one, becomes PATH; where PATH has more (store_chain_replace), it goes
  * instead.  Nobody may have PATH open.  TD_E_IO. */
 TD_MUST_CHECK enum td_error node_snapshot_adopt(const char *path, struct store_error *error);
+/* Fills out[cap] with the name that the file at PATH after node_snapshot_adopt has now.  Changes
+ * nothing.  TD_E_IO as there. */
+TD_MUST_CHECK enum td_error node_snapshot_successor(char *out, size_t cap, const char *path,
+                                                    struct store_error *error);
 /* PATH.loaded goes: the operator put another database in place.  TD_E_BUSY, TD_E_IO. */
 TD_MUST_CHECK enum td_error node_snapshot_forget(const char *path, struct store_error *error);

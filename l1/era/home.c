@@ -44,20 +44,28 @@ static void database_path(char out[NODE_PATH_BYTES], const struct node_era_home 
     node_cli_path(out, h->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
 }
 
-/* `over`: L1 is known to have left what the database continues. */
-static void look(struct node_era_home *h, bool over)
+static bool read_tip(struct node_era_tip *tip, const struct node_era_home *h,
+                     struct store_chain_reader *reader)
 {
-    struct node_genesis *g = h->genesis;
     char path[NODE_PATH_BYTES];
     struct store_error ignored;
+    if (reader != NULL)
+        return node_era_tip_of(tip, h->genesis, reader, &ignored) == TD_OK;
+    database_path(path, h);
+    return node_snapshot_adopt(path, &ignored) == TD_OK &&
+           node_era_tip_read(tip, h->genesis, path, &ignored) == TD_OK;
+}
+
+/* `over`: L1 is known to have left what the database continues.  `reader` NULL: the home's. */
+static void look(struct node_era_home *h, bool over, struct store_chain_reader *reader)
+{
+    struct node_genesis *g = h->genesis;
     struct node_era_tip tip;
     h->behind = over;
     load_era(h);
     h->at = (struct node_l1_era_news){.number = g->era.start.number};
-    database_path(path, h);
     /* The node reports what cannot be opened. */
-    if (td_addr_is_zero(&g->contract) || node_snapshot_adopt(path, &ignored) != TD_OK ||
-        node_era_tip_read(&tip, g, path, &ignored) != TD_OK)
+    if (td_addr_is_zero(&g->contract) || !read_tip(&tip, h, reader))
         return;
     const bool rebuilt = is_rebuilt(&tip, &g->era);
     h->behind = h->behind || tip.mark.era != h->at.number;
@@ -69,7 +77,12 @@ static void look(struct node_era_home *h, bool over)
 
 void node_era_home_look(struct node_era_home *h)
 {
-    look(h, false);
+    look(h, false, NULL);
+}
+
+void node_era_home_inspect(struct node_era_home *h, struct store_chain_reader *reader)
+{
+    look(h, false, reader);
 }
 
 /* ---- following L1 */
@@ -165,7 +178,7 @@ enum td_error node_era_home_follow(struct node_era_home *h, struct store_error *
     if (err == TD_OK)
         err = move_database(h, &l1, &news, error);
     l1_rpc_free(l1.rpc);
-    look(h, over && err != TD_OK);
+    look(h, over && err != TD_OK, NULL);
     if (err == TD_OK)
         h->at = news;
     return err;

@@ -13,7 +13,7 @@
 #include "chain/genesis/genesis.h"
 #include "home/options.h"
 #include "l1/calls/l1.h"
-#include "storage/guard.h"
+#include "storage/chain.h"
 
 #define NODE_ERA_RETURNING ".returning"
 
@@ -30,6 +30,9 @@ struct node_era_home {
 
 /* Sets genesis->era to what the home's files allow a node to do; needs no L1. */
 void node_era_home_look(struct node_era_home *h);
+
+/* The same by the database of `reader`; no file is changed. */
+void node_era_home_inspect(struct node_era_home *h, struct store_chain_reader *reader);
 
 /* Brings the home to the era in L1's newest final block, then looks at it.  After an error the
  * database is as it was, and a node on it only answers requests if its era is over. */

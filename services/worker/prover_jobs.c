@@ -105,6 +105,16 @@ int prover_store_open(struct node_worker *c, bool create, struct store_jobs **jo
     return err == TD_OK ? NODE_EXIT_OK : prover_store_failed(c, err, &error);
 }
 
+enum td_error prover_store_check(const struct node_config *options, const char *home,
+                                 struct store_error *error)
+{
+    char path[NODE_PATH_BYTES];
+    const char *queue = node_config_text(options, NODE_OPT_PROVER_QUEUE);
+    snprintf(path, sizeof path, "%s/%s", home, CURRENT.file);
+    return strcmp(queue, "sqlite") == 0 ? store_jobs_check_file(path, error)
+                                        : store_jobs_check_server(queue, CURRENT.schema, error);
+}
+
 /* ---- add, retry */
 
 /* The key covers an image's text, the image root its data. */

@@ -97,6 +97,9 @@ int prover_work(struct node_worker *c);
 
 /* The job store that prover.queue names. */
 int prover_store_open(struct node_worker *c, bool create, struct store_jobs **jobs);
+/* Whether it would open; changes nothing.  TD_E_NOTFOUND: it would be made. */
+TD_MUST_CHECK enum td_error prover_store_check(const struct node_config *options, const char *home,
+                                               struct store_error *error);
 /* The one that release 0.1 kept there, for reading; NULL without one.  Its workers lease jobs of
  * any kind, so this release's jobs are elsewhere, under higher ids. */
 struct store_jobs *prover_store_open_old(struct node_worker *c);

@@ -277,6 +277,26 @@ enum td_error l1_sender_open(struct l1_sender **out, const struct l1_sender_conf
     return err;
 }
 
+enum td_error l1_sender_check(const char *path, const struct store_outbox_owner *owner,
+                              struct store_error *error)
+{
+    struct l1_sender *s = calloc(1, sizeof *s);
+    (void)snprintf(error->text, sizeof error->text, "out of memory");
+    if (s == NULL)
+        return TD_E_NOMEM;
+    s->locks = -1;
+    enum td_error err = td_mem_arena_new(&s->room, ROOM_BYTES);
+    if (err == TD_OK)
+        err = store_outbox_open_copy(&s->store, path, owner, error);
+    if (err == TD_OK) {
+        l1_outbox_init(&s->outbox, &(struct l1_outbox_config){.max_fee = 1});
+        err = restore(s);
+        *error = s->error;
+    }
+    l1_sender_close(s);
+    return err;
+}
+
 void l1_sender_close(struct l1_sender *s)
 {
     if (s == NULL)

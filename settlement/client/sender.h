@@ -45,6 +45,11 @@ struct l1_sender;
 TD_MUST_CHECK enum td_error l1_sender_open(struct l1_sender **out,
                                            const struct l1_sender_config *config,
                                            struct store_error *error);
+/* What that would say of the owner's file, but for its lock; nothing is changed.  TD_E_NOTFOUND: it
+ * would be made. */
+TD_MUST_CHECK enum td_error l1_sender_check(const char *path,
+                                            const struct store_outbox_owner *owner,
+                                            struct store_error *error);
 /* NULL is allowed.  The key is wiped. */
 void l1_sender_close(struct l1_sender *s);
 
