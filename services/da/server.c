@@ -198,8 +198,11 @@ static void answer_call(struct node_da_member *m, struct node_http_request *q, s
 /* NULL: it would sign the next batch. */
 static const char *problem(const struct node_da_member *m)
 {
+    const struct td_clock clock = td_clock_system();
     if (m->trouble[0] != '\0')
         return m->trouble;
+    if (l1_pace_stale(&m->pace, td_clock_mono_ns(&clock) / 1000000u))
+        return "L1 has had no new block for ten minutes: check l1.endpoints";
     if (m->state.batches < m->status.committed)
         return "loading earlier data";
     return is_member(m) ? NULL : "all data is loaded, but the key is not in the committee";

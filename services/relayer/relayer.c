@@ -226,6 +226,9 @@ static int run_round(struct relayer *r, const struct relayer_layer **troubled)
     *troubled = NULL;
     for (uint32_t i = 0; i <= r->count; i++) {
         struct relayer_layer *at = i < r->count ? &r->chains[i].at : &r->l1;
+        (void)l1_pace_seen(&at->pace, relayer_now_ms(), at->up ? &at->head : NULL);
+        if (l1_pace_stale(&at->pace, relayer_now_ms()))
+            (void)relayer_trouble(at, "no new block for ten minutes; check its endpoints");
         log_trouble(r, at);
         *troubled = *troubled == NULL && at->trouble[0] != '\0' ? at : *troubled;
     }

@@ -6,6 +6,7 @@
 #include "common/codes.h"
 #include "l1/session/message.h"
 #include "services/relayer/relayer.h"
+#include "settlement/client/pace.h"
 
 /* Unfinished transfers of one source in memory; further ones are read when there is room. */
 #define RELAYER_ITEMS_MAX 4096u
@@ -39,6 +40,7 @@ struct relayer_layer {
     struct l1_rpc *rpc;
     struct l1_txmgr txmgr; /* closed until the layer has answered */
     struct l1_head head;   /* of this round */
+    struct l1_pace pace;   /* when it moved */
     bool up, idle;         /* in this round: it answers; no transaction is open */
     bool hindered;         /* in this round: it is silent, or takes no transaction */
     char prefix[24];       /* of the keys that are still wanted */

@@ -13,6 +13,8 @@
 #define L1_PACE_MIN_MS 500u
 #define L1_PACE_MAX_MS 12000u /* a slot of Ethereum */
 
+#define L1_PACE_STALE_MS 600000u
+
 /* Zero it first.  Times are monotonic milliseconds. */
 struct l1_pace {
     struct l1_head head; /* the highest one seen */
@@ -26,6 +28,12 @@ struct l1_pace {
 static inline bool l1_pace_due(const struct l1_pace *p, uint64_t now_ms)
 {
     return now_ms >= p->due_ms;
+}
+
+/* Whether the head has not moved for ten minutes: endpoints that answer may still be stuck. */
+static inline bool l1_pace_stale(const struct l1_pace *p, uint64_t now_ms)
+{
+    return p->seen && now_ms - p->moved_ms >= L1_PACE_STALE_MS;
 }
 
 /* Record an answer, or a failure as NULL, and schedule the next request.  True: the head is the

@@ -269,7 +269,8 @@ enum td_error fake_l1_rpc_chain_id(struct l1_rpc *r, uint64_t *out)
 enum td_error fake_l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out)
 {
     (void)tag;
-    *out = (struct l1_head){.number = world.now_s / L1_BLOCK_S, .time = world.now_s};
+    *out = (struct l1_head){.number = world.frozen ? 1 : world.now_s / L1_BLOCK_S,
+                            .time = world.now_s};
     return reach(r);
 }
 

@@ -32,6 +32,7 @@ struct world_transfer {
 struct world {
     uint64_t now_s;
     bool silent[1 + WORLD_CHAINS], halted[1 + WORLD_CHAINS];
+    bool frozen;              /* endpoints answer with one block for ever */
     void (*each_round)(void); /* or NULL */
     uint32_t count;
     struct world_transfer transfers[WORLD_TRANSFERS_MAX];

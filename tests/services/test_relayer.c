@@ -83,7 +83,7 @@ Test(relayer, max_gas_limits_deliveries_but_not_returns)
 Test(relayer, bad_options_are_refused)
 {
     static const char *const CASES[][2] = {{"--max-gas", "299999"}, {"--max-gas", "16777217"},
-                                           {"--max-gas", "1e6"},    {"--tokens", "ether,"},
+                                           {"--max-gas", "1e6"},    {"--tokens", "ether,x"},
                                            {"--tokens", "USDC"},    {"--tokens", "0x05"}};
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         cr_expect_eq(relay(1, CASES[i][0], CASES[i][1]), NODE_EXIT_USAGE, "%s", CASES[i][1]);
@@ -236,4 +236,13 @@ Test(relayer, a_chain_that_consumes_no_requests_is_reported)
     world.halted[2] = false;
     run(60);
     cr_expect(world_delivered() == 1 && world.relays == 1);
+}
+
+Test(relayer, an_endpoint_that_answers_with_an_old_head_is_reported)
+{
+    run(HOUR);
+    cr_expect_not(logged("no new block"), "%s", world.log);
+    world.frozen = true;
+    run(HOUR);
+    cr_expect(logged("T4050") && logged("no new block for ten minutes"), "%s", world.log);
 }
