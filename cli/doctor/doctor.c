@@ -113,10 +113,10 @@ int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_spec spec = {
         .command = "doctor",
         .usage = "usage: tandem doctor [--home DIR] [--json]\n\n"
-                 "Checks what `tandem start` will need: options, genesis, keys and passwords, sign "
-                 "guard,\ndisk, clock, ports, peers, guest images and L1. Beside a running node it "
-                 "also reports\nthat node's health. Exit 1 when a check fails (✗); warnings (!) do "
-                 "not count."};
+                 "Checks what the daemons will need: options, genesis, keys and passwords, sign "
+                 "guard,\ndatabases, disk, clock, ports, peers, guest images and L1. It changes "
+                 "nothing. Beside a\nrunning node it also reports that node's health. Exit 1 when "
+                 "a check fails (✗);\nwarnings (!) do not count."};
     struct doctor *d = calloc(1, sizeof *d);
     TD_ASSERT(d != NULL);
     d->out = out;
@@ -126,6 +126,8 @@ int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !d->cli.help) {
         check_config(d);
         doctor_check_home(d);
+        if (!d->signer)
+            doctor_check_stores(d);
         doctor_check_machine(d);
         doctor_check_network(d);
         if (!d->signer)

@@ -1,5 +1,6 @@
-/* What the checks share.  doctor.c runs them and prints; files.c looks at the home, machine.c at
- * limits and programs, network.c at ports, peers and a running node, l1.c at L1. */
+/* What the checks share.  doctor.c runs them and prints; files.c looks at the home, stores.c at
+ * its databases, machine.c at limits and programs, network.c at ports, peers and a running node,
+ * l1.c at L1. */
 #pragma once
 
 #include "cli/found/check.h"
@@ -39,6 +40,11 @@ static inline bool doctor_has_l1(const struct doctor *d)
 }
 
 void doctor_check_home(struct doctor *d);
+void doctor_check_database(struct doctor *d, const char *path);
+void doctor_check_stores(struct doctor *d);
+/* Whether `tandem settle` finds its outbox on this L1. */
+struct l1_rpc;
+void doctor_check_outbox_l1(struct doctor *d, struct l1_rpc *rpc, const struct td_addr *account);
 void doctor_check_machine(struct doctor *d);
 void doctor_check_network(struct doctor *d);
 void doctor_check_l1(struct doctor *d);

@@ -1,4 +1,4 @@
-/* The files of a home: folders, genesis, keys and their passwords, sign guard, chain database. */
+/* The files of a home: folders, genesis, keys and their passwords, sign guard, log. */
 #define _DEFAULT_SOURCE /* flock */
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include "common/exit_codes.h"
 #include "consensus/guard.h"
 #include "node/signer/home.h"
-#include "storage/chain.h"
+#include "storage/guard.h"
 
 static void check_folder(struct doctor *d)
 {
@@ -193,26 +193,6 @@ static bool is_writable(struct doctor *d, const char *check, const char *path)
     return false;
 }
 
-static void check_database(struct doctor *d, const char *path)
-{
-    struct td_hash genesis;
-    struct store_error why;
-    if (!is_writable(d, "database", path))
-        return;
-    if (d->running || access(path, F_OK) != 0)
-        doctor_say(d, "database", DOCTOR_PASS, "%s %s", path,
-                   d->running ? "is in use" : "will be made");
-    else if (store_chain_identity(path, &genesis, &why) != TD_OK)
-        doctor_say(d, "database", DOCTOR_FAIL, "%s", why.text);
-    else if (d->genesis != NULL && !td_hash_eq(&genesis, &d->genesis->genesis_hash))
-        doctor_say(d, "database", DOCTOR_FAIL,
-                   "%s is of another chain than genesis.json: bring back that chain's file, or use "
-                   "another home",
-                   path);
-    else
-        doctor_say(d, "database", DOCTOR_PASS, "%s", path);
-}
-
 void doctor_check_home(struct doctor *d)
 {
     char database[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
@@ -227,7 +207,7 @@ void doctor_check_home(struct doctor *d)
     else if (d->validator)
         check_validator(d);
     if (!d->signer)
-        check_database(d, database);
+        doctor_check_database(d, database);
     if (doctor_option(d, NODE_OPT_LOG_FILE)[0] != '\0' && is_writable(d, "log file", log))
         doctor_say(d, "log file", DOCTOR_PASS, "%s", log);
 }

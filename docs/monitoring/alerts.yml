@@ -18,6 +18,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has had no block for {{ $value | humanizeDuration }}"
           description: Others may go on. Look at its /readyz, then at its peers and its disk.
+      - alert: TandemNodeSyncing
+        expr: tandem_syncing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not at a head that its peers confirm"
+          description: Compare its tandem_head_height with tandem_highest_known_height, and look at its /readyz.
       - alert: TandemNodeDown
         expr: absent(tandem_build_info) or (count(count by (instance) (tandem_build_info offset 5m)) > count(count by (instance) (tandem_build_info)))
         for: 30s

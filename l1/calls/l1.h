@@ -89,6 +89,15 @@ struct node_l1_era_news {
     uint64_t proven; /* batches, if it has ended */
 };
 
+/* L1's latest block, final or not. */
+struct node_l1_latest {
+    uint64_t readings; /* how often it was read; 0: `time` is unknown */
+    uint64_t time;     /* its timestamp at the last reading, seconds */
+};
+
+/* So many entries beyond those consumed are read before reading waits for the chain. */
+#define NODE_L1_ENTRIES_AHEAD 768u
+
 struct node_shell_l1 {
     void *ctx;
     /* The newest final block of L1 that is known here, at or below number `most`. */
@@ -129,4 +138,7 @@ struct node_shell_l1 {
     /* The last block of the last committed batch in L1's latest block, final or not; 0 without one.
      * Who asks has it read again.  False: not read yet.  May be NULL.  [P-10.9] */
     bool (*committed)(void *ctx, uint64_t *last_block);
+    /* Who asks has it read once a minute, or if `urgent` every few seconds.  May be NULL.
+     * [P-10.10] */
+    void (*latest)(void *ctx, bool urgent, struct node_l1_latest *out);
 };

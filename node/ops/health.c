@@ -225,7 +225,7 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
         return false;
     else if (too_few(v, out))
         return true;
-    else if (v->core.syncing)
+    else if (v->sync == NODE_SYNC_BEHIND)
         (void)snprintf(out, NODE_REASON_BYTES, "this node catches up: at %" PRIu64 " of %" PRIu64,
                        v->latest, v->highest_known);
     else if (v->peer_count == 0 && v->validator_count > 1)
@@ -259,12 +259,15 @@ static void consensus(const struct node_ops_view *v, struct node_component_healt
             "every peer has pruned block %" PRIu64
             ": add one that has it, or start from a snapshot",
             v->core.final_height + 1u);
-    else if (v->core.syncing)
+    else if (v->sync == NODE_SYNC_BEHIND)
         say(h, NODE_NOT_READY, "catching up: at %" PRIu64 " of %" PRIu64, v->latest,
             v->highest_known);
     else if (v->head_age_ns >= limit && node_ops_cause(v, cause))
         say(h, NODE_NOT_READY, "no block for %" PRIu64 " s: %.150s", v->head_age_ns / SECOND_NS,
             cause);
+    else if (v->sync == NODE_SYNC_UNCONFIRMED)
+        say(h, NODE_NOT_READY, "peers have not confirmed that block %" PRIu64 " is the head",
+            v->latest);
     else if (v->head_age_ns >= limit / 3)
         say(h, NODE_AFFECTED, "no block for %" PRIu64 " s", v->head_age_ns / SECOND_NS);
     else if (v->core.mode == BFT_MODE_PASSIVE)
@@ -300,13 +303,17 @@ static void storage(const struct node_ops_view *v, struct node_component_health 
     else if (v->disk_known && v->disk_free_bytes / 2u < v->disk_min_bytes)
         say(h, NODE_AFFECTED, "%" PRIu64 " MiB of disk left, at %" PRIu64 " it stops signing",
             v->disk_free_bytes >> 20, v->disk_min_bytes >> 20);
+    else if (!v->disk_known)
+        say(h, NODE_AFFECTED, "free space is unknown: is the chain database still in its place?");
 }
 
 static void clock_skew(const struct node_ops_view *v, struct node_component_health *h)
 {
     int64_t ns = v->clock_skew_ns;
     uint64_t size = ns < 0 ? 0 - (uint64_t)ns : (uint64_t)ns;
-    if (v->clock_known && size >= SKEW_AFFECTED_NS)
+    if (v->clock_problem != NULL) /* blocks continue, with a time that L1 takes */
+        say(h, NODE_AFFECTED, "%.190s", v->clock_problem);
+    else if (v->clock_known && size >= SKEW_AFFECTED_NS)
         say(h, size >= SKEW_NOT_READY_NS ? NODE_NOT_READY : NODE_AFFECTED,
             "this clock is %" PRIu64 " ms %s the others'", size / 1000000u,
             ns < 0 ? "ahead of" : "behind");
@@ -355,17 +362,24 @@ static void l1(const struct node_ops_view *v, struct node_component_health *h)
 {
     const struct node_l1_reading *r = v->reading;
     const bool empty = v->origin_age_ms > TD_ORIGIN_STALE_MS_MAX;
+    const bool behind = v->sync == NODE_SYNC_BEHIND;
     if (!v->has_l1)
         return;
-    if (r != NULL && r->cause != NULL)
-        say(h, empty && !v->core.syncing ? NODE_NOT_READY : NODE_AFFECTED,
+    if (v->inbox_refused)
+        say(h, NODE_AFFECTED,
+            "the requests read from L1 do not have L1's hash, and are left out: name other "
+            "l1.endpoints");
+    else if (r != NULL && r->cause != NULL)
+        say(h, empty && !behind ? NODE_NOT_READY : NODE_AFFECTED,
             "cannot read L1 for %" PRIu64 " s: %s", r->problem_ms / 1000u, r->problem);
     else if (r == NULL && strcmp(v->role, "validator") == 0)
         say(h, NODE_AFFECTED, "this validator does not read L1: set l1.endpoints");
-    else if (v->origin_age_ms >= ORIGIN_LATE_MS && !v->core.syncing)
+    else if (v->origin_age_ms >= ORIGIN_LATE_MS && !behind)
         say(h, NODE_AFFECTED,
             "the L1 origin has not advanced for %" PRIu64 " min%s: do the validators read L1?",
             v->origin_age_ms / 60000u, empty ? ", so blocks are empty" : "");
+    else if (r != NULL && r->block == 0)
+        say(h, NODE_AFFECTED, "no final block of L1 has been read yet");
 }
 
 enum node_health node_ops_health(const struct node_ops_view *v,

@@ -93,8 +93,14 @@ static void chain(struct node_ops_text *t, const struct node_ops_view *v)
 {
     struct node_ops_count rounds[] = {{"certificate", v->core.rounds_entered_qc},
                                       {"timeout", v->core.rounds_entered_tc}};
+    struct node_component_health parts[NODE_COMPONENT_COUNT];
     one(t, "head_height", "gauge", "Newest block that is final by quorum and executed here.",
         v->latest);
+    one(t, "highest_known_height", "gauge", "Newest block that is certified or that peers confirm.",
+        v->highest_known);
+    one(t, "syncing", "gauge", "1: this node has not executed up to a head that peers confirm.",
+        v->sync != NODE_SYNC_CURRENT);
+    one(t, "ready", "gauge", "1: /readyz answers 200.", node_ops_health(v, parts) < NODE_NOT_READY);
     one(t, "final_height", "gauge", "Newest block that is final by quorum, executed here or not.",
         v->core.final_height);
     one(t, "finalized_height", "gauge",
@@ -227,6 +233,8 @@ static void machine(struct node_ops_text *t, const struct node_ops_view *v)
     if (v->clock_known)
         seconds(t, "clock_skew_seconds", "Others' clocks against this one; above 0: it is behind.",
                 v->clock_skew_ns);
+    one(t, "clock_doubted", "gauge", "1: a sole sequencer doubts its clock; /healthz says why.",
+        v->clock_problem != NULL);
     labelled(t, "sign_refused_total", "counter", "reason", "Signatures that the guard refused.",
              &v->sign_refused);
     labelled(t, "fault_active", "gauge", "kind", "Faults injected (development only).", &v->faults);

@@ -5,7 +5,8 @@
  *     loop ──observes▶ node_histogram ┘ (borrowed)
  *
  * 1. Every page is made of the view alone; the same view makes the same bytes.
- * 2. Ready is not "the process answers" but "blocks come": head age, quorum, disk, clock, signer.
+ * 2. Ready is not "the process answers" but "it has executed up to a head that peers confirm, and
+ *    blocks come": head age, quorum, disk, clock, signer.
  * 3. Nothing is reported of batches and proofs unless `tandem settle` has said it.
  * 4. Texts from outside (names, hosts, reasons) are escaped for JSON and for the exposition
  *    format; bytes that are not UTF-8 are replaced.
@@ -132,6 +133,13 @@ enum node_upgrade {
 /* The same for people; static, NULL for NODE_UPGRADE_NONE. */
 const char *node_upgrade_text(enum node_upgrade u);
 
+/* Where a node stands against the chain (node/shell/catchup.h). */
+enum node_sync {
+    NODE_SYNC_CURRENT,
+    NODE_SYNC_BEHIND,
+    NODE_SYNC_UNCONFIRMED, /* too few peers have reported their head */
+};
+
 struct node_ops_view {
     const char *name, *role, *version, *commit;      /* role: "validator" or "follower" */
     uint64_t chain_id, uptime_ns, block_interval_ns; /* interval 0: as fast as possible */
@@ -140,10 +148,11 @@ struct node_ops_view {
 
     struct bft_view core;
     uint64_t latest, safe, finalized; /* what the tags name */
-    uint64_t highest_known;           /* of any peer */
-    uint64_t head_age_ns;             /* since the newest block, or the start */
-    uint64_t quorum_stake;            /* least stake that certifies */
-    bool diverged;                    /* a certified result differs from this node's */
+    enum node_sync sync;
+    uint64_t highest_known; /* certified, or confirmed by peers */
+    uint64_t head_age_ns;   /* since the newest block, or the start */
+    uint64_t quorum_stake;  /* least stake that certifies */
+    bool diverged;          /* a certified result differs from this node's */
     enum node_upgrade upgrade;
 
     const struct node_ops_validator *validators;
@@ -165,7 +174,8 @@ struct node_ops_view {
     uint64_t signer_losses; /* attachments to the remote signer that ended */
     bool disk_known, clock_known;
     uint64_t disk_free_bytes, disk_min_bytes, db_bytes;
-    int64_t clock_skew_ns; /* of the others' clocks against this one */
+    int64_t clock_skew_ns;     /* of the others' clocks against this one */
+    const char *clock_problem; /* why a sole sequencer doubts its clock; NULL: it does not */
 
     /* Totals since the start. */
     uint64_t rows_mended;
@@ -187,6 +197,7 @@ struct node_ops_view {
     bool has_l1;            /* the chain has a contract there: the next two are set */
     uint64_t origin;        /* the L1 block that the newest block names */
     uint64_t origin_age_ms; /* since a block last advanced it, or since genesis  [P-7.4] */
+    bool inbox_refused;     /* the requests that were read do not have L1's hash */
     const struct node_l1_reading *reading;    /* NULL: this node does not read L1 */
     const struct node_l1_standing *standing;  /* NULL: it has not read the contracts */
     const struct node_ops_l1 *l1;             /* NULL: this node has no client of L1 */

@@ -221,7 +221,7 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
                    ",\"chain_id\":%" PRIu64 ",\"uptime_ms\":%" PRIu64
                    ",\"block_interval_ms\":%" PRIu64 ",\"mode\":\"%s\",\"syncing\":%s",
                    v->chain_id, v->uptime_ns / 1000000u, v->block_interval_ns / 1000000u,
-                   node_ops_mode(v->core.mode), v->core.syncing ? "true" : "false");
+                   node_ops_mode(v->core.mode), v->sync != NODE_SYNC_CURRENT ? "true" : "false");
     node_ops_print(t,
                    ",\"epoch\":%" PRIu64 ",\"round\":%" PRIu64 ",\"latest\":%" PRIu64
                    ",\"safe\":%" PRIu64 ",\"finalized\":%" PRIu64 ",\"final\":%" PRIu64

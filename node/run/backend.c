@@ -35,11 +35,11 @@ static void status(void *self, struct node_rpc_status *out)
     const struct run *r = self;
     struct node_shell_status s;
     node_shell_status(r->shell, &s);
-    uint64_t now = td_clock_wall_ms(&r->clock);
+    const uint64_t now = s.now_ms;
     *out = (struct node_rpc_status){.view = s.view,
                                     .highest_known = s.highest_known,
                                     .head_age_ms = now > s.head_ts_ms ? now - s.head_ts_ms : 0,
-                                    .syncing = s.view.syncing,
+                                    .syncing = s.sync != NODE_SYNC_CURRENT,
                                     .name = r->o.name};
     struct p2p_net *net = node_shell_net(r->shell);
     for (uint32_t i = 0; net != NULL && i < P2P_PEERS_MAX; i++) {

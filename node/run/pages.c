@@ -128,9 +128,9 @@ static void fill_relay(struct node_ops_view *v)
     v->relay_shards = (struct node_ops_counts){pages.shards, NODE_RELAY_VERDICTS + 1u};
 }
 
-static void fill_blocks(const struct run *r, struct node_ops_view *v)
+static void fill_blocks(struct node_ops_view *v)
 {
-    uint64_t now = td_clock_wall_ms(&r->clock);
+    const uint64_t now = pages.status.now_ms;
     for (uint32_t i = 0; i < pages.status.recent_count; i++) {
         const struct node_shell_block *b = &pages.status.recent[i];
         td_addr_print(pages.leaders[i], &b->proposer);
@@ -194,7 +194,6 @@ static void fill(const struct run *r, struct node_ops_view *v)
     const struct node_shell_status *s = &pages.status;
     node_shell_status(r->shell, &pages.status);
     uint64_t mono = td_clock_mono_ns(&r->clock), wall = td_clock_wall_ms(&r->clock);
-    uint64_t newest = s->head_ts_ms > r->started_ms ? s->head_ts_ms : r->started_ms;
     *v = (struct node_ops_view){
         .name = r->o.name,
         .role = r->o.key != NULL || r->o.remote != NULL ? "validator" : "follower",
@@ -215,7 +214,12 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .settling = r->settles ? &r->settling : NULL,
         .l1 = r->settles ? &r->l1_page.l1 : NULL,
         .highest_known = s->highest_known,
-        .head_age_ns = wall > newest ? (wall - newest) * 1000000u : 0,
+        .sync = s->sync,
+        .head_age_ns = s->head_age_ns,
+        .clock_known = s->clock_known,
+        .clock_skew_ns = s->clock_skew_ns,
+        .clock_problem = s->clock_problem,
+        .inbox_refused = s->inbox_refused,
         .diverged = s->diverged,
         .upgrade = s->upgrade,
         .mempool_max_txs = (uint32_t)node_config_number(r->o.config, NODE_OPT_MEMPOOL_MAX_TXS),
@@ -240,10 +244,10 @@ static void fill(const struct run *r, struct node_ops_view *v)
     fill_validators(r, v);
     fill_peers(r, v, mono);
     fill_relay(v);
-    fill_blocks(r, v);
+    fill_blocks(v);
     fill_disk(r, v);
     fill_state(r, v);
-    fill_l1(r, v, wall);
+    fill_l1(r, v, s->now_ms);
     if (r->fault != NULL) {
         const struct node_fault_active on = node_fault_active();
         pages.faults[0] = (struct node_ops_count){"clock", on.clock};

@@ -189,10 +189,10 @@ static bool book_inbox(const struct exec_chain *params, struct plan *plan, struc
 }
 
 /* L1 has paid for them, and batches with other transactions wait until these are in. */
-static void take_inbox(struct node_shell *s, const struct ancestry *a, uint64_t deposit_count,
-                       struct plan *plan, struct filling *f)
+static void take_inbox(struct node_shell *s, const struct ancestry *a,
+                       const struct bft_origin *origin, struct plan *plan, struct filling *f)
 {
-    const uint32_t known = shell_l1_take(s, next_of_inbox(s, a), deposit_count,
+    const uint32_t known = shell_l1_take(s, next_of_inbox(s, a), origin,
                                          s->o.genesis->payload_bytes_max, s->built_entries);
     for (uint32_t i = 0; i < known && i < s->o.genesis->txs_max; i++) {
         const struct td_bytes entry = s->built_entries[i];
@@ -212,7 +212,7 @@ static uint64_t rest_of(uint64_t most, uint64_t used)
 
 /* From the pool: fills s->taken and built_entries behind the inbox. */
 static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t version,
-                      uint64_t deposit_count, struct filling *f)
+                      const struct bft_origin *origin, struct filling *f)
 {
     const struct node_genesis *g = s->o.genesis;
     const struct exec_chain *params = &g->params;
@@ -221,9 +221,9 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t v
                         .costing = {params, s->native_per_gas_milli}};
     const struct exec_cursor cursor = cursor_expected(s, a, version, &plan.rates);
     plan.native_room = version == 1 ? native_room(params) : exec_native_threshold(&cursor);
-    take_inbox(s, a, deposit_count, &plan, f);
+    take_inbox(s, a, origin, &plan, f);
     const uint64_t budget = rest_of(shell_pacer_budget(s), f->gas);
-    if (budget == 0 || !shell_l1_admits(s, deposit_count))
+    if (budget == 0 || !shell_l1_admits(s, origin->deposit_count))
         return;
     struct node_mempool_want want = {.base_fee = cursor.base_fee,
                                      .booking = version == 1 ? NULL : &plan.rates.booking,
@@ -324,7 +324,7 @@ static void take(struct node_shell *s, const struct ancestry *a, uint32_t versio
     const struct node_shell_source *from = s->o.source;
     struct filling f = {0};
     if (from == NULL)
-        take_pool(s, a, version, built->origin.deposit_count, &f);
+        take_pool(s, a, version, &built->origin, &f);
     else
         f.count = from->take(from->ctx, g->txs_max, g->payload_bytes_max, s->taken);
     for (uint32_t i = 0; from != NULL && i < f.count; i++)

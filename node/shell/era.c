@@ -16,7 +16,7 @@ static bool refuse(struct node_shell_error *error, int exit_code, const char *wh
     return false;
 }
 
-bool shell_era_guard(struct node_shell *s, struct node_shell_error *error)
+bool shell_era_guard(struct node_shell *s, bool dry, struct node_shell_error *error)
 {
     const uint64_t era = s->o.genesis->era.start.number;
     const struct td_bytes old = store_guard_get(s->guard_file, SHELL_GUARD_RECORD);
@@ -27,6 +27,11 @@ bool shell_era_guard(struct node_shell *s, struct node_shell_error *error)
         return true; /* restoring reports a damaged one */
     if (!bft_guard_enter_era(&guard, era))
         return refuse(error, NODE_SHELL_LATER_GUARD, "sign guard", guard.era, era);
+    if (dry) {
+        store_guard_close(s->guard_file);
+        s->guard_file = NULL;
+        return true;
+    }
     const struct store_guard_item items[SHELL_GUARD_SLOTS] = {
         {SHELL_GUARD_RECORD, td_bytes_of(record, bft_guard_encode(record, sizeof record, &guard))},
         {.slot = SHELL_GUARD_LOCK},

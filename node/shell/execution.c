@@ -235,6 +235,9 @@ void shell_exec_write_pack(struct node_shell *s)
 void shell_final(struct node_shell *s, const struct bft_effect *fx)
 {
     const struct bft_header *h = fx->u.block.header;
+    const struct shell_block *proposed = node_table_find(&s->blocks, &fx->u.block.hash);
+    if (proposed != NULL) /* not so a block that came by sync */
+        shell_clock_sample(s, h, proposed->met_ns);
     /* Execution so far behind reads its blocks back. */
     struct shell_block far = {.hash = fx->u.block.hash, .header = *h}, *b = &far;
     if (h->height < s->executed + NODE_BLOCKS_MAX / 2u) {
@@ -262,7 +265,7 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     shell_write_block(s, b);
     if (s->o.source != NULL && h->tx_count > 0)
         s->o.source->final(s->o.source->ctx, &b->hash);
-    uint64_t wall = td_clock_wall_ms(&s->o.clock);
+    uint64_t wall = shell_time_ms(s);
     if (wall >= h->ts_ms && !s->view.syncing)
         node_histogram_observe(&s->stats.commit_latency, (wall - h->ts_ms) * 1000000u);
     const enum td_log_level level = shell_pacer_logs(s) ? TD_LOG_INFO : TD_LOG_DEBUG;

@@ -182,6 +182,7 @@ static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg 
     if (m->kind == BFT_MSG_STATUS) {
         p->final_height = m->u.status.final_height;
         p->has_status = true;
+        p->status_ns = shell_mono(s);
         shell_fetch_status(s, peer);
     }
     if (m->kind == BFT_MSG_VOTE)

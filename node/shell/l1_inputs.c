@@ -9,6 +9,7 @@
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
 #include "node/shell/absence.h"
+#include "node/shell/sole.h"
 
 /* ---- no request becomes overdue [P-7.6] */
 
@@ -19,7 +20,7 @@
 
 static uint64_t leader_time(const struct node_shell *s)
 {
-    return td_clock_wall_ms(&s->o.clock) / 1000u + LEADER_MARGIN_S;
+    return shell_time_ms(s) / 1000u + LEADER_MARGIN_S;
 }
 
 static bool is_recent(const struct node_shell_l1 *l1, const struct bft_origin *o, uint64_t time)
@@ -92,13 +93,67 @@ uint64_t shell_l1_after(struct td_bytes payload, uint64_t next)
     return next;
 }
 
-uint32_t shell_l1_take(struct node_shell *s, uint64_t from, uint64_t to, size_t room,
-                       struct td_bytes *out)
+static void refuse_inbox(struct node_shell *s, const struct bft_origin *origin)
+{
+    const struct td_log_field fields[] = {TD_LOG_U64("requests", origin->deposit_count),
+                                          TD_LOG_U64("l1_block", origin->number)};
+    if (s->inbox.refused == 0)
+        td_log_put(s->o.log, &(struct td_log_event){
+                                 .level = TD_LOG_ERROR,
+                                 .mod = "l1",
+                                 .msg = "the requests read from L1 do not have L1's hash",
+                                 .code = NODE_T_L1_INBOX_FALSE,
+                                 .hint = "name other l1.endpoints, and start the node again",
+                                 .fields = fields,
+                                 .field_count = 2});
+    s->inbox.refused = origin->deposit_count;
+}
+
+/* Entries below the result may be taken.  In a set the voters compare them with what they read.
+ * With one wrong event L1 would refuse a sole sequencer's batch for ever, so it compares the events
+ * with the hash in the contract's state.  [P-10.10] */
+static uint64_t entries_checked(struct node_shell *s, const struct bft_origin *origin)
 {
     const struct node_shell_l1 *l1 = s->o.l1;
+    const uint64_t count = origin->deposit_count;
+    struct shell_inbox *k = &s->inbox;
+    struct exec_inbox_op op;
+    struct td_bytes entry;
+    struct td_hash hash;
+    if (!shell_is_sole(s) || td_hash_is_zero(&origin->priority_hash) || count <= k->checked)
+        return count;
+    node_chain_lock(s->chain);
+    const uint64_t taken = node_chain_cursor(s->chain)->inbox_index;
+    if (k->next <= taken || k->next > count) {
+        k->next = taken;
+        k->acc = node_chain_cursor(s->chain)->inbox_acc;
+    }
+    node_chain_unlock(s->chain);
+    for (; k->next < count && l1->entry(l1->ctx, k->next, &entry) &&
+           exec_inbox_decode(&op, entry) == TD_OK;
+         k->next++) {
+        exec_inbox_hash(&hash, &op, s->o.genesis->params.chain_id);
+        exec_inbox_add(&k->acc, &hash);
+    }
+    if (k->next < count) /* the oldest of a long queue must go before its end can be read */
+        return k->refused == 0 && k->next - taken >= NODE_L1_ENTRIES_AHEAD ? k->next : k->checked;
+    if (!td_hash_eq(&k->acc, &origin->priority_hash)) {
+        refuse_inbox(s, origin);
+        return k->checked;
+    }
+    k->refused = 0;
+    return k->checked = count;
+}
+
+uint32_t shell_l1_take(struct node_shell *s, uint64_t from, const struct bft_origin *origin,
+                       size_t room, struct td_bytes *out)
+{
+    const struct node_shell_l1 *l1 = s->o.l1;
+    const uint64_t to =
+        l1 == NULL || from >= origin->deposit_count ? 0 : entries_checked(s, origin);
     uint32_t n = 0;
-    while (l1 != NULL && n < EXEC_INBOX_PER_BLOCK_MAX && from + n < to &&
-           l1->entry(l1->ctx, from + n, &out[n]) && out[n].len + 4u <= room) {
+    while (n < EXEC_INBOX_PER_BLOCK_MAX && from + n < to && l1->entry(l1->ctx, from + n, &out[n]) &&
+           out[n].len + 4u <= room) {
         room -= out[n].len + 4u;
         n++;
     }

@@ -20,6 +20,7 @@
 
 _Static_assert(P2P_PEERS_MAX <= BFT_PEERS_MAX, "every connection has a place in the core");
 
+#define CATCHUP_US 250000
 #define SIGCACHE_LOG_SETS 12u /* 8,192 signatures: 20 rounds of 128 validators */
 
 int64_t shell_mono(const struct node_shell *s)
@@ -71,7 +72,7 @@ void shell_local_put(struct node_shell *s, struct shell_local *l)
 static enum bft_verdict step_once(struct node_shell *s, struct bft_event *ev)
 {
     ev->mono_ns = shell_mono(s);
-    ev->wall_ms = td_clock_wall_ms(&s->o.clock);
+    ev->wall_ms = shell_time_ms(s);
     s->stats.steps++;
     enum bft_verdict v = bft_step(s->replica, ev, s->fx);
     bft_view_get(s->replica, &s->view);
@@ -145,6 +146,14 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     shell_step(arg, &ev);
+}
+
+static void on_catchup_timer(evutil_socket_t fd, short what, void *arg)
+{
+    struct node_shell *s = arg;
+    (void)fd;
+    (void)what;
+    s->catchup = shell_catchup_now(s);
 }
 
 /* ---- connections */
@@ -311,6 +320,26 @@ static void tell_migration(void *ctx, uint64_t done, uint64_t all)
            TD_LOG_U64("percent", percent));
 }
 
+static struct node_chain_options chain_options(const struct node_shell *s)
+{
+    const struct node_genesis *g = s->o.genesis;
+    return (struct node_chain_options){.genesis = g,
+                                       .cache_bytes = s->o.cache_bytes,
+                                       .keep_history = s->o.keep_history,
+                                       .drop_history = s->o.drop_history,
+                                       .archive = s->o.archive,
+                                       .archive_runs = s->o.archive_runs,
+                                       .archive_packs =
+                                           g->block_interval_ms == 0 && s->o.block_gap_ns > 0};
+}
+
+static bool refuse_database(struct node_shell_error *e, enum td_error err,
+                            const struct store_error *error)
+{
+    snprintf(e->text, sizeof e->text, "the chain database cannot be used: %.200s", error->text);
+    return fail(e, exit_of(err), "");
+}
+
 static bool open_stores(struct node_shell *s, struct node_shell_error *e)
 {
     struct store_error error = {{0}};
@@ -332,7 +361,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
                      node_guard_advice(err));
             return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
         }
-        if (!shell_era_guard(s, e))
+        if (!shell_era_guard(s, false, e))
             return false;
     }
     enum td_error err = node_snapshot_adopt(s->o.database_path, &error);
@@ -346,34 +375,32 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         err =
             store_chain_reader_open(&s->serve_reader, s->o.database_path, &g->genesis_hash, &error);
     struct migration migration = {.s = s};
-    const struct node_chain_options chain = {.genesis = g,
-                                             .cache_bytes = s->o.cache_bytes,
-                                             .keep_history = s->o.keep_history,
-                                             .drop_history = s->o.drop_history,
-                                             .progress = tell_migration,
-                                             .progress_ctx = &migration,
-                                             .archive = s->o.archive,
-                                             .archive_runs = s->o.archive_runs,
-                                             .archive_packs = g->block_interval_ms == 0 &&
-                                                              s->o.block_gap_ns > 0};
+    struct node_chain_options chain = chain_options(s);
+    chain.progress = tell_migration;
+    chain.progress_ctx = &migration;
     if (err == TD_OK)
         err = node_chain_open(&s->chain, &chain, s->database, s->reader, &error);
-    if (err != TD_OK) {
-        snprintf(e->text, sizeof e->text, "the chain database cannot be used: %.200s", error.text);
-        return fail(e, exit_of(err), "");
-    }
+    if (err != TD_OK)
+        return refuse_database(e, err, &error);
     load_past(s);
     return shell_era_database(s, e);
 }
 
-/* What a start from a snapshot leaves to do. */
-static bool open_history(struct node_shell *s, struct node_shell_error *e)
+static bool find_history(struct node_shell *s, struct node_shell_error *e)
 {
     struct node_history history;
     if (node_history_find(&history, s->o.genesis, s->reader, s->executed) != TD_OK)
         return fail(e, NODE_EXIT_IO, "the chain database cannot be read");
     s->lowest = history.header;
     atomic_store(&s->oldest, history.block > 1u ? history.block : 0);
+    return true;
+}
+
+/* What a start from a snapshot leaves to do. */
+static bool open_history(struct node_shell *s, struct node_shell_error *e)
+{
+    if (!find_history(s, e))
+        return false;
     if (shell_archive_snapshot_batch(s))
         return true;
     snprintf(e->text, sizeof e->text, "%.200s: the snapshot's batch cannot be written",
@@ -441,6 +468,7 @@ static bool make_threads(struct node_shell *s, struct node_shell_error *e)
     s->make_timer = evtimer_new(s->o.base, shell_make_tick, s);
     s->tx_timer = evtimer_new(s->o.base, shell_tx_tick, s);
     s->table_timer = evtimer_new(s->o.base, shell_table_tick, s);
+    s->catchup_timer = event_new(s->o.base, -1, EV_PERSIST, on_catchup_timer, s);
     if (s->o.l1 != NULL)
         s->l1_timer = event_new(s->o.base, -1, EV_PERSIST, shell_l1_tick, s);
     if ((s->o.l1 != NULL && s->l1_timer == NULL) || s->verify == NULL || s->signer == NULL ||
@@ -448,7 +476,7 @@ static bool make_threads(struct node_shell *s, struct node_shell_error *e)
         s->writer == NULL || s->exec == NULL || s->serve == NULL || s->tx == NULL ||
         !shell_relay_start(s) || !shell_remote_start(s) || s->timer == NULL ||
         s->tx_timer == NULL || s->table_timer == NULL || s->fetch_timer == NULL ||
-        !shell_gossip_new(s))
+        s->catchup_timer == NULL || !shell_gossip_new(s))
         return fail(e, NODE_EXIT_INTERNAL, "the system refuses threads or descriptors");
     return true;
 }
@@ -496,16 +524,20 @@ static void begin(struct node_shell *s)
     shell_epoch_keys(s);
     bft_view_get(s->replica, &s->view);
     s->final_version = s->view.version;
+    shell_clock_start(s);
     shell_step(s, &ev);
     shell_sole_look(s);
+    s->catchup = shell_catchup_now(s);
+    event_add(s->catchup_timer, &(struct timeval){.tv_usec = CATCHUP_US});
     shell_upgrade_look(s);
     shell_exec_next(s);
     if (s->l1_timer != NULL)
         event_add(s->l1_timer, &(struct timeval){.tv_usec = SHELL_L1_TICK_MS * 1000});
 }
 
-struct node_shell *node_shell_new(const struct node_shell_options *options,
-                                  struct node_shell_error *error)
+/* `self` NULL: as the options say. */
+static struct node_shell *make_shell(const struct node_shell_options *options,
+                                     const struct td_addr *self, struct node_shell_error *error)
 {
     struct node_shell *s = calloc(1, sizeof *s);
     *error = (struct node_shell_error){.exit_code = NODE_EXIT_INTERNAL};
@@ -518,7 +550,18 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
     s->in_end = &s->in_first;
     s->sign_end = &s->sign_first;
     s->write_end = &s->write_first;
+    if (self != NULL)
+        s->self = *self;
     configure(s);
+    return s;
+}
+
+struct node_shell *node_shell_new(const struct node_shell_options *options,
+                                  struct node_shell_error *error)
+{
+    struct node_shell *s = make_shell(options, NULL, error);
+    if (s == NULL)
+        return NULL;
     /* The core steps once the sockets are there: what it sends at start goes to who connects. */
     if (make_memory(s, error) && open_stores(s, error) && make_pool(s, error) &&
         shell_restore(s, error) && open_history(s, error) && make_threads(s, error) &&
@@ -580,8 +623,9 @@ void node_shell_free(struct node_shell *s)
         s->local_first = l->next;
         free(l);
     }
-    struct event *const timers[] = {s->timer,      s->fetch_timer, s->flush_timer, s->sign_timer,
-                                    s->make_timer, s->l1_timer,    s->tx_timer,    s->table_timer};
+    struct event *const timers[] = {s->timer,      s->fetch_timer, s->flush_timer,
+                                    s->sign_timer, s->make_timer,  s->l1_timer,
+                                    s->tx_timer,   s->table_timer, s->catchup_timer};
     for (size_t i = 0; i < sizeof timers / sizeof timers[0]; i++)
         if (timers[i] != NULL)
             event_free(timers[i]);
@@ -603,6 +647,38 @@ void node_shell_free(struct node_shell *s)
     free(s->taken);
     free(s->cache_region);
     free(s);
+}
+
+/* ---- checking the files of one */
+
+static bool check_stores(struct node_shell *s, bool in_use, struct node_shell_error *e)
+{
+    const struct store_guard_identity id = {s->self, s->o.genesis->genesis_hash};
+    const struct node_chain_options chain = chain_options(s);
+    struct store_error error;
+    if (!in_use && !td_addr_is_zero(&s->self) &&
+        store_guard_open(&s->guard_file, s->o.guard_path, &id, &error) == TD_OK &&
+        !shell_era_guard(s, true, e))
+        return false;
+    const enum td_error err = node_chain_check(&chain, s->reader, in_use, &error);
+    if (err != TD_OK && err != TD_E_CANCELLED)
+        return refuse_database(e, err, &error);
+    if (!shell_era_database(s, e))
+        return false;
+    return in_use || (shell_restore(s, e) && find_history(s, e));
+}
+
+bool node_shell_check(const struct node_shell_options *options, struct store_chain_reader *reader,
+                      const struct td_addr *signer, bool in_use, struct node_shell_error *error)
+{
+    struct node_shell *s = make_shell(options, signer, error);
+    if (s == NULL)
+        return false;
+    s->reader = reader;
+    const bool good = make_memory(s, error) && check_stores(s, in_use, error);
+    s->reader = NULL;
+    node_shell_free(s);
+    return good;
 }
 
 /* ---- looking at one */
@@ -657,10 +733,9 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
     shell_remote_status(s, out);
     out->start_error = shell_sole_obstacle(s);
     out->payloads_held = s->payloads.count;
-    out->highest_known = s->final; /* what connected peers claim: a liar's word goes with it */
-    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)
-        if (s->peers[i].up && s->peers[i].final_height > out->highest_known)
-            out->highest_known = s->peers[i].final_height;
+    out->inbox_refused = s->inbox.refused != 0;
+    shell_catchup_status(s, out);
+    shell_clock_status(s, out);
 }
 
 uint32_t node_shell_validators(const struct node_shell *s, struct node_shell_validator *out,

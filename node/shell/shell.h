@@ -120,6 +120,12 @@ struct node_shell_error {
 /* Open everything, restore, start threads, listen, begin.  NULL: *error says why. */
 struct node_shell *node_shell_new(const struct node_shell_options *options,
                                   struct node_shell_error *error);
+/* Whether node_shell_new would take the files, by the same code; nothing on disk changes.  Of the
+ * options it needs genesis, paths, those of the chain, log and clock.  `reader` is of
+ * store_chain_inspect.  With `signer`, its sign guard is checked too, if that opens.  `in_use`: a
+ * node is writing the database, so only its options and era are checked. */
+bool node_shell_check(const struct node_shell_options *options, struct store_chain_reader *reader,
+                      const struct td_addr *signer, bool in_use, struct node_shell_error *error);
 /* Finish what is being written, stop threads, close. */
 void node_shell_free(struct node_shell *s);
 
@@ -176,8 +182,16 @@ struct node_shell_relay {
 
 struct node_shell_status {
     struct bft_view view;
-    uint64_t head, head_ts_ms, highest_known;
-    uint64_t oldest;               /* node_shell_oldest */
+    uint64_t head, head_ts_ms;
+    enum node_sync sync;    /* these three: catchup.h */
+    uint64_t highest_known; /* certified, or confirmed by peers */
+    uint64_t head_age_ns;   /* since the newest final block, or the start */
+    uint64_t now_ms;        /* these four: clock.h; the time to compare timestamps with */
+    bool clock_known;
+    int64_t clock_skew_ns;     /* of the others' clocks against this one */
+    const char *clock_problem; /* of a sole sequencer; NULL: none */
+    bool inbox_refused;        /* a sole sequencer has read entries that do not have L1's hash */
+    uint64_t oldest;           /* node_shell_oldest */
     uint64_t origin, origin_ts_ms; /* of the newest final block; when it advanced, 0: never */
     uint64_t steps, messages, refused, verified, verify_batches;
     uint64_t commits, fsync_ns; /* writer: group commits and time in them */

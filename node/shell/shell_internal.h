@@ -7,6 +7,8 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "consensus/sigcache.h"
+#include "node/shell/catchup.h"
+#include "node/shell/clock.h"
 #include "node/shell/shell.h"
 #include "node/shell/table.h"
 #include "node/shell/thread.h"
@@ -156,6 +158,7 @@ struct shell_peer {
     struct td_addr addr;
     uint64_t final_height;
     bool has_status;           /* it has told that height */
+    int64_t status_ns;         /* ... last at this time */
     uint32_t serving;          /* requests of it under way */
     uint32_t asked;            /* questions to it for payloads and transactions, unanswered */
     int64_t served, served_ns; /* bytes answered, less what time has forgiven since */
@@ -267,6 +270,14 @@ struct shell_rates {
     uint64_t bytes_per_gas; /* published; fixed-point like the others */
 };
 
+/* A sole sequencer's check of the inbox entries that it has read against L1's hash of them. */
+struct shell_inbox {
+    uint64_t checked; /* entries below this index have passed */
+    uint64_t next;    /* `acc` is of the entries below this one */
+    struct td_hash acc;
+    uint64_t refused; /* the count at which the hash differed; 0: it did not */
+};
+
 /* What a leader without a block interval waits for before it makes its payload. */
 enum shell_late { SHELL_LATE_NONE, SHELL_LATE_PARENT, SHELL_LATE_ENTRIES };
 /* Blocks that are final sooner than this are bound by processors and disks, not by distance. */
@@ -284,7 +295,10 @@ struct node_shell {
     int exit_code;
     struct shell_local *local_first, **local_end;
 
-    struct event *timer, *fetch_timer;
+    struct shell_catchup catchup;
+    struct shell_clock clock;
+
+    struct event *timer, *fetch_timer, *catchup_timer;
     struct node_mailbox *mailbox;
     struct node_thread *verify, *signer, *writer, *exec, *serve, *tx;
 
@@ -361,6 +375,7 @@ struct node_shell {
     struct td_hash l1_set;  /* registry hash of members that the core waits for; zero: none */
     uint64_t l1_head, l1_consumed; /* newest block told to the core; entries the chain has taken */
     uint64_t l1_started; /* the last final origin that names a set of the registry; 0: none */
+    struct shell_inbox inbox;
     struct node_mempool *mempool;
     struct node_chain *chain;
 
@@ -585,10 +600,10 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
 bool shell_l1_admits(struct node_shell *s, uint64_t deposit_count);
 /* The next entry's index after this payload, if `next` is the one before it. */
 uint64_t shell_l1_after(struct td_bytes payload, uint64_t next);
-/* Entries from .. to (not included) that have `room` with 4 bytes of framing each, as many as a
- * block takes; views. */
-uint32_t shell_l1_take(struct node_shell *s, uint64_t from, uint64_t to, size_t room,
-                       struct td_bytes *out);
+/* The origin's entries from this index on that have `room` with 4 bytes of framing each, as many as
+ * a block takes; views. */
+uint32_t shell_l1_take(struct node_shell *s, uint64_t from, const struct bft_origin *origin,
+                       size_t room, struct td_bytes *out);
 
 /* ---- upgrade.c */
 /* Look at what readiness rests on, and tell core and operator what changed.  Not within a step. */
@@ -599,8 +614,9 @@ void shell_upgrade_final(struct node_shell *s, const struct bft_header *h);
 /* ---- era.c */
 /* After s->config and s->verify_ctx are made. */
 void shell_era_configure(struct node_shell *s);
-/* Empties a guard of an earlier era.  False: it is of a later one, or cannot be written. */
-bool shell_era_guard(struct node_shell *s, struct node_shell_error *error);
+/* Empties a guard of an earlier era, or if `dry` closes it.  False: it is of a later one, or cannot
+ * be written. */
+bool shell_era_guard(struct node_shell *s, bool dry, struct node_shell_error *error);
 /* False: the database is of another era. */
 bool shell_era_database(const struct node_shell *s, struct node_shell_error *error);
 

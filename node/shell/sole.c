@@ -26,6 +26,13 @@ static bool is_sole(const struct node_shell *s, const struct bft_set *set)
     return self != BFT_NO_SIGNER && set->v[self].stake >= set->quorum;
 }
 
+bool shell_is_sole(const struct node_shell *s)
+{
+    const struct bft_set *set = s->verify_ctx.sets.cur;
+    return set != NULL && s->view.signer < set->count &&
+           set->v[s->view.signer].stake >= set->quorum;
+}
+
 static uint64_t last_vote(const struct bft_guard *guard)
 {
     return guard->present[BFT_SIGNED_VOTE - 1] ? guard->vote.height : 0;
@@ -101,7 +108,8 @@ static bool is_current(struct node_shell *s)
 {
     const uint64_t final = s->view.final_height, voted = voted_height(s);
     const uint64_t head = voted > final && voted - final <= UNWRITTEN_BLOCKS_MAX ? voted : final;
-    return guard_agrees(s) && l1_agrees(s, head) && followers_agree(s, head);
+    return guard_agrees(s) && l1_agrees(s, head) && followers_agree(s, head) &&
+           !shell_clock_waits(s);
 }
 
 static void warn(struct node_shell *s)
@@ -125,11 +133,11 @@ void shell_sole_look(struct node_shell *s)
     if (s->sole == NULL)
         return;
     s->sole->why[0] = '\0';
-    if (s->view.mode == BFT_MODE_STARTING && !s->view.detached &&
-        is_sole(s, s->verify_ctx.sets.cur)) {
+    shell_clock_look(s);
+    if (s->view.mode == BFT_MODE_STARTING && !s->view.detached && shell_is_sole(s)) {
         if (is_current(s))
             shell_step(s, &(struct bft_event){.kind = BFT_EV_CURRENT, .peer = BFT_NO_PEER});
-        else
+        else if (s->sole->why[0] != '\0')
             warn(s);
     }
     /* Also while active: the core starts again when it rejoins or its remote signer reconnects. */

@@ -14,6 +14,9 @@
 
 #include "node/shell/shell_internal.h"
 
+/* Whether this node's stake is a quorum in the current set. */
+bool shell_is_sole(const struct node_shell *s);
+
 /* Before the core starts.  False: no memory. */
 bool shell_sole_new(struct node_shell *s);
 void shell_sole_free(struct node_shell *s);

@@ -2,6 +2,11 @@
 #include "node/watch/watch_internal.h"
 
 #define AGAIN_MS 2000u
+#define LATEST_URGENT_MS 4000u
+#define LATEST_MS 60000u
+
+_Static_assert(NODE_L1_ENTRIES_AHEAD <= WATCH_ENTRIES_MAX - WATCH_ENTRIES_MAX / 4u,
+               "they are read");
 
 void watch_era_step(struct node_l1_watch *w)
 {
@@ -65,11 +70,18 @@ void watch_committed_step(struct node_l1_watch *w)
     struct abi_status status = {0};
     pthread_mutex_lock(&w->mutex);
     const bool wanted = e->committed_wanted;
+    const uint64_t every_ms = wanted ? AGAIN_MS : e->latest_every_ms;
     pthread_mutex_unlock(&w->mutex);
-    if (!wanted || watch_now_ms(w) < e->committed_again_ms)
+    if (every_ms == 0 || (e->latest_ms != 0 && watch_now_ms(w) - e->latest_ms < every_ms))
         return;
-    e->committed_again_ms = watch_now_ms(w) + AGAIN_MS;
+    e->latest_ms = watch_now_ms(w);
     if (l1_rpc_head(at.rpc, L1_LATEST, &at.head) != TD_OK)
+        return;
+    pthread_mutex_lock(&w->mutex);
+    e->latest = (struct node_l1_latest){e->latest.readings + 1u, at.head.time};
+    e->latest_every_ms = 0;
+    pthread_mutex_unlock(&w->mutex);
+    if (!wanted)
         return;
     const enum td_error err = node_l1_read_status(&at, &w->config.contract, &status);
     pthread_mutex_lock(&w->mutex);
@@ -91,4 +103,13 @@ bool watch_committed(void *ctx, uint64_t *last_block)
     *last_block = w->era.committed;
     pthread_mutex_unlock(&w->mutex);
     return known;
+}
+
+void watch_latest(void *ctx, bool urgent, struct node_l1_latest *out)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    w->era.latest_every_ms = urgent ? LATEST_URGENT_MS : LATEST_MS;
+    *out = w->era.latest;
+    pthread_mutex_unlock(&w->mutex);
 }

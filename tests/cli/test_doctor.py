@@ -2,7 +2,9 @@
 """`tandem config check` and `tandem doctor` pass only what will work.  Usage: test_doctor.py TANDEM"""
 import json
 import shutil
+import sqlite3
 import sys
+from contextlib import closing
 
 from tests.cli.common import ALICE, BINARY, INPUTS, MISTYPED, Case
 from tests.lib import ports
@@ -71,6 +73,52 @@ class Doctor(Case):
                              ([f"--storage.path={wrong}"], "database")]:
             self.assertIn(check, self.failed(*flags), flags)
 
+    def change(self, name, *statements):
+        with closing(sqlite3.connect(self.folder / name, isolation_level=None)) as db:
+            for statement in statements:
+                db.execute(statement)
+
+    def files(self):
+        return {path: path.read_bytes() for path in (self.folder / "v").rglob("*") if path.is_file()}
+
+    def test_a_database_fails_where_start_refuses_it_and_stays_as_it_is(self):
+        self.start("v", self.found_alone(), "--storage.archive=true", blocks=3).stop()
+        self.assertIn("storage.archive", self.failed()["database"])
+        before = self.files()
+        self.rows(0, "--storage.drop_archive=true")
+        self.assertEqual(self.files(), before)
+        database = self.folder / "v/data/chain.db"
+        for damage in ["PRAGMA user_version = 99", "DROP TABLE seen", "DELETE FROM pages",
+                       "UPDATE items SET sum = sum + 1", "DELETE FROM blocks WHERE height = 2",
+                       "DELETE FROM executed WHERE height = (SELECT max(height) FROM executed)"]:
+            with self.subTest(damage):
+                for side in database.parent.glob("chain.db-*"):
+                    side.unlink()
+                database.write_bytes(before[database])
+                self.change(database, damage)
+                self.assertEqual(list(self.failed("--storage.archive=true")), ["database"])
+                self.assertIn("database", self.assertExit(78 if "99" in damage else 82, "start", "--home", "v",
+                                                          "--storage.archive=true").stderr)
+        database.unlink()
+        self.write("v/data/chain.db-wal", "of the database that was removed")
+        self.assertIn("-wal", self.failed()["database"])
+
+    def test_the_files_of_the_other_daemons(self):
+        self.found_alone()
+        (self.folder / "v/l1").mkdir()
+        outbox, jobs = f"v/l1/{ALICE}-0123abcd.db", "v/data/jobs.db"
+        for name, check, application in [(outbox, "outbox", 1415859249), (jobs, "job store", 1415858786)]:
+            for damage, says in [(["PRAGMA application_id = 7"], "kind of database|not a job store"),
+                                 ([f"PRAGMA application_id = {application}", "PRAGMA user_version = 99"], "newer"),
+                                 (["PRAGMA user_version = 2"], "damaged")]:
+                self.change(name, *damage)
+                self.assertRegex(self.failed("--prover.mode=cpu")[check], says)
+            self.write(name, "")
+        self.rows(0, "--prover.mode=cpu")
+        self.assertEqual((self.folder / outbox).read_bytes() + (self.folder / jobs).read_bytes(), b"")
+        self.write("v/data/l1", "no folder")
+        self.assertIn("archive", self.failed(f"--l1.endpoints={URL}"))
+
     def test_without_a_sound_image(self):
         self.found_alone()
         alone = shutil.copy(BINARY, self.folder / "tandem")
@@ -94,6 +142,7 @@ class Doctor(Case):
         self.assertRegex(rows["blocks"], r"block [1-9]")
         self.assertIn(f"served by process {node.pid}", rows["port p2p"])
         self.assertIn("held by the running", rows["sign guard"])
+        self.assertIn("is in use", rows["database"])
         self.assertIn("password", self.failed("--signer.password_file", self.write("wrong", "x\n")))
         # Another home that wants the same ports is not taken for the running one.
         self.assertExit(0, "init", "--home", "f", "--genesis", "genesis.json")

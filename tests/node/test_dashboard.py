@@ -234,6 +234,7 @@ class Dashboard(unittest.TestCase):
         self.browser.shows("No such page")
         self.proxy.status = None
         self.assertIn("HTTP 502", self.browser.shows("cannot reach the node"))
+        self.browser.shows("unreachable")
 
     def test_the_ops_port_offers_lookups_only(self):
         self.assertEqual(Client(self.ops + "rpc")("eth_getBlockByHash", self.block["hash"], True), self.block)

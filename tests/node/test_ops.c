@@ -85,6 +85,10 @@ Test(ops, metrics_that_are_promised_are_there)
     static const char *const names[][2] = {
         {"build_info", "gauge"},
         {"head_height", "gauge"},
+        {"highest_known_height", "gauge"},
+        {"syncing", "gauge"},
+        {"ready", "gauge"},
+        {"clock_doubted", "gauge"},
         {"final_height", "gauge"},
         {"finalized_height", "gauge"},
         {"head_age_seconds", "gauge"},
@@ -224,7 +228,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 29);
+    cr_assert_eq(x.count, 33);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }
@@ -283,6 +287,8 @@ enum spoil {
     LOOP,
     HALTED,
     SYNCING,
+    UNCONFIRMED,
+    LIED_TO,
     STRANDED,
     OLD,
     LATE,
@@ -299,6 +305,9 @@ enum spoil {
     SIGNER,
     CLOCK_FAR,
     CLOCK_OFF,
+    CLOCK_DOUBTED,
+    DISK_UNKNOWN,
+    L1_UNREAD,
     POOL_FULL
 };
 
@@ -315,9 +324,12 @@ static void spoil_chain(enum spoil what)
         v->core.halt = BFT_HALT_DOPPELGANGER;
     }
     if (what == SYNCING) {
-        v->core.syncing = true;
+        v->sync = NODE_SYNC_BEHIND;
         v->highest_known = 400;
     }
+    if (what == UNCONFIRMED)
+        v->sync = NODE_SYNC_UNCONFIRMED;
+    v->core.syncing = what == LIED_TO;
     if (what == OLD || what == TWO_GONE_OLD)
         v->head_age_ns = 12000 * MS;
     if (what == LATE)
@@ -348,7 +360,13 @@ static void spoil(enum spoil what)
         v->disk_free_bytes = UINT64_C(3) << 30;
     if (what == SIGNER)
         v->signer_error = "guard.db is locked by another process";
-    if (what == CLOCK_FAR)
+    if (what == CLOCK_DOUBTED)
+        v->clock_problem = "this clock is 28800 s ahead";
+    if (what == DISK_UNKNOWN)
+        v->disk_known = false;
+    if (what == L1_UNREAD)
+        fixture.reading.block = 0;
+    if (what == CLOCK_FAR || what == CLOCK_DOUBTED)
         v->clock_skew_ns = -(int64_t)(11000 * MS);
     if (what == CLOCK_OFF)
         v->clock_skew_ns = (int64_t)(600 * MS);
@@ -371,6 +389,14 @@ static const struct {
      "halted: another node signs with this validator's key",
      "this node has halted: another node signs with this validator's key"},
     {SYNCING, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY, "catching up: at 128 of 400", NULL},
+    {UNCONFIRMED, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
+     "peers have not confirmed that block 128 is the head", NULL},
+    {LIED_TO, 200, NODE_COMPONENT_CONSENSUS, NODE_READY, "", NULL},
+    {CLOCK_DOUBTED, 200, NODE_COMPONENT_CLOCK, NODE_AFFECTED, "this clock is 28800 s ahead", NULL},
+    {DISK_UNKNOWN, 200, NODE_COMPONENT_STORAGE, NODE_AFFECTED,
+     "free space is unknown: is the chain database still in its place?", NULL},
+    {L1_UNREAD, 200, NODE_COMPONENT_L1, NODE_AFFECTED, "no final block of L1 has been read yet",
+     NULL},
     {STRANDED, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
      "every peer has pruned block 130: add one that has it, or start from a snapshot", NULL},
     {OLD, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
@@ -421,6 +447,9 @@ Test(ops, what_makes_a_node_not_ready_and_what_it_says)
         bool stopped = node_ops_cause(&fixture.view, cause);
         cr_assert_eq(stopped, rules[i].cause != NULL, "%zu: %s", i, cause);
         cr_assert_str_eq(cause, stopped ? rules[i].cause : "", "%zu", i);
+        page("/metrics");
+        expect_metric("tandem_ready", rules[i].code == 200 ? "1" : "0");
+        expect_metric("tandem_syncing", fixture.view.sync == NODE_SYNC_CURRENT ? "0" : "1");
         cr_assert_eq(page("/readyz"), rules[i].code, "%zu", i);
         if (rules[i].code == 503)
             cr_assert_not_null(strstr(text.data, rules[i].reason), "%zu: %s", i, text.data);

@@ -213,6 +213,23 @@ Test(shell_l1, entries_are_taken_in_order, .fini = tear_down)
     cr_expect_eq(bed.errors, 0);
 }
 
+Test(shell_l1, a_sole_sequencer_takes_no_entry_against_the_hash_on_l1, .fini = tear_down)
+{
+    struct node_shell_status s;
+    begin(1, 1);
+    views[0].wrong = 1;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 30, (node_shell_status(bed.node[0].shell, &s), s.inbox_refused));
+    SHELL_BED_UNTIL(&bed, 30, shell_bed_head(&bed, 0) > s.view.final_height + 5u);
+    cr_assert_eq(cursor(0).inbox_index, 0);
+    cr_expect_eq(bed.errors, 1);
+    shell_bed_stop(&bed, 0);
+    views[0].wrong = 0;
+    views[0].head = START + 2 * entries;
+    shell_bed_start(&bed, 0);
+    expect_entries(1);
+}
+
 Test(shell_l1, the_reader_is_told_that_the_contract_has_answered, .fini = tear_down)
 {
     begin(1, 1);

@@ -1,10 +1,14 @@
-/* The shell's small parts: the table of things by hash, and threads that hand jobs back. */
+/* The shell's small parts: the table of things by hash, threads that hand jobs back, and the rules
+ * for time and for being current. */
 #include <criterion/criterion.h>
 #include <event2/event.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/core/rng.h"
 #include "chain/blocks/blob.h"
+#include "node/shell/catchup.h"
+#include "node/shell/clock.h"
 #include "node/shell/table.h"
 #include "node/shell/thread.h"
 
@@ -179,4 +183,107 @@ Test(shell_blob, lives_until_the_last_count_goes)
     node_blob_drop(b);
     node_blob_drop(NULL);
     cr_assert_eq(node_blob_view(NULL).len, 0u);
+}
+
+/* ---- a sole sequencer's time */
+
+#define NOON INT64_C(1800000000000)
+#define HOURS_8 INT64_C(28800000)
+
+/* Times are relative to the true one.  L1 is read when 12 s have passed since the start. */
+Test(shell_clock, no_single_source_moves_the_time)
+{
+    static const struct {
+        const char *what;
+        int64_t newest_block, wall, l1, before, after;
+    } CASES[] = {
+        {"all agree", -1000, 0, -12000, 0, 0},
+        {"the clock is ahead", 0, HOURS_8, -12000, 0, 0},
+        {"the clock is behind", 0, -HOURS_8, -12000, -HOURS_8, -12000},
+        {"a long outage, or a suspend", -HOURS_8, 0, -12000, -HOURS_8, 0},
+        {"an outage and a jump", -HOURS_8, HOURS_8, -12000, -HOURS_8, -12000},
+        {"L1 lies about the future", 0, 0, HOURS_8, 0, 0},
+        {"L1 is stale", 0, 0, -HOURS_8, 0, 0},
+        {"the chain is ahead already", HOURS_8, 0, -12000, 0, 0},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        const int64_t mono = 12000, wall = NOON + CASES[i].wall;
+        struct shell_expected e = {.offset = NOON + CASES[i].newest_block - mono};
+        cr_expect_eq(shell_expected_time(&e, wall, mono) - NOON, CASES[i].before, "%s",
+                     CASES[i].what);
+        shell_expected_read(&e, NOON + CASES[i].l1, wall, mono);
+        cr_expect_eq(shell_expected_time(&e, wall, mono) - NOON, CASES[i].after, "%s",
+                     CASES[i].what);
+    }
+}
+
+/* The monotonic clock is slewed along with the wall clock, here by chrony's most. */
+Test(shell_clock, clocks_that_run_fast_together_stay_within_what_l1_takes)
+{
+    struct shell_expected e = {.offset = NOON};
+    for (int64_t passed = 12000; passed < HOURS_8; passed += 12000) {
+        const int64_t mono = passed + passed / 12;
+        if (passed % 60000 == 12000)
+            shell_expected_read(&e, NOON + passed, NOON + mono, mono);
+        cr_assert_leq(imaxabs(shell_expected_time(&e, NOON + mono, mono) - NOON - passed), 45000);
+    }
+}
+
+Test(shell_clock, an_endpoint_that_catches_up_does_not_stop_the_time)
+{
+    struct shell_expected e = {.offset = NOON};
+    for (int64_t mono = 4000; mono <= 600000; mono += 4000)
+        shell_expected_read(&e, NOON - HOURS_8 + 2 * mono, NOON + mono, mono);
+    cr_expect_geq(shell_expected_time(&e, NOON + 600000, 600000), NOON + 540000);
+}
+
+Test(shell_clock, without_l1_a_jump_is_followed_only_if_it_lasts)
+{
+    for (int64_t jump = -HOURS_8; jump <= HOURS_8; jump += 2 * HOURS_8) {
+        struct shell_expected e = {.offset = NOON, .confirmed = true};
+        for (int64_t mono = 1000; mono <= 2 * SHELL_CLOCK_PATIENCE_MS; mono += 1000) {
+            shell_expected_tick(&e, false, NOON + jump + mono, mono);
+            cr_assert_eq(shell_expected_time(&e, NOON + jump + mono, mono) - NOON - mono,
+                         mono > SHELL_CLOCK_PATIENCE_MS ? jump : 0);
+        }
+    }
+}
+
+/* ---- being current */
+
+Test(shell_catchup, current_is_executed_up_to_a_confirmed_head_and_does_not_flap)
+{
+    static const struct {
+        const char *what;
+        int64_t ms;
+        uint64_t head, head_age_ms, final, claimed;
+        bool confirmed;
+        enum node_sync state;
+    } STEPS[] = {
+        {"final at the start, not executed", 0, 90, 0, 100, 0, false, NODE_SYNC_BEHIND},
+        {"nobody is heard", 100, 100, 0, 100, 0, false, NODE_SYNC_UNCONFIRMED},
+        {"peers are ahead", 200, 100, 0, 100, 800, true, NODE_SYNC_BEHIND},
+        {"final, not executed", 300, 200, 0, 800, 800, true, NODE_SYNC_BEHIND},
+        {"one short", 400, 799, 0, 800, 800, true, NODE_SYNC_BEHIND},
+        {"the chain has gone on", 500, 800, 0, 900, 800, true, NODE_SYNC_BEHIND},
+        {"there", 600, 900, 0, 903, 800, true, NODE_SYNC_CURRENT},
+        {"a new Status", 700, 905, 0, 908, 910, true, NODE_SYNC_CURRENT},
+        {"a hiccup on a fast chain", 1700, 910, 1000, 1100, 910, true, NODE_SYNC_CURRENT},
+        {"that lasts", 2700, 910, 2000, 1300, 910, true, NODE_SYNC_BEHIND},
+        {"over", 3000, 1300, 0, 1302, 910, true, NODE_SYNC_CURRENT},
+        {"execution is stuck", 8000, 1300, 5000, 1305, 910, true, NODE_SYNC_BEHIND},
+        {"the chain has halted", 60000, 1305, 50000, 1305, 1305, true, NODE_SYNC_CURRENT},
+        {"partitioned", 61000, 1305, 51000, 1305, 0, false, NODE_SYNC_UNCONFIRMED},
+    };
+    struct shell_catchup c = {.begun = false};
+    for (size_t i = 0; i < sizeof STEPS / sizeof STEPS[0]; i++) {
+        shell_catchup_step(&c, &(struct shell_catchup_input){.now_ns = STEPS[i].ms * 1000000,
+                                                             .head = STEPS[i].head,
+                                                             .head_age_ms = STEPS[i].head_age_ms,
+                                                             .final = STEPS[i].final,
+                                                             .certified = STEPS[i].final,
+                                                             .claimed = STEPS[i].claimed,
+                                                             .confirmed = STEPS[i].confirmed});
+        cr_expect_eq(c.state, STEPS[i].state, "%s", STEPS[i].what);
+    }
 }

@@ -1,4 +1,4 @@
-/* One sequencer with real files and sockets: its pace, its start check, and who reorders.
+/* One sequencer with real files and sockets: its pace, start check and clock, and its followers.
  * Times are only bounded from below, which a slow machine cannot break. */
 #define _GNU_SOURCE /* pthread_getname_np, syscall */
 #include <criterion/criterion.h>
@@ -338,6 +338,105 @@ Test(sequencer, it_signs_only_when_l1_has_answered_and_is_not_ahead)
     l1_answers = false;
     shell_bed_start(&bed, 0);
     cr_expect_eq(status(0).view.mode, BFT_MODE_ACTIVE, "without the profile it does not wait");
+}
+
+/* ---- the clock */
+
+#define HOURS_8_MS INT64_C(28800000)
+
+static _Atomic int64_t clock_off_ms;
+static int64_t l1_off_ms;
+
+static uint64_t true_ms(void)
+{
+    const struct td_clock system = td_clock_system();
+    return td_clock_wall_ms(&system);
+}
+
+static uint64_t wall_off(void *ctx)
+{
+    (void)ctx;
+    return true_ms() + (uint64_t)clock_off_ms;
+}
+
+static void with_wrong_clock(struct node_shell_options *o)
+{
+    tune(o);
+    o->clock.wall_ms = wall_off;
+}
+
+static void latest(void *ctx, bool urgent, struct node_l1_latest *out)
+{
+    static uint64_t readings;
+    (void)ctx, (void)urgent;
+    *out = (struct node_l1_latest){++readings, (true_ms() + (uint64_t)l1_off_ms) / 1000u};
+}
+
+static void expect_blocks_that_l1_takes(void)
+{
+    run_to(shell_bed_head(&bed, 0) + 5u);
+    cr_expect_leq(status(0).head_ts_ms, true_ms() + 60000u);
+}
+
+Test(sequencer, a_clock_that_jumps_gets_into_no_block_unless_l1_confirms_it)
+{
+    static const struct node_shell_l1 L1 = {
+        .newest = no_origin, .consumed = consumed, .entry_time = no_time, .latest = latest};
+    init();
+    bed.node[0].tune = with_wrong_clock;
+    bed.node[0].l1 = &L1;
+    shell_bed_start(&bed, 0);
+    run_to(2);
+    clock_off_ms = HOURS_8_MS;
+    expect_blocks_that_l1_takes();
+    SHELL_BED_UNTIL(&bed, SECONDS, status(0).clock_problem != NULL);
+    cr_expect_lt(status(0).clock_skew_ns, -(HOURS_8_MS - 60000) * MS);
+    shell_bed_stop(&bed, 0);
+    shell_bed_start(&bed, 0);
+    expect_blocks_that_l1_takes();
+    l1_off_ms = HOURS_8_MS; /* it was a suspend */
+    SHELL_BED_UNTIL(&bed, SECONDS, status(0).head_ts_ms > true_ms() + HOURS_8_MS - 60000);
+    cr_expect_null(status(0).clock_problem);
+}
+
+Test(sequencer, a_follower_measures_its_clock_against_the_leaders)
+{
+    init();
+    bed.node[FOLLOWER].tune = with_wrong_clock;
+    clock_off_ms = -HOURS_8_MS;
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    cr_expect_not(status(FOLLOWER).clock_known);
+    SHELL_BED_UNTIL(&bed, SECONDS, status(FOLLOWER).clock_known);
+    cr_expect_gt(status(FOLLOWER).clock_skew_ns, (HOURS_8_MS - 60000) * MS);
+    shell_bed_stop(&bed, 0); /* by its clock, the newest block is in the future */
+    SHELL_BED_UNTIL(&bed, SECONDS, status(FOLLOWER).head_age_ns > 300 * MS);
+}
+
+/* ---- being current */
+
+Test(sequencer, a_follower_is_current_at_a_confirmed_head_whatever_another_peer_claims)
+{
+    init();
+    shell_bed_start(&bed, 0);
+    run_to(60);
+    SHELL_BED_UNTIL(&bed, SECONDS, status(0).sync == NODE_SYNC_CURRENT);
+    const uint64_t top = shell_bed_head(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    cr_expect_eq(status(FOLLOWER).sync, NODE_SYNC_UNCONFIRMED);
+    for (uint32_t i = 0; i <= FOLLOWER; i++) {
+        struct node_shell *s = bed.node[i].shell;
+        s->peers[BFT_PEERS_MAX - 1u] = (struct shell_peer){
+            .up = true, .has_status = true, .status_ns = shell_mono(s), .final_height = UINT64_MAX};
+    }
+    SHELL_BED_UNTIL(&bed, SECONDS, status(FOLLOWER).sync == NODE_SYNC_CURRENT);
+    cr_expect_geq(shell_bed_head(&bed, FOLLOWER), top);
+    cr_expect_leq(status(FOLLOWER).highest_known, status(0).highest_known);
+    cr_expect_leq(status(0).highest_known, status(0).view.final_height);
+    bed.node[FOLLOWER].shell->peers[BFT_PEERS_MAX - 1u].up = false;
+    shell_bed_stop(&bed, 0);
+    SHELL_BED_UNTIL(&bed, SECONDS, p2p_peer_count(bed.node[FOLLOWER].shell->net) == 0);
+    cr_expect_neq(status(FOLLOWER).sync, NODE_SYNC_CURRENT);
 }
 
 /* ---- inversions */

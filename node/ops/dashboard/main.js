@@ -93,8 +93,9 @@ function showAlert(text, severe) {
 }
 
 function showHeader(s) {
+  const sync = !s.syncing ? "" : s.highest_known > s.latest ? ", catching up" : ", head unconfirmed";
   at("name").textContent = s.name || "Tandem";
-  at("about").textContent = `${s.role} (${s.mode}${s.syncing ? ", catching up" : ""}) · chain ${s.chain_id} · ` +
+  at("about").textContent = `${s.role} (${s.mode}${sync}) · chain ${s.chain_id} · ` +
     `${s.version} ${s.commit} · up ${age(s.uptime_ms)}`;
   at("health").textContent = s.health.replace("_", " ");
   at("health").className = s.health === "ready" ? "good" : s.health === "affected" ? "warn" : "bad";
@@ -111,6 +112,8 @@ async function poll() {
     showTitle();
     if (first) navigate();
   } catch (error) {
+    at("health").textContent = "unreachable";
+    at("health").className = "bad";
     showAlert(`This page cannot reach the node (${error.message}); what is shown below is from before. ` +
       "Is the process running?", true);
   }
