@@ -1,4 +1,4 @@
-/* `tandem status [--json|--watch]`: asks a running node's ops endpoint for /status and prints it.
+/* `tandem status`: asks a running node's ops endpoint for /status and prints it.
  * Exit 69 when no node answers. */
 #pragma once
 

@@ -1,6 +1,7 @@
 #include "cli/top_frame.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <string.h>
 #include <strings.h>
@@ -8,12 +9,17 @@
 #include <unistr.h>
 #include <uniwidth.h>
 
+#include "common/config/typed.h"
+
 #define LINE_BYTES 512u
 #define NAME_COLUMNS 20u
 #define NAME_BYTES 96u
 /* Lines of peers are the first to go where there is little room. */
 #define PEERS_SHOWN 8u
 #define BLOCKS_SHOWN 16u
+/* Of a report; --json has all. */
+#define REPORT_VALIDATORS 32u
+#define REPORT_BLOCKS 5u
 
 enum paint { PLAIN, BOLD, DIM, GREEN, YELLOW, RED };
 static const char *const PAINTS[] = {"", "\033[1m", "\033[2m", "\033[32m", "\033[33m", "\033[31m"};
@@ -22,7 +28,7 @@ struct frame {
     FILE *out;
     struct node_top_size size;
     unsigned lines;
-    bool color;
+    bool color, report;
 };
 
 /* Cut UTF-8 text to `most` columns, in place, and replace by '?' whatever a terminal would not just
@@ -78,6 +84,11 @@ static const char *text(const json_t *o, const char *key)
 {
     const char *v = json_string_value(json_object_get(o, key));
     return v == NULL || v[0] == '\0' ? "-" : v;
+}
+
+static bool has(const json_t *o, const char *key)
+{
+    return json_is_string(json_object_get(o, key));
 }
 
 static bool yes(const json_t *o, const char *key)
@@ -153,14 +164,22 @@ static void head(struct frame *f, const json_t *s)
 {
     const json_t *pool = json_object_get(s, "mempool"), *part;
     const char *health = text(s, "health");
-    char up[24], age[24];
+    char up[24], age[24], sync[48] = "";
     size_t i;
+    if (yes(s, "syncing") && number(s, "highest_known") > number(s, "latest"))
+        snprintf(sync, sizeof sync, "  catching up to %" PRIu64, number(s, "highest_known"));
+    else if (yes(s, "syncing"))
+        snprintf(sync, sizeof sync, "  unconfirmed");
     line(f, BOLD, "%.64s  %s %s  tandem %.20s  chain %" PRIu64 "  up %s", text(s, "name"),
          text(s, "mode"), text(s, "role"), text(s, "version"), number(s, "chain_id"),
          span(up, number(s, "uptime_ms")));
-    line(f, paint_of(health), "%s%s%.200s", health,
-         json_is_string(json_object_get(s, "cause")) ? ": " : "",
-         json_is_string(json_object_get(s, "cause")) ? text(s, "cause") : "");
+    if (f->report)
+        line(f, paint_of(health), "health %.20s", health);
+    else
+        line(f, paint_of(health), "%s%s%.200s", health, has(s, "cause") ? ": " : "",
+             has(s, "cause") ? text(s, "cause") : "");
+    if (f->report && has(s, "cause"))
+        line(f, RED, "cause  %.200s", text(s, "cause"));
     json_array_foreach(json_object_get(s, "affected"), i, part)
         line(f, paint_of(text(part, "health")), "  %-10.20s %.200s", text(part, "component"),
              text(part, "reason"));
@@ -168,7 +187,7 @@ static void head(struct frame *f, const json_t *s)
     line(f, PLAIN,
          "latest %-9" PRIu64 " safe %-9" PRIu64 " finalized %-9" PRIu64 " newest %s ago%s",
          number(s, "latest"), number(s, "safe"), number(s, "finalized"),
-         span(age, number(s, "head_age_ms")), yes(s, "syncing") ? "  catching up" : "");
+         span(age, number(s, "head_age_ms")), sync);
     settlement(f, s);
     modes(f, s);
     line(f, PLAIN, "epoch %-10" PRIu64 " round %-8" PRIu64 " rounds by timeout %" PRIu64,
@@ -216,8 +235,11 @@ static void peers(struct frame *f, const json_t *s)
     line(f, BOLD, "PEERS  %zu", json_array_size(list));
     json_array_foreach(list, i, p)
     {
-        if (i == PEERS_SHOWN)
+        if (i == PEERS_SHOWN) {
+            if (f->report)
+                line(f, DIM, "  and %zu more", json_array_size(list) - i);
             break;
+        }
         line(f, PLAIN, "  %-3s %s:%" PRIu64 "  %.1f ms  up %s", text(p, "dir"), text(p, "host"),
              number(p, "port"), (double)number(p, "rtt_us") / 1000.0, span(up, number(p, "up_ms")));
     }
@@ -252,5 +274,112 @@ void node_top_frame(FILE *out, const json_t *status, struct node_top_size size, 
     validators(&f, status, half > 4u ? half : 4u);
     unsigned left = size.lines > f.lines + below ? size.lines - f.lines - below : 0;
     blocks(&f, status, left < 3u ? 3u : left < BLOCKS_SHOWN ? left : BLOCKS_SHOWN);
+    peers(&f, status);
+}
+
+/* ---- what only a report has */
+
+static void details(struct frame *f, const json_t *s)
+{
+    const json_t *protocol = json_object_get(s, "protocol"), *count;
+    const char *kind;
+    line(f, PLAIN, "protocol %-7" PRIu64 " ordered by %.20s", number(protocol, "version"),
+         text(s, "ordering"));
+    if (has(protocol, "waits"))
+        line(f, PLAIN, "  the next version waits: %.200s", text(protocol, "waits"));
+    if (number(s, "oldest") > 0)
+        line(f, PLAIN, "oldest %" PRIu64, number(s, "oldest"));
+    if (has(s, "prune_held"))
+        line(f, YELLOW, "pruning is held: %.200s", text(s, "prune_held"));
+    json_object_foreach(json_object_get(s, "faults"), kind, count)
+        line(f, YELLOW, "fault injected: %.20s", kind);
+}
+
+static void reading(struct frame *f, const json_t *s)
+{
+    const json_t *origin = json_object_get(s, "l1_origin");
+    const json_t *reader = json_object_get(s, "l1_reader"), *e;
+    char age[24];
+    size_t i;
+    line(f, BOLD, "L1  origin %" PRIu64 ", advanced %s ago", number(origin, "block"),
+         span(age, number(origin, "age_ms")));
+    if (!json_is_object(reader))
+        line(f, PLAIN, "  this node does not read L1");
+    else
+        line(f, PLAIN, "  read up to block %" PRIu64 ", %" PRIu64 " requests not found yet",
+             number(reader, "block"), number(reader, "missing_requests"));
+    json_array_foreach(json_object_get(reader, "endpoints"), i, e)
+        line(f, strcmp(text(e, "state"), "ok") == 0 ? PLAIN : RED, "  endpoint %.128s  %.20s",
+             text(e, "name"), text(e, "state"));
+}
+
+static void sending(struct frame *f, const json_t *l1)
+{
+    const json_t *proving = json_object_get(l1, "proving"), *tx;
+    char amount[NODE_AMOUNT_TEXT_BYTES], left[24] = "an unknown time";
+    struct td_wei wei = td_wei_of_u64(number(l1, "balance_gwei"));
+    size_t i;
+    if (json_is_integer(json_object_get(l1, "balance_gwei")) &&
+        td_wei_mul_u64(&wei, &wei, 1000000000u, 0) == TD_OK)
+        line(f, PLAIN, "  the account has %s", node_amount_print(amount, &wei));
+    if (json_is_object(proving))
+        line(f, PLAIN, "  the proof is at %" PRIu64 "%%, with %s to go", number(proving, "percent"),
+             number(proving, "seconds_left") > 0
+                 ? span(left, number(proving, "seconds_left") * 1000u)
+                 : left);
+    if (has(l1, "waits"))
+        line(f, YELLOW, "  waits: %.240s", text(l1, "waits"));
+    if (has(l1, "rejection"))
+        line(f, YELLOW, "  rejected: %.240s", text(l1, "rejection"));
+    json_array_foreach(json_object_get(l1, "transactions"), i, tx)
+        line(f, PLAIN, "  %-24.80s %-10.40s %.66s", text(tx, "name"), text(tx, "state"),
+             text(tx, "hash"));
+}
+
+/* L1's times are shown from its own present. */
+static const char *until(char out[24], const json_t *rollup, uint64_t time)
+{
+    const uint64_t now = number(rollup, "l1_time");
+    return span(out, time > now ? (time - now) * 1000u : 0);
+}
+
+static void standing(struct frame *f, const json_t *r)
+{
+    const char *owed = text(json_object_get(r, "backing"), "unbacked_wei");
+    const json_t *u;
+    char amount[NODE_AMOUNT_TEXT_BYTES], left[24];
+    struct td_wei wei;
+    size_t i;
+    if (number(r, "era") > 0 || yes(r, "era_closed"))
+        line(f, yes(r, "era_closed") ? RED : PLAIN, "  era %" PRIu64 "%s", number(r, "era"),
+             yes(r, "era_closed") ? " is closed" : "");
+    if (json_is_object(json_object_get(r, "escape")))
+        line(f, RED, "  an escape round is open");
+    if (yes(r, "fault_freeze"))
+        line(f, RED, "  fault freeze: nothing is proven or finalized until the timelock resumes");
+    if (number(r, "council_freeze_until") > 0)
+        line(f, RED, "  the council has frozen finalization and payouts for another %s",
+             until(left, r, number(r, "council_freeze_until")));
+    if (strcmp(owed, "0") != 0 && td_wei_parse(&wei, owed, strlen(owed)) == TD_OK)
+        line(f, RED, "  no ether leaves until %s of the genesis are paid in",
+             node_amount_print(amount, &wei));
+    json_array_foreach(json_object_get(r, "upgrades"), i, u)
+        line(f, YELLOW, "  timelock operation %.66s is ready in %s", text(u, "id"),
+             until(left, r, number(u, "ready_time")));
+}
+
+void node_top_report(FILE *out, const json_t *status, bool color)
+{
+    struct frame f = {.out = out, .size = {UINT_MAX, LINE_BYTES}, .color = color, .report = true};
+    head(&f, status);
+    details(&f, status);
+    if (json_is_object(json_object_get(status, "l1_origin"))) {
+        line(&f, PLAIN, "%s", "");
+        reading(&f, status);
+        sending(&f, json_object_get(status, "l1"));
+        standing(&f, json_object_get(status, "rollup"));
+    }
+    validators(&f, status, REPORT_VALIDATORS);
+    blocks(&f, status, REPORT_BLOCKS);
     peers(&f, status);
 }

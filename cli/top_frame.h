@@ -1,4 +1,4 @@
-/* One picture of `tandem top`, from the JSON of /status: as many lines and columns as there are. */
+/* The JSON of /status for people: one picture of `tandem top`, and the text of `tandem status`. */
 #pragma once
 
 #include <jansson.h>
@@ -13,3 +13,6 @@ struct node_top_size {
  * peers and names goes out with control bytes replaced.  Never more than size.lines lines, each
  * closed with '\n' and, with `color`, clear to its end. */
 void node_top_frame(FILE *out, const json_t *status, struct node_top_size size, bool color);
+/* The same without a screen's limits, and with the node's details and those of L1.  The lines that
+ * begin with `health` and `cause` are for scripts too. */
+void node_top_report(FILE *out, const json_t *status, bool color);

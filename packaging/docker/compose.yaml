@@ -24,7 +24,7 @@ services:
     secrets: ["password"]
     ports: ["30645:30645", "127.0.0.1:8645:8645", "127.0.0.1:8646:8646", "127.0.0.1:9645:9645"]
     healthcheck:
-      test: ["CMD", "tandem", "status", "--ops.listen=127.0.0.1:9645"]
+      test: ["CMD", "tandem", "status", "--ready", "--ops.listen=127.0.0.1:9645"]
       interval: 30s
       start_period: 10m
 

@@ -356,18 +356,26 @@ class Home(unittest.TestCase):
         flag = f"--ops.listen={free_address()}"
         self.expect(69, tandem("status", flag, home=self.home), "tandem start")
 
-    def test_status_prints_lists_by_line_and_cuts_long_ones(self):
-        told = {"mode": "active", "quorum": {"online": 3}, "affected": [], "cause": None,
-                "validators": [{"address": "0xaa", "name": None, "online": True}, {"address": "0xbb", "online": False}],
-                "blocks": [{"height": 100 - n} for n in range(32)]}
+    def test_status_reads_like_top_and_leaves_json_alone(self):
+        told = {"health": "not_ready", "cause": "2 of 4 online, need 3", "latest": 7, "syncing": True,
+                "highest_known": 90, "oldest": 5, "validators": [{"address": "0xaa", "online": False}] * 40,
+                "l1_origin": {"block": 12, "age_ms": 61000},
+                "l1_reader": {"endpoints": [{"name": "http://l1", "state": "busy"}]},
+                "l1": {"balance_gwei": 1500000000, "waits": "no funds", "transactions": [{"name": "commit 3"}]},
+                "rollup": {"l1_time": 100, "council_freeze_until": 7300, "backing": {"unbacked_wei": str(10**18)}}}
         with Server(lambda request: request.reply(told)) as ops:
-            lines = self.expect(0, tandem("status", f"--ops.listen={ops.address}", home=self.home)).stdout.splitlines()
-        lines = [line.split() for line in lines]
-        for line in (["quorum.online", "3"], ["affected", "none"], ["cause", "null"],
-                     ["validators", "address=0xaa", "online=true"], ["address=0xbb", "online=false"],
-                     ["blocks", "height=100"], ["height=85"], ["and", "16", "more:", "--json"]):
-            self.assertIn(line, lines)
-        self.assertNotIn(["height=84"], lines)
+            def status(code, *flags):
+                return self.expect(code, tandem("status", f"--ops.listen={ops.address}", *flags, home=self.home)).stdout
+
+            text = status(0)
+            for part in ("\nhealth not_ready\ncause  2 of 4 online, need 3\n", "catching up to 90", "\noldest 5\n",
+                         "origin 12, advanced 1 min 1 s ago", "endpoint http://l1  busy", "has 1.5ether",
+                         "waits: no funds", "commit 3", "for another 2 h 0 min", "until 1ether of", "and 9 more"):
+                self.assertIn(part, text)
+            self.assertEqual(json.loads(status(0, "--json")), told)
+            status(1, "--ready")
+            told["health"] = "affected"
+            status(0, "--ready")
 
 
 if __name__ == "__main__":

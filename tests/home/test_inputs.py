@@ -111,10 +111,10 @@ class Configuration(Case):
         outputs = [self.tandem(*words.split(), *options).stdout for words in ("status", "top", "config show")]
         body = json.dumps(request("eth_call", *[{}] * 600_001), separators=(",", ":")).encode()
         self.assertIn("tiny values", json.loads(exchange(f"http://{servers['rpc.http']}", body)[1])["error"]["message"])
-        self.assertIn("Zürich\\nhealth ready\\u001b[31m", outputs[0])
+        self.assertIn("Zürich?health ready?[31m", outputs[0])
         for output in outputs:
             self.assertNotIn("\x1b", output)
-            self.assertNotIn("\nhealth ready", output)
+            self.assertNotIn("Zürich\n", output)
         self.assertEqual(json.loads(node.text().splitlines()[0])["node"], "Zürich\nhealth ready\x1b[31m")
 
 
