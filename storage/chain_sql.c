@@ -83,7 +83,7 @@ static const char *advice(int rc, int system_errno)
     case SQLITE_PERM:
         return "it may not be written; check owner and mode of the file and its folder";
     case SQLITE_NOTADB:
-        return "the file is not a database";
+        return "the file is not a database; see docs/operate/troubleshooting.md";
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
     case SQLITE_PROTOCOL:
@@ -108,7 +108,7 @@ enum td_error store_sql_fail(struct store_error *error, const char *path, sqlite
     if (text != NULL)
         return store_fail(error, err, path, "%s", text);
     if (err == TD_E_CORRUPT)
-        return store_fail(error, err, path, "damaged (%s); restore a backup or sync anew",
+        return store_fail(error, err, path, "damaged (%s); see docs/operate/troubleshooting.md",
                           sqlite3_errstr(rc));
     if (system_errno != 0 && err == TD_E_IO)
         return store_fail(error, err, path, "%s: %s", sqlite3_errstr(rc), strerror(system_errno));

@@ -152,7 +152,7 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
         rc = check_owner(o, owner);
     if (rc == SQLITE_MISMATCH)
         return store_fail(error, TD_E_RANGE, o->path,
-                          "it is of another account or L1; name another file");
+                          "it is of another account or L1; move it away");
     return rc == SQLITE_OK ? TD_OK : store_sql_fail(error, o->path, o->db, rc);
 }
 

@@ -203,7 +203,7 @@ static bool votes_needed(const struct node_ops_view *v)
 /* The first that applies: what stops this node comes before what stops all. */
 bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
 {
-    char leader[80];
+    char leader[80], few[NODE_REASON_BYTES];
     out[0] = '\0';
     if (v->shutting_down)
         (void)snprintf(out, NODE_REASON_BYTES, "this node is shutting down");
@@ -223,8 +223,9 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
                        v->start_error);
     else if (v->head_age_ns < stopped_after(v))
         return false;
-    else if (too_few(v, out))
-        return true;
+    else if (too_few(v, few)) /* a node that is cut off takes all others for absent */
+        (void)snprintf(out, NODE_REASON_BYTES, "%.150s%s", few,
+                       v->peer_count == 0 ? "; this node has no peers" : "");
     else if (v->sync == NODE_SYNC_BEHIND)
         (void)snprintf(out, NODE_REASON_BYTES, "this node catches up: at %" PRIu64 " of %" PRIu64,
                        v->latest, v->highest_known);

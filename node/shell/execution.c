@@ -121,7 +121,9 @@ static void cannot_execute(struct node_shell *s, enum td_error err)
     else
         shell_stop(s, err == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_DIVERGENCE, NODE_T_EXECUTE,
                    "a final block cannot be executed here",
-                   "keep the data folder and report it (`tandem db check` first)");
+                   err == TD_E_IO
+                       ? "check the disk, and that data/l1 can be written; then start again"
+                       : "see docs/operate/troubleshooting.md, \"Divergence\"");
 }
 
 static void exec_done(struct node_job *job)
