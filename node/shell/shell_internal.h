@@ -42,11 +42,11 @@
 #define NODE_TX_PEER_BYTES (NODE_TX_BYTES / 4u)
 /* How long transactions of peers are collected at most before their senders are recovered. */
 #define NODE_TX_PAUSE_NS (INT64_C(60) * 1000000)
-/* Transactions that entered here and are sent again while no block has them: as many as enter in
- * NODE_AGAIN_NS at 1,600 a second.  A block takes one within a second or two where all is well. The
- * rate, all copies counted, is 3 Mbit/s: what each sends when all pools are full, and what it gets.
- */
-#define NODE_ENTERED_MAX 8192u
+/* Transactions that entered here and are sent again while no block has them: as many as the
+ * default mempool holds, since on a follower one that is forgotten blocks its sender's later ones.
+ * A block takes one within a second or two where all is well.  The rate, all copies counted, is
+ * 3 Mbit/s: what each sends when all pools are full, and what it gets. */
+#define NODE_ENTERED_MAX 65536u
 #define NODE_AGAIN_NS (INT64_C(5000) * 1000000)
 #define NODE_AGAIN_RATE (INT64_C(384) << 10)
 /* Bytes on their way to the disk at which peers' messages no longer reach the core: a minute of
