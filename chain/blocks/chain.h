@@ -125,10 +125,10 @@ struct node_executed {
     uint64_t batch_first; /* first block of the batch that this one ends; 0: it ends none */
     bool pack_full;       /* node_chain_write_pack has work to do */
     struct exec_u256 base_fee_next;
-    uint32_t hash_count, sender_count; /* for the mempool */
-    const struct td_hash *hashes;      /* keccak of the entries that are done with: executed, or
-                                          skipped for good */
-    const struct td_addr *senders;     /* of the transactions with receipt, in order */
+    uint32_t hash_count, changed_count; /* for the mempool */
+    const struct td_hash *hashes;       /* keccak of the entries that are done with: executed, or
+                                           skipped for good */
+    const struct td_addr *changed;      /* accounts whose nonce, balance or code it changed */
     struct node_changes *changes;
 };
 

@@ -78,7 +78,7 @@ static enum td_error fill_lists(const struct node_ledger *l, struct node_execute
     const uint32_t accounts = exec_state_account_count(r->state);
     struct td_addr *changed = malloc((accounts + 1u) * sizeof *changed);
     out->hashes = hashes;
-    out->senders = changed;
+    out->changed = changed;
     if (hashes == NULL || changed == NULL)
         return TD_E_NOMEM;
     for (uint32_t i = 0; i < b->payload_count; i++) {
@@ -95,7 +95,7 @@ static enum td_error fill_lists(const struct node_ledger *l, struct node_execute
     for (uint32_t i = 0; i < accounts; i++) {
         const struct exec_state_account *a = exec_state_account_at(r->state, i);
         if (node_ledger_account_changed(a))
-            changed[out->sender_count++] = a->addr;
+            changed[out->changed_count++] = a->addr;
     }
     return TD_OK;
 }
@@ -136,7 +136,7 @@ static enum td_error fill(const struct node_chain *c, const struct bft_header *h
 void node_executed_free(struct node_executed *e)
 {
     free((void *)e->hashes);
-    free((void *)e->senders);
+    free((void *)e->changed);
     node_changes_free(e->changes);
     *e = (struct node_executed){.height = 0};
 }

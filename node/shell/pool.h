@@ -35,8 +35,8 @@ static inline void shell_pool_settle(struct node_shell *s, const struct td_hash 
                                      const struct node_executed *x)
 {
     if (s->o.source == NULL) {
-        node_mempool_settle(s->mempool, block, x->hashes, x->hash_count, x->senders,
-                            x->sender_count, (uint64_t)shell_mono(s));
+        node_mempool_settle(s->mempool, block, x->hashes, x->hash_count, x->changed,
+                            x->changed_count, (uint64_t)shell_mono(s));
         return;
     }
     if (hashes != NULL)

@@ -477,8 +477,8 @@ Test(chain, a_page_that_cannot_be_read_stops_the_block)
 
 static bool changed(const struct node_executed *e, const struct td_addr *addr)
 {
-    for (uint32_t i = 0; i < e->sender_count; i++)
-        if (td_addr_eq(&e->senders[i], addr))
+    for (uint32_t i = 0; i < e->changed_count; i++)
+        if (td_addr_eq(&e->changed[i], addr))
             return true;
     return false;
 }

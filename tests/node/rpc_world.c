@@ -198,7 +198,7 @@ void rpc_world_block(struct rpc_world *w)
     enum td_error err = bed_execute(&w->bed, &e);
     cr_assert_eq(err, TD_OK, "%s", node_chain_why(w->bed.chain));
     bed_commit(&w->bed, &e);
-    node_mempool_settle(w->pool, &w->bed.hash, e.hashes, e.hash_count, e.senders, e.sender_count,
+    node_mempool_settle(w->pool, &w->bed.hash, e.hashes, e.hash_count, e.changed, e.changed_count,
                         w->clock.mono_ns);
     w->heads.latest = e.height;
     node_executed_free(&e);

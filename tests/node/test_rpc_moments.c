@@ -247,7 +247,7 @@ static void execute_without_commit(struct node_executed *e)
 {
     bed_block(&w.bed, false);
     cr_assert_eq(bed_execute(&w.bed, e), TD_OK);
-    node_mempool_settle(w.pool, &w.bed.hash, e->hashes, e->hash_count, e->senders, e->sender_count,
+    node_mempool_settle(w.pool, &w.bed.hash, e->hashes, e->hash_count, e->changed, e->changed_count,
                         0);
 }
 
