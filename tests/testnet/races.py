@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""A network of four validators built with ThreadSanitizer: under load, asked everything that RPC and pages answer,
-killed, started again and stopped in order. Any report of any process is a failure. `make tsan` builds and runs it.
+"""Four validators, and one sequencer with a follower, settlement and a data committee, built with ThreadSanitizer: under
+load, asked everything that RPC and pages answer, killed, started again and stopped in order. Any report of any process
+is a failure. `make tsan` builds and runs it.
 
 Usage: races.py TANDEM [--seconds 60]"""
 import argparse
@@ -14,9 +15,13 @@ import threading
 import time
 import unittest
 
+from tests.lib.anvil import NO_ANVIL
 from tests.lib.counted import run_counted
-from tests.lib.network import NODES, Network
+from tests.lib.network import MEMBER, NODES, Network
+from tests.lib.paths import ANVIL
+from tests.lib.rpc import page
 from tests.lib.waiting import until
+from tests.testnet import factor_stages as stages
 
 DEADLINE_S = 180  # a busy machine, and everything ten times slower
 WHO = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
@@ -42,10 +47,13 @@ GIVEN = PARSER.parse_args()
 
 class Races(unittest.TestCase):
     def setUp(self):
+        # Without instrumentation nothing would ever be reported.
+        self.assertIn(b"__tsan_init", pathlib.Path(GIVEN.tandem).read_bytes(), "not built with -Db_sanitize=thread")
         self.net = self.enterContext(Network(GIVEN.tandem))
         self.nodes = {}
         self.answers = 0
         self.over = threading.Event()
+        self.addCleanup(self.over.set)
         os.environ["TSAN_OPTIONS"] = f"log_path={self.net.folder}/report second_deadlock_stack=1 history_size=4 exitcode=66"
 
     def ask(self, node):
@@ -56,8 +64,39 @@ class Races(unittest.TestCase):
                     self.answers += 1
             self.answers += sum(self.net.page(path, node)[0] == 200 for path in PAGES)
 
-    def start(self, node):
-        self.nodes[node] = self.net.start_node(node)
+    def ask_members(self):
+        while not self.over.wait(0.05):
+            for member in range(stages.MEMBERS):
+                rpc = stages.member_rpc(self.net, member)
+                with contextlib.suppress(OSError, ValueError):
+                    rpc.reply("tandem_dataStatus")
+                    self.answers += page(f"{rpc}/healthz")[0] == 200
+
+    def start(self, node, *options):
+        self.nodes[node] = self.net.start_node(node, *options)
+
+    def load(self, nodes):
+        self.net.start("testnet", "load", "--tps", 50, "--seconds", 36000, "--dir", self.net.dir)
+        for node in nodes:
+            threading.Thread(target=self.ask, args=(node,), daemon=True).start()
+
+    def stop(self, node, turn):
+        self.nodes[node].send_signal(signal.SIGTERM if turn % 2 else signal.SIGKILL)
+        self.assertIn(self.nodes[node].wait(timeout=DEADLINE_S), (0, 66, -signal.SIGKILL), f"n{node} ended by itself")
+
+    def finish(self, turns):
+        top = max(map(self.net.head, self.nodes))
+        for node in self.nodes.values():  # in the middle of answers
+            node.send_signal(signal.SIGTERM)
+        codes = [node.wait(timeout=DEADLINE_S) for node in self.nodes.values()]
+        self.over.set()
+        self.net.testnet("down")
+        seen = self.reports()
+        for summary, texts in seen.items():
+            print(f"{texts[0]}\n{len(texts)} times: {summary}\n", file=sys.stderr)
+        print(f"{top} blocks, {self.answers} answers, {turns} restarts, {len(seen)} reports", file=sys.stderr)
+        self.assertEqual(sorted(seen), [])
+        self.assertEqual(codes, [0] * len(self.nodes))
 
     def reports(self):
         """Every report once, by its summary, with how often it came."""
@@ -69,40 +108,46 @@ class Races(unittest.TestCase):
                     seen.setdefault(summary[1], []).append(text)
         return seen
 
-    def test_no_process_reports_a_race(self):
-        # Without instrumentation nothing would ever be reported.
-        self.assertIn(b"__tsan_init", pathlib.Path(GIVEN.tandem).read_bytes(), "not built with -Db_sanitize=thread")
+    def test_four_validators(self):
         self.net.make_homes("-n", NODES, "--block-interval", 500, how=signal.SIGKILL)
         for node in range(NODES):
             self.start(node)
         until("the first blocks", lambda: min(map(self.net.head, range(NODES))) >= 2, DEADLINE_S)
-        self.net.start("testnet", "load", "--tps", 50, "--seconds", 36000, "--dir", self.net.dir)
-        asking = [threading.Thread(target=self.ask, args=(node,), daemon=True) for node in range(NODES)]
-        for thread in asking:
-            thread.start()
+        self.load(range(NODES))
         end, turn = time.monotonic() + GIVEN.seconds, 0
         while time.monotonic() < end or turn < 2:
             node = turn % NODES
-            self.nodes[node].send_signal(signal.SIGTERM if turn % 2 else signal.SIGKILL)
-            code = self.nodes[node].wait(timeout=DEADLINE_S)
-            self.assertIn(code, (0, 66, -signal.SIGKILL), f"n{node} ended by itself")
+            self.stop(node, turn)
             until("three go on", lambda n=node, h=self.net.head((node + 1) % NODES): self.net.head((n + 1) % NODES) > h, DEADLINE_S)
             self.start(node)
             until(f"n{node} goes on", lambda n=node, h=self.net.head((node + 1) % NODES): self.net.head(n) > h, DEADLINE_S)
             turn += 1
-        top = max(map(self.net.head, range(NODES)))
-        for node in self.nodes.values():  # in the middle of answers
-            node.send_signal(signal.SIGTERM)
-        codes = [node.wait(timeout=DEADLINE_S) for node in self.nodes.values()]
-        self.over.set()
-        for thread in asking:
-            thread.join(timeout=DEADLINE_S)
-        seen = self.reports()
-        for summary, texts in seen.items():
-            print(f"{texts[0]}\n{len(texts)} times: {summary}\n", file=sys.stderr)
-        print(f"{top} blocks, {self.answers} answers, {turn} restarts, {len(seen)} reports", file=sys.stderr)
-        self.assertEqual(sorted(seen), [])
-        self.assertEqual(codes, [0] * NODES)
+        self.finish(turn)
+
+    @unittest.skipUnless(ANVIL, NO_ANVIL)
+    def test_one_sequencer_and_a_committee(self):
+        net = self.net
+        net.up_with_l1("--profile", "single", "--follower", 1, "--data", "validium", "--prover", "off")
+        net.await_contracts()
+        self.load(range(2))
+        threading.Thread(target=self.ask_members, daemon=True).start()
+        for node in range(2):
+            net.stop("processes", node)
+            self.start(node)
+        end, turn = time.monotonic() + GIVEN.seconds, 0
+        while time.monotonic() < end or turn < 4:
+            node, member = turn // 2 % 2, turn % stages.MEMBERS
+            self.stop(node, turn)
+            net.stop("services", MEMBER + member, signal.SIGKILL if turn % 2 else signal.SIGTERM)
+            stages.stop_members(net, [member])
+            self.start(node)
+            stages.start_member(net, member)
+            top, signed = max(map(net.head, range(2))), len(stages.events(net, stages.ATTESTED))
+            until("both go on", lambda h=top: min(map(net.head, range(2))) > h, DEADLINE_S)
+            until("the committee signs", lambda n=signed: len(stages.events(net, stages.ATTESTED)) > n, DEADLINE_S)
+            turn += 1
+        stages.stop_members(net, range(stages.MEMBERS))
+        self.finish(turn)
 
 
 if __name__ == "__main__":
