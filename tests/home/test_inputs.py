@@ -4,6 +4,7 @@ message that names the cause. Usage: test_inputs.py TANDEM"""
 import json
 import os
 import pathlib
+import re
 import resource
 import sys
 import threading
@@ -255,6 +256,48 @@ class Accounts(Case):
         self.tandem(*add, self.file(f"{BOM}address;amount;\r{ADDRESS};255;\r"))
         funded = {name.lower()[-40:]: account for name, account in json.loads(genesis.read_text())["alloc"].items()}
         self.assertEqual(int(funded[ADDRESS[2:].lower()]["balance"], 0), 255)
+
+    def add(self, table, **more):
+        """The balances that a table gives, in which A and B stand for two addresses; and the warnings."""
+        genesis = self.folder / "genesis.json"
+        genesis.unlink(missing_ok=True)
+        self.tandem("genesis", "new", "--profile", "development", "--no-l1", "--genesis", genesis)
+        text = re.sub(r"\b[AB]\b", lambda name: "0x" + name[0].lower() * 40, table)
+        done = self.tandem("genesis", "add-account", "--genesis", genesis, "--csv", self.file(text), **more)
+        alloc = json.loads(genesis.read_text())["alloc"]
+        return [int(alloc[name]["balance"], 16) for name in ("0x" + "a" * 40, "0x" + "b" * 40) if name in alloc], done
+
+    def test_columns_are_found_and_their_units_count(self):
+        for table in ("address,amount (ETH)\nA,2500\nB,0.5", "address,amount,note\nA,2500ether,x\nB,.5 ETH",
+                      'amount,address,note\n2500ether,A,"a, ""b""\nc"\n0.5ether,B,A',
+                      "L1 address,amountGwei\nA,2500000000000\nB,0.5ether", "2500ether\tA\tteam\n0.5ether\tB",
+                      f"{BOM}sep=;\r\nAllocation 2026;\r\n;\r\nETH address;Betrag in ETH\r\nA;2.500,00\r\nB;0,5",
+                      '"id","wallet","Value (USD)","balance_eth"\n"1","A","7","2,500.00"\n"2","B","8","0.5"',
+                      "address,amount,unit\nA,2500,ETH\nB,500000000,gwei", "A,2500,ether\nB,0.5,ether",
+                      "address,ETH\nA,2500\naddress,amount (wei)\nB,500000000000000000"):
+            balances, done = self.add(table)
+            self.assertEqual((balances, "unit" in done.stderr), ([2500 * 10**18, 10**18 // 2], False), table)
+
+    def test_a_bare_number_is_wei_and_dust_is_named(self):
+        balances, done = self.add("address,amount\nA,2500\nB,1000000000")
+        self.assertEqual(balances, [2500, 10**9])
+        self.assertIn(":2: 2500 without a unit is wei, less than one gwei (1 such", done.stderr)
+        self.assertNotIn("unit", self.add("address,amount (wei)\nA,2500")[1].stderr)
+
+    def test_money_is_never_guessed_at(self):
+        for table, cause in (('address,amount (ETH)\nA,"2,500"', "ambiguous"), ("address;ETH\nA;2.500", "ambiguous"),
+                             ("address,wei\nA,1.000", "ambiguous"), ("address,amount (ETH)\nA,2,500", "3 fields"),
+                             ("address,amount (ETH),note\nA,2,500", "one number"), ("1,A,5", "two amounts"),
+                             ("address,amount,balance\nA,1ether,2ether", "two amounts"),
+                             ("L1 address,L2 address,amount\nA,B,1ether", "several addresses"),
+                             ("address,amount,note\n,1ether,A", "not an address"), ("alice.eth,1\nA,1", ":1: "),
+                             ("address,amount (USD)\nA,5", "not clear"), ("address,amount (kETH)\nA,5", "not clear"),
+                             ("address,ETH (000s)\nA,5", "not clear"), ("All in ETH\naddress,amount\nA,5", "not clear"),
+                             ("address,amount,token\nA,5,USDC", "not clear"), ("address,ETH\nA,0x10", "hex"),
+                             ("address,amount\nA,1.23457E+18", "rounded"), ("address,ETH\nA,-5", "not an amount"),
+                             ('address,ETH,note\nA,1,"open\nB,2,x', "close its quote"),
+                             ("address,ETH\nA,1\nTotal,1", ':3: "Total"'), ("address,ETH\nA,1\nA,2", "twice")):
+            self.assertEqual(self.add(table, code=78, says=cause)[0], [], table)
 
 
 class Wan(Case):
