@@ -21,11 +21,15 @@ struct node_l1_contracts {
 };
 
 #define NODE_L1_UPGRADES_MAX 8u
+#define NODE_L1_CALLS_TEXT_BYTES 1536u /* two calls that name sixteen members, or ten others */
 
 /* An operation that the timelock has scheduled, and neither executed nor cancelled. */
 struct node_l1_pending {
     struct td_hash id;
     uint64_t ready_time; /* from which it may be executed */
+    uint32_t call_count;
+    /* A line of ASCII for each call, "TARGET WORDS\n"; cut off if there is no room. */
+    char calls[NODE_L1_CALLS_TEXT_BYTES];
 };
 
 /* Era, freezes, backing and pending upgrades, for status pages.  Times are L1's, in seconds. */

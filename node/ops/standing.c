@@ -15,8 +15,11 @@ static void put_upgrades(struct node_ops_text *t, const struct node_l1_standing 
     node_ops_print(t, ",\"upgrades_complete\":%s,\"upgrades\":[", truth(s->upgrades_complete));
     for (uint32_t i = 0; i < s->upgrade_count; i++) {
         td_hash_print(id, &s->upgrades[i].id);
-        node_ops_print(t, "%s{\"id\":\"%s\",\"ready_time\":%" PRIu64 "}", i > 0 ? "," : "", id,
-                       s->upgrades[i].ready_time);
+        node_ops_print(
+            t, "%s{\"id\":\"%s\",\"ready_time\":%" PRIu64 ",\"call_count\":%" PRIu32 ",\"calls\":",
+            i > 0 ? "," : "", id, s->upgrades[i].ready_time, s->upgrades[i].call_count);
+        node_ops_json_string(t, s->upgrades[i].calls);
+        node_ops_append(t, "}", 1);
     }
     node_ops_append(t, "]", 1);
 }

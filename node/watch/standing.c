@@ -1,8 +1,11 @@
+#define _POSIX_C_SOURCE 200809L /* fmemopen */
 #include "node/watch/standing.h"
 
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "l1/calls/committee.h"
+#include "l1/calls/operation.h"
 #include "l1/calls/tee.h"
 
 #define COMMAND_PAGES 256u
@@ -24,21 +27,44 @@ static enum td_error read_ready_time(const struct node_l1_at *at, const struct t
     return err == TD_E_RANGE ? TD_OK : err; /* never */
 }
 
-static enum td_error note_operation(struct node_l1_standing_reader *r, const struct node_l1_at *at,
-                                    const struct td_hash *id)
+/* Events are seen more than once: recent blocks are read again. */
+static enum td_error note_call(struct node_l1_pending *operation,
+                               const struct abi_timelock_call_scheduled_event *e)
 {
-    struct node_l1_pending operation = {.id = *id};
+    char target[TD_ADDR_TEXT_BYTES];
+    const size_t used = strlen(operation->calls);
+    if (l1_abi_u64(e->index) != operation->call_count)
+        return TD_OK;
+    if (used + 2u < sizeof operation->calls) { /* the last byte stays the terminator */
+        FILE *out = fmemopen(operation->calls + used, sizeof operation->calls - used - 1u, "w");
+        if (out == NULL)
+            return TD_E_NOMEM;
+        td_addr_print(target, &e->target);
+        fprintf(out, "%s ", target);
+        (void)node_l1_operation_describe(out, &e->value, e->data);
+        fputc('\n', out);
+        (void)fclose(out); /* a line that did not fit lacks its end */
+    }
+    operation->call_count++;
+    return TD_OK;
+}
+
+static enum td_error note_operation(struct node_l1_standing_reader *r, const struct node_l1_at *at,
+                                    const struct abi_timelock_call_scheduled_event *e)
+{
+    struct node_l1_pending operation = {.id = e->id};
     for (uint32_t i = 0; i < r->operation_count; i++)
-        if (td_hash_eq(&r->operations[i].id, id))
-            return TD_OK;
+        if (td_hash_eq(&r->operations[i].id, &e->id))
+            return note_call(&r->operations[i], e);
     const enum td_error err = read_ready_time(at, &r->past.contract, &operation);
     if (err != TD_OK || operation.ready_time <= OPERATION_DONE)
         return err;
-    if (r->operation_count < NODE_L1_UPGRADES_MAX)
-        r->operations[r->operation_count++] = operation;
-    else
+    if (r->operation_count == NODE_L1_UPGRADES_MAX) {
         r->overflowed = true;
-    return TD_OK;
+        return TD_OK;
+    }
+    r->operations[r->operation_count] = operation;
+    return note_call(&r->operations[r->operation_count++], e);
 }
 
 /* A page that fails halfway is read again next time. */
@@ -53,7 +79,7 @@ static enum td_error read_page(struct node_l1_standing_reader *r, const struct n
     enum td_error err = l1_scan_page(scan, backward, &events);
     while (err == TD_OK && l1_logs_next(&events, &log)) {
         if (abi_timelock_call_scheduled_event(&scheduled, &log))
-            err = note_operation(r, at, &scheduled.id);
+            err = note_operation(r, at, &scheduled);
         else if (backward && abi_timelock_min_delay_change_event(&change, &log) &&
                  td_wei_is_zero(&change.old_duration))
             scan->from = scan->end; /* the constructor's event */

@@ -36,10 +36,11 @@ def batch(number):
 
 
 class Proxy(Server):
-    """`status` and `results` replace members of /status, and of a method's result (None: all of it)."""
+    """`status` and `results` replace members of /status, and of a method's result (None: all of it).
+    `answers` has functions that take the place of methods."""
 
     def __init__(self, ops):
-        self.ops, self.status, self.results = ops, {}, {}
+        self.ops, self.status, self.results, self.answers = ops, {}, {}, {}
         super().__init__(self.handle)
 
     def handle(self, request):
@@ -60,6 +61,8 @@ class Proxy(Server):
                       else (int(which["blockNumber"], 16) - 1) // 2)
             answer.pop("error")
             answer["result"] = batch(number)
+        elif call["method"] in self.answers:
+            return {"id": call["id"], "result": self.answers[call["method"]](*call["params"])}
         elif call["method"] in self.results:
             change = self.results[call["method"]]
             answer["result"] = change and {**answer["result"], **change}
@@ -89,7 +92,7 @@ class Dashboard(unittest.TestCase):
         cls.browser = cls.enterClassContext(Browser())
 
     def setUp(self):
-        self.proxy.status, self.proxy.results = {}, {}
+        self.proxy.status, self.proxy.results, self.proxy.answers = {}, {}, {}
 
     def tearDown(self):
         self.assertEqual(self.browser.errors, [])
@@ -226,6 +229,24 @@ class Dashboard(unittest.TestCase):
             self.browser.open(self.proxied + route)
             self.assertGreaterEqual(self.browser.shows(text).count(MARKUP), 6)
             self.look(name)
+
+    def test_operations_are_in_words_and_tokens_in_their_decimals(self):
+        token, council = "0x" + "70" * 20, "0x" + "c1" * 20
+        calls = f"{council} setMembers: replace the council by [{', '.join([token] * 12)}]\n{council} {MARKUP}"
+        self.proxy.status = {"rollup": {
+            "l1_time": 1767225600, "era": 0, "data": {"mode": "rollup"}, "upgrades_complete": True,
+            "upgrades": [{"id": "0x" + "1d" * 32, "ready_time": 1769040000, "call_count": 3, "calls": calls}]}}
+        withdrawal = {"type": "token", "token": token, "l2Token": council, "amount": hex(1234_500000), "batch": "0x0",
+                      "stage": "open"}
+        self.proxy.answers = {
+            "tandem_getWithdrawals": lambda: {"first": "0x0", "next": None, "withdrawals": [withdrawal]},
+            "eth_getStorageAt": lambda _, slot, __: "0x" + {"0x5": f"06{token[2:]}".zfill(64),
+                                                            "0x7": b"USDC".hex().ljust(64, "0")}[slot]}
+        self.browser.open(self.proxied)
+        self.browser.shows("1,234.5 USDC")
+        self.assertEqual(self.browser.texts(".call"), (calls + "…").split("\n"))
+        self.browser.shows("the last 2 calls in full")
+        self.look("operations")
 
     def test_refusals_and_outages_are_said(self):
         self.browser.open(self.ops + "#/batches")

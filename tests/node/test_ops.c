@@ -625,12 +625,14 @@ Test(ops, era_backing_freezes_and_upgrades_are_in_status_and_metrics)
     fixture.standing.council_frozen_until = 1700000030;
     fixture.standing.bridge_balance = (struct td_wei){{0, 1}};
     fixture.standing.upgrade_count = 1;
-    fixture.standing.upgrades[0] = (struct node_l1_pending){{{0xab}}, 1700000060};
+    fixture.standing.upgrades[0] =
+        (struct node_l1_pending){{{0xab}}, 1700000060, 1, "0x01 resume\n"};
     json_decref(json("/status", 200));
     expect_on("/status", 200, "\"era\":3,");
     expect_on("/status", 200, "\"council_freeze_until\":1700000030");
     expect_on("/status", 200, "\"balance_wei\":\"18446744073709551616\"");
-    expect_on("/status", 200, "00\",\"ready_time\":1700000060}]");
+    expect_on("/status", 200,
+              "00\",\"ready_time\":1700000060,\"call_count\":1,\"calls\":\"0x01 resume");
     cr_assert_eq(page("/metrics"), 200);
     expect_metric("tandem_era", "3");
     expect_metric("tandem_council_frozen", "1");

@@ -121,7 +121,7 @@ class Bridge(unittest.TestCase):
             return
         with Browser() as browser:
             browser.open(self.net.ops)
-            browser.shows("7 units of")
+            browser.shows("0.000000000000000007 TEST")
             browser.shows("ETH in the bridge")
             rows = browser.texts("#withdrawals tr")
             self.assertTrue(any(user.address[:10] in row and "waits for" in row for row in rows), rows)

@@ -1,5 +1,5 @@
 // The first page's cards on the bridge: withdrawals on their way, and what L1 says of era, freezes and upgrades.
-import { age, amount, count, hex, time } from "./format.js";
+import { age, amount, count, hex, plural, scaled, time } from "./format.js";
 import { at, batchLink, dim, facts, link, make, shortAddress, shortCode, table, update, wide } from "./dom.js";
 import { callOptional } from "./node.js";
 
@@ -23,9 +23,17 @@ function freezesOf(r) {
   return freezes.length ? freezes : "none";
 }
 
+// `calls` has a line for each call; one without its end was cut off.
+function callsOf(operation) {
+  const lines = operation.calls.split("\n"), cut = lines.pop(), more = operation.call_count - lines.length;
+  return [lines.map(line => make("div", "call", line)), cut && make("div", "call", cut + "…"),
+    more > 0 && dim(`\`tandem gov list\` shows the last ${plural(more, "call")} in full`)].filter(Boolean);
+}
+
 function upgradesOf(r) {
   const pending = r.upgrades.map(u => make("div", "warn", shortCode(u.id),
-    u.ready_time > r.l1_time ? ` can be executed from ${moment(r, u.ready_time)}` : " can be executed now"));
+    u.ready_time > r.l1_time ? ` can be executed from ${moment(r, u.ready_time)}` : " can be executed now",
+    callsOf(u)));
   return [pending.length ? pending : "none", !r.upgrades_complete && dim(" · there may be more")];
 }
 
@@ -52,9 +60,27 @@ function showRollup(r) {
     ["Pending upgrades", upgradesOf(r)])]);
 }
 
+// A bridged token's decimals and symbol never change. They are in these slots of its L2Token.sol, the former beside
+// the token's address on L1.
+const TOKEN_SLOTS = ["0x5", "0x7"];
+const tokens = new Map();
+
+async function readToken(w) {
+  const [head, text] = await Promise.all(
+    TOKEN_SLOTS.map(slot => callOptional("eth_getStorageAt", w.l2Token, slot, "latest")));
+  if (!head?.endsWith(w.token.slice(2)) || !text) return;
+  const symbol = String.fromCharCode(...text.slice(2).match(/../g).map(pair => parseInt(pair, 16))).split("\0")[0];
+  // Anybody can name a token, so its address is shown too.
+  const decimals = parseInt(head.slice(24, 26), 16);
+  tokens.set(w.token, { decimals, symbol: /^[!-~]+$/.test(symbol) ? symbol : "tokens" });
+}
+
 function whatOf(w) {
   if (w.type === "refund") return "refund of a failed deposit";
-  return w.type === "ether" ? amount(w.amount) : [`${count(w.amount)} units of `, shortCode(w.token)];
+  if (w.type === "ether") return amount(w.amount);
+  const token = tokens.get(w.token);
+  return [token ? scaled(BigInt(w.amount), token.decimals, token.symbol) + " · " : `${count(w.amount)} units of `,
+    shortCode(w.token)];
 }
 
 function withdrawalRow(status, w) {
@@ -79,6 +105,7 @@ async function fetchWithdrawals() {
 async function showWithdrawals(status) {
   const found = await fetchWithdrawals();
   const rows = found ? [...found.final, ...found.pending].slice(-WITHDRAWALS_SHOWN).reverse() : [];
+  await Promise.all(rows.filter(w => w.l2Token && !tokens.has(w.token)).map(readToken));
   at("withdrawalcount").textContent = "Withdrawals on their way" +
     (found ? `: ${found.more ? "at least " : ""}${count(found.pending.length)}` : "");
   update(at("withdrawals"), [rows.length

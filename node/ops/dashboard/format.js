@@ -20,7 +20,7 @@ export function bytes(n) {
   return (i ? n.toFixed(1) : n) + " " + units[i];
 }
 
-function scaled(wei, decimals, unit) {
+export function scaled(wei, decimals, unit) {
   const one = 10n ** BigInt(decimals), fraction = String(wei % one).padStart(decimals, "0").replace(/0+$/, "");
   return count(wei / one) + (fraction && "." + fraction) + " " + unit;
 }

@@ -1,5 +1,5 @@
 // The first page: the node as /status describes it.
-import { age, bytes, count } from "./format.js";
+import { age, amount, bytes, count } from "./format.js";
 import { at, blockLink, code, link, make, nameOf, row, shortAddress, shortCode, update, wide } from "./dom.js";
 import { showBridge } from "./bridge.js";
 
@@ -47,7 +47,7 @@ function showSettlement(l1) {
   update(at("state"), [
     make("div", "", "Contract ", code(l1.contract)),
     make("div", "", "Final state, after block ", blockLink(l1.final_block), ": ", code(l1.final_state)),
-    l1.balance_gwei !== null && make("div", "", `Account balance: ${(l1.balance_gwei / 1e9).toFixed(4)} ETH`),
+    l1.balance_gwei !== null && make("div", "", `Account balance: ${amount(BigInt(l1.balance_gwei) * 10n ** 9n)}`),
     trouble && make("div", "warn", trouble)].filter(Boolean));
   fill("sent", l1.transactions, t => [t.name, t.state, t.hash ? shortCode(t.hash) : "–"]);
 }
