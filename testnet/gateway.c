@@ -161,6 +161,7 @@ static int serve(struct gateway *g, FILE *err)
     testnet_rpc_init_l1(&g->l1, &g->net);
     for (uint32_t i = 0; i < testnet_count(&g->net) && code == NODE_EXIT_OK; i++) {
         g->doors[i] = (struct door){.g = g, .endpoint = {.forward = forward, .ctx = g, .draws = i}};
+        g->doors[i].endpoint.takes_overrides = testnet_l1_is(&g->net, TESTNET_ANVIL);
         update_rules(g, i);
         const struct node_http_options o = {.base = base,
                                             .host = "127.0.0.1",

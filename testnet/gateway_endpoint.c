@@ -231,7 +231,8 @@ static json_t *answer_call(struct gateway_call *c)
 {
     if (c->endpoint->rules.lie && asks_origin(json_array_get(c->params, 0)))
         return gateway_call_result(c, json_sprintf("0x%064x%064x%064x", 1000000u, 0xbadu, 0xbadu));
-    return answer_account(c);
+    json_t *refusal = refuse_state(c, 1);
+    return refusal != NULL ? refusal : gateway_call_simulate(c);
 }
 
 /* One end of a filter's range, with a number in the place of a tag. */

@@ -18,6 +18,7 @@ struct gateway_endpoint {
      * when it does not answer. */
     json_t *(*forward)(void *ctx, const json_t *request);
     void *ctx;
+    bool takes_overrides;  /* of a call's block: anvil does, Hardhat does not */
     uint64_t head;         /* of the development node; the caller keeps it up to date */
     uint64_t stalled_head; /* see gateway_view_init */
     uint64_t draws;        /* seed of the choice of backends and failures */
@@ -46,6 +47,7 @@ json_t *gateway_call_result(struct gateway_call *c, json_t *result); /* takes `r
 json_t *gateway_call_refuse(struct gateway_call *c, enum gateway_refusal refusal,
                             struct gateway_figures figures);
 json_t *gateway_call_send(struct gateway_call *c);
+json_t *gateway_call_simulate(struct gateway_call *c);
 json_t *gateway_call_estimate(struct gateway_call *c);
 
 /* The result of another method, a new reference; NULL without one.  Takes `params`. */

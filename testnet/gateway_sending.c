@@ -1,5 +1,6 @@
-/* eth_sendRawTransaction and eth_estimateGas of an endpoint: the fee cap, lost transactions, the
- * pool's errors in a real client's words, and Glamsterdam's prices in front of an Osaka node. */
+/* eth_sendRawTransaction, eth_estimateGas and eth_call of an endpoint: the fee cap, lost
+ * transactions, the pool's errors in a real client's words, geth's base fee in calls, and
+ * Glamsterdam's prices in front of an Osaka node. */
 #define _POSIX_C_SOURCE 200809L
 #include <stdlib.h>
 #include <string.h>
@@ -14,16 +15,44 @@
 
 #define BLOB_TX_TYPE 3u
 
+/* ---- calls without fees */
+
+static bool is_zero(const char *hex)
+{
+    return hex[strspn(hex, "0x")] == '\0';
+}
+
+/* geth runs a call that offers no fee at base fee 0, where anvil keeps the block's.  A new
+ * reference to the block overrides for that; NULL where none are due. */
+static json_t *overrides_for(const struct gateway_call *c, const json_t *call)
+{
+    return c->endpoint->takes_overrides && json_is_object(call) &&
+                   is_zero(gateway_text(call, "gasPrice")) &&
+                   is_zero(gateway_text(call, "maxFeePerGas")) &&
+                   is_zero(gateway_text(call, "maxPriorityFeePerGas"))
+               ? json_pack("{s:s}", "baseFeePerGas", "0x0")
+               : NULL;
+}
+
+json_t *gateway_call_simulate(struct gateway_call *c)
+{
+    json_t *overrides =
+        json_array_size(c->params) < 4 ? overrides_for(c, json_array_get(c->params, 0)) : NULL;
+    if (overrides != NULL) {
+        if (json_array_size(c->params) == 1)
+            json_array_append_new(c->params, json_string("latest"));
+        if (json_array_size(c->params) == 2)
+            json_array_append_new(c->params, json_null()); /* state overrides */
+        json_array_append_new(c->params, overrides);
+    }
+    return gateway_call_forward(c);
+}
+
 /* ---- repricing */
 
 static uint64_t hex_bytes(const char *text)
 {
     return strlen(text) > 2 ? (strlen(text) - 2u) / 2u : 0;
-}
-
-static bool is_zero(const char *hex)
-{
-    return hex[strspn(hex, "0x")] == '\0';
 }
 
 /* From prestateTracer's diff: `after` has what changed, `before` what was there. */
@@ -48,9 +77,11 @@ static void add_growth(struct gateway_growth *g, const json_t *before, json_t *a
     }
 }
 
-/* False when the development node cannot trace the call. */
-static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, json_t *block)
+/* `params`, which may be NULL, are those of its estimate.  False when the development node cannot
+ * trace the call. */
+static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, const json_t *params)
 {
+    json_t *block = json_array_get(params, 1), *state = json_array_get(params, 2);
     struct gateway_growth growth = {0};
     const char *address, *to = gateway_text(call, "to");
     const char *data =
@@ -58,9 +89,11 @@ static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, json_t 
     json_t *account;
     json_t *diff =
         gateway_call_ask(c, "debug_traceCall",
-                         json_pack("[O,o,{s:s,s:{s:b}}]", call,
+                         json_pack("[O,o,{s:s,s:{s:b},s:O*,s:O*}]", call,
                                    block != NULL ? json_incref(block) : json_string("latest"),
-                                   "tracer", "prestateTracer", "tracerConfig", "diffMode", true));
+                                   "tracer", "prestateTracer", "tracerConfig", "diffMode", true,
+                                   "stateOverrides", json_is_object(state) ? state : NULL,
+                                   "blockOverrides", json_array_get(params, 3)));
     if (diff == NULL)
         return false;
     json_object_foreach(json_object_get(diff, "post"), address, account)
@@ -78,11 +111,11 @@ static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, json_t 
 json_t *gateway_call_estimate(struct gateway_call *c)
 {
     uint64_t gas;
-    json_t *answer = gateway_call_forward(c);
+    json_t *answer = gateway_call_simulate(c);
     if (!c->endpoint->rules.reprice || !testnet_quantity(&gas, json_object_get(answer, "result")))
         return answer;
     json_decref(answer);
-    return reprice(c, &gas, json_array_get(c->params, 0), json_array_get(c->params, 1))
+    return reprice(c, &gas, json_array_get(c->params, 0), c->params)
                ? gateway_call_result(c, gateway_quantity(gas))
                : NULL;
 }

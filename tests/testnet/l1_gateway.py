@@ -8,10 +8,10 @@ import unittest
 from tests.lib.abi import GWEI
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.counted import run_counted
+from tests.lib.gateway import start_gateway
 from tests.lib.network import Network
 from tests.lib.paths import ANVIL
-from tests.lib.process import stat
-from tests.lib.rpc import Client, exchange, request
+from tests.lib.rpc import exchange, request
 from tests.lib.waiting import until
 
 TANDEM = sys.argv.pop()
@@ -21,21 +21,10 @@ SENDER = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
 @unittest.skipUnless(ANVIL, NO_ANVIL)
 class Gateway(unittest.TestCase):
     @classmethod
-    def describe(cls, gateway):
-        none = {"pid": 0, "start": 0}
-        (cls.net.dir / "testnet.json").write_text(json.dumps({
-            "version": 1, "validators": 1, "followers": 0, "basePort": cls.net.base, "intervalMs": 1000, "faults": True,
-            "supervisor": none, "processes": [none], "l1": "anvil", "services": [none] * 3 + [gateway or none]}))
-
-    @classmethod
     def setUpClass(cls):
         cls.net = net = cls.enterClassContext(Network(TANDEM, name=""))
-        cls.door = Client(f"http://127.0.0.1:{net.base + 8}")
         net.enter_context(Anvil("--hardfork", "osaka", "--no-mining", "--slots-in-an-epoch", 4, port=net.base + 9))
-        cls.describe(None)
-        gateway = net.start("testnet", "gateway", "--dir", net.dir)
-        gateway.until("the gateway", lambda: cls.door("eth_chainId"), ignore=OSError)
-        cls.describe({"pid": gateway.pid, "start": int(stat(gateway.pid)[19])})
+        cls.door = start_gateway(net)
 
     def fault(self, *words):
         self.net.testnet("fault", *words)
@@ -90,6 +79,15 @@ class Gateway(unittest.TestCase):
         self.assertEqual(self.ask("eth_sendRawTransaction", rival), "Replacement transaction underpriced")
         self.fault("l1", "mine", "1")
         self.assertEqual(self.ask("eth_sendRawTransaction", rival), "Nonce too low")
+
+    def test_a_call_without_fees_runs_at_base_fee_0_as_in_geth(self):
+        call = {"from": SENDER, "data": "0x48805f555f5260205ff3"}  # stores the base fee, and returns it
+        paid = {**call, "maxFeePerGas": hex(2 * GWEI)}
+        self.fault("l1", "reprice")
+        until("base fee 0", lambda: int(self.ask("eth_call", call), 16) == 0)
+        self.assertEqual(int(self.ask("eth_call", paid, "0x0"), 16), GWEI)
+        with_fees, without = (int(self.ask("eth_estimateGas", c), 16) for c in (paid, call))
+        self.assertGreater(with_fees - without, 97_920)
 
     def test_repriced_estimates_are_what_hardhat_charges_under_amsterdam(self):
         def estimate(call):
