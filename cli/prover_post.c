@@ -24,6 +24,8 @@ struct posting {
     struct l1_proof proof;
     struct l1_pace pace;
     bool given_up;
+    uint32_t reverts;
+    struct td_hash reverted; /* the last of those transactions */
     uint64_t gas, floor;
 };
 
@@ -73,9 +75,16 @@ static int tell(struct posting *p, uint32_t index, bool *proven)
                               &now);
     if (code != NODE_EXIT_OK)
         return code;
-    if (now.stage == L1_STAGE_MINED && !now.success && !*proven)
-        return failed(p, NODE_EXIT_CHECK_FAILED, piece,
-                      "it reverted in its block; run the command again to see why");
+    if (now.stage == L1_STAGE_MINED && !now.success && !*proven) {
+        const struct l1_failure *failure = l1_sender_failure(p->txmgr.sender, name);
+        p->reverts += !td_hash_eq(&p->reverted, &now.tx);
+        p->reverted = now.tx;
+        return failure != NULL && !failure->by_contract && p->reverts < L1_TRIES_MAX
+                   ? l1_txmgr_pause(&p->txmgr, piece, &now) /* for the try with more gas */
+                   : node_cli_fail(&p->c->cli, p->c->err, NODE_EXIT_CHECK_FAILED,
+                                   "%s: it reverted in its block\n%s", piece,
+                                   l1_txmgr_failure(&p->txmgr, name));
+    }
     if (now.stage >= L1_STAGE_MINED && p->proof.context != NULL &&
         (*proven || index <= p->proof.parts) &&
         l1_rpc_receipt(p->rpc, &now.tx, &receipt, NULL) == TD_OK) {

@@ -10,6 +10,7 @@
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "l1/calls/calls.h"
+#include "l1/session/funds.h"
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
@@ -216,18 +217,17 @@ static int send_register(struct validator_command *v, const char **refusal, stru
 /* L1's nodes do not try out a call whose value is not there. */
 static int check_funds(struct validator_command *v, const struct td_wei *value)
 {
-    char account[TD_ADDR_TEXT_BYTES], has[TD_WEI_TEXT_BYTES];
+    char shortfall[L1_SHORTFALL_BYTES];
+    const struct td_addr *account = l1_sender_account(v->txmgr.sender);
     struct td_wei balance;
-    enum td_error err =
-        l1_rpc_balance(v->l1.rpc, l1_sender_account(v->txmgr.sender), &v->stakes.at, &balance);
+    enum td_error err = l1_rpc_balance(v->l1.rpc, account, &v->stakes.at, &balance);
     if (err != TD_OK || td_wei_cmp(&balance, value) > 0)
         return check(v, err);
-    td_addr_print(account, l1_sender_account(v->txmgr.sender));
-    td_wei_print(has, &balance);
-    return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
-                          "%s has %s wei, too little for stake and gas\nSend it ether on L1, or "
-                          "name another account: --sender FILE",
-                          account, has);
+    return VALIDATOR_FAIL(
+        v, NODE_EXIT_CHECK_FAILED,
+        "too little for stake and gas: %s, and more for gas\nSend it ether on L1, "
+        "or name another account: --sender FILE",
+        l1_shortfall_text(shortfall, account, balance, *value));
 }
 
 /* Weight that never signs brings the chain nearer to a halt. */

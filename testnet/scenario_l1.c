@@ -14,7 +14,6 @@
 #include "chain/batch/settling.h"
 #include "chain/genesis/genesis.h"
 #include "common/exit_codes.h"
-#include "l1/data/chunks.h"
 #include "l1/session/client.h"
 #include "testnet/l1_node.h"
 #include "testnet/scenario_run.h"
@@ -187,7 +186,7 @@ static bool receipt_of(struct scenario_l1 *l, const char *tx, struct l1_receipt 
            l1_rpc_receipt(l->at.rpc, &hash, out, NULL) == TD_OK;
 }
 
-/* The scenario's own deposits have a fixed limit, and a commit has a fixed reserve. */
+/* The scenario's own deposits have a fixed limit, and a commit has a reserve. */
 static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_receipt *receipt,
                      enum node_l1_call call)
 {
@@ -196,8 +195,14 @@ static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_r
     if (!receipt->success || receipt->gas_used == 0 || from == NULL ||
         strcasecmp(from, DEPOSITOR) == 0 || !testnet_quantity(&limit, json_object_get(tx, "gas")))
         return;
-    if (call == NODE_L1_COMMIT && limit > NODE_L1_COMMIT_RESERVE_GAS)
-        limit -= NODE_L1_COMMIT_RESERVE_GAS;
+    struct l1_head head;
+    if (call == NODE_L1_COMMIT && r->l1.slot_gas == 0 &&
+        (l1_rpc_head(r->l1.at.rpc, L1_LATEST, &head) != TD_OK ||
+         l1_rpc_slot_gas(r->l1.at.rpc, &(struct td_addr){{1}}, &head, &r->l1.slot_gas) != TD_OK))
+        return;
+    const uint64_t reserve = l1_gas_limit(L1_RESERVE_SLOTS * r->l1.slot_gas);
+    if (call == NODE_L1_COMMIT && limit > reserve)
+        limit -= reserve;
     const uint64_t percent = (100u * limit + receipt->gas_used - 1u) / receipt->gas_used;
     if (percent > r->l1.gas_percent && percent > GAS_PERCENT_TOLD)
         fprintf(r->out,
@@ -286,7 +291,7 @@ static void deposit(struct scenario_l1 *l)
     TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call, w.len) == TD_OK);
     td_addr_print(to, &l->contract);
     (void)testnet_rpc_do(&l->anvil, "eth_sendTransaction",
-                         "[{\"from\":\"" DEPOSITOR "\",\"to\":\"%s\",\"gas\":\"0x40000\","
+                         "[{\"from\":\"" DEPOSITOR "\",\"to\":\"%s\",\"gas\":\"0x100000\","
                          "\"value\":\"0xde0b6b3a7640000\",\"data\":\"%s\"}]",
                          to, data);
 }

@@ -62,6 +62,7 @@ struct scenario_l1 {
     struct abi_status status;
     uint64_t scanned, set, reverted;
     uint64_t calls[NODE_L1_CALLS];    /* that succeeded */
+    uint64_t slot_gas;                /* l1_rpc_slot_gas; 0: not measured yet */
     uint64_t gas_percent, proof_gwei; /* the metrics of these names */
     bool skipped_finality;
     struct scenario_event events[SCENARIO_EVENTS];

@@ -5,6 +5,8 @@
 /* Upper bounds on the data of the bridge's two requests, for their fees. */
 #define CREATION_BYTES EXEC_INBOX_DATA_BYTES_MAX
 #define DEPOSIT_BYTES 256u
+/* The L1 gas of a request and its approval, with what a pool wants in advance, in new slots. */
+#define REQUEST_SLOTS 26u
 /* Of a deposit that an earlier run has sent, should it be sent anew. */
 #define GAS_RESUMED 100000u
 
@@ -140,11 +142,25 @@ static bool approve(struct l1_session *s, const struct deposit *d, const char *n
     return session_send(s, &step);
 }
 
+/* Of the L2 bridge's creation, if that is due, the approval and the deposit. */
+static bool check_ether(struct l1_session *s)
+{
+    struct td_wei fee, creation = {{0}};
+    bool has;
+    if (!session_call(s, s->l1, &s->contract, abi_bridge_has_l2_bridge(s->chain_id, &has)) ||
+        !fee_of(s, EXEC_INBOX_REFUNDABLE, abi_bridge_deposit_gas, DEPOSIT_BYTES, &fee) ||
+        (!has && !fee_of(s, EXEC_INBOX_SPEND, abi_bridge_creation_gas, CREATION_BYTES, &creation)))
+        return false;
+    return td_wei_add(&fee, &fee, &creation) != TD_OK ||
+           session_afford(s, fee, has ? REQUEST_SLOTS : 2u * REQUEST_SLOTS);
+}
+
 static bool prepare_token(struct l1_session *s, const struct deposit *d)
 {
     struct td_wei have, allowed;
     if (!session_call(s, s->l1, &d->asset.token, abi_erc20_balance_of(s->account, &have)) ||
-        !bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) || !create_l2_bridge(s) ||
+        !bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) || !check_ether(s) ||
+        !create_l2_bridge(s) ||
         !session_call(s, s->l1, &d->asset.token,
                       abi_erc20_allowance(s->account, s->contract, &allowed)))
         return false;

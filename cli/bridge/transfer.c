@@ -109,13 +109,15 @@ static bool show_destination(struct l1_session *s, const struct transfer *t)
 static bool check_route(struct l1_session *s, const struct transfer *t)
 {
     bool announced = false, answered;
-    struct td_hash reason;
+    uint8_t reason[L1_REVERT_BYTES] = {0};
+    struct td_hash id;
     if (!session_try_call(s, s->l2, L1_LATEST, &t->l2_bridge,
                           abi_l2_bridge_announced(t->destination, &announced), &answered))
         return false;
     /* Without an L2 bridge the call would succeed, and strand its ether. */
-    td_keccak256(&reason, ABI_ERROR_UnknownDestination, sizeof ABI_ERROR_UnknownDestination - 1u);
-    return announced || session_refused(s, "the " NAME, reason.b);
+    td_keccak256(&id, ABI_ERROR_UnknownDestination, sizeof ABI_ERROR_UnknownDestination - 1u);
+    memcpy(reason, id.b, L1_ABI_SELECTOR);
+    return announced || session_refused(s, "the " NAME, reason);
 }
 
 static void warn_of_recipient(struct l1_session *s, const struct transfer *t)

@@ -45,7 +45,7 @@ static bool open_account(struct doctor *d, struct td_addr *account)
 /* Of the newest block: money that has just been sent counts. */
 static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_addr *account)
 {
-    char addr[TD_ADDR_TEXT_BYTES], has[NODE_AMOUNT_TEXT_BYTES];
+    char addr[TD_ADDR_TEXT_BYTES], has[NODE_AMOUNT_TEXT_BYTES], needs[NODE_AMOUNT_TEXT_BYTES];
     struct l1_head head;
     struct td_wei balance;
     struct td_wei least =
@@ -59,12 +59,15 @@ static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_
     TD_ASSERT(td_wei_mul_u64(&least, &least, LARGE_TX_GAS, 0) == TD_OK);
     const bool enough = td_wei_cmp(&balance, &least) >= 0;
     node_amount_print(has, &balance);
+    node_amount_print(needs, &least);
     (void)td_wei_div_u32(&balance, GWEI);
     if (d->cli.json) /* programs read the number from this text */
         snprintf(has, sizeof has, "%" PRIu64 " gwei",
                  td_wei_is_u64(&balance) ? balance.limb[0] : UINT64_MAX);
-    doctor_say(d, "L1 account", enough ? DOCTOR_PASS : DOCTOR_FAIL, "%s has %s%s", addr, has,
-               enough ? "" : ": too little for one transaction at l1.max_fee_gwei");
+    doctor_say(d, "L1 account", enough ? DOCTOR_PASS : DOCTOR_FAIL, "%s has %s%s%s", addr, has,
+               enough ? ""
+                      : ": too little for a large transaction at l1.max_fee_gwei, which needs ",
+               enough ? "" : needs);
 }
 
 /* Whether a quorum answers, for the genesis' L1. */

@@ -16,7 +16,6 @@
 #define HEAD_OLD_S 120u /* ten missed slots in a row */
 /* A day of Ethereum: a node that was down for that long looks so far back. */
 #define HISTORY_BLOCKS 7200u
-#define CALL_GAS 1000000u
 
 struct trial {
     const struct node_l1_probe *probe;
@@ -92,7 +91,7 @@ static void try_state(struct trial *t)
     struct abi_chain_origin_result origin;
     char what[96];
     const enum td_error err =
-        l1_view_read(t->rpc, &t->final, &t->probe->contract, CALL_GAS, abi_chain_origin(&origin));
+        l1_view_read(t->rpc, &t->final, &t->probe->contract, abi_chain_origin(&origin));
     (void)snprintf(what, sizeof what, "state at the finalized block, %" PRIu64 " behind its head",
                    t->latest.number > t->final.number ? t->latest.number - t->final.number : 0);
     if (serves(t, what, l1_view_rejected(err) ? TD_OK : err))
@@ -129,7 +128,7 @@ static void try_sending(struct trial *t)
     struct l1_receipt receipt;
     uint64_t nonce;
     if (serves(t, "gas estimates", l1_rpc_estimate(t->rpc, &call, &t->latest, &estimate)) &&
-        estimate.result != L1_ESTIMATE_OK)
+        estimate.gas == 0)
         say(t, false, "no gas estimates (eth_estimateGas refuses an empty transfer)");
     if (node_config_text(t->probe->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         return;

@@ -8,8 +8,6 @@
 #include "l1/calls/eras.h"
 #include "settlement/client/revert.h"
 
-#define READ_GAS 5000000u /* a registry with 256 carried members takes 4 million to count them */
-
 /* ---- names */
 
 static const struct {
@@ -60,7 +58,7 @@ const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reas
 enum td_error node_l1_view_strict(const struct node_l1_at *at, const struct td_addr *to,
                                   struct l1_view view)
 {
-    return l1_view_read(at->rpc, &at->head, to, READ_GAS, view);
+    return l1_view_read(at->rpc, &at->head, to, view);
 }
 
 enum td_error node_l1_view(const struct node_l1_at *at, const struct td_addr *to,

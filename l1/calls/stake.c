@@ -7,8 +7,6 @@
 #include "common/config/typed.h"
 #include "settlement/bindings.h"
 
-/* `active` asks the previous registry about each carried member, at 14,000 gas each. */
-#define ASK_GAS 5000000u
 /* Blocks of the first pass over events; each further one has PASS_FACTOR times as many. */
 #define PASS_BLOCKS 256u
 #define PASS_FACTOR 4u
@@ -26,7 +24,7 @@ struct asking {
 static void ask(struct asking *a, const struct td_addr *to, struct l1_view view)
 {
     if (a->err == TD_OK)
-        a->err = l1_view_read(a->s->rpc, &a->s->at, to, ASK_GAS, view);
+        a->err = l1_view_read(a->s->rpc, &a->s->at, to, view);
     if (a->err == TD_E_RANGE)
         a->err = TD_E_MALFORMED;
     if (a->err != TD_OK)

@@ -5,10 +5,6 @@
 #include "l1/calls/calls.h"
 #include "settlement/client/kzg.h"
 
-/* What `commitChunks` may need beyond its estimate: whether it appends an inbox entry depends on
- * the fees of the block that takes it. */
-#define NODE_L1_COMMIT_RESERVE_GAS 100000u
-
 #define NODE_L1_RECORD_BYTES ((size_t)4 * L1_ABI_WORD)
 
 enum node_l1_carrier {

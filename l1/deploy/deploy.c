@@ -11,9 +11,11 @@
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
+#include "l1/deploy/quote.h"
 #include "l1/session/txmgr.h"
 
 #define KEY_PREFIX "deploy "
+#define REPEAT (-2) /* in place of an exit code: send_all has to begin again */
 
 #define FAIL(config, ...) node_cli_fail((config)->cli, (config)->err, __VA_ARGS__)
 
@@ -24,6 +26,8 @@ struct deploying {
     char prefix[32]; /* of the keys */
     uint32_t told;   /* steps that are in a block and printed */
     bool displaced;  /* the next step's nonce was used otherwise */
+    uint32_t reverts;
+    uint32_t repeats[NODE_L1_STEPS_MAX]; /* of a factory's steps, after reverts */
 };
 
 /* ---- sending */
@@ -45,7 +49,10 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
 
 static void key_of(char out[STORE_OUTBOX_KEY_BYTES], const struct deploying *d, uint32_t step)
 {
-    if (d->plan->by_factory) /* a later plan may lack the first step */
+    if (d->repeats[step] > 0)
+        snprintf(out, STORE_OUTBOX_KEY_BYTES, "%s%s #%" PRIu32, d->prefix,
+                 d->plan->steps[step].name, d->repeats[step] + 1u);
+    else if (d->plan->by_factory) /* a later plan may lack the first step */
         snprintf(out, STORE_OUTBOX_KEY_BYTES, "%s%s", d->prefix, d->plan->steps[step].name);
     else
         snprintf(out, STORE_OUTBOX_KEY_BYTES, KEY_PREFIX "%" PRIu32 " %s", step,
@@ -72,6 +79,19 @@ static int await(struct deploying *d, uint32_t step, enum l1_stage goal, struct 
     return code == L1_TXMGR_AGAIN ? misplaced(d, &d->plan->steps[step]) : code;
 }
 
+/* A factory's step can take another nonce, and more gas, once its revert is final. */
+static int reverted(struct deploying *d)
+{
+    char key[STORE_OUTBOX_KEY_BYTES];
+    struct l1_progress now;
+    key_of(key, d, d->told);
+    if (!d->plan->by_factory || ++d->reverts == L1_TRIES_MAX)
+        return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 reverted it\n%s",
+                    d->plan->steps[d->told].name, l1_txmgr_failure(&d->txmgr, key));
+    const int code = await(d, d->told, L1_STAGE_FINISHED, &now);
+    return code == NODE_EXIT_OK ? REPEAT : code;
+}
+
 /* Wait until a block has the next step; is it what the plan says? */
 static int tell(struct deploying *d)
 {
@@ -85,7 +105,7 @@ static int tell(struct deploying *d)
     /* Where its receipt is pruned, later steps and the last check tell whether it worked. */
     if (now.stage == L1_STAGE_MINED ? !now.success
                                     : now.outcome != L1_DONE && now.outcome != L1_UNKNOWN)
-        return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 reverted it", s->name);
+        return reverted(d);
     /* An endpoint may lag, and may have pruned the receipt of a final step. */
     if (l1_rpc_receipt(d->c->rpc, &now.tx, &receipt, NULL) != TD_OK && now.stage == L1_STAGE_MINED)
         return l1_txmgr_pause(&d->txmgr, s->name, &now);
@@ -125,6 +145,31 @@ static int add(struct deploying *d, uint32_t step)
     return err == TD_OK || err == TD_E_EXISTS
                ? await(d, step, L1_STAGE_SENT, &now)
                : FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
+}
+
+static bool look_up(struct deploying *d, uint32_t step, struct l1_progress *out)
+{
+    char key[STORE_OUTBOX_KEY_BYTES];
+    key_of(key, d, step);
+    return l1_sender_get(d->txmgr.sender, key, out) == TD_OK;
+}
+
+static void renew_keys(struct deploying *d)
+{
+    struct l1_progress is;
+    for (uint32_t i = 0; i < d->plan->count && d->plan->by_factory; i++)
+        while (look_up(d, i, &is) && (is.outcome == L1_REVERTED || is.outcome == L1_BLOCKED))
+            d->repeats[i]++;
+}
+
+static int check_funds(struct deploying *d)
+{
+    bool done[NODE_L1_STEPS_MAX] = {false};
+    struct l1_progress is;
+    for (uint32_t i = 0; i < d->plan->count; i++)
+        done[i] = look_up(d, i, &is) && is.stage >= L1_STAGE_SENT;
+    return node_l1_check_funds(d->c, l1_sender_account(d->txmgr.sender), d->plan, done,
+                               (struct node_l1_work){.gas = 0});
 }
 
 static int send_all(struct deploying *d)
@@ -179,10 +224,15 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
                                            .need = need,
                                            .ctx = &d};
     int code = l1_txmgr_open(&d.txmgr, &config);
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK) {
+        renew_keys(&d);
         code = check_queued(&d);
+    }
     if (code == NODE_EXIT_OK)
-        code = send_all(&d);
+        code = check_funds(&d);
+    if (code == NODE_EXIT_OK)
+        while ((code = send_all(&d)) == REPEAT)
+            renew_keys(&d);
     l1_txmgr_close(&d.txmgr);
     return code;
 }

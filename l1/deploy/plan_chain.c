@@ -9,8 +9,6 @@
 /* Calldata's floor price of a byte of text (EIP-7623), beyond the usual 16 gas. */
 #define FLOOR_BYTE_GAS 24u
 #define DEPOSIT_GAS UINT64_C(21000) /* on L2 */
-/* Every eighth request fills a further slot, which an estimate misses while others are ahead. */
-#define RESERVE_GAS 120000u
 
 static void add_genesis_file(struct plan_maker *m)
 {
@@ -197,7 +195,7 @@ static void add_deposits(struct plan_maker *m)
 {
     const struct node_l1_deposits *d = &m->in->deposits;
     const uint64_t fee = 2u * DEPOSIT_GAS * exec_u256_u64_or_max(&m->in->genesis->base_fee);
-    struct l1_call call = {.to = m->p->at.chain, .gas_limit = RESERVE_GAS, .gas_is_reserve = true};
+    struct l1_call call = {.to = m->p->at.chain, .needs_reserve = true};
     TD_ASSERT(td_wei_mul_u64(&call.value, &d->amount, 1, fee) == TD_OK);
     for (uint32_t i = 0; i < d->count; i++) {
         char name[32];

@@ -8,11 +8,14 @@
 #include "base/core/hex.h"
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
+#include "l1/session/funds.h"
 
 #define CALL_GAS 21000u
 #define DATA_BYTE_GAS 16u
 #define PROBE_BYTES 4096u
-#define PROBE_SLOTS 16u
+/* An account with so many times the computed cost needs no estimates to be found rich enough. */
+#define AMPLE_FACTOR 4u
+#define ATTEMPTS 3u
 #define ETHER_TEXT_BYTES 32u
 #define GWEI 1000000000u
 /* The default of geth, reth and Erigon for gas limit times fee. */
@@ -20,8 +23,11 @@
 
 struct quote {
     const struct node_l1_deployment *d;
-    const struct node_l1_plan_input *in;
+    const struct node_l1_plan_input *in; /* only for printing */
     const struct node_l1_plan *plan;
+    struct td_addr account;
+    const bool *done;            /* NULL, or for each step whether it is paid for */
+    struct node_l1_work further; /* that follows the plan */
     struct l1_head head;
     uint64_t contract_gas, byte_gas, slot_gas; /* on this L1; a contract with its transaction */
     uint64_t nonce;                            /* the account's next */
@@ -29,6 +35,7 @@ struct quote {
     uint64_t price;                            /* wei per gas */
     struct td_wei balance, fees, value;        /* the last two of the steps still to be sent */
     uint64_t total_gas, most_gas;              /* ... and so are these */
+    struct td_wei needed;                      /* the balance that they take */
     uint64_t gas[NODE_L1_STEPS_MAX];
     bool exact[NODE_L1_STEPS_MAX];
     char too_large[200]; /* the first step that is, and why; or empty */
@@ -41,7 +48,7 @@ static enum td_error estimate(const struct quote *q, const struct l1_call *c,
                               struct l1_estimate *out)
 {
     const struct l1_rpc_call call = {
-        .from = q->in->account, .to = c->to, .create = c->create, .data = c->data};
+        .from = q->account, .to = c->to, .create = c->create, .data = c->data};
     return l1_rpc_estimate(q->d->rpc, &call, &q->head, out);
 }
 
@@ -51,7 +58,7 @@ static enum td_error probe(const struct quote *q, const uint8_t *code, size_t le
     const enum td_error err =
         estimate(q, &(struct l1_call){.create = true, .data = td_bytes_of(code, len)}, &e);
     *gas = err == TD_OK ? e.gas : 0;
-    return err == TD_OK && e.result != L1_ESTIMATE_OK ? TD_E_IO : err;
+    return err == TD_OK && e.gas == 0 ? TD_E_IO : err;
 }
 
 static uint64_t each(uint64_t gas, uint64_t base, uint64_t count)
@@ -64,34 +71,30 @@ static enum td_error read_gas_prices(struct quote *q)
     static const uint8_t STOP[] = {0x00};
     /* PUSH2 length, PUSH1 0, RETURN */
     static const uint8_t ZEROS[] = {0x61, PROBE_BYTES >> 8, PROBE_BYTES & 0xff, 0x60, 0, 0xf3};
-    uint8_t stores[PROBE_SLOTS][5];
-    uint64_t code = 0, slots = 0;
-    for (uint8_t i = 0; i < PROBE_SLOTS; i++) /* PUSH1 1, PUSH1 i, SSTORE */
-        memcpy(stores[i], (const uint8_t[]){0x60, 1, 0x60, i, 0x55}, sizeof stores[i]);
+    uint64_t code = 0;
     enum td_error err = probe(q, STOP, sizeof STOP, &q->contract_gas);
     if (err == TD_OK)
         err = probe(q, ZEROS, sizeof ZEROS, &code);
     if (err == TD_OK)
-        err = probe(q, (const uint8_t *)stores, sizeof stores, &slots);
+        err = l1_rpc_slot_gas(q->d->rpc, &q->account, &q->head, &q->slot_gas);
     q->byte_gas = each(code, q->contract_gas, PROBE_BYTES);
-    q->slot_gas = each(slots, q->contract_gas, PROBE_SLOTS);
     return err;
 }
 
-static enum td_error price_step(struct quote *q, uint32_t i)
+static enum td_error price_step(struct quote *q, uint32_t i, bool estimates)
 {
     const struct node_l1_step *s = &q->plan->steps[i];
     const struct node_l1_work *w = &s->work;
     const uint64_t account_gas = each(q->contract_gas, CALL_GAS, 1);
-    struct l1_estimate e;
+    struct l1_estimate e = {.gas = 0};
     /* A gift may make a new account, which costs about what a contract's does. */
     q->gas[i] = CALL_GAS + DATA_BYTE_GAS * s->call.data.len + w->gas + w->slots * q->slot_gas +
                 (w->contracts + (s->call.data.len == 0)) * account_gas +
                 w->code_bytes * q->byte_gas;
     if (w->gas != 0 || !s->creates)
         return TD_OK;
-    const enum td_error err = estimate(q, &s->call, &e);
-    q->exact[i] = err == TD_OK && e.result == L1_ESTIMATE_OK;
+    const enum td_error err = estimates ? estimate(q, &s->call, &e) : TD_OK;
+    q->exact[i] = err == TD_OK && e.gas != 0;
     q->gas[i] = q->exact[i] ? e.gas : q->gas[i] + account_gas + s->call.data.len * q->byte_gas;
     if (err == TD_OK && e.result == L1_ESTIMATE_TOO_LARGE && q->too_large[0] == '\0')
         snprintf(q->too_large, sizeof q->too_large, "%s is too large for L1: %.130s", s->name,
@@ -109,14 +112,17 @@ static enum td_error read_account(struct quote *q)
     size_t len = 0;
     enum td_error err = l1_rpc_head(rpc, L1_LATEST, &q->head);
     if (err == TD_OK)
-        err = l1_rpc_nonce(rpc, &q->in->account, &q->head, &q->nonce);
+        err = l1_rpc_nonce(rpc, &q->account, &q->head, &q->nonce);
     if (err == TD_OK)
-        err = l1_rpc_balance(rpc, &q->in->account, &q->head, &q->balance);
+        err = l1_rpc_balance(rpc, &q->account, &q->head, &q->balance);
     if (err != TD_OK)
         return err;
-    q->price = l1_rpc_prices(rpc, &q->head, &prices) == TD_OK ? prices.base_fee + prices.tip
-                                                              : q->head.base_fee;
-    q->nonce = q->plan->by_factory ? 0 : q->nonce;
+    const uint64_t min_tip = (uint64_t)node_config_number(&q->d->cli->config, NODE_OPT_L1_MIN_TIP);
+    if (l1_rpc_prices(rpc, &q->head, &prices) != TD_OK)
+        prices = (struct l1_prices){.base_fee = q->head.base_fee};
+    q->price = prices.base_fee + (prices.tip > min_tip ? prices.tip : min_tip);
+    if (q->plan->count == 0 || !q->plan->steps[0].call.create) /* no address follows from a nonce */
+        q->nonce = 0;
     if (q->nonce == 0)
         return TD_OK;
     err = l1_rpc_code(rpc, &q->plan->steps[0].created, &q->head, &byte, sizeof byte, &len);
@@ -125,20 +131,74 @@ static enum td_error read_account(struct quote *q)
     return err == TD_E_NOSPACE ? TD_OK : err;
 }
 
-static enum td_error ask(struct quote *q)
+static enum td_error read_l1(struct quote *q)
 {
-    enum td_error err = read_account(q);
-    if (err == TD_OK)
-        err = read_gas_prices(q);
+    const enum td_error err = read_account(q);
+    return err == TD_OK ? read_gas_prices(q) : err;
+}
+
+/* Without `estimates` every step is computed, and L1 is not asked. */
+static enum td_error add_up(struct quote *q, bool estimates)
+{
+    const struct td_wei none = {{0}};
+    enum td_error err = TD_OK;
+    q->value = none;
+    q->most_gas = 0;
+    q->total_gas = q->further.gas + q->further.slots * q->slot_gas;
     for (uint32_t i = (uint32_t)q->nonce; i < q->plan->count && err == TD_OK; i++) {
-        err = price_step(q, i);
+        if (q->done != NULL && q->done[i])
+            continue;
+        err = price_step(q, i, estimates);
         q->total_gas += q->gas[i];
         q->most_gas = q->gas[i] > q->most_gas ? q->gas[i] : q->most_gas;
         if (err == TD_OK)
             err = td_wei_add(&q->value, &q->value, &q->plan->steps[i].call.value);
     }
-    const struct td_wei price = td_wei_of_u64(q->price);
-    return err == TD_OK ? td_wei_mul_u64(&q->fees, &price, q->total_gas, 0) : err;
+    /* A pool wants the gas limit of a step at twice the price, and returns what is not used. */
+    const uint64_t advance = 2u * l1_gas_limit(q->most_gas) - q->most_gas;
+    const struct l1_fees price = {.cap = q->price};
+    q->fees = l1_tx_cost(&none, q->total_gas, 0, &price);
+    q->needed = l1_tx_cost(&q->value, q->total_gas + advance, 0, &price);
+    return err;
+}
+
+static bool is_short(const struct quote *q)
+{
+    return td_wei_cmp(&q->balance, &q->needed) < 0;
+}
+
+/* ---- before sending */
+
+static enum td_error weigh(struct quote *q)
+{
+    enum td_error err = read_l1(q);
+    if (err == TD_OK)
+        err = add_up(q, false);
+    const struct td_wei ample =
+        l1_tx_cost(&q->needed, AMPLE_FACTOR * q->total_gas, 0, &(struct l1_fees){.cap = q->price});
+    return err != TD_OK || td_wei_cmp(&q->balance, &ample) >= 0 ? err : add_up(q, true);
+}
+
+int node_l1_check_funds(const struct node_l1_deployment *d, const struct td_addr *account,
+                        const struct node_l1_plan *plan, const bool done[NODE_L1_STEPS_MAX],
+                        struct node_l1_work further)
+{
+    char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
+    struct quote q = {.d = d, .plan = plan, .account = *account, .done = done, .further = further};
+    enum td_error err = TD_E_IO;
+    for (uint32_t i = 0; i < ATTEMPTS && err != TD_OK; i++)
+        err = weigh(&q);
+    if (err != TD_OK)
+        node_cli_warn(d->cli, d->err, "cannot check that the account has enough: %s",
+                      l1_rpc_why(d->rpc));
+    if (err != TD_OK || q.foreign || !is_short(&q))
+        return NODE_EXIT_OK;
+    return node_cli_fail(
+        d->cli, d->err, NODE_EXIT_CHECK_FAILED,
+        "too little ether, so nothing is sent: %s\nSend it %s on L1, then run this "
+        "again",
+        l1_shortfall_text(shortfall, account, q.balance, q.needed),
+        l1_top_up_text(amount, q.balance, q.needed, q.fees));
 }
 
 /* ---- printing */
@@ -208,7 +268,7 @@ static void print_owners(const struct quote *q, FILE *out)
 
 static void print_cost(const struct quote *q, FILE *out)
 {
-    char a[ETHER_TEXT_BYTES], b[ETHER_TEXT_BYTES];
+    char a[ETHER_TEXT_BYTES], b[ETHER_TEXT_BYTES], shortfall[L1_SHORTFALL_BYTES];
     struct td_wei total = q->value;
     (void)!td_wei_add(&total, &q->fees, &q->value);
     fprintf(out, "\ngas        %" PRIu64 " at %.3f gwei; ~ marks what L1 cannot estimate yet\n",
@@ -216,8 +276,10 @@ static void print_cost(const struct quote *q, FILE *out)
     fprintf(out, "fees       %s ETH\n", ether(a, q->fees));
     fprintf(out, "value      %s ETH in stakes, --fund and --back\n", ether(a, q->value));
     fprintf(out, "total      %s ETH; the account has %s ETH%s\n", ether(a, total),
-            ether(b, q->balance),
-            td_wei_cmp(&q->balance, &total) < 0 ? ", which is too little" : "");
+            ether(b, q->balance), is_short(q) ? ", which is too little" : "");
+    if (is_short(q))
+        fprintf(out, "%s, with what pools demand in advance.\n",
+                l1_shortfall_text(shortfall, &q->account, q->balance, q->needed));
     const uint64_t most_gwei = USUAL_FEE_CAP_GWEI / l1_gas_limit(q->most_gas + 1u);
     if (q->price / GWEI >= most_gwei)
         fprintf(out,
@@ -291,7 +353,7 @@ static int report(struct quote *q)
 {
     const struct node_l1_deployment *d = q->d;
     int code = NODE_EXIT_OK;
-    if (ask(q) != TD_OK)
+    if (read_l1(q) != TD_OK || add_up(q, true) != TD_OK)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
                              l1_rpc_why(d->rpc));
     if (d->cli->json)
@@ -318,6 +380,7 @@ int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_
     q->d = d;
     q->in = in;
     q->plan = plan;
+    q->account = in->account;
     const int code = report(q);
     free(q);
     return code;

@@ -15,6 +15,7 @@
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "l1/deploy/migration.h"
+#include "l1/deploy/quote.h"
 #include "l1/session/txmgr.h"
 #include "settlement/client/pace.h"
 
@@ -25,6 +26,10 @@
 #define SLOW_LOOK_S 30
 #define FAR_S 600u
 #define TEXT_BYTES 400u
+/* For the cost of what follows the contracts: a byte of the genesis file (EIP-7623), and the
+ * migration, as so many new storage slots. */
+#define FILE_BYTE_GAS 40u
+#define MIGRATION_SLOTS 50u
 #define CALLDATA_BYTES (4u + 2u * L1_ABI_WORD + NODE_L1_PART_BYTES) /* a part is the longest */
 
 enum step_kind {
@@ -43,6 +48,7 @@ struct step {
     char name[56]; /* of the intent */
     char text[TEXT_BYTES];
     struct l1_call call;
+    bool deploys; /* `call` is a step of the plan */
     uint64_t due_s, height;
     int code;
 };
@@ -60,6 +66,8 @@ struct upgrading {
     struct td_addr hub, timelock, verifier;
     struct step step;
     char said[TEXT_BYTES], tried[56];
+    bool funded; /* the account was found to have enough */
+    uint32_t reverts;
     uint64_t stuck_s; /* since when L1 is silent or does not show a step's effect; 0: it is not */
     uint8_t calldata[CALLDATA_BYTES], code[CODE_BYTES_MAX];
     struct td_writer w; /* to `calldata` */
@@ -185,6 +193,7 @@ static enum td_error next_is_deployment(struct upgrading *u, const struct node_l
                        "Send the deterministic deployment proxy's keyless transaction there first",
                        address);
     u->step.call = s->call;
+    u->step.deploys = true;
     snprintf(u->step.name, sizeof u->step.name, "create %s", address);
     return next_is(u, STEP_SEND, "deploying %s at %s", s->name, address);
 }
@@ -435,12 +444,29 @@ static bool out_of_patience(struct upgrading *u)
     return over;
 }
 
+static int check_funds(struct upgrading *u)
+{
+    const struct node_l1_deployment on = {u->c->cli, u->progress, u->c->err, u->c->rpc,
+                                          u->c->genesis};
+    const struct node_l1_work further = {
+        .gas = u->file.count == 0 ? 0 : FILE_BYTE_GAS * (uint32_t)u->file.len,
+        .slots = MIGRATION_SLOTS};
+    bool done[NODE_L1_STEPS_MAX] = {false};
+    for (uint32_t i = 0; i < u->plan.count; i++)
+        if (has_code(u, &u->plan.steps[i].created, &done[i]) != TD_OK)
+            done[i] = true; /* the sender tells, if it is not */
+    u->funded = true;
+    return node_l1_check_funds(&on, l1_sender_account(u->txmgr.sender), &u->plan, done, further);
+}
+
 /* One round.  The step is over when L1 shows its effect, whoever has sent it. */
 static int send_step(struct upgrading *u)
 {
     const char *name = u->step.name;
     struct l1_progress now;
     int code = open_sender(u);
+    if (code == NODE_EXIT_OK && u->step.deploys && !u->funded)
+        code = check_funds(u);
     if (code == NODE_EXIT_OK && strcmp(u->tried, name) != 0) {
         memcpy(u->tried, name, sizeof u->tried);
         u->stuck_s = 0;
@@ -453,10 +479,15 @@ static int send_step(struct upgrading *u)
         code = l1_txmgr_await(&u->txmgr, name, name, L1_STAGE_FINISHED, &now);
     if (code == L1_TXMGR_AGAIN)
         u->stuck_s = 0;
+    const struct l1_failure *failure = code == NODE_EXIT_OK && now.outcome == L1_REVERTED
+                                           ? l1_sender_failure(u->txmgr.sender, name)
+                                           : NULL;
+    if (failure != NULL && !failure->by_contract && ++u->reverts < L1_TRIES_MAX)
+        u->tried[0] = '\0'; /* the next try gets more gas */
     return code == NODE_EXIT_OK && out_of_patience(u)
                ? node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_CHECK_FAILED,
-                               "%s: L1 took the transaction without that effect\nRun this again",
-                               name)
+                               "%s: L1 took the transaction without that effect\n%s", name,
+                               failure != NULL ? failure->text : "Run this again")
                : code;
 }
 

@@ -15,7 +15,7 @@ bool session_fail(struct l1_session *s, int code, const char *format, ...)
     return false;
 }
 
-bool session_refused(struct l1_session *s, const char *what, const uint8_t reason[4])
+bool session_refused(struct l1_session *s, const char *what, const uint8_t reason[L1_REVERT_BYTES])
 {
     char text[L1_REVERT_TEXT_BYTES];
     if (l1_revert_name(reason) != NULL)

@@ -17,6 +17,7 @@
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "home/home.h"
+#include "l1/session/funds.h"
 #include "l1/session/session.h"
 
 #define RUN_LETTERS 16u
@@ -92,6 +93,30 @@ void session_end(struct l1_session *s)
                       s->journal, strerror(errno));
 }
 
+bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots)
+{
+    char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
+    struct l1_head head;
+    struct l1_prices prices;
+    struct td_wei has;
+    uint64_t slot_gas;
+    if (l1_rpc_head(s->l1, L1_LATEST, &head) != TD_OK ||
+        l1_rpc_balance(s->l1, &s->account, &head, &has) != TD_OK ||
+        l1_rpc_prices(s->l1, &head, &prices) != TD_OK ||
+        l1_rpc_slot_gas(s->l1, &s->account, &head, &slot_gas) != TD_OK)
+        return true;
+    const uint64_t min_tip = (uint64_t)node_config_number(&s->cli->config, NODE_OPT_L1_MIN_TIP);
+    const struct l1_fees price = {.cap = prices.base_fee +
+                                         (prices.tip > min_tip ? prices.tip : min_tip)};
+    const struct td_wei needs = l1_tx_cost(&value, slots * slot_gas, 0, &price);
+    return td_wei_cmp(&has, &needs) >= 0 ||
+           session_fail(
+               s, NODE_EXIT_CHECK_FAILED,
+               "too little ether, so nothing is sent: %s\nSend it %s on L1, then run this again",
+               l1_shortfall_text(shortfall, &s->account, has, needs),
+               l1_top_up_text(amount, has, needs, needs));
+}
+
 /* ---- one step */
 
 static bool succeeded(struct l1_session *s, const struct l1_txmgr *m, int code)
@@ -139,6 +164,7 @@ bool session_try(struct l1_session *s, struct session_step *step)
     char name[NAME_BYTES], what[NAME_BYTES], tx[TD_HASH_TEXT_BYTES];
     struct l1_progress p = {.stage = L1_STAGE_WAITING};
     struct l1_txmgr m;
+    step->call.needs_reserve = !step->on_l2; /* other users' requests may go first */
     snprintf(what, sizeof what, "the %s", step->name);
     const bool good =
         open_step(s, &m, name, step) &&

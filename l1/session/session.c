@@ -14,7 +14,6 @@
 #include "settlement/client/any_method.h"
 
 #define TIMEOUT_MS 15000u
-#define VIEW_GAS 1000000u
 /* For how long an endpoint may be silent before a command is under way: its address may be wrong.
  */
 #define FIRST_ANSWER_S 10u
@@ -97,7 +96,7 @@ bool session_try_call(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
         struct l1_head head;
         if (l1_rpc_head(rpc, tag, &head) != TD_OK)
             continue;
-        const enum td_error err = l1_view_read(rpc, &head, to, VIEW_GAS, view);
+        const enum td_error err = l1_view_read(rpc, &head, to, view);
         *answered = err == TD_OK;
         if (err == TD_OK || l1_view_rejected(err))
             return true;

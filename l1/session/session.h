@@ -57,7 +57,7 @@ bool session_load_key(struct l1_session *s);
 __attribute__((format(printf, 3, 4))) bool session_fail(struct l1_session *s, int code,
                                                         const char *format, ...);
 /* A contract's error by name, with what to do.  Always false. */
-bool session_refused(struct l1_session *s, const char *what, const uint8_t reason[4]);
+bool session_refused(struct l1_session *s, const char *what, const uint8_t reason[L1_REVERT_BYTES]);
 /* A line of progress. */
 __attribute__((format(printf, 2, 3))) void session_say(struct l1_session *s, const char *format,
                                                        ...);
@@ -122,7 +122,7 @@ struct session_step {
     struct l1_call call;
     /* Results. */
     bool refused;
-    uint8_t reason[4];
+    uint8_t reason[L1_REVERT_BYTES];
     struct td_hash tx;
     uint64_t block;
 };
@@ -133,6 +133,9 @@ __attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, c
                                                          ...);
 /* Nothing is left to continue. */
 void session_end(struct l1_session *s);
+/* Before several steps on L1: whether the account has `value`, and the gas for as much work as
+ * filling `slots` storage slots at the present price.  True also if L1 does not say. */
+bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots);
 /* Whether an earlier run has signed the step; its preconditions then need not hold any more. */
 bool session_started(struct l1_session *s, const struct session_step *step, bool *started);
 /* Send it, unless that has happened, and wait.  A refusal by the contract is no failure. */

@@ -8,15 +8,14 @@
 #include "common/exit_codes.h"
 #include "common/keys/keystore.h"
 #include "home/home.h"
+#include "l1/session/funds.h"
 #include "settlement/client/outbox_file.h"
 #include "settlement/client/revert.h"
 
 #define GWEI UINT64_C(1000000000)
 #define L2_MAX_FEE (10000u * GWEI)
+#define L2_MIN_TIP (GWEI / 10u)
 #define L2_RESUBMIT_MS 20000u
-/* A call that passes its estimate and reverts in a block has lost a race, and the next estimate
- * says to what. */
-#define TRIES_MAX 3u
 
 /* On L1 the outbox is HOME/l1/ACCOUNT-ID{suffix}.db; on L2 it is in HOME/{l2_folder}. */
 static const struct {
@@ -81,9 +80,12 @@ static enum l1_need need_awaited(void *ctx, const char *key, const struct l1_hea
     return strstr(key, ", try ") != NULL ? L1_NEED_NO : L1_NEED_LATER;
 }
 
-static void print_rejection(void *err, const char *key, const char *text)
+static void print_failure(void *ctx, const char *key, const char *text, bool reverted)
 {
-    (void)fprintf(err, "L1 rejects %s: %s\n", key, text);
+    const struct l1_txmgr *m = ctx;
+    if (reverted || m->config.l2_chain_id == 0)
+        (void)fprintf(m->config.err, "%s %s %s: %s\n", layer(m), reverted ? "reverted" : "rejects",
+                      key, text);
 }
 
 static int make_folder(struct l1_txmgr *m, char out[NODE_PATH_BYTES], const char *name)
@@ -159,6 +161,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         .rpc = c->rpc,
         .chain_id = c->l2_chain_id,
         .final = L1_LATEST,
+        .min_tip = L2_MIN_TIP,
         .daemon = ROLES[c->role].daemon,
         .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS, .may_cancel = c->role == L1_ROLE_SETTLE},
         .need = c->need != NULL ? c->need : need_awaited,
@@ -170,6 +173,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
     if (code == NODE_EXIT_OK && c->l2_chain_id == 0) {
         config.final = node_l1_final(options);
         config.outbox.max_fee = (uint64_t)node_config_number(options, NODE_OPT_L1_MAX_FEE);
+        config.min_tip = (uint64_t)node_config_number(options, NODE_OPT_L1_MIN_TIP);
         config.outbox.resubmit_ms =
             (uint64_t)node_config_number(options, NODE_OPT_L1_RESUBMIT_AFTER) / 1000000u;
         if (l1_rpc_chain_id(c->rpc, &config.chain_id) != TD_OK)
@@ -177,8 +181,8 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
     }
     if (code == NODE_EXIT_OK)
         code = open_outbox(m, config);
-    if (code == NODE_EXIT_OK && c->l2_chain_id == 0)
-        l1_sender_on_rejection(m->sender, print_rejection, c->err);
+    if (code == NODE_EXIT_OK)
+        l1_sender_on_failure(m->sender, print_failure, m);
     td_secret_wipe(secret, sizeof secret);
     m->config.secret = NULL;
     m->config.old_prefix = NULL;
@@ -200,7 +204,11 @@ int l1_txmgr_step(struct l1_txmgr *m, const struct l1_head *head)
     if (err != TD_OK && err != TD_E_BUSY)
         return fail_io(m, err, l1_sender_why(m->sender));
     l1_sender_state(m->sender, &m->state);
-    (void)snprintf(m->error, sizeof m->error, "%s",
+    char shortfall[L1_SHORTFALL_BYTES] = "";
+    if (m->state.obstacle == L1_OBSTACLE_FUNDS && m->state.has_balance)
+        l1_shortfall_text(shortfall, l1_sender_account(m->sender), m->state.balance,
+                          m->state.needed);
+    (void)snprintf(m->error, sizeof m->error, "%s%s%s", shortfall, shortfall[0] != '\0' ? ": " : "",
                    m->state.obstacle != L1_OBSTACLE_NONE ? l1_sender_why(m->sender) : "");
     return NODE_EXIT_OK;
 }
@@ -221,6 +229,17 @@ static int look_up(struct l1_txmgr *m, const char *name, struct l1_progress *now
                                                 : fail_io(m, err, l1_sender_why(m->sender));
 }
 
+static int fail_poor(struct l1_txmgr *m, const char *what)
+{
+    char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
+    const struct l1_sender_state *s = &m->state;
+    return fail(m, NODE_EXIT_CHECK_FAILED,
+                "cannot pay for %s and its gas: %s\nSend it %s%s on %s, then run this again", what,
+                l1_shortfall_text(shortfall, l1_sender_account(m->sender), s->balance, s->needed),
+                l1_top_up_text(amount, s->balance, s->needed, s->needed_fees),
+                td_wei_is_zero(&s->needed_fees) ? " and some for gas" : "", layer(m));
+}
+
 /* Give up, or say what is waited for and pause.  What is wrong is an error after `patience_s`, and
  * an ordinary wait is not worth a line until then. */
 static int bear(struct l1_txmgr *m, const char *what, const struct l1_progress *now,
@@ -234,9 +253,7 @@ static int bear(struct l1_txmgr *m, const char *what, const struct l1_progress *
     m->wrong_s = !poor && !refused ? 0 : m->wrong_s != 0 ? m->wrong_s : l1_now_s();
     const bool lasts = m->wrong_s != 0 && l1_now_s() - m->wrong_s >= patience_s;
     if (lasts && poor)
-        return fail(m, NODE_EXIT_CHECK_FAILED,
-                    "%s cannot pay for %s and its gas\nSend it ether on %s, then run this again",
-                    account, what, layer(m));
+        return fail_poor(m, what);
     if (lasts && now->too_large)
         return fail(m, NODE_EXIT_CHECK_FAILED,
                     "%s\nIf the limit is the endpoint's, run this again with another one",
@@ -281,6 +298,12 @@ int l1_txmgr_await(struct l1_txmgr *m, const char *name, const char *what, enum 
     return code != NODE_EXIT_OK || now->stage >= goal ? code : l1_txmgr_pause(m, what, now);
 }
 
+const char *l1_txmgr_failure(const struct l1_txmgr *m, const char *name)
+{
+    const struct l1_failure *failure = l1_sender_failure(m->sender, name);
+    return failure != NULL ? failure->text : "an earlier run has said why";
+}
+
 /* A new try follows only one that is final: a reorg could otherwise make both succeed. */
 static int try_again(struct l1_txmgr *m, const char *name, const char *what,
                      const struct l1_call *call, uint32_t *tries)
@@ -293,9 +316,9 @@ static int try_again(struct l1_txmgr *m, const char *name, const char *what,
         *tries = 1; /* begun by the caller, or by an earlier run */
     if (last.stage != L1_STAGE_FINISHED || last.outcome == L1_DONE || last.outcome == L1_UNKNOWN)
         return NODE_EXIT_OK;
-    if (++*tries > TRIES_MAX)
-        return fail(m, NODE_EXIT_CHECK_FAILED, "%s reverted %s %u times, last in %s", layer(m),
-                    what, TRIES_MAX, tx);
+    if (++*tries > L1_TRIES_MAX)
+        return fail(m, NODE_EXIT_CHECK_FAILED, "%s reverted %s %u times, last in %s\n%s", layer(m),
+                    what, L1_TRIES_MAX, tx, l1_txmgr_failure(m, name));
     if (err == TD_OK)
         (void)fprintf(m->config.err, "%s reverted %s in %s; trying again\n", layer(m), what, tx);
     err = l1_sender_try(m->sender, name, call);

@@ -20,6 +20,10 @@
 /* In place of an exit code: call again. */
 #define L1_TXMGR_AGAIN (-1)
 
+/* A call that passes its estimate and reverts in a block has lost a race, which the next estimate
+ * tells, or lacked gas, of which each try gets twice as much. */
+#define L1_TRIES_MAX 3u
+
 enum l1_role {
     L1_ROLE_COMMAND, /* any without a role of its own; on L2 too */
     L1_ROLE_VALIDATOR,
@@ -86,6 +90,10 @@ int l1_txmgr_pause(struct l1_txmgr *m, const char *what, const struct l1_progres
  * then L1_STAGE_REFUSED.  A call that reverts in its block is tried three times. */
 int l1_txmgr_send(struct l1_txmgr *m, const char *name, const char *what,
                   const struct l1_call *call, enum l1_stage goal, struct l1_progress *end);
+
+/* Why the intent with the key `name`, or a try of that name, has reverted in its block; for people,
+ * valid until the next step. */
+const char *l1_txmgr_failure(const struct l1_txmgr *m, const char *name);
 
 /* Wait until what earlier runs have signed is finished, and drop the tries that they have not. */
 int l1_txmgr_drain(struct l1_txmgr *m);

@@ -36,8 +36,8 @@ enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *a
                                 struct bft_origin *out)
 {
     struct abi_chain_origin_result origin;
-    const enum td_error err = l1_view_read(w->config.rpc, at, &w->config.contract, WATCH_CALL_GAS,
-                                           abi_chain_origin(&origin));
+    const enum td_error err =
+        l1_view_read(w->config.rpc, at, &w->config.contract, abi_chain_origin(&origin));
     *out = (struct bft_origin){.number = at->number, .hash = at->hash};
     const bool silent = err == TD_E_NOTFOUND;
     w->silent = silent;

@@ -20,7 +20,7 @@ static enum td_error read_view(const struct node_l1_at *at, const struct td_addr
                                struct l1_view view)
 {
     view.may_be_longer = true;
-    const enum td_error err = l1_view_read(at->rpc, &at->head, to, WATCH_CALL_GAS, view);
+    const enum td_error err = l1_view_read(at->rpc, &at->head, to, view);
     return err == TD_E_RANGE ? TD_E_MALFORMED : err;
 }
 

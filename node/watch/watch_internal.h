@@ -15,7 +15,6 @@
 
 #define WATCH_ASKED_MAX 16u
 #define WATCH_SETS 8u /* kept for each asker: the epochs around now */
-#define WATCH_CALL_GAS 1000000u
 
 struct watch_entry {
     uint8_t *bytes; /* malloc'ed; NULL: none */

@@ -19,7 +19,6 @@
 /* A batch, and a certificate of the most validators. */
 #define CERTIFIED_BYTES_MAX                                                                        \
     ((NODE_L1_BATCH_WORDS + 4u + 2u * BFT_SIGNERS_MAX) * (size_t)L1_ABI_WORD)
-#define TRIAL_GAS 5000000u
 
 /* Always false. */
 __attribute__((format(printf, 2, 3))) static bool refuse(char why[NODE_DA_WHY_BYTES],
@@ -232,7 +231,7 @@ static bool read_offer(const struct node_da_member *m, struct node_l1_fetched *o
 static bool is_certified(const struct node_da_member *m, struct td_bytes certified,
                          char why[NODE_DA_WHY_BYTES])
 {
-    uint8_t data[4 + CERTIFIED_BYTES_MAX + L1_ABI_WORD], reason[4];
+    uint8_t data[4 + CERTIFIED_BYTES_MAX + L1_ABI_WORD], reason[L1_REVERT_BYTES] = {0};
     char text[L1_REVERT_TEXT_BYTES];
     struct td_writer w;
     bool reverted;
@@ -241,8 +240,8 @@ static bool is_certified(const struct node_da_member *m, struct td_bytes certifi
     td_put_bytes(&w, id.b, L1_ABI_SELECTOR);
     td_put_bytes(&w, certified.ptr, certified.len);
     td_put_hash(&w, &no_chunks);
-    const struct l1_rpc_call call = {
-        .to = m->config.genesis->contract, .gas = TRIAL_GAS, .data = td_bytes_of(data, w.len)};
+    const struct l1_rpc_call call = {.to = m->config.genesis->contract,
+                                     .data = td_bytes_of(data, w.len)};
     if (l1_rpc_try(m->l1.rpc, &call, &m->l1.head, &reverted, reason) != TD_OK)
         return refuse(why, "L1: %s", l1_rpc_why(m->l1.rpc));
     if (!reverted)

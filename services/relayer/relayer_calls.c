@@ -4,13 +4,10 @@
 #include <string.h>
 
 #include "base/host/clock.h"
+#include "l1/session/funds.h"
 #include "services/relayer/relayer_internal.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/revert.h"
-
-#define VIEW_GAS 1000000u
-/* A call may fill a slot that its estimate did not, once those ahead of it have run. */
-#define RESERVE_GAS 120000u
 
 const char *const RELAYER_ACT_NAMES[RELAYER_ACTS] = {"create", "introduce", "announce",
                                                      "relay",  "deliver",   "return"};
@@ -44,7 +41,7 @@ bool relayer_read(struct relayer_layer *at, const struct td_addr *to, struct l1_
     if (!at->up)
         return false;
     view.may_be_longer = true;
-    const enum td_error err = l1_view_read(at->rpc, &at->head, to, VIEW_GAS, view);
+    const enum td_error err = l1_view_read(at->rpc, &at->head, to, view);
     if (l1_view_rejected(err))
         return relayer_trouble(at, "no contract answers %s yet", view.function->signature);
     return err == TD_OK || silent(at);
@@ -108,13 +105,20 @@ enum l1_need relayer_need(void *ctx, const char *key, const struct l1_head *head
                                                                                       : L1_NEED_NO;
 }
 
-static void explain(char out[RELAYER_TEXT_BYTES], const struct l1_estimate *e)
+static bool lacks_value(const struct l1_rpc_call *call, const struct l1_estimate *e)
 {
-    char text[L1_REVERT_TEXT_BYTES];
+    return e->result == L1_ESTIMATE_FUNDS && td_wei_cmp(&e->balance, &call->value) < 0;
+}
+
+static void explain(char out[RELAYER_TEXT_BYTES], const struct l1_rpc_call *call,
+                    const struct l1_estimate *e)
+{
+    char text[L1_REVERT_TEXT_BYTES], shortfall[L1_SHORTFALL_BYTES];
     if (e->result == L1_ESTIMATE_REVERTS)
         snprintf(out, RELAYER_TEXT_BYTES, "%s", l1_revert_text(text, e->reason));
-    else if (e->result == L1_ESTIMATE_FUNDS)
-        snprintf(out, RELAYER_TEXT_BYTES, "the account cannot pay the fee; send it ether");
+    else if (lacks_value(call, e))
+        snprintf(out, RELAYER_TEXT_BYTES, "the account cannot pay the fee: %.150s, and gas",
+                 l1_shortfall_text(shortfall, &call->from, e->balance, call->value));
     else
         snprintf(out, RELAYER_TEXT_BYTES,
                  "it needs too much gas; raise --max-gas, or run `tandem bridge deliver`");
@@ -140,16 +144,17 @@ bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act 
         l1_rpc_wake(at->rpc);
         return false;
     }
-    if (e.result != L1_ESTIMATE_OK || e.gas > max_gas) {
-        explain(refusal, &e);
+    /* Too little for gas alone is no fault of this call: the sender waits, and names the sum. */
+    if (e.result == L1_ESTIMATE_REVERTS || e.result == L1_ESTIMATE_TOO_LARGE ||
+        lacks_value(&trial, &e) || e.gas > max_gas) {
+        explain(refusal, &trial, &e);
         return false;
     }
     if (at->prefix[0] == '\0')
         snprintf(at->prefix, sizeof at->prefix, "%" PRIu64 " ", td_clock_wall_ms(&clock));
     snprintf(key, sizeof key, "%s%s %" PRIu64, at->prefix, RELAYER_ACT_NAMES[act], at->serial++);
     struct l1_call reserved = *call;
-    reserved.gas_limit = RESERVE_GAS;
-    reserved.gas_is_reserve = true;
+    reserved.needs_reserve = true; /* those ahead of it change the state */
     if (l1_sender_add(at->txmgr.sender, key, NULL, &reserved) != TD_OK)
         return relayer_trouble(at, "%s", l1_sender_why(at->txmgr.sender));
     r->acts[act]++;

@@ -89,11 +89,14 @@ bool settle_answered(struct settle *s, enum td_error err)
     return err == TD_OK;
 }
 
-static void log_rejection(void *self, const char *key, const char *text)
+static void log_failure(void *self, const char *key, const char *text, bool reverted)
 {
     char why[SETTLE_TEXT_BYTES];
     snprintf(why, sizeof why, "%.60s: %.170s", key, text);
-    settle_warn(self, NODE_T_TX_REJECTED, "L1 rejects a transaction", why);
+    if (reverted)
+        settle_warn(self, NODE_T_TX_REVERTED, "L1 reverted a transaction", why);
+    else
+        settle_warn(self, NODE_T_TX_REJECTED, "L1 rejects a transaction", why);
 }
 
 static void log_waits(struct settle *s)
@@ -160,6 +163,9 @@ static int send_due(struct settle *s)
     const int code = l1_txmgr_step(&s->txmgr, &s->view.head);
     if (code != NODE_EXIT_OK)
         return stop(s, code, s->txmgr.error);
+    /* What holds up the next try is newer than why the last one reverted. */
+    if (state->obstacle != L1_OBSTACLE_NONE && s->obstacle == L1_OBSTACLE_REVERTS)
+        s->obstacle = L1_OBSTACLE_NONE;
     if (state->obstacle != L1_OBSTACLE_NONE)
         settle_obstruct(s, state->obstacle, "%s%s",
                         state->obstacle == L1_OBSTACLE_ENDPOINT ? "L1: " : "", s->txmgr.error);
@@ -205,7 +211,7 @@ static int round_of(struct settle *s)
         }
         if (code != NODE_EXIT_OK)
             return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : stop(s, code, why);
-        l1_sender_on_rejection(s->txmgr.sender, log_rejection, s);
+        l1_sender_on_failure(s->txmgr.sender, log_failure, s);
     }
     act(s, committed);
     if (settle_is_upgraded(s) && s->now.frozen == 0)

@@ -11,6 +11,8 @@
 #define THOROUGH_BLOCKS_EACH 4u
 /* For events at one look: commits wait meanwhile. */
 #define SEARCH_REQUESTS 64u
+/* An error of unknown meaning may be a timeout: only so many in a row are a refusal. */
+#define UNKNOWN_ERRORS 3u
 
 /* What L1 would revert is given up, and so are blobs that calldata has become cheaper than: the
  * call is built anew if it is due again. */
@@ -50,6 +52,17 @@ bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct no
 
 /* ---- one call */
 
+bool settle_may_try(struct settle *s, const char *name, bool due)
+{
+    struct l1_progress last;
+    const struct l1_failure *failure = l1_sender_failure(s->txmgr.sender, name);
+    if (failure != NULL && (due || !failure->by_contract) &&
+        l1_sender_last_try(s->txmgr.sender, name, &last) == TD_OK && !last.success &&
+        last.outcome != L1_DONE)
+        settle_obstruct(s, L1_OBSTACLE_REVERTS, "L1 reverted %s: %s", failure->key, failure->text);
+    return l1_sender_may_try(s->txmgr.sender, name);
+}
+
 bool settle_offer_init(struct settle_offer *o, struct settle *s, enum node_l1_call kind,
                        uint64_t number)
 {
@@ -61,7 +74,8 @@ bool settle_offer_init(struct settle_offer *o, struct settle *s, enum node_l1_ca
     if (err != TD_OK && err != TD_E_NOTFOUND)
         settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err),
                     s->config.archive);
-    return err == TD_OK && l1_sender_may_try(s->txmgr.sender, o->name);
+    /* These two are looked at whether or not they are due. */
+    return err == TD_OK && settle_may_try(s, o->name, kind != NODE_L1_SEAL && kind != NODE_L1_DROP);
 }
 
 bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *usual)
@@ -77,9 +91,11 @@ bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *u
     if (o->data.ptr != NULL)
         o->call.data = td_bytes_of(o->data.ptr, o->data.len);
     const struct settle_trial *t = settle_try(s, o->name, &o->call);
-    o->answered = t != NULL;
-    o->reverts = t != NULL && t->estimate.result == L1_ESTIMATE_REVERTS;
-    if (t == NULL)
+    o->not_understood =
+        t->unanswered > 0 && (t->cause == L1_CAUSE_UNSUPPORTED || t->cause == L1_CAUSE_INVALID ||
+                              (t->cause == L1_CAUSE_OTHER && t->unanswered >= UNKNOWN_ERRORS));
+    o->reverts = t->unanswered == 0 && t->estimate.result == L1_ESTIMATE_REVERTS;
+    if (t->unanswered > 0)
         return false;
     const enum l1_verdict limit =
         l1_sender_admits(s->txmgr.sender, t->estimate.gas + 1, o->call.data.len);
@@ -87,8 +103,6 @@ bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *u
         memcpy(o->reason, t->estimate.reason, sizeof o->reason);
         if (!l1_revert_is(o->reason, usual))
             settle_wait(s, "L1 would refuse %s: %s", o->name, l1_revert_text(text, o->reason));
-    } else if (t->estimate.result == L1_ESTIMATE_FUNDS) {
-        settle_obstruct(s, L1_OBSTACLE_FUNDS, "the account cannot pay for %s: %s", o->name, t->why);
     } else if (t->estimate.result == L1_ESTIMATE_TOO_LARGE) {
         o->too_large = true;
         settle_obstruct(s, L1_OBSTACLE_TOO_LARGE, "%s is too large for L1: %s", o->name, t->why);
@@ -97,7 +111,7 @@ bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *u
         settle_obstruct(s, L1_OBSTACLE_TOO_LARGE,
                         "%s is too large for L1: the endpoints rejected one of this size", o->name);
     } else {
-        return true;
+        return true; /* also for lack of funds, for which the sender waits and names the sum */
     }
     return false;
 }
@@ -105,7 +119,7 @@ bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *u
 bool settle_is_too_large(struct settle *s, const char *name, const struct l1_call *call)
 {
     const struct settle_trial *t = settle_try(s, name, call);
-    return t != NULL &&
+    return t->unanswered == 0 &&
            (t->estimate.result == L1_ESTIMATE_TOO_LARGE ||
             (t->estimate.result == L1_ESTIMATE_OK &&
              l1_sender_admits(s->txmgr.sender, t->estimate.gas, call->data.len) != L1_TX_ACCEPTED));
@@ -132,7 +146,7 @@ void settle_send(struct settle *s, const char *name, const struct l1_call *call,
 {
     struct settle_offer o = {.call = *call};
     snprintf(o.name, sizeof o.name, "%s", name);
-    if (l1_sender_may_try(s->txmgr.sender, o.name) && settle_goes_through(s, &o, usual))
+    if (settle_may_try(s, o.name, false) && settle_goes_through(s, &o, usual))
         settle_put(s, &o);
 }
 

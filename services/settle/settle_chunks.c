@@ -71,7 +71,7 @@ bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint
     for (uint32_t i = 0; i < count; i++)
         if (chunks[i].carrier != NODE_L1_BY_REFERENCE)
             chunks[i].carrier = carrier_of(s, &l1, chunks[i].bytes.len);
-    return l1.looked;
+    return l1.looked && (!l1.awaits_prices || data_option(s) != DATA_AUTO);
 }
 
 bool settle_still_wants_blobs(const struct settle *s)
@@ -100,11 +100,7 @@ bool settle_open_chunks(struct settle *s, struct node_l1_chunk *chunks, uint32_t
 /* Learns from a call that cannot be sent which carrier the endpoints do not take. */
 static void note_refusal(struct settle *s, const struct settle_offer *o, size_t calldata_bytes)
 {
-    const enum l1_cause cause = l1_rpc_cause(s->l1.rpc);
-    const bool not_understood =
-        !o->answered &&
-        (cause == L1_CAUSE_UNSUPPORTED || cause == L1_CAUSE_INVALID || cause == L1_CAUSE_OTHER);
-    if (o->call.blob_count > 0 && (not_understood || l1_revert_is(o->reason, "BlobMissing")))
+    if (o->call.blob_count > 0 && (o->not_understood || l1_revert_is(o->reason, "BlobMissing")))
         note_blobs_refused(s, NO_BLOBS, "they cannot estimate a call with blobs");
     if (o->too_large && o->kind == NODE_L1_PUBLISH && calldata_bytes > 0) {
         s->carriers.calldata_refused = calldata_bytes;
@@ -189,8 +185,7 @@ bool settle_publish_one(struct settle *s, const struct node_archive_batch *b, co
     snprintf(o.name, sizeof o.name, "data %" PRIu64 ".%s", b->closed.number, part);
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
     node_l1_put_publish(&o.data, chunks, count);
-    return !l1_sender_may_try(s->txmgr.sender, o.name) ||
-           settle_send_chunks(s, &o, chunks, count, "");
+    return !settle_may_try(s, o.name, true) || settle_send_chunks(s, &o, chunks, count, "");
 }
 
 /* A transaction is named after its first chunk's hash: a batch of another era may have the number.

@@ -151,8 +151,7 @@ static void send_commit(struct settle *s, struct settle_offer *o, const struct b
         return;
     td_writer_init(&o->data, s->calldata, sizeof s->calldata);
     node_l1_put_commit_chunks(&o->data, &o->batch, cert, c->chunks.list, c->chunks.count);
-    o->call.gas_limit = NODE_L1_COMMIT_RESERVE_GAS;
-    o->call.gas_is_reserve = true;
+    o->call.needs_reserve = true; /* its block's fees decide whether it appends a fee floor */
     settle_send_chunks(s, o, c->chunks.list, c->chunks.count, "DataMissing|DataStale");
     c->carries_nothing = c->carries_nothing || o->too_large;
     if (!l1_revert_is(o->reason, "DataMissing|DataStale")) /* by a reorg, or by time */

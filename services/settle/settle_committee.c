@@ -24,8 +24,7 @@ bool settle_reserve_for_proof(struct settle *s, struct l1_call *call)
     struct node_l1_committee committee = {.count = 0};
     if (settle_is_upgraded(s) && !read_committee(s, &committee))
         return false;
-    call->gas_is_reserve = committee.count > 0;
-    call->gas_limit = call->gas_is_reserve ? NODE_L1_COMMIT_RESERVE_GAS : 0;
+    call->needs_reserve = committee.count > 0;
     return true;
 }
 

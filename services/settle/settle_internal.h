@@ -102,7 +102,8 @@ struct settle_view {
 struct settle_trial {
     struct td_hash call, at; /* hash of target and data; of the block */
     uint64_t block;
-    bool answered;
+    uint32_t unanswered; /* times in a row; the last one for this cause: */
+    enum l1_cause cause;
     struct l1_estimate estimate;
     char why[120]; /* unless it succeeded */
 };
@@ -250,8 +251,8 @@ bool settle_is_stale(const struct settle *s, uint64_t block);
 /* ---- settle_trial.c */
 
 /* What the call would do after s->l1.head; L1 is asked once per block.  While it reverts with an
- * error that only time ends, more seldom.  Valid until the next trial; NULL, after settle_obstruct,
- * without an answer. */
+ * error that only time ends, more seldom.  Valid until the next trial.  One without an answer
+ * is an obstacle. */
 const struct settle_trial *settle_try(struct settle *s, const char *name,
                                       const struct l1_call *call);
 
@@ -272,10 +273,14 @@ struct settle_offer {
     struct l1_call call;
     struct td_writer data; /* becomes the call's, unless it is zeroed */
     /* What settle_goes_through found. */
-    bool answered, too_large, reverts;
-    uint8_t reason[4]; /* zeros unless it reverts */
+    bool not_understood; /* by the endpoints */
+    bool too_large, reverts;
+    uint8_t reason[L1_REVERT_BYTES]; /* zeros unless it reverts */
 };
 
+/* l1_sender_may_try for a call that may be due.  A try that ran out of gas is an obstacle until one
+ * succeeds; with `due`, so is one that the contract reverted, which else may have lost a race. */
+bool settle_may_try(struct settle *s, const char *name, bool due);
 /* For the chain's contract.  False: the batch has not ended here, or the call is on its way. */
 bool settle_offer_init(struct settle_offer *o, struct settle *s, enum node_l1_call kind,
                        uint64_t number);

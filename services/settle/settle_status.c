@@ -11,7 +11,8 @@
 #include "services/settle/settle_internal.h"
 #include "services/worker/job.h"
 
-#define SHOWN 12u /* transactions */
+#define SHOWN 12u        /* transactions */
+#define REASON_CHARS 120 /* of each: the node has NODE_OPS_LIST_BYTES for all */
 /* An unchanged status is written again after this time, to show that the process lives. */
 #define REWRITE_MS 5000u
 
@@ -125,9 +126,12 @@ static json_t *transactions(struct l1_sender *sender)
         if (l1_sender_get(sender, open[i].key, &is) != TD_OK)
             continue;
         td_hash_print(hash, &is.tx);
-        json_array_append_new(list, json_pack("{s:s,s:s,s:s?}", "name", open[i].key, "state",
-                                              state_of(&is), "hash",
-                                              is.stage >= L1_STAGE_SENT ? hash : NULL));
+        json_t *one = json_pack("{s:s,s:s,s:s?}", "name", open[i].key, "state", state_of(&is),
+                                "hash", is.stage >= L1_STAGE_SENT ? hash : NULL);
+        const struct l1_failure *failure = l1_sender_failure(sender, open[i].key);
+        if (failure != NULL && is.stage == L1_STAGE_MINED && !is.success)
+            json_object_set_new(one, "reason", json_sprintf("%.*s", REASON_CHARS, failure->text));
+        json_array_append_new(list, one);
     }
     return list;
 }

@@ -10,7 +10,7 @@
 
 static bool holds(const struct settle *s, const struct settle_trial *t)
 {
-    if (s->hurry || !t->answered)
+    if (s->hurry || t->unanswered > 0)
         return !s->hurry && !s->view.polled;
     return td_hash_eq(&t->at, &s->l1.head.hash) ||
            (t->estimate.result == L1_ESTIMATE_REVERTS && !settle_is_stale(s, t->block) &&
@@ -36,15 +36,18 @@ const struct settle_trial *settle_try(struct settle *s, const char *name,
         if (td_hash_eq(&s->trials[i].call, &id))
             t = &s->trials[i];
     if (t == NULL || !holds(s, t)) {
+        const uint32_t unanswered = t != NULL ? t->unanswered : 0;
         if (t == NULL) {
             t = &s->trials[s->trial_next];
             s->trial_next = (s->trial_next + 1u) % SETTLE_TRIALS;
         }
         *t = (struct settle_trial){.call = id, .at = s->l1.head.hash, .block = s->l1.head.number};
-        t->answered = l1_rpc_estimate(s->l1.rpc, &request, &s->l1.head, &t->estimate) == TD_OK;
+        if (l1_rpc_estimate(s->l1.rpc, &request, &s->l1.head, &t->estimate) != TD_OK)
+            t->unanswered = unanswered + 1u;
+        t->cause = l1_rpc_cause(s->l1.rpc);
         snprintf(t->why, sizeof t->why, "%s", l1_rpc_why(s->l1.rpc));
     }
-    if (!t->answered)
+    if (t->unanswered > 0)
         settle_obstruct(s, L1_OBSTACLE_ENDPOINT, "L1: no gas estimate for %s: %s", name, t->why);
-    return t->answered ? t : NULL;
+    return t;
 }

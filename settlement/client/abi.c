@@ -348,10 +348,9 @@ enum td_error l1_view_decode(const struct l1_view *view, struct td_bytes result)
 }
 
 enum td_error l1_view_read(struct l1_rpc *rpc, const struct l1_head *at, const struct td_addr *to,
-                           uint64_t gas, struct l1_view view)
+                           struct l1_view view)
 {
-    const struct l1_rpc_call call = {
-        .to = *to, .gas = gas, .data = td_bytes_of(view.calldata, view.len)};
+    const struct l1_rpc_call call = {.to = *to, .data = td_bytes_of(view.calldata, view.len)};
     uint8_t result[L1_VIEW_RESULT_BYTES_MAX];
     size_t len = 0;
     const enum td_error err = l1_rpc_read(rpc, &call, at, result, sizeof result, &len);

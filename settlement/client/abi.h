@@ -121,8 +121,7 @@ TD_MUST_CHECK enum td_error l1_view_decode(const struct l1_view *view, struct td
  * nothing, as an account without code does.  Other errors are those of l1_view_decode and rpc.h;
  * only the former change *out. */
 TD_MUST_CHECK enum td_error l1_view_read(struct l1_rpc *rpc, const struct l1_head *at,
-                                         const struct td_addr *to, uint64_t gas,
-                                         struct l1_view view);
+                                         const struct td_addr *to, struct l1_view view);
 /* Whether that error is the contract's answer, so that asking again is of no use. */
 static inline bool l1_view_rejected(enum td_error err)
 {

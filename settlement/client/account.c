@@ -3,23 +3,38 @@
 #define CROWDED_SLOTS (L1_SLOTS_MAX - 2u * L1_OPEN_MAX)
 /* Wei per gas, until fee history has told a tip: one that all clients' pools take. */
 #define FALLBACK_TIP UINT64_C(1000000000)
+#define PRICE_ATTEMPTS 3u
+
+static void raise_to(uint64_t *value, uint64_t to)
+{
+    *value = to > *value ? to : *value;
+}
+
+bool l1_account_awaits_prices(const struct l1_account *a)
+{
+    return a->price_attempts < PRICE_ATTEMPTS;
+}
 
 static void read_prices(struct l1_account *a)
 {
     struct l1_prices prices;
-    if (td_hash_eq(&a->priced, &a->head.hash))
+    if (td_hash_eq(&a->priced, &a->head.hash) && !l1_account_awaits_prices(a))
         return;
     a->priced = a->head.hash;
     if (l1_rpc_prices(a->rpc, &a->head, &prices) == TD_OK) {
         a->look.base_fee = prices.base_fee;
         a->look.tip = prices.tip;
         a->look.blob_fee = prices.blob_fee;
-        return;
+        a->price_attempts = PRICE_ATTEMPTS;
+    } else {
+        const enum l1_cause cause = l1_rpc_cause(a->rpc);
+        a->look.base_fee = l1_next_base_fee_max(a->head.base_fee);
+        a->look.tip = a->look.tip == 0 ? FALLBACK_TIP : a->look.tip;
+        a->price_attempts = cause == L1_CAUSE_UNSUPPORTED || !l1_account_awaits_prices(a)
+                                ? PRICE_ATTEMPTS
+                                : a->price_attempts + 1u;
     }
-    const uint64_t base = a->head.base_fee; /* it rises by an eighth at most (EIP-1559) */
-    a->look.base_fee = base > UINT64_MAX / 2 ? UINT64_MAX : base + base / 8;
-    if (a->look.tip == 0)
-        a->look.tip = FALLBACK_TIP;
+    raise_to(&a->look.tip, a->min_tip);
 }
 
 static void read_final(struct l1_account *a)
@@ -30,11 +45,6 @@ static void read_final(struct l1_account *a)
         return;
     a->final_for = a->head.hash;
     a->final = final;
-}
-
-static void raise_to(uint64_t *value, uint64_t to)
-{
-    *value = to > *value ? to : *value;
 }
 
 static void read_final_nonce(struct l1_account *a, bool crowded)
@@ -82,7 +92,7 @@ enum td_error l1_account_update(struct l1_account *a, const struct l1_head *head
     l1_checkpoints_put(&a->nonces, head, nonce, 0);
 
     const bool mined = o->slot_count > 0 && o->slots[0].nonce < nonce;
-    if (slow || l1_outbox_is_sending(o, nonce))
+    if (slow || l1_account_awaits_prices(a) || l1_outbox_is_sending(o, nonce))
         read_prices(a);
     if (slow || mined)
         read_final(a);

@@ -17,11 +17,12 @@
 /* Blocks between readings of what only the operator's pages show. */
 #define L1_SLOW_BLOCKS 10u
 
-/* Fill the first three members and zero the rest to begin. */
+/* Fill the first four members and zero the rest to begin. */
 struct l1_account {
     struct l1_rpc *rpc; /* borrowed */
     struct td_addr address;
-    enum l1_tag tag; /* which blocks are final */
+    enum l1_tag tag;  /* which blocks are final */
+    uint64_t min_tip; /* wei per gas */
 
     struct l1_outbox_look look;
     struct l1_head head, final; /* hash zero: not known yet */
@@ -31,9 +32,13 @@ struct l1_account {
 
     struct td_hash priced, final_for, final_read; /* blocks: of the prices, `final`, nonce_final */
     uint64_t slow_block; /* when balance, prices and `final` were last read without a need */
+    uint32_t price_attempts;
     struct l1_checkpoints nonces;
     struct l1_inclusions inclusions;
 };
+
+/* Whether fee history has failed so far, but too seldom to conclude that it is not served. */
+bool l1_account_awaits_prices(const struct l1_account *a);
 
 /* Bring *a to block `head`, reading what outbox `o` needs for its next look.  Errors of
  * l1_rpc_nonce; *a stays as it was then. */

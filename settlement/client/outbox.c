@@ -78,18 +78,28 @@ static uint64_t replacement(uint64_t fee, bool blobs)
     return plus(fee, blobs ? most_of(fee, 1) : fee / 10 + 1);
 }
 
+uint64_t l1_next_base_fee_max(uint64_t base_fee)
+{
+    return plus(base_fee, base_fee / 8 + (base_fee > 0));
+}
+
+uint64_t l1_blob_fee_offer(uint64_t blob_fee)
+{
+    return most_of(times(blob_fee, 2), BLOB_FEE_LEAST);
+}
+
 /* What a wallet would offer: twice the next block's base fee outlives five full blocks. */
 static struct l1_fees market_fees(const struct l1_outbox *o, bool blobs)
 {
     const struct l1_outbox_look *l = &o->look;
     return (struct l1_fees){.cap = plus(plus(l->base_fee, l->base_fee), most_of(l->tip, 1)),
                             .tip = most_of(l->tip, 1),
-                            .blob = blobs ? most_of(times(l->blob_fee, 2), BLOB_FEE_LEAST) : 0};
+                            .blob = blobs ? l1_blob_fee_offer(l->blob_fee) : 0};
 }
 
 /* Half of what is allowed stays for replacements: with the first variant at the limit, a pool would
  * take no second one, however cheap gas became and however small the missing tip. */
-static struct l1_fees first_fees(const struct l1_outbox *o, bool blobs, uint64_t gas)
+struct l1_fees l1_outbox_first_fees(const struct l1_outbox *o, bool blobs, uint64_t gas)
 {
     struct l1_fees f = market_fees(o, blobs);
     uint64_t most = most_of(o->config.max_fee / 2, 1);
@@ -299,7 +309,7 @@ static void open_slot(struct l1_outbox *o, uint64_t nonce, const struct l1_outbo
     s->intent = what == NULL ? 0 : what->id;
     s->blobs = what != NULL && what->blobs;
     s->gas = gas;
-    s->fees = first_fees(o, s->blobs, gas);
+    s->fees = l1_outbox_first_fees(o, s->blobs, gas);
     keep(s, out);
     send_newest(o, s, out);
 }
@@ -548,7 +558,7 @@ static bool cancel(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_acti
     o->counts.blobs_cancelled += s->blobs;
     s->blobs = false;
     s->cancels = true;
-    sign_again(o, s, TRANSFER_GAS, first_fees(o, false, TRANSFER_GAS), out);
+    sign_again(o, s, TRANSFER_GAS, l1_outbox_first_fees(o, false, TRANSFER_GAS), out);
     return true;
 }
 
@@ -626,7 +636,7 @@ static void on_estimated(struct l1_outbox *o, const struct l1_outbox_event *e,
     if (futile && cancel(o, s, out))
         return;
     const uint64_t gas = revised_gas(o, s, estimate);
-    const struct l1_fees market = first_fees(o, s->blobs, gas);
+    const struct l1_fees market = l1_outbox_first_fees(o, s->blobs, gas);
     if (s->verdict == L1_TX_FUNDS && market.cap < s->fees.cap - s->fees.cap / 4)
         sign_again(o, s, gas, market, out);
     else if (gas != s->gas || s->fees.cap > capped_fee(o, gas))

@@ -299,6 +299,15 @@ enum l1_verdict l1_outbox_admits(const struct l1_outbox *o, uint64_t estimate, u
  * endpoints' fee cap is the reason, not max_fee. */
 bool l1_outbox_priced_out(const struct l1_outbox *o, const struct l1_slot *s, bool *by_cap);
 
+/* What a new transaction with this gas limit, > 0, would offer now. */
+struct l1_fees l1_outbox_first_fees(const struct l1_outbox *o, bool blobs, uint64_t gas);
+
+/* The most that the base fee can be one block later (EIP-1559). */
+uint64_t l1_next_base_fee_max(uint64_t base_fee);
+
+/* The first offer for blob gas at this price. */
+uint64_t l1_blob_fee_offer(uint64_t blob_fee);
+
 /* The gas limit for an estimate: a twelfth more, for state that changes before the block. */
 uint64_t l1_gas_limit(uint64_t estimate);
 

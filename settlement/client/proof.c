@@ -12,7 +12,6 @@
 #define WORD L1_ABI_WORD
 #define PUBLICS_AT 48u           /* in a proof: docs/internals/prover.md */
 #define CONTEXT_BYTES_MAX 32768u /* ten times set F's */
-#define READ_GAS 100000u
 
 struct l1_proof_context {
     struct abi_verifier_header_proven_event event;
@@ -90,7 +89,7 @@ struct l1_call l1_proof_call(struct l1_proof *p, uint32_t piece)
 static enum td_error look_up(const struct l1_proof *p, struct l1_rpc *rpc, const struct l1_head *at,
                              struct l1_view view)
 {
-    const enum td_error err = l1_view_read(rpc, at, &p->verifier, READ_GAS, view);
+    const enum td_error err = l1_view_read(rpc, at, &p->verifier, view);
     return err == TD_OK ? TD_OK : l1_view_rejected(err) ? TD_E_NOTFOUND : TD_E_BUSY;
 }
 

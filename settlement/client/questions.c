@@ -11,8 +11,6 @@
 #include "settlement/client/rpc_internal.h"
 
 #define FEE_BLOCKS 10u
-/* Where blocks have room any tip does; nodes pass on what is not next to nothing. */
-#define TIP_LEAST UINT64_C(100000000)
 #define TOPICS_MAX 4u
 
 /* ---- JSON */
@@ -232,6 +230,13 @@ static int by_size(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+/* The lower one of two in the middle, so that one endpoint of two cannot raise a fee; 0 of none. */
+static uint64_t median(uint64_t *values, size_t count)
+{
+    qsort(values, count, sizeof values[0], by_size);
+    return count == 0 ? 0 : values[(count - 1u) / 2u];
+}
+
 static bool read_prices(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
     const json_t *base = json_object_get(result, "baseFeePerGas"),
@@ -239,27 +244,46 @@ static bool read_prices(struct l1_buffer *out, const json_t *result, const json_
                  *tips = json_object_get(result, "reward");
     struct l1_prices p = {.blob_fee = 0};
     uint64_t seen[FEE_BLOCKS];
-    size_t count = json_array_size(tips), blocks = json_array_size(base);
-    if (error != NULL || count > FEE_BLOCKS || blocks == 0 ||
-        !number(&p.base_fee, json_array_get(base, blocks - 1)))
+    size_t count = 0;
+    if (error != NULL || !number(&p.base_fee, json_array_get(base, json_array_size(base) - 1u)))
         return false;
-    if (json_array_size(blob) > 0 &&
-        !number(&p.blob_fee, json_array_get(blob, json_array_size(blob) - 1)))
-        return false;
-    for (size_t i = 0; i < count; i++)
-        if (!number(&seen[i], json_array_get(json_array_get(tips, i), 0)))
-            return false;
+    /* Clients leave out, or write as null, what an empty block or a fork before Cancun lacks. */
+    (void)number(&p.blob_fee, json_array_get(blob, json_array_size(blob) - 1u));
+    for (size_t i = json_array_size(tips); i-- > 0 && count < FEE_BLOCKS;)
+        count += number(&seen[count], json_array_get(json_array_get(tips, i), 0));
     qsort(seen, count, sizeof seen[0], by_size);
-    p.tip = count == 0 || seen[count / 2] < TIP_LEAST ? TIP_LEAST : seen[count / 2];
+    p.tip = count == 0 ? 0 : seen[count / 2];
     return put(out, &p, sizeof p);
 }
 
+/* Clients weigh percentiles differently, and not all name a price of blob gas. */
 enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at, struct l1_prices *out)
 {
     char params[80];
+    struct l1_buffer answers[L1_ENDPOINTS_MAX];
+    uint64_t base[L1_ENDPOINTS_MAX], blob[L1_ENDPOINTS_MAX], tip[L1_ENDPOINTS_MAX];
+    size_t count = 0, blob_count = 0;
     snprintf(params, sizeof params, "[\"0x%x\",\"0x%" PRIx64 "\",[50]]", FEE_BLOCKS, at->number);
-    return ask_fixed(r, &(struct l1_question){"eth_feeHistory", params, read_prices}, out,
-                     sizeof *out);
+    const enum td_error err =
+        l1_rpc_ask_each(r, &(struct l1_question){"eth_feeHistory", params, read_prices}, answers);
+    for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++) {
+        struct l1_prices p;
+        if (answers[i].len == sizeof p) {
+            memcpy(&p, answers[i].ptr, sizeof p);
+            base[count] = p.base_fee;
+            tip[count++] = p.tip;
+            blob[blob_count] = p.blob_fee;
+            blob_count += p.blob_fee != 0;
+        }
+        free(answers[i].ptr);
+    }
+    if (err != TD_OK || count < l1_rpc_quorum(r))
+        return err != TD_OK ? err : TD_E_IO;
+    *out = (struct l1_prices){median(base, count), median(blob, blob_count), median(tip, count)};
+    /* One endpoint of two could lower it, but it falls by an eighth at most (EIP-1559). */
+    if (base[0] != base[count - 1u] && out->base_fee < at->base_fee - at->base_fee / 8)
+        out->base_fee = at->base_fee;
+    return TD_OK;
 }
 
 /* ---- calls */
@@ -301,11 +325,20 @@ static bool read_call(struct l1_buffer *out, const json_t *result, const json_t 
     return good || error != NULL;
 }
 
+/* Endpoints that give a reason and those that drop it agree that a view reverts. */
+static bool read_view(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    const bool good = read_call(out, result, error);
+    if (good && error != NULL)
+        out->len = 1;
+    return good;
+}
+
 static enum td_error ask_call(struct l1_rpc *r, const struct l1_rpc_call *c,
-                              const struct l1_head *at, struct l1_buffer *out)
+                              const struct l1_head *at, l1_reader read, struct l1_buffer *out)
 {
     char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
-    char *data = as_hex(c->data);
+    char gas[32] = "", *data = as_hex(c->data);
     size_t cap = 2 * c->data.len + 512;
     char *params = malloc(cap);
     enum td_error err = TD_E_NOMEM;
@@ -313,13 +346,13 @@ static enum td_error ask_call(struct l1_rpc *r, const struct l1_rpc_call *c,
     td_addr_print(from, &c->from);
     td_addr_print(to, &c->to);
     td_quantity_print(value, &c->value);
+    if (c->gas != 0)
+        snprintf(gas, sizeof gas, "\"gas\":\"0x%" PRIx64 "\",", c->gas);
     if (data != NULL && params != NULL) {
-        snprintf(params, cap,
-                 "{\"from\":\"%s\",%s%s%s\"gas\":\"0x%" PRIx64
-                 "\",\"value\":\"%s\",\"data\":\"%s\"}",
-                 from, c->create ? "" : "\"to\":\"", c->create ? "" : to, c->create ? "" : "\",",
-                 c->gas, value, data);
-        err = l1_rpc_ask_at(r, "eth_call", params, at, read_call, out);
+        snprintf(params, cap, "{\"from\":\"%s\",%s%s%s%s\"value\":\"%s\",\"data\":\"%s\"}", from,
+                 c->create ? "" : "\"to\":\"", c->create ? "" : to, c->create ? "" : "\",", gas,
+                 value, data);
+        err = l1_rpc_ask_at(r, "eth_call", params, at, read, out);
     }
     free(data);
     free(params);
@@ -330,7 +363,7 @@ enum td_error l1_rpc_try(struct l1_rpc *r, const struct l1_rpc_call *call, const
                          bool *reverted, uint8_t reason[4])
 {
     struct l1_buffer answer;
-    enum td_error err = ask_call(r, call, at, &answer);
+    enum td_error err = ask_call(r, call, at, read_call, &answer);
     memset(reason, 0, 4);
     *reverted = err == TD_OK && answer.ptr[0] != 0;
     if (*reverted)
@@ -343,7 +376,7 @@ enum td_error l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_call *call,
                           const struct l1_head *at, uint8_t *out, size_t cap, size_t *len)
 {
     struct l1_buffer answer;
-    enum td_error err = ask_call(r, call, at, &answer);
+    enum td_error err = ask_call(r, call, at, read_view, &answer);
     *len = 0;
     if (err == TD_OK && answer.ptr[0] != 0) {
         l1_rpc_fail(r, L1_CAUSE_OTHER, "eth_call: reverted");

@@ -116,6 +116,7 @@ struct l1_prices {
     uint64_t base_fee, blob_fee; /* of the block after it; wei per gas */
     uint64_t tip;                /* the median of what the last blocks took */
 };
+/* Each is the median of the answers, which need not be alike; it takes `quorum` of them. */
 TD_MUST_CHECK enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at,
                                           struct l1_prices *out);
 
@@ -123,7 +124,7 @@ struct l1_rpc_call {
     struct td_addr from, to;
     bool create;
     struct td_wei value;
-    uint64_t gas;
+    uint64_t gas; /* 0: all that the endpoint allows */
     struct td_bytes data;
     uint32_t blob_count;         /* at most L1_BLOBS_MAX; only l1_rpc_estimate names them */
     const struct td_hash *blobs; /* [blob_count] versioned hashes */

@@ -31,8 +31,9 @@ const char *l1_sender_why(const struct l1_sender *s)
     return s->error.text[0] != '\0' ? s->error.text : s->obstacle;
 }
 
-void l1_sender_on_rejection(struct l1_sender *s,
-                            void (*told)(void *ctx, const char *key, const char *text), void *ctx)
+void l1_sender_on_failure(struct l1_sender *s,
+                          void (*told)(void *ctx, const char *key, const char *text, bool reverted),
+                          void *ctx)
 {
     s->told = told;
     s->told_ctx = ctx;
@@ -248,8 +249,10 @@ static enum td_error set_up(struct l1_sender *s, struct store_error *error)
         return err;
     /* Without the file, which another user may own, the pools still keep processes apart. */
     s->locks = s->config.locks != NULL ? l1_nonce_locks_open(s->config.locks) : -1;
-    s->view =
-        (struct l1_account){.rpc = s->config.rpc, .address = s->account, .tag = s->config.final};
+    s->view = (struct l1_account){.rpc = s->config.rpc,
+                                  .address = s->account,
+                                  .tag = s->config.final,
+                                  .min_tip = s->config.min_tip};
     l1_outbox_init(&s->outbox, &s->config.outbox);
     err = restore(s);
     *error = s->error;
@@ -376,6 +379,7 @@ void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out)
     out->blob_fee = s->view.look.blob_fee;
     out->blobs_too_dear = s->state.looked && l1_outbox_blobs_too_dear(&s->outbox);
     out->next_nonce = s->free_nonce != 0 ? s->free_nonce : l1_outbox_next_nonce(&s->outbox);
+    out->awaits_prices = l1_account_awaits_prices(&s->view);
     out->has_balance = s->view.has_balance;
     out->balance = s->view.balance;
 }

@@ -15,6 +15,8 @@
  * 4. Other programs may use the account (nonces.h).  A new transaction queues behind theirs, and
  * nothing is sent while one of theirs has its nonce.  A nonce that they took is given up when that
  * is final, and the call gets another.
+ * 5. A call that reverts in its block is run again to find out why.  Unless the contract gives a
+ * reason, later calls of that function get more gas.
  *
  * Threads: one at a time.  Calls take as long as L1's nodes; the node's event loop is no place. */
 #pragma once
@@ -30,6 +32,7 @@ struct l1_sender_config {
     uint8_t secret[32]; /* of the account; the caller wipes its copy */
     uint64_t chain_id;  /* L1's; checked at the first look */
     enum l1_tag final;  /* which blocks end an intent */
+    uint64_t min_tip;   /* wei per gas */
     bool daemon;        /* it waits only so long for a nonce that is locked and in no pool */
     struct l1_outbox_config outbox;
     /* `key` is about to be sent.  Look at L1 as it is `at` this block.  NULL: always needed. */
@@ -72,10 +75,11 @@ TD_MUST_CHECK enum td_error l1_sender_follow(struct l1_sender *s, const struct l
 /* What the limits learned from rejections say to a call: l1_outbox_admits. */
 enum l1_verdict l1_sender_admits(const struct l1_sender *s, uint64_t estimate, uint64_t bytes);
 
-/* Have `told` called when every endpoint rejects a transaction for a new reason, with their words.
- */
-void l1_sender_on_rejection(struct l1_sender *s,
-                            void (*told)(void *ctx, const char *key, const char *text), void *ctx);
+/* Have `told` called when every endpoint rejects a transaction for a new reason, with their words,
+ * and when one has `reverted` in a block, with the cause. */
+void l1_sender_on_failure(struct l1_sender *s,
+                          void (*told)(void *ctx, const char *key, const char *text, bool reverted),
+                          void *ctx);
 
 /* Why the last call failed; after a step that did not, what was wrong on the way, or "". */
 const char *l1_sender_why(const struct l1_sender *s);
@@ -92,9 +96,9 @@ enum l1_stage {
 
 struct l1_progress {
     enum l1_stage stage;
-    enum l1_outcome outcome; /* FINISHED */
-    uint8_t reason[4];       /* REFUSED: how the contract says why, zeros when it does not */
-    bool success;            /* MINED: not reverted */
+    enum l1_outcome outcome;         /* FINISHED */
+    uint8_t reason[L1_REVERT_BYTES]; /* REFUSED: zeros when the contract gives none */
+    bool success;                    /* MINED: not reverted */
     struct td_hash tx;   /* SENT: the newest variant; MINED and FINISHED, unless nothing was sent */
     uint64_t block, gas; /* FINISHED; the block also when MINED */
     bool blobs;          /* not FINISHED: the call has some */
@@ -106,6 +110,16 @@ struct l1_progress {
 /* TD_E_NOTFOUND: no such key, or finished long ago. */
 TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
                                           struct l1_progress *out);
+
+/* Why a call has reverted in its block. */
+struct l1_failure {
+    char key[STORE_OUTBOX_KEY_BYTES];
+    bool by_contract; /* else it lacked gas, or may have */
+    char text[L1_REVERT_TEXT_BYTES];
+};
+/* The newest of the intent with the key `name`, or of a try of that name; valid until the next
+ * step. NULL without one: only this process's last few are kept. */
+const struct l1_failure *l1_sender_failure(const struct l1_sender *s, const char *name);
 
 /* The calldata of an open intent, valid until the next call on `s`.  TD_E_NOTFOUND: no such key, or
  * finished. */
@@ -159,11 +173,13 @@ struct l1_sender_state {
     struct l1_outbox_counts counts;
     uint64_t finished[L1_OUTCOMES]; /* since opening, by outcome */
     uint64_t next_nonce;            /* that an intent would get */
+    bool awaits_prices;             /* fee history has not been read yet, and is asked for again */
     bool behind;                    /* another program's transaction must go first ... */
     uint64_t behind_nonce;          /* ... which has this nonce */
     bool has_balance;
     struct td_wei balance;
-    enum l1_obstacle obstacle; /* at the last step; l1_sender_why has it in words */
-    char rejection[200];       /* the last one, for people; empty once all are accepted */
+    struct td_wei needed, needed_fees; /* if poor: the balance that would do; of that, for gas */
+    enum l1_obstacle obstacle;         /* at the last step; l1_sender_why has it in words */
+    char rejection[200];               /* the last one, for people; empty once all are accepted */
 };
 void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out);

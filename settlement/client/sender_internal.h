@@ -1,4 +1,5 @@
-/* Between sender.c (opening, intents, their progress) and sender_step.c (what is done on L1). */
+/* Between sender.c (opening, intents, their progress), sender_step.c (what is done on L1) and
+ * sender_gas.c (estimates and reverts). */
 #pragma once
 
 #include "base/host/clock.h"
@@ -10,9 +11,19 @@
 /* An intent that L1 would revert. */
 struct refused {
     uint64_t intent, wait_ms, again_ms;
-    uint8_t reason[4];
+    uint8_t reason[L1_REVERT_BYTES];
     bool too_large;
     char text[160]; /* for people */
+};
+
+/* As many as can be in one block. */
+#define FAILURES_MAX L1_OPEN_MAX
+
+struct failure {
+    struct l1_failure is;
+    uint64_t intent, block, at_ms;
+    struct td_hash function; /* whose calls get ... */
+    uint64_t extra_gas;      /* ... this much beyond their estimate */
 };
 
 struct l1_sender {
@@ -29,7 +40,7 @@ struct l1_sender {
     bool checked; /* L1 is the one that is meant */
     struct l1_account view;
     struct l1_pace pace;
-    void (*told)(void *ctx, const char *key, const char *text);
+    void (*told)(void *ctx, const char *key, const char *text, bool reverted);
     void *told_ctx;
     bool changed;       /* by the owner, since the last step */
     enum td_error last; /* result of the last step */
@@ -52,6 +63,9 @@ struct l1_sender {
         uint8_t *sidecar; /* malloc'ed */
         size_t len;
     } prague;
+    uint64_t slot_gas, slot_ms; /* l1_rpc_slot_gas, and when it was measured; 0: never */
+    uint64_t failure_count;
+    struct failure failures[FAILURES_MAX]; /* the newest, by their number modulo this */
     uint32_t refused_count;
     struct refused refused[L1_INTENTS_MAX];
     struct l1_outbox outbox;
@@ -71,5 +85,12 @@ struct refused *l1_sender_find_refused(struct l1_sender *s, uint64_t intent);
  * store_outbox_content. */
 TD_MUST_CHECK enum td_error l1_sender_load_call(struct l1_sender *s, uint64_t intent,
                                                 struct l1_call *out);
+/* l1_rpc_estimate at the head, with the gas that the call gets beyond it, as far as the known
+ * limits admit. */
+TD_MUST_CHECK enum td_error l1_sender_estimate(struct l1_sender *s, const struct l1_call *call,
+                                               struct l1_estimate *out);
+/* Find out, once, why `tx` has reverted as s->receipt says.  Errors of l1_sender_load_call. */
+TD_MUST_CHECK enum td_error l1_sender_diagnose(struct l1_sender *s,
+                                               const struct store_outbox_tx *tx, const char *key);
 /* Give the outbox an event and carry out what follows.  Errors: invariant 3 of sender.h. */
 TD_MUST_CHECK enum td_error l1_sender_run(struct l1_sender *s, const struct l1_outbox_event *e);

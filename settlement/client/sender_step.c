@@ -237,7 +237,7 @@ static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_ac
     const struct l1_slot *slot = l1_outbox_slot(&s->outbox, a->intent);
     if (verdict > L1_TX_NONCE_USED && verdict != L1_TX_NO_ANSWER && s->told != NULL &&
         (slot == NULL || slot->verdict != verdict))
-        s->told(s->told_ctx, name, why);
+        s->told(s->told_ctx, name, why, false);
     answer->kind = L1_EV_SENT;
     answer->u.sent.nonce = a->nonce;
     answer->u.sent.conflict = verdict == L1_TX_POOL_FULL && l1_is_type_conflict(why);
@@ -246,20 +246,14 @@ static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_ac
 
 /* ---- questions */
 
-static enum td_error estimate(struct l1_sender *s, const struct l1_call *call,
-                              struct l1_estimate *out)
+/* The first one of a step counts, as in obstruct. */
+static void note_cost(struct l1_sender *s, const struct l1_call *call, uint64_t gas,
+                      const struct l1_fees *fees)
 {
-    const struct l1_rpc_call try = {.from = s->account,
-                                    .to = call->to,
-                                    .create = call->create,
-                                    .value = call->value,
-                                    .data = call->data,
-                                    .blob_count = call->blob_count,
-                                    .blobs = call->blobs};
-    const enum td_error err = l1_rpc_estimate(s->config.rpc, &try, &s->view.head, out);
-    if (err == TD_OK && out->result == L1_ESTIMATE_OK && call->gas_is_reserve)
-        out->gas += call->gas_limit;
-    return err;
+    if (s->state.poor)
+        return;
+    s->state.needed = l1_tx_cost(&call->value, gas, call->blob_count, fees);
+    s->state.needed_fees = l1_tx_cost(&(struct td_wei){{0}}, gas, call->blob_count, fees);
 }
 
 static void report_refused(struct l1_sender *s, const struct refused *r, const char *key)
@@ -273,12 +267,21 @@ static void report_refused(struct l1_sender *s, const struct refused *r, const c
 }
 
 /* Whether a call with this estimate may have a nonce now; if not, why is recorded. */
-static bool admit(struct l1_sender *s, uint64_t intent, const char *key, size_t bytes,
+static bool admit(struct l1_sender *s, uint64_t intent, const char *key, const struct l1_call *call,
                   const struct l1_estimate *e)
 {
     const char *why = l1_rpc_why(s->config.rpc);
-    const enum l1_verdict limit =
-        e->result == L1_ESTIMATE_OK ? l1_outbox_admits(&s->outbox, e->gas, bytes) : L1_TX_OTHER;
+    const enum l1_verdict limit = e->result == L1_ESTIMATE_OK
+                                      ? l1_outbox_admits(&s->outbox, e->gas, call->data.len)
+                                      : L1_TX_OTHER;
+    if (e->result == L1_ESTIMATE_FUNDS) {
+        const uint64_t gas = l1_gas_limit(e->gas);
+        const struct l1_fees fees =
+            l1_outbox_first_fees(&s->outbox, call->blob_count > 0, gas + 1u);
+        s->view.has_balance = true;
+        s->view.balance = e->balance;
+        note_cost(s, call, gas, &fees);
+    }
     if (limit == L1_TX_ACCEPTED || limit == L1_TX_FEE_CAP || e->result == L1_ESTIMATE_FUNDS) {
         forget_refused(s, intent);
         if (limit == L1_TX_FEE_CAP)
@@ -286,7 +289,8 @@ static bool admit(struct l1_sender *s, uint64_t intent, const char *key, size_t 
                      "%s needs %" PRIu64 " gas, which at this price exceeds the endpoints' fee cap",
                      key, e->gas);
         else if (limit != L1_TX_ACCEPTED)
-            obstruct(s, L1_OBSTACLE_FUNDS, "the account cannot pay for %s: %s", key, why);
+            obstruct(s, L1_OBSTACLE_FUNDS, "the account cannot pay for %s%s", key,
+                     e->gas == 0 ? ", and its gas comes on top" : "");
         return limit == L1_TX_ACCEPTED;
     }
     struct refused *r = remember_refused(s, intent);
@@ -370,10 +374,10 @@ static enum td_error is_needed(struct l1_sender *s, const struct l1_outbox_actio
         return err;
     if (call.blob_count > 0 && l1_outbox_blobs_too_dear(&s->outbox)) {
         obstruct(s, L1_OBSTACLE_MAX_FEE, "blob gas on L1 costs more than half of l1.max_fee_gwei");
-    } else if (estimate(s, &call, &e) != TD_OK) {
+    } else if (l1_sender_estimate(s, &call, &e) != TD_OK) {
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no gas estimate for %s: %s", key,
                  l1_rpc_why(s->config.rpc));
-    } else if (admit(s, a->intent, key, call.data.len, &e)) {
+    } else if (admit(s, a->intent, key, &call, &e)) {
         answer->u.need.answer = take_nonce(s, key, &answer->u.need.nonce);
         answer->u.need.gas = e.gas;
     }
@@ -388,8 +392,8 @@ static enum td_error estimate_again(struct l1_sender *s, const struct l1_outbox_
     enum td_error err = l1_sender_load_call(s, a->cancels ? 0 : a->intent, &call);
     answer->kind = L1_EV_ESTIMATED;
     answer->u.estimated.nonce = a->nonce;
-    if (err == TD_OK && estimate(s, &call, &e) == TD_OK) {
-        answer->u.estimated.gas = e.result == L1_ESTIMATE_OK ? e.gas : 0;
+    if (err == TD_OK && l1_sender_estimate(s, &call, &e) == TD_OK) {
+        answer->u.estimated.gas = e.gas;
         answer->u.estimated.fails =
             e.result == L1_ESTIMATE_REVERTS || e.result == L1_ESTIMATE_TOO_LARGE;
     }
@@ -439,8 +443,8 @@ static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a
 }
 
 /* Which transaction used a nonce: newest variant first.  No answer while L1's nodes differ. */
-static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a, bool *found,
-                          struct l1_outbox_event *answer)
+static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a, const char *key,
+                          bool *found, struct l1_outbox_event *answer)
 {
     struct variants v;
     enum td_error err = load_variants(s, a->nonce, &v);
@@ -468,7 +472,9 @@ static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a,
         answer->u.found.cancels = txs[count].cancels;
         answer->u.found.block = s->receipt.block;
         *found = !a->final || s->receipt.block <= s->view.settled;
-        return TD_OK;
+        return s->receipt.success == 1 || txs[count].cancels || a->intent == 0
+                   ? TD_OK
+                   : l1_sender_diagnose(s, &txs[count], key);
     }
     if (unanswered)
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ": %s", a->nonce,
@@ -518,7 +524,7 @@ static enum td_error act(struct l1_sender *s, const struct l1_outbox_action *a, 
         *answered = true;
         return estimate_again(s, a, answer);
     case L1_DO_FIND:
-        return find(s, a, answered, answer);
+        return find(s, a, in.key, answered, answer);
     case L1_DO_FINISH:
         return finish(s, a);
     case L1_DO_FREE:
@@ -606,6 +612,27 @@ static void watch_pending(struct l1_sender *s)
                      : "");
 }
 
+/* A pool wants the cost of a transaction and of all those ahead of it. */
+static void note_pool_cost(struct l1_sender *s, const struct l1_slot *last)
+{
+    struct td_wei sum = {{0}}, fees = {{0}}, balance;
+    struct l1_call call;
+    for (const struct l1_slot *slot = s->outbox.slots; slot <= last; slot++) {
+        if (slot->nonce < s->outbox.look.nonce ||
+            l1_sender_load_call(s, slot->cancels ? 0 : slot->intent, &call) != TD_OK)
+            continue;
+        (void)!td_wei_add(&call.value, &call.value, &sum);
+        sum = l1_tx_cost(&call.value, slot->gas, call.blob_count, &slot->fees);
+        fees = l1_tx_cost(&fees, slot->gas, call.blob_count, &slot->fees);
+    }
+    s->state.needed = sum;
+    s->state.needed_fees = fees;
+    if (l1_rpc_balance(s->config.rpc, &s->account, &s->view.head, &balance) == TD_OK) {
+        s->view.has_balance = true;
+        s->view.balance = balance;
+    }
+}
+
 /* What holds up the transactions that are in no block after a step, and those without a nonce. */
 static void find_obstacles(struct l1_sender *s)
 {
@@ -629,6 +656,8 @@ static void find_obstacles(struct l1_sender *s)
             obstruct(s, by_cap ? L1_OBSTACLE_FEE_CAP : L1_OBSTACLE_MAX_FEE,
                      "gas on L1 costs more than %s allows nonce %" PRIu64 " to offer",
                      by_cap ? "the endpoints' fee cap" : "l1.max_fee_gwei", slot->nonce);
+        if (slot->verdict == L1_TX_FUNDS && !s->state.poor)
+            note_pool_cost(s, slot);
         if (refused)
             obstruct(s, obstacle_of(slot->verdict), "%s%s",
                      slot->verdict == L1_TX_FUNDS ? "the account cannot pay: " : "",
@@ -637,7 +666,10 @@ static void find_obstacles(struct l1_sender *s)
     for (uint32_t i = 0; i < o->intent_count; i++)
         waiting = waiting || !o->intents[i].has_nonce;
     if (waiting && l1_outbox_too_dear(o))
-        obstruct(s, L1_OBSTACLE_MAX_FEE, "gas on L1 costs more than half of l1.max_fee_gwei");
+        obstruct(s, L1_OBSTACLE_MAX_FEE, "gas on L1 costs more than half of l1.max_fee_gwei%s",
+                 o->look.tip == s->config.min_tip && o->look.base_fee < o->config.max_fee / 2
+                     ? ", with the tip of l1.min_tip_gwei"
+                     : "");
     if (!rejected)
         s->state.rejection[0] = '\0';
 }
@@ -720,6 +752,7 @@ enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head)
 {
     const bool moved = !td_hash_eq(&head->hash, &s->view.head.hash);
     const bool urgent = !s->state.looked || s->last != TD_OK ||
+                        l1_account_awaits_prices(&s->view) ||
                         l1_outbox_is_sending(&s->outbox, s->outbox.look.nonce);
     const uint64_t blocks = urgent                     ? 1
                             : s->outbox.slot_count > 0 ? FINALITY_BLOCKS

@@ -12,6 +12,7 @@
 
 #define TEXT_BYTES 200u
 #define ETHER_DIGITS 18u
+#define PROBE_SLOTS 16u
 /* No L1 has blocks of this much gas; below it, products with a fee are the only ones to overflow.
  */
 #define ESTIMATE_MAX (UINT64_C(1) << 40)
@@ -51,6 +52,9 @@ static const char GAS_HIGH[] =
     "block gas limit|gas limit too high|intrinsic gas too high|gas limit reached|"
     "gas limit exceeded|max transaction gas limit|gas limit cap|transaction gas cap";
 static const char OVERSIZED[] = "oversized|too large|too big|rlp too long|size exceeded";
+static const char FEE_LOW[] =
+    "less than block|below current|too low for the next block|fee too low|"
+    "insufficient max fee|underpriced|miner premium is negative";
 static const char TYPE_CONFLICT[] = "already reserved|type conflict|conflicting type";
 
 /* The first row that matches counts. */
@@ -120,7 +124,7 @@ enum l1_verdict l1_verdict_of(const char *message, uint64_t *cap_wei)
 struct answer {
     uint64_t rank;   /* an enum l1_verdict or l1_estimate_result */
     uint64_t number; /* the estimate; or UINT64_MAX less the stated cap */
-    uint8_t reason[4];
+    uint8_t reason[L1_REVERT_BYTES];
     char text[TEXT_BYTES];
 };
 
@@ -152,11 +156,13 @@ bool l1_read_sent(struct l1_buffer *out, const json_t *result, const json_t *err
     return l1_buffer_put(out, &a, sizeof a, sizeof a);
 }
 
-static void read_reason(uint8_t out[4], const char *hex)
+static void read_reason(uint8_t out[L1_REVERT_BYTES], const char *hex)
 {
-    if (hex == NULL || strlen(hex) < 10 ||
-        td_hex_decode_fixed(out, 4, TD_HEX_PREFIXED, hex, 10) != TD_OK)
-        memset(out, 0, 4);
+    const size_t given = hex == NULL ? 0 : (strlen(hex) - 2u) / 2u;
+    const size_t len = given < L1_REVERT_BYTES ? given : L1_REVERT_BYTES;
+    memset(out, 0, L1_REVERT_BYTES);
+    if (len >= 4 && td_hex_decode_fixed(out, len, TD_HEX_PREFIXED, hex, 2u + 2u * len) != TD_OK)
+        memset(out, 0, L1_REVERT_BYTES);
 }
 
 static bool read_failure(struct answer *a, const json_t *error)
@@ -170,7 +176,7 @@ static bool read_failure(struct answer *a, const json_t *error)
     a->rank = L1_ESTIMATE_REVERTS;
     if (failed && mentions(text, "revert")) /* the rest is a contract's own text */
         return true;
-    if (mentions(text, FUNDS))
+    if (mentions(text, FUNDS) || mentions(text, FEE_LOW)) /* weigh_funds tells them apart */
         a->rank = L1_ESTIMATE_FUNDS;
     else if (mentions(text, "gas required exceeds|out of gas|intrinsic gas|floor data gas") ||
              mentions(text, GAS_HIGH) || mentions(text, OVERSIZED))
@@ -192,16 +198,15 @@ bool l1_read_estimate(struct l1_buffer *out, const json_t *result, const json_t 
     return l1_buffer_put(out, &a, sizeof a, sizeof a);
 }
 
-/* Of eth_call: the selector of its error, zeros without one. */
-static bool read_selector(struct l1_buffer *out, const json_t *result, const json_t *error)
+/* Of eth_call: an enum l1_estimate_result in one byte, and a reason. */
+static bool read_trial(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    const char *hex = NULL;
-    uint8_t reason[4];
-    (void)result;
-    if (error != NULL && !l1_revert_data(error, &hex))
+    struct answer a = {.rank = L1_ESTIMATE_OK};
+    if (error != NULL ? !read_failure(&a, error) : !json_is_string(result))
         return false;
-    read_reason(reason, hex);
-    return l1_buffer_put(out, reason, sizeof reason, sizeof reason);
+    const uint8_t rank = (uint8_t)a.rank;
+    return l1_buffer_put(out, &rank, 1, 1) &&
+           l1_buffer_put(out, a.reason, sizeof a.reason, 1u + sizeof a.reason);
 }
 
 static int best_first(const void *a, const void *b)
@@ -267,36 +272,50 @@ enum l1_verdict l1_rpc_submit(struct l1_rpc *r, struct td_bytes transaction, uin
 
 /* ---- estimates */
 
-/* The call as a JSON object between `before` and `after`.  It names no gas and no fee: the endpoint
- * then tries all the gas it allows, whatever the balance. */
-static char *call_json(const struct l1_rpc_call *c, const char *before, const char *after)
+static const struct l1_fees NO_FEES;
+
+/* The call as a JSON object between `before` and `after`.  Without gas, the endpoint tries all that
+ * it allows and the sender can pay for. */
+static char *call_json(const struct l1_rpc_call *c, const struct l1_fees *fees, const char *before,
+                       const char *after)
 {
     char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
-    char head[256], tail[80 + L1_BLOBS_MAX * (TD_HASH_TEXT_BYTES + 3u)], hash[TD_HASH_TEXT_BYTES];
-    size_t len = 0;
+    char head[256], tail[400 + L1_BLOBS_MAX * (TD_HASH_TEXT_BYTES + 3u)], hash[TD_HASH_TEXT_BYTES];
     td_addr_print(from, &c->from);
     td_addr_print(to, &c->to);
     td_quantity_print(value, &c->value);
     snprintf(head, sizeof head, "%s{\"from\":\"%s\",%s%s%s\"value\":\"%s\",\"data\":\"", before,
              from, c->create ? "" : "\"to\":\"", c->create ? "" : to, c->create ? "" : "\",",
              value);
+    size_t len = (size_t)snprintf(tail, sizeof tail, "\"");
+    if (c->gas != 0)
+        len +=
+            (size_t)snprintf(tail + len, sizeof tail - len, ",\"gas\":\"0x%" PRIx64 "\"", c->gas);
+    if (fees->cap != 0)
+        len += (size_t)snprintf(
+            tail + len, sizeof tail - len,
+            ",\"maxFeePerGas\":\"0x%" PRIx64 "\",\"maxPriorityFeePerGas\":\"0x0\"", fees->cap);
+    if (fees->blob != 0)
+        len += (size_t)snprintf(tail + len, sizeof tail - len,
+                                ",\"maxFeePerBlobGas\":\"0x%" PRIx64 "\"", fees->blob);
     for (uint32_t i = 0; i < c->blob_count && i < L1_BLOBS_MAX; i++) {
         td_hash_print(hash, &c->blobs[i]);
-        len += (size_t)snprintf(tail + len, sizeof tail - len, "\",%s\"%s",
+        len += (size_t)snprintf(tail + len, sizeof tail - len, ",%s\"%s\"",
                                 i == 0 ? "\"blobVersionedHashes\":[" : "", hash);
     }
-    snprintf(tail + len, sizeof tail - len, "\"%s}%s", len > 0 ? "]" : "", after);
+    snprintf(tail + len, sizeof tail - len, "%s}%s", c->blob_count > 0 ? "]" : "", after);
     return around_hex(head, c->data, tail);
 }
 
 /* Clients search for the gas differently and do not agree to the unit.  The quorum's last answer in
  * the order from good to bad is one that a quorum finds no worse. */
 static enum td_error ask_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
-                                  const char *after, struct l1_estimate *out)
+                                  const struct l1_fees *fees, const char *after,
+                                  struct l1_estimate *out)
 {
     struct answer answers[L1_ENDPOINTS_MAX];
     uint32_t count = 0;
-    char *params = call_json(call, "[", after);
+    char *params = call_json(call, fees, "[", after);
     const struct l1_question q = {"eth_estimateGas", params, l1_read_estimate};
     const enum td_error err = params == NULL ? TD_E_NOMEM : collect(r, &q, answers, &count);
     free(params);
@@ -307,63 +326,167 @@ static enum td_error ask_estimate(struct l1_rpc *r, const struct l1_rpc_call *ca
         return l1_rpc_cause(r) == L1_CAUSE_TOO_LARGE ? TD_OK : TD_E_IO;
     const struct answer *a = &answers[l1_rpc_quorum(r) - 1u];
     *out = (struct l1_estimate){.result = (enum l1_estimate_result)a->rank, .gas = a->number};
+    for (uint32_t i = 0; i < count && !l1_revert_has_reason(a->reason); i++)
+        a = answers[i].rank == a->rank ? &answers[i] : a; /* some endpoints drop the reason */
     memcpy(out->reason, a->reason, sizeof out->reason);
     if (out->result != L1_ESTIMATE_OK)
         l1_rpc_say(r, "%s", a->text);
     return TD_OK;
 }
 
-/* For a call without an estimate: the most that a transaction may have, EIP-7825. */
-#define TRIAL_GAS (UINT64_C(1) << 24)
-
-/* For endpoints that take no block here, or have not got this one.  Their own head may be older
- * than the contract, so the estimate is tried at the block that is meant.  Not one with blobs,
- * whose hashes eth_call may lack. */
-static enum td_error estimate_at_their_head(struct l1_rpc *r, const struct l1_rpc_call *call,
-                                            const struct l1_head *at, struct l1_estimate *out)
-{
-    struct l1_rpc_call trial = *call;
-    bool reverted = false;
-    enum td_error err = ask_estimate(r, call, "]", out);
-    trial.gas = out->result == L1_ESTIMATE_OK ? out->gas : TRIAL_GAS;
-    if (err == TD_OK && out->result == L1_ESTIMATE_OK && call->blob_count == 0)
-        err = l1_rpc_try(r, &trial, at, &reverted, out->reason);
-    if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS && call->blob_count == 0) {
-        err = l1_rpc_try(r, &trial, at, &reverted, out->reason);
-        if (err == TD_OK && !reverted) {
-            l1_rpc_say(r, "eth_estimateGas: the endpoints answer from another block");
-            return TD_E_IO;
-        }
-    }
-    if (reverted)
-        out->result = L1_ESTIMATE_REVERTS;
-    return err == TD_E_LIMIT ? TD_E_IO : err;
-}
-
-/* Some clients give the reason only to eth_call. */
-static void find_reason(struct l1_rpc *r, const struct l1_rpc_call *call, const struct l1_head *at,
-                        uint8_t reason[4])
+/* eth_call at this very block; out->gas is not set.  The sender has to own the fees for all gas
+ * that the call may use, and where it does not, the call is repeated without fees. */
+static enum td_error simulate(struct l1_rpc *r, const struct l1_rpc_call *call,
+                              const struct l1_fees *fees, const struct l1_head *at,
+                              struct l1_estimate *out)
 {
     struct l1_buffer answer = {.ptr = NULL};
-    char *object = call_json(call, "", "");
-    if (object != NULL && l1_rpc_ask_at(r, "eth_call", object, at, read_selector, &answer) == TD_OK)
-        memcpy(reason, answer.ptr, 4);
+    char *object = call_json(call, fees, "", "");
+    const enum td_error err =
+        object == NULL ? TD_E_NOMEM : l1_rpc_ask_at(r, "eth_call", object, at, read_trial, &answer);
+    if (err == TD_OK) {
+        *out = (struct l1_estimate){.result = (enum l1_estimate_result)answer.ptr[0]};
+        memcpy(out->reason, answer.ptr + 1, sizeof out->reason);
+    }
     free(answer.ptr);
     free(object);
+    /* Endpoints differ in how much gas they allow, and so in how much they want paid. */
+    const bool unpaid =
+        err == TD_OK ? out->result == L1_ESTIMATE_FUNDS : l1_rpc_cause(r) == L1_CAUSE_DISAGREE;
+    return unpaid && fees != &NO_FEES ? simulate(r, call, &NO_FEES, at, out) : err;
+}
+
+/* For endpoints that take no block here, or have not got this one.  Their own head may be older
+ * than the contract, so the estimate is tried at the block that is meant. */
+static enum td_error estimate_at_their_head(struct l1_rpc *r, const struct l1_rpc_call *call,
+                                            const struct l1_fees *fees, const struct l1_head *at,
+                                            struct l1_estimate *out)
+{
+    struct l1_rpc_call trial = *call;
+    struct l1_estimate there;
+    enum td_error err = ask_estimate(r, call, fees, "]", out);
+    if (err != TD_OK || out->result > L1_ESTIMATE_REVERTS)
+        return err;
+    trial.gas = out->gas;
+    err = simulate(r, &trial, fees, at, &there);
+    if (err != TD_OK) { /* not every eth_call takes blob hashes */
+        const enum l1_cause cause = l1_rpc_cause(r);
+        return call->blob_count > 0 && out->result == L1_ESTIMATE_OK &&
+                       (cause == L1_CAUSE_INVALID || cause == L1_CAUSE_UNSUPPORTED)
+                   ? TD_OK
+               : err == TD_E_LIMIT ? TD_E_IO
+                                   : err;
+    }
+    /* One that ignores them gets as far as the data, at which the contract looks last. */
+    if (call->blob_count > 0 && l1_revert_is(there.reason, "BlobMissing") &&
+        !l1_revert_is(out->reason, "BlobMissing"))
+        there.result = L1_ESTIMATE_OK;
+    if (there.result == L1_ESTIMATE_REVERTS) {
+        *out = there;
+    } else if (there.result != out->result) {
+        l1_rpc_fail(r, L1_CAUSE_BEHIND, "eth_estimateGas: the endpoints answer from another block");
+        return TD_E_IO;
+    }
+    return TD_OK;
+}
+
+static enum td_error estimate_with(struct l1_rpc *r, const struct l1_rpc_call *call,
+                                   const struct l1_fees *fees, const struct l1_head *at,
+                                   struct l1_estimate *out)
+{
+    char block[32];
+    snprintf(block, sizeof block, ",\"0x%" PRIx64 "\"]", at->number);
+    const enum td_error err = ask_estimate(r, call, fees, block, out);
+    const enum l1_cause cause = l1_rpc_cause(r);
+    return err == TD_E_IO && cause != L1_CAUSE_UNREACHABLE && cause != L1_CAUSE_BUSY &&
+                   cause != L1_CAUSE_DENIED
+               ? estimate_at_their_head(r, call, fees, at, out)
+               : err;
+}
+
+/* With fees an endpoint tries only the gas that the sender can pay for, and the call then fails as
+ * if it were too large, or without a reason.  *out, the estimate without fees, has passed or lacks
+ * only the value; `priced` has failed.  The balance decides, and a state override gives the gas
+ * where the endpoints take one. */
+static enum td_error weigh_funds(struct l1_rpc *r, const struct l1_rpc_call *call,
+                                 const struct l1_fees *fees, const struct l1_head *at,
+                                 const struct l1_estimate *priced, struct l1_estimate *out)
+{
+    char from[TD_ADDR_TEXT_BYTES], rich[160];
+    struct l1_estimate funded;
+    td_addr_print(from, &call->from);
+    snprintf(rich, sizeof rich, ",\"0x%" PRIx64 "\",{\"%s\":{\"balance\":\"0x1%030d\"}}]",
+             at->number, from, 0);
+    const bool exact =
+        ask_estimate(r, call, fees, rich, &funded) == TD_OK && funded.result == L1_ESTIMATE_OK;
+    out->gas = exact ? funded.gas : out->gas;
+    /* As a first offer, which also covers the gas that an estimate without fees has missed. */
+    const struct l1_fees offer = {
+        .cap = at->base_fee > UINT64_MAX / 2 ? UINT64_MAX : 2u * at->base_fee, .blob = fees->blob};
+    const struct td_wei cost =
+        l1_tx_cost(&call->value, l1_gas_limit(out->gas), call->blob_count, &offer);
+    const enum td_error err = l1_rpc_balance(r, &call->from, at, &out->balance);
+    if (err == TD_OK && td_wei_cmp(&out->balance, &cost) < 0)
+        out->result = L1_ESTIMATE_FUNDS;
+    else if (!exact && priced->result != L1_ESTIMATE_FUNDS && out->result == L1_ESTIMATE_OK)
+        *out = *priced;
+    return err;
+}
+
+/* Enough for block `at` and the next, since clients differ in which of the two they simulate.
+ * Without a fee for blob gas, geth would run the call at blob base fee 0. */
+static struct l1_fees fees_at(struct l1_rpc *r, const struct l1_rpc_call *call,
+                              const struct l1_head *at)
+{
+    struct l1_prices prices;
+    struct l1_fees fees = {.cap = l1_next_base_fee_max(at->base_fee)};
+    if (call->blob_count > 0)
+        fees.blob = l1_blob_fee_offer(l1_rpc_prices(r, at, &prices) == TD_OK ? prices.blob_fee : 0);
+    return fees;
 }
 
 enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
                               const struct l1_head *at, struct l1_estimate *out)
 {
-    char block[32];
-    snprintf(block, sizeof block, ",\"0x%" PRIx64 "\"]", at->number);
-    enum td_error err = ask_estimate(r, call, block, out);
-    const enum l1_cause cause = l1_rpc_cause(r);
-    if (err == TD_E_IO && cause != L1_CAUSE_UNREACHABLE && cause != L1_CAUSE_BUSY &&
-        cause != L1_CAUSE_DENIED)
-        err = estimate_at_their_head(r, call, at, out);
-    if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS &&
-        memcmp(out->reason, "\0\0\0", sizeof out->reason) == 0)
-        find_reason(r, call, at, out->reason);
+    char words[TEXT_BYTES];
+    struct l1_rpc_call open = *call;
+    struct l1_estimate other;
+    const struct l1_fees fees = fees_at(r, call, at);
+    open.gas = 0;
+    enum td_error err = estimate_with(r, &open, &fees, at, out);
+    if (err != TD_OK || out->result == L1_ESTIMATE_OK || l1_revert_has_reason(out->reason))
+        return err;
+    snprintf(words, sizeof words, "%s", l1_rpc_why(r));
+    other = *out;
+    err = estimate_with(r, &open, &NO_FEES, at, out);
+    if (err == TD_OK && (out->result == L1_ESTIMATE_OK || out->result == L1_ESTIMATE_FUNDS)) {
+        err = weigh_funds(r, &open, &fees, at, &other, out);
+        if (err == TD_OK)
+            l1_rpc_say(r, "%s", words);
+    }
+    /* Some clients give the reason only to eth_call. */
+    if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS && !l1_revert_has_reason(out->reason) &&
+        simulate(r, &open, &fees, at, &other) == TD_OK)
+        memcpy(out->reason, other.reason, sizeof out->reason);
     return err;
+}
+
+enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
+                              const struct l1_head *at, uint64_t *out)
+{
+    uint8_t code[PROBE_SLOTS][5];
+    struct l1_estimate e[2];
+    for (uint8_t i = 0; i < PROBE_SLOTS; i++) /* PUSH1 1, PUSH1 i, SSTORE */
+        memcpy(code[i], (const uint8_t[]){0x60, 1, 0x60, i, 0x55}, sizeof code[i]);
+    for (size_t i = 0; i < 2; i++) { /* creations that fill one slot, and all */
+        const struct l1_rpc_call call = {
+            .from = *from,
+            .create = true,
+            .data = td_bytes_of(code, i == 0 ? sizeof code[0] : sizeof code)};
+        const enum td_error err = l1_rpc_estimate(r, &call, at, &e[i]);
+        if (err != TD_OK || e[i].gas == 0)
+            return err != TD_OK ? err : TD_E_NOTFOUND;
+    }
+    *out = e[1].gas > e[0].gas ? (e[1].gas - e[0].gas) / (PROBE_SLOTS - 1u) : 0;
+    return TD_OK;
 }

@@ -4,27 +4,36 @@
 #pragma once
 
 #include "settlement/client/outbox.h"
+#include "settlement/client/revert.h"
 #include "settlement/client/rpc.h"
 
 /* From the best result to the worst. */
 enum l1_estimate_result {
     L1_ESTIMATE_OK,
     L1_ESTIMATE_REVERTS,
-    L1_ESTIMATE_FUNDS,     /* the sender does not own the call's value */
+    L1_ESTIMATE_FUNDS,     /* the sender cannot pay for the call's value and gas */
     L1_ESTIMATE_TOO_LARGE, /* more gas or bytes than L1 or the endpoints allow */
 };
 
 struct l1_estimate {
     enum l1_estimate_result result;
-    uint64_t gas;      /* OK: > 0; `quorum` endpoints say that it is enough */
-    uint8_t reason[4]; /* REVERTS: the selector of the error; zeros without one */
+    /* OK: > 0, and `quorum` endpoints say that it is enough.  FUNDS: the same, or 0 if unknown. */
+    uint64_t gas;
+    struct td_wei balance;           /* FUNDS: the sender's */
+    uint8_t reason[L1_REVERT_BYTES]; /* REVERTS */
 };
 
-/* What `call` would do after block `at`; call->gas is not looked at.  One request where it succeeds
- * or reverts with a reason, more where endpoints need to be asked differently.  TD_E_IO, TD_E_BUSY:
- * too few endpoints say. */
+/* What `call` would do after block `at`; call->gas is not looked at.  The request offers that
+ * block's fees, since geth runs a call without fees at base fee 0, and contracts read the base fee.
+ * One request where it succeeds or reverts with a reason (two with blobs), more where endpoints
+ * need to be asked differently.  TD_E_IO, TD_E_BUSY: too few endpoints say. */
 TD_MUST_CHECK enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
                                             const struct l1_head *at, struct l1_estimate *out);
+
+/* What it costs after block `at` to fill an empty storage slot, measured by two estimates.  Errors
+ * as above; TD_E_NOTFOUND: the endpoints refuse those calls. */
+TD_MUST_CHECK enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
+                                            const struct l1_head *at, uint64_t *out);
 
 /* Send signed bytes to every endpoint; the best of their verdicts.  A rejection for funds, fee, gas
  * or size counts only when `quorum` endpoints answered, and is L1_TX_NO_ANSWER otherwise.

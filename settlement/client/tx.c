@@ -10,6 +10,7 @@
 #define INITCODE_WORD_GAS 2u
 #define TOKEN_GAS 4u        /* a zero byte is one token, another four */
 #define FLOOR_TOKEN_GAS 10u /* EIP-7623 */
+#define BLOB_GAS 131072u    /* EIP-4844 */
 
 /* ---- calls */
 
@@ -22,6 +23,17 @@ uint64_t l1_call_gas(const struct l1_call *c)
     if (c->create)
         gas += CREATE_GAS + INITCODE_WORD_GAS * ((c->data.len + 31) / 32);
     return gas > floor ? gas : floor;
+}
+
+struct td_wei l1_tx_cost(const struct td_wei *value, uint64_t gas_limit, uint32_t blob_count,
+                         const struct l1_fees *fees)
+{
+    struct td_wei gas = td_wei_of_u64(fees->cap), blobs = td_wei_of_u64(fees->blob), sum;
+    if (td_wei_mul_u64(&gas, &gas, gas_limit, 0) != TD_OK ||
+        td_wei_mul_u64(&blobs, &blobs, (uint64_t)blob_count * BLOB_GAS, 0) != TD_OK ||
+        td_wei_add(&sum, &gas, &blobs) != TD_OK || td_wei_add(&sum, &sum, value) != TD_OK)
+        memset(&sum, 0xff, sizeof sum);
+    return sum;
 }
 
 const char *l1_call_flaw(const struct l1_call *c)
@@ -49,7 +61,7 @@ void l1_call_encode(struct td_writer *w, const struct l1_call *c)
     uint8_t value[TD_WEI_BYTES];
     td_wei_encode(value, &c->value);
     td_put_addr(w, &c->to);
-    td_put_u8(w, (uint8_t)((c->create ? FLAG_CREATE : 0) | (c->gas_is_reserve ? FLAG_RESERVE : 0)));
+    td_put_u8(w, (uint8_t)((c->create ? FLAG_CREATE : 0) | (c->needs_reserve ? FLAG_RESERVE : 0)));
     td_put_bytes(w, value, sizeof value);
     td_put_u64(w, c->gas_limit);
     td_put_u32(w, c->blob_count);
@@ -69,7 +81,7 @@ enum td_error l1_call_decode(struct l1_call *out, struct td_bytes in)
     td_get_addr(&r, &out->to);
     const uint8_t flags = td_get_u8(&r);
     out->create = (flags & FLAG_CREATE) != 0;
-    out->gas_is_reserve = (flags & FLAG_RESERVE) != 0;
+    out->needs_reserve = (flags & FLAG_RESERVE) != 0;
     td_get_bytes(&r, value, sizeof value);
     td_wei_decode(&out->value, value);
     out->gas_limit = td_get_u64(&r);

@@ -14,13 +14,17 @@
 /* Fees, signature and lists around the calldata. */
 #define L1_TX_OVERHEAD_BYTES 512u
 
+/* An inbox entry fills up to two slots, and the rest of its work costs less than a third. */
+#define L1_RESERVE_SLOTS 3u
+
 struct l1_call {
     struct td_addr to;
     bool create; /* `data` makes a contract; `to` is not looked at */
     struct td_wei value;
-    /* What l1_tx_sign signs.  The sender estimates it and ignores this, unless it is a reserve. */
-    uint64_t gas_limit;
-    bool gas_is_reserve; /* the sender adds gas_limit to its estimate */
+    uint64_t gas_limit; /* what l1_tx_sign signs; the sender estimates it and ignores this */
+    /* Its block's fees, or calls ahead of it, may make it fill storage that the estimate did not:
+     * the sender adds what L1 charges for L1_RESERVE_SLOTS. */
+    bool needs_reserve;
     struct td_bytes data;
     uint32_t blob_count;
     const struct td_hash *blobs; /* [blob_count] versioned hashes */
@@ -33,6 +37,10 @@ const char *l1_call_flaw(const struct l1_call *c);
 
 /* Gas that it takes before any code runs, at the prices of EIP-7623: for reports only. */
 uint64_t l1_call_gas(const struct l1_call *c);
+
+/* The balance that pools ask of a transaction's sender; the greatest amount if it overflows. */
+struct td_wei l1_tx_cost(const struct td_wei *value, uint64_t gas_limit, uint32_t blob_count,
+                         const struct l1_fees *fees);
 
 /* A call as bytes, for the disk: l1_call_size of them. */
 size_t l1_call_size(const struct l1_call *c);

@@ -206,10 +206,10 @@ Test(proof, only_a_validiums_has_a_gas_reserve)
                             why),
                  TD_OK);
     cr_assert(settle_reserve_for_proof(&s, &call), "%s", s.waits);
-    cr_expect(call.gas_is_reserve && call.gas_limit == 100000);
+    cr_expect(call.needs_reserve);
     count = 0;
     cr_assert(settle_reserve_for_proof(&s, &call), "%s", s.waits);
-    cr_expect_not(call.gas_is_reserve);
+    cr_expect_not(call.needs_reserve);
     l1_rpc_free(s.l1.rpc);
     rpc_stub_stop(&l1);
 }

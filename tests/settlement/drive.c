@@ -2,10 +2,10 @@
  *
  *     l1_drive URL[,URL] QUORUM FILE [RESUBMIT_MS [MAX_GWEI]]     key: anvil's second account
  *
- *     add KEY AFTER|- TO DATA GAS [blob]     step     get KEY     state     endpoints
+ *     add KEY AFTER|- TO DATA GAS [blob|reserve]     step     get KEY     state     endpoints
  *     need KEY yes|later|no                        head latest|finalized
  *     watch CONTRACT NEXT [HASH]                   read       events of one page, and the position
- *     spoil       the next page is not taken      resubmit
+ *     spoil       the next page is not taken      resubmit     why KEY, of a revert in a block
  *
  * L1_DIE_AT=N in the environment: SIGKILL to itself before the N-th action.
  * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config.  L1_LOCKS, L1_DAEMON: as locks and
@@ -110,7 +110,9 @@ static void add(struct l1_sender *s, char *rest)
         td_hex_decode(data, sizeof data, &len, TD_HEX_PREFIXED, hex, strlen(hex)) != TD_OK)
         abort();
     call.data = td_bytes_of(data, len);
-    if (strtok(NULL, " ") != NULL)
+    const char *more = strtok(NULL, " ");
+    call.needs_reserve = more != NULL && strcmp(more, "reserve") == 0;
+    if (more != NULL && !call.needs_reserve)
         add_blob(&call);
     enum td_error err = l1_sender_add(s, key, strcmp(after, "-") == 0 ? NULL : after, &call);
     printf("%d %s\n", (int)err, err == TD_OK ? "" : l1_sender_why(s));
@@ -228,6 +230,9 @@ static void obey(struct l1_rpc *rpc, struct l1_sender *s, char *line)
         printf("%d\n", (int)l1_sender_resubmit(s));
     } else if (strcmp(line, "get") == 0) {
         get(s, rest);
+    } else if (strcmp(line, "why") == 0) {
+        const struct l1_failure *failure = l1_sender_failure(s, rest);
+        puts(failure != NULL ? failure->text : "unknown");
     } else if (strcmp(line, "state") == 0) {
         state(s);
     } else if (strcmp(line, "endpoints") == 0) {
@@ -277,6 +282,7 @@ int main(int argc, char **argv)
         .locks = getenv("L1_LOCKS"),
         .chain_id = 31337,
         .final = L1_FINALIZED,
+        .min_tip = 100000000,
         .daemon = getenv("L1_DAEMON") != NULL,
         .outbox = {.max_fee = (argc > 5 ? strtoull(argv[5], NULL, 10) : 200) * 1000000000u,
                    .resubmit_ms = argc > 4 ? strtoull(argv[4], NULL, 10) : 1000,

@@ -5,6 +5,7 @@
 
 The L1 is an anvil, fresh or with that network's contracts.  --all adds the cases that take longer."""
 import json
+import re
 import sqlite3
 import sys
 import unittest
@@ -20,6 +21,7 @@ TANDEM = sys.argv[1]
 ALL = "--all" in sys.argv
 PATIENCE_S = 90
 PRUNED = error("pruned history unavailable", 4444)
+DEPLOYER = "0xa0ee7a142d267c1f36714e4a8f75612f20a79720"
 STATUS, COMMIT, COUNCIL = "0x200d2ed2", "0xfeb4b3f8", "0xe2c6d41c"
 
 
@@ -227,9 +229,20 @@ class Commands(Case):
             self.assertLessEqual(int(tx["gas"], 16), 1.3 * int(receipt["gasUsed"], 16), tx["input"][:10])
         return len(sent)
 
+    def fund_as_advised(self, endpoint, command):
+        """The account has a little, and gets what the command asks for."""
+        self.l1("anvil_setBalance", DEPLOYER, hex(10**15))
+        self.l1.mine()
+        poor = command()
+        amount = re.search(rf"(?i){DEPLOYER} has 0.001 ?ether and needs .*\s+Send it ([\d.]+) ?ether", poor.stderr)
+        self.assertEqual((poor.returncode, endpoint.accepted, bool(amount)), (1, [], True), poor.stderr)
+        self.l1("anvil_addBalance", DEPLOYER, hex(round(float(amount[1]) * 10**6) * 10**12))
+        self.l1.mine()
+
     def test_an_upgrade(self):
         self.start_own_l1()
         with Endpoint(self.l1.url, without_block_0) as endpoint:
+            self.fund_as_advised(endpoint, lambda: self.tandem(endpoint.url, "l1", "upgrade", "--contracts", CONTRACTS))
             for step in ("timelock", "activate"):
                 done = self.tandem(endpoint.url, "l1", "upgrade", "--contracts", CONTRACTS, "--json")
                 self.assertEqual(done.returncode, 0, done.stderr)
@@ -268,6 +281,7 @@ class Commands(Case):
             dry = self.deploy(endpoint.url, "--dry-run", "--json")
             self.assertEqual(dry.returncode, 0, dry.stderr)
             self.assertEqual((endpoint.accepted, self.outboxes()), ([], before))
+            self.fund_as_advised(endpoint, lambda: self.deploy(endpoint.url))
             done = self.deploy(endpoint.url)
         self.assertEqual(done.returncode, 0, done.stderr)
         quote = json.loads(dry.stdout)

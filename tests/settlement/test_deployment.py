@@ -198,6 +198,18 @@ class Case(unittest.TestCase):
         self.assertIn("da.members is empty", self.tandem("doctor", home=home, code=None))
         self.assertNotIn("da.members is empty", self.tandem("doctor", "--da.members", self.url, home=home, code=None))
 
+    def create_after_a_revert(self, *words):
+        """The first step's estimate is too low."""
+        def too_low(method, params):
+            first = method == "eth_estimateGas" and params[0].get("to", "").lower() == self.at["factory"].lower()
+            gas = first and endpoint.forward(method, params).get("result")
+            return gas and {"result": hex(int(gas, 16) * 6 // 10)}
+
+        with Endpoint(self.l1.url, too_low) as endpoint:
+            self.url = endpoint.url
+            self.assertIn("create the chain: out of gas", self.tandem("chain", "create", *words))
+        self.url = self.l1.url
+
     def check_factory_chain(self):
         first, snapshot = self.at, self.l1("evm_snapshot")
         self.l1.send(CREATOR, STRANGER, "0x")
@@ -220,9 +232,9 @@ class Case(unittest.TestCase):
         self.assertIn("is a precompile", self.tandem("chain", "create", *chain, "--deposit", "3ether",
                                                      "--for", f"0x{1:040x}", code=64))
         self.assertEqual(self.l1("eth_getTransactionCount", CREATOR, "latest"), "0x1")
-        for _ in range(2):
-            self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
-            self.assertEqual(self.read(first["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
+        self.create_after_a_revert(*chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
+        self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
+        self.assertEqual(self.read(first["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
         self.check_refused_draft("AlreadyEnrolled", *factory, "--chain-id", 77)
         self.assertIn("is a rollup", self.tandem("chain", "create", *chain, "--data", "validium", "--committee",
                                                  STRANGER, code=1))

@@ -149,7 +149,8 @@ Test(l1_kzg, empty_and_oversized_chunks_are_refused)
 
 Test(l1_revert, known_unknown_and_missing_selectors_get_a_text)
 {
-    static const uint8_t PANIC[] = {0x4e, 0x48, 0x7b, 0x71}, OTHER[] = {1, 2, 3, 4}, NONE[4];
+    static const uint8_t PANIC[L1_REVERT_BYTES] = {0x4e, 0x48, 0x7b, 0x71},
+                         OTHER[L1_REVERT_BYTES] = {1, 2, 3, 4}, NONE[L1_REVERT_BYTES];
     char text[L1_REVERT_TEXT_BYTES];
     cr_assert_str_eq(l1_revert_name(PANIC), "Panic");
     cr_assert(l1_revert_is(PANIC, "Frozen|Panic") && !l1_revert_is(PANIC, "Pan|Panics|"));
@@ -157,4 +158,25 @@ Test(l1_revert, known_unknown_and_missing_selectors_get_a_text)
     cr_assert_eq(strstr(l1_revert_text(text, PANIC), "Panic: an index"), text);
     cr_assert_not_null(strstr(l1_revert_text(text, OTHER), "0x01020304"));
     cr_assert_not_null(strstr(l1_revert_text(text, NONE), "without a reason"));
+}
+
+Test(l1_revert, a_tokens_reason_is_shown)
+{
+    static const struct {
+        uint8_t reason[L1_REVERT_BYTES];
+        const char *text;
+    } CASES[] = {
+        {{0x08, 0xc3, 0x79, 0xa0, [35] = 32, [67] = 4, 'n', 'o', 0x1b, '!', 'x'}, "says \"no?!\""},
+        {{0x08, 0xc3, 0x79, 0xa0, [35] = 32, [36] = 0xff, [195] = 'z'}, "?z...\""},
+        {{0x08, 0xc3, 0x79, 0xa0}, "Error: a token or another foreign contract refused"},
+        {{0x4e, 0x48, 0x7b, 0x71, [35] = 0x11}, "Panic: arithmetic underflow or overflow"},
+        {{0x4e, 0x48, 0x7b, 0x71, [35] = 0x52}, "Panic: an index or amount"},
+        {{0xe4, 0x50, 0xd3, 0x8c, [35] = 0x99, [67] = 5, [99] = 7}, "0099 has 5 and needs 7"},
+        {{0xfb, 0x8f, 0x41, 0xb2, [35] = 0x99, [99] = 7}, "0099 may spend 0 and needs 7"},
+        {{0xec, 0x44, 0x2f, 0x05, [35] = 0x99}, "0099): the token cannot be sent to this"},
+    };
+    char text[L1_REVERT_TEXT_BYTES];
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++)
+        cr_expect_not_null(strstr(l1_revert_text(text, CASES[i].reason), CASES[i].text), "%s",
+                           text);
 }

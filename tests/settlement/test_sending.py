@@ -8,7 +8,7 @@ import fcntl
 import sqlite3
 import sys
 
-from tests.lib.abi import ETHER, GWEI
+from tests.lib.abi import ETHER, GWEI, calldata
 from tests.lib.anvil import NO_ANVIL
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
@@ -53,6 +53,78 @@ class Sending(Case):
         self.drive.add(self.chain, "page", 1)
         self.drive.step()
         self.assertGreaterEqual(self.endpoint.accepted[0].gas, 38_000_000)
+
+    def as_geth(self, method, params):
+        """A call without fees runs at base fee 0."""
+        free = method == "eth_estimateGas" and "maxFeePerGas" not in params[0]
+        return free and self.endpoint.forward(method, [*params, None, {"baseFeePerGas": "0x0"}])
+
+    def set_code(self, code):
+        self.chain("anvil_setCode", self.chain.contract, "0x" + code)
+        self.chain.mine()
+
+    def test_estimates_offer_fees_and_a_poor_account_is_not_a_large_call(self):
+        self.set_code("485f55")  # sstore(0, basefee)
+        self.chain("anvil_setBalance", self.chain.sender, hex(30_000 * int(self.chain.block()["baseFeePerGas"], 16)))
+        self.chain.mine()
+        self.connect(self.as_geth).add(self.chain, "one", 1)
+        self.assertIn("cannot pay for one", self.drive.ask("step"))
+        self.assertEqual(self.drive.get("one")[0], "waiting")
+        self.chain("anvil_setBalance", self.chain.sender, hex(ETHER))
+        self.lands("one")
+
+    def test_a_blob_call_offers_a_blob_fee_and_no_stale_revert_is_believed(self):
+        asked = []
+
+        def quirk(method, params):
+            if method == "eth_estimateGas":
+                asked.append(params[0])
+                return error("header not found") if len(params) > 1 else error("execution reverted", 3)
+
+        self.connect(quirk).add(self.chain, "one", 1, "-", "blob")
+        self.assertIn("from another block", self.drive.ask("step"))
+        self.assertEqual({int(call["maxFeePerBlobGas"], 16) for call in asked}, {GWEI})
+
+    def test_the_reserve_follows_the_price_of_a_slot(self):
+        def quirk(method, params):  # five bytes of a creation fill a slot
+            return method == "eth_estimateGas" and {
+                "result": hex(50_000 if "to" in params[0] else 200_000 + len(params[0]["data"]) // 10 * 103_000)}
+
+        self.connect(quirk).add(self.chain, "one", 1, "-", "reserve")
+        self.drive.step()
+        self.assertEqual(self.endpoint.accepted[0].gas, (50_000 + 3 * 103_000) * 13 // 12)
+
+    def test_a_call_that_ran_out_of_gas_gets_more(self):
+        self.connect(lambda method, _: method == "eth_estimateGas" and {"result": hex(30_000)})
+        self.drive.add(self.chain, "one", 1)
+        self.assertTrue(self.finish(self.chain, self.drive, "one"))
+        self.assertIn("out of gas at a limit of 32500", self.drive.ask("why", "one"))
+        self.drive.add(self.chain, "again", 1)
+        self.lands("again")
+
+    def test_a_revert_in_a_block_has_its_reason_and_gets_no_more_gas(self):
+        self.connect().add(self.chain, "one", 1)
+        self.drive.step()
+        code, reason = self.chain("eth_getCode", self.chain.contract, "latest"), calldata("Error(string)", b"paused")
+        self.chain("anvil_setCode", self.chain.contract, "0x606480600a5f395ffd00" + reason[2:])  # reverts with that
+        self.assertTrue(self.finish(self.chain, self.drive, "one"))
+        self.assertIn('says "paused"', self.drive.ask("why", "one"))
+        self.set_code(code[2:])
+        self.drive.add(self.chain, "again", 2)
+        self.lands("again")
+        self.assertEqual(*(tx.gas for tx in self.endpoint.accepted))
+
+    def test_fee_histories_need_not_be_alike(self):
+        def says(tips, **more):
+            history = {"baseFeePerGas": [hex(GWEI)] * 2, "reward": tips, **more}
+            return Endpoint(self.chain.url, lambda method, _: method == "eth_feeHistory" and {"result": history})
+
+        endpoints = [self.enterContext(e) for e in (
+            says([[hex(2 * GWEI)]]), says([[], None, [hex(3 * GWEI)]], baseFeePerBlobGas=[None]), says([[hex(ETHER)]]))]
+        with Drive([e.url for e in endpoints], self.path) as drive:
+            drive.add(self.chain, "one", 1)
+            drive.step()
+        self.assertEqual(endpoints[0].accepted[0].tip, 3 * GWEI)
 
     def test_a_fee_cap(self):
         """Stated in ether, in wei, and not at all."""

@@ -10,9 +10,10 @@ import sys
 import unittest
 
 from tests.lib.abi import BATCH, GWEI, calldata, word
-from tests.lib.anvil import ETHEREUM, Anvil
+from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint
+from tests.lib.gateway import start_gateway
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES
 from tests.lib.process import Process, run
 from tests.lib.waiting import until
@@ -23,6 +24,7 @@ SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
 OLD_VERIFIER = "0x82dc47734901ee7d4f4232f398752cb9dd5daccc"
 EARLIER = os.environ.get("EARLIER", TANDEM)
 RUNNING = 83
+KINDS_OPEN_SLOT, BYTE_PRICE_SLOT = 18, 20  # tests/settlement/l1/layout.txt
 
 
 class SharedAccount(Case):
@@ -84,6 +86,67 @@ class SharedAccount(Case):
                 self.l1.mine(20 if stopped else 1)
                 self.finish(self.deposit(1) if stopped else deposit)
                 self.assertEqual((self.l1.receipt(payment)["status"], self.requests()), ("0x1", before + 1))
+
+    def status(self):
+        return run(TANDEM, "l1", "status", "--home", self.home, "--l1", self.l1.url).stdout
+
+    def change_slot(self, slot, change):
+        value = change(int(self.l1("eth_getStorageAt", CHAIN, hex(slot), "latest"), 16))
+        self.l1("anvil_setStorageAt", CHAIN, hex(slot), f"0x{value:064x}")
+        self.mine()
+
+    def test_commits_that_append_the_fee_floor_pass_behind_geth_at_the_prices_of_eip_8037(self):
+        """The entries have the inbox indices 7 and 8; the second fills one more slot."""
+        while self.requests() < 7:
+            self.send(calldata("request(uint8,address,uint64,bytes)", 0, 0xD0, 21_000, b""), value=10**8 * GWEI)
+        self.change_slot(KINDS_OPEN_SLOT, lambda value: value | 1 << 240)
+        door = start_gateway(self.ports)
+        self.ports.testnet("fault", "l1", "reprice")
+        until("the new prices", lambda: int(door("eth_estimateGas", {"data": "0x00"}), 16) > 200_000)
+        self.endpoint.behind = door
+        self.settle("--l1.data", "calldata")
+        for _ in range(2):
+            self.change_slot(BYTE_PRICE_SLOT, lambda value: value >> 192 << 192)  # no entry is due at base fee 0
+            self.add(400)
+            self.committed()
+        self.assertEqual((self.requests(), len(self.sent("commit"))), (9, 2))
+        self.assertNotRegex(self.process.text(), "T141[079]")
+
+    def test_a_commit_that_runs_out_of_gas_says_so_and_gets_more(self):
+        def too_low(method, params):
+            if method == "eth_estimateGas" and "to" not in params[0]:
+                return {"result": hex(60_000)}  # slots are free, so there is no reserve
+            is_commit = method == "eth_estimateGas" and params[0]["data"].startswith(self.selector("commit"))
+            gas = is_commit and self.endpoint.forward(method, params).get("result")
+            return gas and {"result": hex(int(gas, 16) * 6 // 10)}
+
+        self.endpoint.quirk = too_low
+        self.add(400)
+        self.settle("--l1.data", "calldata")
+        self.wait("the reason", lambda: "L1 reverted commit 3, try 1: out of gas" in self.status())
+        self.assertRegex(self.process.text(), "T1419.*commit 3, try 1: out of gas")
+        self.l1.hurry()
+        self.committed()
+        self.assertEqual(len(self.sent("commit")), 2)
+        self.wait("health", lambda: "reverted" not in self.status())
+
+    def test_a_poor_account_is_told_what_to_send(self):
+        token = "0x" + "70" * 20
+        self.l1("anvil_setCode", token, RETURNS_TRUE)  # one decimal, and a balance of one unit
+        self.l1("anvil_setBalance", DEPLOYER, hex(1000 * GWEI))
+        self.mine()
+        for words in (["0.1", "--token", token], ["1000gwei"]):
+            command = ("bridge", "deposit", *words, "--no-wait", "--contract", CHAIN, "--sender",
+                       self.net / "l1/deployer", "--l1.min_tip_gwei", "3.5")
+            poor = self.start(*command)
+            self.assertEqual((poor.wait(60), self.endpoint.accepted), (1, []))
+            sent = re.search(rf"(?i){DEPLOYER} has 0.000001 ?ether and needs .*\s+Send it ([\d.]+) ?ether", poor.text())
+            self.assertTrue(sent, poor.report())
+            self.assertEqual("nothing is sent" in poor.text(), token in words, "several steps are added up first")
+        self.l1("anvil_addBalance", DEPLOYER, hex(round(float(sent[1]) * 10**9) * GWEI))
+        self.mine()
+        self.finish(self.start(*command))
+        self.assertEqual(self.endpoint.accepted[0].tip, 35 * GWEI // 10)
 
     def earn(self):
         """Batch 3 is final, and settle's account has proven it."""

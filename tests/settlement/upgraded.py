@@ -9,6 +9,7 @@ import unittest
 from tests.lib.abi import BATCH, calldata
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.endpoint import Endpoint
+from tests.lib.network import Network
 from tests.lib.paths import CONTRACTS, scratch, unpack_network
 from tests.lib.process import Process, run
 from tests.lib.rpc import Refused
@@ -30,8 +31,9 @@ class Case(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         net = unpack_network(cls.enterClassContext(scratch()))
+        cls.ports = cls.enterClassContext(Network(TANDEM, name=""))  # for a gateway
         cls.l1 = cls.enterClassContext(Anvil("--hardfork", cls.FORK, *ETHEREUM[2:],
-                                             "--load-state", net / "l1/state.json"))
+                                             "--load-state", net / "l1/state.json", port=cls.ports.base + 9))
         for _ in range(2):
             done = run(TANDEM, "l1", "upgrade", "--contracts", CONTRACTS, "--json", "--home", net / "n3", "--l1",
                        cls.l1.url, "--sender", net / "l1/deployer", "--l1.confirmations", "latest")

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "settlement/client/revert.h"
 #include "settlement/client/rpc_internal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -21,11 +22,22 @@ static void walk(const struct l1_buffer *b, size_t at)
     TD_ASSERT(l.at == l.len);
 }
 
+/* The same bytes as what a call reverted with. */
+static void print_reason(const uint8_t *data, size_t len)
+{
+    uint8_t reason[L1_REVERT_BYTES] = {0};
+    char text[L1_REVERT_TEXT_BYTES];
+    memcpy(reason, data, len < sizeof reason ? len : sizeof reason);
+    for (const char *at = l1_revert_text(text, reason); *at != '\0'; at++)
+        TD_ASSERT(*at >= ' ' && *at <= '~');
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct l1_buffer out = {.ptr = NULL};
     if (len == 0)
         return 0;
+    print_reason(data, len);
     unsigned which = data[0] % L1_READERS;
     json_t *root = json_loadb((const char *)data + 1, len - 1, 0, NULL);
     const json_t *result = json_object_get(root, "result"), *error = json_object_get(root, "error");
