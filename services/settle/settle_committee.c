@@ -15,8 +15,17 @@ static bool read_committee(struct settle *s, struct node_l1_committee *out)
         return true;
     if (!settle_answered(s, node_l1_committee_read(&s->l1, &s->config.genesis->contract, out)))
         return false;
-    s->validium.is_rollup = out->count == 0;
-    return true;
+    if (out->count > 0)
+        return true;
+    /* Contracts without the function have no committee either.  These have it, so only an endpoint
+     * that lacks the state answers with nothing, and a validium's data must not go to L1 for that.
+     */
+    struct abi_chain_committee_result again;
+    s->validium.is_rollup =
+        settle_answered(s, node_l1_view(&s->l1, &s->config.genesis->contract,
+                                        abi_chain_committee(&again, L1_ABI_ROOM(out->members)))) &&
+        again.value1.count == 0;
+    return s->validium.is_rollup;
 }
 
 bool settle_reserve_for_proof(struct settle *s, struct l1_call *call)

@@ -182,12 +182,14 @@ Test(collector, signatures_end_with_their_committee)
 
 /* ---- proofs */
 
-/* `committee()`, with as many members as *ctx says: 0 or 1. */
+/* `committee()`, with as many members as *ctx says: 0 or 1.  With 2, the state is missing. */
 static json_t *answer_as_l1(void *ctx, const char *method, const json_t *params)
 {
     const uint8_t count = *(_Atomic uint8_t *)ctx;
     const uint8_t words[4][L1_ABI_WORD] = {{[31] = count}, {[31] = 64}, {[31] = count}, {[31] = 7}};
     (void)method, (void)params;
+    if (count == 2)
+        return rpc_stub_result(json_string("0x"));
     return rpc_stub_result(node_json_hex(td_bytes_of(words, (3u + count) * sizeof words[0])));
 }
 
@@ -195,7 +197,7 @@ Test(proof, only_a_validiums_has_a_gas_reserve)
 {
     static const struct node_genesis GENESIS;
     static struct settle s = {.config.genesis = &GENESIS, .council = {{1}}};
-    _Atomic uint8_t count = 1;
+    _Atomic uint8_t count = 2;
     struct rpc_stub l1 = {.answer = answer_as_l1, .ctx = &count};
     const char *url = l1.url;
     struct l1_call call = {.gas_limit = 0};
@@ -205,6 +207,8 @@ Test(proof, only_a_validiums_has_a_gas_reserve)
                             &(struct l1_rpc_config){.urls = &url, .count = 1, .timeout_ms = 60000},
                             why),
                  TD_OK);
+    cr_expect_not(settle_reserve_for_proof(&s, &call), "silence does not make it a rollup");
+    count = 1;
     cr_assert(settle_reserve_for_proof(&s, &call), "%s", s.waits);
     cr_expect(call.needs_reserve);
     count = 0;
