@@ -58,7 +58,8 @@ static void put_printed(struct bundle *b, const char *name,
 /* The credentials of all outside services, for node_http_redact.  NULL without memory. */
 static char *secrets_of(const struct node_config *config)
 {
-    static const enum node_option OPTIONS[] = {NODE_OPT_L1_ENDPOINTS, NODE_OPT_DA_MEMBERS};
+    static const enum node_option OPTIONS[] = {NODE_OPT_L1_ENDPOINTS, NODE_OPT_L1_BEACON,
+                                               NODE_OPT_DA_MEMBERS};
     char *all = NULL;
     size_t len;
     FILE *out = open_memstream(&all, &len);

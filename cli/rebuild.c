@@ -12,13 +12,14 @@ static const char USAGE[] =
     "  --l1 URL[,URL]      endpoints of L1; else [l1] endpoints\n"
     "  --contract ADDRESS  the chain, whose genesis is then read from L1\n"
     "  --genesis FILE      or its genesis; a home that has one needs neither\n"
-    "  --l1.beacon URL     a beacon API, for blobs\n"
+    "  --l1.beacon URL[,URL]\n"
+    "                      sources of blobs: beacon nodes, blob-archivers, Blobscan's API\n"
     "  --from URL[,URL]    nodes of the chain, or members of its committee, for data not on L1\n"
     "  --snapshot URL      begin with the state of this member of a validium's committee\n"
     "  --batches N         stop after N batches, proven or only committed\n"
     "  --replace           set a database aside that does not stand on L1's batches\n\n"
-    "Exit: 0 done; 66 data is missing; 69 L1 does not answer; 73 another database is there;\n"
-    "82 a batch is false; 83 a node is running.";
+    "Exit: 0 done; 66 data is missing; 69 L1 or a source does not answer;\n"
+    "73 another database is there; 82 a batch is false; 83 a node is running.";
 
 static void print(FILE *out, const struct node_cli *cli, const struct node_rebuild_progress *p)
 {

@@ -148,6 +148,7 @@ static void check_endpoints(struct rules *r)
     check_urls(r, NODE_OPT_L1_ENDPOINTS, L1_ENDPOINTS_MAX, "endpoints", "would vote twice");
     check_urls(r, NODE_OPT_DA_MEMBERS, NODE_L1_MEMBER_URLS_MAX, "members",
                "give only one signature");
+    check_urls(r, NODE_OPT_L1_BEACON, L1_BLOB_SOURCES_MAX, "sources", "would be asked twice");
 }
 
 /* It has no effect, so only what is plainly a wrong address is refused. */

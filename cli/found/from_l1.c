@@ -188,8 +188,10 @@ static int set_aside(const struct context *c, const char *why)
     return NODE_EXIT_OK;
 }
 
-static int complain(const struct context *c, enum td_error err, const char *why)
+static int complain(const struct context *c, enum td_error err,
+                    const struct node_rebuild_result *result)
 {
+    const char *why = result->why;
     if (err == TD_E_EXISTS)
         return FAIL(c, NODE_EXIT_CANT_CREATE,
                     "%s\nAdd --replace to set it aside and begin anew, or choose another --home.",
@@ -200,7 +202,10 @@ static int complain(const struct context *c, enum td_error err, const char *why)
         return FAIL(c, NODE_EXIT_CORRUPT, "%s", why);
     if (err == TD_E_RANGE || err == TD_E_UNSUPPORTED)
         return FAIL(c, NODE_EXIT_CONFIG, "%s", why);
-    return FAIL(c, err == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,
+    return FAIL(c,
+                err == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT
+                : result->unanswered ? NODE_EXIT_UNAVAILABLE
+                                     : NODE_EXIT_IO,
                 "%s\nThe same command goes on from here.", why);
 }
 
@@ -213,9 +218,7 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
         .archive = c->archive,
         .cache_bytes = (size_t)node_config_number(&cli->config, NODE_OPT_STORAGE_CACHE_BYTES),
         .batches = c->batches,
-        .l1 = {c->at.rpc, c->genesis.contract, c->at.head,
-               node_config_text(&cli->config, NODE_OPT_L1_BEACON), c->nodes, c->node_count,
-               &cli->config},
+        .l1 = {c->at.rpc, c->genesis.contract, c->at.head, c->nodes, c->node_count, &cli->config},
         .progress = tell,
         .ctx = c};
     struct node_rebuild_result result;
@@ -237,7 +240,7 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
         err = node_rebuild(&options, &result);
     }
     *out = result.at;
-    return err == TD_OK ? NODE_EXIT_OK : complain(c, err, result.why);
+    return err == TD_OK ? NODE_EXIT_OK : complain(c, err, &result);
 }
 
 int node_from_l1_run(const struct node_from_l1 *flags, struct node_rebuild_progress *out)

@@ -77,14 +77,12 @@ static bool open_fetch(struct rewards *r)
     struct node_l1_at at;
     if (!gov_head(s, &at))
         return false;
-    const struct node_l1_fetch_config config = {
-        .rpc = s->l1,
-        .contract = s->chain,
-        .head = at.head,
-        .beacon = node_config_text(&s->cli->config, NODE_OPT_L1_BEACON),
-        .members = &s->cli->config,
-        .nodes = &s->o->rpc,
-        .node_count = s->o->rpc != NULL ? 1u : 0u};
+    const struct node_l1_fetch_config config = {.rpc = s->l1,
+                                                .contract = s->chain,
+                                                .head = at.head,
+                                                .options = &s->cli->config,
+                                                .nodes = &s->o->rpc,
+                                                .node_count = s->o->rpc != NULL ? 1u : 0u};
     return node_l1_fetch_new(&r->fetch, &config) == TD_OK ||
            session_fail(s, NODE_EXIT_CONFIG,
                         "--rpc and l1.beacon must be http:// or https:// URLs");

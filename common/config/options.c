@@ -160,8 +160,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "how batch data reaches L1; auto: the cheaper way"),
     TEXT(L1_BENEFICIARY, "l1", "beneficiary", "",
          "address that this node's proofs pay; empty: the account of l1.keystore"),
-    TEXT(L1_BEACON, "l1", "beacon", "",
-         "URL of a beacon API, for reading blobs; a key may be in its userinfo, path or query"),
+    TEXTS(L1_BEACON, "l1", "beacon", "",
+          "sources of blobs: URLs of beacon nodes, blob-archivers or Blobscan's API; a key may be "
+          "in their userinfo, path or query"),
 
     TEXTS(DA_MEMBERS, "da", "members", "", "URLs of a validium's committee members"),
     DURATION(DA_FALLBACK_AFTER, "da", "fallback_after", "2m", SECOND, HOUR,

@@ -3,7 +3,6 @@
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +15,6 @@
 #define BACKOFF_FIRST_MS 500u
 #define BACKOFF_MOST_MS 30000u
 #define RETRY_AFTER_MOST_S 300
-#define BUSY_RETRIES 6u /* their backoffs take 31.5 s */
 
 _Static_assert(sizeof((struct node_http_client *)NULL)->error >= CURL_ERROR_SIZE, "for libcurl");
 
@@ -74,6 +72,14 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *client)
     return append(client, bytes, size * count) ? size * count : 0;
 }
 
+static int on_progress(void *client, curl_off_t to_read, curl_off_t read, curl_off_t to_send,
+                       curl_off_t sent)
+{
+    const struct node_http_client *c = client;
+    (void)to_read, (void)read, (void)to_send, (void)sent;
+    return c->stop != NULL && atomic_load(c->stop);
+}
+
 static enum td_error fail(struct node_http_client *c, CURLcode code)
 {
     long cause = 0;
@@ -90,6 +96,9 @@ static enum td_error fail(struct node_http_client *c, CURLcode code)
         why = "not an answer of HTTP";
     else if (code == CURLE_PARTIAL_FILE || code == CURLE_GOT_NOTHING)
         why = "the connection was closed before the answer was complete";
+    else if (strncmp(why, "Unsupported proxy", 17) == 0) /* it goes on with the proxy's password */
+        why = "the environment names a proxy that cannot be used; check https_proxy, http_proxy "
+              "and all_proxy";
     else if (code == CURLE_COULDNT_CONNECT &&
              curl_easy_getinfo(c->curl, CURLINFO_OS_ERRNO, &cause) == CURLE_OK && cause != 0)
         why = strerror((int)cause);
@@ -97,19 +106,35 @@ static enum td_error fail(struct node_http_client *c, CURLcode code)
     return TD_E_IO;
 }
 
-static bool is_loopback(const char *url)
+/* For curl_free; NULL if libcurl does not take the URL. */
+static char *host_of(const char *url)
 {
     CURLU *parts = curl_url();
     char *host = NULL;
-    uint8_t v4[4];
-    const bool loopback = parts != NULL &&
-                          curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
-                          curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
-                          (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
-                           (inet_pton(AF_INET, host, v4) == 1 && v4[0] == 127));
-    curl_free(host);
+    if (parts != NULL && curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK)
+        (void)curl_url_get(parts, CURLUPART_HOST, &host, 0);
     curl_url_cleanup(parts);
+    return host;
+}
+
+static bool is_loopback(const char *url)
+{
+    char *host = host_of(url);
+    uint8_t v4[4];
+    const bool loopback =
+        host != NULL && (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
+                         (inet_pton(AF_INET, host, v4) == 1 && v4[0] == 127));
+    curl_free(host);
     return loopback;
+}
+
+bool node_http_may_follow(const struct node_http_client *c, const char *url)
+{
+    char *own = host_of(c->url), *named = host_of(url);
+    const bool same = own != NULL && named != NULL && strcasecmp(own, named) == 0;
+    curl_free(own);
+    curl_free(named);
+    return same || strncmp(url, "https://", 8) == 0;
 }
 
 /* Invariants 2 and 3. */
@@ -167,6 +192,9 @@ static CURLcode begin(struct node_http_client *c, const char *path, const struct
     curl_easy_setopt(c->curl, CURLOPT_ERRORBUFFER, c->error);
     curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(c->curl, CURLOPT_WRITEDATA, c);
+    curl_easy_setopt(c->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+    curl_easy_setopt(c->curl, CURLOPT_XFERINFODATA, c);
+    curl_easy_setopt(c->curl, CURLOPT_NOPROGRESS, c->stop == NULL ? 1L : 0L);
     curl_easy_setopt(c->curl, CURLOPT_PRIVATE, c);
     curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, json != NULL ? &json_headers : NULL);
     if (json != NULL) {
@@ -226,28 +254,6 @@ void node_http_back_off(struct node_http_client *c, int64_t wait_s)
         ms = (uint64_t)wait_s * 1000u;
     c->failures++;
     c->resume_ms = now_ms() + ms;
-}
-
-enum td_error node_http_get_retrying(struct node_http_client *c, const char *path)
-{
-    const uint64_t deadline_ms = now_ms() + c->timeout_ms;
-    if (now_ms() < c->resume_ms)
-        return TD_E_BUSY;
-    for (;;) {
-        const enum td_error err = node_http_get(c, path);
-        const bool busy = c->status == 429 || (c->status >= 502 && c->status <= 504);
-        if (err != TD_E_IO && !busy) {
-            c->failures = 0;
-            return err;
-        }
-        if (busy)
-            snprintf(c->why, sizeof c->why, "HTTP status %d; try again later", c->status);
-        node_http_back_off(c, c->retry_after_s);
-        if (c->failures > (busy ? BUSY_RETRIES : 1u) || c->resume_ms > deadline_ms)
-            return busy ? TD_E_BUSY : err;
-        for (uint64_t now; (now = now_ms()) < c->resume_ms;)
-            poll(NULL, 0, (int)(c->resume_ms - now));
-    }
 }
 
 /* ---- several requests at once.  A group is a multi handle of libcurl. */

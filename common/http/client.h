@@ -14,6 +14,7 @@
  * Threads: one at a time for a client or a group, except node_http_group_wake. */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -36,7 +37,8 @@ struct node_http_client {
     char *url, *secrets; /* of an outside service, else NULL; owned */
     void *curl;          /* NULL until the first request; owned */
     uint32_t timeout_ms;
-    size_t body_max; /* bytes; whole MiB */
+    size_t body_max;         /* bytes; whole MiB */
+    const atomic_bool *stop; /* once true, requests fail within a second; may be NULL; borrowed */
 
     uint32_t failures;  /* in a row; zeroed by whoever accepts an answer */
     uint64_t resume_ms; /* the end of the backoff, by the system's monotonic clock */
@@ -67,11 +69,10 @@ void node_http_client_free(struct node_http_client *c);
 TD_MUST_CHECK enum td_error node_http_get(struct node_http_client *c, const char *path);
 TD_MUST_CHECK enum td_error node_http_post(struct node_http_client *c, struct td_bytes json);
 
-/* As node_http_get, repeated after each backoff that ends within the timeout: six times for the
- * statuses 429 and 502 to 504, once for a failed connection.  TD_E_BUSY: the status stayed, or the
- * backoff of an earlier call has not ended; a service that is down holds up its caller only once.
+/* Whether an address that the service of `c` has named may be requested: one with https://, or on
+ * the service's own host.  So it cannot direct requests at the plain services of a private network.
  */
-TD_MUST_CHECK enum td_error node_http_get_retrying(struct node_http_client *c, const char *path);
+bool node_http_may_follow(const struct node_http_client *c, const char *url);
 
 /* Counts a failure and sets c->resume_ms, `wait_s` seconds ahead at least. */
 void node_http_back_off(struct node_http_client *c, int64_t wait_s);

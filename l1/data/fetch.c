@@ -14,8 +14,7 @@
 #include "settlement/client/history.h"
 
 #define NODE_TIMEOUT_MS 10000u
-/* A chunk counts for seven days, and no L1 has more than a block a second. */
-#define WEEK_BLOCKS (7u * 24 * 3600)
+#define WEEK_S (UINT64_C(7) * 24 * 3600) /* for which a published chunk counts: Chunks.WINDOW */
 #define PIECE_BLOCKS 1024u
 #define CURSOR_V2_BYTES 340u /* executor/chain.h */
 
@@ -228,29 +227,56 @@ static enum td_error search_in(struct node_l1_fetch *f, struct l1_scan *scan, bo
     return err;
 }
 
+/* Visits the events of blocks from .. end - 1. */
+static enum td_error search_blocks(struct node_l1_fetch *f, const struct td_hash *hash,
+                                   uint64_t from, uint64_t end, bool backward, fetch_visitor visit,
+                                   void *ctx)
+{
+    struct l1_scan scan = f->published; /* a visitor may search too */
+    scan.filter.first_argument = *hash;
+    scan.from = from;
+    scan.end = end;
+    const enum td_error err = search_in(f, &scan, backward, visit, ctx);
+    f->published.range = scan.range;
+    return err;
+}
+
+/* Block `last`, then backwards for a week.  Where that week begins costs some twenty requests, and
+ * is asked only if the nearest blocks do not have it. */
+static enum td_error search_week(struct node_l1_fetch *f, const struct td_hash *hash, uint64_t last,
+                                 fetch_visitor visit, void *ctx)
+{
+    const uint64_t near = last > L1_PAGE_BLOCKS ? last - L1_PAGE_BLOCKS : 0;
+    struct l1_head block;
+    uint64_t first = 0;
+    enum td_error err = search_blocks(f, hash, last, last + 1u, false, visit, ctx);
+    if (err == TD_E_NOTFOUND)
+        err = search_blocks(f, hash, near, last, true, visit, ctx);
+    if (err != TD_E_NOTFOUND || near == 0)
+        return err;
+    err = l1_rpc_block(f->rpc, last, &block);
+    if (err == TD_OK && block.time > WEEK_S)
+        err = l1_rpc_block_since(f->rpc, block.time - WEEK_S, near, &first);
+    return err == TD_OK ? search_blocks(f, hash, first, near, true, visit, ctx)
+                        : fetch_answered(f, err);
+}
+
 enum td_error fetch_search(struct node_l1_fetch *f, const struct td_hash *hash, uint64_t around,
                            bool earlier, fetch_visitor visit, void *ctx)
 {
-    const uint64_t back = earlier ? WEEK_BLOCKS : 0;
-    const uint64_t stretches[][2] = {{around, around + 1u},
-                                     {around > back ? around - back : 0, around},
-                                     {around + 1u, f->head.number + 1u}};
-    struct l1_scan scan = f->published; /* a visitor may search too */
-    enum td_error err = TD_E_NOTFOUND;
-    scan.filter.first_argument = *hash;
-    for (size_t i = 0; i < 3 && err == TD_E_NOTFOUND; i++) {
-        scan.from = stretches[i][0];
-        scan.end = stretches[i][1];
-        err = search_in(f, &scan, i == 1, visit, ctx);
-    }
-    f->published.range = scan.range;
-    return err;
+    const enum td_error err = earlier ? search_week(f, hash, around, visit, ctx) : TD_E_NOTFOUND;
+    return err != TD_E_NOTFOUND ? err
+                                : search_blocks(f, hash, earlier ? around + 1u : around,
+                                                f->head.number + 1u, false, visit, ctx);
 }
 
 struct wanted_chunk {
     const struct l1_chunk_record *record;
     uint8_t *out; /* [record->length] */
-    bool asked_nodes;
+    bool found, only_calldata;
+    uint64_t blob_time;    /* of the block whose blob was last asked for; 0: none */
+    bool blobs_unanswered; /* a source may have it all the same */
+    struct l1_rpc *silent; /* such a node, or L1; NULL: none */
 };
 
 static bool is_complete(const struct wanted_chunk *c)
@@ -266,16 +292,11 @@ static bool take_blob(void *ctx, const uint8_t blob[L1_BLOB_BYTES])
     return l1_kzg_chunk(c->out, c->record->length, blob) == TD_OK && is_complete(c);
 }
 
-static bool ask_for_blob(struct node_l1_fetch *f, struct wanted_chunk *c, uint64_t block)
+static bool ask_anvil(struct node_l1_fetch *f, struct wanted_chunk *c)
 {
-    const struct td_hash *versioned_hash = &c->record->versioned_hash;
-    struct l1_head head;
-    if (f->beacon != NULL && l1_rpc_block(f->rpc, block, &head) == TD_OK &&
-        l1_beacon_find(f->beacon, head.time, versioned_hash, take_blob, c) == TD_OK)
-        return true;
     if (f->no_anvil)
         return false;
-    if (l1_rpc_bytes_by_hash(f->rpc, "anvil_getBlobByHash", versioned_hash, f->blob,
+    if (l1_rpc_bytes_by_hash(f->rpc, "anvil_getBlobByHash", &c->record->versioned_hash, f->blob,
                              sizeof f->blob) == TD_OK)
         return take_blob(c, f->blob);
     const enum l1_cause cause = l1_rpc_cause(f->rpc);
@@ -284,31 +305,71 @@ static bool ask_for_blob(struct node_l1_fetch *f, struct wanted_chunk *c, uint64
     return false;
 }
 
-static bool ask_nodes(struct node_l1_fetch *f, struct wanted_chunk *c)
+/* Sets c->found.  An error is L1's. */
+static enum td_error ask_for_blob(struct node_l1_fetch *f, struct wanted_chunk *c, uint64_t block)
 {
-    if (c->asked_nodes)
-        return false;
-    c->asked_nodes = true;
-    for (uint32_t i = 0; i < f->node_count; i++)
-        if (l1_rpc_bytes_by_hash(f->nodes[i], "tandem_getChunk", &c->record->hash, c->out,
-                                 c->record->length) == TD_OK &&
-            is_complete(c))
-            return true;
-    return false;
+    struct l1_blob_query query = {
+        .versioned_hash = c->record->versioned_hash, .rpc = f->rpc, .take = take_blob, .ctx = c};
+    enum td_error err = fetch_answered(f, l1_rpc_block(f->rpc, block, &query.block));
+    if (err != TD_OK)
+        return err;
+    c->blob_time = query.block.time;
+    err = l1_blobs_find(f->blobs, &query);
+    c->blobs_unanswered = c->blobs_unanswered || err != TD_E_NOTFOUND;
+    c->found = err == TD_OK || ask_anvil(f, c);
+    return TD_OK;
 }
 
+static bool is_silent(const struct l1_rpc *node)
+{
+    return l1_rpc_cause(node) == L1_CAUSE_BUSY || l1_rpc_cause(node) == L1_CAUSE_UNREACHABLE;
+}
+
+static bool ask_nodes(struct node_l1_fetch *f, struct wanted_chunk *c)
+{
+    for (uint32_t i = 0; i < f->node_count && !c->found; i++) {
+        c->found = l1_rpc_bytes_by_hash(f->nodes[i], "tandem_getChunk", &c->record->hash, c->out,
+                                        c->record->length) == TD_OK &&
+                   is_complete(c);
+        c->silent = is_silent(f->nodes[i]) ? f->nodes[i] : c->silent;
+    }
+    return c->found;
+}
+
+/* Ends the search at the chunk's first publication, whether or not its blob can be had. */
 static enum td_error visit_chunk(struct node_l1_fetch *f, const struct fetch_published *event,
                                  void *ctx)
 {
     struct wanted_chunk *c = ctx;
-    bool found = false;
     if (event->data.len == c->record->length) {
         memcpy(c->out, event->data.ptr, event->data.len);
-        found = is_complete(c);
-    } else if (td_hash_eq(&event->record.versioned_hash, &c->record->versioned_hash)) {
-        found = ask_for_blob(f, c, event->block) || ask_nodes(f, c);
+        c->found = is_complete(c);
+        return c->found ? TD_OK : TD_E_NOTFOUND;
     }
-    return found ? TD_OK : TD_E_NOTFOUND;
+    const bool is_blob = !c->only_calldata && event->data.len == 0 &&
+                         td_hash_eq(&event->record.versioned_hash, &c->record->versioned_hash);
+    return is_blob ? ask_for_blob(f, c, event->block) : TD_E_NOTFOUND;
+}
+
+/* Anybody may publish a chunk again, and the contract keeps the time of that.  With only a length
+ * and a hash in `record`, it is the time of calldata. */
+static enum td_error try_newest(struct node_l1_fetch *f, struct wanted_chunk *c,
+                                const struct l1_chunk_record *record)
+{
+    struct node_l1_at at = {.rpc = f->rpc}; /* the state at f->head may be pruned by now */
+    uint64_t until_s = 0, from = 0, end = 0;
+    enum td_error err = l1_rpc_head(f->rpc, L1_LATEST, &at.head);
+    if (err == TD_OK)
+        err = node_l1_read_published(&at, &f->contract, record, &until_s);
+    if (err != TD_OK)
+        return fetch_answered(f, err);
+    if (until_s <= WEEK_S || (!c->only_calldata && until_s - WEEK_S == c->blob_time))
+        return TD_E_NOTFOUND;
+    err = l1_rpc_block_since(f->rpc, until_s - WEEK_S + 1u, at.head.number + 1u, &end);
+    if (err == TD_OK)
+        err = l1_rpc_block_since(f->rpc, until_s - WEEK_S, end, &from);
+    return err == TD_OK ? search_blocks(f, &record->hash, from, end, false, visit_chunk, c)
+                        : fetch_answered(f, err);
 }
 
 static bool ask_for_records(struct l1_rpc *member, struct node_l1_fetched *to)
@@ -332,8 +393,16 @@ static bool ask_for_records(struct l1_rpc *member, struct node_l1_fetched *to)
     return found;
 }
 
-static enum td_error no_member_has(struct node_l1_fetch *f, const struct node_l1_fetched *batch)
+/* `silent`: one that did not answer, or NULL. */
+static enum td_error no_member_has(struct node_l1_fetch *f, const struct node_l1_fetched *batch,
+                                   const struct l1_rpc *silent)
 {
+    if (silent != NULL)
+        return fetch_fail(f, TD_E_BUSY,
+                          "the data of batch %" PRIu64
+                          " is with the validium's committee, and a member does not answer (%s); "
+                          "try again later, or name another one with --da.members URL",
+                          batch->batch.closed.number, l1_rpc_why(silent));
     return fetch_fail(f, TD_E_NOTFOUND,
                       "the data of batch %" PRIu64 " is with the validium's committee, and %s; "
                       "name a member that has it with --da.members URL",
@@ -341,40 +410,72 @@ static enum td_error no_member_has(struct node_l1_fetch *f, const struct node_l1
                       f->node_count == 0 ? "no member is named" : "none of those named gave it");
 }
 
-static enum td_error fetch_chunks(struct node_l1_fetch *f, struct node_l1_fetched *to)
+static enum td_error no_source_has(struct node_l1_fetch *f, const struct node_l1_fetched *batch,
+                                   uint32_t index, const struct wanted_chunk *c)
 {
-    size_t len = 0;
+    const bool later = c->blobs_unanswered || c->silent != NULL;
+    return fetch_fail(f, later ? TD_E_BUSY : TD_E_NOTFOUND,
+                      "%s chunk %" PRIu32 " of batch %" PRIu64 " (%s%s%s); %s%s",
+                      later ? "a source does not answer for" : "no source has", index,
+                      batch->batch.closed.number,
+                      c->blob_time != 0 ? l1_blobs_why(f->blobs) : "the endpoints lack its event",
+                      c->silent != NULL ? "; " : "", c->silent != NULL ? l1_rpc_why(c->silent) : "",
+                      later ? "try again later, " : "",
+                      c->blob_time != 0 ? "add a supernode or an archive of blobs to l1.beacon, or "
+                                          "name a node of this chain that has the chunk"
+                                        : "use an endpoint that keeps old logs, or name a node of "
+                                          "this chain that has the chunk");
+}
+
+/* Fills out[length of that chunk]. */
+static enum td_error fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
+                                 const struct node_l1_fetched *batch, uint32_t index)
+{
+    const struct l1_chunk_record *record = &batch->records[index];
+    struct wanted_chunk c = {.record = record, .out = out};
+    enum td_error err =
+        batch->attested ? TD_OK : search_week(f, &record->hash, batch->l1_block, visit_chunk, &c);
+    if (c.found || ask_nodes(f, &c))
+        return TD_OK;
+    if (batch->attested)
+        return no_member_has(f, batch, c.silent);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return err;
+    c.only_calldata = true;
+    err = try_newest(f, &c,
+                     &(struct l1_chunk_record){.length = record->length, .hash = record->hash});
+    c.only_calldata = false;
+    if (err == TD_E_NOTFOUND)
+        (void)try_newest(f, &c, record);
+    if (is_silent(f->rpc))
+        c.silent = f->rpc;
+    return c.found ? TD_OK : no_source_has(f, batch, index, &c);
+}
+
+static enum td_error fetch_records(struct node_l1_fetch *f, struct node_l1_fetched *to)
+{
+    const struct l1_rpc *silent = NULL;
     for (uint32_t i = 0; to->record_count == 0 && i < f->node_count; i++)
-        (void)ask_for_records(f->nodes[i], to);
-    if (to->record_count == 0)
-        return no_member_has(f, to);
-    for (uint32_t i = 0; i < to->record_count; i++)
-        len += to->records[i].length;
-    uint8_t *data = malloc(len + 1u), *at = data;
-    if (data == NULL)
+        if (!ask_for_records(f->nodes[i], to) && is_silent(f->nodes[i]))
+            silent = f->nodes[i];
+    return to->record_count > 0 ? TD_OK : no_member_has(f, to, silent);
+}
+
+/* The fewest last chunks that have `least` bytes, or all.  The caller frees *out, also after an
+ * error. */
+static enum td_error fetch_chunks(struct node_l1_fetch *f, uint8_t **out, size_t *len,
+                                  struct node_l1_fetched *batch, size_t least)
+{
+    enum td_error err = fetch_records(f, batch);
+    uint32_t i = batch->record_count;
+    for (*len = 0; i > 0 && *len < least;)
+        *len += batch->records[--i].length;
+    uint8_t *at = *out = malloc(*len + 1u);
+    if (at == NULL)
         return out_of_memory(f);
-    for (uint32_t i = 0; i < to->record_count; at += to->records[i++].length) {
-        struct wanted_chunk c = {.record = &to->records[i], .out = at};
-        const enum td_error err =
-            to->attested ? TD_E_NOTFOUND
-                         : fetch_search(f, &c.record->hash, to->l1_block, true, visit_chunk, &c);
-        if (err == TD_OK || ask_nodes(f, &c))
-            continue;
-        free(data);
-        if (to->attested)
-            return no_member_has(f, to);
-        return err != TD_E_NOTFOUND
-                   ? err
-                   : fetch_fail(f, err,
-                                "no source has chunk %" PRIu32 " of batch %" PRIu64
-                                " (beacon API: %s); set l1.beacon to one that keeps blobs, or name "
-                                "a node of this chain that has the chunk",
-                                i, to->batch.closed.number,
-                                f->beacon != NULL ? l1_beacon_why(f->beacon) : "none is named");
-    }
-    to->data = data;
-    to->data_len = len;
-    return TD_OK;
+    for (; i < batch->record_count && err == TD_OK; at += batch->records[i++].length)
+        err = fetch_chunk(f, at, batch, i);
+    return err;
 }
 
 /* ---- the outside */
@@ -382,9 +483,20 @@ static enum td_error fetch_chunks(struct node_l1_fetch *f, struct node_l1_fetche
 enum td_error node_l1_fetch_data(struct node_l1_fetch *f, struct node_l1_fetched *to,
                                  uint32_t piece_blocks)
 {
+    uint8_t *data;
+    size_t len;
     if (to->escape || to->data != NULL)
         return TD_OK;
-    return to->batch.closed.version == 1 ? fetch_v1_data(f, to, piece_blocks) : fetch_chunks(f, to);
+    if (to->batch.closed.version == 1)
+        return fetch_v1_data(f, to, piece_blocks);
+    const enum td_error err = fetch_chunks(f, &data, &len, to, SIZE_MAX);
+    if (err != TD_OK) {
+        free(data);
+        return err;
+    }
+    to->data = data;
+    to->data_len = len;
+    return TD_OK;
 }
 
 /* Whoever commits a dropped version 1 batch again may leave out what its first commit had. */
@@ -432,14 +544,19 @@ enum td_error node_l1_fetch_cursor(struct node_l1_fetch *f, struct node_l1_fetch
     struct td_hash hash;
     if (to->batch.closed.version == 1)
         return fetch_v1_cursor(f, to);
-    const enum td_error err = node_l1_fetch_data(f, to, 0);
-    if (err != TD_OK)
-        return err;
-    if (to->data_len >= CURSOR_V2_BYTES) {
-        memcpy(to->cursor, to->data + to->data_len - CURSOR_V2_BYTES, CURSOR_V2_BYTES);
+    uint8_t *tail = NULL;
+    size_t len = to->data_len;
+    const enum td_error err =
+        to->escape || to->data != NULL ? TD_OK : fetch_chunks(f, &tail, &len, to, CURSOR_V2_BYTES);
+    const uint8_t *data = tail != NULL ? tail : to->data;
+    if (err == TD_OK && data != NULL && len >= CURSOR_V2_BYTES) {
+        memcpy(to->cursor, data + len - CURSOR_V2_BYTES, CURSOR_V2_BYTES);
         td_keccak256(&hash, to->cursor, CURSOR_V2_BYTES);
         to->cursor_len = td_hash_eq(&hash, &to->batch.closed.post_state) ? CURSOR_V2_BYTES : 0;
     }
+    free(tail);
+    if (err != TD_OK)
+        return err;
     return to->cursor_len > 0 ? TD_OK
                               : fetch_fail(f, TD_E_NOTFOUND,
                                            "batch %" PRIu64 " did not publish its cursor; "
@@ -459,23 +576,38 @@ const char *node_l1_fetch_why(const struct node_l1_fetch *f)
     return f->why;
 }
 
+void node_l1_fetch_stop(struct node_l1_fetch *f)
+{
+    l1_blobs_stop(f->blobs);
+    for (uint32_t i = 0; i < f->node_count; i++)
+        l1_rpc_stop(f->nodes[i]);
+}
+
+enum td_error node_l1_blobs_new(struct l1_blobs **out, const struct node_config *options)
+{
+    const char *urls[L1_BLOB_SOURCES_MAX] = {NULL};
+    const uint32_t count = node_config_count(options, NODE_OPT_L1_BEACON);
+    for (uint32_t i = 0; i < count && i < L1_BLOB_SOURCES_MAX; i++)
+        urls[i] = node_config_item(options, NODE_OPT_L1_BEACON, i)->text;
+    return l1_blobs_new(out, urls, count);
+}
+
 static enum td_error connect_sources(struct node_l1_fetch *f,
                                      const struct node_l1_fetch_config *config)
 {
     char why[160];
-    const uint32_t members =
-        config->members != NULL ? node_config_count(config->members, NODE_OPT_DA_MEMBERS) : 0;
+    const uint32_t members = node_config_count(config->options, NODE_OPT_DA_MEMBERS);
     enum td_error err = config->node_count > L1_ENDPOINTS_MAX || members > NODE_L1_MEMBER_URLS_MAX
                             ? TD_E_RANGE
                             : TD_OK;
-    if (err == TD_OK && config->beacon != NULL && config->beacon[0] != '\0')
-        err = l1_beacon_new(&f->beacon, config->beacon);
+    if (err == TD_OK)
+        err = node_l1_blobs_new(&f->blobs, config->options);
     while (err == TD_OK && f->node_count < config->node_count + members) {
         const uint32_t i = f->node_count;
         const char *url =
             i < config->node_count
                 ? config->nodes[i]
-                : node_config_item(config->members, NODE_OPT_DA_MEMBERS, i - config->node_count)
+                : node_config_item(config->options, NODE_OPT_DA_MEMBERS, i - config->node_count)
                       ->text;
         const struct l1_rpc_config node = {.urls = &url, .count = 1, .timeout_ms = NODE_TIMEOUT_MS};
         err = l1_rpc_new(&f->nodes[f->node_count], &node, why);
@@ -513,7 +645,7 @@ void node_l1_fetch_free(struct node_l1_fetch *f)
         return;
     for (uint32_t i = 0; i < f->node_count; i++)
         l1_rpc_free(f->nodes[i]);
-    l1_beacon_free(f->beacon);
+    l1_blobs_free(f->blobs);
     free(f->commit_blocks);
     free(f);
 }

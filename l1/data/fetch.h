@@ -1,6 +1,6 @@
 /* Reads committed batches and their data back from L1, and checks the data against daOn.
  *
- *     version 2   each chunk: calldata in a Published event; else its blob, from the beacon API or
+ *     version 2   each chunk: calldata in a Published event; else its blob, from l1.beacon or
  *                 anvil; else tandem_getChunk of the given nodes
  *     a validium  records and chunks from the given nodes and committee members
  *     version 1   the commit's calldata, or one of the places that l1/data/data.h describes
@@ -8,25 +8,28 @@
  * 1. Everything is read as of one block, and the newest commit of a batch counts.
  * 2. Commits are found in one pass from that block backwards, which keeps 8 bytes for each batch.
  *    After that a batch takes about three requests, and one or two for each chunk.
+ * 3. If no source has a chunk's blob, the contract tells when the chunk was last published, and
+ * only that block is read.
  *
- * One thread at a time. */
+ * One thread at a time, except node_l1_fetch_stop. */
 #pragma once
 
 #include "common/config/options.h"
 #include "l1/calls/calls.h"
-#include "settlement/client/kzg.h"
+#include "settlement/client/blobs.h"
 
 /* In da.members: a committee and its successor. */
 #define NODE_L1_MEMBER_URLS_MAX 32u
+/* Of node_l1_fetch_why: what the sources of blobs said, and two sentences. */
+#define NODE_L1_FETCH_WHY_BYTES (L1_BLOBS_WHY_BYTES + 600u)
 
 struct node_l1_fetch_config {
     struct l1_rpc *rpc; /* borrowed */
     struct td_addr contract;
     struct l1_head head;
-    const char *beacon;                /* address of a beacon API; NULL or "": none */
     const char *const *nodes;          /* [node_count] JSON-RPC addresses of this chain's nodes */
     uint32_t node_count;               /* at most L1_ENDPOINTS_MAX */
-    const struct node_config *members; /* its da.members are asked after those; may be NULL */
+    const struct node_config *options; /* l1.beacon, and da.members for after the nodes */
 };
 
 /* node_l1_fetched_free releases it, after any result. */
@@ -48,12 +51,18 @@ struct node_l1_fetched {
 
 struct node_l1_fetch;
 
+/* The sources in l1.beacon.  Errors as l1_blobs_new. */
+TD_MUST_CHECK enum td_error node_l1_blobs_new(struct l1_blobs **out,
+                                              const struct node_config *options);
+
 /* Copies the addresses and does not connect.  TD_E_RANGE: one of them is no http:// or https://
  * address, or there are too many.  TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_l1_fetch_new(struct node_l1_fetch **out,
                                               const struct node_l1_fetch_config *config);
 /* NULL is allowed. */
 void node_l1_fetch_free(struct node_l1_fetch *f);
+/* From any thread: requests to the sources end soon, and for good.  config->rpc is not stopped. */
+void node_l1_fetch_stop(struct node_l1_fetch *f);
 /* Why the last call failed and what to do, for people. */
 const char *node_l1_fetch_why(const struct node_l1_fetch *f);
 void node_l1_fetched_free(struct node_l1_fetched *fetched);
@@ -62,7 +71,7 @@ void node_l1_fetched_free(struct node_l1_fetched *fetched);
 bool node_l1_fetched_records(struct node_l1_fetched *to, struct td_bytes words);
 
 /* Errors of all: TD_E_NOTFOUND: no source has it.  TD_E_CORRUPT: L1's answers contradict each
- * other.  TD_E_NOMEM.  Others: L1 does not answer, and the call may be repeated. */
+ * other.  TD_E_NOMEM.  Others: L1 or a source does not answer, and the call may be repeated. */
 
 /* A batch that L1 holds, with its records and without its data. */
 TD_MUST_CHECK enum td_error node_l1_fetch_commit(struct node_l1_fetch *f, uint64_t number,

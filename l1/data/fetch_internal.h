@@ -2,14 +2,13 @@
 #pragma once
 
 #include "l1/data/fetch.h"
-#include "settlement/client/beacon.h"
 #include "settlement/client/scan.h"
 
 struct node_l1_fetch {
     struct l1_rpc *rpc;
     struct td_addr contract;
     struct l1_head head;
-    struct l1_beacon *beacon; /* may be NULL */
+    struct l1_blobs *blobs;
     struct l1_rpc *nodes[L1_ENDPOINTS_MAX + NODE_L1_MEMBER_URLS_MAX];
     uint32_t node_count;
     bool no_anvil; /* the endpoints lack its method for blobs */
@@ -17,7 +16,7 @@ struct node_l1_fetch {
     struct l1_scan commits, published;
     uint64_t *commit_blocks; /* [batch_count] by number; 0: not found yet; NULL before the first */
     uint64_t batch_count;
-    char why[400];
+    char why[NODE_L1_FETCH_WHY_BYTES];
     uint8_t blob[L1_BLOB_BYTES];
 };
 

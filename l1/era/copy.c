@@ -225,14 +225,13 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
         .l1 = {.rpc = c->l1.rpc,
                .contract = c->genesis->contract,
                .head = c->l1.head,
-               .beacon = node_config_text(c->config, NODE_OPT_L1_BEACON),
-               .members = c->config},
+               .options = c->config},
         .chunks = own,
         .progress = goes_on,
         .ctx = (void *)(uintptr_t)c};
     err = node_rebuild(&options, &result);
     store_chain_reader_close(own);
-    if (err == TD_E_IO && l1_rpc_cause(c->l1.rpc) != L1_CAUSE_NONE)
+    if (result.unanswered || (err == TD_E_IO && l1_rpc_cause(c->l1.rpc) != L1_CAUSE_NONE))
         err = TD_E_BUSY;
     return err == TD_OK ? TD_OK : node_era_fail(error, err, "%s", result.why);
 }

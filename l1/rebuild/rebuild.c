@@ -22,7 +22,9 @@ enum td_error rebuild_fail(struct rebuild *r, enum td_error err, const char *for
 
 enum td_error rebuild_fail_source(struct rebuild *r, enum td_error err, uint64_t batch)
 {
-    return rebuild_fail(r, err, "batch %" PRIu64 ": %s", batch, r->source.why(r->source.self));
+    r->out->unanswered = err == TD_E_BUSY; /* which to the caller means that a node runs */
+    return rebuild_fail(r, r->out->unanswered ? TD_E_IO : err, "batch %" PRIu64 ": %s", batch,
+                        r->source.why(r->source.self));
 }
 
 enum td_error rebuild_fail_false(struct rebuild *r, const struct node_closed *batch,
@@ -220,8 +222,10 @@ enum td_error node_rebuild(const struct node_rebuild_options *options,
     else
         err = node_rebuild_l1_open(&r.source, &options->l1, options->chunks);
     if (err == TD_E_RANGE)
-        (void)rebuild_fail(&r, err, "sources of data must be http:// or https://, at most %u nodes",
-                           L1_ENDPOINTS_MAX);
+        (void)rebuild_fail(
+            &r, err,
+            "sources of data must be http:// or https://, at most %u nodes and %u in l1.beacon",
+            L1_ENDPOINTS_MAX, L1_BLOB_SOURCES_MAX);
     else
         err = err == TD_OK ? run(&r) : rebuild_fail(&r, err, "%s", td_error_text(err));
     close_both(&r);

@@ -67,7 +67,8 @@ struct node_rebuild_options {
 
 struct node_rebuild_result {
     struct node_rebuild_progress at;
-    char why[400]; /* after an error: what happened and what to do, for people */
+    char why[NODE_L1_FETCH_WHY_BYTES + 32u]; /* after an error: what happened and what to do */
+    bool unanswered; /* with TD_E_IO: L1 or a source of data was busy or away */
 };
 
 /* TD_E_EXISTS: the database has other blocks than L1's, or more, and is left as it is.  TD_E_BUSY:

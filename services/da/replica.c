@@ -75,7 +75,7 @@ static bool goes_on(void *ctx, const struct node_rebuild_progress *p)
 static enum td_error fail(struct node_da_replica *r, enum td_error err, const char *why)
 {
     if (err != TD_OK)
-        (void)snprintf(r->why, sizeof r->why, "%s", why);
+        (void)snprintf(r->why, sizeof r->why, "%.*s", (int)sizeof r->why - 1, why);
     return err;
 }
 
@@ -126,12 +126,10 @@ enum td_error node_da_replica_follow(struct node_da_replica *r, const struct nod
         node_da_replica_close(r);
     if (r->l1.self == NULL) {
         r->target = batches;
-        r->l1_config = (struct node_l1_fetch_config){
-            .rpc = at->rpc,
-            .contract = r->genesis->contract,
-            .head = at->head,
-            .beacon = node_config_text(r->options, NODE_OPT_L1_BEACON),
-            .members = r->options};
+        r->l1_config = (struct node_l1_fetch_config){.rpc = at->rpc,
+                                                     .contract = r->genesis->contract,
+                                                     .head = at->head,
+                                                     .options = r->options};
         err = fail(r, node_rebuild_l1_open(&r->l1, &r->l1_config, NULL),
                    "da.members and l1.beacon must be http:// or https:// addresses");
     }

@@ -245,11 +245,13 @@ static int read_options(struct settle *s)
     if (node_da_collector_new(&s->validium.collector, s->config.options) != TD_OK)
         return prover_fail(&s->c, NODE_EXIT_CONFIG, NODE_DA_MEMBERS_RULE);
     settle_attest_open(s);
-    const enum td_error err = settle_fetch_new(s, &fetch);
+    const enum td_error err = settle_fetch_new(s, &fetch, s->l1.rpc);
     node_l1_fetch_free(fetch);
-    return err != TD_E_RANGE ? NODE_EXIT_OK
-                             : prover_fail(&s->c, NODE_EXIT_CONFIG,
-                                           "l1.beacon: not an http:// or https:// address");
+    return err != TD_E_RANGE
+               ? NODE_EXIT_OK
+               : prover_fail(&s->c, NODE_EXIT_CONFIG,
+                             "l1.beacon: at most %u addresses, each http:// or https://",
+                             L1_BLOB_SOURCES_MAX);
 }
 
 static int begin(struct settle *s)
@@ -301,6 +303,7 @@ void node_settle_close(struct settle *s)
     if (s == NULL)
         return;
     settle_escape_close(s);
+    settle_reward_close(s);
     l1_txmgr_close(&s->txmgr);
     settle_prover_close(s);
     node_l1_chunks_free(&s->committing.chunks);

@@ -29,7 +29,7 @@ static enum td_error fetch_data(struct settle *s, uint64_t number, size_t len, b
     if (anew || f->fetch == NULL || number >= f->fetch_count) {
         node_l1_fetch_free(f->fetch);
         f->fetch_count = s->now.committed;
-        if (settle_fetch_new(s, &f->fetch) != TD_OK)
+        if (settle_fetch_new(s, &f->fetch, s->l1.rpc) != TD_OK)
             return TD_E_NOMEM;
     }
     enum td_error err = node_l1_fetch_commit(f->fetch, number, &fetched);

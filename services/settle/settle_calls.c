@@ -150,14 +150,13 @@ void settle_send(struct settle *s, const char *name, const struct l1_call *call,
         settle_put(s, &o);
 }
 
-enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **out)
+enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **out,
+                               struct l1_rpc *rpc)
 {
-    const struct node_l1_fetch_config config = {
-        .rpc = s->l1.rpc,
-        .contract = s->config.genesis->contract,
-        .head = s->l1.head,
-        .beacon = node_config_text(s->config.options, NODE_OPT_L1_BEACON),
-        .members = s->config.options};
+    const struct node_l1_fetch_config config = {.rpc = rpc,
+                                                .contract = s->config.genesis->contract,
+                                                .head = s->l1.head,
+                                                .options = s->config.options};
     return node_l1_fetch_new(out, &config);
 }
 

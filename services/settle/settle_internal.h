@@ -171,7 +171,9 @@ struct settle_rewards {
     uint64_t read_block,
         proof;     /* the index of the proof that is paid next, and where it was read */
     bool given_up; /* its cursor was not found */
-    struct node_archive_batch last; /* its last batch, and the cursor after that */
+    struct settle_cursor_search *search; /* under way, or NULL */
+    uint64_t again_ms;                   /* of the next search; 0: none has failed */
+    struct node_archive_batch last;      /* its last batch, and the cursor after that */
     uint8_t cursor[NODE_ARCHIVE_CURSOR_BYTES_MAX];
     size_t cursor_len; /* 0: it is not final, or not known */
 };
@@ -296,7 +298,8 @@ void settle_offer_if(struct settle *s, const struct settle_offer *o, bool due);
 /* Any call, without taking turns, unless one of this name is on its way or L1 would refuse it. */
 void settle_send(struct settle *s, const char *name, const struct l1_call *call, const char *usual);
 /* A reader of batches as of s->l1.head. */
-TD_MUST_CHECK enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **out);
+TD_MUST_CHECK enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **out,
+                                             struct l1_rpc *rpc);
 
 /* Each puts its call on the way if L1 would take it and it is this node's turn. */
 void settle_open_epoch(struct settle *s);
@@ -308,6 +311,8 @@ void settle_seal(struct settle *s);
 void settle_commit(struct settle *s);
 void settle_backfill(struct settle *s);
 void settle_reward(struct settle *s);
+/* Ends the search for a cursor, if there is one. */
+void settle_reward_close(struct settle *s);
 
 /* ---- settle_chunks.c.  Those that return bool say with false that it has to be tried again. */
 

@@ -65,6 +65,20 @@ static bool read_bytes(struct l1_buffer *out, const json_t *result, const json_t
            (json_is_null(result) || put_hex(out, result));
 }
 
+static bool read_first_blob(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    const json_t *list = json_object_get(result, "transactions"), *hash = NULL;
+    for (size_t i = 0; i < json_array_size(list) && hash == NULL; i++)
+        hash = json_array_get(json_object_get(json_array_get(list, i), "blobVersionedHashes"), 0);
+    return read_bytes(out, hash != NULL ? hash : json_null(), error);
+}
+
+static bool read_beacon_root(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    const json_t *root = json_object_get(result, "parentBeaconBlockRoot");
+    return read_bytes(out, root != NULL ? root : json_null(), error);
+}
+
 bool l1_sent_next(struct l1_sent_list *list, struct l1_sent *out)
 {
     struct sent_head head;
@@ -100,22 +114,64 @@ enum td_error l1_rpc_sent(struct l1_rpc *r, const struct td_hash *tx, struct l1_
     return ask_by_hash(r, "eth_getTransactionByHash", read_transaction, tx, out);
 }
 
-enum td_error l1_rpc_sent_in_block(struct l1_rpc *r, uint64_t block, struct l1_sent_list *out)
+static enum td_error ask_block(struct l1_rpc *r, uint64_t block, bool whole, l1_reader read,
+                               struct l1_sent_list *out)
 {
     char params[64];
-    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",true]", block);
-    return ask_list(r, &(struct l1_question){"eth_getBlockByNumber", params, read_block}, out);
+    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",%s]", block, whole ? "true" : "false");
+    return ask_list(r, &(struct l1_question){"eth_getBlockByNumber", params, read}, out);
+}
+
+enum td_error l1_rpc_sent_in_block(struct l1_rpc *r, uint64_t block, struct l1_sent_list *out)
+{
+    return ask_block(r, block, true, read_block, out);
+}
+
+/* Frees the answer, whose request ended with `err`. */
+static enum td_error take_bytes(void *out, size_t len, struct l1_sent_list *answer,
+                                enum td_error err)
+{
+    if (err == TD_OK && (len == 0 || answer->len != len))
+        err = TD_E_NOTFOUND;
+    if (err == TD_OK)
+        memcpy(out, answer->bytes, len);
+    free(answer->bytes);
+    return err;
+}
+
+enum td_error l1_rpc_first_blob(struct l1_rpc *r, uint64_t block, struct td_hash *out)
+{
+    struct l1_sent_list answer;
+    return take_bytes(out->b, sizeof out->b, &answer,
+                      ask_block(r, block, true, read_first_blob, &answer));
+}
+
+enum td_error l1_rpc_beacon_root(struct l1_rpc *r, uint64_t block, struct td_hash *out)
+{
+    struct l1_sent_list answer;
+    return take_bytes(out->b, sizeof out->b, &answer,
+                      ask_block(r, block + 1u, false, read_beacon_root, &answer));
+}
+
+enum td_error l1_rpc_block_since(struct l1_rpc *r, uint64_t time_s, uint64_t end, uint64_t *out)
+{
+    for (*out = 0; *out < end;) {
+        const uint64_t middle = *out + (end - *out) / 2u;
+        struct l1_head block;
+        const enum td_error err = l1_rpc_block(r, middle, &block);
+        if (err != TD_OK && err != TD_E_NOTFOUND && l1_rpc_cause(r) != L1_CAUSE_PRUNED)
+            return err;
+        if (err == TD_OK && block.time >= time_s)
+            end = middle;
+        else
+            *out = middle + 1u;
+    }
+    return TD_OK;
 }
 
 enum td_error l1_rpc_bytes_by_hash(struct l1_rpc *r, const char *method, const struct td_hash *hash,
                                    uint8_t *out, size_t len)
 {
     struct l1_sent_list answer;
-    enum td_error err = ask_by_hash(r, method, read_bytes, hash, &answer);
-    if (err == TD_OK && (len == 0 || answer.len != len))
-        err = TD_E_NOTFOUND;
-    if (err == TD_OK)
-        memcpy(out, answer.bytes, len);
-    free(answer.bytes);
-    return err;
+    return take_bytes(out, len, &answer, ask_by_hash(r, method, read_bytes, hash, &answer));
 }

@@ -24,6 +24,18 @@ TD_MUST_CHECK enum td_error l1_rpc_sent(struct l1_rpc *r, const struct td_hash *
 TD_MUST_CHECK enum td_error l1_rpc_sent_in_block(struct l1_rpc *r, uint64_t block,
                                                  struct l1_sent_list *out);
 
+/* The versioned hash of a block's first blob.  TD_E_NOTFOUND: it has none. */
+TD_MUST_CHECK enum td_error l1_rpc_first_blob(struct l1_rpc *r, uint64_t block,
+                                              struct td_hash *out);
+/* The root of the beacon block that carried `block`, which the next block names (EIP-4788).
+ * TD_E_NOTFOUND: there is no next block, or it names none. */
+TD_MUST_CHECK enum td_error l1_rpc_beacon_root(struct l1_rpc *r, uint64_t block,
+                                               struct td_hash *out);
+/* The first block below `end` whose time is `time_s` or later; `end` without one.  A block that the
+ * endpoints have pruned counts as earlier.  It takes log2(end) requests. */
+TD_MUST_CHECK enum td_error l1_rpc_block_since(struct l1_rpc *r, uint64_t time_s, uint64_t end,
+                                               uint64_t *out);
+
 /* A method that takes a hash and returns bytes or null, such as anvil_getBlobByHash: fills exactly
  * out[len].  TD_E_NOTFOUND: null, or another length. */
 TD_MUST_CHECK enum td_error l1_rpc_bytes_by_hash(struct l1_rpc *r, const char *method,

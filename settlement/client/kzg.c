@@ -269,6 +269,19 @@ enum td_error l1_kzg_chunk(uint8_t *out, size_t length, const uint8_t blob[L1_BL
     return err;
 }
 
+enum td_error l1_kzg_blob_versioned_hash(struct td_hash *out, const uint8_t blob[L1_BLOB_BYTES])
+{
+    const KZGSettings *settings = whole_setup();
+    struct l1_kzg_point commitment;
+    const enum td_error err = settings == NULL
+                                  ? TD_E_NOMEM
+                                  : error_of(blob_to_kzg_commitment((KZGCommitment *)&commitment,
+                                                                    (const Blob *)blob, settings));
+    if (err == TD_OK)
+        versioned_hash_of(out, &commitment);
+    return err;
+}
+
 enum td_error l1_kzg_blob_proof(struct l1_kzg_point *out, const uint8_t blob[L1_BLOB_BYTES],
                                 const struct l1_kzg_point *commitment)
 {

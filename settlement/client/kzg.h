@@ -67,6 +67,9 @@ TD_MUST_CHECK enum td_error l1_kzg_blob(uint8_t out[L1_BLOB_BYTES], struct td_by
  */
 TD_MUST_CHECK enum td_error l1_kzg_chunk(uint8_t *out, size_t length,
                                          const uint8_t blob[L1_BLOB_BYTES]);
+/* Of any blob, also one that is no chunk's.  TD_E_MALFORMED: not a blob. */
+TD_MUST_CHECK enum td_error l1_kzg_blob_versioned_hash(struct td_hash *out,
+                                                       const uint8_t blob[L1_BLOB_BYTES]);
 /* What pools check a blob with: one proof until Prague, one for each cell from Osaka on.  Cell
  * proofs take half a second.  TD_E_MALFORMED: not a blob, or not a commitment. */
 TD_MUST_CHECK enum td_error l1_kzg_blob_proof(struct l1_kzg_point *out,

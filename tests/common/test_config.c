@@ -195,6 +195,28 @@ Test(config, sizes_prices_and_days_have_their_values)
     }
 }
 
+Test(config, the_single_beacon_of_release_0_2_is_a_list_of_one)
+{
+    static const struct {
+        const char *value;
+        uint32_t count;
+        const char *first;
+    } CASES[] = {{"\"\"", 0, NULL},
+                 {"\"http://a/?k=1,2\"", 1, "http://a/?k=1,2"},
+                 {"\"http://me:p,w@a\"", 1, "http://me:p,w@a"},
+                 {"\"http://a, https://b\"", 2, "http://a"},
+                 {"[\"http://a\", \"https://b\"]", 2, "http://a"}};
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        char text[100];
+        snprintf(text, sizeof text, "[l1]\nbeacon = %s\n", CASES[i].value);
+        cr_assert_eq(node_config_file(&c, &e, "t.toml", td_bytes_of_text(text)), TD_OK, "%s",
+                     e.text);
+        cr_assert_eq(node_config_count(&c, NODE_OPT_L1_BEACON), CASES[i].count, "%s", text);
+        if (CASES[i].count > 0)
+            cr_expect_str_eq(node_config_item(&c, NODE_OPT_L1_BEACON, 0)->text, CASES[i].first);
+    }
+}
+
 Test(config, a_list_may_have_spaces_lines_and_a_last_comma)
 {
     static const char *const lists[] = {"a;x,b c", " a;x , b c ,", "a;x\r\n\r\nb c\r\n",

@@ -12,10 +12,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
 #include "common/http/client.h"
 #include "common/http/redact.h"
 #include "settlement/client/any_method.h"
-#include "settlement/client/beacon.h"
+#include "settlement/client/blobs.h"
 #include "settlement/client/submit.h"
 
 /* ---- a scripted server */
@@ -212,6 +213,11 @@ Test(http_client, credentials_of_any_length_are_hidden_in_foreign_text)
         {"http://h/0123456789abcdef", "id_0123456789.. x89abcdef", "id_***.. x***"},
         {"http://h/0123456789abcdef", "is it cut? 0123456789abcdef 0123456789abcdef",
          "is it cut? *** ***"},
+        {"http://h/a+b", "%61%2Bb a%252Bb \\u0061+b a&#43;b", "*** *** *** ***"},
+        {"http://me:pw@h", "Basic bWU6cHc=", "Basic ***="},
+        {"http://h/secret", "key_secret1", "key_***1"},
+        {"http://h/0123456789abcdef", "0123...cdef, not 0123", "***...***, not 0123"},
+        {"http://k3y5ecr3t.example", "no host k3y5ecr3t", "no host ***"},
         {"http://h", "\x1b[2J\n", " [2J "},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
@@ -237,6 +243,11 @@ Test(http_client, a_proxy_is_used_for_the_outside_only)
         cr_expect_str_eq(c.body, cases[i][1]);
         node_http_client_free(&c);
     }
+    setenv("http_proxy", "htp://me:pw@127.0.0.1:1", 1);
+    cr_assert_eq(node_http_client_open(&c, cases[1][0], 10000, 1u << 20), TD_OK);
+    cr_expect_eq(node_http_get(&c, "/"), TD_E_IO);
+    cr_expect(strstr(c.why, "proxy") != NULL && strstr(c.why, "pw") == NULL, "%s", c.why);
+    node_http_client_free(&c);
     stop(&proxy);
     stop(&local);
 }
@@ -287,23 +298,36 @@ Test(http_client, an_error_is_classified_before_the_words_of_the_path_are_hidden
     stop(&s);
 }
 
-static bool take_none(void *ctx, const uint8_t blob[L1_BLOB_BYTES])
+Test(http_client, a_service_may_name_https_addresses_and_its_own_host)
 {
-    (void)ctx;
-    (void)blob;
-    return false;
+    struct node_http_client c; /* it makes no request */
+    cr_assert_eq(node_http_client_open(&c, "http://me@api.invalid:1/key", 1, 1), TD_OK);
+    cr_expect(node_http_may_follow(&c, "https://storage.invalid/a"));
+    cr_expect(node_http_may_follow(&c, "http://API.invalid:2/a"));
+    cr_expect_not(node_http_may_follow(&c, "http://storage.invalid/a"));
+    cr_expect_not(node_http_may_follow(&c, "http://api.invalid@storage.invalid/a"));
+    node_http_client_free(&c);
 }
 
-/* Asks twice if `err` is TD_E_BUSY, for the block of 120 s after the genesis. */
-static void expect_of_beacon(struct server *s, const char *url, enum td_error err, const char *why)
+/* ---- sources of blobs */
+
+#define SLOTS_12 GENESIS, SPEC("SECONDS_PER_SLOT", "12")
+#define NO_BLOBS ANSWER(200, "{\"data\":[]}")
+#define BUSY_FOR_LONG(status) "HTTP/1.1 " #status " -\r\nRetry-After: 200\r\n\r\n"
+
+/* Of the block 120 s after the genesis. */
+static const struct l1_blob_query QUERY = {.block.time = 1120};
+
+/* Asks twice if `err` is TD_E_BUSY. */
+static void expect_of_source(struct server *s, const char *url, enum td_error err, const char *why)
 {
-    struct l1_beacon *b;
-    cr_assert_eq(l1_beacon_new(&b, url), TD_OK);
+    struct l1_blobs *b;
+    cr_assert_eq(l1_blobs_new(&b, &url, 1), TD_OK);
     for (int i = 0; i < (err == TD_E_BUSY ? 2 : 1); i++) {
-        cr_expect_eq(l1_beacon_find(b, 1120, &(struct td_hash){{0}}, take_none, NULL), err);
-        expect_in(l1_beacon_why(b), why);
+        cr_expect_eq(l1_blobs_find(b, &QUERY), err, "%s", why);
+        expect_in(l1_blobs_why(b), why);
     }
-    l1_beacon_free(b);
+    l1_blobs_free(b);
     stop(s);
 }
 
@@ -311,41 +335,106 @@ Test(http_client, a_beacon_api_gets_its_keys_and_they_are_not_shown)
 {
     struct server s = {.answers = {GENESIS, SPEC("SLOT_DURATION_MS", "6000"), ANSWER(404, ""),
                                    ANSWER(401, "{\"message\":\"pw, abc, def\"}")}};
-    expect_of_beacon(&s, start_at(&s, "me:pw@", "/abc/?key=def"), TD_E_NOTFOUND,
-                     "/blob_sidecars/20: HTTP status 401: ***, ***, ***");
+    expect_of_source(&s, start_at(&s, "me:pw@", "/abc/?key=def"), TD_E_NOTFOUND,
+                     "/***/?***: HTTP status 401: ***, ***, ***");
     expect_in(s.requests[0], "GET /abc/eth/v1/beacon/genesis?key=def HTTP");
     expect_in(s.requests[0], "Authorization: Basic bWU6cHc=");
     expect_in(s.requests[2], "GET /abc/eth/v1/beacon/blobs/20?versioned_hashes=0x00");
     expect_in(s.requests[2], "00&key=def HTTP");
+    expect_in(s.requests[3], "GET /abc/eth/v1/beacon/blob_sidecars/20?key=def HTTP");
 }
 
-Test(http_client, a_beacon_api_is_asked_again_after_a_lost_connection_429_and_503)
+Test(http_client, a_beacon_api_is_asked_again_after_a_lost_connection_and_429)
 {
-    struct server s = {.answers = {"", GENESIS, SPEC("SECONDS_PER_SLOT", "12"), ANSWER(429, ""),
-                                   ANSWER(503, ""), ANSWER(200, "{\"data\":[]}")}};
-    expect_of_beacon(&s, start_at(&s, "", ""), TD_E_NOTFOUND, "does not have the blob");
-    expect_in(s.requests[5], "GET /eth/v1/beacon/blobs/10?");
+    struct server s = {.answers = {"", SLOTS_12, ANSWER(429, ""), NO_BLOBS, NO_BLOBS}};
+    expect_of_source(&s, start_at(&s, "", ""), TD_E_NOTFOUND, "does not have the blob");
+    expect_in(s.requests[4], "GET /eth/v1/beacon/blobs/10?");
 }
 
 Test(http_client, sidecars_are_tried_in_an_outage_and_their_absence_is_no_answer)
 {
-    struct server s = {.answers = {GENESIS, SPEC("SECONDS_PER_SLOT", "12"),
-                                   "HTTP/1.1 503 -\r\nRetry-After: 200\r\n\r\n",
-                                   ANSWER(200, "{\"data\":[]}"), ANSWER(200, "{\"data\":[]}")}};
-    struct l1_beacon *b;
-    cr_assert_eq(l1_beacon_new(&b, start_at(&s, "", "")), TD_OK);
-    for (int i = 0; i < 2; i++)
-        cr_expect_eq(l1_beacon_find(b, 1120, &(struct td_hash){{0}}, take_none, NULL),
-                     i == 0 ? TD_E_BUSY : TD_E_NOTFOUND);
-    l1_beacon_free(b);
-    stop(&s);
+    struct server s = {.answers = {SLOTS_12, BUSY_FOR_LONG(503), NO_BLOBS}};
+    expect_of_source(&s, start_at(&s, "", ""), TD_E_BUSY, "HTTP status 503");
     expect_in(s.requests[3], "GET /eth/v1/beacon/blob_sidecars/10 ");
-    expect_in(s.requests[4], "GET /eth/v1/beacon/blobs/10?");
 }
 
 Test(http_client, a_beacon_api_is_left_alone_for_as_long_as_it_says)
 {
-    struct server s = {.answers = {"HTTP/1.1 429 -\r\nRetry-After: 200\r\n\r\n", GENESIS}};
-    expect_of_beacon(&s, start_at(&s, "", ""), TD_E_BUSY, "HTTP status 429");
+    struct server s = {.answers = {BUSY_FOR_LONG(429), GENESIS}};
+    expect_of_source(&s, start_at(&s, "", ""), TD_E_BUSY, "HTTP status 429");
     cr_expect_eq(s.connections, 1);
+}
+
+Test(http_client, a_node_that_is_no_supernode_says_no_whatever_its_status)
+{
+    static const char *const ANSWERS[] = {
+        ANSWER(500, "{\"message\":\"Insufficient data columns to reconstruct blobs\"}"),
+        ANSWER(404, "{\"message\":\"the node does not custody enough data columns to reconstruct "
+                    "blobs\"}")};
+    for (size_t i = 0; i < 2; i++) {
+        struct server s = {
+            .answers = {SLOTS_12, ANSWERS[i], ANSWER(410, "{\"message\":\"gone\"}")}};
+        expect_of_source(&s, start_at(&s, "", ""), TD_E_NOTFOUND,
+                         "data columns to reconstruct blobs (only a supernode");
+    }
+}
+
+Test(http_client, a_busy_source_does_not_keep_the_next_one_from_being_asked)
+{
+    struct server busy = {.answers = {BUSY_FOR_LONG(429)}},
+                  next = {.answers = {SLOTS_12, NO_BLOBS, NO_BLOBS}};
+    struct l1_blobs *b;
+    char *first = strdup(start_at(&busy, "", ""));
+    cr_assert_eq(l1_blobs_new(&b, (const char *[]){first, start_at(&next, "", "")}, 2), TD_OK);
+    cr_expect_eq(l1_blobs_find(b, &QUERY), TD_E_BUSY);
+    expect_in(l1_blobs_why(b), "HTTP status 429; http://127.0.0.1:");
+    expect_in(l1_blobs_why(b), "does not have the blob");
+    l1_blobs_stop(b);
+    cr_expect_eq(l1_blobs_find(b, &QUERY), TD_E_CANCELLED);
+    l1_blobs_free(b);
+    free(first);
+    stop(&busy);
+    stop(&next);
+}
+
+/* In one test, since the trusted setup takes seconds to load. */
+Test(http_client, each_kind_of_source_gives_a_blob_and_a_false_one_is_refused)
+{
+    static const char ZERO_BLOB[] =
+        "0x010657f37554c781402a22917dee2f75def7ab966d7b770905398eba3c444014";
+    static const struct {
+        const char *before[3], *head, *tail, *path;
+    } KINDS[] = {
+        {{SLOTS_12}, "{\"data\":[\"", "\"]}", "/beacon/blobs/10?"},
+        {{SLOTS_12, ANSWER(404, "")},
+         "{\"data\":[{\"blob\":\"",
+         "\"}]}",
+         "/beacon/blob_sidecars/10 "},
+        {{ANSWER(404, "")}, "\"", "\"", "444014/data "},
+        {{ANSWER(404, ""), ANSWER(401, "")}, "{\"data\":\"", "\"}", "444014 "},
+    };
+    static char answer[2u * L1_BLOB_BYTES + 100u];
+    struct l1_blob_query query = QUERY;
+    cr_assert_eq(td_hex_decode_fixed(query.versioned_hash.b, TD_HASH_BYTES, TD_HEX_PREFIXED,
+                                     ZERO_BLOB, strlen(ZERO_BLOB)),
+                 TD_OK);
+    for (size_t i = 0; i < 2u * (sizeof KINDS / sizeof KINDS[0]); i++) {
+        const size_t kind = i / 2u;
+        const bool is_false = i % 2u == 1;
+        struct server s = {.answers = {NULL}};
+        struct l1_blobs *b;
+        size_t n = 0;
+        for (; n < 3 && KINDS[kind].before[n] != NULL; n++)
+            s.answers[n] = KINDS[kind].before[n];
+        snprintf(answer, sizeof answer, ANSWER(200, "%s0x%0*d%s"), KINDS[kind].head,
+                 (int)(2u * L1_BLOB_BYTES), is_false, KINDS[kind].tail);
+        s.answers[n] = answer;
+        s.answers[n + 1u] = ANSWER(404, "");
+        cr_assert_eq(l1_blobs_new(&b, (const char *[]){start_at(&s, "", "")}, 1), TD_OK);
+        cr_expect_eq(l1_blobs_find(b, &query), is_false ? TD_E_NOTFOUND : TD_OK, "row %zu: %s", i,
+                     l1_blobs_why(b));
+        l1_blobs_free(b);
+        stop(&s);
+        expect_in(s.requests[n], KINDS[kind].path);
+    }
 }

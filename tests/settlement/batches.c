@@ -206,11 +206,15 @@ static void print_calls(uint64_t number)
 static int fetch(uint64_t number, int argc, char **argv)
 {
     struct node_l1_fetch_config config = {.contract = genesis.contract,
-                                          .beacon = argc > 1 && argv[1][0] != '-' ? argv[1] : NULL,
+                                          .options = &cli.config,
                                           .nodes = argc > 2 ? (const char *const *)&argv[2] : NULL,
                                           .node_count = argc > 2};
     struct node_l1_fetched fetched;
     struct node_l1_fetch *f = NULL;
+    struct node_config_error why;
+    need(argc < 2 || argv[1][0] == '-' ||
+             node_config_flag(&cli.config, &why, "l1.beacon", argv[1]) == TD_OK,
+         "no sources");
     need(node_l1_connect(&cli, stderr, argv[0], &config.rpc) == NODE_EXIT_OK &&
              l1_rpc_head(config.rpc, L1_LATEST, &config.head) == TD_OK &&
              node_l1_fetch_new(&f, &config) == TD_OK,

@@ -7,33 +7,38 @@ The chain is that of upgraded.py. The class Proving has a new local network inst
 import json
 import signal
 import sys
+import threading
 import unittest
 
 from tests.lib.abi import ETHER, GWEI, calldata
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
+from tests.lib.blobs import Beacon, blobs_on, without_anvil_blobs
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, Server, error
+from tests.lib.endpoint import Endpoint, error
 from tests.lib.network import PROOF_S, PROVER, Network
 from tests.lib.paths import ANVIL, CONTRACTS
 from tests.lib.process import Process, run
 from tests.lib.waiting import until
 from tests.settlement.upgraded import BATCHES, CHAIN, CHOSEN, CHUNK, DAY_S, DEPLOYER, PATIENCE_S, STRANGER, TANDEM, Case
 
-NO_ANVIL_BLOBS = error("Method not found", -32601)
-
-
-def beacon_api(blob_of, fulu):
-    """Has slot n at time 1 + n. blob_of(time) gives that block's blobs."""
-    def handle(request):
-        *_, kind, last = request.path.split("?")[0].split("/")
-        data = {"genesis": {"genesis_time": "1"}, "spec": {"SECONDS_PER_SLOT": "1"}}.get(last)
-        if kind == ("blobs" if fulu else "blob_sidecars"):
-            data = [blob if fulu else {"blob": blob} for blob in blob_of(1 + int(last))]
-        request.reply({"data": data}, 404 if data is None else 200)
-    return Server(handle)
-
 
 class Osaka(Case):
+    def publish(self, data):
+        chunk = (len(data), self.l1("web3_sha3", "0x" + data.hex()), 0, 0, b"", data)
+        self.send(calldata("publish((uint32,bytes32,bytes32,bytes32,bytes,bytes)[])", [chunk]))
+
+    def test_a_chunk_is_found_thousands_of_blocks_before_its_commit(self):
+        data = self.add(500)
+        self.publish(data)
+        for _ in range(42):
+            self.l1.mine(100, 1)
+        self.settle()
+        self.committed()
+        self.assertNotIn(data, self.sent("commit")[0].data)
+        self.endpoint.quirk = lambda method, params: method == "eth_call" and params[0]["data"].startswith(
+            calldata("publishedUntil((uint32,bytes32,bytes32,bytes32))")) and error("not served")
+        self.assert_published(data, url=self.endpoint.url)
+
     def test_short_data_is_calldata_and_long_data_blobs_with_the_rest_ahead(self):
         short, long = self.add(400), self.add(13 * CHUNK + 100)
         self.settle()
@@ -51,22 +56,62 @@ class Osaka(Case):
         self.committed()
         self.stop()
         self.assertEqual(self.blobs("commit"), [1])
-        blocks = (self.l1.block(n, True)
-                  for n in range(self.l1.height(), 0, -1))
-        time, versioned = next((int(block["timestamp"], 16), tx["blobVersionedHashes"][0])
-                               for block in blocks for tx in block["transactions"] if tx["type"] == "0x3")
-        blob = self.l1("anvil_getBlobByHash", versioned)
-        wrong = blob[:-2] + ("00" if blob[-2:] != "00" else "01")
-        self.endpoint.quirk = lambda method, _: method == "anvil_getBlobByHash" and NO_ANVIL_BLOBS
-        for fulu in (True, False):
-            with beacon_api(lambda at: [wrong, blob] if at == time else [], fulu) as beacon:
+        blob = blobs_on(self.l1)[-1]
+        wrong = blob._replace(data=blob.data[:-2] + ("00" if blob.data[-2:] != "00" else "01"))
+        self.endpoint.quirk = without_anvil_blobs
+        for route in Beacon.routes:
+            with Beacon([wrong, blob]) as beacon:
+                beacon.routes = [route]
                 self.assert_published(data, beacon.url, url=self.endpoint.url)
-        with beacon_api(lambda _: [wrong], True) as beacon, Endpoint(self.l1.url) as node:
+        with Beacon([wrong]) as beacon, Endpoint(self.l1.url) as node:
             node.quirk = lambda method, _: {"result": "0x" + data[::-1].hex()}
             failed = self.fetch(beacon.url, node.url, url=self.endpoint.url)
             self.assertIn("no source has chunk 0 of batch 3", failed.stderr)
             node.quirk = lambda method, _: method == "tandem_getChunk" and {"result": "0x" + data.hex()}
             self.assert_published(data, beacon.url, node.url, url=self.endpoint.url)
+
+    def test_a_lost_blob_starts_no_search_and_is_found_once_published_again(self):
+        data = self.add(500)
+        self.settle("--l1.data", "blobs")
+        self.committed()
+        self.stop()
+        self.l1.mine(40)
+        ranges = []
+
+        def watch(method, params):
+            if method == "eth_getLogs" and len(params[0]["topics"]) > 1:  # by a chunk's hash
+                ranges.append(int(params[0]["toBlock"], 16) - int(params[0]["fromBlock"], 16) + 1)
+            return without_anvil_blobs(method, params)
+        self.endpoint.quirk = watch
+        self.assertIn("l1.beacon names no source", self.fetch(url=self.endpoint.url).stderr)
+        self.assertEqual(ranges, [1])
+        self.publish(data)
+        self.l1.mine(40, 1)
+        self.assert_published(data, url=self.endpoint.url)
+        self.assertEqual(ranges, [1, 1, 1])
+
+    def test_a_slow_source_of_blobs_holds_no_round_and_a_failed_one_is_asked_again(self):
+        chain_id, released = 271828, threading.Event()
+        self.addCleanup(released.set)
+        beacon = self.enterContext(Beacon([], quirk=lambda _: released.wait() and (500, {})))
+        self.endpoint.quirk = without_anvil_blobs
+        self.add(400)
+        (self.home / f"data/l1/cursors/{3:020}").unlink()
+        self.settle("--l1.data", "blobs", "--l1.beacon", beacon.url)
+        self.committed()
+        self.prove(3)
+        self.wait("finality", lambda: self.l1.read(CHAIN, "status()")[2] == self.count)
+        missing, = self.l1.read(self.peer("bridge"), "unbacked(uint64)", chain_id)
+        self.send(calldata("payIn(uint64)", chain_id), to=self.peer("bridge"), value=missing)
+        self.wait("a request for the blob", lambda: beacon.asked)
+        self.add(400)
+        self.committed()
+        self.assertEqual(len(beacon.asked), 1)
+        self.assertNotIn("T1427", self.process.text())
+        released.set()
+        self.process.says("T1427.*HTTP status 500")
+        beacon.blobs, beacon.quirk = blobs_on(self.l1), None
+        self.wait("the reward", lambda: self.l1.read(self.peer("rewards"), "burned(uint64)", chain_id) == [3 * GWEI])
 
     def test_a_stale_chunk_is_published_again_and_a_fresh_one_is_not(self):
         data = self.add(2 * CHUNK + 400)

@@ -1,11 +1,13 @@
 /* What a node of L1 says, whatever it is: read or refused, and lists of events that are as long as
- * they claim.
+ * they claim.  The same bytes are also an answer with blobs, and a URL that its service repeats.
  *
  *     input: which reader, then JSON with "result" or "error" */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "common/http/redact.h"
+#include "settlement/client/blobs.h"
 #include "settlement/client/revert.h"
 #include "settlement/client/rpc_internal.h"
 
@@ -32,12 +34,30 @@ static void print_reason(const uint8_t *data, size_t len)
         TD_ASSERT(*at >= ' ' && *at <= '~');
 }
 
+static bool take_none(void *ctx, const uint8_t blob[L1_BLOB_BYTES])
+{
+    (void)ctx, (void)blob;
+    return false;
+}
+
+static void read_as_text(struct td_bytes body)
+{
+    static uint8_t blob[L1_BLOB_BYTES];
+    char text[200] = "", shown[64];
+    TD_ASSERT(!l1_blobs_offer(body, blob, take_none, NULL));
+    memcpy(text, body.ptr, body.len < sizeof text ? body.len : sizeof text - 1u);
+    char *secrets = node_http_secrets(text);
+    (void)node_http_redact(shown, sizeof shown, secrets, text);
+    free(secrets);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct l1_buffer out = {.ptr = NULL};
     if (len == 0)
         return 0;
     print_reason(data, len);
+    read_as_text(td_bytes_of(data + 1, len - 1));
     unsigned which = data[0] % L1_READERS;
     json_t *root = json_loadb((const char *)data + 1, len - 1, 0, NULL);
     const json_t *result = json_object_get(root, "result"), *error = json_object_get(root, "error");
