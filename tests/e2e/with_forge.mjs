@@ -30,7 +30,8 @@ export function withForge(http) {
         copyFileSync(path("Payroll.sol"), join(cwd, "Payroll.sol"));
         await promisify(execFile)(forgePath(), [
           "script", "Payroll.sol:Payroll", "--sig", "run(address,uint256)", PAYEE, String(TRANSFERS), "--root", cwd,
-          "--use", path("../../tools/solc.mjs"), "--offline", "--rpc-url", http, "--private-key", KEYS[2], "--broadcast",
+          "--use", path("../../tools/solc.mjs"), "--offline", "--rpc-url", http, "--private-key", KEYS[2],
+          "--broadcast",
         ], { cwd, timeout: 300000 });
       } finally {
         rmSync(cwd, { recursive: true });
