@@ -85,6 +85,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "calls in one batch request"),
     DURATION(RPC_SYNC_TIMEOUT, "rpc", "sync_timeout", "20s", SECOND / 100, 60 * SECOND,
              "wait of eth_sendRawTransactionSync where the call names none"),
+    /* Time is not checked within a frame, so this alone bounds one. */
+    INTEGER(RPC_GAS_CAP, "rpc", "gas_cap", "50000000", 21000, 1000000000,
+            "most gas of one call, estimate or simulated transaction, whatever a block holds"),
 
     SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
     OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,

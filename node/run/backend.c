@@ -83,6 +83,7 @@ void run_backend(struct run *r)
                                            .status = status,
                                            .validators = validators};
     r->backend.submit_stamped = run_by_arrival(r) ? submit_stamped : NULL;
+    r->backend.gas_cap = (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_GAS_CAP);
     r->backend.sync_timeout_ms =
         (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_SYNC_TIMEOUT) / 1000000u;
 }

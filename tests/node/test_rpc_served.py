@@ -100,8 +100,10 @@ class Served(unittest.TestCase):
         done = run(BINARY, "config", "show", "--rpc.allowed_hosts=https://node:80", "--home", self.home, code=None)
         self.assertIn("without scheme or port", done.stderr)
 
-    def test_the_batch_limit_is_an_option(self):
-        self.start("--rpc.max_batch_calls=1500")
+    def test_the_batch_limit_and_the_gas_cap_are_options(self):
+        self.start("--rpc.max_batch_calls=1500", "--rpc.gas_cap=600000000")
+        gas_left = self.rpc("eth_call", {"to": ADDRESS}, "latest", {ADDRESS: {"code": "0x5a5f5260205ff3"}})
+        self.assertEqual(int(gas_left, 16), 600_000_000 - 21_002)
         self.assertEqual(len(json.loads(over_http(self.ports["rpc.http"], body=[CALL] * 1500)[1])), 1500)
         self.assertIn("more than 1500 calls", over_http(self.ports["rpc.http"], body=[CALL] * 1501)[1])
         genesis = bytes.fromhex(self.rpc.block("0x0")["hash"][2:])
