@@ -55,7 +55,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     BYTES(MEMPOOL_MAX_BYTES, "mempool", "max_bytes", "134217728", MIB, 64 * GIB,
           "bytes of transactions held"),
     INTEGER(MEMPOOL_PER_ACCOUNT, "mempool", "per_account", "64", 1, 65536,
-            "transactions held of one sender"),
+            "transactions of one sender behind a nonce gap; of one with delegated code, all"),
     DURATION(MEMPOOL_IDLE_WAIT, "mempool", "idle_wait", "200ms", 0, SECOND,
              "at block interval 0: how long a leader waits for a transaction"),
     CHOICE(MEMPOOL_ORDERING, "mempool", "ordering", "auto", "auto tip arrival",
