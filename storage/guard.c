@@ -430,6 +430,19 @@ enum td_error store_guard_open(struct store_guard **out, const char *path,
     return open_guard(out, path, identity, false, error);
 }
 
+enum td_error store_guard_inspect(struct store_guard **out, const char *path,
+                                  const struct store_guard_identity *identity,
+                                  struct store_error *error)
+{
+    char log[PATH_MAX];
+    const bool crashed =
+        (size_t)snprintf(log, sizeof log, "%s-wal", path) < sizeof log && access(log, F_OK) == 0;
+    const enum td_error err = store_guard_open(out, path, identity, error);
+    if (err == TD_OK && crashed)
+        sqlite3_db_config((*out)->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    return err;
+}
+
 static bool has_history(const struct store_guard *g, struct td_bytes empty)
 {
     for (uint32_t i = 1; i < STORE_GUARD_SLOTS; i++)

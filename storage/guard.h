@@ -64,6 +64,11 @@ TD_MUST_CHECK enum td_error store_guard_open(struct store_guard **out, const cha
                                              const struct store_guard_identity *identity,
                                              struct store_error *error);
 
+/* The same for reading only: a log that a crash has left stays as it is. */
+TD_MUST_CHECK enum td_error store_guard_inspect(struct store_guard **out, const char *path,
+                                                const struct store_guard_identity *identity,
+                                                struct store_error *error);
+
 /* Make the guard at `path` one of identity->genesis, whichever genesis it has now, provided that it
  * has no history: slot 0 holds exactly `empty` and no other slot was ever put.  One transaction
  * under the lock.  With `dry` nothing is written.  TD_OK also when it has that genesis already.

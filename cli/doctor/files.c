@@ -115,7 +115,7 @@ static void check_guard(struct doctor *d)
     }
     const struct store_guard_identity identity = {d->key.addr, d->genesis->genesis_hash};
     node_home_guard_path(path, &d->cli);
-    const enum td_error e = store_guard_open(&store, path, &identity, &why);
+    const enum td_error e = store_guard_inspect(&store, path, &identity, &why);
     d->running = d->running || (d->signer && e == TD_E_BUSY);
     if (e == TD_OK) {
         const struct td_bytes bytes = store_guard_get(store, 0);

@@ -70,8 +70,7 @@ static void check_chain(struct doctor *d, const char *path, struct store_chain_r
                    "L1 shows it a new era",
                    path);
     else
-        doctor_say(d, "database", DOCTOR_PASS, "%s %s", path,
-                   d->running ? "is in use" : "opens; `tandem db check` reads every row");
+        doctor_say(d, "database", DOCTOR_PASS, "%s %s", path, d->running ? "is in use" : "opens");
     free(genesis);
 }
 

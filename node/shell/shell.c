@@ -657,7 +657,7 @@ static bool check_stores(struct node_shell *s, bool in_use, struct node_shell_er
     const struct node_chain_options chain = chain_options(s);
     struct store_error error;
     if (!in_use && !td_addr_is_zero(&s->self) &&
-        store_guard_open(&s->guard_file, s->o.guard_path, &id, &error) == TD_OK &&
+        store_guard_inspect(&s->guard_file, s->o.guard_path, &id, &error) == TD_OK &&
         !shell_era_guard(s, true, e))
         return false;
     const enum td_error err = node_chain_check(&chain, s->reader, in_use, &error);

@@ -79,7 +79,9 @@ class Doctor(Case):
                 db.execute(statement)
 
     def files(self):
-        return {path: path.read_bytes() for path in (self.folder / "v").rglob("*") if path.is_file()}
+        """Every reader writes SQLite's index of a log."""
+        return {path: b"" if path.name.endswith("-shm") else path.read_bytes()
+                for path in (self.folder / "v").rglob("*") if path.is_file()}
 
     def test_a_database_fails_where_start_refuses_it_and_stays_as_it_is(self):
         self.start("v", self.found_alone(), "--storage.archive=true", blocks=3).stop()
@@ -149,6 +151,11 @@ class Doctor(Case):
         failed = self.failed("--config", "v/tandem.toml", "--node.role=follower", home="f")
         self.assertIn("held by process", failed["port p2p"])
         self.assertIsNone(node.poll())
+        node.kill()
+        node.wait()
+        before = self.files()
+        self.rows(0)
+        self.assertTrue(self.files() == before, "what a crash has left stays as it is")
 
 
 if __name__ == "__main__":
