@@ -176,6 +176,19 @@ static void check_committee(struct doctor *d, struct l1_rpc *rpc)
                named == 0 ? "is empty" : "is too short", node_l1_committee_quorum(&committee));
 }
 
+/* No other validator would refuse what its endpoints say. */
+static void check_sole(struct doctor *d)
+{
+    const struct node_genesis_validator *self = node_genesis_validator(d->genesis, &d->key.addr);
+    const int64_t quorum = node_config_number(&d->cli.config, NODE_OPT_L1_QUORUM);
+    const bool sole = d->genesis->profile == NODE_PROFILE_SINGLE ||
+                      (self != NULL && self->member.stake >= d->genesis->set.quorum);
+    if (sole && (quorum == 1 || node_config_count(&d->cli.config, NODE_OPT_L1_ENDPOINTS) == 1))
+        doctor_say(d, "L1 quorum", DOCTOR_WARN,
+                   "one endpoint alone can make this sole sequencer sign a false deposit, which L1 "
+                   "never takes: name three in l1.endpoints, and leave l1.quorum at 0");
+}
+
 void doctor_check_l1(struct doctor *d)
 {
     struct l1_rpc *rpc = NULL;
@@ -197,7 +210,11 @@ void doctor_check_l1(struct doctor *d)
         doctor_say(
             d, "L1 finality", DOCTOR_WARN,
             "l1.confirmations = \"latest\": a reorg on L1 can undo what this node relied on");
-    if (open_account(d, &account) && answers)
+    if (doctor_has_l1(d) && !d->genesis->development && d->has_key)
+        check_sole(d);
+    if (open_account(d, &account) && answers) {
         check_balance(d, rpc, &account);
+        doctor_check_outbox_l1(d, rpc, &account);
+    }
     l1_rpc_free(rpc);
 }

@@ -212,7 +212,7 @@ static bool read_due(struct node_l1_watch *w)
     w->asked_count = 0;
     pthread_mutex_unlock(&w->mutex);
     const bool moved = look_is_due(w, asked, count) && look(w);
-    watch_committed_step(w);
+    watch_latest_step(w);
     if (w->inputs.contradicted || w->inputs.head.number == 0)
         return false;
     /* Not by `newest`: a lookup may have read the head's origin without counting the inbox. */
@@ -452,7 +452,8 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                       .op_deposit = op_deposit,
                                       .newest_set = watch_era_newest_set,
                                       .era = watch_era_news,
-                                      .committed = watch_committed};
+                                      .committed = watch_committed,
+                                      .latest = watch_latest};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)

@@ -63,7 +63,7 @@ bool watch_era_news(void *ctx, struct node_l1_era_news *out)
     return known;
 }
 
-void watch_committed_step(struct node_l1_watch *w)
+void watch_latest_step(struct node_l1_watch *w)
 {
     struct watch_era *e = &w->era;
     struct node_l1_at at = {.rpc = w->config.rpc};

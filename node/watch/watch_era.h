@@ -25,7 +25,7 @@ struct watch_era {
 
 void watch_era_step(struct node_l1_watch *w);
 /* L1's latest block and the last committed one there, if somebody has asked.  [P-10.9, P-10.10] */
-void watch_committed_step(struct node_l1_watch *w);
+void watch_latest_step(struct node_l1_watch *w);
 
 /* Members of struct node_shell_l1. */
 bool watch_era_newest_set(void *ctx, struct node_l1_newest *known);

@@ -535,3 +535,19 @@ Test(l1_endpoints, a_local_l1_is_followed_within_a_block)
         cr_assert_geq(newest() + 1u, l1_fake_final(&fake), "after %u s", i);
     }
 }
+
+Test(l1_endpoints, the_latest_block_is_read_once_a_minute_unless_it_is_urgent)
+{
+    struct node_l1_latest latest;
+    start(0);
+    run_for(10);
+    l1->latest(l1->ctx, false, &latest);
+    cr_expect_eq(latest.readings, 0, "nobody had asked");
+    for (uint32_t second = 0; second < 190u; second++) {
+        run_for(1);
+        l1->latest(l1->ctx, second >= 150u, &latest);
+        cr_assert(second != 149u || latest.readings == 3);
+    }
+    cr_expect_geq(latest.readings, 12);
+    cr_expect_leq(fake.clock.wall_ms / 1000u - latest.time, 12u + 4u);
+}
