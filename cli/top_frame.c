@@ -164,15 +164,16 @@ static void head(struct frame *f, const json_t *s)
 {
     const json_t *pool = json_object_get(s, "mempool"), *part;
     const char *health = text(s, "health");
+    const bool plain = strcmp(text(s, "mode"), text(s, "role")) == 0; /* a follower */
     char up[24], age[24], sync[48] = "";
     size_t i;
     if (yes(s, "syncing") && number(s, "highest_known") > number(s, "latest"))
         snprintf(sync, sizeof sync, "  catching up to %" PRIu64, number(s, "highest_known"));
     else if (yes(s, "syncing"))
         snprintf(sync, sizeof sync, "  unconfirmed");
-    line(f, BOLD, "%.64s  %s %s  tandem %.20s  chain %" PRIu64 "  up %s", text(s, "name"),
-         text(s, "mode"), text(s, "role"), text(s, "version"), number(s, "chain_id"),
-         span(up, number(s, "uptime_ms")));
+    line(f, BOLD, "%.64s  %s%s%s  tandem %.20s  chain %" PRIu64 "  up %s", text(s, "name"),
+         plain ? "" : text(s, "mode"), plain ? "" : " ", text(s, "role"), text(s, "version"),
+         number(s, "chain_id"), span(up, number(s, "uptime_ms")));
     if (f->report)
         line(f, paint_of(health), "health %.20s", health);
     else

@@ -28,19 +28,20 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
 {
     const uint64_t now = td_clock_wall_ms(&r->clock);
     struct node_ops_settling *to = &r->settling;
-    *to = (struct node_ops_settling){.contract = r->o.genesis->contract,
-                                     .age_ms = now > s->time_ms ? now - s->time_ms : 0,
-                                     .committed = s->last_block.committed,
-                                     .proven = s->proof_block,
-                                     .final_block = s->last_block.finalized,
-                                     .final_state = s->final_state,
-                                     .batch_lag = s->batches.closed - s->batches.committed,
-                                     .proving = s->proves,
-                                     .part = s->part,
-                                     .segments_done = s->segments_done,
-                                     .segments = s->segments,
-                                     .seconds_left =
-                                         s->seconds_left > 0 ? (int64_t)s->seconds_left : -1};
+    /* A report from the future is none: the clock has stepped back since. */
+    *to = (struct node_ops_settling){
+        .contract = r->o.genesis->contract,
+        .age_ms = now > s->time_ms ? now - s->time_ms : s->time_ms - now,
+        .committed = s->last_block.committed,
+        .proven = s->proof_block,
+        .final_block = s->last_block.finalized,
+        .final_state = s->final_state,
+        .batch_lag = s->batches.closed - s->batches.committed,
+        .proving = s->proves,
+        .part = s->part,
+        .segments_done = s->segments_done,
+        .segments = s->segments,
+        .seconds_left = s->seconds_left > 0 ? (int64_t)s->seconds_left : -1};
     snprintf(to->stage, sizeof to->stage, "%s", s->stage);
     snprintf(to->waits, sizeof to->waits, "%s", s->waits);
     snprintf(to->data_fallback, sizeof to->data_fallback, "%s", s->data_fallback);

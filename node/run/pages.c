@@ -194,14 +194,14 @@ static void fill(const struct run *r, struct node_ops_view *v)
 {
     const struct node_shell_status *s = &pages.status;
     node_shell_status(r->shell, &pages.status);
-    uint64_t mono = td_clock_mono_ns(&r->clock), wall = td_clock_wall_ms(&r->clock);
+    uint64_t mono = td_clock_mono_ns(&r->clock);
     *v = (struct node_ops_view){
         .name = r->o.name,
         .role = r->o.key != NULL || r->o.remote != NULL ? "validator" : "follower",
         .version = TD_VERSION,
         .commit = TD_COMMIT,
         .chain_id = r->o.genesis->params.chain_id,
-        .uptime_ns = (wall > r->started_ms ? wall - r->started_ms : 0) * 1000000u,
+        .uptime_ns = mono - r->started_ns,
         .block_interval_ns = r->o.genesis->block_interval_ms * 1000000u,
         .shutting_down = r->stopping,
         .core = s->view,

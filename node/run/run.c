@@ -338,6 +338,7 @@ int node_run(const struct node_run_options *options, FILE *err)
     r->o = *options;
     r->clock = td_clock_system();
     r->started_ms = td_clock_wall_ms(&r->clock);
+    r->started_ns = td_clock_mono_ns(&r->clock);
     claim_descriptors(r);
     r->base = run_loop_new(node_config_number(options->config, NODE_OPT_SEQUENCER_BLOCK_GAP) > 0);
     if (r->base == NULL) {

@@ -24,7 +24,7 @@ struct run {
     const char *rpc_hosts[NODE_OPTION_ITEMS_MAX], *ops_hosts[NODE_OPTION_ITEMS_MAX];
     struct node_shell_follower followers[NODE_OPTION_ITEMS_MAX];
     int signal_seen;
-    uint64_t started_ms;
+    uint64_t started_ms, started_ns; /* by the wall clock and the monotonic one */
     bool stopping, era_over;
     uint64_t era_ns;                  /* when L1 first told its era */
     _Atomic uint64_t safe, finalized; /* heights that L1 has accepted, and for good */

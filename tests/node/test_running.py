@@ -72,7 +72,7 @@ class Running(unittest.TestCase):
         def paused(day_units):
             none = {"committed": 0, "proven": 0, "finalized": 0, "closed": 0}
             (self.home / "data/l1/status.json").write_text(
-                json.dumps({**none, "lastBlock": none, "proving": None, "dayUnits": day_units}))
+                json.dumps({**none, "lastBlock": none, "proving": None, "dayUnits": day_units, "timeMs": 2**50}))
             return b"\ntandem_mempool_paused 1" in fetch(f"http://{self.servers['ops.listen']}/metrics")
 
         self.init({**GENESIS, "l1": {"chainId": 31337, "contract": "0x" + "11" * 20}}, "with-l1")
@@ -81,6 +81,8 @@ class Running(unittest.TestCase):
         until("backpressure", lambda: paused(1))
         until("its end", lambda: not paused(10**12))
         self.assertIn("L1 is too far behind", self.log())
+        parts = {part["component"]: part["reason"] for part in self.status()["affected"]}
+        self.assertIn("has said nothing", parts["settlement"], "a report from the future is not a fresh one")
 
     def test_tools_tell_of_it_and_keep_its_secrets(self):
         self.start("--l1.endpoints=https://me:pass@l1.example/v3/0123456789abcdef0123")
