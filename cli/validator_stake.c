@@ -82,11 +82,31 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
 
 /* ---- calls */
 
+/* --stake names the total, and the registry takes it only if that adds a whole unit. */
+static void advise_stake(char why[400], const struct validator_command *v, const char *unit)
+{
+    char given[NODE_AMOUNT_TEXT_BYTES], least[NODE_AMOUNT_TEXT_BYTES];
+    struct td_wei stake = {{0}}, next;
+    if (v->stake != NULL)
+        (void)node_amount_parse(&stake, v->stake);
+    if (td_wei_mul_u64(&next, &v->stakes.unit, v->own.weight + 1u, 0) != TD_OK)
+        next = v->stakes.unit;
+    node_amount_print(least, &next);
+    if (v->stake != NULL && node_amount_is_bare_dust(&stake, v->stake))
+        snprintf(why, 400,
+                 "--stake %.20s is %.20s wei, and stake counts in units of %s\nFor ether, write "
+                 "--stake %.20sether; the least is --stake %s",
+                 v->stake, v->stake, unit, v->stake, least);
+    else
+        snprintf(why, 400, "%s adds no whole unit of %s\nName a total of at least --stake %s",
+                 node_amount_print(given, &stake), unit, least);
+}
+
 static int refused(struct validator_command *v, const char *name)
 {
-    char why[400], unit[TD_WEI_TEXT_BYTES], owner[TD_ADDR_TEXT_BYTES];
+    char why[400], unit[NODE_AMOUNT_TEXT_BYTES], owner[TD_ADDR_TEXT_BYTES];
     struct node_allowance allowance;
-    td_wei_print(unit, &v->stakes.unit);
+    node_amount_print(unit, &v->stakes.unit);
     td_addr_print(owner, &v->own.owner);
     if (strcmp(name, "AllowanceExceeded") == 0 &&
         node_stakes_allowance(&v->stakes, &allowance) == TD_OK)
@@ -94,11 +114,11 @@ static int refused(struct validator_command *v, const char *name)
     else if (strcmp(name, "Churn") == 0)
         snprintf(
             why, sizeof why,
-            "between two sets at most %" PRIu64 " × %s wei may come, and as much go\n"
+            "between two sets at most %" PRIu64 " × %s may come, and as much go\n"
             "If others used that up, try again in the next epoch; a large stake joins in steps",
             v->stakes.sealed_weight / 3u, unit);
     else if (strcmp(name, "TooLittle") == 0)
-        snprintf(why, sizeof why, "stake counts in units of %s wei\nRaise --stake by one", unit);
+        advise_stake(why, v, unit);
     else if (strcmp(name, "KeyUsed") == 0)
         snprintf(why, sizeof why,
                  "this key was a validator's before, and a key serves once\nJoin with a new one, "

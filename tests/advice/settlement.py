@@ -321,7 +321,7 @@ class Governing(OnL1):
     @follows("not registered: tandem validator join", "Name that account's key: --sender FILE",
              'It needs node.role = "validator"', "Validators join it with",
              "`tandem validator info` says what it waits for",
-             "so it needs `tandem validator join` after")
+             "so it needs `tandem validator join` after", "Name a total of at least", "For ether, write --stake")
     def test_joining(self):
         net = self.network()
         net.up("--prover", "off", "--spare", 1, waits=True)
@@ -333,7 +333,10 @@ class Governing(OnL1):
         join = self.quote(self.sees("not registered", "tandem validator info"), "tandem validator join",
                           AMOUNT="1ether")
         self.type(join + " --node.role=follower", None)
-        self.type(f"{join} --sender {owner}")
+        said = self.type(f"tandem validator join --stake 0.5ether --sender {owner}", 1)
+        self.quote(said, "at least --stake 1ether")
+        said = self.type(f"tandem validator join --stake 1 --sender {owner}", 1)
+        self.type(f"tandem validator join {self.quote(said, '--stake 1ether')} --sender {owner}")
         self.type("tandem validator exit " + self.quote(self.type("tandem validator exit", 1), "--sender FILE",
                                                         FILE=owner))
 
