@@ -4,6 +4,7 @@
 
 #include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
+#include "home/argument.h"
 #include "settlement/client/inspect.h"
 
 #define NAME "transfer"
@@ -51,8 +52,10 @@ static bool read_options(struct l1_session *s, struct transfer *t)
     if (t->destination == s->chain_id)
         return session_fail(s, NODE_EXIT_USAGE, "--chain: %" PRIu64 " is the source itself",
                             t->destination);
-    if (o->valid_for != NULL && !node_cli_number(&t->lifetime_s, o->valid_for, 1, LIFETIME_MAX_S))
-        return session_fail(s, NODE_EXIT_USAGE, "--valid-for: 1 to %" PRIu64 " seconds",
+    if (o->valid_for != NULL &&
+        !node_cli_duration(&t->lifetime_s, o->valid_for, NODE_CLI_SECOND_NS, 1, LIFETIME_MAX_S))
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "--valid-for: 1 to %" PRIu64 " seconds, or a time such as 7d",
                             LIFETIME_MAX_S);
     if (!read_message(s, t) || !session_address_option(s, "--to", o->to, &t->to))
         return false;

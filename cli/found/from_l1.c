@@ -11,6 +11,7 @@
 #include "base/core/hex.h"
 #include "base/host/clock.h"
 #include "base/host/file.h"
+#include "base/host/list.h"
 #include "cli/found/init.h"
 #include "common/exit_codes.h"
 #include "l1/deploy/genesis_file.h"
@@ -27,7 +28,7 @@ struct context {
     struct node_genesis genesis;
     bool has_genesis;
     uint64_t batches;
-    char *node_list; /* --from, cut at its commas */
+    char *node_list; /* the items of --from, each with a terminator */
     const char *nodes[L1_ENDPOINTS_MAX];
     uint32_t node_count;
     char database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
@@ -38,7 +39,7 @@ struct context {
 static int read_flags(struct context *c)
 {
     const struct node_from_l1 *f = c->flags;
-    char *rest = NULL;
+    const char *rest = f->nodes;
     if (f->contract != NULL &&
         td_addr_parse(&c->contract, f->contract, strlen(f->contract)) != TD_OK)
         return FAIL(c, NODE_EXIT_USAGE, "--contract: \"%.60s\" is no address", f->contract);
@@ -46,14 +47,17 @@ static int read_flags(struct context *c)
         return FAIL(c, NODE_EXIT_USAGE, "--batches: \"%.40s\" is no whole number", f->batches);
     if (f->snapshot != NULL)
         c->nodes[c->node_count++] = f->snapshot;
-    c->node_list = strdup(f->nodes != NULL ? f->nodes : "");
-    if (c->node_list == NULL)
+    const size_t size = (rest != NULL ? strlen(rest) : 0) + 1u;
+    char *url = c->node_list = malloc(size);
+    if (url == NULL)
         return FAIL(c, NODE_EXIT_INTERNAL, "out of memory");
-    for (char *url = strtok_r(c->node_list, ",", &rest); url != NULL;
-         url = strtok_r(NULL, ",", &rest)) {
+    while (td_list_next(url, size - (size_t)(url - c->node_list), &rest, TD_LIST_TEXTS)) {
+        if (url[0] == '\0')
+            continue;
         if (c->node_count == L1_ENDPOINTS_MAX)
             return FAIL(c, NODE_EXIT_USAGE, "--from: at most %u nodes", L1_ENDPOINTS_MAX);
         c->nodes[c->node_count++] = url;
+        url += strlen(url) + 1u;
     }
     return NODE_EXIT_OK;
 }

@@ -125,7 +125,7 @@ Test(committee, lists_are_sorted_and_checked)
 #define A "0x00000000000000000000000000000000000000aa"
 #define B "0x1000000000000000000000000000000000000000"
     static const char *const WRONG[] = {"",
-                                        A ",",
+                                        A ",," B,
                                         "," A,
                                         A "," A,
                                         A ","
@@ -134,7 +134,7 @@ Test(committee, lists_are_sorted_and_checked)
     char many[17 * TD_ADDR_TEXT_BYTES], why[NODE_L1_COMMITTEE_WHY_BYTES];
     struct node_l1_committee c;
     size_t len = 0;
-    cr_assert_null(node_l1_committee_parse(&c, B "," A, why));
+    cr_assert_null(node_l1_committee_parse(&c, B ", " A ",\n", why));
     cr_expect(c.count == 2 && c.members[0].b[19] == 0xaa && node_l1_committee_quorum(&c) == 2);
     for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++)
         cr_expect_not_null(node_l1_committee_parse(&c, WRONG[i], why), "%s", WRONG[i]);

@@ -310,7 +310,7 @@ class NewChain(Case):
         self.start_l1()
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
         self.assertIn("development chains only", self.deploy("--council", "development", code=64))
-        said = self.deploy("--governor", STRANGER, "--council", ",".join(f"0x{i + 256:040x}" for i in range(12)))
+        said = self.deploy("--governor", STRANGER, "--council", "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)
         self.expect(self.verify("--governor", STRANGER))
         self.assertEqual(self.read(self.at["timelock"], "getMinDelay()"), 21 * 86400)
