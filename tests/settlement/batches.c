@@ -244,9 +244,10 @@ static void print_standing(const char *url)
              l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK &&
              node_l1_standing_read(&at, &genesis.contract, &s) == TD_OK,
          "no standing");
-    printf("{\"closed\":%d,\"frozen\":%d,\"backed\":%d,\"complete\":%d,\"upgrades\":%u}\n",
+    printf("{\"closed\":%d,\"frozen\":%d,\"backed\":%d,\"complete\":%d,\"upgrades\":%u,\"call\":\"%"
+           ".*s\"}\n",
            s.era_closed, s.fault_frozen, td_wei_is_zero(&s.backing_owed), s.upgrades_complete,
-           s.upgrade_count);
+           s.upgrade_count, (int)strcspn(s.upgrades[0].calls, "\n"), s.upgrades[0].calls);
     l1_rpc_free(at.rpc);
 }
 

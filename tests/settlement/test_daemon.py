@@ -215,14 +215,15 @@ class Osaka(Case):
             return self.l1.read(timelock, f"hashOperation({types})", 1, 0, 5 * 32, 0, salt, 0)[0]
 
         timelock = self.peer("governor")
-        self.assertEqual(standing(), {"closed": 0, "frozen": 0, "backed": 0, "complete": 1, "upgrades": 0})
+        self.assertEqual(standing(), {"closed": 0, "frozen": 0, "backed": 0, "complete": 1, "upgrades": 0, "call": ""})
         schedule(1)
         self.l1("anvil_mine", hex(70))
         schedule(2)
         self.send(calldata("cancel(bytes32)", schedule(3)), DEPLOYER, timelock)
         self.send(calldata("closeEra()"), timelock)
         self.send(calldata("faultFreeze()"), self.peer("council"))
-        self.assertEqual(standing(), {"closed": 1, "frozen": 1, "backed": 0, "complete": 1, "upgrades": 2})
+        self.assertEqual(standing(), {"closed": 1, "frozen": 1, "backed": 0, "complete": 1, "upgrades": 2,
+                                      "call": f"0x{1:040} send 0wei, and call no function"})
 
     def test_rewards_get_the_cursor_of_a_finalized_proof_once_the_chain_is_backed(self):
         chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
