@@ -318,6 +318,10 @@ l1-daemon: programs ## settle on anvil, with one proof (10 minutes); ARGS names 
 	@ninja -C $(BUILD) -j $(JOBS) tests/settlement/l1_batches
 	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches $(ARGS)
 
+old-blobs: programs ## rebuild a chain older than 18 days from an archive of blobs (1 minute)
+	@tools/npm.sh old-blobs . && tools/npm.sh old-blobs tests/e2e
+	@python3 tests/testnet/old_blobs.py $(BUILD)/tandem
+
 validators: build ## validators join, leave and are slashed (8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
 	@python3 tests/testnet/validators.py $(BUILD)/tandem

@@ -48,3 +48,6 @@ void doctor_check_outbox_l1(struct doctor *d, struct l1_rpc *rpc, const struct t
 void doctor_check_machine(struct doctor *d);
 void doctor_check_network(struct doctor *d);
 void doctor_check_l1(struct doctor *d);
+struct l1_rpc;
+/* `rpc`: NULL if L1 does not answer. */
+void doctor_check_blobs(struct doctor *d, struct l1_rpc *rpc);

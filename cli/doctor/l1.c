@@ -202,6 +202,7 @@ void doctor_check_l1(struct doctor *d)
         answers = check_quorum(d, rpc);
         check_endpoints(d, rpc);
     }
+    doctor_check_blobs(d, answers ? rpc : NULL);
     if (answers && doctor_has_l1(d))
         check_contracts(d, rpc);
     if (answers && doctor_has_l1(d) && d->validator)

@@ -94,7 +94,7 @@ class Secrets(Case):
                 ["settle", "--home", "v"],
                 ["relay", self.url, self.url + "2", "--l1", self.url, "--sender", key, "--listen", ops])]
         daemons[2].says(r"\*\*\*")
-        until("the node's trouble", lambda: "T1404" in (home / "log").read_text())
+        until("the node's trouble", lambda: "HTTP status" in page(f"http://{servers['ops.listen']}/status")[1])
         until("settle's trouble", lambda: "***" in (home / "data/l1/status.json").read_text(), ignore=OSError)
         for words in (["doctor"], ["prover", "list", f"--prover.queue={self.queue}"]):
             self.clean(*words, "--home", "v", says="***")
