@@ -7,6 +7,7 @@
 #include "chain/genesis/reserved.h"
 #include "executor/precompiles.h"
 #include "executor/system.h"
+#include "settlement/bindings.h"
 
 #define WORD 32u
 #define PADDING (WORD - TD_ADDR_BYTES)
@@ -268,10 +269,10 @@ bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *c
            is_on_wrong_layer(out, chain, to);
 }
 
-static bool is_event(const struct exec_log *log, const char *signature)
+static bool is_event(const struct exec_log *log, const struct l1_abi_entry *event)
 {
     struct td_hash topic;
-    td_keccak256(&topic, signature, strlen(signature));
+    td_keccak256(&topic, event->signature, strlen(event->signature));
     return td_hash_eq(&topic, &log->topic[0]);
 }
 
@@ -282,14 +283,14 @@ bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain
     if (log->topic_count < 3u)
         return false;
     memcpy(to.b, log->topic[2].b + PADDING, TD_ADDR_BYTES);
-    if (is_event(log, "Transfer(address,address,uint256)"))
+    if (is_event(log, &ABI_ERC20_TRANSFER_EVENT))
         return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
     if (td_addr_eq(&log->addr, &EXEC_BRIDGE_ADDRESS)) /* its only event is Withdrawal */
         return td_addr_is_zero(&chain->contract) && !chain->development
                    ? lost(out, &log->addr, "a way out to L1, and this chain has no L1", NO_L1)
                    : node_loss_on_l1(out, chain, &to);
     if (!is(&log->addr, &chain->l1.l2_bridge) || log->topic_count < 4u ||
-        !is_event(log, "TokenWithdrawal(address,address,address,uint256)"))
+        !is_event(log, &ABI_L2_BRIDGE_TOKEN_WITHDRAWAL_EVENT))
         return false;
     memcpy(to.b, log->topic[3].b + PADDING, TD_ADDR_BYTES);
     return node_loss_on_l1(out, chain, &to);
