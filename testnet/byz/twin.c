@@ -147,7 +147,11 @@ int byz_twin_run(int argc, char **argv)
         fprintf(stderr, "tandem-byz: %s: %s\n", twin, strerror(errno));
         return NODE_EXIT_CANT_CREATE;
     }
-    const pid_t pid[2] = {start(argc, argv), start(8, other)};
+    /* Peers refuse the older address record once they have the newer one, so the node connects
+     * first. */
+    const pid_t node = start(argc, argv);
+    sleep(2);
+    const pid_t pid[2] = {node, start(8, other)};
     if (pid[0] < 0 || pid[1] < 0)
         fprintf(stderr, "tandem-byz: the system refuses processes\n");
     return supervise(pid);
