@@ -5,6 +5,6 @@ l1_calls_lib = static_library('l1_calls',
   include_directories: root, dependencies: l1_calls_deps)
 l1_calls = declare_dependency(link_with: l1_calls_lib, dependencies: l1_calls_deps)
 
-# Apart, because JSON-RPC uses it without a client of L1.
-l1_loss = declare_dependency(dependencies: chain_genesis,
-  link_with: static_library('l1_loss', 'loss.c', include_directories: root, dependencies: chain_genesis))
+# Apart, because JSON-RPC needs nothing else of this folder.
+l1_loss = declare_dependency(dependencies: [chain_genesis, l1],
+  link_with: static_library('l1_loss', 'loss.c', include_directories: root, dependencies: [chain_genesis, l1]))
