@@ -265,11 +265,12 @@ static bool need_chain(struct l1_session *s)
     if (!session_try_call(s, s->l1, L1_LATEST, &s->chain, abi_chain_epochs(&epochs), &answered))
         return false;
     td_addr_print(address, &s->chain);
-    return answered ||
+    /* Starting the chain opens its first epoch; until then the contract refuses every request. */
+    return (answered && epochs > 0) ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
-                        "the chain is not on L1 yet: its contract is not at %s\nWait until its "
+                        "the chain is not on L1 yet: its contract %s at %s\nWait until its "
                         "deployment has ended, or check the address and the endpoint",
-                        address);
+                        answered ? "is not started" : "is not", address);
 }
 
 static bool open_chain(struct l1_session *s)
