@@ -1,27 +1,34 @@
 #!/usr/bin/env python3
-"""The operator's manual tells the truth: every command in it exists with the flags it is given.
-Usage: test_operations.py TANDEM"""
+"""The operator's manual and the programs' messages tell the truth: every command, flag, option, value and page that
+they name exists and is accepted, and `make advice` has a case for every remedy.  Usage: test_operations.py TANDEM"""
+import functools
 import re
 import sys
 import tomllib
-import unittest
 
+from tests.advice import follow, hints
+from tests.cli.common import BINARY, Case
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
 from tests.lib.process import run
 
-BINARY = sys.argv.pop()
 PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
          *("docs/operate/" + name for name in re.findall(r"\]\(([\w./-]+\.md)\)", (ROOT / "docs/operate/operations.md").read_text()))]
 # `tandem …` between back ticks or alone on a line of a code block.
 COMMAND = re.compile(r"(?:^ *(?:\$ )?|`|tandem )(?:build/)?(?<!-u )tandem ([a-z][^`\n#]*)", re.M)
 FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
+# Words that follow "tandem" in a sentence or a key's seed.
+NO_COMMANDS = {"development", "software", "load", "needs"}
+GENESIS_FIELDS = {"l1.deployer", "l1.factory"}
+GETH_OPTIONS = {"rpc.txfeecap"}
 
 
+@functools.cache
 def tandem(*arguments):
     return run(BINARY, *arguments, code=None, timeout=30)
 
 
+@functools.cache
 def defaults():
     told = tomllib.loads(tandem("config", "defaults").stdout)
     return {f"{section}.{key}": value for section, table in told.items() for key, value in table.items()}
@@ -34,7 +41,21 @@ def commands():
     return found
 
 
-class Operations(unittest.TestCase):
+def named(pattern):
+    """(file, match) in the programs' messages, and in the two pages to which those lead."""
+    texts = [*((message.file, message.text) for message in hints.messages()),
+             ("codes.md", " ".join((ROOT / "docs/reference/codes.md").read_text().split())),
+             *(("troubleshooting.md", text) for text in hints.remedies().values())]
+    return [(file, match) for file, text in texts for match in pattern.finditer(text)]
+
+
+def subcommands(command):
+    """None if it has none."""
+    usage = tandem(command, "--help").stdout
+    return set(re.findall(r"[a-z][a-z0-9-]*", usage)) if re.match(rf"usage: tandem {command} ([a-z]|COMMAND)", usage) else None
+
+
+class Operations(Case):
     def test_commands_and_their_flags_exist(self):
         told = commands()
         self.assertGreater(len(told), 30)
@@ -52,6 +73,62 @@ class Operations(unittest.TestCase):
                         continue
                     known = flag.lstrip("-") in defaults() if "." in flag else flag in usage.stdout
                     self.assertTrue(known, f"{flag} is not in the help")
+
+    def test_commands_that_messages_name_take_their_flags(self):
+        known, tried = set(re.findall(r"^  (\w+)  ", tandem("help").stdout, re.M)), set()
+        for file, match in named(hints.COMMAND):
+            command, *rest = match[1].split()
+            if command in NO_COMMANDS or "|" in match[1]:  # or a usage line
+                continue
+            with self.subTest(file=file, line=match[0]):
+                self.assertIn(command, known)
+                words = [command]
+                if subcommands(command) and rest and rest[0][0].islower():
+                    self.assertIn(rest[0], subcommands(command))
+                    words.append(rest[0])
+                for flag in set(hints.FLAG.findall(match[1])) - {"--help"}:
+                    if "." not in flag and (*words, flag) not in tried:
+                        tried.add((*words, flag))
+                        self.assertNotRegex(self.assertExit(64, *words, flag, "--x", "--x").stderr.splitlines()[0],
+                                            rf"unknown .*{flag}\b")
+        self.assertGreater(len(tried), 40)
+
+    def test_flags_that_hints_name_exist(self):
+        """Of one of the commands: a hint does not say which one has failed."""
+        usages = " ".join(message.text for message in hints.messages() if not hints.advice_of(message))
+        for message in hints.hints():
+            for flag in hints.FLAG.findall(message.text):
+                with self.subTest(file=message.file, flag=flag):
+                    self.assertTrue(flag[2:] in defaults() if "." in flag else re.search(rf"{flag}(?![\w-])", usages))
+
+    def test_options_that_messages_name_take_their_values(self):
+        found = named(hints.OPTION)
+        self.assertGreater(len(found), 150)
+        for file, match in found:
+            option, value = f"{match[1] or match[2]}.{match[3]}", (match[4] or "").strip('"')
+            with self.subTest(file=file, option=match[0]):
+                self.assertTrue(option in defaults() or option in GENESIS_FIELDS | GETH_OPTIONS)
+                if value and hints.VALUE not in value:
+                    self.assertExit(0, "config", "show", f"--{option}={value}")
+
+    def test_pages_that_messages_name_exist(self):
+        found = named(hints.PAGE)
+        self.assertGreater(len(found), 15)
+        for file, match in found:
+            with self.subTest(file=file, page=match[0]):
+                headings = re.findall(r"^#+ (.*?)(?: \(exit \d+\))?$", (ROOT / match[1]).read_text(), re.M)
+                self.assertIn(match[2], [None, *headings])
+
+    def test_make_targets_that_messages_name_exist(self):
+        targets = re.findall(r"^([a-z0-9-]+):", (ROOT / "Makefile").read_text(), re.M)
+        found = named(re.compile(r"(?:`|: )make ((?:[a-z-]+ ?){1,2})(?=[`,\n]|$)"))
+        self.assertGreater(len(found), 3)
+        for file, match in found:
+            if match[1] != "room":
+                self.assertEqual(set(match[1].split()) - set(targets), set(), file)
+
+    def test_every_remedy_has_a_case(self):
+        self.assertEqual(set(hints.remedies()) ^ follow.remedies_with_cases(), set(), "see tests/advice/follow.py")
 
 
 if __name__ == "__main__":

@@ -295,6 +295,7 @@ enum spoil {
     PASSIVE,
     TWO_GONE,
     TWO_GONE_OLD,
+    CUT_OFF,
     ONE_GONE,
     ALONE,
     UNEQUAL,
@@ -330,21 +331,22 @@ static void spoil_chain(enum spoil what)
     if (what == UNCONFIRMED)
         v->sync = NODE_SYNC_UNCONFIRMED;
     v->core.syncing = what == LIED_TO;
-    if (what == OLD || what == TWO_GONE_OLD)
+    if (what == OLD || what == TWO_GONE_OLD || what == CUT_OFF)
         v->head_age_ns = 12000 * MS;
     if (what == LATE)
         v->head_age_ns = 4000 * MS;
     if (what == PASSIVE)
         v->core.mode = BFT_MODE_PASSIVE;
-    if (what == ONE_GONE || what == TWO_GONE || what == TWO_GONE_OLD || what == UNEQUAL)
+    if (what == ONE_GONE || what == TWO_GONE || what == TWO_GONE_OLD || what == CUT_OFF ||
+        what == UNEQUAL)
         fixture.validators[3].online = false;
-    if (what == TWO_GONE || what == TWO_GONE_OLD)
+    if (what == TWO_GONE || what == TWO_GONE_OLD || what == CUT_OFF)
         fixture.validators[2].online = false;
     if (what == UNEQUAL) {
         fixture.validators[3].stake = 70;
         v->quorum_stake = 67;
     }
-    if (what == ALONE)
+    if (what == ALONE || what == CUT_OFF)
         v->peer_count = 0;
 }
 
@@ -409,6 +411,8 @@ static const struct {
     {TWO_GONE, 503, NODE_COMPONENT_NETWORK, NODE_NOT_READY, "2 of 4 online, need 3", NULL},
     {TWO_GONE_OLD, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
      "no block for 12 s: 2 of 4 online, need 3", "2 of 4 online, need 3"},
+    {CUT_OFF, 503, NODE_COMPONENT_NETWORK, NODE_NOT_READY, "2 of 4 online, need 3",
+     "2 of 4 online, need 3; this node has no peers"},
     {ONE_GONE, 200, NODE_COMPONENT_NETWORK, NODE_AFFECTED,
      "3 of 4 online: one more loss stops blocks", NULL},
     {ALONE, 503, NODE_COMPONENT_NETWORK, NODE_NOT_READY, "no peers", NULL},
