@@ -212,7 +212,7 @@ validium: programs ## a committee's faults, the TEE factor and an escape from on
 	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
 	@python3 tests/testnet/validium.py $(BUILD)/tandem $(BUILD)/validium
 
-advice: deps build ## the troubleshooting page and the errors' hints, followed to a working node (20 minutes)
+advice: deps build ## the troubleshooting page and the errors' hints, followed to a working node (15 minutes)
 	@tools/npm.sh advice . && tools/npm.sh advice tests/e2e
 	@python3 tests/advice/follow.py $(ARGS) $(BUILD)/tandem
 
@@ -298,7 +298,7 @@ jitter: deps ## SUITES of tests, ROUNDS times, with syncs and threads delayed at
 fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions each
 	@CC=clang tools/configure.sh build-fuzz -Dbuildtype=debugoptimized -Dfuzz=true \
 		-Db_sanitize=address,undefined -Db_lundef=false -Dvectors=$(VECTORS)
-	@ninja -C build-fuzz -j $(JOBS)
+	@ninja -C build-fuzz -t targets all | sed -nE 's|^(tests/fuzz/\w+/fuzz_\w+): .*|\1|p' | xargs ninja -C build-fuzz -j $(JOBS)
 	@tools/fuzz.sh build-fuzz $(FUZZ_RUNS)
 
 ##@ Test settlement
