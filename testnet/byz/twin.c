@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/host/secret.h"
@@ -147,11 +148,11 @@ int byz_twin_run(int argc, char **argv)
         fprintf(stderr, "tandem-byz: %s: %s\n", twin, strerror(errno));
         return NODE_EXIT_CANT_CREATE;
     }
-    /* Peers refuse the older address record once they have the newer one, so the node connects
-     * first. */
-    const pid_t node = start(argc, argv);
-    sleep(2);
-    const pid_t pid[2] = {node, start(8, other)};
+    /* Peers refuse the older address record once they have the newer one.  The twin, which nobody
+     * dials, needs only its first connections, so it takes the older. */
+    const pid_t first = start(8, other);
+    nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
+    const pid_t pid[2] = {start(argc, argv), first};
     if (pid[0] < 0 || pid[1] < 0)
         fprintf(stderr, "tandem-byz: the system refuses processes\n");
     return supervise(pid);
