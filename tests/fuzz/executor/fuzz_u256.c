@@ -41,6 +41,7 @@ static order *const FAST_ORDER[] = {exec_u256_cmp, exec_u256_scmp};
 #define exec_u256_mulmod portable_mulmod
 #define exec_u256_exp portable_exp
 #define exec_u256_byte_length portable_byte_length
+#define exec_u256_leading_zeros portable_leading_zeros
 #define exec_u256_sign_extend portable_sign_extend
 #define exec_u256_shl portable_shl
 #define exec_u256_shr portable_shr
@@ -55,6 +56,7 @@ binary portable_mul, portable_div, portable_mod, portable_sdiv, portable_smod, p
 ternary portable_addmod, portable_mulmod;
 shifting portable_shl, portable_shr, portable_sar;
 uint32_t portable_byte_length(const struct exec_u256 *a);
+uint32_t portable_leading_zeros(const struct exec_u256 *a);
 void portable_from_be(struct exec_u256 *out, const uint8_t *bytes, size_t len);
 void portable_to_be(uint8_t out[32], const struct exec_u256 *a);
 

@@ -14,6 +14,7 @@
 enum exec_modexp_result portable_modexp(struct td_arena *arena, struct td_bytes input,
                                         struct td_bytes *out);
 uint64_t portable_modexp_gas(struct td_bytes input);
+uint64_t portable_modexp_gas_osaka(struct td_bytes input);
 enum exec_bn254_result portable_bn254_add(uint8_t out[64], const uint8_t in[128]);
 enum exec_bn254_result portable_bn254_mul(uint8_t out[64], const uint8_t in[96]);
 enum exec_bn254_result portable_bn254_pairing(bool *one, const uint8_t *in, size_t pairs);
@@ -30,6 +31,7 @@ static inline void run_modexp(struct td_bytes input, struct td_bytes *out)
     td_arena_init(&arena[0], memory[0], sizeof memory[0]);
     td_arena_init(&arena[1], memory[1], sizeof memory[1]);
     TD_ASSERT(portable_modexp_gas(input) == exec_modexp_gas(input));
+    TD_ASSERT(portable_modexp_gas_osaka(input) == exec_modexp_gas_osaka(input));
     enum exec_modexp_result result = exec_modexp(&arena[0], input, out);
     TD_ASSERT(portable_modexp(&arena[1], input, &other) == result);
     TD_ASSERT(td_bytes_eq(*out, other));
