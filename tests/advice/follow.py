@@ -2,18 +2,22 @@
 """Provokes faults, and follows docs/operate/troubleshooting.md and the programs' hints word for word to a working node.
 
 A case says with @follows what it is for. Every remedy of the manual needs one. A hint that names a command or a
-setting needs one too, or its line in unfollowed.txt, which --update writes.
+setting needs one too, or its line in unfollowed.txt, which --update writes. A line may end in ` ## ` and why
+the hint cannot be followed here, which --update keeps.
 Usage: follow.py [--update | PART OF A CASE'S NAME…] TANDEM"""
+import importlib
 import pathlib
 import sys
 import unittest
 
-from tests.advice import consensus, hints, home, settlement
+from tests.advice import hints
 from tests.advice.shell import TYPED, Operator
 from tests.lib.counted import run_counted
 
 UNFOLLOWED = pathlib.Path(__file__).with_name("unfollowed.txt")
-CLASSES = [value for module in (home, consensus, settlement) for value in vars(module).values()
+MODULES = [importlib.import_module(f"tests.advice.{path.stem}") for path in sorted(UNFOLLOWED.parent.glob("*.py"))
+           if path.stem != "follow"]
+CLASSES = [value for module in MODULES for value in vars(module).values()
            if isinstance(value, type) and issubclass(value, Operator) and value.__module__ == module.__name__]
 CASES = [case for cls in CLASSES for case in vars(cls).values() if hasattr(case, "fragments")]
 
@@ -28,12 +32,17 @@ def unfollowed() -> list[str]:
                   if not any(fragment.rstrip("…") in hint.text for fragment in fragments))
 
 
+def listed() -> dict[str, str]:
+    """The lines of unfollowed.txt, by their hints."""
+    return {line.split(" ## ")[0]: line for line in UNFOLLOWED.read_text().splitlines()}
+
+
 class Completeness(unittest.TestCase):
     maxDiff = None
 
     def test_each_hint_is_followed_or_listed(self):
         print(f"\n{len(hints.hints()) - len(unfollowed())} of {len(hints.hints())} hints have a case", file=sys.stderr)
-        self.assertEqual(set(unfollowed()), set(UNFOLLOWED.read_text().splitlines()), "add a case, or run --update")
+        self.assertEqual(set(unfollowed()), set(listed()), "add a case, or run --update")
 
     def test_each_command_of_the_manual_was_typed(self):
         headings = [name for name in hints.remedies() if f"\n## {name}\n" in hints.TROUBLESHOOTING.read_text()]
@@ -47,6 +56,7 @@ def load_tests(loader, *_):
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--update"]:
-        UNFOLLOWED.write_text("".join(line + "\n" for line in unfollowed()))
+        lines = listed()
+        UNFOLLOWED.write_text("".join(lines.get(hint, hint) + "\n" for hint in unfollowed()))
     else:
         sys.exit(run_counted(__name__))

@@ -50,11 +50,15 @@ class Operator(Case):
         """What it prints; for a daemon that is to run, its process."""
         TYPED.add(line)
         if code == 0 and DAEMON.match(line):
-            self.daemons.append(self.enterContext(Process("bash", "-c", "exec " + line, cwd=self.folder, env=self.env)))
-            self.addCleanup(self.daemons[-1].stop)
-            return self.daemons[-1]
+            return self.spawn("exec " + line)
         self.said.append(run("bash", "-ec", line, code=code, cwd=self.folder, env=self.env, timeout=PATIENCE_S).text())
         return self.said[-1]
+
+    def spawn(self, line):
+        """A daemon, which the line must `exec`."""
+        self.daemons.append(self.enterContext(Process("bash", "-ec", line, cwd=self.folder, env=self.env)))
+        self.addCleanup(self.daemons[-1].stop)
+        return self.daemons[-1]
 
     def type_block(self, heading, index=0, page="troubleshooting.md"):
         """Returns the result of its last line."""
