@@ -169,7 +169,7 @@ static int check_funds(struct deploying *d)
     for (uint32_t i = 0; i < d->plan->count; i++)
         done[i] = look_up(d, i, &is) && is.stage >= L1_STAGE_SENT;
     return node_l1_check_funds(d->c, l1_sender_account(d->txmgr.sender), d->plan, done,
-                               (struct node_l1_work){.gas = 0});
+                               (struct node_l1_work){.gas = 0}, L1_STALL_S);
 }
 
 static int send_all(struct deploying *d)

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
 #include "l1/session/funds.h"
+#include "l1/session/waiting.h"
 
 #define CALL_GAS 21000u
 #define DATA_BYTE_GAS 16u
@@ -137,12 +139,20 @@ static enum td_error read_l1(struct quote *q)
     return err == TD_OK ? read_gas_prices(q) : err;
 }
 
+static void apply_price(struct quote *q)
+{
+    /* A pool wants the gas limit of a step at twice the price, and returns what is not used. */
+    const uint64_t advance = 2u * l1_gas_limit(q->most_gas) - q->most_gas;
+    const struct l1_fees price = {.cap = q->price};
+    q->fees = l1_tx_cost(&(struct td_wei){{0}}, q->total_gas, 0, &price);
+    q->needed = l1_tx_cost(&q->value, q->total_gas + advance, 0, &price);
+}
+
 /* Without `estimates` every step is computed, and L1 is not asked. */
 static enum td_error add_up(struct quote *q, bool estimates)
 {
-    const struct td_wei none = {{0}};
     enum td_error err = TD_OK;
-    q->value = none;
+    q->value = (struct td_wei){{0}};
     q->most_gas = 0;
     q->total_gas = q->further.gas + q->further.slots * q->slot_gas;
     for (uint32_t i = (uint32_t)q->nonce; i < q->plan->count && err == TD_OK; i++) {
@@ -154,11 +164,7 @@ static enum td_error add_up(struct quote *q, bool estimates)
         if (err == TD_OK)
             err = td_wei_add(&q->value, &q->value, &q->plan->steps[i].call.value);
     }
-    /* A pool wants the gas limit of a step at twice the price, and returns what is not used. */
-    const uint64_t advance = 2u * l1_gas_limit(q->most_gas) - q->most_gas;
-    const struct l1_fees price = {.cap = q->price};
-    q->fees = l1_tx_cost(&none, q->total_gas, 0, &price);
-    q->needed = l1_tx_cost(&q->value, q->total_gas + advance, 0, &price);
+    apply_price(q);
     return err;
 }
 
@@ -179,16 +185,47 @@ static enum td_error weigh(struct quote *q)
     return err != TD_OK || td_wei_cmp(&q->balance, &ample) >= 0 ? err : add_up(q, true);
 }
 
+__attribute__((format(printf, 3, 4))) static void wait_for(struct l1_waiting *w, FILE *err,
+                                                           const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    (void)l1_wait(w, err, 0, format, args);
+    va_end(args);
+}
+
+/* The sum is named anew when the balance changes, and not with every block's price. */
+static void await_funds(struct quote *q, uint64_t patience_s)
+{
+    char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
+    const uint64_t until = l1_now_s() + patience_s;
+    struct l1_waiting waiting = {.since_s = 0};
+    struct td_wei named = q->balance;
+    while (!q->foreign && is_short(q) && l1_now_s() < until) {
+        if (waiting.since_s == 0 || td_wei_cmp(&named, &q->balance) != 0) {
+            named = q->balance;
+            l1_shortfall_text(shortfall, &q->account, q->balance, q->needed);
+            l1_top_up_text(amount, q->balance, q->needed, q->fees);
+        }
+        wait_for(&waiting, q->d->err, "ether, before anything is sent: %s. Send it %s on L1",
+                 shortfall, amount);
+        if (read_account(q) == TD_OK)
+            apply_price(q);
+    }
+}
+
 int node_l1_check_funds(const struct node_l1_deployment *d, const struct td_addr *account,
                         const struct node_l1_plan *plan, const bool done[NODE_L1_STEPS_MAX],
-                        struct node_l1_work further)
+                        struct node_l1_work further, uint64_t patience_s)
 {
     char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
     struct quote q = {.d = d, .plan = plan, .account = *account, .done = done, .further = further};
     enum td_error err = TD_E_IO;
     for (uint32_t i = 0; i < ATTEMPTS && err != TD_OK; i++)
         err = weigh(&q);
-    if (err != TD_OK)
+    if (err == TD_OK)
+        await_funds(&q, patience_s);
+    else
         node_cli_warn(d->cli, d->err, "cannot check that the account has enough: %s",
                       l1_rpc_why(d->rpc));
     if (err != TD_OK || q.foreign || !is_short(&q))

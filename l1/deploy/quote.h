@@ -14,8 +14,8 @@ int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_
                   const struct node_l1_plan *plan);
 
 /* Whether `account` can pay for the steps that are not `done`, and for `further` work, at the
- * present price.  NODE_EXIT_CHECK_FAILED, with the sum on d->err, if not; only a warning if L1 does
- * not say. */
+ * present price.  If not, it names the sum on d->err and waits for it; NODE_EXIT_CHECK_FAILED after
+ * `patience_s`.  Only a warning if L1 does not say. */
 int node_l1_check_funds(const struct node_l1_deployment *d, const struct td_addr *account,
                         const struct node_l1_plan *plan, const bool done[NODE_L1_STEPS_MAX],
-                        struct node_l1_work further);
+                        struct node_l1_work further, uint64_t patience_s);

@@ -456,7 +456,8 @@ static int check_funds(struct upgrading *u)
         if (has_code(u, &u->plan.steps[i].created, &done[i]) != TD_OK)
             done[i] = true; /* the sender tells, if it is not */
     u->funded = true;
-    return node_l1_check_funds(&on, l1_sender_account(u->txmgr.sender), &u->plan, done, further);
+    return node_l1_check_funds(&on, l1_sender_account(u->txmgr.sender), &u->plan, done, further,
+                               L1_PATIENCE_S);
 }
 
 /* One round.  The step is over when L1 shows its effect, whoever has sent it. */

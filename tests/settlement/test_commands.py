@@ -5,7 +5,6 @@
 
 The L1 is an anvil, fresh or with that network's contracts.  --all adds the cases that take longer."""
 import json
-import re
 import sqlite3
 import sys
 import unittest
@@ -211,13 +210,18 @@ class Settle(Settling):
 
 @unittest.skipUnless(CONTRACTS.exists(), "the contracts are not compiled (`tandem l1 build`)")
 class Commands(Case):
+    def command(self, url, *words):
+        return (TANDEM, *words, "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
+                "--l1.confirmations", "latest")
+
     def tandem(self, url, *words):
-        return run(TANDEM, *words, "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
-                   "--l1.confirmations", "latest", code=None, timeout=PATIENCE_S)
+        return run(*self.command(url, *words), code=None, timeout=PATIENCE_S)
+
+    def deployment(self):
+        return "l1", "deploy", "--contracts", CONTRACTS, "--fund", "1000", *(self.net / f"n{i}" for i in range(4))
 
     def deploy(self, url, *more):
-        homes = (self.net / f"n{i}" for i in range(4))
-        return self.tandem(url, "l1", "deploy", "--contracts", CONTRACTS, "--fund", "1000", *more, *homes)
+        return self.tandem(url, *self.deployment(), *more)
 
     def check_limits(self):
         """Of the transactions after the fixture's; returns how many there are."""
@@ -229,20 +233,23 @@ class Commands(Case):
             self.assertLessEqual(int(tx["gas"], 16), 1.3 * int(receipt["gasUsed"], 16), tx["input"][:10])
         return len(sent)
 
-    def fund_as_advised(self, endpoint, command):
-        """The account has a little, and gets what the command asks for."""
+    def fund_as_advised(self, endpoint, *words):
+        """The account has a little, and gets what the command asks for while that waits."""
         self.l1("anvil_setBalance", DEPLOYER, hex(10**15))
         self.l1.mine()
-        poor = command()
-        amount = re.search(rf"(?i){DEPLOYER} has 0.001 ?ether and needs .*\s+Send it ([\d.]+) ?ether", poor.stderr)
-        self.assertEqual((poor.returncode, endpoint.accepted, bool(amount)), (1, [], True), poor.stderr)
-        self.l1("anvil_addBalance", DEPLOYER, hex(round(float(amount[1]) * 10**6) * 10**12))
-        self.l1.mine()
+        with Process(*self.command(endpoint.url, *words)) as poor:
+            amount = poor.says(rf"(?i){DEPLOYER} has 0.001 ?ether and needs .*\s+Send it ([\d.]+) ?ether")
+            looks = endpoint.calls["eth_getBalance"]
+            poor.until("it looks again", lambda: endpoint.calls["eth_getBalance"] > looks + 1)
+            self.assertEqual(endpoint.accepted, [])
+            self.l1("anvil_addBalance", DEPLOYER, hex(round(float(amount[1]) * 10**6) * 10**12))
+            self.l1.mine()
+            self.assertEqual(poor.wait(PATIENCE_S), 0, poor.report())
 
     def test_an_upgrade(self):
         self.start_own_l1()
         with Endpoint(self.l1.url, without_block_0) as endpoint:
-            self.fund_as_advised(endpoint, lambda: self.tandem(endpoint.url, "l1", "upgrade", "--contracts", CONTRACTS))
+            self.fund_as_advised(endpoint, "l1", "upgrade", "--contracts", CONTRACTS)
             for step in ("timelock", "activate"):
                 done = self.tandem(endpoint.url, "l1", "upgrade", "--contracts", CONTRACTS, "--json")
                 self.assertEqual(done.returncode, 0, done.stderr)
@@ -281,9 +288,7 @@ class Commands(Case):
             dry = self.deploy(endpoint.url, "--dry-run", "--json")
             self.assertEqual(dry.returncode, 0, dry.stderr)
             self.assertEqual((endpoint.accepted, self.outboxes()), ([], before))
-            self.fund_as_advised(endpoint, lambda: self.deploy(endpoint.url))
-            done = self.deploy(endpoint.url)
-        self.assertEqual(done.returncode, 0, done.stderr)
+            self.fund_as_advised(endpoint, *self.deployment())
         quote = json.loads(dry.stdout)
         self.assertEqual([v["address"] != v["owner"] for v in quote["validators"]], [True] * 4)
         self.assertEqual(int(quote["value"], 16), sum(int(v["stake"], 16) + 1000 for v in quote["validators"]))
