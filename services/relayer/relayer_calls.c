@@ -155,6 +155,7 @@ bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act 
     snprintf(key, sizeof key, "%s%s %" PRIu64, at->prefix, RELAYER_ACT_NAMES[act], at->serial++);
     struct l1_call reserved = *call;
     reserved.needs_reserve = true; /* those ahead of it change the state */
+    reserved.gas_max = max_gas;
     if (l1_sender_add(at->txmgr.sender, key, NULL, &reserved) != TD_OK)
         return relayer_trouble(at, "%s", l1_sender_why(at->txmgr.sender));
     r->acts[act]++;

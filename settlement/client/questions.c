@@ -230,11 +230,39 @@ static int by_size(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* The lower one of two in the middle, so that one endpoint of two cannot raise a fee; 0 of none. */
+/* The lower one of two in the middle, so that one endpoint of two cannot raise a fee. */
 static uint64_t median(uint64_t *values, size_t count)
 {
     qsort(values, count, sizeof values[0], by_size);
-    return count == 0 ? 0 : values[(count - 1u) / 2u];
+    return values[(count - 1u) / 2u];
+}
+
+static uint32_t count_named(const uint64_t fees[L1_ENDPOINTS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++)
+        count += fees[i] != 0;
+    return count;
+}
+
+/* `fees` is by endpoint, 0 where its fee history names none.  The upper one of two in the middle:
+ * an offer that is too high is not charged, and one that is too low blocks its nonce. */
+static uint64_t blob_fee_of(struct l1_rpc *r, uint64_t fees[L1_ENDPOINTS_MAX])
+{
+    struct l1_buffer answers[L1_ENDPOINTS_MAX];
+    if (count_named(fees) == 0)
+        return 0;
+    if (count_named(fees) < l1_rpc_quorum(r)) {
+        (void)!l1_rpc_ask_each(r, &(struct l1_question){"eth_blobBaseFee", "[]", read_number},
+                               answers);
+        for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++) {
+            if (fees[i] == 0 && answers[i].len == sizeof fees[i])
+                memcpy(&fees[i], answers[i].ptr, sizeof fees[i]);
+            free(answers[i].ptr);
+        }
+    }
+    qsort(fees, L1_ENDPOINTS_MAX, sizeof fees[0], by_size);
+    return fees[L1_ENDPOINTS_MAX - (count_named(fees) + 1u) / 2u];
 }
 
 static bool read_prices(struct l1_buffer *out, const json_t *result, const json_t *error)
@@ -261,8 +289,8 @@ enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at, struct l
 {
     char params[80];
     struct l1_buffer answers[L1_ENDPOINTS_MAX];
-    uint64_t base[L1_ENDPOINTS_MAX], blob[L1_ENDPOINTS_MAX], tip[L1_ENDPOINTS_MAX];
-    size_t count = 0, blob_count = 0;
+    uint64_t base[L1_ENDPOINTS_MAX], blob[L1_ENDPOINTS_MAX] = {0}, tip[L1_ENDPOINTS_MAX];
+    size_t count = 0;
     snprintf(params, sizeof params, "[\"0x%x\",\"0x%" PRIx64 "\",[50]]", FEE_BLOCKS, at->number);
     const enum td_error err =
         l1_rpc_ask_each(r, &(struct l1_question){"eth_feeHistory", params, read_prices}, answers);
@@ -272,17 +300,40 @@ enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at, struct l
             memcpy(&p, answers[i].ptr, sizeof p);
             base[count] = p.base_fee;
             tip[count++] = p.tip;
-            blob[blob_count] = p.blob_fee;
-            blob_count += p.blob_fee != 0;
+            blob[i] = p.blob_fee;
         }
         free(answers[i].ptr);
     }
     if (err != TD_OK || count < l1_rpc_quorum(r))
         return err != TD_OK ? err : TD_E_IO;
-    *out = (struct l1_prices){median(base, count), median(blob, blob_count), median(tip, count)};
+    *out = (struct l1_prices){median(base, count), blob_fee_of(r, blob), median(tip, count)};
     /* One endpoint of two could lower it, but it falls by an eighth at most (EIP-1559). */
     if (base[0] != base[count - 1u] && out->base_fee < at->base_fee - at->base_fee / 8)
         out->base_fee = at->base_fee;
+    return TD_OK;
+}
+
+static bool read_gas_limit(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    return read_number(out, json_object_get(result, "gasLimit"), error);
+}
+
+enum td_error l1_rpc_gas_limit(struct l1_rpc *r, uint64_t *out)
+{
+    struct l1_buffer answers[L1_ENDPOINTS_MAX];
+    uint64_t limits[L1_ENDPOINTS_MAX];
+    size_t count = 0;
+    const enum td_error err = l1_rpc_ask_each(
+        r, &(struct l1_question){"eth_getBlockByNumber", "[\"latest\",false]", read_gas_limit},
+        answers);
+    for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++) {
+        if (answers[i].len == sizeof limits[0])
+            memcpy(&limits[count++], answers[i].ptr, sizeof limits[0]);
+        free(answers[i].ptr);
+    }
+    if (err != TD_OK || count < l1_rpc_quorum(r))
+        return err != TD_OK ? err : TD_E_IO;
+    *out = median(limits, count);
     return TD_OK;
 }
 

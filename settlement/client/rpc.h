@@ -116,7 +116,8 @@ struct l1_prices {
     uint64_t base_fee, blob_fee; /* of the block after it; wei per gas */
     uint64_t tip;                /* the median of what the last blocks took */
 };
-/* Each is the median of the answers, which need not be alike; it takes `quorum` of them. */
+/* Each is the median of the answers, which need not be alike; it takes `quorum` of them.  Of two in
+ * the middle, blob_fee is the higher and the others are the lower. */
 TD_MUST_CHECK enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at,
                                           struct l1_prices *out);
 

@@ -66,3 +66,6 @@ void l1_rpc_say(struct l1_rpc *r, const char *format, ...) __attribute__((format
 void l1_rpc_exclude(struct l1_rpc *r, uint32_t endpoints);
 uint32_t l1_rpc_quorum(const struct l1_rpc *r);
 uint32_t l1_rpc_count(const struct l1_rpc *r);
+
+/* The median of the endpoints' newest blocks.  TD_E_IO: fewer than `quorum` answer. */
+TD_MUST_CHECK enum td_error l1_rpc_gas_limit(struct l1_rpc *r, uint64_t *out);

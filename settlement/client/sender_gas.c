@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "settlement/client/rpc_internal.h"
 #include "settlement/client/sender_internal.h"
 
 /* Reverts add at most so many times the estimate, since a recipient can burn gas on purpose. */
@@ -44,7 +45,8 @@ static uint64_t learned_gas(const struct l1_sender *s, const struct l1_call *cal
     return most < EXTRA_FACTOR_MAX * estimate ? most : EXTRA_FACTOR_MAX * estimate;
 }
 
-/* Measured again now and then, for the next fork.  Endpoints that refuse it get no reserve. */
+/* Measured again now and then, for the next fork.  Where that fails the last price stays, and
+ * without one there is no reserve. */
 static enum td_error measure_slot(struct l1_sender *s)
 {
     if (s->slot_ms != 0 && l1_sender_now_ms(s) - s->slot_ms < L1_LIMITS_MS)
@@ -58,6 +60,20 @@ static enum td_error measure_slot(struct l1_sender *s)
     return passing && s->slot_ms == 0 ? err : TD_OK;
 }
 
+/* An estimate knows nothing of the gas that is added to it, and a pool's rejection comes only after
+ * the call has taken a nonce. */
+static void check_balance(struct l1_sender *s, const struct l1_call *call, struct l1_estimate *e)
+{
+    const uint64_t limit = l1_gas_limit(e->gas);
+    const struct l1_fees fees = l1_outbox_first_fees(&s->outbox, call->blob_count > 0, limit);
+    const struct td_wei cost = l1_tx_cost(&call->value, limit, call->blob_count, &fees);
+    if (s->view.has_balance && td_wei_cmp(&s->view.balance, &cost) >= 0)
+        return;
+    if (l1_rpc_balance(s->config.rpc, &s->account, &s->view.head, &e->balance) == TD_OK &&
+        td_wei_cmp(&e->balance, &cost) < 0)
+        e->result = L1_ESTIMATE_FUNDS;
+}
+
 enum td_error l1_sender_estimate(struct l1_sender *s, const struct l1_call *call,
                                  struct l1_estimate *out)
 {
@@ -66,11 +82,21 @@ enum td_error l1_sender_estimate(struct l1_sender *s, const struct l1_call *call
         err = estimate_at(s, call, &s->view.head, out);
     if (err != TD_OK || out->gas == 0)
         return err;
+    const uint64_t most = call->gas_max != 0 ? call->gas_max : UINT64_MAX;
+    if (out->gas > most) {
+        l1_rpc_say(s->config.rpc, "it needs %" PRIu64 " gas, and may have %" PRIu64, out->gas,
+                   most);
+        *out = (struct l1_estimate){.result = L1_ESTIMATE_TOO_LARGE};
+        return TD_OK;
+    }
     uint64_t extra = learned_gas(s, call, out->gas);
     extra += call->needs_reserve ? L1_RESERVE_SLOTS * s->slot_gas : 0;
+    extra = extra < most - out->gas ? extra : most - out->gas;
     while (extra > 0 && l1_outbox_admits(&s->outbox, out->gas + extra, 0) != L1_TX_ACCEPTED)
         extra /= 2;
     out->gas += extra;
+    if (extra > 0 && out->result == L1_ESTIMATE_OK)
+        check_balance(s, call, out);
     return TD_OK;
 }
 

@@ -86,7 +86,7 @@ struct refused *l1_sender_find_refused(struct l1_sender *s, uint64_t intent);
 TD_MUST_CHECK enum td_error l1_sender_load_call(struct l1_sender *s, uint64_t intent,
                                                 struct l1_call *out);
 /* l1_rpc_estimate at the head, with the gas that the call gets beyond it, as far as the known
- * limits admit. */
+ * limits and call->gas_max admit.  L1_ESTIMATE_FUNDS also if the account cannot pay for that. */
 TD_MUST_CHECK enum td_error l1_sender_estimate(struct l1_sender *s, const struct l1_call *call,
                                                struct l1_estimate *out);
 /* Find out, once, why `tx` has reverted as s->receipt says.  Errors of l1_sender_load_call. */

@@ -13,6 +13,8 @@
 #define TEXT_BYTES 200u
 #define ETHER_DIGITS 18u
 #define PROBE_SLOTS 16u
+/* A block of any L1 fills at least so many slots; at EIP-8037's prices, 60 million gas fill 580. */
+#define BLOCK_SLOTS_MIN 64u
 /* No L1 has blocks of this much gas; below it, products with a fee are the only ones to overflow.
  */
 #define ESTIMATE_MAX (UINT64_C(1) << 40)
@@ -55,6 +57,9 @@ static const char OVERSIZED[] = "oversized|too large|too big|rlp too long|size e
 static const char FEE_LOW[] =
     "less than block|below current|too low for the next block|fee too low|"
     "insufficient max fee|underpriced|miner premium is negative";
+/* Errors with which a contract reports that an inner call failed, perhaps for lack of gas. */
+static const char INNER_FAILURES[] =
+    "BadOpening|PaymentRefused|FailedCall|FailedDeployment|NotWritten|SafeERC20FailedOperation";
 static const char TYPE_CONFLICT[] = "already reserved|type conflict|conflicting type";
 
 /* The first row that matches counts. */
@@ -405,12 +410,13 @@ static enum td_error estimate_with(struct l1_rpc *r, const struct l1_rpc_call *c
 }
 
 /* With fees an endpoint tries only the gas that the sender can pay for, and the call then fails as
- * if it were too large, or without a reason.  *out, the estimate without fees, has passed or lacks
- * only the value; `priced` has failed.  The balance decides, and a state override gives the gas
- * where the endpoints take one. */
+ * if it were too large, without a reason, or in an inner call.  *out, the estimate without fees,
+ * has passed or lacks only the value; `priced` has failed with these `words`.  The balance decides,
+ * and a state override gives the gas where the endpoints take one. */
 static enum td_error weigh_funds(struct l1_rpc *r, const struct l1_rpc_call *call,
                                  const struct l1_fees *fees, const struct l1_head *at,
-                                 const struct l1_estimate *priced, struct l1_estimate *out)
+                                 const struct l1_estimate *priced, const char *words,
+                                 struct l1_estimate *out)
 {
     char from[TD_ADDR_TEXT_BYTES], rich[160];
     struct l1_estimate funded;
@@ -426,11 +432,20 @@ static enum td_error weigh_funds(struct l1_rpc *r, const struct l1_rpc_call *cal
     const struct td_wei cost =
         l1_tx_cost(&call->value, l1_gas_limit(out->gas), call->blob_count, &offer);
     const enum td_error err = l1_rpc_balance(r, &call->from, at, &out->balance);
-    if (err == TD_OK && td_wei_cmp(&out->balance, &cost) < 0)
+    if (err != TD_OK)
+        return err;
+    if (td_wei_cmp(&out->balance, &cost) < 0)
         out->result = L1_ESTIMATE_FUNDS;
-    else if (!exact && priced->result != L1_ESTIMATE_FUNDS && out->result == L1_ESTIMATE_OK)
+    const bool unexplained = !exact && out->result == L1_ESTIMATE_OK;
+    /* The prices are wrong, and a transaction at those would block its nonce. */
+    if (unexplained && priced->result == L1_ESTIMATE_FUNDS && mentions(words, FEE_LOW)) {
+        l1_rpc_fail(r, L1_CAUSE_OTHER, "%s", words);
+        return TD_E_IO;
+    }
+    if (unexplained && priced->result != L1_ESTIMATE_FUNDS)
         *out = *priced;
-    return err;
+    l1_rpc_say(r, "%s", words);
+    return TD_OK;
 }
 
 /* Enough for block `at` and the next, since clients differ in which of the two they simulate.
@@ -454,16 +469,14 @@ enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
     const struct l1_fees fees = fees_at(r, call, at);
     open.gas = 0;
     enum td_error err = estimate_with(r, &open, &fees, at, out);
-    if (err != TD_OK || out->result == L1_ESTIMATE_OK || l1_revert_has_reason(out->reason))
+    if (err != TD_OK || out->result == L1_ESTIMATE_OK ||
+        (l1_revert_has_reason(out->reason) && !l1_revert_is(out->reason, INNER_FAILURES)))
         return err;
     snprintf(words, sizeof words, "%s", l1_rpc_why(r));
     other = *out;
     err = estimate_with(r, &open, &NO_FEES, at, out);
-    if (err == TD_OK && (out->result == L1_ESTIMATE_OK || out->result == L1_ESTIMATE_FUNDS)) {
-        err = weigh_funds(r, &open, &fees, at, &other, out);
-        if (err == TD_OK)
-            l1_rpc_say(r, "%s", words);
-    }
+    if (err == TD_OK && (out->result == L1_ESTIMATE_OK || out->result == L1_ESTIMATE_FUNDS))
+        err = weigh_funds(r, &open, &fees, at, &other, words, out);
     /* Some clients give the reason only to eth_call. */
     if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS && !l1_revert_has_reason(out->reason) &&
         simulate(r, &open, &fees, at, &other) == TD_OK)
@@ -487,6 +500,18 @@ enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
         if (err != TD_OK || e[i].gas == 0)
             return err != TD_OK ? err : TD_E_NOTFOUND;
     }
-    *out = e[1].gas > e[0].gas ? (e[1].gas - e[0].gas) / (PROBE_SLOTS - 1u) : 0;
+    const uint64_t gas = e[1].gas > e[0].gas ? (e[1].gas - e[0].gas) / (PROBE_SLOTS - 1u) : 0;
+    uint64_t block_gas;
+    const enum td_error err = l1_rpc_gas_limit(r, &block_gas);
+    if (err != TD_OK)
+        return err;
+    if (gas > block_gas / BLOCK_SLOTS_MIN) {
+        l1_rpc_fail(r, L1_CAUSE_OTHER,
+                    "eth_estimateGas: %" PRIu64
+                    " gas for a storage slot is implausible in blocks of %" PRIu64,
+                    gas, block_gas);
+        return TD_E_IO;
+    }
+    *out = gas;
     return TD_OK;
 }

@@ -26,12 +26,14 @@ struct l1_estimate {
 /* What `call` would do after block `at`; call->gas is not looked at.  The request offers that
  * block's fees, since geth runs a call without fees at base fee 0, and contracts read the base fee.
  * One request where it succeeds or reverts with a reason (two with blobs), more where endpoints
- * need to be asked differently.  TD_E_IO, TD_E_BUSY: too few endpoints say. */
+ * need to be asked differently.  TD_E_IO, TD_E_BUSY: too few endpoints say, or they find the fees
+ * too low. */
 TD_MUST_CHECK enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
                                             const struct l1_head *at, struct l1_estimate *out);
 
 /* What it costs after block `at` to fill an empty storage slot, measured by two estimates.  Errors
- * as above; TD_E_NOTFOUND: the endpoints refuse those calls. */
+ * as above, also for more than a 64th of the block's gas limit; TD_E_NOTFOUND: the endpoints refuse
+ * those calls.  *out is then unchanged. */
 TD_MUST_CHECK enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
                                             const struct l1_head *at, uint64_t *out);
 

@@ -46,14 +46,16 @@ const char *l1_call_flaw(const struct l1_call *c)
     return NULL;
 }
 
-/* to 20, flags 1, value 32, gas 8, blobs 4, data 4, hashes, data, sidecar */
+/* to 20, flags 1, value 32, gas 8, blobs 4, data 4, gas_max 8 if flagged, hashes, data, sidecar */
 #define HEAD_BYTES 69u
 #define FLAG_CREATE 1u
 #define FLAG_RESERVE 2u
+#define FLAG_GAS_MAX 4u
 
 size_t l1_call_size(const struct l1_call *c)
 {
-    return HEAD_BYTES + (size_t)c->blob_count * TD_HASH_BYTES + c->data.len + c->sidecar.len;
+    return HEAD_BYTES + (c->gas_max != 0 ? sizeof c->gas_max : 0) +
+           (size_t)c->blob_count * TD_HASH_BYTES + c->data.len + c->sidecar.len;
 }
 
 void l1_call_encode(struct td_writer *w, const struct l1_call *c)
@@ -61,11 +63,14 @@ void l1_call_encode(struct td_writer *w, const struct l1_call *c)
     uint8_t value[TD_WEI_BYTES];
     td_wei_encode(value, &c->value);
     td_put_addr(w, &c->to);
-    td_put_u8(w, (uint8_t)((c->create ? FLAG_CREATE : 0) | (c->needs_reserve ? FLAG_RESERVE : 0)));
+    td_put_u8(w, (uint8_t)((c->create ? FLAG_CREATE : 0) | (c->needs_reserve ? FLAG_RESERVE : 0) |
+                           (c->gas_max != 0 ? FLAG_GAS_MAX : 0)));
     td_put_bytes(w, value, sizeof value);
     td_put_u64(w, c->gas_limit);
     td_put_u32(w, c->blob_count);
     td_put_u32(w, (uint32_t)c->data.len);
+    if (c->gas_max != 0)
+        td_put_u64(w, c->gas_max);
     for (uint32_t i = 0; i < c->blob_count; i++)
         td_put_hash(w, &c->blobs[i]);
     td_put_bytes(w, c->data.ptr, c->data.len);
@@ -87,7 +92,8 @@ enum td_error l1_call_decode(struct l1_call *out, struct td_bytes in)
     out->gas_limit = td_get_u64(&r);
     out->blob_count = td_get_u32(&r);
     size_t data = td_get_u32(&r);
-    if (out->blob_count > L1_BLOBS_MAX || flags > (FLAG_CREATE | FLAG_RESERVE))
+    out->gas_max = (flags & FLAG_GAS_MAX) != 0 ? td_get_u64(&r) : 0;
+    if (out->blob_count > L1_BLOBS_MAX || flags > (FLAG_CREATE | FLAG_RESERVE | FLAG_GAS_MAX))
         return TD_E_MALFORMED;
     /* struct td_hash is bytes and lies anywhere. */
     out->blobs = (const struct td_hash *)(const void *)td_get_view(&r, out->blob_count *

@@ -25,6 +25,9 @@ struct l1_call {
     /* Its block's fees, or calls ahead of it, may make it fill storage that the estimate did not:
      * the sender adds what L1 charges for L1_RESERVE_SLOTS. */
     bool needs_reserve;
+    /* A higher estimate counts as too large, and what the sender adds to one ends here; the margin
+     * of l1_gas_limit comes on top.  0: no bound. */
+    uint64_t gas_max;
     struct td_bytes data;
     uint32_t blob_count;
     const struct td_hash *blobs; /* [blob_count] versioned hashes */

@@ -381,6 +381,8 @@ enum td_error fake_l1_sender_add(struct l1_sender *s, const char *key, const cha
 {
     (void)key, (void)after;
     TD_ASSERT(s->count < 2u * L1_OPEN_MAX && call->data.len <= CALL_BYTES);
+    if (is_call(call->data.ptr, ABI_L2_BRIDGE_DELIVER.signature))
+        world.delivery_gas_max = call->gas_max;
     memcpy(s->calls[s->count++], call->data.ptr, call->data.len);
     return TD_OK;
 }

@@ -38,9 +38,10 @@ struct world {
     struct world_transfer transfers[WORLD_TRANSFERS_MAX];
     /* Counts. */
     uint32_t relays, roots_most, transactions;
-    uint32_t wasted;      /* transactions that reverted or changed nothing */
-    uint64_t first_batch; /* the lowest of chain 1 that the last run has listed */
-    char *log;            /* of the last run */
+    uint32_t wasted;           /* transactions that reverted or changed nothing */
+    uint64_t first_batch;      /* the lowest of chain 1 that the last run has listed */
+    uint64_t delivery_gas_max; /* that the sender was given with the last one */
+    char *log;                 /* of the last run */
 };
 extern struct world world;
 

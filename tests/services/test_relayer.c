@@ -74,6 +74,7 @@ Test(relayer, max_gas_limits_deliveries_but_not_returns)
     world_finalize(1);
     cr_assert_eq(relay(HOUR, "--max-gas", "500000"), 0);
     cr_expect(fits->outcome == WORLD_DELIVERED && dear->outcome == WORLD_OPEN);
+    cr_expect_eq(world.delivery_gas_max, 500000);
     cr_expect(expiring->outcome == WORLD_RETURNED && expiring->finished_s < HOUR / 2u + 60u);
     cr_expect(logged("T4051") && logged("raise --max-gas"), "%s", world.log);
     run(60);

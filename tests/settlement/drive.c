@@ -2,7 +2,7 @@
  *
  *     l1_drive URL[,URL] QUORUM FILE [RESUBMIT_MS [MAX_GWEI]]     key: anvil's second account
  *
- *     add KEY AFTER|- TO DATA GAS [blob|reserve]     step     get KEY     state     endpoints
+ *     add KEY AFTER|- TO DATA GAS [blob|reserve [MAX]]   step     get KEY     state     endpoints
  *     need KEY yes|later|no                        head latest|finalized
  *     watch CONTRACT NEXT [HASH]                   read       events of one page, and the position
  *     spoil       the next page is not taken      resubmit     why KEY, of a revert in a block
@@ -114,6 +114,8 @@ static void add(struct l1_sender *s, char *rest)
     call.needs_reserve = more != NULL && strcmp(more, "reserve") == 0;
     if (more != NULL && !call.needs_reserve)
         add_blob(&call);
+    const char *most = strtok(NULL, " ");
+    call.gas_max = most != NULL ? strtoull(most, NULL, 10) : 0;
     enum td_error err = l1_sender_add(s, key, strcmp(after, "-") == 0 ? NULL : after, &call);
     printf("%d %s\n", (int)err, err == TD_OK ? "" : l1_sender_why(s));
 }

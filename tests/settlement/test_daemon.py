@@ -172,6 +172,20 @@ class Osaka(Case):
             self.stop()
         self.assertEqual((self.blobs("commit"), self.process.text().count("T1425")), ([0, 0], 1))
 
+    def test_one_unknown_error_or_busy_fee_history_does_not_choose_calldata(self):
+        def once(failing, answer):
+            answers = [answer]
+            return lambda method, params: method == failing and answers and (
+                method == "eth_feeHistory" or "blobVersionedHashes" in params[0]) and answers.pop()
+
+        for self.endpoint.quirk in (once("eth_estimateGas", error("something went wrong")),
+                                    once("eth_feeHistory", error("rate limit exceeded", -32005))):
+            self.add(5000)
+            self.settle()
+            self.committed()
+            self.stop()
+        self.assertEqual((self.blobs("commit"), self.process.text().count("T1425")), ([1, 1], 0))
+
     def test_what_a_stranger_left_out_of_a_version_1_batch_is_published(self):
         data = self.add(CHUNK + 5000, version=1)
         self.commit_without_data()

@@ -86,13 +86,85 @@ class Sending(Case):
         self.assertEqual({int(call["maxFeePerBlobGas"], 16) for call in asked}, {GWEI})
 
     def test_the_reserve_follows_the_price_of_a_slot(self):
-        def quirk(method, params):  # five bytes of a creation fill a slot
-            return method == "eth_estimateGas" and {
-                "result": hex(50_000 if "to" in params[0] else 200_000 + len(params[0]["data"]) // 10 * 103_000)}
-
-        self.connect(quirk).add(self.chain, "one", 1, "-", "reserve")
+        self.connect(self.estimates(50_000, 103_000)).add(self.chain, "one", 1, "-", "reserve")
         self.drive.step()
         self.assertEqual(self.endpoint.accepted[0].gas, (50_000 + 3 * 103_000) * 13 // 12)
+
+    def estimates(self, call, slot):
+        """Five bytes of a creation fill a slot."""
+        return lambda method, params: method == "eth_estimateGas" and {
+            "result": hex(call if "to" in params[0] else 200_000 + len(params[0]["data"]) // 10 * slot)}
+
+    def test_an_implausible_price_of_a_slot_is_neither_used_nor_kept(self):
+        self.connect()
+        for word, slot in enumerate((2_000_000, 103_000)):
+            self.endpoint.quirk = self.estimates(50_000, slot)
+            self.drive.add(self.chain, str(word), word, "-", "reserve")
+            self.drive.step()
+        self.assertEqual([tx.gas for tx in self.endpoint.accepted], [50_000 * 13 // 12, 359_000 * 13 // 12])
+
+    def test_a_ceiling_bounds_estimate_reserve_and_what_reverts_add(self):
+        self.set_code("fe")  # burns all gas
+        self.connect(self.estimates(100_000, 10_000))
+        for word in range(3):
+            self.drive.add(self.chain, str(word), word, "-", "reserve", 200_000)
+            self.assertTrue(self.finish(self.chain, self.drive, str(word)))
+        self.drive.add(self.chain, "dear", 3, "-", "reserve", 99_999)
+        said = self.drive.ask("step")
+        self.assertEqual([tx.gas for tx in self.endpoint.accepted], [g * 13 // 12 for g in (130_000, 200_000, 200_000)])
+        self.assertIn("it needs 100000 gas, and may have 99999", said)
+
+    def test_a_reserve_that_the_account_cannot_pay_takes_no_nonce(self):
+        self.chain("anvil_setBalance", self.chain.sender, hex(200_000 * GWEI))
+        self.chain.mine()
+        self.connect(self.estimates(50_000, 900_000)).add(self.chain, "one", 1, "-", "reserve")
+        self.assertIn("cannot pay", self.drive.ask("step"))
+        self.assertEqual(self.drive.get("one")[0], "waiting")
+        self.chain("anvil_setBalance", self.chain.sender, hex(ETHER))
+        self.lands("one")
+
+    def test_an_inner_call_that_the_balance_leaves_no_gas_for_is_lack_of_funds(self):
+        def quirk(method, params):
+            if method == "eth_estimateGas" and "maxFeePerGas" in params[0]:
+                return {"error": {"code": 3, "message": "execution reverted", "data": calldata(name)}}
+
+        self.connect(quirk)
+        cases = [(name, 1, "waiting") for name in ("BadOpening(uint256)", "PaymentRefused()", "FailedCall()")]
+        for word, (name, balance, stage) in enumerate((*cases, ("PaymentRefused()", ETHER, "refused"))):
+            self.chain("anvil_setBalance", self.chain.sender, hex(balance))
+            self.chain.mine()
+            self.drive.add(self.chain, str(word), word)
+            said = self.drive.ask("step")
+            self.assertEqual((self.drive.get(str(word))[0], "cannot pay" in said), (stage, balance == 1), name)
+
+    def prices_blobs(self, in_history, asked=None):
+        """An endpoint that accepts every estimate; returns its URL."""
+        def quirk(method, params):
+            if method == "eth_estimateGas":
+                self.offers.add(int(params[0]["maxFeePerBlobGas"], 16))
+            history = {"baseFeePerGas": [hex(GWEI)], "baseFeePerBlobGas": [in_history and hex(in_history)]}
+            result = {"eth_feeHistory": history, "eth_blobBaseFee": asked and hex(asked), "eth_estimateGas": "0xc350"}
+            return method in result and {"result": result[method]}
+
+        return self.enterContext(Endpoint(self.chain.url, quirk)).url
+
+    def test_one_endpoint_of_two_cannot_lower_the_blob_fee(self):
+        for number, honest in enumerate(((5 * GWEI,), (None, 5 * GWEI))):
+            self.offers, urls = set(), [self.prices_blobs(1), self.prices_blobs(*honest)]
+            with self.subTest(honest), Drive(urls, self.path.with_name(f"{number}.db"), quorum=2) as drive:
+                drive.add(self.chain, "one", 1, "-", "blob")
+                drive.step()
+                self.assertEqual(self.offers, {10 * GWEI})
+
+    def test_a_fee_that_the_estimate_finds_too_low_is_not_signed(self):
+        def quirk(method, params):
+            low = error("max fee per blob gas less than block blob gas fee")
+            return method == "eth_estimateGas" and (low if "maxFeePerGas" in params[0] else {"result": hex(50_000)})
+
+        self.connect(quirk).add(self.chain, "one", 1, "-", "blob")
+        said = self.drive.ask("step")
+        self.assertEqual(self.drive.get("one")[0], "waiting")
+        self.assertIn("less than block blob gas fee", said)
 
     def test_a_call_that_ran_out_of_gas_gets_more(self):
         self.connect(lambda method, _: method == "eth_estimateGas" and {"result": hex(30_000)})

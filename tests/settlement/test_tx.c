@@ -135,12 +135,14 @@ Test(l1_tx, a_call_survives_the_disk)
     call.blobs = BLOBS;
     call.sidecar = td_bytes_of(SECRET, 5);
     call.needs_reserve = true;
+    call.gas_max = 500000;
     td_writer_init(&w, room, l1_call_size(&call));
     l1_call_encode(&w, &call);
     cr_assert(w.err == TD_OK && w.len == l1_call_size(&call));
     cr_assert_eq(l1_call_decode(&back, td_bytes_of(room, w.len)), TD_OK);
     cr_assert(td_addr_eq(&back.to, &call.to) && back.gas_limit == call.gas_limit &&
-              td_wei_cmp(&back.value, &call.value) == 0 && !back.create && back.needs_reserve);
+              td_wei_cmp(&back.value, &call.value) == 0 && !back.create && back.needs_reserve &&
+              back.gas_max == 500000);
     cr_assert(td_bytes_eq(back.data, call.data) && td_bytes_eq(back.sidecar, call.sidecar) &&
               td_hash_eq(&back.blobs[0], &BLOBS[0]));
     for (size_t len = 0; len < w.len - call.sidecar.len; len++)
