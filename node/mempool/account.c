@@ -89,7 +89,24 @@ bool node_mempool_account_reserve(struct mempool_account *a)
     return true;
 }
 
-void node_mempool_account_insert(struct mempool_account *a, struct mempool_entry *e)
+static void dirty_from(struct node_mempool *m, struct mempool_account *a, uint64_t nonce)
+{
+    if (!a->dirty || nonce < a->dirty_from)
+        a->dirty_from = nonce;
+    if (a->dirty)
+        return;
+    a->dirty = true;
+    a->next_dirty = m->dirty;
+    m->dirty = a;
+}
+
+static uint32_t waiting_bytes(const struct mempool_entry *e)
+{
+    return e->executable && !e->stalled ? 0 : e->raw_len;
+}
+
+void node_mempool_account_insert(struct node_mempool *m, struct mempool_account *a,
+                                 struct mempool_entry *e)
 {
     uint32_t at = node_mempool_account_position(a, e->nonce);
     struct mempool_entry **tx = a->tx + a->start;
@@ -98,6 +115,10 @@ void node_mempool_account_insert(struct mempool_account *a, struct mempool_entry
     tx[at] = e;
     a->count++;
     e->account = a;
+    mempool_sum_add(&a->cost, &e->cost);
+    a->bytes += e->raw_len;
+    a->waiting_bytes += waiting_bytes(e);
+    dirty_from(m, a, e->nonce);
 }
 
 static void account_remove(struct mempool_account *a, const struct mempool_entry *e)
@@ -106,6 +127,9 @@ static void account_remove(struct mempool_account *a, const struct mempool_entry
     struct mempool_entry **tx = a->tx + a->start;
     TD_ASSERT(at < a->count && tx[at] == e);
     a->count--;
+    mempool_sum_sub(&a->cost, &e->cost);
+    a->bytes -= e->raw_len;
+    a->waiting_bytes -= waiting_bytes(e);
     if (at == 0)
         a->start++; /* blocks take from the front */
     else
@@ -116,11 +140,7 @@ static void account_remove(struct mempool_account *a, const struct mempool_entry
 
 void node_mempool_dirty(struct node_mempool *m, struct mempool_account *a)
 {
-    if (a->dirty)
-        return;
-    a->dirty = true;
-    a->next_dirty = m->dirty;
-    m->dirty = a;
+    dirty_from(m, a, 0);
 }
 
 static void count(struct node_mempool *m, const struct mempool_entry *e, bool in)
@@ -141,7 +161,7 @@ void node_mempool_drop(struct node_mempool *m, struct mempool_entry *e)
     count(m, e, false);
     node_mempool_index_remove(&m->by_hash, e->hash.b);
     account_remove(e->account, e);
-    node_mempool_dirty(m, e->account);
+    dirty_from(m, e->account, e->nonce);
     free(e);
 }
 
@@ -152,6 +172,7 @@ static void judge(struct node_mempool *m, struct mempool_account *a, bool drop)
     bool over = false;
     for (uint32_t i = 0; i < a->count;) {
         struct mempool_entry *e = a->tx[a->start + i];
+        m->steps++;
         bool used = e->nonce < a->nonce;
         struct exec_u256 with = sum;
         bool much = !used && (exec_u256_add(&with, &sum, &e->cost) || over ||
@@ -189,62 +210,91 @@ static void set_head(struct node_mempool *m, const struct mempool_account *a, ui
                                               .alone = index + 1u == a->count};
 }
 
-static void set_executable(struct node_mempool *m, struct mempool_entry *e, bool executable)
+static void set_state(struct node_mempool *m, struct mempool_entry *e, bool executable,
+                      bool stalled)
 {
     if (e->executable != executable)
         m->stats.executable += executable ? 1u : UINT32_MAX;
+    if (e->stalled != stalled)
+        node_mempool_unplace(m, e); /* its place in the heap changes */
+    e->account->waiting_bytes -= waiting_bytes(e);
     e->executable = executable;
+    e->stalled = stalled;
+    e->account->waiting_bytes += waiting_bytes(e);
     node_mempool_place(m, e);
 }
 
-/* Invariant 1, and the head. */
+/* Takes the account's sums and head back to where a walk from its front has them before transaction
+ * number `first`.  Returns whether the run reaches so far. */
+static bool rewind_to(struct node_mempool *m, struct mempool_account *a, uint32_t first)
+{
+    struct mempool_head *head = &m->heads[a->slot];
+    const struct mempool_entry *before = first == 0 ? NULL : a->tx[a->start + first - 1u];
+    if (head->index >= first)
+        head->entry = NULL;
+    head->alone = head->index + 1u == a->count;
+    if (before == NULL || before->nonce < a->nonce) {
+        a->cost = (struct mempool_sum){0};
+        a->next = a->nonce;
+        a->stalled = false;
+        return true;
+    }
+    for (uint32_t i = first; i < a->count; i++, m->steps++)
+        mempool_sum_sub(&a->cost, &a->tx[a->start + i]->cost);
+    if (before->executable) {
+        a->next = before->nonce + 1u;
+        a->stalled = before->stalled;
+    }
+    return before->executable;
+}
+
+/* Invariants 1 and 4, and the head. */
 static void refresh(struct node_mempool *m, struct mempool_account *a)
 {
-    struct exec_u256 sum = {{0}};
-    bool run = true, headed = false, behind_newcomer = false;
-    a->next = a->nonce;
-    a->overdrawn = a->stalled = false;
-    m->heads[a->slot].entry = NULL;
-    for (uint32_t i = 0; i < a->count; i++) {
+    const uint32_t first = node_mempool_account_position(a, a->dirty_from);
+    bool run = rewind_to(m, a, first), behind_newcomer = false;
+    for (uint32_t i = first; i < a->count; i++, m->steps++) {
         struct mempool_entry *e = a->tx[a->start + i];
-        if (e->nonce >= a->nonce && run) {
-            struct exec_u256 with;
-            bool over = exec_u256_add(&with, &sum, &e->cost) || a->overdrawn;
-            bool paid = !over && exec_u256_cmp(&with, &a->balance) <= 0;
-            run = e->nonce == a->next &&
-                  (e->holds > 0 || (paid && node_mempool_covers(m, &e->fee_cap)));
+        if (e->nonce >= a->nonce) {
+            mempool_sum_add(&a->cost, &e->cost);
+            run = run && e->nonce == a->next &&
+                  (e->holds > 0 || (mempool_sum_within(&a->cost, &a->balance) &&
+                                    node_mempool_covers(m, &e->fee_cap)));
             if (run) {
                 a->next++;
-                sum = with;
-                a->overdrawn = over;
-                a->stalled = a->stalled || exec_u256_cmp(&e->fee_cap, &m->base_fee) < 0;
+                a->stalled =
+                    a->stalled || (e->holds == 0 && mempool_below_base_fee(m, &e->fee_cap));
             }
         }
         behind_newcomer = behind_newcomer || e == m->arrival.newcomer;
-        if (m->options.by_arrival && e->nonce < a->next)
+        if (m->options.by_arrival && run)
             node_mempool_restamp(m, e, i == 0 ? NULL : a->tx[a->start + i - 1u], behind_newcomer);
-        set_executable(m, e, e->nonce < a->next);
-        if (!headed && e->executable && e->holds == 0) {
+        set_state(m, e, run, run && a->stalled);
+        if (m->heads[a->slot].entry == NULL && run && e->holds == 0)
             set_head(m, a, i);
-            headed = true;
-        }
     }
-    a->run_cost = sum;
 }
 
-void node_mempool_account_extend(struct node_mempool *m, struct mempool_account *a,
-                                 struct mempool_entry *e)
+bool node_mempool_account_can_swap(const struct node_mempool *m, const struct mempool_entry *old,
+                                   bool stalled)
 {
-    a->next++;
-    a->overdrawn = exec_u256_add(&a->run_cost, &a->run_cost, &e->cost) || a->overdrawn;
-    a->stalled = a->stalled || exec_u256_cmp(&e->fee_cap, &m->base_fee) < 0;
-    if (m->options.by_arrival)
-        node_mempool_restamp(m, e, a->count == 1 ? NULL : a->tx[a->start + a->count - 2u], true);
-    set_executable(m, e, true);
-    if (m->heads[a->slot].entry == NULL && e->holds == 0)
-        set_head(m, a, a->count - 1u);
-    else
-        m->heads[a->slot].alone = false;
+    const struct mempool_account *a = old->account;
+    /* By arrival, all its successors get its stamp. */
+    if (m->options.by_arrival || a->dirty || old->stalled != stalled ||
+        a->count <= mempool_loose(m))
+        return false;
+    const struct mempool_entry *kept = a->tx[a->start + a->count - mempool_loose(m) - 1u];
+    return old->nonce <= kept->nonce && kept->executable;
+}
+
+void node_mempool_account_swapped(struct node_mempool *m, struct mempool_entry *e, bool stalled)
+{
+    struct mempool_account *a = e->account;
+    const uint32_t at = node_mempool_account_position(a, e->nonce);
+    set_state(m, e, true, stalled);
+    if (m->heads[a->slot].index == at)
+        set_head(m, a, at);
+    a->dirty_from = a->tx[a->start + a->count - mempool_loose(m)]->nonce;
 }
 
 void node_mempool_flush(struct node_mempool *m, bool ask, bool drop)
@@ -253,9 +303,12 @@ void node_mempool_flush(struct node_mempool *m, bool ask, bool drop)
         struct mempool_account *a = m->dirty;
         if (ask && a->count > 0) /* if it cannot be read, what was known stays */
             (void)m->options.account(m->options.accounts_self, &a->addr, &a->nonce, &a->balance);
-        judge(m, a, drop); /* a is dirty and stays where it is in the list meanwhile */
+        if (ask || drop)
+            a->dirty_from = 0;
+        if (a->dirty_from == 0)
+            judge(m, a, drop); /* a is dirty and stays where it is in the list meanwhile */
         /* A long run may have lost one of its transactions. */
-        node_mempool_account_trim(m, a, m->options.per_account + NODE_MEMPOOL_SLACK);
+        node_mempool_account_trim(m, a, mempool_loose(m));
         m->dirty = a->next_dirty;
         a->dirty = false;
         if (a->count == 0)

@@ -88,17 +88,16 @@ void node_mempool_restamp(struct node_mempool *m, struct mempool_entry *e,
 
 bool node_mempool_covers(const struct node_mempool *m, const struct exec_u256 *fee_cap)
 {
-    return exec_u256_cmp(fee_cap, &m->arrival.base_fee) >= 0;
+    return !m->options.by_arrival || !mempool_below_base_fee(m, fee_cap);
 }
 
 void node_mempool_note_cap(struct node_mempool *m, const struct exec_u256 *fee_cap)
 {
-    struct mempool_arrivals *r = &m->arrival;
-    if (!node_mempool_covers(m, fee_cap)) {
-        if (exec_u256_cmp(fee_cap, &r->cap_below) > 0)
-            r->cap_below = *fee_cap;
-    } else if (exec_u256_cmp(fee_cap, &r->cap_above) < 0) {
-        r->cap_above = *fee_cap;
+    if (mempool_below_base_fee(m, fee_cap)) {
+        if (exec_u256_cmp(fee_cap, &m->cap_below) > 0)
+            m->cap_below = *fee_cap;
+    } else if (exec_u256_cmp(fee_cap, &m->cap_above) < 0) {
+        m->cap_above = *fee_cap;
     }
 }
 
@@ -111,19 +110,15 @@ static int newest_first(const void *a, const void *b)
 void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
                                uint64_t now_ns)
 {
-    struct mempool_arrivals *r = &m->arrival;
-    const struct exec_u256 before = r->base_fee;
+    const struct exec_u256 before = m->base_fee;
     uint32_t count = 0;
     m->base_fee = *base_fee;
-    if (!m->options.by_arrival)
-        return;
     if (now_ns > m->now_ns)
         m->now_ns = now_ns;
-    r->base_fee = *base_fee;
-    if (node_mempool_covers(m, &r->cap_above) && !node_mempool_covers(m, &r->cap_below))
+    if (!mempool_below_base_fee(m, &m->cap_above) && mempool_below_base_fee(m, &m->cap_below))
         return;
-    r->cap_below = exec_u256_of(0);
-    r->cap_above = (struct exec_u256){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
+    m->cap_below = exec_u256_of(0);
+    m->cap_above = (struct exec_u256){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
     for (uint32_t slot = 0; slot < m->account_count; slot++) {
         const struct mempool_account *a = m->accounts[slot];
         bool crossed = false;
@@ -131,7 +126,7 @@ void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *b
             const struct mempool_entry *e = a->tx[a->start + i];
             node_mempool_note_cap(m, &e->fee_cap);
             if (crossed ||
-                node_mempool_covers(m, &e->fee_cap) == (exec_u256_cmp(&e->fee_cap, &before) >= 0))
+                mempool_below_base_fee(m, &e->fee_cap) == (exec_u256_cmp(&e->fee_cap, &before) < 0))
                 continue;
             crossed = true;
             m->picks[count++] = (struct mempool_pick){.arrival = e->arrival, .slot = slot};

@@ -140,28 +140,28 @@ struct adding {
     uint64_t stamp;                  /* reserved; 0: none */
     uint64_t nonce;                  /* of the account */
     struct exec_u256 balance, cost;
-    bool extends; /* right behind the run, and nothing beyond */
-    bool executable;
+    size_t raw_len;
+    bool executable, stalled;
 };
 
-/* What its predecessors and itself cost, against the balance. */
-static bool affordable(const struct adding *a)
+/* What its predecessors and itself cost, against the balance.  Only the last mempool_loose of its
+ * successors may be left unpaid, which bounds the walk (rule 2). */
+static bool affordable(struct node_mempool *m, const struct adding *a)
 {
-    struct exec_u256 sum = a->cost;
     const struct mempool_account *acc = a->account;
-    if (a->extends) {
-        if (acc->overdrawn || exec_u256_add(&sum, &sum, &acc->run_cost))
+    struct mempool_sum sum = acc == NULL ? (struct mempool_sum){0} : acc->cost;
+    mempool_sum_add(&sum, &a->cost);
+    if (a->replaced != NULL && a->replaced->nonce == a->tx->nonce)
+        mempool_sum_sub(&sum, &a->replaced->cost);
+    for (uint32_t unpaid = 0; !mempool_sum_within(&sum, &a->balance); unpaid++, m->steps++) {
+        if (acc == NULL || unpaid == acc->count || unpaid == mempool_loose(m))
             return false;
-    } else {
-        for (uint32_t i = 0; acc != NULL && i < acc->count; i++) {
-            const struct mempool_entry *e = acc->tx[acc->start + i];
-            if (e->nonce >= a->tx->nonce)
-                break;
-            if (e->nonce >= acc->nonce && exec_u256_add(&sum, &sum, &e->cost))
-                return false;
-        }
+        const struct mempool_entry *e = acc->tx[acc->start + acc->count - 1u - unpaid];
+        if (e->nonce <= a->tx->nonce)
+            return false;
+        mempool_sum_sub(&sum, &e->cost);
     }
-    return exec_u256_cmp(&sum, &a->balance) <= 0;
+    return true;
 }
 
 /* The account as it is now: what it says may be newer than the last block settled here.
@@ -196,11 +196,11 @@ static bool at_limit(const struct node_mempool *m, const struct adding *a, uint3
 {
     const struct node_mempool_options *o = &m->options;
     const struct mempool_account *acc = a->account;
-    const uint32_t loose = o->per_account + NODE_MEMPOOL_SLACK;
+    const uint32_t loose = mempool_loose(m);
     const uint32_t most = m->slack ? loose : o->per_account;
     if (acc->count >= most && o->has_code != NULL && o->has_code(o->accounts_self, &acc->addr))
         return true;
-    if (acc->count >= loose && (acc->stalled || exec_u256_cmp(&a->tx->fee_cap, &m->base_fee) < 0))
+    if (acc->count >= loose && (acc->stalled || mempool_below_base_fee(m, &a->tx->fee_cap)))
         return true;
     if (a->executable)
         return false;
@@ -214,7 +214,7 @@ static enum node_mempool_verdict find_place(const struct node_mempool *m, struct
 {
     const struct mempool_account *acc = a->account;
     const uint32_t at = node_mempool_account_position(acc, a->tx->nonce);
-    a->extends = a->executable && at == acc->count && a->tx->nonce == acc->next;
+    a->stalled = a->stalled || (a->executable && at > 0 && acc->tx[acc->start + at - 1u]->stalled);
     if (at < acc->count && acc->tx[acc->start + at]->nonce == a->tx->nonce) {
         a->replaced = acc->tx[acc->start + at];
         if (a->replaced->holds > 0)
@@ -231,6 +231,22 @@ static enum node_mempool_verdict find_place(const struct node_mempool *m, struct
     struct mempool_entry *last = acc->tx[acc->start + acc->count - 1u];
     a->replaced = last->holds == 0 ? last : NULL; /* a held one is about to leave anyway */
     return NODE_MEMPOOL_OK;
+}
+
+/* Once its place is found: would it take the sender's bytes beyond per_account of the largest? */
+static bool too_large(const struct node_mempool *m, const struct adding *a)
+{
+    const struct node_mempool_options *o = &m->options;
+    const struct mempool_account *acc = a->account;
+    const uint64_t most = (uint64_t)o->per_account * exec_tx_bytes_max(o->version);
+    const size_t freed = a->replaced == NULL ? 0 : a->replaced->raw_len;
+    if (acc == NULL || a->raw_len <= freed)
+        return false;
+    const uint64_t more = a->raw_len - freed;
+    if ((!a->executable || a->stalled) && acc->waiting_bytes + more > most)
+        return true;
+    return acc->bytes + more > most && a->tx->nonce > a->nonce && o->has_code != NULL &&
+           o->has_code(o->accounts_self, &acc->addr);
 }
 
 /* ---- admission */
@@ -252,10 +268,13 @@ static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
     if (tx->nonce - a->nonce > run_max(&m->options))
         return tx->nonce > next ? NODE_MEMPOOL_NONCE_FAR : NODE_MEMPOOL_ACCOUNT_LIMIT;
     a->executable = tx->nonce <= next && node_mempool_covers(m, &tx->fee_cap);
+    a->stalled = a->executable && mempool_below_base_fee(m, &tx->fee_cap);
     const enum node_mempool_verdict v = a->account == NULL ? NODE_MEMPOOL_OK : find_place(m, a);
     if (v != NODE_MEMPOOL_OK)
         return v;
-    return cost_of(tx, &a->cost) && affordable(a) ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FUNDS;
+    if (too_large(m, a))
+        return NODE_MEMPOOL_ACCOUNT_LIMIT;
+    return cost_of(tx, &a->cost) && affordable(m, a) ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FUNDS;
 }
 
 static struct mempool_entry *entry_new(struct node_mempool *m, const struct adding *a,
@@ -287,8 +306,10 @@ static struct mempool_entry *entry_new(struct node_mempool *m, const struct addi
 static enum node_mempool_verdict enter(struct node_mempool *m, struct adding *a,
                                        struct mempool_entry *e)
 {
-    struct mempool_newcomer n = {
-        .entry = e, .sender = &a->tx->sender, .replaced = a->replaced, .executable = a->executable};
+    struct mempool_newcomer n = {.entry = e,
+                                 .sender = &a->tx->sender,
+                                 .replaced = a->replaced,
+                                 .runs = a->executable && !a->stalled};
     struct mempool_account *acc = a->account;
     if (acc == NULL)
         acc = node_mempool_account_new(m, &a->tx->sender, a->nonce, &a->balance);
@@ -300,30 +321,31 @@ static enum node_mempool_verdict enter(struct node_mempool *m, struct adding *a,
         return NODE_MEMPOOL_NOMEM;
     if (!node_mempool_make_room(m, &n))
         return m->options.by_arrival ? NODE_MEMPOOL_FULL : NODE_MEMPOOL_UNDERPRICED;
+    e->holds = node_mempool_mark_take(m, &e->hash);
+    bool swap = false;
     if (a->replaced != NULL) {
-        if (a->replaced->nonce == e->nonce)
+        if (a->replaced->nonce == e->nonce) {
             m->stats.replaced++;
-        else
+            swap = e->holds == 0 && node_mempool_account_can_swap(m, a->replaced, a->stalled);
+        } else {
             m->stats.evicted++;
+        }
         node_mempool_drop(m, a->replaced);
     }
     e->arrival = node_mempool_is_reserved(m, a->stamp) ? a->stamp : ++m->arrivals;
     m->arrival.newcomer = e;
     node_mempool_note_cap(m, &e->fee_cap);
     e->since_ns = m->now_ns;
-    e->holds = node_mempool_mark_take(m, &e->hash);
     bool put = node_mempool_index_put(&m->by_hash, e);
     TD_ASSERT(put); /* sized for max_txs */
     (void)node_mempool_account_reserve(acc);
-    node_mempool_account_insert(acc, e);
+    node_mempool_account_insert(m, acc, e);
     m->stats.txs++;
     m->stats.held += e->holds > 0 ? 1u : 0u;
     m->stats.bytes += (uint64_t)e->raw_len + NODE_MEMPOOL_TX_BYTES;
     m->stats.added++;
-    if (a->extends && !acc->dirty)
-        node_mempool_account_extend(m, acc, e);
-    else
-        node_mempool_dirty(m, acc);
+    if (swap)
+        node_mempool_account_swapped(m, e, a->stalled);
     return NODE_MEMPOOL_OK;
 }
 
@@ -360,7 +382,7 @@ static enum node_mempool_verdict within_caps(const struct node_mempool_options *
 static enum node_mempool_verdict add(struct node_mempool *m, const struct exec_tx *tx,
                                      struct td_bytes raw, uint64_t stamp)
 {
-    struct adding a = {.tx = tx, .stamp = stamp};
+    struct adding a = {.tx = tx, .stamp = stamp, .raw_len = raw.len};
     if (node_mempool_index_find(&m->by_hash, tx->hash.b) != NULL)
         return NODE_MEMPOOL_KNOWN;
     enum node_mempool_verdict v = within_caps(&m->options, tx, raw);
@@ -447,7 +469,7 @@ uint64_t node_mempool_nonce(const struct node_mempool *m, const struct td_addr *
     if (!on)
         next = a->next;
     on = on || m->options.by_arrival; /* there, a low fee cap ends the run */
-    for (uint32_t i = 0; i < a->count; i++) {
+    for (uint32_t i = node_mempool_account_position(a, next); i < a->count; i++) {
         const struct mempool_entry *e = a->tx[a->start + i];
         on = on || (e->nonce >= next && e->holds > 0);
         if (on && e->nonce >= next && (e->holds > 0 || e->nonce == next))
@@ -463,6 +485,15 @@ void node_mempool_stats(const struct node_mempool *m, struct node_mempool_stats 
     out->senders = m->account_count;
 }
 
+/* The oldest one behind the gap decides: a sender can renew any single one by replacing it. */
+static bool outstays_slack(const struct node_mempool *m, const struct mempool_account *a)
+{
+    for (uint32_t i = a->count - node_mempool_account_gapped(a); i < a->count; i++)
+        if (m->now_ns - a->tx[a->start + i]->since_ns > NODE_MEMPOOL_SLACK_NS)
+            return true;
+    return false;
+}
+
 void node_mempool_expire(struct node_mempool *m, uint64_t now_ns)
 {
     if (now_ns > m->now_ns)
@@ -473,8 +504,7 @@ void node_mempool_expire(struct node_mempool *m, uint64_t now_ns)
     }
     for (uint32_t slot = 0; slot < m->account_count; slot++) {
         struct mempool_account *a = m->accounts[slot];
-        if (a->count > m->options.per_account &&
-            m->now_ns - a->tx[a->start + a->count - 1u]->since_ns > NODE_MEMPOOL_SLACK_NS)
+        if (a->count > m->options.per_account && outstays_slack(m, a))
             node_mempool_account_trim(m, a, m->options.per_account);
     }
     node_mempool_flush(m, false, false);

@@ -4,18 +4,21 @@
  *                                                 └── executable ──┘     └ queued ┘
  *     take ─▶ payload for the next block            settle ◀─ block executed
  *
- * 1. Bounds: txs and bytes (options).  When full, room is made for an executable one by
- *    the newest queued ones, then by the executable ones that pay less than it, least first, newest
- *    among equals; a queued one displaces only the newest queued ones that pay less, so that what
- *    cannot run never drives out what can.  What is "paid" here is the gas price at the current
- *    base fee, or the fee cap if that is lower.  A refused one displaces nobody, and nobody
- * displaces its own predecessor.
+ * 1. Bounds: txs and bytes (options).  When full, room is made for an executable one by the newest
+ *    queued ones, then by the newest stalled ones (rule 3), then by the executable ones that pay
+ *    less than it, least first, newest among equals.  A queued or stalled one displaces only the
+ *    newest queued ones that pay less, so that what cannot run never drives out what can.  What is
+ *    "paid" here is the gas price at the current base fee, or the fee cap if that is lower.  A
+ *    refused one displaces nobody, and nobody displaces its own predecessor: it is refused if more
+ *    than per_account of its sender's would have to be passed over.
  * 2. A nonce is replaced by a transaction whose fee cap and tip cap are both at least 10 % higher
- *    (rounded up), as go-ethereum's pool has it.
+ *    (rounded up), as go-ethereum's pool has it.  It may leave per_account + NODE_MEMPOOL_SLACK of
+ *    its successors without funds, and no more.
  * 3. take orders by effective tip at the given base fee, first come first served among equal tips,
- *    nonces of one sender in order; transactions whose fee cap is below the base fee wait.  Where
- *    one came back from a block and its successor is still held, the sender's later ones wait too:
- *    that successor will be skipped, and so would they.
+ *    nonces of one sender in order.  One whose fee cap is below the base fee waits, and so do its
+ *    successors: these are stalled, though they count as executable.  Where one came back from a
+ *    block and its successor is still held, the sender's later ones wait too: that successor will
+ *    be skipped, and so would they.
  * 4. What is in a block proposed and not yet executed is held: neither taken nor evicted nor
  *    replaced, and `pending` nonces count it.  Ordering runs up to 3 heights ahead of execution.
  * 5. One thread.  Accounts are asked of the caller's port, never cached beyond settle.
@@ -25,7 +28,10 @@
  *    they will be paid for.  Of those behind a gap it may have per_account; the same holds for all
  *    of a sender with code (EIP-7702), whose balance any call can spend.  Those that may have
  *    overtaken others, and runs that wait for the base fee, get NODE_MEMPOOL_SLACK more.  At a
- *    sender's limit a lower nonce displaces its highest, so the limit never keeps a gap open. */
+ *    sender's limit a lower nonce displaces its highest, so the limit never keeps a gap open.
+ * 9. A queued or stalled newcomer is refused if it takes the bytes of its sender's queued and
+ *    stalled ones beyond per_account transactions of the largest size.  For a sender with code all
+ *    count, and only the account's own nonce is exempt. */
 #pragma once
 
 #include <stdbool.h>
@@ -36,10 +42,10 @@
 /* What a transaction costs in memory besides its raw bytes, at most: its own record, an account of
  * its own, a pointer in it (doubled, as arrays grow by doubling) and what malloc adds to each of
  * the three.  mempool.c asserts it. */
-#define NODE_MEMPOOL_TX_BYTES 576u
+#define NODE_MEMPOOL_TX_BYTES 608u
 
 /* Two bundles of gossip, or one JSON-RPC batch: by so much a sender's transactions may overtake
- * each other on different paths.  It is small because each change walks the sender's list, and
+ * each other on different paths.  It is small because a change may walk so many entries, and
  * what cannot run costs its sender nothing. */
 #define NODE_MEMPOOL_SLACK 1024u
 /* After this long the gap is no accident of delivery: peers have sent everything several times. */
@@ -105,8 +111,7 @@ enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct 
  * from a peer, from a file, or beside other requests.  Initially false. */
 void node_mempool_allow_slack(struct node_mempool *m, bool allowed);
 
-/* The base fee of the next block.  Looks at all entries only if the pool orders by arrival and the
- * fee passes somebody's fee cap. */
+/* The base fee of the next block.  Looks at all entries only if it passes somebody's fee cap. */
 void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
                                uint64_t now_ns);
 

@@ -2,7 +2,7 @@
  *
  *     by_hash ──▶ entry ◀── account.tx[] (nonces ascending) ◀── by_addr
  *                   │
- *                   ├─ executable, not held ─▶ pay[]: heap, least paying first
+ *                   ├─ executable, not held ─▶ pay[]: heap, stalled, then least paying first
  *                   └─ queued, not held ─────▶ list, since ascending      (held: in neither)
  *     accounts[slot] ∥ heads[slot]: first transaction that take may pick, dense for scanning
  *
@@ -10,7 +10,10 @@
  *    account's nonce, has no gap, and whose summed costs the balance covers (held ones: always).
  * 2. An entry below its account's nonce is held (executed, not settled yet); others are gone.
  * 3. Whoever changes an account's transactions marks it dirty; node_mempool_flush restores 1, 2 and
- *    the heads, and frees accounts without transactions. */
+ *    4 and the heads, and frees accounts without transactions.  It walks from the lowest nonce that
+ *    changed, so a change at the end of a long run is cheap.
+ * 4. entry.stalled <=> it is executable, and its fee cap or a predecessor's is below the base fee
+ *    (held ones' do not count).  By arrival none is: the run ends there. */
 #pragma once
 
 #include "base/core/limits.h"
@@ -63,9 +66,31 @@ struct mempool_entry {
     uint64_t since_ns;   /* when it came, or became queued */
     uint64_t ready_ns;   /* by arrival: when it became executable */
     uint32_t heap_index; /* in pay[]; MEMPOOL_NOWHERE: not there */
+    bool stalled;
     struct mempool_entry *prev, *next;
     uint8_t raw[];
 };
+
+/* An exact sum of wei: carries * 2^256 + low. */
+struct mempool_sum {
+    struct exec_u256 low;
+    uint64_t carries;
+};
+
+static inline void mempool_sum_add(struct mempool_sum *s, const struct exec_u256 *wei)
+{
+    s->carries += exec_u256_add(&s->low, &s->low, wei) ? 1u : 0u;
+}
+
+static inline void mempool_sum_sub(struct mempool_sum *s, const struct exec_u256 *wei)
+{
+    s->carries -= exec_u256_sub(&s->low, &s->low, wei) ? 1u : 0u;
+}
+
+static inline bool mempool_sum_within(const struct mempool_sum *s, const struct exec_u256 *wei)
+{
+    return s->carries == 0 && exec_u256_cmp(&s->low, wei) <= 0;
+}
 
 struct mempool_account {
     struct td_addr addr;
@@ -74,10 +99,12 @@ struct mempool_account {
     struct mempool_entry **tx; /* tx[start .. start + count) */
     uint64_t nonce;            /* as last asked */
     struct exec_u256 balance;
-    uint64_t next;             /* end of the executable run */
-    struct exec_u256 run_cost; /* summed over it */
-    bool dirty, overdrawn;     /* overdrawn: run_cost has overflowed (held ones may) */
-    bool stalled;              /* a fee cap in the run was below the base fee when last seen */
+    uint64_t next;                 /* end of the executable run */
+    struct mempool_sum cost;       /* of all from `nonce` on */
+    uint64_t bytes, waiting_bytes; /* raw: of all; of the queued and the stalled ones */
+    uint64_t dirty_from;           /* if dirty: nothing below this nonce has changed */
+    bool dirty;
+    bool stalled; /* the run's last is */
     struct mempool_account *next_dirty;
 };
 
@@ -118,15 +145,14 @@ struct mempool_reservation {
 struct mempool_arrivals {
     struct mempool_reservation ring[MEMPOOL_RESERVATIONS_MAX];
     uint32_t oldest, count;
-    struct exec_u256 base_fee;
-    struct exec_u256 cap_below, cap_above; /* no fee cap lies between these; the base fee does */
-    const struct mempool_entry *newcomer;  /* while it is being added */
+    const struct mempool_entry *newcomer; /* while it is being added */
 };
 
 struct node_mempool {
     struct node_mempool_options options;
     bool paused, slack;
-    struct exec_u256 base_fee, priced_at; /* of the next block; when room was last made */
+    struct exec_u256 base_fee, priced_at;  /* of the next block; when room was last made */
+    struct exec_u256 cap_below, cap_above; /* no fee cap lies between these; the base fee does */
     struct mempool_index by_hash, by_addr, marks;
     struct mempool_account **accounts;
     struct mempool_head *heads;
@@ -139,9 +165,21 @@ struct node_mempool {
     struct mempool_hold holds[NODE_MEMPOOL_HOLDS_MAX]; /* oldest first */
     uint32_t hold_count;
     uint64_t now_ns, arrivals;
+    uint64_t steps; /* entries visited to add, refresh and make room; tests bound it */
     struct mempool_arrivals arrival;
     struct node_mempool_stats stats;
 };
+
+/* Rule 8 of mempool.h: how many of a sender's transactions may wait at the very most. */
+static inline uint32_t mempool_loose(const struct node_mempool *m)
+{
+    return m->options.per_account + NODE_MEMPOOL_SLACK;
+}
+
+static inline bool mempool_below_base_fee(const struct node_mempool *m, const struct exec_u256 *cap)
+{
+    return exec_u256_cmp(cap, &m->base_fee) < 0;
+}
 
 /* ---- account.c */
 
@@ -155,17 +193,21 @@ uint32_t node_mempool_account_position(const struct mempool_account *a, uint64_t
 /* How many of its transactions come after the first missing nonce. */
 uint32_t node_mempool_account_gapped(const struct mempool_account *a);
 bool node_mempool_account_reserve(struct mempool_account *a);
-/* Make room first. */
-void node_mempool_account_insert(struct mempool_account *a, struct mempool_entry *e);
+/* Make room first.  The account becomes dirty. */
+void node_mempool_account_insert(struct node_mempool *m, struct mempool_account *a,
+                                 struct mempool_entry *e);
 /* Evict the highest nonces, up to a held one, until at most `most` are behind a gap. */
 void node_mempool_account_trim(struct node_mempool *m, struct mempool_account *a, uint32_t most);
 void node_mempool_dirty(struct node_mempool *m, struct mempool_account *a);
 /* Bring every dirty account in order; `ask`: about nonces and balances first; `drop`: what the
  * balance does not cover leaves. */
 void node_mempool_flush(struct node_mempool *m, bool ask, bool drop);
-/* A transaction appended to an account in order whose run it continues: as flush, in O(1). */
-void node_mempool_account_extend(struct node_mempool *m, struct mempool_account *a,
-                                 struct mempool_entry *e);
+/* Whether a replacement for `old`, which is affordable and would be `stalled` or not, can change
+ * the state of none but the account's last mempool_loose transactions, which `old` is not among. */
+bool node_mempool_account_can_swap(const struct node_mempool *m, const struct mempool_entry *old,
+                                   bool stalled);
+/* After that replacement `e` is inserted: leaves only those last ones dirty. */
+void node_mempool_account_swapped(struct node_mempool *m, struct mempool_entry *e, bool stalled);
 /* Out of every structure, and freed; the account becomes dirty. */
 void node_mempool_drop(struct node_mempool *m, struct mempool_entry *e);
 
@@ -185,7 +227,7 @@ struct mempool_newcomer {
     struct mempool_entry *entry; /* not in the pool yet: pays, nonce, raw_len */
     const struct td_addr *sender;
     const struct mempool_entry *replaced; /* leaves anyway; NULL: none */
-    bool executable;
+    bool runs;                            /* executable, and not stalled */
 };
 /* Evict what rule 1 of mempool.h allows until the newcomer fits; false: it cannot, and nothing
  * changed.  Accounts become dirty. */

@@ -23,7 +23,7 @@ void node_mempool_price(const struct node_mempool *m, struct mempool_entry *e)
         e->pays = e->fee_cap;
 }
 
-/* ---- the heap: least paying first, newest among equals */
+/* ---- the heap: stalled ones, which pay nothing, then the least paying; newest among equals */
 
 static bool leaves_before(const struct mempool_pay *a, const struct mempool_pay *b)
 {
@@ -67,7 +67,8 @@ static void pay_down(struct node_mempool *m, uint32_t i, struct mempool_pay p)
 static void pay_push(struct node_mempool *m, struct mempool_entry *e)
 {
     TD_ASSERT(m->pay_count < m->options.max_txs);
-    pay_up(m, m->pay_count++, (struct mempool_pay){node_mempool_saturate(&e->pays), e});
+    const uint64_t pays = e->stalled ? 0 : node_mempool_saturate(&e->pays);
+    pay_up(m, m->pay_count++, (struct mempool_pay){pays, e});
 }
 
 static void pay_remove(struct node_mempool *m, struct mempool_entry *e)
@@ -193,7 +194,7 @@ static struct mempool_entry *choose_queued(const struct node_mempool *m,
     for (struct mempool_entry *e = m->newest; e != NULL && !fits(m, r); e = e->prev) {
         if (!may_go(n, e))
             continue;
-        if (!n->executable && exec_u256_cmp(&e->pays, &n->entry->pays) >= 0)
+        if (!n->runs && exec_u256_cmp(&e->pays, &n->entry->pays) >= 0)
             break; /* only the newest ones, and only what pays less */
         count_victim(r, e);
         last = e;
@@ -204,15 +205,17 @@ static struct mempool_entry *choose_queued(const struct node_mempool *m,
 static void choose_executable(struct node_mempool *m, const struct mempool_newcomer *n,
                               struct room *r)
 {
-    while (m->pay_count > 0 && !fits(m, r)) {
+    for (uint32_t spared = 0; m->pay_count > 0 && !fits(m, r); m->steps++) {
         struct mempool_entry *e = m->pay[0].entry;
-        if (exec_u256_cmp(&e->pays, &n->entry->pays) >= 0)
+        if (!e->stalled && exec_u256_cmp(&e->pays, &n->entry->pays) >= 0)
             return;
         if (may_go(n, e)) {
             count_victim(r, e);
             set_aside(m, &r->victims, e);
-        } else {
+        } else if (spared++ < m->options.per_account) {
             set_aside(m, &r->spared, e);
+        } else {
+            return; /* a refusal costs its sender nothing, so it must not walk a long run */
         }
     }
 }
@@ -241,12 +244,12 @@ bool node_mempool_make_room(struct node_mempool *m, const struct mempool_newcome
         count_victim(&r, n->replaced);
     if (fits(m, &r))
         return true;
-    if (m->options.by_arrival && !n->executable)
+    if (m->options.by_arrival && !n->runs)
         return false;
     reprice(m);
     node_mempool_price(m, n->entry);
     struct mempool_entry *queued = choose_queued(m, n, &r);
-    if (n->executable && !m->options.by_arrival)
+    if (n->runs && !m->options.by_arrival)
         choose_executable(m, n, &r);
     bool ok = fits(m, &r);
     put_back(m, r.spared);

@@ -19,7 +19,7 @@ struct item {
     uint64_t queued_at; /* step; 0: not queued */
     uint64_t since;
     uint32_t sender, raw_len;
-    bool executable;
+    bool executable, stalled;
 };
 
 struct block {
@@ -35,7 +35,7 @@ struct model {
     uint32_t count;
     struct block blocks[BLOCKS];
     uint64_t nonce[SENDERS], balance[SENDERS]; /* as last asked */
-    uint64_t numbers, arrivals, step;
+    uint64_t numbers, arrivals, step, base_fee;
     uint64_t now, told; /* told: what the pool has heard of it */
     struct pool_model_seen *seen;
     const char *fault;
@@ -61,10 +61,9 @@ static uint64_t cost(const struct item *t)
     return t->gas * t->fee + t->value;
 }
 
-static uint64_t pays(const struct item *t)
+static uint64_t pays(const struct model *m, const struct item *t)
 {
-    uint64_t left = t->fee - BASE_MIN;
-    return t->tip < left ? t->tip : left;
+    return m->base_fee + t->tip < t->fee ? m->base_fee + t->tip : t->fee;
 }
 
 static struct item *at(struct model *m, uint32_t sender, uint64_t nonce)
@@ -124,11 +123,23 @@ static void judge(struct model *m, uint32_t sender, bool unpaid_leave)
     }
 }
 
+/* Whether a fee cap below the base fee comes before `nonce` in the sender's run. */
+static bool stalls_before(struct model *m, uint32_t sender, uint64_t nonce)
+{
+    for (uint64_t n = m->nonce[sender]; n < nonce; n++) {
+        const struct item *t = at(m, sender, n);
+        if (t->fee < m->base_fee && !is_held(m, t->number))
+            return true;
+    }
+    return false;
+}
+
 static void sort_out(struct model *m)
 {
     for (uint32_t i = 0; i < m->count; i++) {
         struct item *t = &m->items[i];
         t->executable = t->nonce < run_end(m, t->sender);
+        t->stalled = t->executable && stalls_before(m, t->sender, t->nonce + 1u);
         bool queued = !t->executable && !is_held(m, t->number);
         if (queued && t->queued_at == 0) {
             t->queued_at = m->step;
@@ -216,9 +227,11 @@ static bool may_go(const struct model *m, const struct item *v, const struct ite
 }
 
 /* What leaves first among executable ones. */
-static bool before(const struct item *a, const struct item *b)
+static bool before(const struct model *m, const struct item *a, const struct item *b)
 {
-    return pays(a) != pays(b) ? pays(a) < pays(b) : a->arrival > b->arrival;
+    if (a->stalled || b->stalled)
+        return a->stalled != b->stalled ? a->stalled : a->arrival > b->arrival;
+    return pays(m, a) != pays(m, b) ? pays(m, a) < pays(m, b) : a->arrival > b->arrival;
 }
 
 static bool gone(const struct model *m, const struct item *v)
@@ -232,8 +245,10 @@ static bool gone(const struct model *m, const struct item *v)
 static void check_victim(struct model *m, const struct item *v, const struct item *t, bool runs)
 {
     check(m, may_go(m, v, t), "evicted one was held or its sender's own");
-    check(m, runs || (!v->executable && pays(v) < pays(t)), "a queued one displaced a better one");
-    check(m, !v->executable || pays(v) < pays(t), "an executable one that pays as much left");
+    check(m, runs || (!v->executable && pays(m, v) < pays(m, t)),
+          "a queued one displaced a better one");
+    check(m, !v->executable || v->stalled || pays(m, v) < pays(m, t),
+          "an executable one that pays as much left");
     for (uint32_t i = 0; i < m->count; i++) {
         const struct item *o = &m->items[i];
         if (o == v || !may_go(m, o, t) || gone(m, o))
@@ -241,16 +256,16 @@ static void check_victim(struct model *m, const struct item *v, const struct ite
         if (!v->executable)
             check(m, o->executable || o->queued_at <= v->queued_at, "a newer queued one stayed");
         else
-            check(m, o->executable && before(v, o), "one that should go first stayed");
+            check(m, o->executable && before(m, v, o), "one that should go first stayed");
     }
 }
 
 /* Does b leave after a, or may it (queued since the same step)? */
-static bool leaves_later(const struct item *a, const struct item *b)
+static bool leaves_later(const struct model *m, const struct item *a, const struct item *b)
 {
     if (a->executable != b->executable)
         return b->executable;
-    return a->executable ? before(a, b) : b->queued_at <= a->queued_at;
+    return a->executable ? before(m, a, b) : b->queued_at <= a->queued_at;
 }
 
 static void check_evictions(struct model *m, const struct item *t, const struct item *old,
@@ -266,7 +281,7 @@ static void check_evictions(struct model *m, const struct item *t, const struct 
         check_victim(m, v, t, runs);
         uint64_t bytes = v->raw_len + NODE_MEMPOOL_TX_BYTES;
         bool tie = last != NULL && !v->executable && last->queued_at == v->queued_at;
-        if (last == NULL || leaves_later(last, v)) {
+        if (last == NULL || leaves_later(m, last, v)) {
             last_bytes = tie && last_bytes > bytes ? last_bytes : bytes;
             last = v;
         }
@@ -284,17 +299,20 @@ static void check_evictions(struct model *m, const struct item *t, const struct 
 static void check_no_room(struct model *m, const struct item *t, const struct item *old, bool runs)
 {
     struct room r = with(m, t, old);
+    uint32_t spared = 0;
     for (uint32_t i = 0; i < m->count; i++) {
         const struct item *v = &m->items[i];
         check(m, !gone(m, v), "a refused one displaced another");
-        if (v == old || !may_go(m, v, t))
+        if (v->executable && !v->stalled && pays(m, v) >= pays(m, t))
             continue;
-        if (v->executable && pays(v) >= pays(t))
+        if (v == old || !may_go(m, v, t)) {
+            spared += v->executable && !is_held(m, v->number) ? 1u : 0u;
             continue;
+        }
         r.txs--;
         r.bytes -= v->raw_len + NODE_MEMPOOL_TX_BYTES;
     }
-    if (runs) /* a queued one stops at the first that pays as much */
+    if (runs && spared <= PER_ACCOUNT) /* a queued one stops at the first that pays as much */
         check(m, !fits(r), "refused though there was room to make");
 }
 
@@ -304,14 +322,15 @@ static void enter(struct model *m, struct item t, enum node_mempool_verdict got)
     if (old == NULL && last != NULL && !is_held(m, last->number))
         old = last;
     uint64_t end = run_end(m, t.sender);
-    bool runs = t.nonce <= end;
+    bool executable = t.nonce <= end;
+    bool runs = executable && t.fee >= m->base_fee && !stalls_before(m, t.sender, t.nonce);
     if (got == NODE_MEMPOOL_UNDERPRICED) {
         check(m, !fits(with(m, &t, old)), "refused though there was room");
         check_no_room(m, &t, old, runs);
         m->seen->refused++;
         return;
     }
-    check(m, got == (runs ? NODE_MEMPOOL_OK : NODE_MEMPOOL_QUEUED), "executable or queued");
+    check(m, got == (executable ? NODE_MEMPOOL_OK : NODE_MEMPOOL_QUEUED), "executable or queued");
     check_evictions(m, &t, old, runs);
     for (uint32_t i = m->count; i-- > 0;)
         if (gone(m, &m->items[i])) {
@@ -321,7 +340,7 @@ static void enter(struct model *m, struct item t, enum node_mempool_verdict got)
     t.arrival = ++m->arrivals;
     m->items[m->count++] = t;
     m->seen->added++;
-    m->seen->queued += runs ? 0u : 1u;
+    m->seen->queued += executable ? 0u : 1u;
 }
 
 static void op_add(struct model *m, const uint8_t b[8])
@@ -372,6 +391,12 @@ static void op_take(struct model *m, const uint8_t b[8])
                                      .bytes = b[4] * 5u,
                                      .count = b[5] % (TXS_MAX + 1u),
                                      .cost = b[6] % 2u ? native_cost : NULL};
+    if (b[7] % 2u == 0) {
+        m->base_fee = BASE_MIN + b[7] / 2u % 12u;
+        const struct exec_u256 base_fee = exec_u256_of(m->base_fee);
+        m->told = m->now;
+        node_mempool_set_base_fee(m->pool, &base_fee, m->now);
+    }
     uint32_t got = node_mempool_take(m->pool, &want, out), n = 0;
     uint64_t next[SENDERS];
     for (uint32_t s = 0; s < SENDERS; s++) {
@@ -615,7 +640,8 @@ const char *pool_model_run(const uint8_t *bytes, size_t len, struct pool_model_s
                                      .accounts_self = &chain,
                                      .account = pool_account};
     memset(&chain, 0, sizeof chain);
-    struct model m = {.chain = &chain, .seen = seen, .pool = node_mempool_new(&o)};
+    struct model m = {
+        .chain = &chain, .seen = seen, .base_fee = BASE_MIN, .pool = node_mempool_new(&o)};
     if (m.pool == NULL)
         return NULL;
     for (uint32_t s = 0; s < SENDERS; s++) {

@@ -10,7 +10,7 @@ rpc_fixtures = declare_dependency(dependencies: rpc_fixtures_deps, link_with: st
 
 # By name: further sources, dependencies, suite, and the timeout in seconds.
 foreach name, row : {
-  'mempool': [[], [node_mempool], 'unit', 30],
+  'mempool': [['test_mempool_limits.c'], [node_mempool], 'unit', 30],
   'mempool_arrival': [[], [node_mempool], 'unit', 30],
   'mempool_model': [['mempool_model.c'], [node_mempool], 'unit', 120],
   'relay': [[], [node_fixtures], 'unit', 60],
