@@ -11,17 +11,27 @@
 #define FIELD_BYTES NODE_ACCOUNTS_FIELD_BYTES
 #define DIGITS "0123456789"
 #define TITLE_ROWS_MAX 64u /* in which the separator is looked for */
+/* 10^12 ether is far more than exists, and 10^12 wei is a millionth of one. */
+#define ETHER_DIGITS_MAX 12u
 #define BIT(column) (UINT64_C(1) << (column))
 
 _Static_assert(TD_CSV_FIELDS_MAX <= 64u, "a set of columns is one word");
 
 static const char WEI[] = "wei", ETHER[] = "ether", GWEI[] = "gwei";
 static const char FOREIGN[] = "?"; /* a unit that is none of these, or several */
+static const char UNSURE[] = "~";  /* perhaps a unit: only what is too large for ether is wei */
 
-static const char ADDRESS_NAMES[] = "address addr account wallet recipient holder beneficiary to";
-static const char AMOUNT_NAMES[] = "amount amounts balance value allocation quantity";
-static const char UNIT_NAMES[] = "unit units currency denomination token asset symbol";
-static const char NOTE_NAMES[] = "note notes comment comments memo name label description date";
+#define AMOUNT_NAMES "amount amounts balance balances value allocation quantity"
+#define ETHER_NAMES "eth ether ethers"
+#define FILLERS "in initial genesis"
+#define PRICE_NAMES "price rate fee fees gas"
+static const char ADDRESS_NAMES[] = "address addresses addr account accounts wallet wallets "
+                                    "recipient receiver holder owner payee beneficiary to";
+static const char UNIT_NAMES[] = "unit units currency denomination token asset symbol decimals";
+/* Of columns that say neither who is paid nor how much. */
+static const char NOTE_NAMES[] =
+    "note notes comment comments memo name label description date type "
+    "from sender refund delegate delegated referrer " PRICE_NAMES;
 
 /* ---- cells */
 
@@ -57,7 +67,7 @@ static bool is_among(const char *word, const char *names)
 
 static const char *unit_named(const char *word)
 {
-    if (is_among(word, "eth ether ethers Ξ"))
+    if (is_among(word, ETHER_NAMES " Ξ"))
         return ETHER;
     return is_among(word, GWEI) ? GWEI : is_among(word, WEI) ? WEI : NULL;
 }
@@ -81,6 +91,11 @@ static bool is_like_amount(const char *text)
     return len > 0 && text[len] != '-' && text[len] != '/';
 }
 
+static bool is_digits(const char *text)
+{
+    return text[strspn(text, DIGITS)] == '\0';
+}
+
 struct cells {
     uint64_t addresses, amounts, units; /* columns, as bits, that look so */
 };
@@ -91,7 +106,10 @@ static struct cells classify(const struct td_csv_row *row)
     for (size_t i = 0; i < row->count; i++) {
         char text[FIELD_BYTES];
         copy_field(text, row, i);
-        if (is_like_address(row->fields[i]))
+        /* After an address alone, a long or padded number is no second one. */
+        const bool padded = row->count == 2u && out.addresses != 0 &&
+                            (strncmp(text, "0x00000000", 10) == 0 || is_digits(text));
+        if (is_like_address(row->fields[i]) && !padded)
             out.addresses |= BIT(i);
         else if (is_like_amount(text))
             out.amounts |= BIT(i);
@@ -99,6 +117,33 @@ static struct cells classify(const struct td_csv_row *row)
             out.units |= BIT(i);
     }
     return out;
+}
+
+static bool is_one(uint64_t columns)
+{
+    return columns != 0 && (columns & (columns - 1u)) == 0;
+}
+
+static bool is_data(const struct td_csv_row *row, struct cells is)
+{
+    return is.addresses != 0 || (is.amounts != 0 && row->count > 1);
+}
+
+/* Rows that were pasted together may differ in their separators. */
+static bool next_row(struct td_csv *csv, struct td_csv_row *row)
+{
+    const struct td_csv before = *csv;
+    if (!td_csv_next(csv, row))
+        return false;
+    for (const char *s = TD_CSV_SEPARATORS; *s != '\0' && row->count == 1; s++) {
+        struct td_csv trial = {before.rest, before.line, *s};
+        struct td_csv_row other;
+        if (td_csv_next(&trial, &other) && other.count > 1 && classify(&other).addresses != 0) {
+            *csv = trial;
+            *row = other;
+        }
+    }
+    return true;
 }
 
 /* ---- headers */
@@ -127,6 +172,15 @@ static bool has_word(const char *text, const char *names)
     return false;
 }
 
+static bool has_only(const char *text, const char *names)
+{
+    char word[FIELD_BYTES];
+    while (next_word(word, &text))
+        if (!is_among(word, names))
+            return false;
+    return true;
+}
+
 static const char *both(const char *unit, const char *other)
 {
     return unit == NULL || unit == other ? other : other == NULL ? unit : FOREIGN;
@@ -136,7 +190,8 @@ static const char *unit_mentioned(const char *text)
 {
     static const char OTHERS[] =
         "usd eur gbp chf usdc usdt dai btc weth keth meth kwei mwei finney "
-        "szabo milli milliether micro microether k thousands millions";
+        "szabo milli milliether micro microether nano pico kilo mega k m mm mn bn thousand "
+        "thousands million millions billion billions";
     char word[FIELD_BYTES];
     const char *unit = strchr(text, '$') != NULL || strstr(text, "€") != NULL ? FOREIGN
                        : strstr(text, "Ξ") != NULL                            ? ETHER
@@ -146,47 +201,121 @@ static const char *unit_mentioned(const char *text)
     return unit;
 }
 
-/* Of the header of amounts, where "(X)" and "in X" name a unit even if it is unknown, and a number
- * is a scale. */
+/* "000s", "10^18" or "1e-18". */
+static bool has_scale(const char *text)
+{
+    for (const char *at = text; *at != '\0'; at++)
+        if (isdigit((unsigned char)*at) && (at[1] | 0x20) == 'e' && strspn(at + 2, DIGITS "+-") > 0)
+            return true;
+    return strstr(text, "00") != NULL || strchr(text, '^') != NULL;
+}
+
+/* Of the header of amounts.  Whatever else stands in brackets may scale the unit, or be one. */
 static const char *header_unit(const char *text)
 {
     const char *unit = unit_mentioned(text), *brackets = strpbrk(text, "([");
+    const bool more = brackets != NULL && (strpbrk(brackets, DIGITS) != NULL ||
+                                           !has_only(brackets, ETHER_NAMES " gwei " FILLERS));
     if (unit == NULL)
-        return brackets != NULL || has_word(text, "in") ? FOREIGN : NULL;
-    return strstr(text, "00") != NULL || strchr(text, '^') != NULL ? FOREIGN : unit;
+        return more || (has_word(text, "in") && !has_only(text, AMOUNT_NAMES " " FILLERS)) ? UNSURE
+                                                                                           : NULL;
+    return has_scale(text) || has_word(text, PRICE_NAMES) || (more && unit != WEI) ? FOREIGN : unit;
 }
 
-/* False if the row names neither addresses nor amounts. */
-static bool take_header(struct node_accounts_csv *r, const struct td_csv_row *row)
+struct header {                /* columns, as bits */
+    uint64_t addresses, plain; /* "payee" or "L1 address"; of these, just "address" */
+    uint64_t amounts, foreign; /* "balance" or "ETH"; "value (USD)" */
+    uint64_t mentions;         /* "bonus (ETH)" */
+    uint64_t units, notes;
+};
+
+static struct header read_header(const struct td_csv_row *row)
 {
-    struct node_accounts_csv h = {
-        .csv = r->csv, .begun = true, .width = row->count, .title_unit = r->title_unit};
-    uint64_t foreign = 0;
+    struct header h = {.addresses = 0};
     for (size_t i = 0; i < row->count; i++) {
         char text[FIELD_BYTES];
         copy_field(text, row, i);
-        const bool amount = has_word(text, AMOUNT_NAMES);
-        if (has_word(text, NOTE_NAMES)) {
+        const bool unit = unit_mentioned(text) != NULL;
+        if (has_word(text, NOTE_NAMES))
             h.notes |= BIT(i);
-        } else if (!amount && has_word(text, ADDRESS_NAMES)) {
+        else if (has_word(text, AMOUNT_NAMES) ||
+                 (unit && has_only(text, ETHER_NAMES " gwei wei " FILLERS)))
+            *(header_unit(text) == FOREIGN ? &h.foreign : &h.amounts) |= BIT(i);
+        else if (has_word(text, ADDRESS_NAMES))
             h.addresses |= BIT(i);
-        } else if (amount || unit_mentioned(text) != NULL) {
-            const char *unit = header_unit(text);
-            *(unit == FOREIGN ? &foreign : &h.amounts) |= BIT(i);
-            h.unit = unit == FOREIGN ? h.unit : unit;
-        } else if (has_word(text, UNIT_NAMES)) {
+        else if (unit)
+            h.mentions |= BIT(i);
+        else if (has_word(text, UNIT_NAMES))
             h.units |= BIT(i);
-        }
+        if (has_word(text, "address addresses") &&
+            has_only(text, "address addresses wallet eth ethereum"))
+            h.plain |= BIT(i);
     }
-    if (h.amounts == 0 && foreign != 0) { /* else it is, say, the worth in dollars */
-        h.amounts = foreign;
-        h.unit = FOREIGN;
+    return h;
+}
+
+/* Of a row that is not data.  Within a table, a header must name both columns. */
+static bool is_header(const struct td_csv_row *row, bool begun)
+{
+    const struct header h = read_header(row);
+    const bool addresses = h.addresses != 0, amounts = (h.amounts | h.foreign | h.mentions) != 0;
+    return row->count >= 2u && (begun ? addresses && amounts : addresses || amounts);
+}
+
+/* What the rows up to the next header hold in each column; *width is that of the widest. */
+static struct cells survey(size_t *width, struct td_csv csv)
+{
+    struct cells all = {0, 0, 0};
+    struct td_csv_row row;
+    *width = 0;
+    while (next_row(&csv, &row)) {
+        const struct cells is = classify(&row);
+        if (!is_data(&row, is) && is_header(&row, true))
+            break;
+        all.addresses |= is.addresses;
+        all.amounts |= is.amounts;
+        *width = row.count > *width ? row.count : *width;
     }
-    const bool named =
-        r->begun ? h.addresses != 0 && h.amounts != 0 : (h.addresses | h.amounts) != 0;
-    if (named && row->count >= 2u)
-        *r = h;
-    return named && row->count >= 2u;
+    return all;
+}
+
+/* Chooses the columns for the whole table under `header`, whose rows begin at `rows`. */
+static void begin_table(struct node_accounts_csv *r, const struct td_csv_row *header,
+                        struct td_csv rows)
+{
+    size_t width;
+    const struct header h = read_header(header);
+    const struct cells seen = survey(&width, rows);
+    const bool pairs = width <= 2u && seen.addresses == BIT(0);
+    const uint64_t named = h.amounts != 0 ? h.amounts : h.foreign; /* else, say, their worth */
+    uint64_t addresses = is_one(h.plain) ? h.plain : h.addresses | (seen.addresses & ~named);
+    if (is_one(addresses) && !pairs)
+        addresses &= ~h.notes;
+    uint64_t amounts = named != 0 ? named : h.mentions | (seen.amounts & ~h.notes & ~h.units);
+    if (header->count == 0 && addresses == 0) /* so that the first cell is reported */
+        addresses = BIT(0);
+    if (header->count == 2u && pairs) { /* ADDRESS,AMOUNT, whatever they are called */
+        addresses = BIT(0);
+        amounts = BIT(1);
+    }
+    amounts &= ~addresses;
+    *r = (struct node_accounts_csv){.csv = r->csv,
+                                    .begun = true,
+                                    .width = header->count,
+                                    .addresses = addresses,
+                                    .amounts = amounts,
+                                    .units = h.units & ~amounts,
+                                    .notes = h.notes,
+                                    .title_unit = r->title_unit,
+                                    .hint = r->title_unit};
+    for (size_t i = 0; i < header->count; i++) {
+        char text[FIELD_BYTES];
+        copy_field(text, header, i);
+        if ((amounts & BIT(i)) != 0)
+            r->unit = header_unit(text);
+        else if (((h.addresses | h.foreign) & BIT(i)) == 0)
+            r->hint = both(r->hint, unit_mentioned(text));
+    }
 }
 
 static void take_title(struct node_accounts_csv *r, const struct td_csv_row *row)
@@ -210,11 +339,6 @@ __attribute__((format(printf, 2, 3))) static bool refuse(struct node_accounts_ro
     return false;
 }
 
-static bool is_one(uint64_t columns)
-{
-    return columns != 0 && (columns & (columns - 1u)) == 0;
-}
-
 static size_t first_of(uint64_t columns)
 {
     return (size_t)__builtin_ctzll(columns);
@@ -234,19 +358,30 @@ static bool hides_rows(const struct td_csv_row *row)
     return false;
 }
 
+/* Whether a comma may have cut one number in two.  Any number is suspect as a note; elsewhere, a
+ * group of thousands is. */
+static bool is_split(const char *text, const char *next, bool note)
+{
+    const char *unit = next + strspn(next, DIGITS ". ");
+    return is_digits(text) && is_like_amount(next) && (*unit == '\0' || unit_named(unit) != NULL) &&
+           (note || (strlen(text) <= 3u && strspn(next, DIGITS) == 3u));
+}
+
 static bool find_columns(const struct node_accounts_csv *r, struct node_accounts_row *out,
                          size_t *amount, const struct td_csv_row *row, struct cells is)
 {
     char text[FIELD_BYTES], next[FIELD_BYTES];
-    const uint64_t named = r->addresses != 0 ? r->addresses : ~r->notes;
-    const uint64_t addresses =
-        (is.addresses & named) != 0 ? is.addresses & named : BIT(first_of(named));
-    const uint64_t amounts = r->amounts != 0 ? r->amounts : is.amounts & ~r->notes & ~addresses;
+    const uint64_t addresses = r->addresses;
+    const uint64_t amounts = r->width > 0 ? r->amounts : is.amounts & ~addresses;
     if (r->width > 0 && row->count > r->width)
         return refuse(out,
                       "%zu fields, but the header has %zu: name every column, and put numbers that "
                       "contain \"%c\" in quotes",
                       row->count, r->width, r->csv.separator);
+    if (addresses == 0)
+        return refuse(out, "no column of accounts: name one \"address\" in the header");
+    if (amounts == 0 && r->width > 0)
+        return refuse(out, "no column of amounts: name one \"amount\" in the header");
     if (!is_one(addresses))
         return refuse(out, "several addresses: name only the column of the accounts \"address\"");
     if (amounts != 0 && !is_one(amounts)) {
@@ -259,17 +394,14 @@ static bool find_columns(const struct node_accounts_csv *r, struct node_accounts
     }
     copy_field(out->address, row, first_of(addresses));
     *amount = amounts != 0 ? first_of(amounts) : addresses == BIT(0) ? 1 : 0;
+    copy_field(text, row, *amount);
+    copy_field(next, row, *amount + 1u);
     if (*amount + 1u < row->count && r->csv.separator == ',' &&
-        (is.amounts & r->notes & BIT(*amount + 1u)) != 0) {
-        copy_field(text, row, *amount);
-        copy_field(next, row, *amount + 1u);
-        const char *unit = next + strspn(next, DIGITS ". ");
-        if (text[strspn(text, DIGITS)] == '\0' && (*unit == '\0' || unit_named(unit) != NULL))
-            return refuse(out,
-                          "\"%.40s,%.40s\" may be one number: write the amount with its unit and "
-                          "without a comma",
-                          text, next);
-    }
+        is_split(text, next, (r->notes & BIT(*amount + 1u)) != 0))
+        return refuse(out,
+                      "\"%.40s,%.40s\" may be one number: write the amount with its unit and "
+                      "without a comma",
+                      text, next);
     return true;
 }
 
@@ -277,7 +409,7 @@ static bool find_columns(const struct node_accounts_csv *r, struct node_accounts
 static const char *unit_beside(const struct node_accounts_csv *r, const struct td_csv_row *row,
                                struct cells is)
 {
-    const char *unit = r->unit, *hinted = r->title_unit;
+    const char *unit = r->unit, *hinted = r->hint;
     for (size_t i = 0; i < row->count; i++) {
         char text[FIELD_BYTES];
         copy_field(text, row, i);
@@ -289,7 +421,9 @@ static const char *unit_beside(const struct node_accounts_csv *r, const struct t
             hinted = both(hinted, unit_mentioned(text));
     }
     /* A title or a note does not set the unit, but speaks against wei. */
-    return unit == NULL && hinted != NULL && hinted != WEI ? FOREIGN : unit;
+    if (unit != NULL || hinted == NULL || hinted == WEI)
+        return unit;
+    return hinted == ETHER ? UNSURE : FOREIGN;
 }
 
 static bool read_amount(const struct node_accounts_csv *r, struct node_accounts_row *out,
@@ -301,7 +435,7 @@ static bool read_amount(const struct node_accounts_csv *r, struct node_accounts_
     const char *unit = *own == '\0' ? beside : unit_named(own);
     snprintf(out->amount, sizeof out->amount, "%s", text);
     if (strncmp(text, "0x", 2) == 0)
-        return beside == NULL || beside == WEI ||
+        return beside == NULL || beside == WEI || beside == UNSURE ||
                refuse(out, "\"%.60s\" is in hex, which means wei, but the table names another unit",
                       text);
     if (len > 0 && (*own | 0x20) == 'e' && own[1] != '\0' && strchr(DIGITS "+-", own[1]) != NULL)
@@ -311,13 +445,21 @@ static bool read_amount(const struct node_accounts_csv *r, struct node_accounts_
                       text);
     if (len == 0 || (*own != '\0' && unit == NULL))
         return true; /* no amount, as the caller will say */
-    if (unit == FOREIGN)
+    snprintf(number, sizeof number, "%.*s", (int)len, text);
+    const char *fault = td_csv_number(plain, number);
+    const bool large =
+        fault == NULL && strspn(plain + strspn(plain, "0"), DIGITS) > ETHER_DIGITS_MAX;
+    if (unit == UNSURE && (large || strcmp(number, "0") == 0))
+        unit = WEI;
+    if (unit == ETHER && *own == '\0' && large)
+        return refuse(out,
+                      "\"%.60s\" looks like wei, but the table says ether: write its unit after it",
+                      text);
+    if (unit == FOREIGN || unit == UNSURE)
         return refuse(out,
                       "the unit of \"%.60s\" is not clear: head its column \"amount (ETH)\", "
                       "\"amount (gwei)\" or \"amount (wei)\", and name no other",
                       text);
-    snprintf(number, sizeof number, "%.*s", (int)len, text);
-    const char *fault = td_csv_number(plain, number);
     const size_t whole = strspn(number, DIGITS);
     /* Spreadsheets that part fields otherwise than by commas often group thousands by points. */
     if (fault == NULL && *own == '\0' && (r->csv.separator != ',' || unit == WEI) &&
@@ -328,42 +470,28 @@ static bool read_amount(const struct node_accounts_csv *r, struct node_accounts_
     return fault == NULL || refuse(out, "\"%.60s\" %s", text, fault);
 }
 
-/* Rows that were pasted together may differ in their separators. */
-static bool next_row(struct node_accounts_csv *r, struct td_csv_row *row)
-{
-    const struct td_csv before = r->csv;
-    if (!td_csv_next(&r->csv, row))
-        return false;
-    for (const char *s = TD_CSV_SEPARATORS; *s != '\0' && row->count == 1; s++) {
-        struct td_csv trial = {before.rest, before.line, *s};
-        struct td_csv_row other;
-        if (td_csv_next(&trial, &other) && other.count > 1 && classify(&other).addresses != 0) {
-            r->csv = trial;
-            *row = other;
-        }
-    }
-    return true;
-}
-
 bool node_accounts_csv_next(struct node_accounts_csv *r, struct node_accounts_row *out)
 {
     struct td_csv_row row;
-    while (next_row(r, &row)) {
+    for (struct td_csv before = r->csv; next_row(&r->csv, &row); before = r->csv) {
         const struct cells is = classify(&row);
-        const bool data = is.addresses != 0 || (is.amounts != 0 && row.count > 1);
+        const bool data = is_data(&row, is);
         char text[FIELD_BYTES];
         size_t amount = 0;
         *out = (struct node_accounts_row){.line = row.line};
         if (hides_rows(&row))
             return !refuse(out, "a quoted field takes in the following rows: close its quote");
-        if (!data && take_header(r, &row))
+        if (!data && is_header(&row, r->begun)) {
+            begin_table(r, &row, r->csv);
             continue;
+        }
         copy_field(text, &row, 0);
         if (!data && !r->begun && strstr(text, "0x") == NULL) {
             take_title(r, &row);
             continue;
         }
-        r->begun = true;
+        if (!r->begun)
+            begin_table(r, &(struct td_csv_row){.count = 0}, before);
         if (find_columns(r, out, &amount, &row, is)) {
             copy_field(text, &row, amount);
             (void)read_amount(r, out, text, unit_beside(r, &row, is));

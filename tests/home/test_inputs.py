@@ -299,6 +299,49 @@ class Accounts(Case):
                              ("address,ETH\nA,1\nTotal,1", ':3: "Total"'), ("address,ETH\nA,1\nA,2", "twice")):
             self.assertEqual(self.add(table, code=78, says=cause)[0], [], table)
 
+    def refuses(self, cause, *tables):
+        for table in tables:
+            with self.subTest(table):
+                self.assertEqual(self.add(table, code=78, says=cause)[0], [])
+
+    def pays(self, wei, *tables):
+        for table in tables:
+            with self.subTest(table):
+                self.assertEqual(self.add(table)[0], [wei])
+
+    def test_a_table_has_one_column_of_addresses(self):
+        self.refuses("several addresses", "owner,amount (ETH),delegated to\nA,5,B", "A,5ether\n,5ether,B",
+                     "payee,amount (ETH),refund address\nA,5,B", "who,amount (ETH),backup wallet\nA,5,\n,5,B")
+        self.refuses("not an address", *(f"address,amount (ETH),delegated to\n{cell},5,B"
+                                         for cell in ("", "0xaaaa", "alice.eth")))
+        self.refuses("no column of accounts", "who,amount (ETH),refund address\nalice.eth,5,B")
+        self.pays(5 * 10**18, "address,amount (ETH),delegated to\nA,5,B", "recipient,wallet address,ETH\nAlice,A,5")
+
+    def test_a_mention_of_ether_does_not_make_a_column_the_amount(self):
+        self.pays(5 * 10**18, "address,share,fee (ETH)\nA,5ether,0.01", "address,team,grant (ETH)\nA,core,5")
+        self.refuses("not clear", "address,ETH price,tokens\nA,3000,5", "address,ETH price\nA,3000")
+        self.refuses("two amounts", "address,share,bonus (ETH)\nA,5ether,1\nB,,1")
+        self.refuses("no column of amounts", "address,fee (ETH),share\nA,0.01,")
+
+    def test_a_scaled_unit_is_not_ether(self):
+        self.refuses("not clear", "address,amount,token,decimals\nA,5000000000000000000,ETH,18",
+                     *(f"address,amount {unit}\nA,5" for unit in ("(1e-18 ETH)", "(nano ETH)", "(M ETH)", "in nano ETH",
+                                                                  "1e-18 ETH", "(staked ETH)", "(DOGE)", "in DOGE")))
+        self.refuses("looks like wei", "address,amount (ETH)\nA,1000000000000", "A,5000000000000000000,ETH")
+        self.pays(10**30, "address,amount (ETH)\nA,1000000000000ether")
+
+    def test_a_number_may_not_be_split_over_two_columns(self):
+        self.refuses("one number", "address,amount (ETH),team\nA,1,500", "address,amount,team\nA,1,500.5 ETH")
+        self.pays(10**18, "address,amount (ETH),months\nA,1,12", "address,amount,days\nA,1ether,500")
+
+    def test_two_columns_are_address_and_wei_under_any_other_header(self):
+        wei = 5 * 10**18
+        self.pays(wei, *(f"{header}\nA,{wei}" for header in (
+            "account name,balance", "name,amount", "ETH addresses,amounts", "ETH accounts,wei", "address,token",
+            "address,balance (initial)", "address,balance in genesis", "ETH key,balance (at launch)", "ETH addresses",
+            "name,amount,note")), f"A,0x{wei:040x}", f"A,{wei:040}", f"who,what\nA,0x{wei:040x}")
+        self.pays(7, "ETH addresses,balance (initial)\nA,7")
+
 
 class Wan(Case):
     HEADER = ["from", "to", "rtt_ms", "bandwidth_bps"]
