@@ -210,9 +210,20 @@ static bool refuse_unexpected(struct p2p_conn *c)
                             : "ask its operator for the id, and correct p2p.peers",
                  d->host, d->port, "another transport key");
     d->warned = d->warned || d->is_static; /* its handshake did not fail */
-    memcpy(d->refused, c->info.transport, sizeof d->refused);
     p2p_conn_doom(c, "another transport key than expected");
     return false;
+}
+
+/* Whether an unexpected key gets a Hello, to show that it is the validator's new one.  Not a peer
+ * that is connected as somebody else: it would drop that connection for this one. */
+static bool may_vouch(const struct p2p_conn *c)
+{
+    const struct p2p_dial *d = c->dial;
+    const struct p2p_conn *peer = p2p_net_find(c->net, c->info.transport);
+    if (td_addr_is_zero(&d->validator))
+        return false;
+    return peer != NULL ? td_addr_eq(&peer->info.validator, &d->validator)
+                        : memcmp(c->info.transport, d->refused, sizeof d->refused) != 0;
 }
 
 /* Whether the key at the other end may be talked to. */
@@ -228,8 +239,7 @@ static bool key_welcome(struct p2p_conn *c)
         return false;
     }
     const bool unexpected = is_unexpected(c);
-    if (unexpected &&
-        (td_addr_is_zero(&c->dial->validator) || memcmp(key, c->dial->refused, 32) == 0))
+    if (unexpected && !may_vouch(c))
         return refuse_unexpected(c);
     c->is_static = (c->is_static && !unexpected) || p2p_is_static(net, key);
     if (p2p_marks_banned(net->marks, key, p2p_now(net))) {
@@ -316,8 +326,12 @@ static bool key_vouched_for(struct p2p_conn *c, const struct p2p_record *record)
     struct p2p_dial *d = c->dial;
     if (!is_unexpected(c))
         return true;
-    if (td_addr_is_zero(&d->validator) || !td_addr_eq(&record->validator, &d->validator))
+    if (td_addr_is_zero(&d->validator) || !td_addr_eq(&record->validator, &d->validator)) {
+        /* An anonymous node may be the validator, before its remote signer is attached. */
+        if (!td_addr_is_zero(&record->validator))
+            memcpy(d->refused, record->transport, sizeof d->refused);
         return refuse_unexpected(c);
+    }
     memcpy(d->expected, record->transport, sizeof d->expected);
     memcpy(d->key, record->transport, sizeof d->key);
     c->is_static = true;
@@ -344,15 +358,20 @@ static bool identity_free(struct p2p_conn *c)
     return loser != c;
 }
 
-/* A validator can sign records for any number of transport keys: only one connection is owed. */
-static bool is_owed_room(const struct p2p_conn *c, const struct td_addr *validator)
+/* A validator can sign records for any number of transport keys: only one connection is owed, that
+ * of the newest record.  Among equals it is the lowest peer number, which a newcomer lacks. */
+static bool is_owed_room(const struct p2p_conn *c)
 {
-    if (c->is_static || !p2p_is_fellow(c->net, validator))
+    const struct p2p_net *net = c->net;
+    const struct td_addr *validator = &c->record.validator;
+    if (c->is_static || td_addr_is_zero(validator) || !p2p_is_fellow(net, validator))
         return c->is_static;
-    for (uint32_t i = 0; i < P2P_PEERS_MAX; i++) {
-        const struct p2p_conn *p = c->net->peers[i];
-        if (p != NULL && td_addr_eq(&p->info.validator, validator))
-            return p == c;
+    for (const struct p2p_conn *p = net->conns; p != NULL; p = p->next) {
+        if (p->doomed || !td_addr_eq(&p->record.validator, validator))
+            continue;
+        if (p2p_learn_is_newer(net, &p->record, &c->record) ||
+            (p->peer < c->peer && !p2p_learn_is_newer(net, &c->record, &p->record)))
+            return false;
     }
     return true;
 }
@@ -363,7 +382,7 @@ static struct p2p_conn *displaceable(const struct p2p_net *net)
     struct p2p_conn *worst = NULL;
     for (uint32_t i = 0; i < P2P_PEERS_MAX; i++) {
         struct p2p_conn *p = net->peers[i];
-        if (p == NULL || p->doomed || is_owed_room(p, &p->info.validator))
+        if (p == NULL || p->doomed || is_owed_room(p))
             continue;
         if (worst == NULL || p->info.score < worst->info.score ||
             (p->info.score == worst->info.score && p->info.since_ns >= worst->info.since_ns))
@@ -372,13 +391,13 @@ static struct p2p_conn *displaceable(const struct p2p_net *net)
     return worst;
 }
 
-static bool room_for(struct p2p_conn *c, const struct td_addr *validator)
+static bool room_for(struct p2p_conn *c)
 {
     struct p2p_net *net = c->net;
     p2p_net_reap(net);
     if (net->peer_count < net->options.max_peers)
         return true;
-    const bool owed = is_owed_room(c, validator);
+    const bool owed = is_owed_room(c);
     struct p2p_conn *out = owed ? displaceable(net) : NULL;
     if (out != NULL) {
         p2p_conn_doom(out, "gives way to a static peer or a validator");
@@ -427,8 +446,10 @@ static void hello_take(struct p2p_conn *c, struct td_bytes body)
 {
     struct p2p_hello h;
     enum td_error err = p2p_hello_decode(&h, body);
-    if (hello_good(c, &h, err) && key_vouched_for(c, &h.record) && identity_free(c) &&
-        room_for(c, &h.record.validator))
+    if (!hello_good(c, &h, err) || !key_vouched_for(c, &h.record) || !identity_free(c))
+        return;
+    c->record = h.record;
+    if (room_for(c))
         come_up(c, &h.record);
 }
 

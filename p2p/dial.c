@@ -319,8 +319,8 @@ static bool is_from_the_future(const struct p2p_net *net, const struct p2p_recor
     return record->sequence / 1000u > p2p_wall_s(net) + P2P_SEQUENCE_AHEAD_S;
 }
 
-static bool is_newer(const struct p2p_net *net, const struct p2p_record *a,
-                     const struct p2p_record *b)
+bool p2p_learn_is_newer(const struct p2p_net *net, const struct p2p_record *a,
+                        const struct p2p_record *b)
 {
     if (is_from_the_future(net, a) != is_from_the_future(net, b))
         return is_from_the_future(net, b);
@@ -333,7 +333,7 @@ bool p2p_learn_wants(const struct p2p_net *net, const struct p2p_record *record)
         memcmp(record->transport, net->self_key, P2P_NOISE_KEY_BYTES) == 0)
         return false;
     const struct p2p_learnt *l = learnt_of(net, &record->validator);
-    return l == NULL || is_newer(net, record, &l->record);
+    return l == NULL || p2p_learn_is_newer(net, record, &l->record);
 }
 
 bool p2p_learn_superseded(const struct p2p_net *net, const struct p2p_record *record)

@@ -26,7 +26,7 @@
  *    owner: an unspecified one never, a loopback one only between nodes that met over loopback.
  * 10. A name is resolved anew for every attempt, off the loop (p2p/resolve.h).
  * 11. At max_peers, static peers and, on a validator, one connection of each other validator
- *     displace the rest, and then exceed it, up to P2P_PEERS_MAX. */
+ *     (that with its newest record) displace the rest, and then exceed it, up to P2P_PEERS_MAX. */
 #pragma once
 
 #include <event2/event.h>

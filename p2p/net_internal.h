@@ -157,7 +157,7 @@ struct p2p_dial {
     bool has_key;                    /* `key` is who is expected, or answered last */
     uint8_t expected[32], key[32];
     struct td_addr validator; /* unless zero, it may answer with another key than `expected` */
-    uint8_t refused[32];      /* the other key that answered last and was not that validator's */
+    uint8_t refused[32];      /* the other key that answered last as another validator */
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
     bool has_ip;
@@ -193,7 +193,7 @@ struct p2p_conn {
     uint32_t peer; /* its number; P2P_NO_PEER before UP */
     struct p2p_ip ip;
     struct p2p_peer_info info; /* score as of score_ns */
-    struct p2p_record record;
+    struct p2p_record record;  /* of its Hello, once that is verified; zero before */
     struct td_addr introduced; /* the validator that this node's Hello named */
     uint64_t score_ns, deadline_ns, last_in_ns, last_out_ns, ping_sent_ns, ping_nonce;
     uint64_t exchange_due_ns, exchange_got_ns; /* got 0: never */
@@ -355,6 +355,9 @@ bool p2p_record_dialable(const struct p2p_record *record, bool local);
 /* Whether a newer record of that validator names another transport key: then this one's key may be
  * in wrong hands. */
 bool p2p_learn_superseded(const struct p2p_net *net, const struct p2p_record *record);
+/* Of two records of one validator.  One from the future is older than any other. */
+bool p2p_learn_is_newer(const struct p2p_net *net, const struct p2p_record *a,
+                        const struct p2p_record *b);
 /* Whether a record says anything new: asked before the cost of a signature. */
 bool p2p_learn_wants(const struct p2p_net *net, const struct p2p_record *record);
 

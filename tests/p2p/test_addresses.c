@@ -552,6 +552,55 @@ Test(addresses, another_node_at_a_hints_address_is_refused_and_reported_once)
     cr_expect_eq(key_reports, 1);
 }
 
+/* As one whose remote signer is not attached yet. */
+Test(addresses, a_validator_with_a_new_transport_key_may_be_anonymous_at_first)
+{
+    struct p2p_record anonymous;
+    stale_key(0);
+    const struct p2p_record *own = &nodes[0].options.self;
+    cr_assert_eq(
+        p2p_record_init(&anonymous, 1, own->transport, &(struct td_addr){{0}}, P2P_NO_HOST, 1),
+        TD_OK);
+    p2p_net_set_self(nodes[0].net, &anonymous, true);
+    UNTIL(nodes[1].net->fixed[0].failures >= 1);
+    cr_assert_eq(nodes[1].ups, 0);
+    p2p_net_set_self(nodes[0].net, own, true);
+    SOON(nodes[1].ups == 1);
+    cr_expect(p2p_is_static(nodes[1].net, nodes[0].net->self_key));
+}
+
+/* Node i becomes validator 1 with its own transport key, and dials node 0. */
+static void start_as_validator_1(uint32_t i, uint64_t sequence)
+{
+    struct td_hash digest;
+    struct td_secp_key key;
+    uint8_t secret[32];
+    struct p2p_record first, *r = &nodes[i].options.self;
+    node_prepare(i);
+    record_of(&first, 1, 1, 1);
+    record_at(r, i, P2P_NO_HOST, 2, sequence);
+    r->validator = first.validator;
+    secret_of(secret, 1);
+    cr_assert_eq(td_secp_key_init(secp, &key, secret), TD_OK);
+    p2p_record_digest(&digest, r, &CHAIN);
+    cr_assert_eq(td_secp_sign(secp, &key, &digest, &r->sig), TD_OK);
+    node_knows(i, 0, true, 0);
+    node_start(i);
+}
+
+Test(addresses, the_newest_record_of_a_validator_is_the_one_owed_room)
+{
+    node_prepare(0);
+    nodes[0].options.max_peers = 2;
+    node_start(0);
+    for (uint32_t i = 1; i <= 4; i++) {
+        start_as_validator_1(i, i);
+        UNTIL(p2p_net_find(nodes[0].net, nodes[i].net->self_key) != NULL);
+        /* A superseded connection stays while there is room, and never exceeds the limit. */
+        cr_assert_eq(p2p_peer_count(nodes[0].net), i == 1 ? 1 : 2);
+    }
+}
+
 Test(addresses, an_address_that_the_operator_gave_is_the_only_one_tried)
 {
     stale_address(false);
