@@ -37,11 +37,14 @@ static const struct function {
     {&ABI_MESSAGE_HUB_RENOUNCE_OWNERSHIP, "leave this contract without an owner, permanently"},
     {&ABI_MESSAGE_HUB_TRANSFER_OWNERSHIP, "make $0 the owner of this contract"},
     {&ABI_PROXY_ADMIN_UPGRADE_AND_CALL, "replace the code of $0 by that of $1$2c"},
-    {&ABI_REGISTRY_ADMIT, "$1{let|no longer let} the validator $0 register"},
+    {&ABI_REGISTRY_ADMIT, "$1{let|take back the governor's own admission of} the validator $0"
+                          "$1{ register|, which is no ban: it stays a member if it is one, and may "
+                          "register if the gatekeeper admits it or joining is open}"},
     {&ABI_REGISTRY_APPOINT, "appoint the validator $0 with weight $1"},
     {&ABI_REGISTRY_CARRY_OVER, "take over the validators of the previous registry"},
     {&ABI_REGISTRY_EVICT, "remove the validator $0 without a penalty"},
-    {&ABI_REGISTRY_SET_GATEKEEPER, "make $0 the gatekeeper, who admits validators"},
+    {&ABI_REGISTRY_SET_GATEKEEPER, "make $0 the gatekeeper, who admits validators, or in a closed "
+                                   "registry appoints and evicts them"},
     {&ABI_TEE_ADMIT_MEASUREMENT, "trust TEEs with the measurement $0"},
     {&ABI_TEE_ADMIT_PLATFORM, "trust the TEE platform with the key $0 $1, from TCB version $2 and "
                               "quoting enclave version $3"},

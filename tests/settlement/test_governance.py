@@ -103,7 +103,7 @@ class Council(Case):
 
     def test_bad_proposals_and_signatures_change_nothing(self):
         self.refused("the actions are", "council", "new", "freeze", "--out", self.file, code=USAGE)
-        self.propose("unfreeze", "--valid-for", 100, members=1)
+        self.propose("unfreeze", "--valid-for", "2m", members=1)
         good, other = self.file.read_text(), self.folder / "other.json"
         self.refused("exists", "council", "new", "renew", "--out", self.file, code=USAGE)
         self.refused("is no member", "council", "sign", self.file, sender=STRANGER)
@@ -116,7 +116,9 @@ class Council(Case):
         for changed in (good.replace("Tandem Council", "Other"), good.replace('"count": 0', '"count": 1'), good[:-9]):
             other.write_text(changed)
             self.refused("other.json", "council", "sign", other, sender=MEMBER + 1)
-        self.l1.pass_time(101)
+        self.l1.pass_time(60)
+        self.tandem("council", "sign", secret(other, good), sender=MEMBER + 1)
+        self.l1.pass_time(61)
         self.refused("expired", "council", "sign", self.file, sender=MEMBER + 1)
         self.assertEqual(self.file.read_text(), good)
 
@@ -156,6 +158,10 @@ class Gov(Case):
                 (["set-council", "\r\n".join(members)], f"replace the council by [{', '.join(members)}]"),
                 (["set-council", "none"], "replace the council by nobody"),
                 (["admit", stranger], f"(the registry)  admit: let the validator {stranger} register"),
+                (["call", stranger, call_of("Registry2", "admit", stranger, False)],
+                 f"take back the governor's own admission of the validator {stranger}, which is no ban"),
+                (["call", stranger, call_of("Registry2", "setGatekeeper", stranger)],
+                 "or in a closed registry appoints and evicts them"),
                 (["call", d.at["Timelock"], call_of("Timelock", "updateDelay", 90000)], "delay to 90000 s (1 d 1 h)"),
                 (["call", stranger, version], "(another contract: check it)  setVersion: refuse proofs of protocol"),
                 (["call", stranger, upgrade], f"by that of {stranger}, then call its resume: end the fault freeze"),
@@ -167,6 +173,11 @@ class Gov(Case):
         self.assertIn("5 without a unit is 5 wei",
                       self.text("gov", "schedule", "call", stranger, "0x", "--value", 5, "--print").stderr)
         self.refused("not an address", "gov", "schedule", "set-council", ",,".join(members), "--print", code=USAGE)
+
+    def test_the_bridge_names_dust_before_it_sends(self):
+        for amount, warned in (("5", True), ("5wei", False)):
+            done = self.text("bridge", "deposit", amount, "--no-wait", "--gas-limit", 1, sender=STRANGER, code=USAGE)
+            self.assertEqual("5 without a unit is 5 wei; for ether, write 5ether" in done.stderr, warned, done.stderr)
 
     def test_each_named_operation_and_batches_of_other_tools(self):
         d, accounts = self.d, self.d.accounts
