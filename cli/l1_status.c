@@ -9,6 +9,7 @@
 #include "base/core/hex.h"
 #include "chain/batch/settling.h"
 #include "cli/l1_internal.h"
+#include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "common/json/json.h"
 #include "home/home.h"
@@ -77,17 +78,6 @@ static enum td_error read_account(struct l1_command *c, struct status *s)
 
 /* ---- output */
 
-/* With four digits behind the point. */
-static void ether(char out[64], const struct td_wei *wei)
-{
-    struct td_wei rest = *wei;
-    uint64_t parts;
-    (void)td_wei_div_u32(&rest, 1000000000u);
-    (void)td_wei_div_u32(&rest, 100000u);
-    parts = td_wei_is_u64(&rest) ? rest.limb[0] : UINT64_MAX;
-    snprintf(out, 64, "%" PRIu64 ".%04" PRIu64, parts / 10000u, parts % 10000u);
-}
-
 static void row(FILE *out, const char *name, uint64_t batches, uint64_t block)
 {
     fprintf(out, "%-11s %" PRIu64 " batches", name, batches);
@@ -100,7 +90,7 @@ static void print(const struct l1_command *c, const struct status *s)
 {
     FILE *out = c->prover.out;
     const struct node_settled *blocks = &s->here.last_block;
-    char text[TD_ADDR_TEXT_BYTES], money[64], state[TD_HASH_TEXT_BYTES];
+    char text[TD_ADDR_TEXT_BYTES], money[NODE_AMOUNT_TEXT_BYTES], state[TD_HASH_TEXT_BYTES];
     td_addr_print(text, &c->genesis.contract);
     fprintf(out, "L1          chain id %" PRIu64 ", block %" PRIu64 "\ncontract    %s%s\n",
             c->genesis.l1_chain_id, s->at.head.number, text,
@@ -124,9 +114,8 @@ static void print(const struct l1_command *c, const struct status *s)
             : s->usable[1] ? "1; this release proves version 2: `tandem l1 upgrade`"
                            : "none");
     td_addr_print(text, &s->account);
-    ether(money, &s->balance);
     if (s->has_account)
-        fprintf(out, "account     %s, %s ETH\n", text, money);
+        fprintf(out, "account     %s, %s\n", text, node_amount_print(money, &s->balance));
     if (!s->settles) {
         fputs("here        `tandem settle` has not run\n", out);
         return;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
 #include "l1/session/funds.h"
@@ -18,7 +19,6 @@
 /* An account with so many times the computed cost needs no estimates to be found rich enough. */
 #define AMPLE_FACTOR 4u
 #define ATTEMPTS 3u
-#define ETHER_TEXT_BYTES 32u
 #define GWEI 1000000000u
 /* The default of geth, reth and Erigon for gas limit times fee. */
 #define USUAL_FEE_CAP_GWEI GWEI
@@ -240,16 +240,6 @@ int node_l1_check_funds(const struct node_l1_deployment *d, const struct td_addr
 
 /* ---- printing */
 
-/* With six digits behind the point. */
-static const char *ether(char out[ETHER_TEXT_BYTES], struct td_wei wei)
-{
-    (void)td_wei_div_u32(&wei, GWEI);
-    (void)td_wei_div_u32(&wei, 1000u);
-    const uint64_t micro = td_wei_is_u64(&wei) ? wei.limb[0] : UINT64_MAX;
-    snprintf(out, ETHER_TEXT_BYTES, "%" PRIu64 ".%06" PRIu64, micro / 1000000u, micro % 1000000u);
-    return out;
-}
-
 static const char *address(char out[TD_ADDR_TEXT_BYTES], const struct td_addr *a)
 {
     td_addr_print(out, a);
@@ -267,7 +257,7 @@ static struct td_wei stake_of(const struct quote *q, uint32_t validator)
 static void print_owners(const struct quote *q, FILE *out)
 {
     const struct bft_set *set = &q->in->genesis->set;
-    char a[TD_ADDR_TEXT_BYTES], b[TD_ADDR_TEXT_BYTES], amount[ETHER_TEXT_BYTES];
+    char a[TD_ADDR_TEXT_BYTES], b[TD_ADDR_TEXT_BYTES], amount[NODE_AMOUNT_TEXT_BYTES];
     struct node_l1_delays delays;
     node_l1_delays(&delays, q->in->genesis->development);
     fprintf(out, "\naccount    %s  pays, and owns nothing afterwards unless it is named below\n",
@@ -294,9 +284,11 @@ static void print_owners(const struct quote *q, FILE *out)
         fprintf(out, "admission  %s  %s\n", address(a, &gatekeeper),
                 node_l1_is_closed(q->in->genesis) ? "appoints and evicts the sequencer"
                                                   : "admits validators");
-    for (uint32_t i = 0; q->in->registrations != NULL && i < set->count; i++)
-        fprintf(out, "validator  %s  stake of %s ETH, owned by %s\n", address(a, &set->v[i].addr),
-                ether(amount, stake_of(q, i)), address(b, &q->in->registrations[i].owner));
+    for (uint32_t i = 0; q->in->registrations != NULL && i < set->count; i++) {
+        const struct td_wei stake = stake_of(q, i);
+        fprintf(out, "validator  %s  stake of %s, owned by %s\n", address(a, &set->v[i].addr),
+                node_amount_print(amount, &stake), address(b, &q->in->registrations[i].owner));
+    }
     if (q->in->registrations == NULL)
         fputs("Registrations are missing: no validator is registered, and the chain is not "
               "started.\n",
@@ -305,22 +297,22 @@ static void print_owners(const struct quote *q, FILE *out)
 
 static void print_cost(const struct quote *q, FILE *out)
 {
-    char a[ETHER_TEXT_BYTES], b[ETHER_TEXT_BYTES], shortfall[L1_SHORTFALL_BYTES];
+    char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES], shortfall[L1_SHORTFALL_BYTES];
     struct td_wei total = q->value;
     (void)!td_wei_add(&total, &q->fees, &q->value);
     fprintf(out, "\ngas        %" PRIu64 " at %.3f gwei; ~ marks what L1 cannot estimate yet\n",
             q->total_gas, (double)q->price / GWEI);
-    fprintf(out, "fees       %s ETH\n", ether(a, q->fees));
-    fprintf(out, "value      %s ETH in stakes, --fund and --back\n", ether(a, q->value));
-    fprintf(out, "total      %s ETH; the account has %s ETH%s\n", ether(a, total),
-            ether(b, q->balance), is_short(q) ? ", which is too little" : "");
+    fprintf(out, "fees       %s\n", node_amount_print(a, &q->fees));
+    fprintf(out, "value      %s in stakes, --fund and --back\n", node_amount_print(a, &q->value));
+    fprintf(out, "total      %s; the account has %s%s\n", node_amount_print(a, &total),
+            node_amount_print(b, &q->balance), is_short(q) ? ", which is too little" : "");
     if (is_short(q))
         fprintf(out, "%s, with what pools demand in advance.\n",
                 l1_shortfall_text(shortfall, &q->account, q->balance, q->needed));
     const uint64_t most_gwei = USUAL_FEE_CAP_GWEI / l1_gas_limit(q->most_gas + 1u);
     if (q->price / GWEI >= most_gwei)
         fprintf(out,
-                "At an endpoint with the usual fee cap of 1 ETH, the largest step waits until gas "
+                "At an endpoint with the usual fee cap of 1ether, the largest step waits until gas "
                 "costs less than %" PRIu64 " gwei.\n",
                 most_gwei);
     fputs("Nothing was sent.\n", out);

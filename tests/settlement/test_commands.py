@@ -289,6 +289,8 @@ class Commands(Case):
             self.assertEqual(dry.returncode, 0, dry.stderr)
             self.assertEqual((endpoint.accepted, self.outboxes()), ([], before))
             self.fund_as_advised(endpoint, *self.deployment())
+        self.assertRegex(run(TANDEM, "l1", "status", "--home", self.net / "n0", "--l1", self.l1.url).stdout,
+                         r"\naccount +0x\w+, [\d.]+(wei|ether)\n")
         quote = json.loads(dry.stdout)
         self.assertEqual([v["address"] != v["owner"] for v in quote["validators"]], [True] * 4)
         self.assertEqual(int(quote["value"], 16), sum(int(v["stake"], 16) + 1000 for v in quote["validators"]))
@@ -321,6 +323,7 @@ class Commands(Case):
             dry = self.deploy(endpoint.url, "--dry-run")
             self.assertEqual(dry.returncode, 1)
             self.assertIn("chain's code is too large for L1", dry.stderr)
+            self.assertRegex(dry.stdout, r"\ntotal +[\d.]+ether; the account has [\d.]+ether")
             account = next(line.split()[1] for line in dry.stdout.splitlines() if line.startswith("account"))
             self.l1("eth_sendTransaction", {"from": account, "to": account})
             done = self.deploy(endpoint.url)
