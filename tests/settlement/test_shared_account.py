@@ -4,11 +4,13 @@
     test_shared_account.py TANDEM L1_BATCHES [TEST...]
 
 The chain is that of upgraded.py. With $EARLIER, that binary of release 0.2 makes the interrupted runs."""
+import json
 import os
 import re
 import sys
 import unittest
 
+from tests.lib import ports
 from tests.lib.abi import BATCH, GWEI, calldata, word
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted, skip_unless
@@ -16,6 +18,7 @@ from tests.lib.endpoint import Endpoint
 from tests.lib.gateway import start_gateway
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES
 from tests.lib.process import Process, run
+from tests.lib.rpc import page
 from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
 from tests.settlement.upgraded import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
@@ -112,6 +115,16 @@ class SharedAccount(Case):
         self.assertEqual((self.requests(), len(self.sent("commit"))), (9, 2))
         self.assertNotRegex(self.process.text(), "T141[079]")
 
+    def await_health(self, text):
+        """Of a node in settle's home, whose peers refuse it."""
+        genesis, listening = json.loads((self.home / "genesis.json").read_text()), ports.listening()
+        for validator in genesis["validators"]:
+            validator["port"] = ports.free_port()
+        (self.home / "genesis.json").write_text(json.dumps(genesis))
+        with Process(TANDEM, "start", "--home", self.home, "--p2p.peers=", "--l1.endpoints", self.l1.url,
+                     *ports.flags(listening)) as node:
+            node.until(text, lambda: text in page(f"http://{listening['ops.listen']}/healthz")[1], 30, ignore=OSError)
+
     def test_a_commit_that_runs_out_of_gas_says_so_and_gets_more(self):
         def too_low(method, params):
             if method == "eth_estimateGas" and "to" not in params[0]:
@@ -125,6 +138,7 @@ class SharedAccount(Case):
         self.settle("--l1.data", "calldata")
         self.wait("the reason", lambda: "L1 reverted commit 3, try 1: out of gas" in self.status())
         self.assertRegex(self.process.text(), "T1419.*commit 3, try 1: out of gas")
+        self.await_health("L1 reverted commit 3, try 1: out of gas")
         self.l1.hurry()
         self.committed()
         self.assertEqual(len(self.sent("commit")), 2)
