@@ -296,14 +296,6 @@ uint64_t store_chain_bytes(const struct store_chain *c)
 
 uint64_t store_chain_file_bytes(const char *path)
 {
-    static const char *const parts[] = {"", "-wal"};
-    uint64_t sum = 0;
-    for (size_t i = 0; i < 2; i++) {
-        char name[PATH_MAX];
-        struct stat st;
-        int len = snprintf(name, sizeof name, "%s%s", path, parts[i]);
-        if ((size_t)len < sizeof name && stat(name, &st) == 0)
-            sum += (uint64_t)st.st_size;
-    }
-    return sum;
+    struct stat st;
+    return (stat(path, &st) == 0 ? (uint64_t)st.st_size : 0) + store_log_bytes(path);
 }

@@ -1,7 +1,6 @@
 /* Copies of the chain database: made while the node runs, and put back in its place. */
 #define _POSIX_C_SOURCE 200809L
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "storage/chain_writer.h"
@@ -43,10 +42,7 @@ enum td_error store_chain_backup(struct store_chain_reader *r, const char *to,
  * cannot be written, or in a folder to be kept clean, needs no log beside it. */
 static bool lone(const char *path)
 {
-    char log[PATH_MAX];
-    struct stat st;
-    int len = snprintf(log, sizeof log, "%s-wal", path);
-    return (size_t)len < sizeof log && (stat(log, &st) != 0 || st.st_size == 0);
+    return store_log_bytes(path) == 0;
 }
 
 static enum td_error check_draft(const char *draft, struct store_error *error)

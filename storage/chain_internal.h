@@ -137,6 +137,8 @@ int store_sql_select(sqlite3 *db, sqlite3_stmt **q, enum store_table table, cons
 
 /* Whether the file has a write-ahead log: it is open, or was not closed. */
 bool store_has_log(const char *path);
+/* The size of that log; 0: none.  Both follow a symbolic link to the file. */
+uint64_t store_log_bytes(const char *path);
 /* Whether this user may write the file, its side files and its folder.  TD_E_NOTFOUND: there is no
  * such folder.  TD_E_IO. */
 TD_MUST_CHECK enum td_error store_check_access(const char *path, struct store_error *error);

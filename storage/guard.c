@@ -16,6 +16,7 @@
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
 #include "base/host/folder.h"
+#include "storage/chain_internal.h"
 
 #define APPLICATION_ID 0x54644775 /* "TdGu", shown by file(1) */
 #define VERSION 1
@@ -434,9 +435,7 @@ enum td_error store_guard_inspect(struct store_guard **out, const char *path,
                                   const struct store_guard_identity *identity,
                                   struct store_error *error)
 {
-    char log[PATH_MAX];
-    const bool crashed =
-        (size_t)snprintf(log, sizeof log, "%s-wal", path) < sizeof log && access(log, F_OK) == 0;
+    const bool crashed = store_has_log(path);
     const enum td_error err = store_guard_open(out, path, identity, error);
     if (err == TD_OK && crashed)
         sqlite3_db_config((*out)->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);

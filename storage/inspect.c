@@ -1,29 +1,42 @@
 /* Opening a database only to learn whether its owner could: nothing on disk changes. */
-#define _POSIX_C_SOURCE 200809L
+#define _XOPEN_SOURCE 700 /* realpath */
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "storage/chain_internal.h"
 
-static bool has_part(const char *path, const char *suffix, struct stat *st)
+/* SQLite keeps its side files beside the target of a symbolic link. */
+static const char *target_of(const char *path, char room[PATH_MAX])
 {
-    char name[PATH_MAX];
-    return (size_t)snprintf(name, sizeof name, "%s%s", path, suffix) < sizeof name &&
+    return realpath(path, room) != NULL ? room : path;
+}
+
+static bool stat_log(const char *path, struct stat *st)
+{
+    char room[PATH_MAX], name[PATH_MAX];
+    return (size_t)snprintf(name, sizeof name, "%s-wal", target_of(path, room)) < sizeof name &&
            stat(name, st) == 0;
 }
 
 bool store_has_log(const char *path)
 {
     struct stat st;
-    return has_part(path, "-wal", &st);
+    return stat_log(path, &st);
 }
 
-enum td_error store_check_access(const char *path, struct store_error *error)
+uint64_t store_log_bytes(const char *path)
+{
+    struct stat st;
+    return stat_log(path, &st) ? (uint64_t)st.st_size : 0;
+}
+
+static enum td_error check_parts(const char *path, struct store_error *error)
 {
     static const char *const PARTS[] = {"", "-wal", "-shm", ".lock"};
     char name[PATH_MAX];
@@ -48,6 +61,13 @@ enum td_error store_check_access(const char *path, struct store_error *error)
         return TD_OK;
     return store_fail(error, errno == ENOENT ? TD_E_NOTFOUND : TD_E_IO, path,
                       "its folder cannot be written: %s", strerror(errno));
+}
+
+enum td_error store_check_access(const char *path, struct store_error *error)
+{
+    char room[PATH_MAX];
+    const enum td_error err = check_parts(path, error);
+    return err == TD_OK ? check_parts(target_of(path, room), error) : err;
 }
 
 /* A reader of a file without a log would make one and leave it, unless it takes the file for
@@ -83,7 +103,7 @@ enum td_error store_chain_inspect(struct store_chain_reader **out, const char *p
     enum td_error err = store_check_access(path, error);
     if (err != TD_OK)
         return err == TD_E_NOTFOUND ? TD_E_IO : err;
-    if (!has_part(path, "", &st) && has_part(path, "-wal", &st) && st.st_size > 0)
+    if (stat(path, &st) != 0 && store_log_bytes(path) > 0)
         return store_fail(error, TD_E_CORRUPT, path,
                           "a log (-wal) of an earlier one is beside it; move it away first");
     err = store_reader_open(out, path, genesis, !store_has_log(path), &found, error);

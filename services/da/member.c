@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,8 +49,10 @@ static void warn(const struct node_da_member *m, uint16_t code, const char *mess
 /* A process that was killed between a commit's write and its sync has left it in the page cache. */
 static bool sync_log(const char *database)
 {
-    char path[NODE_PATH_BYTES + sizeof "-wal"];
-    (void)snprintf(path, sizeof path, "%s-wal", database);
+    char target[PATH_MAX], path[PATH_MAX + sizeof "-wal"];
+    if (realpath(database, target) == NULL) /* the log is beside the target of a link */
+        return errno == ENOENT;
+    (void)snprintf(path, sizeof path, "%s-wal", target);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT;

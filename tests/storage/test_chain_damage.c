@@ -411,3 +411,29 @@ Test(chain_damage, log_without_its_database_is_not_taken_for_a_new_ones)
     cr_expect_not_null(strstr(e.text, "-wal"), "%s", e.text);
     cr_expect_eq(open_error(chain_path, true, &e), TD_E_CORRUPT, "%s", e.text);
 }
+
+Test(chain_damage, live_database_behind_a_symbolic_link_is_read_with_its_log)
+{
+    struct store_error e;
+    struct store_chain_reader *r;
+    char link[128], copy[128];
+    uint64_t final, executed;
+    path_of(link, "link.db");
+    path_of(copy, "copy.db");
+    make(1);
+    struct store_chain *c = chain_open(false);
+    chain_begin(c);
+    chain_put_all(c, 2);
+    chain_commit(c);
+    cr_assert_eq(symlink("chain.db", link), 0);
+    cr_expect_eq(store_chain_file_bytes(link), store_chain_file_bytes(chain_path));
+    cr_assert_eq(store_chain_restore(link, copy, &GENESIS, &e), TD_OK, "%s", e.text);
+    for (int i = 0; i < 2; i++) {
+        cr_assert_eq(store_chain_inspect(&r, i == 0 ? link : copy, &GENESIS, &e), TD_OK, "%s",
+                     e.text);
+        cr_assert_eq(store_chain_heights(r, &final, &executed), TD_OK);
+        cr_expect_eq(final, 2, "%d", i);
+        store_chain_reader_close(r);
+    }
+    store_chain_close(c);
+}
