@@ -312,8 +312,14 @@ static void clock_skew(const struct node_ops_view *v, struct node_component_heal
 {
     int64_t ns = v->clock_skew_ns;
     uint64_t size = ns < 0 ? 0 - (uint64_t)ns : (uint64_t)ns;
+    struct node_ops_online on;
+    node_ops_online(v, &on);
     if (v->clock_problem != NULL) /* blocks continue, with a time that L1 takes */
         say(h, NODE_AFFECTED, "%.190s", v->clock_problem);
+    else if (v->clock_known && size >= SKEW_AFFECTED_NS && on.single_key)
+        say(h, NODE_AFFECTED,
+            "this clock is %" PRIu64 " ms %s the sequencer's; either may be wrong", size / 1000000u,
+            ns < 0 ? "ahead of" : "behind");
     else if (v->clock_known && size >= SKEW_AFFECTED_NS)
         say(h, size >= SKEW_NOT_READY_NS ? NODE_NOT_READY : NODE_AFFECTED,
             "this clock is %" PRIu64 " ms %s the others'", size / 1000000u,

@@ -58,8 +58,22 @@ static int highest_first(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-static void read_claims(const struct node_shell *s, struct shell_catchup_input *in, bool recent)
+/* Counted from the arrival of a proposal where possible: the leaders' time may lag this clock. */
+static uint64_t age_ms(const struct node_shell *s, uint64_t ts_ms)
 {
+    const struct shell_clock *c = &s->clock;
+    const uint64_t now = c->live_ts_ms != 0
+                             ? c->live_ts_ms + (uint64_t)((shell_mono(s) - c->live_ns) / MS_NS)
+                             : shell_time_ms(s);
+    return now > ts_ms ? now - ts_ms : 0;
+}
+
+static void read_claims(const struct node_shell *s, struct shell_catchup_input *in)
+{
+    const uint64_t recent_ms =
+        max_of(RECENT_MS, RECENT_INTERVALS * s->o.genesis->block_interval_ms);
+    const bool recent = age_ms(s, s->head_ts_ms) < recent_ms;
+    const bool live = s->clock.live_ts_ms != 0 && age_ms(s, s->clock.live_ts_ms) < recent_ms;
     const struct bft_set *set = s->verify_ctx.sets.cur;
     struct claim claims[BFT_PEERS_MAX];
     struct bft_bitmap who = {{0}};
@@ -84,20 +98,12 @@ static void read_claims(const struct node_shell *s, struct shell_catchup_input *
             return;
         }
     }
-    in->claimed = count > 0 ? claims[count / 2u].height : 0;
+    in->claimed = count > 0 ? claims[live ? count - 1u : count / 2u].height : 0;
     in->confirmed = count > 0 && recent;
-}
-
-static uint64_t age_ms(const struct node_shell *s, uint64_t ts_ms)
-{
-    const uint64_t now = shell_time_ms(s);
-    return now > ts_ms ? now - ts_ms : 0;
 }
 
 struct shell_catchup shell_catchup_now(const struct node_shell *s)
 {
-    const uint64_t recent_ms =
-        max_of(RECENT_MS, RECENT_INTERVALS * s->o.genesis->block_interval_ms);
     struct shell_catchup c = s->catchup;
     struct shell_catchup_input in = {
         .now_ns = shell_mono(s),
@@ -109,7 +115,7 @@ struct shell_catchup shell_catchup_now(const struct node_shell *s)
     if (s->o.genesis->era.read_only || (shell_is_sole(s) && s->view.mode == BFT_MODE_ACTIVE))
         in.confirmed = true;
     else
-        read_claims(s, &in, age_ms(s, s->head_ts_ms) < recent_ms);
+        read_claims(s, &in);
     shell_catchup_step(&c, &in);
     return c;
 }

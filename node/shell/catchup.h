@@ -6,7 +6,8 @@
  *
  * 1. A Status is only a claim.  The height that counts is the highest that validators with over a
  *    third of the stake claim, so one of them is honest.  Where fewer report, it is the lower
- *    median of all peers, and confirms only while the newest block is recent.
+ *    median of all peers, and confirms only while the newest block is recent.  While proposals
+ *    arrive and become final here, it is the lowest, so one honest peer is enough.
  * 2. A sole sequencer that has passed its start check (sole.h) is its own confirmation.
  * 3. A current node stays so through the lag of a busy pipeline, so that health does not flap.
  *

@@ -7,9 +7,8 @@
 #include "node/shell/sole.h"
 
 #define MS_NS INT64_C(1000000)
-/* The expected time falls towards a running L1 by a tenth of the time that passes.  That is faster
- * than a time service slews both clocks, and an endpoint that lags cannot stop the chain's time. */
-#define FALL_DIVISOR 10
+/* How far ahead of L1 a batch may end. */
+#define L1_ALLOWANCE_MS (2 * SHELL_CLOCK_TOLERANCE_MS)
 /* L1 usually answers sooner than this after a start. */
 #define L1_WAIT_MS 2000
 #define WARN_AGAIN_MS 60000
@@ -40,10 +39,13 @@ void shell_expected_read(struct shell_expected *e, int64_t l1, int64_t wall, int
 {
     int64_t expected = mono + e->offset;
     expected = min_of(max_of(expected, min_of(wall, l1)), max_of(wall, l1)); /* the median */
-    if (e->confirmed && l1 > e->l1 && l1 < expected)
-        expected = max_of(l1, expected - (mono - e->l1_mono) / FALL_DIVISOR);
+    if (wall <= l1 + L1_ALLOWANCE_MS) /* L1 takes this time, so a late block confirms it too */
+        expected = max_of(expected, min_of(wall, l1 + L1_ALLOWANCE_MS - SHELL_CLOCK_TOLERANCE_MS));
     e->offset = expected - mono;
     e->confirmed = true;
+    /* A new block may be as old as the last reading. */
+    if (e->l1 != 0 && l1 > e->l1)
+        e->l1_lag = shell_expected_time(e, wall, mono) - l1 - (mono - e->l1_mono);
     e->l1 = l1;
     e->l1_mono = mono;
 }
@@ -111,11 +113,17 @@ static void describe(struct node_shell *s, int64_t wall, int64_t mono)
                        !reads_l1(s)   ? "it is used again after five minutes"
                        : e->confirmed ? "L1's latest block does not confirm it"
                                       : "L1 has not answered yet");
-    } else if (e->l1 != 0 && l1_lead > 2 * SHELL_CLOCK_TOLERANCE_MS) {
+    } else if (e->l1 != 0 && l1_lead > L1_ALLOWANCE_MS) {
         c->skew_ms = l1_lead;
         (void)snprintf(c->problem, sizeof c->problem,
                        "this clock, and so the blocks' time, is %" PRId64 " s behind L1's",
                        l1_lead / 1000);
+    } else if (e->l1_lag > L1_ALLOWANCE_MS) {
+        c->skew_ms = -e->l1_lag;
+        (void)snprintf(c->problem, sizeof c->problem,
+                       "this clock, and so the blocks' time, is %" PRId64
+                       " s ahead of L1's new blocks, unless the endpoints lag",
+                       e->l1_lag / 1000);
     }
 }
 
@@ -167,6 +175,8 @@ void shell_clock_look(struct node_shell *s)
 void shell_clock_sample(struct node_shell *s, const struct bft_header *h, int64_t met_ns)
 {
     struct shell_clock *c = &s->clock;
+    c->live_ts_ms = h->ts_ms;
+    c->live_ns = met_ns;
     if (h->proposer == s->view.signer)
         return;
     const int64_t skew = (int64_t)h->ts_ms - (wall_of(s) - (shell_mono(s) - met_ns) / MS_NS);

@@ -5,10 +5,12 @@
  * expected time, which runs with the monotonic clock, and uses it in place of a wall clock that is
  * more than SHELL_CLOCK_TOLERANCE_MS away.  Blocks continue meanwhile.
  *
- *                    the expected time begins at    and moves
- *     with L1        the newest block               to the median of itself, the wall clock and
- * L1's latest block: no one of the three decides without L1     the wall clock                 to a
- * wall clock that stays away for five minutes
+ * With an L1 the expected time begins at the newest block, and moves to the median of itself, the
+ * wall clock and L1's latest block, so no one of the three decides.  Without an L1 it begins at the
+ * wall clock, and follows one that stays away for five minutes.
+ *
+ * Both clocks running fast together look the same as an endpoint that falls behind.  That is
+ * reported and not corrected: L1 alone must never hold the time back.
  *
  * Other nodes use the wall clock, and compare it with the leaders'.  All on the loop. */
 #pragma once
@@ -26,6 +28,7 @@ struct shell_expected {
     int64_t offset;
     bool confirmed;       /* false: it is only a lower bound */
     int64_t l1, l1_mono;  /* L1's time at the last reading, and when that was; 0: none */
+    int64_t l1_lag;       /* the least by which L1's last new block was behind the time to sign */
     int64_t differs_mono; /* since when the wall clock is not used; 0: it is */
 };
 
@@ -47,6 +50,8 @@ struct shell_clock {
     int64_t skew_ms;                      /* with a problem: the right time less the wall clock */
     int64_t samples[SHELL_CLOCK_SAMPLES]; /* of other leaders' clocks against this one, a ring */
     uint64_t sample_count;
+    uint64_t live_ts_ms; /* of the newest final block that came as a proposal; 0: none */
+    int64_t live_ns;     /* ... and when that arrived */
 };
 
 /* Unix time in ms for all that is signed or compared with a block's timestamp. */

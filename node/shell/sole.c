@@ -17,7 +17,9 @@ struct shell_sole {
     struct event *timer;
     int64_t warn_ns;
     uint64_t remote_voted; /* height of the last vote of a remote signer, when it attached */
-    char why[150];         /* empty: no obstacle */
+    uint64_t start_voted;  /* that of this key's last vote when it began to sign, at start_ns */
+    int64_t start_ns;
+    char why[150]; /* empty: no obstacle */
 };
 
 static bool is_sole(const struct node_shell *s, const struct bft_set *set)
@@ -112,6 +114,21 @@ static bool is_current(struct node_shell *s)
            !shell_clock_waits(s);
 }
 
+/* The core cannot build on a block that it has lost, and waits for a peer that has it.  A few
+ * blocks may still come back from the guard and become final with the next rounds. */
+static void note_lost_blocks(struct node_shell *s)
+{
+    const uint64_t final = s->view.final_height, voted = s->sole->start_voted;
+    const int64_t round_ns = (int64_t)s->o.genesis->block_interval_ms * 1000000 + s->o.idle_wait_ns;
+    const bool overdue = shell_mono(s) - s->sole->start_ns >= WARN_FIRST_NS + 3 * round_ns &&
+                         !shell_disk_full(s) && !shell_disk_behind(s);
+    if (voted > final && (voted - final > UNWRITTEN_BLOCKS_MAX || overdue))
+        (void)snprintf(s->sole->why, sizeof s->sole->why,
+                       "the sign guard is ahead of the chain (block %" PRIu64 ", not %" PRIu64
+                       "); see docs/operate/sequencer.md, Restore from a backup",
+                       voted, final);
+}
+
 static void warn(struct node_shell *s)
 {
     const struct td_log_field why = TD_LOG_STR("why", s->sole->why);
@@ -135,11 +152,15 @@ void shell_sole_look(struct node_shell *s)
     s->sole->why[0] = '\0';
     shell_clock_look(s);
     if (s->view.mode == BFT_MODE_STARTING && !s->view.detached && shell_is_sole(s)) {
+        s->sole->start_voted = voted_height(s);
+        s->sole->start_ns = shell_mono(s);
         if (is_current(s))
             shell_step(s, &(struct bft_event){.kind = BFT_EV_CURRENT, .peer = BFT_NO_PEER});
-        else if (s->sole->why[0] != '\0')
-            warn(s);
     }
+    if (s->view.mode == BFT_MODE_ACTIVE && shell_is_sole(s))
+        note_lost_blocks(s);
+    if (s->sole->why[0] != '\0')
+        warn(s);
     /* Also while active: the core starts again when it rejoins or its remote signer reconnects. */
     event_add(s->sole->timer, &(struct timeval){.tv_usec = LOOK_US});
 }

@@ -9,7 +9,8 @@
  * 3. the sign guard has a vote for the newest final block.
  *
  * The head includes the block of the guard's last vote: a crash can take the newest commits of the
- * chain database, and the guard brings them back.  All on the loop. */
+ * chain database, and the guard brings them back.  If blocks that the guard voted for stay lost,
+ * that is reported as an obstacle too, until a peer brings them.  All on the loop. */
 #pragma once
 
 #include "node/shell/shell_internal.h"

@@ -305,6 +305,7 @@ enum spoil {
     DISK_LOW,
     SIGNER,
     CLOCK_FAR,
+    CLOCK_FAR_FROM_ONE,
     CLOCK_OFF,
     CLOCK_DOUBTED,
     DISK_UNKNOWN,
@@ -368,7 +369,9 @@ static void spoil(enum spoil what)
         v->disk_known = false;
     if (what == L1_UNREAD)
         fixture.reading.block = 0;
-    if (what == CLOCK_FAR || what == CLOCK_DOUBTED)
+    if (what == CLOCK_FAR_FROM_ONE)
+        fixture.validators[0].stake = v->quorum_stake = 100;
+    if (what == CLOCK_FAR || what == CLOCK_FAR_FROM_ONE || what == CLOCK_DOUBTED)
         v->clock_skew_ns = -(int64_t)(11000 * MS);
     if (what == CLOCK_OFF)
         v->clock_skew_ns = (int64_t)(600 * MS);
@@ -431,6 +434,8 @@ static const struct {
      NULL},
     {CLOCK_FAR, 503, NODE_COMPONENT_CLOCK, NODE_NOT_READY,
      "this clock is 11000 ms ahead of the others'", NULL},
+    {CLOCK_FAR_FROM_ONE, 200, NODE_COMPONENT_CLOCK, NODE_AFFECTED,
+     "this clock is 11000 ms ahead of the sequencer's; either may be wrong", NULL},
     {CLOCK_OFF, 200, NODE_COMPONENT_CLOCK, NODE_AFFECTED, "this clock is 600 ms behind the others'",
      NULL},
     {POOL_FULL, 200, NODE_COMPONENT_MEMPOOL, NODE_AFFECTED,

@@ -201,6 +201,8 @@ Test(shell_clock, no_single_source_moves_the_time)
         {"the clock is ahead", 0, HOURS_8, -12000, 0, 0},
         {"the clock is behind", 0, -HOURS_8, -12000, -HOURS_8, -12000},
         {"a long outage, or a suspend", -HOURS_8, 0, -12000, -HOURS_8, 0},
+        {"an outage, and L1 is late but takes the time", -HOURS_8, 0, -55000, -HOURS_8, 0},
+        {"an outage, and L1 would refuse the time", -HOURS_8, 61000, 0, -HOURS_8, 0},
         {"an outage and a jump", -HOURS_8, HOURS_8, -12000, -HOURS_8, -12000},
         {"L1 lies about the future", 0, 0, HOURS_8, 0, 0},
         {"L1 is stale", 0, 0, -HOURS_8, 0, 0},
@@ -218,23 +220,44 @@ Test(shell_clock, no_single_source_moves_the_time)
 }
 
 /* The monotonic clock is slewed along with the wall clock, here by chrony's most. */
-Test(shell_clock, clocks_that_run_fast_together_stay_within_what_l1_takes)
+Test(shell_clock, clocks_that_run_fast_together_are_noticed_and_a_sparse_l1_is_not_blamed)
 {
-    struct shell_expected e = {.offset = NOON};
-    for (int64_t passed = 12000; passed < HOURS_8; passed += 12000) {
+    struct shell_expected fast = {.offset = NOON}, sparse = fast;
+    for (int64_t passed = 0; passed < HOURS_8; passed += 60000) {
         const int64_t mono = passed + passed / 12;
-        if (passed % 60000 == 12000)
-            shell_expected_read(&e, NOON + passed, NOON + mono, mono);
-        cr_assert_leq(imaxabs(shell_expected_time(&e, NOON + mono, mono) - NOON - passed), 45000);
+        shell_expected_read(&fast, NOON + passed, NOON + mono, mono);
+        cr_assert(fast.l1_lag <= mono - passed && fast.l1_lag >= mono - passed - 65000);
+        shell_expected_read(&sparse, NOON + mono - mono % 600000, NOON + mono, mono);
+        cr_assert_leq(sparse.l1_lag, 0);
     }
 }
 
-Test(shell_clock, an_endpoint_that_catches_up_does_not_stop_the_time)
+Test(shell_clock, a_late_or_sparse_l1_never_overrules_a_steady_clock)
 {
-    struct shell_expected e = {.offset = NOON};
-    for (int64_t mono = 4000; mono <= 600000; mono += 4000)
-        shell_expected_read(&e, NOON - HOURS_8 + 2 * mono, NOON + mono, mono);
-    cr_expect_geq(shell_expected_time(&e, NOON + 600000, 600000), NOON + 540000);
+    static const struct {
+        const char *what;
+        int64_t block_ms, read_ms, outage_ms, late_ms, speed_percent;
+    } CASES[] = {
+        {"a block a minute", 60000, 60100, 0, 0, 100},
+        {"a block in ten minutes", 600000, 60100, 0, 0, 100},
+        {"always late", 12000, 60100, 0, 120000, 100},
+        {"it syncs after an outage", 12000, 4000, 3600000, 3600000, 200},
+        {"it falls behind", 12000, 60100, 0, 0, 95},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        struct shell_expected e = {.offset = NOON};
+        shell_expected_read(&e, NOON, NOON, 0);
+        for (int64_t t = CASES[i].read_ms; t < HOURS_8; t += CASES[i].read_ms) {
+            const int64_t mono = CASES[i].outage_ms + t;
+            int64_t l1 = CASES[i].outage_ms - CASES[i].late_ms + t * CASES[i].speed_percent / 100;
+            l1 = l1 < mono ? l1 : mono;
+            shell_expected_read(&e, NOON + l1 - l1 % CASES[i].block_ms, NOON + mono, mono);
+            if (shell_expected_time(&e, NOON + mono, mono) != NOON + mono) {
+                cr_expect_fail("%s: after %" PRId64 " ms", CASES[i].what, t);
+                break;
+            }
+        }
+    }
 }
 
 Test(shell_clock, without_l1_a_jump_is_followed_only_if_it_lasts)

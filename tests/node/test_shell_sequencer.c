@@ -291,6 +291,45 @@ Test(sequencer, with_the_current_guard_it_takes_the_blocks_from_its_follower_and
     cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
 }
 
+static bool says_guard_is_ahead(void)
+{
+    const char *why = status(0).start_error;
+    return why != NULL && strstr(why, "the sign guard is ahead of the chain") != NULL;
+}
+
+Test(sequencer, it_says_that_blocks_are_lost_until_a_follower_brings_them)
+{
+    struct bft_guard guard;
+    outrun_backup();
+    wanted.follower_count = 0;
+    shell_bed_stop(&bed, FOLLOWER);
+    backup(bed.node[0].database, true);
+    shell_bed_guard(&bed, 0, &guard);
+    shell_bed_start(&bed, 0);
+    cr_expect(says_guard_is_ahead());
+    SHELL_BED_UNTIL(&bed, SECONDS, status(0).view.mode == BFT_MODE_ACTIVE);
+    shell_bed_start(&bed, FOLLOWER);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) > guard.vote.height + 3u);
+    SHELL_BED_UNTIL(&bed, SECONDS, !says_guard_is_ahead());
+    cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
+}
+
+Test(sequencer, it_says_so_too_if_only_a_few_blocks_are_lost)
+{
+    init();
+    wanted.idle_wait_ns = 20 * MS;
+    shell_bed_start(&bed, 0);
+    run_to(3);
+    shell_bed_stop(&bed, 0);
+    backup(bed.node[0].database, false);
+    shell_bed_start(&bed, 0);
+    run_to(shell_bed_head(&bed, 0) + 12u);
+    shell_bed_stop(&bed, 0);
+    backup(bed.node[0].database, true);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 20, says_guard_is_ahead());
+}
+
 static bool l1_answers;
 static uint64_t l1_block;
 
@@ -437,6 +476,40 @@ Test(sequencer, a_follower_is_current_at_a_confirmed_head_whatever_another_peer_
     shell_bed_stop(&bed, 0);
     SHELL_BED_UNTIL(&bed, SECONDS, p2p_peer_count(bed.node[FOLLOWER].shell->net) == 0);
     cr_expect_neq(status(FOLLOWER).sync, NODE_SYNC_CURRENT);
+}
+
+/* From now on the follower does not know the sequencer as a validator, as behind a sentry. */
+static void start_behind_a_sentry(void)
+{
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    SHELL_BED_UNTIL(&bed, SECONDS,
+                    status(FOLLOWER).clock_known && status(FOLLOWER).sync == NODE_SYNC_CURRENT);
+    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)
+        bed.node[FOLLOWER].shell->peers[i].addr = (struct td_addr){{0}};
+}
+
+Test(sequencer, a_follower_is_current_while_blocks_arrive_whose_time_lags)
+{
+    init();
+    bed.node[FOLLOWER].tune = with_wrong_clock;
+    clock_off_ms = HOURS_8_MS;
+    start_behind_a_sentry();
+    SHELL_BED_UNTIL(&bed, 20, status(FOLLOWER).sync == NODE_SYNC_CURRENT);
+    bed.node[FOLLOWER].shell->catchup.begun_ns -= HOURS_8_MS * MS;
+    cr_expect_lt(status(FOLLOWER).head_age_ns, HOURS_8_MS / 2 * MS);
+}
+
+Test(sequencer, false_claims_of_most_peers_do_not_count_while_proposals_become_final)
+{
+    init();
+    start_behind_a_sentry();
+    struct node_shell *s = bed.node[FOLLOWER].shell;
+    for (uint32_t i = 1; i <= 2; i++)
+        s->peers[BFT_PEERS_MAX - i] = (struct shell_peer){
+            .up = true, .has_status = true, .status_ns = shell_mono(s), .final_height = UINT64_MAX};
+    cr_assert_leq(status(FOLLOWER).highest_known, status(0).highest_known);
+    SHELL_BED_UNTIL(&bed, SECONDS, status(FOLLOWER).sync == NODE_SYNC_CURRENT);
 }
 
 /* ---- inversions */
