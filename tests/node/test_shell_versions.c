@@ -173,7 +173,7 @@ Test(shell_versions, a_snapshot_of_an_unknown_version_costs_its_sender_nothing, 
 
     shell_bed_start(&bed, 1);
     struct node_shell *s = bed.node[1].shell;
-    SHELL_BED_UNTIL(&bed, 60, s->snapshots->fetch.lacks[0] != 0);
+    SHELL_BED_UNTIL(&bed, 60, s->snapshots->fetch.excluded[0] != 0);
     cr_assert(p2p_peer_info(s->net, 0, &peer));
     cr_expect_eq(peer.score, 100);
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= 96);
