@@ -16,101 +16,47 @@
 #define DATABASE_IN_HOME "data/chain.db"
 
 struct options {
-    const char *home, *database, *file;
+    struct node_cli cli;
+    const char *file; /* the copy; NULL for check */
     bool has_genesis;
     struct td_hash genesis;
     char path[NODE_PATH_BYTES];
 };
 
-static void print_help(FILE *to)
+static const char USAGE[] =
+    "usage: tandem db check [OPTION]… | backup [OPTION]… FILE | restore [OPTION]… FILE\n"
+    "\n"
+    "  check    every row against its checksum, and the database's own structure\n"
+    "  backup   write a copy to FILE, which must not be there; the node may run\n"
+    "  restore  check the copy FILE and put it in place; the node must not run, and an old\n"
+    "           database must have been moved away\n"
+    "\n"
+    "  --home DIR       the node's home (~/.tandem), with its storage.path or " DATABASE_IN_HOME
+    "\n"
+    "  --database FILE  the database itself\n"
+    "  --genesis HASH   refuse a database of any other chain\n"
+    "\n"
+    "Exit: 0 done; 64 usage; 66 no such file; 73 FILE is there already; 74 input or output\n"
+    "failed; 78 another genesis or version; 82 damaged; 83 a node is running.";
+
+/* The database's path: as given, or the one that `tandem start` would open.  A given one needs no
+ * configuration, so that a broken one does not stand in the way. */
+static int find_database(struct options *o, FILE *err, const char *given)
 {
-    fputs(
-        "usage: tandem db check [OPTION]…\n"
-        "       tandem db backup [OPTION]… FILE\n"
-        "       tandem db restore [OPTION]… FILE\n"
-        "\n"
-        "  check    every row against its checksum, and the database's own structure\n"
-        "  backup   write a copy to FILE, which must not be there; the node may run\n"
-        "  restore  check the copy FILE and put it in place; the node must not run, and an old\n"
-        "           database must have been moved away\n"
-        "\n"
-        "  --home DIR       the node's home (~/.tandem), with its storage.path or " DATABASE_IN_HOME
-        "\n"
-        "  --database FILE  the database itself\n"
-        "  --genesis HASH   refuse a database of any other chain\n"
-        "\n"
-        "Exit: 0 done; 64 usage; 66 no such file; 73 FILE is there already; 74 input or output\n"
-        "failed; 78 another genesis or version; 82 damaged; 83 a node is running.\n",
-        to);
+    const int code =
+        given == NULL || o->cli.setting_count > 0 ? node_cli_load(&o->cli, err) : NODE_EXIT_OK;
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (given == NULL)
+        return node_home_database(&o->cli, err, o->path);
+    return (size_t)snprintf(o->path, sizeof o->path, "%s", given) < sizeof o->path
+               ? NODE_EXIT_OK
+               : node_cli_fail(&o->cli, err, NODE_EXIT_USAGE,
+                               "the path after --database is too long");
 }
 
-static int usage(FILE *err, const char *what, const char *word)
+static int exit_code_of(enum td_error e)
 {
-    fprintf(err, "tandem db: %s%s%.64s%s\n`tandem db --help` lists commands and options.\n", what,
-            word == NULL ? "" : " \"", word == NULL ? "" : word, word == NULL ? "" : "\"");
-    return NODE_EXIT_USAGE;
-}
-
-static int parse_genesis(struct options *o, FILE *err, const char *text)
-{
-    o->has_genesis = true;
-    if (td_hex_decode_fixed(o->genesis.b, TD_HASH_BYTES, TD_HEX_PREFIXED, text, strlen(text)) !=
-        TD_OK)
-        return usage(err, "--genesis takes 0x and 64 hexadecimal digits, not", text);
-    return NODE_EXIT_OK;
-}
-
-static int parse_options(struct options *o, FILE *err, int argc, char **argv, bool wants_file)
-{
-    for (int i = 2; i < argc; i++) {
-        const char *a = argv[i];
-        bool home = strcmp(a, "--home") == 0, database = strcmp(a, "--database") == 0;
-        if (home || database || strcmp(a, "--genesis") == 0) {
-            if (++i == argc)
-                return usage(err, "a value is missing after", a);
-            if (home)
-                o->home = argv[i];
-            else if (database)
-                o->database = argv[i];
-            else if (parse_genesis(o, err, argv[i]) != NODE_EXIT_OK)
-                return NODE_EXIT_USAGE;
-        } else if (a[0] == '-') {
-            return usage(err, "unknown option", a);
-        } else if (!wants_file || o->file != NULL) {
-            return usage(err, "unexpected argument", a);
-        } else {
-            o->file = a;
-        }
-    }
-    if (wants_file && o->file == NULL)
-        return usage(err, "FILE is missing", NULL);
-    if (o->home != NULL && o->database != NULL)
-        return usage(err, "--home or --database, not both", NULL);
-    return NODE_EXIT_OK;
-}
-
-/* The database's path: as given, or the one that `tandem start` would open. */
-static int find_database(struct options *o, FILE *err)
-{
-    static const struct node_cli_spec SPEC = {.command = "db", .usage = ""};
-    char *words[] = {"db", "--home", (char *)o->home};
-    struct node_cli cli;
-    if (o->database != NULL)
-        return (size_t)snprintf(o->path, sizeof o->path, "%s", o->database) < sizeof o->path
-                   ? NODE_EXIT_OK
-                   : usage(err, "the path is too long", NULL);
-    int code = node_cli_parse(&cli, &SPEC, err, err, o->home != NULL ? 3 : 1, words);
-    if (code == NODE_EXIT_OK)
-        code = node_cli_load(&cli, err);
-    if (code == NODE_EXIT_OK)
-        code = node_home_database(&cli, err, o->path);
-    node_cli_free(&cli);
-    return code;
-}
-
-static int report(FILE *err, enum td_error e, const struct store_error *error)
-{
-    fprintf(err, "tandem db: %s\n", error->text[0] != '\0' ? error->text : td_error_text(e));
     switch ((unsigned)e) {
     case TD_E_NOTFOUND:
         return NODE_EXIT_NO_INPUT;
@@ -126,6 +72,13 @@ static int report(FILE *err, enum td_error e, const struct store_error *error)
     default:
         return NODE_EXIT_IO;
     }
+}
+
+static int report(const struct options *o, FILE *err, enum td_error e,
+                  const struct store_error *error)
+{
+    return node_cli_fail(&o->cli, err, exit_code_of(e), "%s",
+                         error->text[0] != '\0' ? error->text : td_error_text(e));
 }
 
 /* One line that is written over, on a terminal only. */
@@ -151,7 +104,7 @@ static int with_reader(struct options *o, FILE *out, FILE *err, bool backup)
     if (e == TD_OK)
         e = store_chain_reader_open(&r, o->path, genesis, &error);
     if (e != TD_OK)
-        return report(err, e, &error);
+        return report(o, err, e, &error);
     if (backup)
         e = store_chain_backup(r, o->file, &error);
     else
@@ -160,7 +113,7 @@ static int with_reader(struct options *o, FILE *out, FILE *err, bool backup)
         e = node_chain_verify(r, &error);
     store_chain_reader_close(r);
     if (e != TD_OK)
-        return report(err, e, &error);
+        return report(o, err, e, &error);
     fprintf(out, backup ? "%s: copied to %s\n" : "%s: no damage found\n", o->path, o->file);
     return NODE_EXIT_OK;
 }
@@ -171,33 +124,59 @@ static int restore(struct options *o, FILE *out, FILE *err)
     enum td_error e =
         store_chain_restore(o->file, o->path, o->has_genesis ? &o->genesis : NULL, &error);
     if (e != TD_OK)
-        return report(err, e, &error);
+        return report(o, err, e, &error);
     e = node_snapshot_forget(o->path, &error);
     if (e != TD_OK)
-        return report(err, e, &error);
+        return report(o, err, e, &error);
     fprintf(out, "%s: checked and restored to %s\n", o->file, o->path);
     return NODE_EXIT_OK;
 }
 
 int node_db_run(FILE *out, FILE *err, int argc, char **argv)
 {
-    struct options o = {.home = NULL};
-    if (argc < 2) {
-        print_help(err);
+    const char *word = argc < 2 ? "" : argv[1], *database = NULL, *genesis = NULL;
+    const bool check = strcmp(word, "check") == 0, backup = strcmp(word, "backup") == 0;
+    const bool known = check || backup || strcmp(word, "restore") == 0;
+    const struct node_cli_flag flags[] = {{.name = "--database", .value = &database},
+                                          {.name = "--genesis", .value = &genesis}};
+    const struct node_cli_spec spec = {.command = "db",
+                                       .usage = USAGE,
+                                       .flags = flags,
+                                       .flag_count = 2,
+                                       .words_min = !check,
+                                       .words_max = !check};
+    struct options o = {.has_genesis = false};
+    bool help = false, home = false; /* cli.home_given is also true of TANDEM_HOME */
+    for (int i = 1; i < argc; i++) {
+        help = help || strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0;
+        home = home || strcmp(argv[i], "--home") == 0 || strncmp(argv[i], "--home=", 7) == 0;
+    }
+    if (argc < 2 || (help && !known)) {
+        fprintf(help ? out : err, "%s\n", USAGE);
+        return help ? NODE_EXIT_OK : NODE_EXIT_USAGE;
+    }
+    if (!known) {
+        fprintf(
+            err,
+            "tandem db: unknown command \"%.*s\"\n`tandem db --help` lists commands and options.\n",
+            node_cli_name_len(word), word);
         return NODE_EXIT_USAGE;
     }
-    for (int i = 1; i < argc; i++)
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
-            print_help(out);
-            return NODE_EXIT_OK;
-        }
-    bool check = strcmp(argv[1], "check") == 0, backup = strcmp(argv[1], "backup") == 0;
-    if (!check && !backup && strcmp(argv[1], "restore") != 0)
-        return usage(err, "unknown command", argv[1]);
-    int code = parse_options(&o, err, argc, argv, !check);
-    if (code == NODE_EXIT_OK)
-        code = find_database(&o, err);
-    if (code != NODE_EXIT_OK)
+    int code = node_cli_parse(&o.cli, &spec, out, err, argc - 1, argv + 1);
+    if (code != NODE_EXIT_OK || o.cli.help)
         return code;
-    return check || backup ? with_reader(&o, out, err, backup) : restore(&o, out, err);
+    if (home && database != NULL)
+        return node_cli_fail(&o.cli, err, NODE_EXIT_USAGE, "--home or --database, not both");
+    o.file = o.cli.words[0];
+    o.has_genesis = genesis != NULL;
+    if (o.has_genesis && td_hex_decode_fixed(o.genesis.b, TD_HASH_BYTES, TD_HEX_PREFIXED, genesis,
+                                             strlen(genesis)) != TD_OK)
+        return node_cli_fail(&o.cli, err, NODE_EXIT_USAGE,
+                             "--genesis takes 0x and 64 hexadecimal digits, not \"%.64s\"",
+                             genesis);
+    code = find_database(&o, err, database);
+    if (code == NODE_EXIT_OK)
+        code = check || backup ? with_reader(&o, out, err, backup) : restore(&o, out, err);
+    node_cli_free(&o.cli);
+    return code;
 }

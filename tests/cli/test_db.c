@@ -161,12 +161,26 @@ Test(db, what_is_not_there)
     cr_expect_eq(run("restore", "--home", home, none, NULL), NODE_EXIT_NO_INPUT);
 }
 
+Test(db, global_options)
+{
+    cr_expect_eq(run("check", "--home", home, "--log-level", "warn"), NODE_EXIT_OK, "%s",
+                 complained);
+    cr_expect_eq(run("backup", "--home", home, copy, NULL), NODE_EXIT_OK, "%s", complained);
+    cr_expect_eq(run("check", "--home", home, "--storage.path=copy.db", NULL), NODE_EXIT_OK);
+    cr_expect_not_null(strstr(said, "copy.db: no damage"), "%s", said);
+    cr_expect_eq(run("check", "--database", copy, "--storage.pth=a", NULL), NODE_EXIT_CONFIG);
+    cr_expect_eq(run("check", "--database", copy, "--home", home), NODE_EXIT_USAGE);
+    setenv("TANDEM_HOME", home, 1);
+    cr_expect_eq(run("check", "--database", copy, NULL, NULL), NODE_EXIT_OK, "%s", complained);
+}
+
 Test(db, usage)
 {
     cr_expect_eq(run(NULL, NULL, NULL, NULL, NULL), NODE_EXIT_USAGE);
     cr_expect_not_null(strstr(complained, "usage"));
     cr_expect_eq(run("--help", NULL, NULL, NULL, NULL), NODE_EXIT_OK);
     cr_expect_not_null(strstr(said, "restore"));
+    cr_expect_eq(run("vacuum", "--help", NULL, NULL, NULL), NODE_EXIT_OK);
     cr_expect_eq(run("vacuum", NULL, NULL, NULL, NULL), NODE_EXIT_USAGE);
     cr_expect_eq(run("backup", "--home", home, NULL, NULL), NODE_EXIT_USAGE);
     cr_expect_eq(run("check", "--home", NULL, NULL, NULL), NODE_EXIT_USAGE);

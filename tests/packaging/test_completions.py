@@ -29,7 +29,7 @@ CASES = [
     ("tandem testnet fault ", {"kill", "pause", "partition"}, {"up"}),
     ("tandem testnet fault kill n1 --", {"--at-failpoint"}, {"--faults"}),
     ("tandem start --home h --rpc.h", {"--rpc.http"}, {"--rpc.ws"}),
-    ("tandem db check --", {"--database"}, {"--rpc.http"}),
+    ("tandem db check --", {"--database", "--log-level"}, {"--validator"}),
     ("tandem guest run --", {"--elf", "--help"}, {"--home"}),
 ]
 BASH = """source "$0"; read -ra COMP_WORDS <<<"$1"; [[ $1 == *" " ]] && COMP_WORDS+=("")
