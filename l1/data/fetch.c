@@ -322,7 +322,8 @@ static enum td_error ask_for_blob(struct node_l1_fetch *f, struct wanted_chunk *
 
 static bool is_silent(const struct l1_rpc *node)
 {
-    return l1_rpc_cause(node) == L1_CAUSE_BUSY || l1_rpc_cause(node) == L1_CAUSE_UNREACHABLE;
+    const enum l1_cause cause = l1_rpc_cause(node);
+    return cause == L1_CAUSE_BUSY || cause == L1_CAUSE_UNREACHABLE || cause == L1_CAUSE_BEHIND;
 }
 
 static bool ask_nodes(struct node_l1_fetch *f, struct wanted_chunk *c)
@@ -446,8 +447,8 @@ static enum td_error fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
                      &(struct l1_chunk_record){.length = record->length, .hash = record->hash});
     c.only_calldata = false;
     if (err == TD_E_NOTFOUND)
-        (void)try_newest(f, &c, record);
-    if (is_silent(f->rpc))
+        err = try_newest(f, &c, record);
+    if (err != TD_OK && err != TD_E_NOTFOUND) /* whatever the cause, L1 has not said no */
         c.silent = f->rpc;
     return c.found ? TD_OK : no_source_has(f, batch, index, &c);
 }

@@ -24,8 +24,10 @@ struct settle_cursor_search {
     enum td_error err;
 };
 
-/* *end: the number behind the last batch of the proof that is paid next; 0 if none is final. */
-static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint64_t *end)
+/* *next: the proof that is paid next.  *end: the number behind its last batch; 0 unless it is
+ * final. */
+static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint64_t *next,
+                               uint64_t *end)
 {
     const struct td_addr *chain = &s->config.genesis->contract;
     struct abi_chain_proofs_result proofs;
@@ -36,12 +38,12 @@ static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint6
         err = node_l1_view(&s->l1, chain, abi_chain_rewards(&r->contract));
     if (err == TD_OK)
         err = node_l1_view(&s->l1, &r->contract,
-                           abi_rewards_next_proof(s->config.genesis->chain_id, &r->proof));
+                           abi_rewards_next_proof(s->config.genesis->chain_id, next));
     if (err == TD_OK)
         err = node_l1_view(&s->l1, chain, abi_chain_proofs(&proofs));
-    if (err != TD_OK || r->proof >= proofs.count)
+    if (err != TD_OK || *next >= proofs.count)
         return err;
-    err = node_l1_view(&s->l1, chain, abi_chain_proof_of(r->proof, &proof));
+    err = node_l1_view(&s->l1, chain, abi_chain_proof_of(*next, &proof));
     if (err == TD_OK && proof.finalized)
         *end = proof.end;
     return err;
@@ -127,12 +129,12 @@ static void find_cursor(struct settle *s, struct settle_rewards *r, uint64_t num
 
 static void look(struct settle *s, struct settle_rewards *r)
 {
-    const uint64_t before = r->proof;
-    uint64_t end;
+    uint64_t next = 0, end;
     r->read_block = s->l1.head.number;
-    if (!settle_answered(s, read_next(s, r, &end)))
+    if (!settle_answered(s, read_next(s, r, &next, &end)))
         return;
-    if (r->proof != before || end == 0) {
+    if (next != r->proof || end == 0) {
+        r->proof = next;
         r->cursor_len = 0;
         r->given_up = false;
         r->again_ms = 0;

@@ -85,6 +85,14 @@ class Osaka(Case):
         self.endpoint.quirk = watch
         self.assertIn("l1.beacon names no source", self.fetch(url=self.endpoint.url).stderr)
         self.assertEqual(ranges, [1])
+        newest = calldata("publishedUntil((uint32,bytes32,bytes32,bytes32))")
+        for refusal, says in (("header not found", "a source does not answer for.*header not found"),
+                              ("not served", "a source does not answer for.*not served")):
+            self.endpoint.quirk = lambda method, params, text=refusal: watch(method, params) or (
+                method == "eth_call" and params[0]["data"].startswith(newest) and error(text))
+            self.assertRegex(self.fetch(url=self.endpoint.url).stderr, says)
+        self.endpoint.quirk = watch
+        del ranges[1:]
         self.publish(data)
         self.l1.mine(40, 1)
         self.assert_published(data, url=self.endpoint.url)
@@ -238,6 +246,39 @@ class Osaka(Case):
         self.send(calldata("faultFreeze()"), self.peer("council"))
         self.assertEqual(standing(), {"closed": 1, "frozen": 1, "backed": 0, "complete": 1, "upgrades": 2,
                                       "call": f"0x{1:040} send 0wei, and call no function"})
+
+    def test_a_cursor_is_dropped_with_its_proof_also_if_l1_fails_just_then(self):
+        chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
+        distribute, proofs = calldata("distribute(uint64,bytes)"), calldata("proofs()")
+        trials, asked, failed = [], [], []
+
+        def hold_back(method, params):
+            if method == "eth_estimateGas" and params[0]["data"].startswith(distribute):
+                trials.append(params[0]["data"])
+                return error("not now")
+
+        def fail_once(method, params):
+            if method == "eth_call" and params[0]["data"] == calldata("nextProof(uint64)", chain_id):
+                asked.append(params)
+            elif method == "eth_call" and params[0]["data"] == proofs and asked and not failed:
+                failed.append(params)
+                return error("not now")
+        self.endpoint.quirk = hold_back
+        self.settle()
+        for number in (3, 4):
+            self.add(400)
+            self.committed()
+            self.prove(number)
+            self.wait("finality", lambda: self.l1.read(CHAIN, "status()")[2] == self.count)
+        self.wait("a cursor", lambda: trials)
+        missing, = self.l1.read(bridge, "unbacked(uint64)", chain_id)
+        self.send(calldata("payIn(uint64)", chain_id), to=bridge, value=missing)
+        self.process.send_signal(signal.SIGSTOP)
+        self.send(trials[-1], to=rewards)  # a stranger is first
+        self.endpoint.quirk = fail_once
+        self.process.send_signal(signal.SIGCONT)
+        self.wait("the reward", lambda: self.l1.read(rewards, "burned(uint64)", chain_id) == [4 * GWEI])
+        self.assertTrue(failed)
 
     def test_rewards_get_the_cursor_of_a_finalized_proof_once_the_chain_is_backed(self):
         chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
