@@ -1,6 +1,7 @@
 #define _XOPEN_SOURCE 700 /* open_memstream, nftw */
 #include "cli/bundle.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/core/limits.h"
+#include "base/host/log.h"
 #include "cli/ask.h"
 #include "cli/doctor/doctor.h"
 #include "cli/tar.h"
@@ -76,23 +78,77 @@ static char *secrets_of(const struct node_config *config)
     return NULL;
 }
 
+static void print_redacted(FILE *out, const char *secrets, const char *text, size_t len)
+{
+    char copy[4u * TD_LOG_LINE_BYTES_MAX], clean[sizeof copy];
+    snprintf(copy, sizeof copy, "%.*s", (int)len, text);
+    fputs(node_http_redact(clean, sizeof clean, secrets, copy) ? clean : copy, out);
+}
+
+/* Of the value at `at`, with its quotes if it has any. */
+static size_t value_len(const char *at)
+{
+    size_t len = 1;
+    if (at[0] != '"')
+        return strcspn(at, " ");
+    while (at[len] != '\0' && at[len] != '"')
+        len += at[len] == '\\' && at[len + 1] != '\0' ? 2 : 1;
+    return at[len] == '"' ? len + 1u : len;
+}
+
+/* The next value from `at` on that may be a service's text, or the line's end.  Numbers are not,
+ * nor is what a line begins with (base/host/log.h, invariant 1). */
+static const char *next_text_value(const char *at, bool json)
+{
+    static const char *const OWN[] = {"\"ts\":", "\"level\":", "\"mod\":", "\"msg\":", "\"code\":"};
+    for (; *at != '\0'; at++) {
+        for (size_t i = 0; json && i < sizeof OWN / sizeof OWN[0]; i++)
+            if (strncmp(at, OWN[i], strlen(OWN[i])) == 0)
+                at += strlen(OWN[i]) + value_len(at + strlen(OWN[i])) - 1u;
+        if (json ? at[0] == ':' && at[1] == '"'
+                 : at[0] == '=' && strspn(at + 1, "0123456789") < value_len(at + 1))
+            return at + 1;
+    }
+    return at;
+}
+
+/* A path such as /rpc cannot be told from a short key.  So all `secrets` are hidden in the text of
+ * fields and in lines of another origin, and only the `rare` ones in the rest. */
+static void print_log_line(FILE *out, const char *secrets, const char *rare, const char *line)
+{
+    const bool json = strncmp(line, "{\"ts\":", 6) == 0;
+    const bool event = json || (isdigit((unsigned char)line[0]) &&
+                                strcspn(line, " ") == TD_TIMESTAMP_TEXT_BYTES - 1u);
+    for (const char *at = line; *at != '\0';) {
+        const char *value = event ? next_text_value(at, json) : at;
+        const size_t len = event ? value_len(value) : strlen(value);
+        print_redacted(out, rare, at, (size_t)(value - at));
+        print_redacted(out, secrets, value, len);
+        at = value + len;
+    }
+    fputc('\n', out);
+}
+
 /* Earlier releases wrote keys into the log.  `text` is NUL-terminated behind `len`. */
 static void put_log(struct bundle *b, const char *name, char *text, size_t len)
 {
-    char line[4u * TD_LOG_LINE_BYTES_MAX], *clean = NULL, *secrets = secrets_of(&b->cli.config);
+    char *clean = NULL, *secrets = secrets_of(&b->cli.config);
+    char *rare = secrets != NULL ? strdup(secrets) : NULL;
     size_t clean_len = 0;
-    FILE *out = secrets != NULL ? open_memstream(&clean, &clean_len) : NULL;
+    FILE *out = rare != NULL ? open_memstream(&clean, &clean_len) : NULL;
+    if (rare != NULL)
+        node_http_secrets_drop_plain(rare);
     for (char *at = text, *end; out != NULL && at < text + len; at = end + 1) {
         end = at + strcspn(at, "\n");
         *end = '\0';
-        const bool hidden = node_http_redact(line, sizeof line, secrets, at);
-        fprintf(out, "%.*s\n", (int)sizeof line, hidden ? line : at);
+        print_log_line(out, secrets, rare, at);
     }
     if (out != NULL && fclose(out) == 0)
         put(b, name, clean, clean_len);
     else
         b->good = false;
     free(clean);
+    free(rare);
     free(secrets);
 }
 

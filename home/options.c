@@ -10,6 +10,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/list.h"
 #include "base/host/log.h"
 #include "base/host/text.h"
 #include "common/codes.h"
@@ -23,7 +24,7 @@ extern char **environ;
 #define WORD_SHOWN 64
 #define NAME_SHOWN 32
 #define URL_SHOWN 256u
-#define URL_CUT_MIN 16u /* no message repeats less of a value */
+#define URL_CUT_MIN 16u /* no message repeats less of a word */
 /* Room for a report of many mistakes, or for several paths of the greatest length. */
 #define MESSAGE_BYTES (32u << 10)
 
@@ -34,21 +35,25 @@ int node_cli_name_len(const char *word)
 }
 
 /* If `at` begins with one of the command line's URLs, perhaps cut short, and shows more of it than
- * `shown`, its redacted form, would: how many bytes.  Else 0. */
-static size_t url_len(const struct node_cli *cli, char shown[URL_SHOWN], const char *at)
+ * `shown`, its redacted form, would: how many bytes.  Else 0.  `listed`: a comma is before it, so
+ * that a list may have been cut anywhere in it. */
+static size_t url_len(const struct node_cli *cli, char shown[URL_SHOWN], const char *at,
+                      bool listed)
 {
     size_t longest = 0;
     for (size_t i = 0; i < cli->url_count; i++) {
+        const struct td_bytes url = cli->urls[i];
         char redacted[URL_SHOWN];
         size_t len = 0;
-        while (at[len] != '\0' && at[len] == cli->urls[i][len])
+        while (len < url.len && (uint8_t)at[len] == url.ptr[len])
             len++;
-        if (len <= longest || len < strcspn(cli->urls[i], ":") + 3u)
+        if (len <= longest || len < strcspn((const char *)url.ptr, ":") + 3u)
             continue;
-        (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(cli->urls[i]));
-        const bool whole = cli->urls[i][len] == '\0';
+        (void)td_url_redact(redacted, sizeof redacted, url);
+        const bool whole = len == url.len;
         /* Another URL that begins alike, as in a hint, goes on with other bytes. */
-        if (strncmp(at, redacted, len) != 0 && (whole || len >= URL_CUT_MIN)) {
+        if (strncmp(at, redacted, len) != 0 &&
+            (whole || len >= URL_CUT_MIN || (listed && !isalnum((unsigned char)at[len])))) {
             longest = len;
             strcpy(shown, redacted);
         }
@@ -66,10 +71,12 @@ static size_t key_len(const char *at)
 /* Any word of the command line may end up in a message, also under the wrong flag. */
 static void hide_secrets(const struct node_cli *cli, char text[MESSAGE_BYTES])
 {
+    bool listed = false;
     for (char *at = text; *at != '\0';) {
         char shown[URL_SHOWN] = "***";
-        const size_t len = key_len(at) > 0 ? key_len(at) : url_len(cli, shown, at);
+        const size_t len = key_len(at) > 0 ? key_len(at) : url_len(cli, shown, at, listed);
         const size_t rest = strlen(len > 0 ? at + len : "") + 1u;
+        listed = *at == ',' || (listed && isspace((unsigned char)*at));
         if (len == 0) {
             at++;
             continue;
@@ -350,6 +357,28 @@ static int place(struct node_cli *cli, FILE *err)
     return NODE_EXIT_OK;
 }
 
+/* Each URL of a list.  An item without "://" belongs to the URL before it, whose password or query
+ * may have a comma. */
+static void add_urls(struct node_cli *cli, const char *word)
+{
+    struct td_bytes *last = NULL;
+    char unused[1];
+    for (const char *item = word, *rest = word;
+         td_list_next(unused, sizeof unused, &rest, TD_LIST_TEXTS); item = rest) {
+        const char *url = strstr(item, "://");
+        if (url != NULL && url < rest && cli->url_count < NODE_CLI_URLS_MAX) {
+            while (url > item && isalpha((unsigned char)url[-1]))
+                url--;
+            last = &cli->urls[cli->url_count++];
+            last->ptr = (const uint8_t *)url;
+        }
+        if (last != NULL) {
+            const char *end = rest[-1] == ',' ? rest - 1 : rest;
+            *last = td_text_trim(td_bytes_of(last->ptr, (size_t)(end - (const char *)last->ptr)));
+        }
+    }
+}
+
 int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE *out, FILE *err,
                    int argc, char **argv)
 {
@@ -358,13 +387,8 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
     cli->spec = spec;
     const char *quiet = getenv("NO_COLOR");
     cli->color = isatty(STDOUT_FILENO) == 1 && (quiet == NULL || quiet[0] == '\0');
-    for (int i = 1; i < argc && cli->url_count < NODE_CLI_URLS_MAX; i++) {
-        const char *url = strstr(argv[i], "://");
-        while (url != NULL && url > argv[i] && isalpha((unsigned char)url[-1]))
-            url--;
-        if (url != NULL)
-            cli->urls[cli->url_count++] = url;
-    }
+    for (int i = 1; i < argc; i++)
+        add_urls(cli, argv[i]);
     struct cursor c = {.argc = argc, .at = 1, .argv = argv};
     for (; c.at < argc; c.at++) {
         int code = take(cli, err, &c);

@@ -18,13 +18,14 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "base/core/types.h"
 #include "common/config/options.h"
 
 /* Linux' PATH_MAX; longer names cannot be opened. */
 #define NODE_PATH_BYTES 4096u
 /* Every option given once and half of them again. */
 #define NODE_CLI_SETTINGS_MAX 64u
-#define NODE_CLI_URLS_MAX 64u   /* words with URLs; no command takes as many */
+#define NODE_CLI_URLS_MAX 64u   /* no command takes as many */
 #define NODE_CLI_WORDS_MAX 300u /* runs of a batch */
 
 /* A flag of one command.  Exactly one of `seen` and `value` is set. */
@@ -58,7 +59,7 @@ struct node_cli {
     } settings[NODE_CLI_SETTINGS_MAX];
     char setting_names[NODE_CLI_SETTINGS_MAX][64];
     size_t setting_count;
-    const char *urls[NODE_CLI_URLS_MAX]; /* in argv; complaints show them without credentials */
+    struct td_bytes urls[NODE_CLI_URLS_MAX]; /* in argv; complaints show them without credentials */
     size_t url_count;
     bool loaded;
     struct node_config config; /* after load */

@@ -15,6 +15,8 @@
 #define BACKOFF_FIRST_MS 500u
 #define BACKOFF_MOST_MS 30000u
 #define RETRY_AFTER_MOST_S 300
+/* Signed addresses have up to 2 KiB, and node_http_secrets takes quadratic time. */
+#define FOLLOWED_URL_BYTES_MAX 4096u
 
 _Static_assert(sizeof((struct node_http_client *)NULL)->error >= CURL_ERROR_SIZE, "for libcurl");
 
@@ -107,19 +109,19 @@ static enum td_error fail(struct node_http_client *c, CURLcode code)
 }
 
 /* For curl_free; NULL if libcurl does not take the URL. */
-static char *host_of(const char *url)
+static char *part_of(const char *url, CURLUPart which)
 {
     CURLU *parts = curl_url();
-    char *host = NULL;
+    char *part = NULL;
     if (parts != NULL && curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK)
-        (void)curl_url_get(parts, CURLUPART_HOST, &host, 0);
+        (void)curl_url_get(parts, which, &part, CURLU_DEFAULT_PORT);
     curl_url_cleanup(parts);
-    return host;
+    return part;
 }
 
 static bool is_loopback(const char *url)
 {
-    char *host = host_of(url);
+    char *host = part_of(url, CURLUPART_HOST);
     uint8_t v4[4];
     const bool loopback =
         host != NULL && (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
@@ -128,13 +130,22 @@ static bool is_loopback(const char *url)
     return loopback;
 }
 
+static bool same_part(const char *url, const char *other, CURLUPart which)
+{
+    char *a = part_of(url, which), *b = part_of(other, which);
+    const bool same = a != NULL && b != NULL && strcasecmp(a, b) == 0;
+    curl_free(a);
+    curl_free(b);
+    return same;
+}
+
 bool node_http_may_follow(const struct node_http_client *c, const char *url)
 {
-    char *own = host_of(c->url), *named = host_of(url);
-    const bool same = own != NULL && named != NULL && strcasecmp(own, named) == 0;
-    curl_free(own);
-    curl_free(named);
-    return same || strncmp(url, "https://", 8) == 0;
+    if (strlen(url) > FOLLOWED_URL_BYTES_MAX)
+        return false;
+    return strncmp(url, "https://", 8) == 0 ||
+           (same_part(c->url, url, CURLUPART_SCHEME) && same_part(c->url, url, CURLUPART_HOST) &&
+            same_part(c->url, url, CURLUPART_PORT));
 }
 
 /* Invariants 2 and 3. */

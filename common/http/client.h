@@ -69,9 +69,9 @@ void node_http_client_free(struct node_http_client *c);
 TD_MUST_CHECK enum td_error node_http_get(struct node_http_client *c, const char *path);
 TD_MUST_CHECK enum td_error node_http_post(struct node_http_client *c, struct td_bytes json);
 
-/* Whether an address that the service of `c` has named may be requested: one with https://, or on
- * the service's own host.  So it cannot direct requests at the plain services of a private network.
- */
+/* Whether an address that the service of `c` has named may be requested: one of up to 4 KiB,
+ * with https:// or with the service's own scheme, host and port.  So it cannot direct requests at
+ * the plain services of a private network or of this machine. */
 bool node_http_may_follow(const struct node_http_client *c, const char *url);
 
 /* Counts a failure and sets c->resume_ms, `wait_s` seconds ahead at least. */

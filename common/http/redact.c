@@ -10,6 +10,7 @@
 #define PART_BYTES_MIN 8u
 #define WHOLE_BYTES_MIN 6u
 #define ELIDED_BYTES_MIN 4u
+#define PLAIN_BYTES_MAX 15u /* longer words and numbers are rare in a log */
 
 /* They separate the words of a URL, and those of a list of secrets. */
 static const char SEPARATORS[] = ":/?#@&;= ";
@@ -95,6 +96,18 @@ char *node_http_secrets(const char *url)
     return secrets;
 }
 
+void node_http_secrets_drop_plain(char *secrets)
+{
+    for (char *word = secrets; *word != '\0'; word += strspn(word, SEPARATORS)) {
+        const size_t len = word_len(word);
+        if (len < WHOLE_BYTES_MIN ||
+            (len <= PLAIN_BYTES_MAX && (strspn(word, "0123456789") == len ||
+                                        strspn(word, "abcdefghijklmnopqrstuvwxyz-_") == len)))
+            memset(word, ' ', len);
+        word += len;
+    }
+}
+
 static bool is_letter(char c)
 {
     return isalnum((unsigned char)c) || c == '_';
@@ -133,6 +146,20 @@ static bool is_ellipsis(const char *at)
     return *at == '*' || (unsigned char)*at >= 0x80 || (at[0] == '.' && at[1] == '.');
 }
 
+/* One byte or two digits, such as a chain's number: any text has them. */
+static bool is_tiny(const char *word, size_t len)
+{
+    return len == 1 || (len == 2 && strspn(word, "0123456789") == 2);
+}
+
+/* Whether text[at] up to `next` stands as in a URL, and is no part of an address or a version. */
+static bool is_in_url(const char *text, size_t at, const char *next)
+{
+    const bool led = (at >= 1 && (text[at - 1] == '/' || text[at - 1] == '=')) ||
+                     (at >= 3 && is_escape(text + at - 3));
+    return (led || next[0] == '@') && !(next[0] == '.' && isdigit((unsigned char)next[1]));
+}
+
 /* How many bytes from text[at] on belong to a secret. */
 static size_t secret_len(const char *secrets, const char *text, size_t at)
 {
@@ -152,8 +179,9 @@ static size_t secret_len(const char *secrets, const char *text, size_t at)
                  n++)
                 bytes += more;
             const char *next = text + at + bytes;
-            const bool whole =
-                n == len && (len >= WHOLE_BYTES_MIN || (begins && !is_letter(*next)));
+            const bool whole = n == len &&
+                               (len >= WHOLE_BYTES_MIN || (begins && !is_letter(*next))) &&
+                               (!is_tiny(word, len) || is_in_url(text, at, next));
             const bool cut = n >= ELIDED_BYTES_MIN && len >= PART_BYTES_MIN &&
                              ((from == 0 && is_ellipsis(next)) || (from + n == len && elided));
             if (bytes > longest && (whole || cut || n >= PART_BYTES_MIN))

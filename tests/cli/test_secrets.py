@@ -4,6 +4,7 @@ page or stored file may have one.  Usage: test_secrets.py TANDEM"""
 import base64
 import json
 import sys
+import tarfile
 import urllib.parse
 
 from tests.cli.common import ALICE, BINARY, NEW, Case
@@ -62,6 +63,8 @@ class Secrets(Case):
                           [f"--l1={secret}", "start"], [secret], ["l1", f"--l1={secret}", "status"],
                           ["bridge", f"--rpc={secret}", "deposit"], ["gov", f"--l1={secret}", "list"],
                           ["validator", f"--l1={secret}", "status"], ["config", f"--l1.beacon={secret}", "show"],
+                          ["db", secret], ["db", "check", secret], ["db", "check", f"--l1={secret}"],
+                          ["db", "check", "--genesis", secret], ["db", "check", "--database", secret],
                           ["rebuild", "--from-l1", "--contract", secret], ["init", "--genesis", secret],
                           ["config", "show", "--config", secret], ["config", "show", f"--l1.quorum={secret}"],
                           ["config", "show", f"--p2p.peers={secret}"], ["config", "show", f"--signer.remote={secret}"],
@@ -78,6 +81,27 @@ class Secrets(Case):
         self.clean("start", f"--private-key={KEY}", says="--private-key")
         self.clean("keys", "import", "mine", KEY, says="***")
         self.clean("relay", self.url, self.url, "--l1", self.url, "--sender", KEY, says="***")
+
+    def test_each_url_of_a_list_is_shown_as_itself(self):
+        first, second = f"https://first.invalid/{LONG}", f"https://{PASSWORD}@second.invalid"
+        self.clean("start", f"https://first.invalid/{SHORT},{second}",
+                   says='"https://first.invalid/***,https://***@second.invalid"')
+        self.clean("start", f"{first}abc, {second}", says="first.invalid")  # cut within the password
+        self.clean("start", f"https://me:a,{PASSWORD}@first.invalid", says='"https://***@first.invalid"')
+
+    def test_the_bundle_keeps_the_words_and_numbers_of_the_log(self):
+        def log(chain, path, short, number, long):
+            echo = f'127.0.0.1: "{short}" or {number} is no key for /{chain}/{path}'
+            event = {"ts": "2026-10-01T12:00:01.001Z", "level": "WARN", "mod": "rpc", "msg": "rpc is slow", "h": 1,
+                     "chain": 11155111, "rpc": "up", "why": echo}
+            return (json.dumps(event, separators=(",", ":")) + f"\n{event['ts']} WARN rpc {long} is slow h=1 "
+                    f"chain=11155111 why={json.dumps(echo)} key={short}\nanother program wrote {short}\n")
+        self.write("log", log(1, "rpc", "abc", 11155111, LONG))
+        self.assertExit(0, "debug", "bundle", "--home", ".", "--out", "bundle.tar", "--log.file=log",
+                        f"--ops.listen={self.address}",
+                        f"--l1.beacon=http://{self.address}/1/rpc/abc/{LONG}?chain=11155111")
+        with tarfile.open(self.folder / "bundle.tar") as bundle:
+            self.assertEqual(bundle.extractfile("tandem-debug/log.txt").read().decode(), log(*["***"] * 5))
 
     def test_services_that_repeat_what_they_were_sent(self):
         servers, home = ports.listening(), self.folder / "v"

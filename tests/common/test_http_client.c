@@ -218,6 +218,9 @@ Test(http_client, credentials_of_any_length_are_hidden_in_foreign_text)
         {"http://h/secret", "key_secret1", "key_***1"},
         {"http://h/0123456789abcdef", "0123...cdef, not 0123", "***...***, not 0123"},
         {"http://k3y5ecr3t.example", "no host k3y5ecr3t", "no host ***"},
+        {"http://h/1/abc", "127.0.0.1 has 1 of /1/abc", "127.0.0.1 has 1 of /***/***"},
+        {"http://h?chain=1", "HTTP/1.1 chain=1 %3D1", "HTTP/1.1 chain=*** %3D***"},
+        {"http://me:7@h/123", "7 for me:7@h, 123", "7 for ***:***@h, ***"},
         {"http://h", "\x1b[2J\n", " [2J "},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
@@ -298,14 +301,27 @@ Test(http_client, an_error_is_classified_before_the_words_of_the_path_are_hidden
     stop(&s);
 }
 
-Test(http_client, a_service_may_name_https_addresses_and_its_own_host)
+Test(http_client, a_service_may_name_https_addresses_and_its_own_origin)
 {
     struct node_http_client c; /* it makes no request */
     cr_assert_eq(node_http_client_open(&c, "http://me@api.invalid:1/key", 1, 1), TD_OK);
     cr_expect(node_http_may_follow(&c, "https://storage.invalid/a"));
-    cr_expect(node_http_may_follow(&c, "http://API.invalid:2/a"));
+    cr_expect(node_http_may_follow(&c, "http://API.invalid:1/a"));
+    cr_expect_not(node_http_may_follow(&c, "http://api.invalid:2/a"));
+    cr_expect_not(node_http_may_follow(&c, "http://api.invalid/a"));
     cr_expect_not(node_http_may_follow(&c, "http://storage.invalid/a"));
     cr_expect_not(node_http_may_follow(&c, "http://api.invalid@storage.invalid/a"));
+    node_http_client_free(&c);
+    cr_assert_eq(node_http_client_open(&c, "http://api.invalid", 1, 1), TD_OK);
+    cr_expect(node_http_may_follow(&c, "http://api.invalid:80/a"));
+    node_http_client_free(&c);
+    cr_assert_eq(node_http_client_open(&c, "https://api.invalid", 1, 1), TD_OK);
+    cr_expect_not(node_http_may_follow(&c, "http://api.invalid:443/a"));
+    for (int len = 4096; len <= 4097; len++) {
+        char url[4098];
+        snprintf(url, sizeof url, "https://a.invalid/%0*d", len - 18, 0);
+        cr_expect_eq(node_http_may_follow(&c, url), len == 4096, "%d bytes", len);
+    }
     node_http_client_free(&c);
 }
 
