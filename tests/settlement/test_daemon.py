@@ -181,13 +181,14 @@ class Osaka(Case):
         self.assertEqual((self.blobs("commit"), self.process.text().count("T1425")), ([0, 0], 1))
 
     def test_one_unknown_error_or_busy_fee_history_does_not_choose_calldata(self):
-        def once(failing, answer):
-            answers = [answer]
+        def twice(failing, answer):
+            """An estimate is two requests: at its block, and at the endpoint's head."""
+            answers = [answer] * 2
             return lambda method, params: method == failing and answers and (
                 method == "eth_feeHistory" or "blobVersionedHashes" in params[0]) and answers.pop()
 
-        for self.endpoint.quirk in (once("eth_estimateGas", error("something went wrong")),
-                                    once("eth_feeHistory", error("rate limit exceeded", -32005))):
+        for self.endpoint.quirk in (twice("eth_estimateGas", error("something went wrong")),
+                                    twice("eth_feeHistory", error("request timed out"))):
             self.add(5000)
             self.settle()
             self.committed()
