@@ -143,7 +143,8 @@ class Sending(Case):
             if method == "eth_estimateGas":
                 self.offers.add(int(params[0]["maxFeePerBlobGas"], 16))
             history = {"baseFeePerGas": [hex(GWEI)], "baseFeePerBlobGas": [in_history and hex(in_history)]}
-            result = {"eth_feeHistory": history, "eth_blobBaseFee": asked and hex(asked), "eth_estimateGas": "0xc350"}
+            result = {"eth_feeHistory": history, "eth_blobBaseFee": asked and hex(asked), "eth_estimateGas": "0xc350",
+                      "eth_sendRawTransaction": data(0)}  # a blob would make anvil load its trusted setup
             return method in result and {"result": result[method]}
 
         return self.enterContext(Endpoint(self.chain.url, quirk)).url
