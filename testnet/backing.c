@@ -106,10 +106,14 @@ void testnet_backing_print(FILE *out, const struct testnet *t)
         print_contract(out, "test token", &at.test_token);
     }
     node_amount_print(amount, &t->backing);
-    fprintf(out, "  backing     %s%s\n", amount,
-            testnet_is_second(t) ? ""
-            : testnet_owns_l1(t) ? ", paid into the bridge by the deployer"
-                                 : " is missing, so no ether can leave: tandem l1 upgrade --back");
+    if (testnet_is_second(t) || testnet_owns_l1(t))
+        fprintf(out, "  backing     %s%s\n", amount,
+                testnet_is_second(t) ? "" : ", paid into the bridge by the deployer");
+    else
+        fprintf(out,
+                "  backing     %s is missing, so no ether can leave: tandem l1 upgrade --back "
+                "--home %s/n0 --sender %s/l1/deployer\n",
+                amount, t->dir, t->dir);
     fputs("  council     12 published keys: keccak(\"tandem development council\" | byte 0 to 11)\n"
           "Development delays:\n",
           out);

@@ -148,7 +148,8 @@ static int needs(const struct testnet *t, const struct testnet_fault *f, const s
     if (f->kind >= TESTNET_FAULT_L1 && !testnet_alive(&t->services[TESTNET_GATEWAY]))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "this needs a running network with faults and an L1 of its own\nStart "
-                             "one: tandem testnet up --faults --l1 anvil --dir DIR");
+                             "one: tandem testnet up --faults --l1 anvil --dir %s",
+                             t->dir);
     bool lies = f->kind == TESTNET_FAULT_BYZ || f->kind == TESTNET_FAULT_FORGE ||
                 strcmp(f->word, "bad-proof") == 0;
     if (lies && !testnet_has_byz())

@@ -293,7 +293,8 @@ static enum td_error open_chain(struct node_chain **out, const struct node_chain
     struct td_bytes unfinished;
     if (err == TD_OK && store_chain_item(reader, NODE_ITEM_REBUILD, &arena, &unfinished) == TD_OK)
         err = fail(error, TD_E_BUSY,
-                   "its rebuild from L1 is not finished.\nRun tandem rebuild --from-l1 again.");
+                   "its rebuild from L1 is not finished.\nRun `tandem rebuild --from-l1` again, "
+                   "with the same options.");
     if (err == TD_OK && !in_use)
         err = open_state(c, options, writer, reader, error);
     if (err == TD_OK && !in_use)

@@ -323,10 +323,10 @@ static void do_alarm(struct node_shell *s, enum bft_alarm alarm)
                                "its sign guard is missing or older than what peers hold"},
         [BFT_ALARM_DIVERGED] = {NODE_T_DIVERGED,
                                 "a certified block has another result than this node computed",
-                                "compare `tandem status` of several nodes"},
-        [BFT_ALARM_ATTEST_SPLIT] = {NODE_T_ATTEST_SPLIT,
-                                    "a peer attests another result at this height",
-                                    "compare `tandem status` of both nodes"},
+                                "see docs/operate/troubleshooting.md, \"Divergence\""},
+        [BFT_ALARM_ATTEST_SPLIT] =
+            {NODE_T_ATTEST_SPLIT, "a peer attests another result at this height",
+             "compare the validators' versions, which `tandem status` shows"},
         [BFT_ALARM_CLOCK] = {NODE_T_CLOCK, "certified timestamps run ahead of this clock",
                              "synchronise the clock (chrony, ntpd)"},
         [BFT_ALARM_VERSION] =
