@@ -19,7 +19,7 @@ struct serve_job {
     struct bft_get_blocks range;
     struct td_hash root;
     struct shell_look *look; /* or this: nobody asked */
-    struct node_blob *hand_off, *answer;
+    struct node_blob *hand_off, *answer, *attested;
 };
 
 /* ---- on the serve thread */
@@ -31,6 +31,7 @@ struct answering {
     struct td_bytes *payloads;
     uint32_t count;
     struct bft_msg proof;
+    uint64_t attested; /* the highest block with an AttestCert, if the answer has another proof */
 };
 
 static bool cert_at(struct answering *a, enum node_cert kind, uint64_t height,
@@ -79,11 +80,15 @@ static struct node_blob *answer_blocks(struct answering *a, const struct bft_get
     struct bft_msg m = {.kind = BFT_MSG_BLOCKS, .u.blocks = {.from = q->from}};
     size_t bytes = 0;
     uint32_t provable_count = 0;
+    uint64_t attested = 0;
     while (a->count < BFT_BLOCKS_HEADERS_MAX && (a->count < q->count || provable_count == 0) &&
            add_block(a, q->from + a->count, &bytes)) {
         struct td_arena_mark mark = td_arena_mark(&a->arena);
-        if (provable(a, q->from + a->count - 1u))
+        if (provable(a, q->from + a->count - 1u)) {
             provable_count = a->count;
+            if (a->proof.kind == BFT_MSG_ATTEST_CERT)
+                attested = q->from + a->count - 1u;
+        }
         td_arena_rewind(&a->arena, mark);
     }
     if (provable_count > 0 && provable(a, q->from + provable_count - 1u)) {
@@ -95,6 +100,7 @@ static struct node_blob *answer_blocks(struct answering *a, const struct bft_get
                 (struct bft_proof){.kind = BFT_PROOF_ATTEST, .attest = &a->proof.u.attest_cert};
         else
             m.u.blocks.proof = a->proof.u.certificate.proof;
+        a->attested = a->proof.kind == BFT_MSG_ATTEST_CERT ? 0 : attested;
     }
     return shell_encode_msg(&m);
 }
@@ -133,6 +139,7 @@ void shell_serve_run(void *ctx, struct node_job *jobs)
         a.headers = TD_ARENA_NEW(&a.arena, struct bft_header, BFT_BLOCKS_HEADERS_MAX);
         a.payloads = TD_ARENA_NEW(&a.arena, struct td_bytes, BFT_BLOCKS_HEADERS_MAX);
         a.count = 0;
+        a.attested = 0;
         if (store_chain_read_begin(a.s->serve_reader) != TD_OK)
             continue;
         if (q->look != NULL) {
@@ -140,6 +147,9 @@ void shell_serve_run(void *ctx, struct node_job *jobs)
         } else if (q->blocks) {
             q->hand_off = hand_off(&a, q->range.from);
             q->answer = answer_blocks(&a, &q->range);
+            /* A validator attests only just above the newest certificate that it holds. */
+            if (a.attested != 0 && cert_at(&a, NODE_CERT_ATTEST, a.attested, BFT_MSG_ATTEST_CERT))
+                q->attested = shell_encode_msg(&a.proof);
         } else {
             q->answer = answer_payload(&a, &q->root);
         }
@@ -155,6 +165,7 @@ static void serve_drop(struct node_job *job)
     struct serve_job *q = (struct serve_job *)job;
     node_blob_drop(q->hand_off);
     node_blob_drop(q->answer);
+    node_blob_drop(q->attested);
     free(q->look);
     free(q);
 }
@@ -208,6 +219,7 @@ static void serve_done(struct node_job *job)
         p->serving--;
         shell_send_blob(q->s, q->peer, q->hand_off);
         shell_send_blob(q->s, q->peer, q->answer);
+        shell_send_blob(q->s, q->peer, q->attested);
     }
     serve_drop(job);
 }

@@ -19,7 +19,8 @@ struct shell_sole {
     uint64_t remote_voted; /* height of the last vote of a remote signer, when it attached */
     uint64_t start_voted;  /* that of this key's last vote when it began to sign, at start_ns */
     int64_t start_ns;
-    char why[150]; /* empty: no obstacle */
+    bool epoch_lost; /* the database was in an earlier epoch than the guard */
+    char why[150];   /* empty: no obstacle */
 };
 
 static bool is_sole(const struct node_shell *s, const struct bft_set *set)
@@ -57,6 +58,28 @@ static bool guard_agrees(struct node_shell *s)
                    ": the guard is an old copy",
                    voted_height(s), final);
     return false;
+}
+
+static void say_guard_is_ahead(struct node_shell *s, uint64_t voted)
+{
+    (void)snprintf(s->sole->why, sizeof s->sole->why,
+                   "the sign guard is ahead of the chain (block %" PRIu64 ", not %" PRIu64
+                   "); see docs/operate/sequencer.md, Restore from a backup",
+                   voted, s->view.final_height);
+}
+
+/* The core takes the guard's lock only at its start, and only if it is of that epoch.  Signing
+ * without it would replace it in the guard, and nobody else need have it. */
+static bool epoch_agrees(struct node_shell *s)
+{
+    if (s->remote == NULL && last_vote(&s->given) != 0 && s->given.vote.epoch > s->view.epoch) {
+        s->sole->epoch_lost = true;
+        say_guard_is_ahead(s, voted_height(s));
+    } else if (s->sole->epoch_lost) {
+        (void)snprintf(s->sole->why, sizeof s->sole->why,
+                       "it has synced to the sign guard's epoch; restart this node to continue");
+    }
+    return !s->sole->epoch_lost;
 }
 
 static bool l1_agrees(struct node_shell *s, uint64_t head)
@@ -110,7 +133,7 @@ static bool is_current(struct node_shell *s)
 {
     const uint64_t final = s->view.final_height, voted = voted_height(s);
     const uint64_t head = voted > final && voted - final <= UNWRITTEN_BLOCKS_MAX ? voted : final;
-    return guard_agrees(s) && l1_agrees(s, head) && followers_agree(s, head) &&
+    return guard_agrees(s) && epoch_agrees(s) && l1_agrees(s, head) && followers_agree(s, head) &&
            !shell_clock_waits(s);
 }
 
@@ -123,10 +146,7 @@ static void note_lost_blocks(struct node_shell *s)
     const bool overdue = shell_mono(s) - s->sole->start_ns >= WARN_FIRST_NS + 3 * round_ns &&
                          !shell_disk_full(s) && !shell_disk_behind(s);
     if (voted > final && (voted - final > UNWRITTEN_BLOCKS_MAX || overdue))
-        (void)snprintf(s->sole->why, sizeof s->sole->why,
-                       "the sign guard is ahead of the chain (block %" PRIu64 ", not %" PRIu64
-                       "); see docs/operate/sequencer.md, Restore from a backup",
-                       voted, final);
+        say_guard_is_ahead(s, voted);
 }
 
 static void warn(struct node_shell *s)

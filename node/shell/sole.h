@@ -6,7 +6,8 @@
  * 1. L1 has no committed block above the head, if the node reads it and has the profile `single` or
  *    followers;
  * 2. each of options.followers is connected and has reported no block above the head; and
- * 3. the sign guard has a vote for the newest final block.
+ * 3. the sign guard has a vote for the newest final block, and none in a later epoch than the one
+ *    that the node started in.
  *
  * The head includes the block of the guard's last vote: a crash can take the newest commits of the
  * chain database, and the guard brings them back.  If blocks that the guard voted for stay lost,

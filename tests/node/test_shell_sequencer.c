@@ -297,21 +297,62 @@ static bool says_guard_is_ahead(void)
     return why != NULL && strstr(why, "the sign guard is ahead of the chain") != NULL;
 }
 
-Test(sequencer, it_says_that_blocks_are_lost_until_a_follower_brings_them)
+/* The database goes back to block 3.  The stopped follower has all blocks, at least `height`, and
+ * no attestation of the last.  Returns that block's height. */
+static uint64_t lose_blocks(uint64_t height)
 {
-    struct bft_guard guard;
-    outrun_backup();
-    wanted.follower_count = 0;
+    init();
+    wanted.idle_wait_ns = 15 * MS;
+    shell_bed_start(&bed, 0);
+    run_to(3);
+    shell_bed_stop(&bed, 0);
+    backup(bed.node[0].database, false);
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    const struct node_shell *s = bed.node[0].shell, *f = bed.node[FOLLOWER].shell;
+    SHELL_BED_UNTIL(&bed, SECONDS,
+                    f->final >= height && f->view.attested_height < f->final &&
+                        s->view.last_voted == f->view.final_slot.round &&
+                        s->view.epoch == f->view.final_slot.epoch && f->final % 64u != 0);
+    const uint64_t top = f->final;
     shell_bed_stop(&bed, FOLLOWER);
+    shell_bed_stop(&bed, 0);
     backup(bed.node[0].database, true);
-    shell_bed_guard(&bed, 0, &guard);
     shell_bed_start(&bed, 0);
     cr_expect(says_guard_is_ahead());
-    SHELL_BED_UNTIL(&bed, SECONDS, status(0).view.mode == BFT_MODE_ACTIVE);
     shell_bed_start(&bed, FOLLOWER);
-    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) > guard.vote.height + 3u);
-    SHELL_BED_UNTIL(&bed, SECONDS, !says_guard_is_ahead());
+    return top;
+}
+
+static bool asks_for_a_restart(void)
+{
+    const char *why = status(0).start_error;
+    return why != NULL && strstr(why, "restart") != NULL;
+}
+
+/* A restart is needed if the blocks were of two epochs. */
+static void expect_recovery(uint64_t height)
+{
+    const uint64_t goal = lose_blocks(height) + 2u * TD_ATTEST_WINDOW;
+    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, FOLLOWER) >= goal || asks_for_a_restart());
+    if (asks_for_a_restart()) {
+        cr_expect_gt(status(0).view.epoch, 0);
+        shell_bed_stop(&bed, 0);
+        shell_bed_start(&bed, 0);
+    }
+    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, FOLLOWER) >= goal);
+    cr_expect_null(status(0).start_error);
     cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
+}
+
+Test(sequencer, it_says_that_blocks_are_lost_until_a_follower_brings_them)
+{
+    expect_recovery(36);
+}
+
+Test(sequencer, it_says_what_to_do_if_the_lost_blocks_were_of_two_epochs)
+{
+    expect_recovery(70);
 }
 
 Test(sequencer, it_says_so_too_if_only_a_few_blocks_are_lost)
