@@ -55,9 +55,9 @@ int node_l1_verify_print(const struct node_l1_verify *config, const struct node_
                              "the chain is not on L1\n`%s` puts it there",
                              node_l1_deploy_command(c.genesis));
     if (e == TD_E_MALFORMED)
-        return node_cli_fail(
-            cli, err, NODE_EXIT_CONFIG,
-            "the compiled contracts are incomplete\nCompile them: tandem l1 build");
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "the compiled contracts are incomplete\nCompile them with `tandem l1 "
+                             "build`, or name another folder: --contracts DIR");
     if (e == TD_E_NOMEM)
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "no memory");
     if (e != TD_OK)

@@ -64,7 +64,7 @@ static int misplaced(const struct deploying *d, const struct node_l1_step *s)
     return FAIL(d->c, NODE_EXIT_CHECK_FAILED,
                 "%s cannot be where the genesis needs it: something else was sent from this "
                 "account\nRepeat the options of an earlier run; or make the genesis file with a "
-                "fresh account (tandem l1 account)",
+                "fresh account, which `tandem genesis new` creates unless one is named",
                 s->name);
 }
 

@@ -393,7 +393,8 @@ static int report(struct quote *q)
     if (q->foreign)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_CHECK_FAILED,
                              "something else was sent from this account, so these addresses cannot "
-                             "be\nMake the genesis file with a fresh one (tandem l1 account)");
+                             "be\nMake the genesis file with a fresh one, which `tandem genesis "
+                             "new` creates unless one is named");
     return q->too_large[0] == '\0'
                ? code
                : node_cli_fail(d->cli, d->err, NODE_EXIT_CHECK_FAILED,

@@ -340,7 +340,8 @@ static enum td_error pass_without_cursor(struct work *w)
     if (w->closed->number + 1u == r->options->batches)
         return rebuild_fail(r, TD_E_NOTFOUND,
                             "L1 lacks the cursor after batch %" PRIu64 ", which is of version 1; "
-                            "`tandem settle` on a node that has the batch publishes it",
+                            "after the contracts' upgrade, `tandem settle` publishes it beside a "
+                            "node that has proven with release 0.1",
                             w->closed->number);
     r->at = (struct rebuild_position){.batch = w->closed->number + 1u,
                                       .parent = w->fetched->batch.hash,
