@@ -1,0 +1,192 @@
+"""Hints about deploying, upgrading, verifying and governing the contracts."""
+import os
+import pathlib
+import re
+import shutil
+import unittest
+
+from tests.advice.shell import PATIENCE_S, follows
+from tests.advice.walk import Walk
+from tests.cli.common import ALICE, BINARY, BOB, NEW
+from tests.lib.abi import BATCH, ETHER, calldata, topic
+from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
+from tests.lib.endpoint import Endpoint, error
+from tests.lib.paths import CONTRACTS, FIXTURES, unpack_network
+from tests.lib.ports import listening
+from tests.lib.wallet import FIRST_KEY, Key
+
+COUNCIL = [topic("tandem development council" + chr(member)) for member in range(12)]
+QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"
+
+
+class Contracts(Walk):
+    def setUp(self):
+        super().setUp()
+        self.env |= {"TANDEM_" + name.upper().replace(".", "_"): value for name, value in listening().items()}
+
+    @follows("Make the genesis file with a fresh one", "or make the genesis file with a fresh account",
+             "the chain is not on L1\n`tandem l1 deploy`", "The governor can change it", "The timelock can name one",
+             "It was sent or overtaken", "Check --l1 and --contract", "an endpoint that serves old blocks",
+             "`tandem doctor` tests each endpoint", "`tandem doctor` shows each endpoint's chain",
+             "and that the contract there has this function")
+    def test_a_deployment(self):
+        self.start_l1()
+        self.walk(self.deploy, self.committee, self.council, self.history, self.endpoints, self.revert)
+
+    def start_l1(self):
+        self.l1 = self.enterContext(Anvil(*ETHEREUM))
+        self.env["TANDEM_L1_PASSWORD_FILE"] = self.write("password", "secret")
+
+    def found(self, new, chain_id=77):
+        made = self.type(f"rm -rf genesis.json .tandem; {new} --profile testnet --name t --chain-id {chain_id} "
+                         f"--fee-vault {BOB} --l1 {self.l1} --light --sender-password-file password "
+                         "profile=single development=true")
+        self.l1("anvil_setBalance", re.search(r"deployer +(0x\w+)", made)[1], hex(100 * ETHER))
+        self.type(f"tandem init --validator --light --genesis genesis.json --l1 {self.l1}; "
+                  "tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
+
+    def govern(self, schedule):
+        execute = self.quote(self.type(schedule + " --sender key"), "tandem gov execute")
+        self.l1.pass_time(100)
+        self.type(execute + " --sender key")
+
+    def deploy(self):
+        self.found(f"tandem genesis new --sender {self.write('key', FIRST_KEY[2:])}")
+        self.l1.send(Key(FIRST_KEY).address, ALICE)
+        self.deploy_line = "tandem l1 deploy --sender key --data validium --committee "
+        new, = {self.quote(self.type(f"{self.deploy_line}{ALICE} {more}", 1), "tandem genesis new")
+                for more in ("", "--dry-run")}
+        self.found(new)
+        self.type("mv deployer.json key")
+        deploy = self.quote(self.type("tandem l1 upgrade --sender key", 1), "tandem l1 deploy")
+        self.type(self.deploy_line.replace("tandem l1 deploy", deploy) + ALICE)
+        self.type("tandem l1 upgrade --sender key")
+
+    def committee(self):
+        self.govern(f"{self.quote(self.type(self.deploy_line + BOB, 1), 'tandem gov schedule')} {BOB}")
+        self.type(self.deploy_line + BOB)
+
+    def council(self):
+        new = "tandem council new freeze-short --out "
+        name = self.quote(self.type(new + "p.json", 1), "tandem gov schedule")
+        self.govern(f"{name} {','.join(Key(key).address for key in COUNCIL)}")
+        self.type(f"{new}p.json; {new}q.json")
+        for member, key in enumerate(COUNCIL[:4]):
+            self.type(f"tandem council sign p.json --sender {self.write(f'member{member}', key[2:])}")
+        self.type("tandem council send p.json --sender key")
+        new = self.quote(self.type("tandem council sign q.json --sender key", 1), "tandem council new")
+        self.type(new + " unfreeze --out r.json")
+        chain = self.read("genesis.json")["l1"]["contract"]
+        sign = f"tandem council sign r.json --sender member0 --home member --contract {chain} --l1 "
+        self.type(sign + self.before(self.l1, eth_chainId={"result": "0x5"}), 78)
+        self.assertIn("signatures  1 of", self.type(sign + self.l1.url))
+
+    def history(self):
+        pruned = self.before(self.l1, eth_getLogs=error("history is pruned"))
+        verify = self.quote(self.type(f"tandem l1 verify --l1 {pruned}", None), "tandem l1 verify")
+        self.assertNotIn("not checked", self.type(f"{verify} --l1 {self.l1}", None))
+
+    def endpoints(self):
+        other = self.enterContext(Anvil(*ETHEREUM))
+        other.mine(self.l1.height())
+        for urls, fault in ((f"{self.l1},{other}", other.url), (self.before(self.l1, eth_call=error("oops")), "oops")):
+            self.env["TANDEM_L1_ENDPOINTS"] = urls
+            node = self.type("tandem start --storage.min_free_bytes=0 --prover.mode=off")
+            said = node.says("hint=.*tandem doctor.*", PATIENCE_S)[0]
+            node.stop()
+            self.obey(said, "tandem doctor", 1)
+            self.assertIn(fault, self.said[-1])
+        del self.env["TANDEM_L1_ENDPOINTS"]
+
+    def revert(self):
+        chain = self.read("genesis.json")["l1"]["contract"]
+        schedule = "tandem gov schedule call {} " + calldata("frozenUntil()") + " --sender key"
+        listed = self.obey(self.type(schedule.format(chain)), "tandem l1 verify", None)
+        self.assertNotIn("refused", self.type(schedule.format(re.search(r"council +(0x\w{40})", listed)[1])))
+
+    @follows("l1.factory is no chain factory", "Leave --inbox-rate out", "Ask its creator to publish it")
+    def test_a_factorys_chain_without_its_genesis_file(self):
+        """As if made with other tools: the contract for these files keeps nothing, until the creator calls it again."""
+        self.start_l1()
+        self.found(f"tandem genesis new --sender {self.write('key', COUNCIL[0][2:])}")
+        self.type("tandem l1 deploy --sender key")
+        wrong = f"tandem {' '.join(NEW)} --l1 {self.l1} --sender key --genesis other.json --factory {ALICE}"
+        factory = re.search(r"factory +(0x\w{40})", self.obey(self.type(wrong, 78), "tandem l1 verify"))[1]
+        self.found(f"tandem genesis new --sender key --factory {factory}", 78)
+        create = "tandem chain create --sender key"
+        self.type(create + " --inbox-rate 100", None)
+        files = re.search(r"list the genesis.* to (0x\w{40})", self.type(create + " --dry-run 2>&1"))[1]
+        code, first = self.l1("eth_getCode", files, "latest"), self.l1.height()
+        self.l1("anvil_setCode", files, RETURNS_TRUE)
+        self.type(create)
+        self.l1("anvil_setCode", files, code)
+        deposit = "tandem bridge deposit 1ether --no-wait --sender key"
+        self.assertIn("genesis file", self.obey(self.type(deposit, 1), "tandem l1 verify", None))
+        for number in range(first, self.l1.height()):
+            for tx in self.l1.block(number, True)["transactions"]:
+                if tx["to"] == files.lower():
+                    self.l1.send(tx["from"], files, tx["input"])
+        self.type(deposit)
+
+    @unittest.skipUnless(QUOTE.exists(), "no tdx/*.dat in the folder that TD_VECTORS names")
+    @follows("add --tee.quotes FILE")
+    def test_a_platforms_certificate(self):
+        self.start_l1()
+        self.found(f"tandem genesis new --sender {self.write('key', COUNCIL[0][2:])}")
+        self.type("tandem l1 deploy --sender key")
+        self.govern(f"tandem gov schedule tee-platform {QUOTE}")
+        flag = self.quote(self.type("tandem l1 verify"), "--tee.quotes FILE", FILE=QUOTE)
+        self.assertNotIn("no certificate", self.type("tandem l1 verify " + flag))
+
+    @follows("Upgrade them: tandem l1 upgrade", "Its governor must run", "the chain's contracts are not on L1, or",
+             "the chain's contracts are not on this L1", "Pay it in with --back", "whose `tandem prover keys` L1 pins",
+             "the compiled contracts are incomplete", "L1 lacks the cursor after batch",
+             "was committed without its data")
+    def test_contracts_of_release_0_1(self):
+        net = unpack_network(self.folder)
+        l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net / "l1/state.json"))
+        self.home.symlink_to(net / "n0")
+        self.env["TANDEM_L1_ENDPOINTS"] = l1.url
+        governor = " --sender testnet/l1/deployer"
+        refused = {"tandem l1 verify": None, "tandem bridge deposit 1ether --no-wait" + governor: 1,
+                   "tandem escape --status": 1, f"tandem validator evict {ALICE}": 1}
+        upgrade, = {self.quote(self.type(*line), "tandem l1 upgrade") + governor for line in refused.items()}
+        self.obey(self.said[-1], "tandem l1 status", None)
+        rebuild = "tandem rebuild --from-l1 --genesis .tandem/genesis.json --home r"
+        settle = self.quote(self.type(rebuild, 66), "tandem settle")
+        self.type(upgrade)
+        l1.mine(2, 100)
+        back = self.quote(self.type(upgrade), "--back")
+        l1("anvil_addBalance", Key((net / "l1/deployer").read_text()).address, hex(100_000 * ETHER))
+        self.assertNotIn("is missing", self.type(f"{upgrade} {back}"))
+        l1.mine(10, 100)
+        for line in refused:
+            self.assertNotIn("release 0.1", self.type(line, None))
+        l1("evm_setIntervalMining", 1)
+        commit = l1.logs(self.read(".tandem/genesis.json")["l1"]["contract"],
+                         topic(f"Committed(uint64,bytes32,{BATCH})"), f"0x{1:064x}")[0]["transactionHash"]
+        forgetful = self.enterContext(Endpoint(l1.url, lambda method, params: (
+            method == "eth_getTransactionByHash" and params == [commit] and {"result": None})))
+        self.env["TANDEM_L1_ENDPOINTS"] = forgetful.url
+        self.assertEqual(self.quote(self.type(rebuild + "2 --batches 2", 66), "tandem settle"), settle)
+        self.type(settle + " --prover.mode=off --l1.data=calldata")
+        self.sees("the state after 1 batches", rebuild)
+        self.sees("the state after 2 batches", rebuild + "2 --batches 2")
+        self.upgrade = upgrade
+        self.walk(self.other_image, self.incomplete)
+
+    def other_image(self):
+        (self.folder / "other").mkdir()
+        other = shutil.copy(BINARY, self.folder / "other")
+        shutil.copy(FIXTURES / "release-0.1/proofs/hello-guest.elf", self.folder / "other/tandem-guest.elf")
+        said = self.type(f"{self.upgrade.replace('tandem', other, 1)} --contracts {CONTRACTS}", 1)
+        keys = self.quote(said, "tandem prover keys")
+        self.assertNotEqual(self.type(keys), self.type(keys.replace("tandem", other, 1)))
+        self.type(self.upgrade)
+
+    def incomplete(self):
+        """As after an interrupted compilation."""
+        shutil.copytree(CONTRACTS, self.folder / "out", ignore=shutil.ignore_patterns("Timelock.sol", "*.t.sol"))
+        said = self.type("tandem l1 verify --contracts out", 78)
+        self.obey(said, "tandem l1 build")
+        self.type("tandem l1 verify " + self.quote(said, "--contracts DIR", DIR=CONTRACTS))
