@@ -1,5 +1,5 @@
 /* Any bytes as frames of a client: the same events whether they come at once or in pieces, messages
- * within the limit and UTF-8, and an end that stays. */
+ * within the limit, text in UTF-8, and an end that stays. */
 #include <stdint.h>
 #include <string.h>
 
@@ -63,7 +63,7 @@ static struct end read_stream(const uint8_t *data, size_t len, size_t step)
             have += piece.len;
             e.content_bytes += piece.len;
         } else if (event == NODE_WS_END) {
-            TD_ASSERT(is_utf8(message, have));
+            TD_ASSERT(w.binary || is_utf8(message, have));
             e.messages++;
             have = 0;
         } else if (event == NODE_WS_GOT_PING || event == NODE_WS_GOT_PONG) {
