@@ -228,6 +228,7 @@ class Tee(Case):
 
     def test_the_timelock_admits_and_the_council_revokes(self):
         self.assertEqual(self.shown(), (False, []))
+        self.assertIn("(the TEE factor)", self.text("gov", "schedule", "tee-off", sender=PROPOSER).stdout)
         self.govern(["tee-platform", "software"], ["tee-measurement", "0x" + "ab" * 32], ["tee-on"])
         self.assertEqual(self.shown(), (True, [(1, "platform"), (2, "measurement")]))
         for action in (["tee-revoke", 1], ["tee-off"]):
