@@ -25,6 +25,7 @@ static void read_prices(struct l1_account *a)
         a->look.base_fee = prices.base_fee;
         a->look.tip = prices.tip;
         a->look.blob_fee = prices.blob_fee;
+        a->look.blob_spread = prices.blob_spread;
         a->price_attempts = PRICE_ATTEMPTS;
     } else {
         const enum l1_cause cause = l1_rpc_cause(a->rpc);

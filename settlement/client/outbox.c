@@ -129,7 +129,7 @@ bool l1_outbox_too_dear(const struct l1_outbox *o)
 
 bool l1_outbox_blobs_too_dear(const struct l1_outbox *o)
 {
-    return o->look.blob_fee > most_of(o->config.max_fee / 2, 1);
+    return o->look.blob_fee - o->look.blob_spread > most_of(o->config.max_fee / 2, 1);
 }
 
 /* Higher fees for the slot; false when the limit leaves no room for a replacement.  The last

@@ -118,6 +118,7 @@ struct l1_outbox_look {
     uint64_t base_fee;    /* of the next block, wei per gas */
     uint64_t tip;         /* that gets a transaction in now */
     uint64_t blob_fee;    /* as base_fee, for blob gas */
+    uint64_t blob_spread; /* how much of blob_fee only half of the endpoints report */
     bool held;            /* where l1_outbox_is_behind: another program is using `nonce` */
 };
 

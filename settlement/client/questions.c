@@ -247,11 +247,11 @@ static uint32_t count_named(const uint64_t fees[L1_ENDPOINTS_MAX])
 
 /* `fees` is by endpoint, 0 where its fee history names none.  The upper one of two in the middle:
  * an offer that is too high is not charged, and one that is too low blocks its nonce. */
-static uint64_t blob_fee_of(struct l1_rpc *r, uint64_t fees[L1_ENDPOINTS_MAX])
+static void read_blob_fee(struct l1_prices *out, struct l1_rpc *r, uint64_t fees[L1_ENDPOINTS_MAX])
 {
     struct l1_buffer answers[L1_ENDPOINTS_MAX];
     if (count_named(fees) == 0)
-        return 0;
+        return;
     if (count_named(fees) < l1_rpc_quorum(r)) {
         (void)!l1_rpc_ask_each(r, &(struct l1_question){"eth_blobBaseFee", "[]", read_number},
                                answers);
@@ -262,7 +262,8 @@ static uint64_t blob_fee_of(struct l1_rpc *r, uint64_t fees[L1_ENDPOINTS_MAX])
         }
     }
     qsort(fees, L1_ENDPOINTS_MAX, sizeof fees[0], by_size);
-    return fees[L1_ENDPOINTS_MAX - (count_named(fees) + 1u) / 2u];
+    out->blob_fee = fees[L1_ENDPOINTS_MAX - (count_named(fees) + 1u) / 2u];
+    out->blob_spread = out->blob_fee - fees[L1_ENDPOINTS_MAX - 1u - count_named(fees) / 2u];
 }
 
 static bool read_prices(struct l1_buffer *out, const json_t *result, const json_t *error)
@@ -306,7 +307,8 @@ enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at, struct l
     }
     if (err != TD_OK || count < l1_rpc_quorum(r))
         return err != TD_OK ? err : TD_E_IO;
-    *out = (struct l1_prices){median(base, count), blob_fee_of(r, blob), median(tip, count)};
+    *out = (struct l1_prices){.base_fee = median(base, count), .tip = median(tip, count)};
+    read_blob_fee(out, r, blob);
     /* One endpoint of two could lower it, but it falls by an eighth at most (EIP-1559). */
     if (base[0] != base[count - 1u] && out->base_fee < at->base_fee - at->base_fee / 8)
         out->base_fee = at->base_fee;

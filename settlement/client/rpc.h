@@ -115,6 +115,7 @@ TD_MUST_CHECK enum td_error l1_rpc_code(struct l1_rpc *r, const struct td_addr *
 struct l1_prices {
     uint64_t base_fee, blob_fee; /* of the block after it; wei per gas */
     uint64_t tip;                /* the median of what the last blocks took */
+    uint64_t blob_spread;        /* by how much the lower of two in the middle is below blob_fee */
 };
 /* Each is the median of the answers, which need not be alike; it takes `quorum` of them.  Of two in
  * the middle, blob_fee is the higher and the others are the lower. */

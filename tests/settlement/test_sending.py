@@ -157,6 +157,13 @@ class Sending(Case):
                 drive.step()
                 self.assertEqual(self.offers, {10 * GWEI})
 
+    def test_one_endpoint_of_two_cannot_make_blobs_too_dear(self):
+        self.offers = set()
+        with Drive([self.prices_blobs(10**18), self.prices_blobs(1)], self.path.with_name("dear.db"), quorum=2) as drive:
+            drive.add(self.chain, "one", 1, "-", "blob")
+            drive.step()
+            self.assertNotEqual(drive.get("one")[0], "waiting")
+
     def test_a_fee_that_the_estimate_finds_too_low_is_not_signed(self):
         def quirk(method, params):
             low = error("max fee per blob gas less than block blob gas fee")
