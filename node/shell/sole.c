@@ -19,8 +19,8 @@ struct shell_sole {
     uint64_t remote_voted; /* height of the last vote of a remote signer, when it attached */
     uint64_t start_voted;  /* that of this key's last vote when it began to sign, at start_ns */
     int64_t start_ns;
-    bool epoch_lost; /* the database was in an earlier epoch than the guard */
-    char why[150];   /* empty: no obstacle */
+    uint64_t lost_epoch; /* of the guard's vote, if the database was in an earlier one; else 0 */
+    char why[150];       /* empty: no obstacle */
 };
 
 static bool is_sole(const struct node_shell *s, const struct bft_set *set)
@@ -72,14 +72,14 @@ static void say_guard_is_ahead(struct node_shell *s, uint64_t voted)
  * without it would replace it in the guard, and nobody else need have it. */
 static bool epoch_agrees(struct node_shell *s)
 {
-    if (s->remote == NULL && last_vote(&s->given) != 0 && s->given.vote.epoch > s->view.epoch) {
-        s->sole->epoch_lost = true;
+    if (s->sole->lost_epoch == 0 || s->view.epoch > s->sole->lost_epoch)
+        return true;
+    if (s->view.epoch < s->sole->lost_epoch)
         say_guard_is_ahead(s, voted_height(s));
-    } else if (s->sole->epoch_lost) {
+    else
         (void)snprintf(s->sole->why, sizeof s->sole->why,
                        "it has synced to the sign guard's epoch; restart this node to continue");
-    }
-    return !s->sole->epoch_lost;
+    return false;
 }
 
 static bool l1_agrees(struct node_shell *s, uint64_t head)
@@ -171,6 +171,9 @@ void shell_sole_look(struct node_shell *s)
         return;
     s->sole->why[0] = '\0';
     shell_clock_look(s);
+    /* Also while it is not sole: it may have become so in the epochs that were lost. */
+    if (s->remote == NULL && last_vote(&s->given) != 0 && s->given.vote.epoch > s->view.epoch)
+        s->sole->lost_epoch = s->given.vote.epoch;
     if (s->view.mode == BFT_MODE_STARTING && !s->view.detached && shell_is_sole(s)) {
         s->sole->start_voted = voted_height(s);
         s->sole->start_ns = shell_mono(s);
