@@ -291,7 +291,7 @@ struct bft_effects {
     struct bft_effect list[BFT_EFFECTS_MAX];
 };
 
-/* Connections a core tracks: validators in full mesh, followers, spare (max_peers >= 192). */
+/* Connections a core tracks: validators in full mesh, followers, spare. */
 #define BFT_PEERS_MAX 512u
 
 enum bft_mode {

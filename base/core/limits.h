@@ -23,10 +23,6 @@
 
 /* ---- peers and frames */
 
-/* Smallest permitted value of max_peers: a full mesh of 128 validators plus half as many
- * followers and room for reconnects. */
-#define TD_PEERS_MIN 192u
-
 /* One frame: a full payload (2 MiB), or a sync answer of 3 MiB, plus headers and certificates
  * below 1 MiB. */
 #define TD_FRAME_BYTES_MAX (4u << 20)
