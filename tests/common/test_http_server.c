@@ -324,8 +324,10 @@ Test(http_server, a_head_that_trickles_is_408)
     client_text(&w, &c, "GET / HTTP/1.1\r\nA: ");
     uint64_t begun = world_now_ms();
     for (client_receive(&c); c.bytes == 0; client_receive(&c)) {
+        /* A byte a millisecond, or a fast machine fills the head before its time is up. */
+        const uint64_t sent = world_now_ms();
         client_text(&w, &c, "x");
-        world_turn(&w);
+        WORLD_UNTIL(&w, world_now_ms() > sent);
         cr_assert_lt(world_now_ms() - begun, 5000);
     }
     client_expect(&w, &c, "HTTP/1.1 408 ");
