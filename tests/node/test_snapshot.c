@@ -557,7 +557,7 @@ Test(snapshot, a_fetch_goes_on_with_a_newer_snapshot_of_the_same_peer, .fini = t
     bed.node[0].shell->snapshots->blocks = bed.snapshot_blocks;
     SHELL_BED_UNTIL(&bed, 60,
                     (node_shell_status(bed.node[0].shell, &status),
-                     status.oldest > 0 && access(from, F_OK) != 0));
+                     status.oldest > 32 && access(from, F_OK) != 0));
     bed.node[0].shell->snapshots->blocks = UINT64_MAX;
     shell_bed_start(&bed, 3);
     struct shell_fetch *f = &bed.node[3].shell->snapshots->fetch;
