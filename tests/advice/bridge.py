@@ -94,7 +94,7 @@ class Bridging(Walk):
         a, b = self.net, self.other
         said, tx = self.transfer(f"1ether --to {ALICE}")
         watching = self.start_command(f"tandem bridge transfer 2ether --to {ALICE} --chain {b.chain_id}{self.there}"
-                              f" --sender {a.accounts[3].file} --home watcher --l1 {a.l1} --rpc {a.l2}")
+                                      f" --sender {a.accounts[3].file} --home watcher --l1 {a.l1} --rpc {a.l2}")
         watching.says("to be finalized")
         self.finalize(a)
         deliver = f"{self.quote(said, 'tandem bridge deliver')} {tx}{self.user}"

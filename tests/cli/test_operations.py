@@ -13,7 +13,8 @@ from tests.lib.paths import ROOT
 from tests.lib.process import run
 
 PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
-         *("docs/operate/" + name for name in re.findall(r"\]\(([\w./-]+\.md)\)", (ROOT / "docs/operate/operations.md").read_text()))]
+         *("docs/operate/" + name
+           for name in re.findall(r"\]\(([\w./-]+\.md)\)", (ROOT / "docs/operate/operations.md").read_text()))]
 # `tandem …` between back ticks or alone on a line of a code block.
 COMMAND = re.compile(r"(?:^ *(?:\$ )?|`|tandem )(?:build/)?(?<!-u )tandem ([a-z][^`\n#]*)", re.M)
 FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
@@ -52,7 +53,8 @@ def named(pattern):
 def subcommands(command):
     """None if it has none."""
     usage = tandem(command, "--help").stdout
-    return set(re.findall(r"[a-z][a-z0-9-]*", usage)) if re.match(rf"usage: tandem {command} ([a-z]|COMMAND)", usage) else None
+    has_words = re.match(rf"usage: tandem {command} ([a-z]|COMMAND)", usage)
+    return set(re.findall(r"[a-z][a-z0-9-]*", usage)) if has_words else None
 
 
 class Operations(Case):

@@ -40,7 +40,7 @@ static bool read_request(int fd, char text[4096])
     for (;;) {
         const char *end = strstr(text, "\r\n\r\n");
         const char *says = strstr(text, "Content-Length: ");
-        size_t body = says == NULL ? 0 : (size_t)atoi(says + 16);
+        size_t body = says == NULL ? 0 : strtoul(says + 16, NULL, 10);
         if (end != NULL && len >= (size_t)(end - text) + 4u + body)
             return true;
         ssize_t n = read(fd, text + len, 4095u - len);

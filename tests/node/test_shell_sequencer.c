@@ -333,7 +333,7 @@ static bool asks_for_a_restart(void)
 /* A restart is needed if the blocks were of two epochs. */
 static void expect_recovery(uint64_t height)
 {
-    const uint64_t goal = lose_blocks(height) + 2u * TD_ATTEST_WINDOW;
+    const uint64_t goal = lose_blocks(height) + UINT64_C(2) * TD_ATTEST_WINDOW;
     SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, FOLLOWER) >= goal || asks_for_a_restart());
     if (asks_for_a_restart()) {
         cr_expect_gt(status(0).view.epoch, 0);

@@ -158,8 +158,8 @@ class Sending(Case):
                 self.assertEqual(self.offers, {10 * GWEI})
 
     def test_one_endpoint_of_two_cannot_make_blobs_too_dear(self):
-        self.offers = set()
-        with Drive([self.prices_blobs(10**18), self.prices_blobs(1)], self.path.with_name("dear.db"), quorum=2) as drive:
+        self.offers, urls = set(), [self.prices_blobs(10**18), self.prices_blobs(1)]
+        with Drive(urls, self.path.with_name("dear.db"), quorum=2) as drive:
             drive.add(self.chain, "one", 1, "-", "blob")
             drive.step()
             self.assertNotEqual(drive.get("one")[0], "waiting")
