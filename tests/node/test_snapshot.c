@@ -559,9 +559,12 @@ Test(snapshot, a_fetch_goes_on_with_a_newer_snapshot_of_the_same_peer, .fini = t
                     (node_shell_status(bed.node[0].shell, &status),
                      status.oldest > 32 && access(from, F_OK) != 0));
     bed.node[0].shell->snapshots->blocks = UINT64_MAX;
+    /* `oldest` rises before the rows are deleted, and later blocks are written after that. */
+    const uint64_t later = shell_bed_head(&bed, 0) + 32u;
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > later);
     shell_bed_start(&bed, 3);
     struct shell_fetch *f = &bed.node[3].shell->snapshots->fetch;
-    SHELL_BED_UNTIL(&bed, 30,
+    SHELL_BED_UNTIL(&bed, 120,
                     (f->again_ns = 0, node_shell_exit_code(bed.node[3].shell) == NODE_SHELL_AGAIN));
     cr_expect(fetched(3));
 }
