@@ -185,7 +185,7 @@ static bool read_members(struct rewards *r, uint8_t *code, size_t cap, size_t *c
 
 static bool collect(struct rewards *r, uint64_t set, size_t member)
 {
-    char name[48];
+    char name[56];
     struct session_step step = {.name = name, .preparatory = true, .call.to = r->contract};
     struct td_writer w;
     snprintf(name, sizeof name, "share %zu of set %" PRIu64, member, set);
