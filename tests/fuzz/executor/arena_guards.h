@@ -6,6 +6,7 @@
 #pragma once
 
 #include <sanitizer/asan_interface.h>
+#include <stdbool.h>
 #include <string.h>
 
 #include "base/core/arena.h"
@@ -15,10 +16,14 @@
  * rest of one taken as a buffer. */
 #define GUARD_CLEAR_BYTES_MAX ((size_t)8 << 20)
 
+/* Off while the ledger makes the honest runs: it is compiled without guards, and would not clear
+ * them. */
+extern bool guards_on;
+
 static inline void *guarded_get(struct td_arena *a, size_t bytes, size_t align)
 {
     size_t used = a->used;
-    void *guard = align > 1 ? td_arena_get(a, GUARD_BYTES, 8) : NULL;
+    void *guard = guards_on && align > 1 ? td_arena_get(a, GUARD_BYTES, 8) : NULL;
     void *at = td_arena_get(a, bytes, align);
     if (at == NULL) {
         a->used = used;

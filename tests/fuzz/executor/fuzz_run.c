@@ -10,6 +10,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
+bool guards_on;
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     static struct td_arena memory;
@@ -17,10 +19,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     struct exec_statement statement;
     size_t count;
     if (memory.base == NULL) {
-        /* First: guards outlive a mapping, and the ledger's go before this one is used. */
         enum td_error err = td_mem_arena_new(&memory, (size_t)496 << 20);
         TD_ASSERT(err == TD_OK);
         changed_run_open(true);
+        guards_on = true;
     }
     uint32_t *words = changed_run_words(&count, script);
     if (exec_run(&statement, words, count, &memory) == TD_OK)

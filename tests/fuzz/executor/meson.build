@@ -20,7 +20,7 @@ if get_option('fuzz')
       include_directories: root, c_args: fuzz_quiet_args, link_args: fuzz_link_args)
   endforeach
   # With its own copy of the executor, which takes the place of the library's.
-  executable('fuzz_executor_run', 'fuzz_run.c', executor_src, executor_native_src, bn254_src,
+  executable('fuzz_executor_run', 'fuzz_run.c', executor_src, bn254_src,
     files('../../executor/block/changed_run.c', '../../executor/block/chain.c', '../../executor/block/random.c'),
     dependencies: chain_state, include_directories: root, link_args: fuzz_link_args,
     c_args: fuzz_quiet_args + ['-D_GNU_SOURCE=1', '-include', meson.current_source_dir() / 'arena_guards.h'])
