@@ -64,6 +64,10 @@ void bft_alarm_raise(struct bft_replica *r, enum bft_alarm alarm)
     if (r->alarm_height[alarm] == r->final_height + 1u)
         return;
     r->alarm_height[alarm] = r->final_height + 1u;
+    /* Once a step, which may finalize as many blocks as there is room for their own effects. */
+    for (uint32_t i = 0; i < r->fx->count; i++)
+        if (r->fx->list[i].kind == BFT_FX_ALARM && r->fx->list[i].u.alarm == alarm)
+            return;
     bft_fx(r, BFT_FX_ALARM)->u.alarm = alarm;
 }
 

@@ -309,6 +309,17 @@ Test(replica_sync, blocks_with_a_proof_are_adopted)
     cr_expect_eq(s.c.node[0].signs[BFT_SIGNED_ATTEST], 0, "certified already");
 }
 
+/* One for each block would overflow the effects of a long answer. */
+Test(replica_sync, blocks_ahead_of_the_clock_raise_one_alarm)
+{
+    claim(1, 6);
+    struct bft_msg m = blocks_message(1, 6);
+    s.c.skew_ms = -3600000;
+    cr_expect_eq(cl_give_verified(&s.c, 0, 1, &m), BFT_OK);
+    cr_expect_eq(so_view(&s).final_height, 6);
+    cr_expect_eq(s.c.node[0].alarms[BFT_ALARM_CLOCK], 1);
+}
+
 /* [P-11.6] A node that syncs still gives timeouts and commit votes. */
 Test(replica_sync, a_syncing_node_still_signs)
 {
