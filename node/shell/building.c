@@ -6,9 +6,11 @@
 #include "base/host/keccak_batch.h"
 #include "executor/block/costs.h"
 #include "executor/inbox.h"
+#include "node/shell/clock.h"
 #include "node/shell/gossip.h"
 #include "node/shell/pacing.h"
 #include "node/shell/pool.h"
+#include "node/shell/sole.h"
 #ifdef TD_BYZ
 #include "node/shell/byz.h"
 #endif
@@ -399,6 +401,11 @@ static void make_later(struct node_shell *s, const struct bft_effect *fx, enum s
                                                .tv_usec = wait_ns % 1000000000 / 1000});
 }
 
+/* While its head is this far ahead of its clock, a sole sequencer leaves this gap before a block.
+ */
+#define AHEAD_MS 1000u
+#define AHEAD_GAP_NS INT64_C(10000000)
+
 /* An empty block after an empty block as fast as they go would be work for nothing on every node.
  */
 static void make_or_wait(struct node_shell *s, const struct bft_effect *fx, bool for_parent)
@@ -413,10 +420,28 @@ static void make_or_wait(struct node_shell *s, const struct bft_effect *fx, bool
         make_later(s, fx, SHELL_LATE_ENTRIES, wait);
 }
 
-void shell_make_payload(struct node_shell *s, const struct bft_effect *fx)
+static void make_paced(struct node_shell *s, const struct bft_effect *fx)
 {
     if (!shell_pacer_make(s, fx))
         make_or_wait(s, fx, true);
+}
+
+/* Each block is at least a millisecond later than its parent, and no voter holds a sole sequencer
+ * back when that outruns the clock.  [P-10.10] */
+static bool outruns_clock(const struct node_shell *s)
+{
+    return s->config.block_interval_ns == 0 && shell_is_sole(s) &&
+           s->head_ts_ms > shell_time_ms(s) + AHEAD_MS;
+}
+
+void shell_make_payload(struct node_shell *s, const struct bft_effect *fx)
+{
+    s->late_for = SHELL_LATE_NONE;
+    if (outruns_clock(s))
+        make_later(s, fx, SHELL_LATE_CLOCK,
+                   s->config.delta_ns < AHEAD_GAP_NS ? s->config.delta_ns : AHEAD_GAP_NS);
+    else
+        make_paced(s, fx);
 }
 
 void shell_make_tick(evutil_socket_t fd, short what, void *arg)
@@ -427,7 +452,9 @@ void shell_make_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     s->late_for = SHELL_LATE_NONE;
-    if (was == SHELL_LATE_PARENT)
+    if (was == SHELL_LATE_CLOCK)
+        make_paced(s, &fx);
+    else if (was == SHELL_LATE_PARENT)
         make_or_wait(s, &fx, false);
     else if (was == SHELL_LATE_ENTRIES)
         (void)make(s, &fx, false);

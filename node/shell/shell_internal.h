@@ -279,7 +279,7 @@ struct shell_inbox {
 };
 
 /* What a leader without a block interval waits for before it makes its payload. */
-enum shell_late { SHELL_LATE_NONE, SHELL_LATE_PARENT, SHELL_LATE_ENTRIES };
+enum shell_late { SHELL_LATE_NONE, SHELL_LATE_CLOCK, SHELL_LATE_PARENT, SHELL_LATE_ENTRIES };
 /* Blocks that are final sooner than this are bound by processors and disks, not by distance. */
 #define SHELL_SHORT_ROUND_NS (INT64_C(10) * 1000000)
 

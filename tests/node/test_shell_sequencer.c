@@ -479,6 +479,25 @@ Test(sequencer, a_clock_that_jumps_gets_into_no_block_unless_l1_confirms_it)
     cr_expect_null(status(0).clock_problem);
 }
 
+/* Each block is a millisecond later than its parent, so faster ones would leave L1's time behind.
+ */
+Test(sequencer, blocks_are_slowed_while_their_timestamps_are_ahead)
+{
+    init();
+    wanted.block_gap_ns = wanted.idle_wait_ns = 0;
+    bed.node[0].tune = with_wrong_clock;
+    clock_off_ms = HOURS_8_MS;
+    shell_bed_start(&bed, 0);
+    run_to(3);
+    shell_bed_stop(&bed, 0);
+    clock_off_ms = 0;
+    shell_bed_start(&bed, 0);
+    run_to(shell_bed_head(&bed, 0) + 3u);
+    const uint64_t began = shell_bed_now_ns();
+    run_to(shell_bed_head(&bed, 0) + 50u);
+    cr_expect_geq(shell_bed_now_ns() - began, 300 * MS, "10 ms each, but for fillers");
+}
+
 Test(sequencer, a_follower_measures_its_clock_against_the_leaders)
 {
     init();
