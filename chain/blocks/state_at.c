@@ -2,6 +2,7 @@
  * what past.c remembers, and older ones from an archive node's history. */
 #define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
 #include "chain/blocks/chain_internal.h"
+#include "executor/history.h"
 #include "executor/system.h"
 
 static uint64_t newest(const struct node_chain *c)
@@ -71,6 +72,21 @@ enum td_error node_chain_account_at(const struct node_chain *c, uint64_t number,
     return err == TD_OK ? node_state_account(c->state, out, &when, addr) : err;
 }
 
+/* A slot of the history contract whose hash has left the recent ones.  An archive has it in that
+ * block's point. */
+static enum td_error old_hash(const struct node_chain *c, const struct exec_cursor *then,
+                              const struct exec_u256 *slot, struct exec_u256 *out)
+{
+    struct node_chain_point point;
+    uint64_t number;
+    if (exec_history_find(then, then->number, slot, &number) != EXEC_HISTORY_CHAIN)
+        return TD_E_NOTFOUND;
+    const enum td_error err = node_chain_point_at(c, number, &point);
+    if (err == TD_OK)
+        exec_u256_from_be(out, point.cursor.block_hash.b, TD_HASH_BYTES);
+    return err;
+}
+
 enum td_error node_chain_slot_at(const struct node_chain *c, uint64_t number,
                                  const struct td_addr *addr, const struct exec_u256 *slot,
                                  struct exec_u256 *out)
@@ -81,7 +97,7 @@ enum td_error node_chain_slot_at(const struct node_chain *c, uint64_t number,
     *out = exec_u256_of(0);
     if (td_addr_eq(addr, &EXEC_HISTORY_ADDRESS) && node_chain_point_at(c, number, &then) == TD_OK &&
         exec_recent_slot(c->ledger.recent, &then.cursor, addr, slot, out, &err))
-        return err;
+        return err == TD_E_NOTFOUND ? old_hash(c, &then.cursor, slot, out) : err;
     if (is_recent(c, number))
         return node_past_slot_at(out, &c->past, number, addr, slot)
                    ? TD_OK
