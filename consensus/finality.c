@@ -30,7 +30,7 @@ void bft_final_push(struct bft_replica *r, const struct bft_header *h, const str
         bft_alarm_raise(r, BFT_ALARM_DIVERGED);
     if (h->ts_ms > r->wall_ms + TD_CLOCK_AHEAD_MS_MAX)
         bft_alarm_raise(r, BFT_ALARM_CLOCK);
-    TD_ASSERT(r->final_out_count < BFT_NODES_MAX);
+    TD_ASSERT(r->final_out_count < BFT_FINALS_MAX);
     struct bft_header *out = &r->final_out[r->final_out_count++];
     *out = *h;
     struct bft_effect *fx = bft_fx(r, BFT_FX_FINALIZE);

@@ -143,7 +143,7 @@ static void carve_all(struct carve *c, struct bft_replica *r, uint32_t n)
     r->reply = take(c, BFT_HEADERS_PER_REPLY, BFT_HEADER_BYTES);
     r->tree.index = take(c, BFT_INDEX_SLOTS, sizeof r->tree.index[0]);
     r->tree.node = take(c, BFT_NODES_MAX, sizeof r->tree.node[0]);
-    r->final_out = take(c, BFT_NODES_MAX, sizeof r->final_out[0]);
+    r->final_out = take(c, BFT_FINALS_MAX, sizeof r->final_out[0]);
 }
 
 size_t bft_footprint(const struct bft_config *config)

@@ -283,9 +283,12 @@ struct bft_effect {
     } u;
 };
 
-/* Bound on effects of one step: a step may finalize every unfinalized header (one effect each),
- * sign and certify a window of heights, and send a handful of messages. */
-#define BFT_EFFECTS_MAX (TD_UNFINAL_HEADERS_MAX + 256u)
+/* Blocks that one step finalizes: those of a sync answer, and then every header that waited for
+ * them. */
+#define BFT_FINALS_MAX (BFT_BLOCKS_HEADERS_MAX + TD_UNFINAL_HEADERS_MAX)
+/* Bound on effects of one step: beside finalizing, it may ask for the origin of every header that
+ * waited, sign and certify a window of heights, and send a handful of messages. */
+#define BFT_EFFECTS_MAX (BFT_FINALS_MAX + TD_UNFINAL_HEADERS_MAX + 256u)
 struct bft_effects {
     uint32_t count;
     struct bft_effect list[BFT_EFFECTS_MAX];

@@ -260,7 +260,7 @@ struct bft_replica {
     uint64_t final_height;
     struct td_hash final_hash;
     uint64_t executed_height;
-    struct bft_header *final_out; /* [BFT_NODES_MAX] headers of this step's FINALIZE effects */
+    struct bft_header *final_out; /* [BFT_FINALS_MAX] headers of this step's FINALIZE effects */
     uint32_t final_out_count;
     enum bft_proof_kind proof_kind; /* newest proof */
     struct bft_attest_slot proof_attest;

@@ -73,6 +73,43 @@ Test(replica_bounds, a_thousand_blocks_become_final_at_once)
     cr_expect_eq(so_view(&s).tree_nodes, 1);
 }
 
+/* A node has missed some blocks and holds nearly all the later headers that it has room for. */
+Test(replica_bounds, a_sync_answer_and_a_full_tree_become_final_at_once)
+{
+    static struct bft_header missed[BFT_BLOCKS_HEADERS_MAX];
+    static struct so_cert proof;
+    const uint32_t blocks = BFT_BLOCKS_HEADERS_MAX + 1020u;
+    so_free(&s);
+    so_init(&s, long_epoch);
+    s.c.node[0].no_exec = true;
+    for (uint32_t i = 0; i < blocks; i++) {
+        while (cl_leader(&s.c, so_view(&s).round) == 0)
+            so_skip(&s);
+        struct so_prop p = so_child(&s, so_view(&s).round);
+        if (i < BFT_BLOCKS_HEADERS_MAX)
+            missed[i] = p.h;
+        else
+            (void)so_propose(&s, &p);
+        so_certify(&s, &p.h);
+        so_skip(&s);
+    }
+    so_commits(&s, &s.tip, SO_OTHERS);
+    so_status(&s, SO_OTHERS, blocks);
+    cr_assert_eq(so_view(&s).final_height, 0);
+    const struct bft_header *last = &missed[BFT_BLOCKS_HEADERS_MAX - 1u];
+    s.c.node[0].stored[last->height] =
+        (struct bft_final_block){.header = *last, .hash = so_hash(last), .executed = true};
+    so_attest_cert(&s, &proof, last->height);
+    struct bft_msg m = {.kind = BFT_MSG_BLOCKS};
+    m.u.blocks = (struct bft_blocks){.from = 1,
+                                     .header_count = BFT_BLOCKS_HEADERS_MAX,
+                                     .headers = missed,
+                                     .proof = {.kind = BFT_PROOF_ATTEST, .attest = &proof.cert}};
+    cr_expect_eq(cl_give_verified(&s.c, 0, 1, &m), BFT_OK);
+    cr_expect_eq(so_view(&s).final_height, blocks);
+    cr_expect_geq(s.c.node[0].fx_top, blocks);
+}
+
 /* [P-13.1] Whatever is sent for the far future, the newest of each kind and signer is what stays:
  * rounds 4 .. 40 are flooded, and only 40 has its three timeouts when the node gets there. */
 Test(replica_bounds, one_far_message_per_signer_and_kind)
