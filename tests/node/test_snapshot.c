@@ -180,30 +180,6 @@ static bool fetched(uint32_t i)
     return true;
 }
 
-Test(snapshot, a_new_follower_gets_the_state_of_its_peers, .fini = tear_down)
-{
-    struct td_hash tx;
-    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 3, .batch_blocks = 16});
-    bed.snapshot_blocks = 48;
-    for (uint32_t i = 0; i < 3; i++)
-        shell_bed_start(&bed, i);
-    for (uint64_t n = 0; n < 20; n++)
-        cr_assert_eq(shell_bed_transfer(&bed, 0, 2, n, &tx), NODE_MEMPOOL_OK);
-    SHELL_BED_UNTIL(&bed, 90, shell_bed_head(&bed, 0) >= 200);
-    shell_bed_start(&bed, 3);
-    SHELL_BED_UNTIL(&bed, 60, fetched(3));
-    uint64_t height = shell_bed_head(&bed, 3);
-    cr_expect_geq(height, 100);
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= height + 100);
-    uint64_t end = shell_bed_head(&bed, 3);
-    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= end);
-    for (uint32_t i = 0; i < 4; i++)
-        shell_bed_stop(&bed, i);
-    struct td_hash ours = state_after(3, end), theirs = state_after(0, end);
-    cr_expect(td_hash_eq(&ours, &theirs));
-    cr_expect_eq(bed.errors, 0);
-}
-
 /* Two bytes of every part but the head. */
 static void spoil(uint32_t i, uint64_t h)
 {
@@ -249,6 +225,31 @@ static uint64_t until_served(uint32_t count)
     for (uint32_t i = 0; i < count; i++)
         bed.node[i].shell->snapshots->blocks = UINT64_MAX;
     return served(count);
+}
+
+Test(snapshot, a_new_follower_gets_the_state_of_its_peers, .fini = tear_down)
+{
+    struct td_hash tx;
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 3, .batch_blocks = 16});
+    bed.snapshot_blocks = 48;
+    for (uint32_t i = 0; i < 3; i++)
+        shell_bed_start(&bed, i);
+    for (uint64_t n = 0; n < 20; n++)
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 2, n, &tx), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 90, shell_bed_head(&bed, 0) >= 200);
+    (void)until_served(3); /* at this pace they would be replaced before they are fetched */
+    shell_bed_start(&bed, 3);
+    SHELL_BED_UNTIL(&bed, 60, fetched(3));
+    uint64_t height = shell_bed_head(&bed, 3);
+    cr_expect_geq(height, 100);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= height + 100);
+    uint64_t end = shell_bed_head(&bed, 3);
+    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= end);
+    for (uint32_t i = 0; i < 4; i++)
+        shell_bed_stop(&bed, i);
+    struct td_hash ours = state_after(3, end), theirs = state_after(0, end);
+    cr_expect(td_hash_eq(&ours, &theirs));
+    cr_expect_eq(bed.errors, 0);
 }
 
 /* Two of three send parts that are none. */
