@@ -304,16 +304,50 @@ static bool claim_listed(struct l1_session *s, const json_t *item, void *ctx)
            (spent || bridge_collect(s, params, NULL));
 }
 
+/* Whether the node lacks the last batch that L1 has proven, or has another of that number, as after
+ * an escape.  A node that refuses the question has pruned the batch or keeps none. */
+static bool node_is_behind(struct l1_session *s, uint64_t *batch, bool *out)
+{
+    char refusal[SESSION_LINE_BYTES];
+    struct abi_status status;
+    struct td_hash proven, held;
+    json_t *answer;
+    *out = false;
+    if (!session_call(s, s->l1, &s->chain, abi_chain_status(&status)) || status.proven == 0)
+        return s->code == NODE_EXIT_OK;
+    *batch = status.proven - 1u;
+    if (!session_call(s, s->l1, &s->chain, abi_chain_batch_hash(*batch, &proven)) ||
+        !session_ask(s, &answer, refusal, "tandem_getBatch", "[\"0x%" PRIx64 "\"]", *batch))
+        return false;
+    *out = refusal[0] == '\0' &&
+           !(session_get_fixed(held.b, TD_HASH_BYTES, json_object_get(answer, "hash")) &&
+             td_hash_eq(&held, &proven));
+    json_decref(answer);
+    return true;
+}
+
 static bool claim_all(struct l1_session *s)
 {
     char shown[TD_ADDR_TEXT_BYTES];
     struct td_addr token = {{0}};
-    if ((bridge_options(s)->token != NULL &&
-         !session_address_option(s, "--token", bridge_options(s)->token, &token)) ||
-        !bridge_list(s, &s->account, claim_listed, &token))
+    uint64_t batch = 0;
+    bool behind, any;
+    if (bridge_options(s)->token != NULL &&
+        !session_address_option(s, "--token", bridge_options(s)->token, &token))
         return false;
+    for (;;) {
+        if (!node_is_behind(s, &batch, &behind) ||
+            !bridge_list(s, &s->account, claim_listed, &token))
+            return false;
+        any = json_array_size(json_object_get(s->result, "claims")) > 0;
+        if (!behind || any || s->o->no_wait)
+            break;
+        session_wait(s, "the L2 node to have batch %" PRIu64 ", which L1 has proven", batch);
+    }
     td_addr_print(shown, &s->account);
-    if (json_array_size(json_object_get(s->result, "claims")) == 0)
+    if (behind)
+        session_say(s, "the L2 node lacks batch %" PRIu64 " of L1, so it may not list all", batch);
+    else if (!any)
         session_say(s, "no withdrawal of %s to %s is unclaimed",
                     bridge_options(s)->token != NULL ? "this token" : "ether", shown);
     return true;
