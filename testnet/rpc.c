@@ -1,6 +1,7 @@
 #include "testnet/rpc.h"
 
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
@@ -55,12 +56,17 @@ static json_t *post(struct node_http_client *c, struct td_bytes text)
 
 json_t *testnet_rpc_call(struct node_http_client *c, const char *method, const char *params)
 {
-    char text[1024];
-    int len =
-        snprintf(text, sizeof text,
-                 "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":%s}", method, params);
-    TD_ASSERT(len > 0 && (size_t)len < sizeof text);
+    const size_t cap = 64u + strlen(method) + strlen(params);
+    char *text = malloc(cap);
+    if (text == NULL) {
+        snprintf(c->why, sizeof c->why, "out of memory");
+        return NULL;
+    }
+    int len = snprintf(text, cap, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":%s}",
+                       method, params);
+    TD_ASSERT(len > 0 && (size_t)len < cap);
     json_t *root = post(c, td_bytes_of(text, (size_t)len));
+    free(text);
     if (root == NULL)
         return NULL;
     json_t *result = json_object_get(root, "result");

@@ -40,7 +40,8 @@
  *   the contract
  * - l1_reverted: transactions that settle the chain and were reverted
  * - l1_gas_percent: the greatest gas limit, in percent of the gas used, of any transaction that
- *   succeeded on L1, the deployment included
+ *   succeeded on L1, the deployment included.  A commit counts without its reserve, and on Hardhat
+ *   with the fee-floor entry that only estimates append
  * - l1_proof_gwei: the highest base fee at which L1 took a piece of a proof
  * - l1_requests, l1_refused, l1_unfinalized: the greatest among the endpoints of `of`: requests,
  *   those that a limit or fault turned away, and blocks between `finalized` and the head

@@ -186,6 +186,27 @@ static bool receipt_of(struct scenario_l1 *l, const char *tx, struct l1_receipt 
            l1_rpc_receipt(l->at.rpc, &hash, out, NULL) == TD_OK;
 }
 
+/* Hardhat runs every estimate at base fee 0, whatever fees the call offers.  There a commit's
+ * price of a byte falls, so it appends a fee-floor entry that it does not append in a block.  No
+ * sender can know better, and such a commit is measured by the gas that it takes in the estimate.
+ */
+static uint64_t simulated_gas(struct scenario_l1 *l, const json_t *tx, uint64_t block)
+{
+    char parent[24];
+    uint64_t gas = 0;
+    snprintf(parent, sizeof parent, "0x%" PRIx64, block - 1u);
+    json_t *params =
+        json_pack("[{s:O,s:O,s:O,s:O*},s]", "from", json_object_get(tx, "from"), "to",
+                  json_object_get(tx, "to"), "data", json_object_get(tx, "input"),
+                  "blobVersionedHashes", json_object_get(tx, "blobVersionedHashes"), parent);
+    char *text = json_dumps(params, JSON_COMPACT);
+    if (text == NULL || !testnet_rpc_number(&gas, &l->anvil, "eth_estimateGas", text))
+        gas = 0;
+    free(text);
+    json_decref(params);
+    return gas;
+}
+
 /* The scenario's own deposits have a fixed limit, and a commit has a reserve. */
 static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_receipt *receipt,
                      enum node_l1_call call)
@@ -203,13 +224,16 @@ static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_r
     const uint64_t reserve = l1_gas_limit(L1_RESERVE_SLOTS * r->l1.slot_gas);
     if (call == NODE_L1_COMMIT && limit > reserve)
         limit -= reserve;
-    const uint64_t percent = (100u * limit + receipt->gas_used - 1u) / receipt->gas_used;
+    const uint64_t simulated = call == NODE_L1_COMMIT && testnet_l1_is(&r->net, TESTNET_HARDHAT)
+                                   ? simulated_gas(&r->l1, tx, receipt->block)
+                                   : 0;
+    const uint64_t used = simulated > receipt->gas_used ? simulated : receipt->gas_used;
+    const uint64_t percent = (100u * limit + used - 1u) / used;
     if (percent > r->l1.gas_percent && percent > GAS_PERCENT_TOLD)
         fprintf(r->out,
                 "%6.1f s  %.10s in block %" PRIu64 " of L1 used %" PRIu64 " of %" PRIu64 " gas\n",
                 (double)scenario_now_ms(r) / 1000.0,
-                json_string_value(json_object_get(tx, "input")), receipt->block, receipt->gas_used,
-                limit);
+                json_string_value(json_object_get(tx, "input")), receipt->block, used, limit);
     r->l1.gas_percent = percent > r->l1.gas_percent ? percent : r->l1.gas_percent;
 }
 
