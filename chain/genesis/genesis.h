@@ -77,6 +77,7 @@ struct node_genesis {
     bool development;            /* fault injection and published keys are allowed */
     enum node_profile profile;   /* a hint */
     enum node_ordering ordering; /* a hint */
+    uint64_t proving_capacity;   /* a hint (capacity.h); 0: not named */
     uint64_t l1_chain_id, chain_id;
     struct td_addr contract;
     struct td_addr deployer; /* the account on L1 that creates `contract`; zero: not told */

@@ -231,6 +231,8 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
         top(&e, "ordering");
         string(&e, "arrival");
     }
+    if (!canonical && g->proving_capacity > 0)
+        top_number(&e, "provingCapacity", g->proving_capacity);
     top(&e, "l1");
     open(&e, "{");
     number(&e, "chainId", g->l1_chain_id);

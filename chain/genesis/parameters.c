@@ -5,6 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/quantity.h"
+#include "chain/genesis/capacity.h"
 #include "chain/genesis/genesis_internal.h"
 #include "chain/genesis/reader.h"
 #include "common/config/suggest.h"
@@ -72,6 +73,7 @@ static const struct parameter PARAMETERS[] = {
     ONLY(1, "txNativeMax", params.prices.tx_native_max, 1, EXEC_NATIVE_LIMIT_MAX),
     ONLY(2, "nativeTarget", native_target, EXEC_NATIVE_TARGET_MIN, EXEC_TARGET_MAX),
     ONLY(2, "dataTarget", data_target, EXEC_DATA_TARGET_MIN, EXEC_TARGET_MAX),
+    ONLY(2, "provingCapacity", proving_capacity, 1, NODE_CAPACITY_MAX),
     {"nativePerGas",
      NUMBER,
      0,
@@ -240,6 +242,12 @@ static void check_together(struct node_reader *r)
                             (uint64_t)EXEC_NATIVE_PROVEN_MAX);
 }
 
+static bool is_optional(const struct parameter *p)
+{
+    return strcmp(p->key, "l1.deployer") == 0 || strcmp(p->key, "l1.factory") == 0 ||
+           strcmp(p->key, "provingCapacity") == 0;
+}
+
 void node_read_parameters_end(struct node_reader *r)
 {
     struct node_genesis *g = r->g;
@@ -253,12 +261,13 @@ void node_read_parameters_end(struct node_reader *r)
                 refuse_version(r->report, p);
         } else if (r->seen[i] && p->kind == NUMBER) {
             r->good[i] = put(g, r->report, p, r->digits[i]);
-        } else if (!r->seen[i] && p->kind == NUMBER) {
+        } else if (r->seen[i] || is_optional(p)) {
+            continue;
+        } else if (p->kind == NUMBER) {
             node_genesis_refuse(r->report, TD_E_MALFORMED,
                                 "%s: missing; a whole number in %" PRIu64 " .. %" PRIu64, p->key,
                                 p->least[v], p->most[v]);
-        } else if (!r->seen[i] && strcmp(p->key, "l1.deployer") != 0 &&
-                   strcmp(p->key, "l1.factory") != 0) {
+        } else {
             node_genesis_refuse(r->report, TD_E_MALFORMED, "%s: missing", p->key);
         }
     }

@@ -96,3 +96,21 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
     prefer(c, &general, NODE_OPT_SEQUENCER_GAS_PER_SECOND, (int64_t)g->params.gas_limit, "");
     node_config_reset(&general);
 }
+
+uint64_t node_profile_busy_gap_ms(const struct node_genesis *g)
+{
+    return g->block_interval_ms > 0 ? g->block_interval_ms : 1000 / SINGLE_BLOCKS_PER_SECOND;
+}
+
+uint64_t node_profile_idle_gap_ms(const struct node_genesis *g)
+{
+    struct node_config c;
+    if (g->block_interval_ms > 0)
+        return g->block_interval_ms;
+    node_config_init(&c);
+    node_profile_configure(&c, g);
+    const uint64_t wait_ms =
+        (uint64_t)node_config_number(&c, NODE_OPT_MEMPOOL_IDLE_WAIT) / 1000000u;
+    node_config_reset(&c);
+    return wait_ms < g->delta_ms ? wait_ms : g->delta_ms;
+}

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct node_config;
 struct node_genesis;
@@ -27,3 +28,8 @@ bool node_profile_set(struct node_genesis *g, struct node_genesis_report *report
 /* Replace general defaults by this chain's.  A default that the file repeats counts as one, because
  * `tandem init` writes them all; one from the environment or a flag stays. */
 void node_profile_configure(struct node_config *c, const struct node_genesis *g);
+
+/* Milliseconds between blocks under load, and between empty ones, with the nodes' default settings.
+ * Without a block interval the first is a sequencer's gap. */
+uint64_t node_profile_busy_gap_ms(const struct node_genesis *g);
+uint64_t node_profile_idle_gap_ms(const struct node_genesis *g);

@@ -5,6 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "chain/genesis/capacity.h"
 #include "chain/genesis/genesis_internal.h"
 #include "chain/genesis/reserved.h"
 
@@ -183,6 +184,7 @@ void node_genesis_review(const struct node_genesis *g, struct node_genesis_repor
             "timestampMs: the unit is milliseconds since 1970, and %" PRIu64 " looks like %s", time,
             time < SECONDS_BELOW ? "seconds: multiply it by 1000"
                                  : "microseconds: divide it by 1000");
+    node_capacity_review(g, r);
     review_accounts(g, r);
     for (uint32_t i = 0; i < g->validator_count; i++)
         review_validator(g, r, i);

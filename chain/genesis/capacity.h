@@ -1,0 +1,21 @@
+/* Proving capacity: the native units a second that a chain's provers sustain, and the genesis
+ * parameters that follow from it (docs/operate/capacity.md). */
+#pragma once
+
+#include <stdint.h>
+
+struct node_genesis;
+struct node_genesis_report;
+
+/* Six hours of it stay below 2^53, which JSON numbers hold exactly. */
+#define NODE_CAPACITY_MAX (UINT64_C(1) << 38)
+
+/* The least capacity that bears the chain's inbox and its empty blocks.  With an absurd price of
+ * gas it exceeds NODE_CAPACITY_MAX. */
+uint64_t node_capacity_min(const struct node_genesis *g);
+
+/* The nativeTarget at which blocks take half of g->proving_capacity, within the key's bounds. */
+uint64_t node_capacity_target(const struct node_genesis *g);
+
+/* Adds a finding for each parameter that does not fit a named capacity. */
+void node_capacity_review(const struct node_genesis *g, struct node_genesis_report *report);
