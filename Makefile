@@ -246,6 +246,9 @@ swarm: build ## 1000 seeds of thirty minutes: the long campaign
 planted: build ## every planted bug until the simulator finds it
 	$(BUILD)/tandem-sim-planted --planted
 
+overload: programs ## a simulated month in which the chain outruns its provers
+	$(BUILD)/tandem sim --seed $(SEED) --nodes 4 --overload 30
+
 twins: build ## twin validators: a sample of the enumeration
 	$(BUILD)/tandem sim --twins
 

@@ -32,7 +32,8 @@
     X(BFT_PLANT_SET_NOT_CHANGED, "the next epoch keeps the old validator set")                     \
     X(BFT_PLANT_TC_HIGH_IGNORED, "the QC inside a TC is not processed")                            \
     X(BFT_PLANT_LATE_QC_IGNORED, "a QC is ignored once its round was left by a TC")                \
-    X(BFT_PLANT_ATTEST_TWICE, "attests again after a restart with other contents")
+    X(BFT_PLANT_ATTEST_TWICE, "attests again after a restart with other contents")                 \
+    X(BFT_PLANT_BACKLOG_UNCHECKED, "the bound on unproven work is ignored")
 
 #define BFT_PLANT_ENUM(id, text) id,
 enum bft_plant { BFT_PLANT_NONE, BFT_PLANT_LIST(BFT_PLANT_ENUM) BFT_PLANT_COUNT };

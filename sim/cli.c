@@ -11,6 +11,8 @@
 
 #define NODES_MAX 128u
 #define MINUTES_MAX 10080u
+#define DAYS_MAX 90u
+#define OVERLOAD_BLOCKS_MAX 300000 /* the checker keeps every block and certificate in memory */
 
 static void usage(FILE *out, const char *program)
 {
@@ -33,6 +35,7 @@ static void usage(FILE *out, const char *program)
         "  --planted            find every planted bug (tandem-sim-planted only)\n"
         "  --twins              4 validators and a twin: 10000 scenarios, or --sample K, --all\n"
         "  --wan FILE           latencies over a table of regions; --dead D kills D of --nodes\n"
+        "  --overload DAYS      lying leaders, a flooded inbox and slow provers, a block in 30 s\n"
         "  --help               this text\n\n"
         "Faults:\n",
         program, NODES_MAX);
@@ -125,6 +128,10 @@ static bool take_value(struct sim_options *o, const char *name, const char *valu
         *bad = value == NULL;
         o->wan_file = value;
         o->mode = SIM_MODE_WAN;
+    } else if (strcmp(name, "--overload") == 0) {
+        *bad = !number(value, DAYS_MAX, 10, &v) || v == 0;
+        o->cfg.duration_ns = (int64_t)v * SIM_DAY;
+        o->mode = SIM_MODE_BACKLOG;
     } else if (strcmp(name, "--dead") == 0) {
         *bad = !number(value, NODES_MAX, 10, &v);
         o->dead = (uint32_t)v;
@@ -230,7 +237,7 @@ int sim_main(int argc, char **argv)
         .mode = SIM_MODE_RUN,
         .cfg = {.seed = 1,
                 .nodes = 7,
-                .interval_ns = SIM_SEC,
+                .interval_ns = -1,
                 .delta_ns = 250 * SIM_MS,
                 .faults = SIM_FAULT_ALL},
         .jobs = 1,
@@ -242,6 +249,12 @@ int sim_main(int argc, char **argv)
         return code;
     if (o.dead >= o.cfg.nodes)
         return complain(&o, "--dead must leave somebody alive", NULL);
+    if (o.cfg.interval_ns < 0)
+        o.cfg.interval_ns = o.mode == SIM_MODE_BACKLOG ? SIM_OVERLOAD_INTERVAL_NS : SIM_SEC;
+    if (o.mode == SIM_MODE_BACKLOG && o.cfg.duration_ns / OVERLOAD_BLOCKS_MAX > o.cfg.interval_ns)
+        return complain(
+            &o, "--overload holds at most 300000 blocks; take fewer days, or a longer interval",
+            NULL);
     if (o.cfg.duration_ns == 0 && o.mode != SIM_MODE_WAN)
         o.cfg.duration_ns = 10 * 60 * SIM_SEC;
     switch (o.mode) {
@@ -257,6 +270,8 @@ int sim_main(int argc, char **argv)
         return sim_twins(&o);
     case SIM_MODE_WAN:
         return sim_wan(&o);
+    case SIM_MODE_BACKLOG:
+        return sim_backlog(&o);
     }
     return NODE_EXIT_INTERNAL;
 }

@@ -90,6 +90,8 @@ static void do_make_payload(struct sim_world *w, struct sim_node *n, const struc
     b->round = fx->u.make.round;
     b->end_batch = td_rng_below(&w->exec_rng, 6) == 0;
     uint32_t count = (uint32_t)td_rng_below(&w->exec_rng, SIM_TXS_MAX);
+    if (w->may_fill != NULL)
+        count = w->may_fill(w, n, fx) ? 1 : 0;
     if (count > 0 && !fx->u.make.empty && n->byzantine != SIM_FAULT_CENSOR) {
         struct sim_payload *p = sim_payload_new(&w->chain, &w->exec_rng, n->id, count);
         b->payload_root = p->root;
@@ -257,6 +259,8 @@ void sim_payload_arrived(struct sim_world *w, struct sim_node *n, struct sim_pay
             n->waiting[kept++] = b;
             continue;
         }
+        if (w->may_vote != NULL && !w->may_vote(w, n, b))
+            continue;
         struct bft_event ev = {.kind = BFT_EV_PAYLOAD_READY, .peer = BFT_NO_PEER};
         ev.u.verdict.hash = b->hash;
         ev.u.verdict.valid = true;

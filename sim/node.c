@@ -228,6 +228,8 @@ static void on_executed(struct sim_world *w, struct sim_node *n, uint64_t height
         x.result.state_commitment.b[0] ^= 0xff;
     n->disk.live.executed_height = height;
     trace(w, n, (struct sim_trace_entry){.kind = SIM_TR_EXECUTED, .a = height});
+    if (w->on_progress != NULL)
+        w->on_progress(w, n);
     struct bft_event ev = {.kind = BFT_EV_EXECUTED, .peer = BFT_NO_PEER, .u.executed = &x};
     sim_node_step(w, n, &ev);
     sim_exec_next(w, n);
@@ -247,6 +249,8 @@ static void on_l1(struct sim_world *w, struct sim_node *n, bool recheck_only)
         head = n->l1_head;
     struct bft_origin origin;
     n->l1_head = head;
+    if (w->on_progress != NULL)
+        w->on_progress(w, n);
     sim_l1_origin(&w->chain, head, &origin);
     struct bft_event ev = {.kind = BFT_EV_L1_HEAD,
                            .peer = BFT_NO_PEER,

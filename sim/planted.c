@@ -65,6 +65,16 @@ static void shape(struct sim_config *cfg, uint64_t i)
     cfg->interval_ns = i / 4 % 4 == 3 ? 0 : SIM_SEC;
 }
 
+/* Only days of overload make a request overdue. */
+static struct sim_violation run_overloaded(struct sim_config cfg)
+{
+    struct sim_overload out;
+    cfg.duration_ns = 6 * SIM_DAY;
+    cfg.interval_ns = SIM_OVERLOAD_INTERVAL_NS;
+    sim_run_overloaded(&cfg, &out);
+    return out.violation;
+}
+
 static void search_run(const struct sim_options *o, uint32_t plant, uint64_t seeds, int fd)
 {
     static struct sim_outcome out;
@@ -80,7 +90,10 @@ static void search_run(const struct sim_options *o, uint32_t plant, uint64_t see
         f.nodes = cfg.nodes;
         if (write(fd, &f, sizeof f) != (ssize_t)sizeof f)
             _exit(NODE_EXIT_IO);
-        sim_run(&cfg, &out);
+        if (plant == BFT_PLANT_BACKLOG_UNCHECKED)
+            out.violation = run_overloaded(cfg);
+        else
+            sim_run(&cfg, &out);
         if (!out.violation.set)
             continue;
         f.found = true;

@@ -31,6 +31,7 @@ enum sim_mode {
     SIM_MODE_PLANTED,
     SIM_MODE_TWINS,
     SIM_MODE_WAN,
+    SIM_MODE_BACKLOG,
 };
 struct sim_options {
     enum sim_mode mode;
@@ -50,6 +51,21 @@ struct sim_options {
 /* Run `cfg` to its end or its first violation. */
 void sim_run(const struct sim_config *cfg, struct sim_outcome *out);
 
+#define SIM_DAY (86400 * SIM_SEC)
+#define SIM_OVERLOAD_INTERVAL_NS (30 * SIM_SEC)
+
+/* What an overloaded chain came to (backlog.c). */
+struct sim_overload {
+    struct sim_violation violation;
+    uint64_t blocks, blocks_filled; /* final; those with transactions */
+    uint64_t blocks_dropped;        /* by an escape */
+    uint64_t backlog_s;             /* the largest, in seconds of the capacity */
+    uint64_t request_s;             /* the longest time from a request to its proof */
+    uint64_t timeouts;              /* rounds */
+};
+/* Of `cfg` it takes seed, nodes, duration and block interval. */
+void sim_run_overloaded(const struct sim_config *cfg, struct sim_overload *out);
+
 /* A nanosecond counter of the host, for figures only: nothing in a run depends on it. */
 uint64_t sim_host_ns(void);
 
@@ -63,3 +79,4 @@ int sim_swarm(const struct sim_options *o);
 int sim_planted(const struct sim_options *o);
 int sim_twins(const struct sim_options *o);
 int sim_wan(const struct sim_options *o);
+int sim_backlog(const struct sim_options *o);

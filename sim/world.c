@@ -217,7 +217,8 @@ static void make_genesis(struct sim_world *w, struct td_rng *rng)
 {
     struct bft_config *c = &w->base;
     w->chain.l1_salt = td_rng_u64(rng);
-    c->has_l1 = (w->cfg.faults & SIM_FAULT_BIT(SIM_FAULT_L1)) != 0 && td_rng_below(rng, 2) == 0;
+    c->has_l1 = w->cfg.with_l1 ||
+                ((w->cfg.faults & SIM_FAULT_BIT(SIM_FAULT_L1)) != 0 && td_rng_below(rng, 2) == 0);
     c->genesis.ts_ms = SIM_WALL_START_MS - w->cfg.nonce;
     if (c->has_l1) {
         sim_l1_origin(&w->chain, SIM_L1_START, &c->genesis.origin);

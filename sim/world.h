@@ -50,6 +50,7 @@ struct sim_config {
     bool real_signatures;
     bool trace;
     bool quiet;     /* nobody faulty, no schedule: driven by the caller (twins, WAN) */
+    bool with_l1;   /* whatever `faults` says */
     uint32_t twins; /* so many validators have two replicas, whatever `faults` says */
     uint32_t ready; /* the first so many validators become ready for protocol version 2 */
     uint64_t nonce; /* varies the genesis, and with it the leaders */
@@ -245,6 +246,9 @@ struct sim_world {
     bool (*may_pass)(struct sim_world *w, uint32_t from, uint32_t to, const struct bft_msg *m);
     void (*on_proposal)(struct sim_world *w, uint32_t node, const struct sim_block *b);
     void (*on_final)(struct sim_world *w, uint32_t node, uint64_t height);
+    bool (*may_fill)(struct sim_world *w, struct sim_node *n, const struct bft_effect *make);
+    bool (*may_vote)(struct sim_world *w, struct sim_node *n, const struct sim_block *b);
+    void (*on_progress)(struct sim_world *w, struct sim_node *n); /* of execution, or of L1 */
     void *hook;
     /* What adversaries have overheard; references. */
     struct sim_frame *stash[SIM_STASH]; /* old frames of any kind */

@@ -524,6 +524,19 @@ static void test_checker(void)
     }
 }
 
+static void test_overload(void)
+{
+    struct sim_overload r;
+    sim_run_overloaded(&(struct sim_config){.seed = 1,
+                                            .nodes = 4,
+                                            .duration_ns = SIM_DAY,
+                                            .interval_ns = SIM_OVERLOAD_INTERVAL_NS,
+                                            .delta_ns = 250 * SIM_MS},
+                       &r);
+    verdict("overload: the backlog reaches its bound, and stays under ten hours",
+            !r.violation.set && r.backlog_s > 6u * 3600 && r.timeouts > 0);
+}
+
 int main(void)
 {
     test_checker();
@@ -532,6 +545,7 @@ int main(void)
     test_replay();
     test_real_signatures();
     test_wan();
+    test_overload();
     test_seeds();
     printf("%u passed, %u failed, %u skipped\n", passed, failed, skipped);
     return failed == 0 ? 0 : 1;
