@@ -16,8 +16,7 @@
 
 #define INPUT_BYTES                                                                                \
     6200u /* on which hello-guest-soft runs for 2.7 million cycles: the standard segment */
-#define TRANSFERS 40u                                           /* of a block that is proven */
-#define BLOCK_TRANSFERS (30000000u / PROVER_BENCH_TRANSFER_GAS) /* of the one that is planned */
+#define TRANSFERS 40u /* of a block that is proven */
 #define SAMPLE_BYTES ((size_t)64 << 20)
 #define GPU_REPEATS 32u
 #define REPEATS_MAX 100000u
@@ -292,32 +291,6 @@ static int measure_sample(struct bench *b, struct td_arena *arena)
     return err == TD_OK ? measure_two(b, witnesses) : no_figures(b->c, td_error_text(err));
 }
 
-static int plan_block(struct bench *b, struct td_arena *arena)
-{
-    const struct node_prover *p =
-        b->programs != NULL ? b->programs->aggregator.prover : &b->c->w.prover;
-    struct prover_block *block = &b->f.block;
-    struct prv_planned planned = {.halted = false};
-    char text[NODE_PROVER_TEXT_BYTES];
-    struct prv_planner *planner;
-    struct td_bytes witness;
-
-    td_arena_reset(arena);
-    enum td_error err = node_sample_runs(&witness, 1, BLOCK_TRANSFERS, arena);
-    if (err != TD_OK)
-        return no_figures(b->c, td_error_text(err));
-    block->transfers = BLOCK_TRANSFERS;
-    err = node_prover_plan(&planner, p, witness, p->memory_bytes, text);
-    while (err == TD_OK && !planned.halted &&
-           (err = node_prover_plan_next(planner, &planned, text)) == TD_OK) {
-        block->segments++;
-        block->cells += planned.cells;
-        block->cells_used += planned.cells_used;
-    }
-    prv_planner_free(planner);
-    return err == TD_OK ? NODE_EXIT_OK : no_figures(b->c, text);
-}
-
 /* ---- the command */
 
 static int measure_all(struct bench *b, struct td_arena *arena)
@@ -343,7 +316,10 @@ static int measure_all(struct bench *b, struct td_arena *arena)
     if (code != NODE_EXIT_OK || (b->programs == NULL && c->elf_path != NULL))
         return code;
     node_prover_rest();
-    return plan_block(b, arena);
+    char text[NODE_PROVER_TEXT_BYTES];
+    const struct node_prover *p =
+        b->programs != NULL ? b->programs->aggregator.prover : &c->w.prover;
+    return prover_bench_plan(&b->f, p, arena, text) == TD_OK ? NODE_EXIT_OK : no_figures(c, text);
 }
 
 int prover_bench(struct prover_command *c)

@@ -1,12 +1,13 @@
 /* `tandem prover bench`: one run; or two neighbouring runs, the leaves of their segments and a
  * join. Each is proven alone, for the times of its stages, and then over and over as a worker
  * would, for the throughput.  A full block of transfers is only planned: with these times it tells
- * what a gas rate needs. */
+ * what a gas rate needs.  Planned loops tell the proving capacity. */
 #pragma once
 
 #include "cli/prover_internal.h"
 
 #define PROVER_BENCH_TRANSFER_GAS 21000u
+#define PROVER_BENCH_LOOPS 6u
 
 /* Sums over proofs of one kind. */
 struct prover_sample {
@@ -16,22 +17,30 @@ struct prover_sample {
     double core_seconds;     /* alone, of all threads */
 };
 
-/* The plan of a block of transfers. */
+/* The plan of a block of transfers, or of a loop's full segments. */
 struct prover_block {
     uint32_t transfers; /* 0: not planned; the image is not this release's guest */
     uint32_t segments;
     uint64_t cells, cells_used;
+    const char *name; /* of a loop; static */
+    uint64_t units;   /* native, of a loop */
 };
 
 struct prover_figures {
     const struct prv_machine *machine, *circuits;
     struct prover_sample runs[2], leaves, join;
-    struct prover_block block;
+    struct prover_block block, loops[PROVER_BENCH_LOOPS];
     uint32_t transfers; /* in both runs; 0: not known */
     uint64_t repeats;
     uint64_t gas_rate;      /* per second */
     struct gpu_rates rates; /* with a GPU */
 };
+
+/* Fills f->block and f->loops, which are zeroed.  Resets `arena`.  After an error `text` says why.
+ */
+TD_MUST_CHECK enum td_error prover_bench_plan(struct prover_figures *f, const struct node_prover *p,
+                                              struct td_arena *arena,
+                                              char text[NODE_PROVER_TEXT_BYTES]);
 
 /* Exit codes. */
 int prover_bench(struct prover_command *c);

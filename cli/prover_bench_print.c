@@ -54,6 +54,26 @@ static double provers_needed(const struct prover_command *c, const struct prover
     return per((double)f->gas_rate * block_effort(c, f), block_gas(f));
 }
 
+/* Native units a second by the clock, of this machine or GPU. */
+static double loop_rate(const struct prover_figures *f, const struct prover_block *loop)
+{
+    const double per_cell =
+        per(seconds_of(f, false), (double)(f->runs[0].proof.cells + f->runs[1].proof.cells));
+    const double per_segment =
+        f->join.count == 0 ? per_cell * (double)PRV_AGGREGATION_CELLS
+                           : per(seconds_of(f, true) - seconds_of(f, false), f->leaves.count);
+    return per((double)loop->units, (double)loop->cells * per_cell + loop->segments * per_segment);
+}
+
+/* No request becomes overdue while the provers deliver half the capacity, whatever the load. */
+static uint64_t capacity(const struct prover_figures *f)
+{
+    double least = loop_rate(f, &f->loops[0]);
+    for (uint32_t i = 1; i < PROVER_BENCH_LOOPS; i++)
+        least = loop_rate(f, &f->loops[i]) < least ? loop_rate(f, &f->loops[i]) : least;
+    return (uint64_t)(2 * least);
+}
+
 static double cycles_per_second(const struct prover_figures *f, bool joined)
 {
     return per((double)(f->runs[0].proof.cycles + f->runs[1].proof.cycles), seconds_of(f, joined));
@@ -113,6 +133,20 @@ static void print_device(FILE *to, const struct gpu *g, const struct gpu_rates *
             (double)g->port.used_bytes / (1 << 30), (double)g->port.arena_bytes / (1 << 30));
 }
 
+static void print_capacity(const struct prover_command *c, const struct prover_figures *f)
+{
+    fprintf(c->out, "\n%-20s %8s %13s %15s\n", "loop of", "padding", "cells a unit",
+            "native units/s");
+    for (const struct prover_block *l = f->loops; l < f->loops + PROVER_BENCH_LOOPS; l++)
+        fprintf(c->out, "%-20s %6.0f %% %13.0f %15.0f\n", l->name,
+                100 - 100 * per((double)l->cells_used, (double)l->cells),
+                per((double)(l->cells + l->segments * PRV_AGGREGATION_CELLS), (double)l->units),
+                loop_rate(f, l));
+    fprintf(c->out,
+            "\nproving capacity of this %s: %" PRIu64 " native units/s, twice the slowest loop\n",
+            c->w.has_gpu ? "GPU" : "machine", capacity(f));
+}
+
 static void print_needs(const struct prover_command *c, const struct prover_figures *f)
 {
     const char *unit = c->w.has_gpu ? "GPU" : "core";
@@ -133,6 +167,7 @@ static void print_needs(const struct prover_command *c, const struct prover_figu
     fprintf(c->out,
             "%" PRIu64 " gas/s of transfers need %.1f %ss (--gas-rate N for another rate)\n",
             f->gas_rate, provers_needed(c, f), unit);
+    print_capacity(c, f);
 }
 
 static void print_text(const struct prover_command *c, const struct prover_figures *f)
@@ -214,6 +249,9 @@ static int print_json(const struct prover_command *c, const struct prover_figure
                   proof_json(f, &f->runs[1]), "join", proof_json(f, &f->join), "leaves",
                   proof_json(f, &f->leaves), "ns_per_padded_cell", 1e9 * effort_per_cell(c, f),
                   "block", block_json(c, f));
+    json_object_set_new(all, "proving_capacity",
+                        f->block.transfers > 0 ? json_integer((json_int_t)capacity(f))
+                                               : json_null());
     bool good = json_dumpf(all, c->out, JSON_REAL_PRECISION(6)) == 0;
     fputc('\n', c->out);
     json_decref(all);

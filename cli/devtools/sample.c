@@ -5,8 +5,18 @@
 #include "cli/devtools/blockfile.h"
 
 #define SENDER "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf" /* of secret key 1 */
+#define LOOP "0x0000000000000000000000000000000000220000"
 
-static json_t *document_of(uint32_t blocks, uint32_t transfers)
+/* Takes `blocks`. */
+static json_t *document_of(json_t *blocks)
+{
+    return json_pack("{s{ss ss ss} s{ss ss} s{s{ss ss ss s{}}} so}", "chain", "chainId", "0x1092",
+                     "gasLimit", "0x1c9c380", "version", "0x2", "start", "timestampMs",
+                     "0x18bcfe56800", "baseFee", "0x3e8", "pre", SENDER, "nonce", "0x0", "balance",
+                     "0xde0b6b3a7640000", "code", "0x", "storage", "blocks", blocks);
+}
+
+static json_t *transfers_of(uint32_t blocks, uint32_t transfers)
 {
     json_t *all = json_array();
     for (unsigned block = 0; block < blocks; block++) {
@@ -20,10 +30,7 @@ static json_t *document_of(uint32_t blocks, uint32_t transfers)
                                                   "0x5", "secretKey", json_sprintf("0x%064x", 1u)));
         json_array_append_new(all, json_pack("{so}", "transactions", list));
     }
-    return json_pack("{s{ss ss ss} s{ss ss} s{s{ss ss ss s{}}} so}", "chain", "chainId", "0x1092",
-                     "gasLimit", "0x1c9c380", "version", "0x2", "start", "timestampMs",
-                     "0x18bcfe56800", "baseFee", "0x3e8", "pre", SENDER, "nonce", "0x0", "balance",
-                     "0xde0b6b3a7640000", "code", "0x", "storage", "blocks", all);
+    return document_of(all);
 }
 
 static enum td_error run_block(struct td_bytes *out, const struct node_blockfile *file,
@@ -51,10 +58,10 @@ static enum td_error run_block(struct td_bytes *out, const struct node_blockfile
     return TD_OK;
 }
 
-enum td_error node_sample_runs(struct td_bytes *out, uint32_t blocks, uint32_t transfers,
-                               struct td_arena *arena)
+/* Takes `document`.  *units: of the last block. */
+static enum td_error run_all(struct td_bytes *out, uint64_t *units, json_t *document,
+                             uint32_t blocks, struct td_arena *arena)
 {
-    json_t *document = document_of(blocks, transfers);
     struct node_blockfile file;
     struct node_ledger ledger;
     struct node_json j;
@@ -69,8 +76,32 @@ enum td_error node_sample_runs(struct td_bytes *out, uint32_t blocks, uint32_t t
         err = node_blockfile_genesis(&file, &j, &ledger);
         for (uint32_t i = 0; i < blocks && err == TD_OK; i++)
             err = run_block(&out[i], &file, &j, &ledger, i);
+        *units = ledger.result.native_used;
         node_ledger_free(&ledger);
     }
     json_decref(document);
     return err;
+}
+
+enum td_error node_sample_runs(struct td_bytes *out, uint32_t blocks, uint32_t transfers,
+                               struct td_arena *arena)
+{
+    uint64_t units;
+    return run_all(out, &units, transfers_of(blocks, transfers), blocks, arena);
+}
+
+enum td_error node_sample_call(struct td_bytes *out, uint64_t *units, const char *code,
+                               uint32_t gas, struct td_arena *arena)
+{
+    json_t *document = document_of(json_pack("[{s[{ss so ss ss ss so}]}]", "transactions", "nonce",
+                                             "0x0", "gasLimit", json_sprintf("0x%x", (unsigned)gas),
+                                             "maxFeePerGas", "0x3b9aca00", "to", LOOP, "value",
+                                             "0x0", "secretKey", json_sprintf("0x%064x", 1u)));
+    if (json_object_set_new(json_object_get(document, "pre"), LOOP,
+                            json_pack("{ss ss ss s{}}", "nonce", "0x1", "balance", "0x0", "code",
+                                      code, "storage")) != 0) {
+        json_decref(document);
+        return TD_E_NOMEM;
+    }
+    return run_all(out, units, document, 1, arena);
 }

@@ -9,3 +9,8 @@
  * about 2 KiB a transfer.  TD_E_NOMEM; others when so many do not fit a block. */
 TD_MUST_CHECK enum td_error node_sample_runs(struct td_bytes *out, uint32_t blocks,
                                              uint32_t transfers, struct td_arena *arena);
+/* The same for one block, whose transaction gives `gas` to `code` (hex with 0x).  *units: the
+ * block's native units. */
+TD_MUST_CHECK enum td_error node_sample_call(struct td_bytes *out, uint64_t *units,
+                                             const char *code, uint32_t gas,
+                                             struct td_arena *arena);

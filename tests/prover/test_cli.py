@@ -87,6 +87,15 @@ class Prover(unittest.TestCase):
         self.assertEqual((told["join"], told["block"], run["proofs"]), (None, None, 1))
         self.refused(64, "--gas-rate is 1 ..", "bench", "--gas-rate", "fast")
 
+    def test_the_capacity_is_twice_the_rate_of_the_dearest_loop(self):
+        blocks, witness = self.path / "empty.json", self.path / "empty.witness"
+        blocks.write_text('{"chain": {"version": "0x2"}, "pre": {}, "blocks": [{"transactions": []}]}')
+        run(BINARY, "exec", "block", blocks, "--witness", witness)
+        table, last = self.prover("bench", witness).stdout.split("native units/s\n")[1].split("\n\n")
+        cells, rates = zip(*(map(int, line.split()[-2:]) for line in table.splitlines()))
+        self.assertAlmostEqual(int(last.split(": ")[1].split()[0]), 2 * rates[cells.index(max(cells))], delta=2)
+        self.assertTrue(100 < cells[0] < 250 and max(cells) > 8 * cells[0], cells)
+
     def test_what_the_contract_cannot_take_costs_nothing(self):
         on = ["--l1", "http://127.0.0.1:1", "--verifier", "0x" + "11" * 20, "--sender", self.path / "key", "--elf", HELLO_ELF]
         self.refused(64, "go with --onchain", "verify", self.proof, *on)
