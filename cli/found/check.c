@@ -192,6 +192,11 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
         fputs("profile    single: one sequencer, whose key alone is the quorum\n", out);
     if (g->ordering == NODE_ORDERING_ARRIVAL)
         fputs("ordering   arrival\n", out);
+    if (g->proving_capacity > 0)
+        fprintf(out,
+                "capacity   %" PRIu64 " native units a second; fees rise above %" PRIu64
+                " a block\n",
+                g->proving_capacity, g->native_target);
     td_addr_print(text, &g->contract);
     if (td_addr_is_zero(&g->contract))
         fputs("contract   none: this chain has no L1\n", out);

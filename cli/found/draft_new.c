@@ -1,4 +1,5 @@
 #define _POSIX_C_SOURCE 200809L
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/secret.h"
+#include "chain/genesis/capacity.h"
 #include "chain/genesis/reserved.h"
 #include "cli/found/draft_internal.h"
 #include "common/config/typed.h"
@@ -26,6 +28,7 @@ struct founding {
     struct node_predeploys predeploys;
     struct l1_rpc *rpc; /* with --l1 */
     char key_path[NODE_PATH_BYTES];
+    bool capacity_assumed;
 };
 
 /* ---- parameters */
@@ -107,6 +110,7 @@ static void apply_arguments(struct founding *f)
     apply_flag(f, "--fee-vault", "feeVault", d->fee_vault, "the address that receives tips");
     apply_flag(f, "--l1 URL", "l1.chainId", d->l1_chain_id,
                l1_named ? NULL : "an endpoint of L1; or give --l1-chain-id N, or --no-l1");
+    apply_flag(f, "--capacity", "provingCapacity", d->capacity, NULL);
     apply_flag(f, "--factory", "l1.factory", d->factory, NULL);
     for (size_t i = 0; i < d->cli->word_count; i++) {
         char key[64];
@@ -134,6 +138,40 @@ static void apply_arguments(struct founding *f)
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED,
                             "--no-l1 excludes --l1, and only one of --no-l1, --sender and "
                             "--deployer may be given");
+}
+
+static void ask_capacity(struct founding *f, uint64_t least)
+{
+    char line[64];
+    (void)fprintf(f->d->err,
+                  "How many native units a second can one validator's provers sustain?\n"
+                  "The sum of their benchmarks, as in docs/operate/capacity.md [%" PRIu64 "]: ",
+                  least);
+    if (fgets(line, sizeof line, stdin) == NULL)
+        return;
+    size_t len = strlen(line);
+    while (len > 0 && isspace((unsigned char)line[len - 1u]))
+        line[--len] = '\0';
+    if (len > 0)
+        node_genesis_set(&f->g, &f->mistakes, "provingCapacity", line);
+}
+
+/* Chains for development or without an L1 need no provers, so they get a capacity only by name. */
+static void apply_capacity(struct founding *f)
+{
+    const struct node_draft *d = f->d;
+    struct node_genesis *g = &f->g;
+    const uint64_t least = node_capacity_min(g);
+    const bool needed =
+        !g->development && !d->no_l1 && g->version > 1 && least <= NODE_CAPACITY_MAX;
+    if (needed && g->proving_capacity == 0 && f->mistakes.err == TD_OK && !d->cli->json &&
+        isatty(STDIN_FILENO) == 1 && isatty(fileno(d->err)) == 1)
+        ask_capacity(f, least);
+    f->capacity_assumed = needed && g->proving_capacity == 0;
+    if (f->capacity_assumed)
+        g->proving_capacity = least;
+    if (g->proving_capacity > 0 && word_for(d->cli, "nativeTarget") == NULL)
+        g->native_target = node_capacity_target(g);
 }
 
 /* Bounds between keys, before a key is made: what reading the file back would refuse. */
@@ -267,6 +305,7 @@ static int found(struct founding *f)
                              d->profile);
     apply_arguments(f);
     int code = d->l1 == NULL || d->no_l1 ? NODE_EXIT_OK : ask_chain_id(f);
+    apply_capacity(f);
     try_reading(f);
     if (node_genesis_report_print(&f->mistakes, d->err, "tandem genesis new",
                                   NODE_FINDING_UNDEPLOYABLE) > 0)
@@ -275,6 +314,12 @@ static int found(struct founding *f)
         code = choose_deployer(f);
     if (code == NODE_EXIT_OK)
         code = node_draft_save(d, &f->g);
+    if (code == NODE_EXIT_OK && f->capacity_assumed)
+        node_cli_warn(
+            d->cli, d->err,
+            "no proving capacity was named, so the chain has the least, %" PRIu64
+            " native units a second\nFor a busier chain, make the file anew with --capacity UNITS",
+            f->g.proving_capacity);
     if (code == NODE_EXIT_OK && !d->cli->json)
         fprintf(
             d->out,

@@ -155,7 +155,7 @@ def found(m):
     founder, node, signer = m["founder"], m["v4"], m["signer"]
     plain = [m["v1"], m["v2"], m["v3"]]
     remote = commands("found.md", "With a remote signer")
-    founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR}
+    founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR, "CAPACITY": "5000000"}
     draft = founder.follow(*commands("found.md", "1. Make the draft"))
     fund(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 4 * 32 + 10 + 5)
     send_genesis(founder, *plain, signer)

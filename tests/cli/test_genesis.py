@@ -2,6 +2,7 @@
 """`tandem genesis`, and the genesis files that release 0.1 misread.  Usage: test_genesis.py TANDEM"""
 import json
 import os
+import pty
 import re
 import shutil
 import sys
@@ -10,7 +11,7 @@ from tests.cli.common import ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHE
 from tests.lib.abi import ZERO
 from tests.lib.counted import run_counted
 from tests.lib.ports import flags, listening
-from tests.lib.process import Process
+from tests.lib.process import Process, run
 
 L1 = ["--l1-chain-id", "11155111", "--deployer", ALICE]
 
@@ -48,6 +49,38 @@ class Draft(Case):
         self.assertExit(66, *NEW, "--l1-chain-id", "5", says="--sender-password-file")
         self.assertExit(64, *NEW, "--profile", "prod")
         self.assertEqual(os.listdir(self.folder), [])
+
+    def capacity(self):
+        file = self.read("genesis.json")
+        (self.folder / "genesis.json").unlink()
+        return file.get("provingCapacity"), file["nativeTarget"]
+
+    def test_the_target_follows_the_proving_capacity(self):
+        for words, expected, warning in (
+                ([*L1, "--capacity", "5000000"], (5_000_000, 2_500_000), ""),
+                ([*L1, "provingCapacity=5000000", "blockIntervalMs=2s"], (5_000_000, 5_000_000), ""),
+                ([*L1, "--capacity", "100000000", "--profile", "single"], (10**8, 250_000), ""),
+                (L1, (640_000, 320_000), "--capacity UNITS"),
+                ([*L1, "--profile", "single"], (640_000, 2**17), "--capacity UNITS"),
+                ([*L1, "nativePerGas=100"], (2_000_000, 1_000_000), "--capacity UNITS"),
+                ([*L1, "blockIntervalMs=10"], (6_800_000, 2**17), "--capacity UNITS"),
+                ([*L1, "nativeTarget=80000000"], (640_000, 80_000_000), "above the 320000"),
+                ([*L1, "--profile", "development"], (None, 80_000_000), ""),
+                (["--no-l1"], (None, 80_000_000), "")):
+            said = self.assertExit(0, *NEW, *words, says=warning).stderr
+            self.assertEqual((self.capacity(), bool(said)), (expected, bool(warning)), words)
+        self.assertExit(78, *NEW, *L1, "--capacity", "639999", says="is below 640000")
+        self.assertExit(78, *NEW, *L1, "--capacity", "fast", says="not a whole number")
+        self.assertExit(78, *NEW, *L1, "--capacity", "640000", "blockIntervalMs=100", says="provingCapacity of 680000")
+
+    def test_a_terminal_is_asked_for_the_proving_capacity(self):
+        master, terminal = pty.openpty()
+        self.addCleanup(os.close, master)
+        self.addCleanup(os.close, terminal)
+        for typed, expected in ((b" 900000 \n", (900_000, 450_000)), (b"\n", (640_000, 320_000))):
+            os.write(master, typed)
+            run(BINARY, *NEW, *L1, cwd=self.folder, env=self.env, stdin=terminal, stderr=terminal)
+            self.assertEqual(self.capacity(), expected)
 
     def test_the_development_profile_needs_no_flags(self):
         made = self.json("genesis", "new", "--profile", "development", "--no-l1")
