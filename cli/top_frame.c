@@ -148,6 +148,20 @@ static void settlement(struct frame *f, const json_t *s)
          json_is_object(proving) ? text(proving, "stage") : "");
 }
 
+static void backlog(struct frame *f, const json_t *s)
+{
+    const json_t *b = json_object_get(s, "backlog");
+    const double units = (double)number(b, "units"), bound = (double)number(b, "bound"),
+                 hour = 3600 * (double)number(b, "capacity");
+    const enum paint paint = has(b, "waits") ? RED : 2 * units >= bound ? YELLOW : PLAIN;
+    if (hour > 0)
+        line(f, paint, "unproven %.1f of at most %.1f hours of proving", units / hour,
+             bound / hour);
+    else if (bound > 0)
+        line(f, paint, "unproven %.0f %% of the bound; no proving capacity is named",
+             100 * units / bound);
+}
+
 static void modes(struct frame *f, const json_t *s)
 {
     const json_t *rollup = json_object_get(s, "rollup"), *data = json_object_get(rollup, "data");
@@ -190,6 +204,7 @@ static void head(struct frame *f, const json_t *s)
          number(s, "latest"), number(s, "safe"), number(s, "finalized"),
          span(age, number(s, "head_age_ms")), sync);
     settlement(f, s);
+    backlog(f, s);
     modes(f, s);
     line(f, PLAIN, "epoch %-10" PRIu64 " round %-8" PRIu64 " rounds by timeout %" PRIu64,
          number(s, "epoch"), number(s, "round"), number(s, "rounds_by_timeout"));

@@ -4,6 +4,7 @@
 
 #include "base/core/assert.h"
 #include "chain/genesis/genesis.h"
+#include "consensus/backlog.h"
 
 /* Of the capacity, transactions may take a half, the inbox a quarter and empty blocks an eighth. */
 #define TARGET_SHARE 2u
@@ -43,6 +44,12 @@ uint64_t node_capacity_target(const struct node_genesis *g)
     return target < EXEC_NATIVE_TARGET_MIN ? EXEC_NATIVE_TARGET_MIN
            : target > EXEC_TARGET_MAX      ? EXEC_TARGET_MAX
                                            : target;
+}
+
+uint64_t node_capacity_bound(uint64_t capacity, uint64_t max_lag_units)
+{
+    const bool ignored = capacity > 0 && max_lag_units == NODE_LAG_UNITS_DEFAULT;
+    return bft_backlog_bound(capacity, ignored ? 0 : max_lag_units);
 }
 
 void node_capacity_review(const struct node_genesis *g, struct node_genesis_report *report)

@@ -10,12 +10,19 @@ struct node_genesis_report;
 /* Six hours of it stay below 2^53, which JSON numbers hold exactly. */
 #define NODE_CAPACITY_MAX (UINT64_C(1) << 38)
 
+/* The default of prover.max_lag_units. */
+#define NODE_LAG_UNITS_DEFAULT UINT64_C(432000000000)
+
 /* The least capacity that bears the chain's inbox and its empty blocks.  With an absurd price of
  * gas it exceeds NODE_CAPACITY_MAX. */
 uint64_t node_capacity_min(const struct node_genesis *g);
 
 /* The nativeTarget at which blocks take half of g->proving_capacity, within the key's bounds. */
 uint64_t node_capacity_target(const struct node_genesis *g);
+
+/* The bound on unproven native units [P-7.7], or 0 for none.  `capacity` is 0 if the chain has
+ * none, and only then does the default of prover.max_lag_units count. */
+uint64_t node_capacity_bound(uint64_t capacity, uint64_t max_lag_units);
 
 /* Adds a finding for each parameter that does not fit a named capacity. */
 void node_capacity_review(const struct node_genesis *g, struct node_genesis_report *report);

@@ -5,6 +5,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/secret.h"
+#include "chain/genesis/capacity.h"
 #include "cli/doctor/doctor_internal.h"
 #include "cli/verify/probe.h"
 #include "cli/verify/verify.h"
@@ -189,6 +190,22 @@ static void check_sole(struct doctor *d)
                    "never takes: name three in l1.endpoints, and leave l1.quorum at 0");
 }
 
+static void check_bound(struct doctor *d)
+{
+    const uint64_t limit =
+        (uint64_t)node_config_number(&d->cli.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
+    const uint64_t capacity = d->genesis->proving_capacity;
+    if (capacity == 0 && (limit == 0 || limit == NODE_LAG_UNITS_DEFAULT))
+        doctor_say(
+            d, "capacity", DOCTOR_WARN,
+            "the chain has none, so one leader can outrun the provers and drop final blocks: "
+            "set prover.max_lag_units to six hours of their work (docs/operate/capacity.md)");
+    else
+        doctor_say(d, "capacity", DOCTOR_PASS,
+                   "transactions wait above %" PRIu64 " unproven native units",
+                   node_capacity_bound(capacity, limit));
+}
+
 void doctor_check_l1(struct doctor *d)
 {
     struct l1_rpc *rpc = NULL;
@@ -213,6 +230,8 @@ void doctor_check_l1(struct doctor *d)
             "l1.confirmations = \"latest\": a reorg on L1 can undo what this node relied on");
     if (doctor_has_l1(d) && !d->genesis->development && d->has_key)
         check_sole(d);
+    if (doctor_has_l1(d) && !d->genesis->development && d->validator)
+        check_bound(d);
     if (open_account(d, &account) && answers) {
         check_balance(d, rpc, &account);
         doctor_check_outbox_l1(d, rpc, &account);

@@ -139,8 +139,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "unproven blocks at which no transactions are taken; 0: no limit"),
     /* A day of five million units a second. */
     INTEGER(PROVER_MAX_LAG_UNITS, "prover", "max_lag_units", "432000000000", 0, INT64_C(1) << 53,
-            "unproven native units at which no transactions are taken, lowered to a day of what "
-            "this node's provers do; 0: no limit"),
+            "unproven native units at which transactions wait; on a chain with a proving capacity, "
+            "a value other than the default can only lower the bound; 0: no limit of its own"),
 
     TEXTS(L1_ENDPOINTS, "l1", "endpoints", "", "JSON-RPC URLs of L1; all of them are asked"),
     INTEGER(L1_QUORUM, "l1", "quorum", "0", 0, 16, "endpoints that must agree; 0: more than half"),

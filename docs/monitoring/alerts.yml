@@ -215,6 +215,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} blocks have no proof on L1"
           description: Look at `tandem prover list`, and add workers.
+      - alert: TandemBacklogHigh
+        expr: >-
+          tandem_backlog_units / (tandem_proving_capacity > 0) / 3600
+          and tandem_backlog_units > tandem_backlog_bound_units / 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value | humanize }} hours of work are unproven, over half the bound"
+          description: Look at `tandem prover list`, and add workers.
+      - alert: TandemBacklogBlocked
+        expr: tandem_backlog_blocked == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: transactions wait for proofs"
+          description: Run `tandem status`; it says why.
       - alert: TandemMempoolPaused
         expr: tandem_mempool_paused == 1
         labels: {severity: critical}

@@ -99,6 +99,12 @@ struct node_l1_latest {
     uint64_t time;     /* its timestamp at the last reading, seconds */
 };
 
+/* How far proofs have come in a final block.  [P-7.7] */
+struct node_l1_proofs {
+    uint64_t proven;   /* batches */
+    uint64_t capacity; /* native units a second; 0: none is declared */
+};
+
 /* So many entries beyond those consumed are read before reading waits for the chain. */
 #define NODE_L1_ENTRIES_AHEAD 768u
 
@@ -145,4 +151,7 @@ struct node_shell_l1 {
     /* Who asks has it read once a minute, or if `urgent` every few seconds.  May be NULL.
      * [P-10.10] */
     void (*latest)(void *ctx, bool urgent, struct node_l1_latest *out);
+    /* As last read at or below block `most`, from the first question on.  False, and *out stays:
+     * there is no such reading.  May be NULL. */
+    bool (*proofs)(void *ctx, uint64_t most, struct node_l1_proofs *out);
 };

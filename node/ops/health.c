@@ -346,10 +346,22 @@ bool node_ops_settle_problem(const struct node_ops_settling *s, char out[NODE_RE
     return out[0] != '\0';
 }
 
+const char *node_backlog_text(enum node_backlog_state state)
+{
+    static const char *const TEXT[] = {
+        [NODE_BACKLOG_OPEN] = "unproven work is within its bound",
+        [NODE_BACKLOG_FULL] = "unproven work is over its bound, until a proof is final on L1",
+        [NODE_BACKLOG_UNCOUNTED] = "this node lacks unproven blocks, until L1 has proven them",
+        [NODE_BACKLOG_L1_UNREAD] = "this node has not read from L1 what is proven"};
+    return TEXT[state];
+}
+
 static void settlement(const struct node_ops_view *v, struct node_component_health *h)
 {
     const struct node_ops_settling *s = v->settling;
     char problem[NODE_REASON_BYTES];
+    if (v->backlog.state != NODE_BACKLOG_OPEN)
+        say(h, NODE_AFFECTED, "transactions wait: %s", node_backlog_text(v->backlog.state));
     if (s == NULL)
         return;
     if (node_ops_settle_problem(s, problem))

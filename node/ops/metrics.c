@@ -351,6 +351,19 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
         s->paused);
 }
 
+static void backlog(struct node_ops_text *t, const struct node_backlog *b)
+{
+    one(t, "backlog_blocked", "gauge", "1: transactions wait for proofs; /status says why.",
+        b->state != NODE_BACKLOG_OPEN);
+    if (!b->known)
+        return;
+    one(t, "backlog_units", "gauge", "Native units without a proof in L1's final block.", b->units);
+    one(t, "backlog_bound_units", "gauge", "Above so many, transactions wait; 0: no bound.",
+        b->bound);
+    one(t, "proving_capacity", "gauge", "Native units a second; 0: the chain has named none.",
+        b->capacity);
+}
+
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
 {
     head(t, "build_info", "gauge", "Always 1; the labels say what runs.");
@@ -363,6 +376,8 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     network(t, v);
     transactions(t, v);
     inversions(t, v);
+    if (v->has_l1)
+        backlog(t, &v->backlog);
     machine(t, v);
     rpc(t, v);
     if (v->settling != NULL)

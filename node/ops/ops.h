@@ -119,6 +119,24 @@ struct node_ops_settling {
     char waits[240];                  /* why nothing goes on; empty: it does */
 };
 
+/* Whether this node votes for transactions, by the bound on unproven work.  [P-7.7] */
+enum node_backlog_state {
+    NODE_BACKLOG_OPEN,
+    NODE_BACKLOG_FULL,
+    NODE_BACKLOG_UNCOUNTED, /* it lacks unproven blocks, or is still counting them */
+    NODE_BACKLOG_L1_UNREAD,
+};
+/* The same for people; static. */
+const char *node_backlog_text(enum node_backlog_state state);
+
+struct node_backlog {
+    enum node_backlog_state state;
+    bool known;        /* L1 has been read; until then `units` includes proven blocks */
+    uint64_t units;    /* native units that L1's final block has not proven */
+    uint64_t bound;    /* 0: none */
+    uint64_t capacity; /* native units a second; 0: the chain has none */
+};
+
 /* What the next protocol version waits for at this node.  [P-16.3] */
 enum node_upgrade {
     NODE_UPGRADE_NONE,       /* the chain has the newest version of this release */
@@ -198,6 +216,7 @@ struct node_ops_view {
     uint64_t origin;        /* the L1 block that the newest block names */
     uint64_t origin_age_ms; /* since a block last advanced it, or since genesis  [P-7.4] */
     bool inbox_refused;     /* the requests that were read do not have L1's hash */
+    struct node_backlog backlog;
     const struct node_l1_reading *reading;    /* NULL: this node does not read L1 */
     const struct node_l1_standing *standing;  /* NULL: it has not read the contracts */
     const struct node_ops_l1 *l1;             /* NULL: this node has no client of L1 */

@@ -205,6 +205,19 @@ static void settling(struct node_ops_text *t, const struct node_ops_view *v)
     }
 }
 
+static void backlog(struct node_ops_text *t, const struct node_backlog *b)
+{
+    if (!b->known) {
+        node_ops_print(t, ",\"backlog\":null");
+        return;
+    }
+    node_ops_print(
+        t, ",\"backlog\":{\"units\":%" PRIu64 ",\"bound\":%" PRIu64 ",\"capacity\":%" PRIu64 ",",
+        b->units, b->bound, b->capacity);
+    string(t, "waits", b->state == NODE_BACKLOG_OPEN ? NULL : node_backlog_text(b->state));
+    node_ops_append(t, "}", 1);
+}
+
 void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
 {
     char cause[NODE_REASON_BYTES];
@@ -249,6 +262,7 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
     origin(t, v);
     reading(t, v->reading);
     settling(t, v);
+    backlog(t, &v->backlog);
     node_ops_standing_status(t, v->standing);
     node_ops_append(t, "}\n", 2);
 }

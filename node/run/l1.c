@@ -58,13 +58,13 @@ static bool lags(const struct run *r, uint64_t height, enum node_option most)
 }
 
 /* What L1 has not got rests on the quorum alone: that must not grow without end. */
-static void press_back(struct run *r, bool was_paused, uint64_t day_units)
+static void press_back(struct run *r, bool was_paused, const struct node_settling *s)
 {
     /* Of blocks before its snapshot a node cannot tell whether L1 has proven them. */
     const uint64_t oldest = node_shell_oldest(r->shell), safe = atomic_load(&r->safe),
                    proven = oldest > safe ? oldest - 1u : safe;
-    const uint64_t units = node_shell_unproven_units(r->shell, proven),
-                   most = (uint64_t)node_config_number(r->o.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
+    const uint64_t units = node_shell_unproven_units(r->shell, s->batches.proven),
+                   most = r->backlog.bound, day_units = s->day_units;
     r->settling.unproven_units = units;
     r->settling.paused = (most > 0 && (units > most || (day_units > 0 && units > day_units))) ||
                          lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
@@ -125,6 +125,7 @@ void run_look_at_l1(struct run *r)
     const bool was_paused = r->settling.paused;
     struct node_settling s;
     char path[4096];
+    r->backlog = node_shell_backlog(r->shell);
     if (r->o.archive == NULL ||
         snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, r->o.archive) >= (int)sizeof path)
         return;
@@ -135,7 +136,7 @@ void run_look_at_l1(struct run *r)
         raise_to(&r->safe, s.safe_block, node_shell_head(r->shell));
         raise_to(&r->finalized, s.sure_block, node_shell_head(r->shell));
         show(r, &s, status);
-        press_back(r, was_paused, s.day_units);
+        press_back(r, was_paused, &s);
     } else {
         miss_status(r);
     }

@@ -220,6 +220,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .clock_known = s->clock_known,
         .clock_skew_ns = s->clock_skew_ns,
         .clock_problem = s->clock_problem,
+        .backlog = r->backlog,
         .inbox_refused = s->inbox_refused,
         .diverged = s->diverged,
         .upgrade = s->upgrade,

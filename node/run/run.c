@@ -78,6 +78,7 @@ static int start_shell(struct run *r, FILE *err)
         .prune = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_PRUNE),
         .l1 = r->o.l1,
         .version_2_height = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION_2_HEIGHT),
+        .max_lag_units = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_UNITS),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,
         .name = r->o.name,

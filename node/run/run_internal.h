@@ -29,6 +29,7 @@ struct run {
     uint64_t era_ns;                  /* when L1 first told its era */
     _Atomic uint64_t safe, finalized; /* heights that L1 has accepted, and for good */
     bool settles;                     /* `settling` was read */
+    struct node_backlog backlog;
     struct node_ops_settling settling;
     struct node_l1_page l1_page;
     uint64_t settled_ms;             /* wall time of the last status of `tandem settle`; 0: none */

@@ -6,6 +6,7 @@
 #include "base/host/keccak_batch.h"
 #include "executor/block/costs.h"
 #include "executor/inbox.h"
+#include "node/shell/backlog.h"
 #include "node/shell/clock.h"
 #include "node/shell/gossip.h"
 #include "node/shell/pacing.h"
@@ -213,9 +214,10 @@ static uint64_t rest_of(uint64_t most, uint64_t used)
 }
 
 /* From the pool: fills s->taken and built_entries behind the inbox. */
-static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t version,
+static void take_pool(struct node_shell *s, const struct ancestry *a, const struct bft_effect *fx,
                       const struct bft_origin *origin, struct filling *f)
 {
+    const uint32_t version = fx->u.make.version;
     const struct node_genesis *g = s->o.genesis;
     const struct exec_chain *params = &g->params;
     struct plan plan = {.version = version,
@@ -225,7 +227,8 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t v
     plan.native_room = version == 1 ? native_room(params) : exec_native_threshold(&cursor);
     take_inbox(s, a, origin, &plan, f);
     const uint64_t budget = rest_of(shell_pacer_budget(s), f->gas);
-    if (budget == 0 || !shell_l1_admits(s, origin->deposit_count))
+    if (budget == 0 || !shell_l1_admits(s, origin->deposit_count) ||
+        !shell_backlog_admits_own(s, fx->u.make.height, fx->u.make.origin_max))
         return;
     struct node_mempool_want want = {.base_fee = cursor.base_fee,
                                      .booking = version == 1 ? NULL : &plan.rates.booking,
@@ -319,19 +322,19 @@ static uint32_t that_fit(const struct exec_chain *chain, const struct td_bytes *
     return n;
 }
 
-static void take(struct node_shell *s, const struct ancestry *a, uint32_t version,
+static void take(struct node_shell *s, const struct ancestry *a, const struct bft_effect *fx,
                  struct bft_payload_built *built)
 {
     const struct node_genesis *g = s->o.genesis;
     const struct node_shell_source *from = s->o.source;
     struct filling f = {0};
     if (from == NULL)
-        take_pool(s, a, version, &built->origin, &f);
+        take_pool(s, a, fx, &built->origin, &f);
     else
         f.count = from->take(from->ctx, g->txs_max, g->payload_bytes_max, s->taken);
     for (uint32_t i = 0; from != NULL && i < f.count; i++)
         s->built_entries[i] = s->taken[i].raw;
-    if (version == 1)
+    if (fx->u.make.version == 1)
         f.count = that_fit(&g->params, s->built_entries, f.count);
     if (f.inbox > f.count)
         f.inbox = f.count;
@@ -370,7 +373,7 @@ static bool make(struct node_shell *s, const struct bft_effect *fx, bool wait)
     ancestors(s, &fx->u.make.parent, &a);
     settle_holds(s, &a);
     if (!fx->u.make.empty && a.known)
-        take(s, &a, fx->u.make.version, &l->u.built);
+        take(s, &a, fx, &l->u.built);
     if (wait && l->u.built.tx_count == 0) {
         free(l);
         return false;

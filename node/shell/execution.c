@@ -4,6 +4,7 @@
 #include "executor/block/costs.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
+#include "node/shell/backlog.h"
 #include "node/shell/early.h"
 #include "node/shell/pacing.h"
 #include "node/shell/pool.h"
@@ -104,6 +105,7 @@ static void executed(struct node_shell *s, const struct exec_job *e)
     struct shell_block *b = node_table_find(&s->blocks, &e->hash);
     if (b != NULL)
         b->held = false; /* settled */
+    shell_backlog_executed(s, &e->header, x->native_used);
     struct bft_event ev = {.kind = BFT_EV_EXECUTED, .peer = BFT_NO_PEER, .u.executed = &x->core};
     shell_write_changes(s, x); /* owns x; freed by the writer, later than this event */
     if (!s->halted)

@@ -9,6 +9,7 @@
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
 #include "node/shell/absence.h"
+#include "node/shell/backlog.h"
 #include "node/shell/sole.h"
 
 /* ---- no request becomes overdue [P-7.6] */
@@ -77,7 +78,8 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
         if (is.len != want.len || memcmp(is.ptr, want.ptr, is.len) != 0)
             return NODE_L1_NO;
     }
-    return count == h->tx_count || admits(s, h->origin.deposit_count, h->ts_ms / 1000u)
+    return count == h->tx_count || (admits(s, h->origin.deposit_count, h->ts_ms / 1000u) &&
+                                    shell_backlog_admits(s, h->height))
                ? NODE_L1_YES
                : NODE_L1_LATER;
 }
@@ -260,11 +262,9 @@ void shell_l1_tick(evutil_socket_t fd, short what, void *arg)
     if (!td_hash_is_zero(&s->l1_set) &&
         s->o.l1->set(s->o.l1->ctx, NODE_L1_FOR_SELF, &s->l1_set, &members))
         shell_l1_set_arrived(s, members);
-    while ((b = node_table_next(&s->blocks, &at)) != NULL) {
+    while ((b = node_table_next(&s->blocks, &at)) != NULL)
         if (b->asks_l1)
             judge(s, b);
-        if (b->proposed && !b->told)
-            shell_payload_tell(s, b);
-    }
+    shell_payloads_retry(s);
     shell_local_run(s);
 }

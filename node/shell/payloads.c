@@ -163,11 +163,16 @@ static void tell(struct node_shell *s, struct shell_block *b, struct shell_paylo
     shell_local_put(s, l);
 }
 
-void shell_payload_tell(struct node_shell *s, struct shell_block *b)
+void shell_payloads_retry(struct node_shell *s)
 {
-    struct shell_payload *p = node_table_find(&s->payloads, &b->header.payload_root);
-    if (p != NULL && p->bytes != NULL)
-        tell(s, b, p);
+    struct shell_block *b;
+    uint32_t at = 0;
+    while ((b = node_table_next(&s->blocks, &at)) != NULL) {
+        struct shell_payload *p =
+            b->proposed && !b->told ? node_table_find(&s->payloads, &b->header.payload_root) : NULL;
+        if (p != NULL && p->bytes != NULL)
+            tell(s, b, p);
+    }
 }
 
 static void tell_all(struct node_shell *s, struct shell_payload *p)

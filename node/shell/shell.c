@@ -9,6 +9,7 @@
 #include "home/home.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
+#include "node/shell/backlog.h"
 #include "node/shell/early.h"
 #include "node/shell/gossip.h"
 #include "node/shell/pacing.h"
@@ -568,7 +569,7 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
         listen_peers(s, error) &&
         (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots")) &&
         (shell_absence_new(s) || fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
-        ((shell_pacer_new(s) && shell_sole_new(s)) ||
+        ((shell_pacer_new(s) && shell_sole_new(s) && shell_backlog_new(s)) ||
          fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
         (shell_prune_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot start pruning"))) {
         begin(s);
@@ -638,6 +639,7 @@ void node_shell_free(struct node_shell *s)
     store_chain_reader_close(s->serve_reader);
     store_chain_close(s->database);
     store_guard_close(s->guard_file);
+    free(s->backlog);
     free(s->region);
     free(s->fx);
     free(s->scratch);

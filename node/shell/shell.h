@@ -98,6 +98,7 @@ struct node_shell_options {
     uint64_t snapshot_blocks;
     uint64_t prune; /* so many of the newest blocks are kept at least (prune.h); 0: all */
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
+    uint64_t max_lag_units;         /* as node_capacity_bound takes it */
     uint64_t version_2_height; /* ready for protocol version 2 from here on; 0: never  [P-16.3] */
     const char *archive;       /* folder for L1 and provers (chain/batch/archive.h), or NULL */
     bool archive_runs;         /* provers, too */
@@ -158,10 +159,11 @@ enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct e
 enum node_mempool_verdict node_shell_submit_stamped(struct node_shell *s, const struct exec_tx *tx,
                                                     struct td_bytes raw, uint64_t stamp);
 
-/* [loop] Native units of the blocks above height `proven`, which never falls.  Reads a bounded
- * number of blocks a call: after a start, a long backlog takes several calls to be counted whole.
- */
+/* [loop] Native units of the blocks behind the first `proven` batches; 0 without an L1.  Reads a
+ * bounded number of batches a call: after a start, a long backlog takes several to be counted. */
 uint64_t node_shell_unproven_units(struct node_shell *s, uint64_t proven);
+/* [loop] The same by L1's final block, against its bound.  Logs when its state has changed. */
+struct node_backlog node_shell_backlog(struct node_shell *s);
 
 /* An executed block, for the pages that show the newest. */
 #define NODE_SHELL_RECENT 32u

@@ -252,11 +252,6 @@ struct shell_mend {
     bool looking;
 };
 
-/* Native units of the blocks above `from`, up to `to`. */
-struct shell_backlog {
-    uint64_t from, to, units;
-};
-
 /* What the transactions of the last executed blocks of version 2 used.  [P-17.2] */
 #define SHELL_BOOKING_BLOCKS 16u
 struct shell_usage {
@@ -382,7 +377,7 @@ struct node_shell {
     struct bft_readiness ready;     /* as told to the core */
     uint32_t final_version;         /* protocol version of the newest final block */
     enum node_l1_verifier verifier; /* L1's entry for version 2, as last looked at */
-    struct shell_backlog backlog;
+    struct shell_backlog *backlog;  /* backlog.h; NULL: the chain has no L1 */
 
     struct shell_prune *prune; /* prune.c; NULL: all history is kept */
     uint64_t lowest;           /* the lowest height with a header on disk */
@@ -558,9 +553,9 @@ void shell_proposal_seen(struct node_shell *s, uint32_t peer, const struct bft_p
 /* Bytes of a payload are here, from wherever; checked against the root and counted for the table.
  * False: not that payload. */
 bool shell_payload_arrived(struct node_shell *s, struct shell_payload *p, struct node_blob *bytes);
-/* Tell the core what the payload of a proposed block is worth, if it is here and L1 has said what
- * that takes. */
-void shell_payload_tell(struct node_shell *s, struct shell_block *b);
+/* Tell the core what the payloads of proposed blocks are worth, if they are here and nothing
+ * defers the vote any more. */
+void shell_payloads_retry(struct node_shell *s);
 void shell_payload_want(struct node_shell *s, const struct shell_block *b, uint32_t source);
 void shell_objects_arrived(struct node_shell *s, uint32_t peer, const struct bft_by_hash *m);
 /* One of the peers that are up, each in its turn; BFT_NO_PEER: none is. */

@@ -215,6 +215,8 @@ static bool read_due(struct node_l1_watch *w)
     watch_latest_step(w);
     if (w->inputs.contradicted || w->inputs.head.number == 0)
         return false;
+    /* Before the origin, since leaders rely on both once this node reports the block. */
+    watch_proofs_step(w);
     /* Not by `newest`: a lookup may have read the head's origin without counting the inbox. */
     const bool counted = w->count_exact && w->counted_at.number >= w->inputs.head.number;
     if (!counted && (moved || watch_now_ms(w) >= w->origin_ms))
@@ -453,7 +455,8 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                       .newest_set = watch_era_newest_set,
                                       .era = watch_era_news,
                                       .committed = watch_committed,
-                                      .latest = watch_latest};
+                                      .latest = watch_latest,
+                                      .proofs = watch_proofs_at};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)

@@ -11,6 +11,7 @@
 #include "node/watch/standing.h"
 #include "node/watch/watch.h"
 #include "node/watch/watch_era.h"
+#include "node/watch/watch_proofs.h"
 #include "settlement/client/pace.h"
 
 #define WATCH_ASKED_MAX 16u
@@ -45,6 +46,7 @@ enum watch_task {
     WATCH_INBOX,
     WATCH_SET,
     WATCH_ERA,
+    WATCH_PROOFS,
     WATCH_TASKS
 };
 
@@ -101,6 +103,7 @@ struct node_l1_watch {
     char path[4096];            /* of the position; empty: it is not stored */
     struct watch_members given; /* the loop's */
     struct watch_era era;
+    struct watch_proofs proofs;
 
     /* The thread's alone. */
     struct l1_inputs inputs;

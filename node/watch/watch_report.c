@@ -40,7 +40,7 @@ void watch_outcome(struct node_l1_watch *w, enum watch_task task, enum td_error 
         [WATCH_HEAD] = "",         [WATCH_CHAIN] = "",
         [WATCH_PROGRESS] = "",     [WATCH_ORIGIN] = "state of the final block: ",
         [WATCH_INBOX] = "inbox: ", [WATCH_SET] = "validator set: ",
-        [WATCH_ERA] = "era: "};
+        [WATCH_ERA] = "era: ",     [WATCH_PROOFS] = "proven batches: "};
     const enum l1_cause said = l1_rpc_cause(w->config.rpc);
     const enum l1_cause cause = said == L1_CAUSE_NONE ? L1_CAUSE_OTHER : said;
     if (err == TD_OK)

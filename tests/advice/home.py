@@ -14,6 +14,17 @@ QUICK = "--storage.min_free_bytes=0 --prover.mode=off"
 
 
 class Founding(Operator):
+    @follows("make the file anew with --capacity UNITS", "set prover.max_lag_units to six hours")
+    def test_a_chain_without_a_proving_capacity(self):
+        new = f"tandem {' '.join(NEW)} --profile single --l1-chain-id 5 --deployer {ALICE}"
+        flag = self.quote(self.type(new), "--capacity UNITS", UNITS="900000")
+        self.assertNotIn("warning", self.type(f"rm genesis.json; {new} {flag}"))
+        self.type("sed -i /provingCapacity/d genesis.json")  # as release 0.2 wrote it
+        self.type(f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening())))
+        self.type("tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
+        self.set(self.type("tandem doctor", None), "prover.max_lag_units", "19440000000")
+        self.assertIn("transactions wait above 19440000000", self.type("tandem doctor", None))
+
     @follows("`tandem genesis new` makes one", "or --no-l1", "Name another file: --genesis FILE", "add --validator",
              "who run tandem init --validator --genesis FILE", "this is a draft: tandem genesis add-validator",
              "`tandem init --validator` writes the right file", "then tandem init --genesis FINAL",

@@ -68,6 +68,15 @@ static uint64_t entry_time(void *ctx, uint64_t index)
     return 0;
 }
 
+static bool proofs(void *ctx, uint64_t most, struct node_l1_proofs *out)
+{
+    const struct l1_registry *l = ctx;
+    const uint64_t number = most < l->head ? most : l->head;
+    if (number > 0)
+        *out = l->proofs[number];
+    return number > 0;
+}
+
 void l1_registry_init(struct l1_registry *l, struct shell_bed *b)
 {
     *l = (struct l1_registry){.shell = {.ctx = l,
@@ -77,7 +86,8 @@ void l1_registry_init(struct l1_registry *l, struct shell_bed *b)
                                         .set = set,
                                         .consumed = consumed,
                                         .origin_time = origin_time,
-                                        .entry_time = entry_time}};
+                                        .entry_time = entry_time,
+                                        .proofs = proofs}};
     for (uint32_t i = 0; i < SHELL_BED_NODES; i++)
         b->node[i].l1 = &l->shell;
 }

@@ -11,6 +11,7 @@ struct l1_registry {
     uint8_t members[L1_REGISTRY_SETS][BFT_SET_BYTES_MAX];
     size_t len[L1_REGISTRY_SETS];
     struct td_hash hash[L1_REGISTRY_SETS];
+    struct node_l1_proofs proofs[L1_REGISTRY_SETS + 1u]; /* by block */
 };
 
 /* All nodes of the bed read it. */

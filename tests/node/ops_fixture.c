@@ -125,6 +125,7 @@ void ops_fixture_init(struct ops_fixture *f)
                                      .rpc = f->methods,
                                      .rpc_count = 2,
                                      .has_l1 = true,
+                                     .backlog = {NODE_BACKLOG_OPEN, true, 3600000, 21600000, 1000},
                                      .origin = 1904,
                                      .origin_age_ms = 200500,
                                      .reading = &f->reading,

@@ -27,6 +27,7 @@ static atomic_uint entry_verifier, entry_disabled, entry_whitelist, entry_progra
 static atomic_uint council = 1, listed_entry = 5;
 /* The registry's sets; set n is the code "set" followed by n in three bytes, if n > 0. */
 static atomic_uint set_count = 1, sets_read;
+static atomic_uint proven_batches;
 static int listener;
 static pthread_t server;
 static struct td_log logger;
@@ -120,6 +121,8 @@ static void put_result(FILE *out, const char *method, const json_t *param)
         fprintf(out, "\"0x%064x\"", atomic_load(&listed_entry));
     } else if (calls(param, "origin()")) {
         fprintf(out, "\"0x%064x%0128x\"", requests + 1u, 0u);
+    } else if (calls(param, "status()")) {
+        fprintf(out, "\"0x%064x%064x%0384x\"", 99u, atomic_load(&proven_batches), 0u);
     } else if (calls(param, "verifierHub()")) {
         fprintf(out, "\"0x%064x\"", 1u);
     } else if (calls(param, "programOf(uint64)")) {
@@ -302,4 +305,18 @@ Test(l1_watch, a_final_block_that_changes_is_reported)
     cr_expect_eq(atomic_load(&alarms), 0);
     atomic_store(&fork_number, 1u);
     UNTIL(atomic_load(&alarms) == 1);
+}
+
+Test(l1_watch, proofs_are_known_as_of_each_final_block)
+{
+    struct node_l1_proofs is = {0};
+    atomic_store(&proven_batches, 5);
+    begin(0, 32);
+    UNTIL(l1->proofs(l1->ctx, UINT64_MAX, &is));
+    cr_expect_eq(is.proven, 5);
+    atomic_store(&proven_batches, 3); /* governance has reverted two */
+    atomic_store(&later_blocks, 2);
+    UNTIL(l1->proofs(l1->ctx, UINT64_MAX, &is) && is.proven == 3);
+    cr_expect(l1->proofs(l1->ctx, HEAD + 1u, &is) && is.proven == 5);
+    cr_expect_not(l1->proofs(l1->ctx, HEAD - 1u, &is));
 }

@@ -145,6 +145,10 @@ Test(ops, metrics_that_are_promised_are_there)
         {"l1_rejected_total", "counter"},
         {"l1_balance_ether", "gauge"},
         {"l1_origin_height", "gauge"},
+        {"backlog_blocked", "gauge"},
+        {"backlog_units", "gauge"},
+        {"backlog_bound_units", "gauge"},
+        {"proving_capacity", "gauge"},
         {"l1_origin_age_seconds", "gauge"},
         {"era", "gauge"},
         {"era_closed", "gauge"},
@@ -609,6 +613,20 @@ static void expect_on(const char *path, int code, const char *part)
 {
     cr_expect_eq(page(path), code, "%s", path);
     cr_expect_not_null(strstr(text.data, part), "%s lacks %s", path, part);
+}
+
+Test(ops, a_full_backlog_shows_on_every_page)
+{
+    expect_on("/status", 200,
+              "{\"units\":3600000,\"bound\":21600000,\"capacity\":1000,\"waits\":null}");
+    expect_on("/metrics", 200, "\ntandem_backlog_blocked 0\n");
+    fixture.view.backlog.state = NODE_BACKLOG_FULL;
+    expect_on("/healthz", 200,
+              "\"affected\",\"reason\":\"transactions wait: unproven work is over");
+    expect_on("/status", 200, "\"waits\":\"unproven work is over");
+    expect_on("/metrics", 200, "\ntandem_backlog_blocked 1\n");
+    fixture.view.backlog.known = false;
+    expect_on("/status", 200, "\"backlog\":null");
 }
 
 Test(ops, a_node_that_cannot_read_l1_says_so_on_every_page)

@@ -350,6 +350,19 @@ Test(shell_l1, transactions_wait_for_a_request_that_is_nearly_overdue, .fini = t
     cr_expect_eq(cursor(0).inbox_index, 1);
 }
 
+/* [P-7.7] */
+Test(shell_l1, requests_are_taken_over_the_bound_on_unproven_work, .fini = tear_down)
+{
+    begin(4, 4);
+    bed.genesis->proving_capacity = 1;
+    for (uint32_t i = 0; i < 4; i++) {
+        views[i].head = START + 2 * entries;
+        shell_bed_start(&bed, i);
+    }
+    expect_entries(4);
+    cr_expect_neq(node_shell_backlog(bed.node[0].shell).state, NODE_BACKLOG_OPEN);
+}
+
 static void run_burst(uint32_t count, size_t bytes)
 {
     entries = count;

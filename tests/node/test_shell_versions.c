@@ -307,28 +307,3 @@ Test(shell_versions, rates_are_those_of_the_last_sixteen_blocks)
     cr_expect_eq(shell_booking_rates(&k).booking.used_per_limit, ONE);
     cr_expect_eq(shell_booking_rates(&k).booking.units_per_gas, 2u * ONE);
 }
-
-/* ---- backpressure */
-
-static uint64_t units_above(uint64_t height)
-{
-    uint64_t sum = 0;
-    while (++height <= shell_bed_head(&bed, 0))
-        sum += block_at(0, height).native_used;
-    return sum;
-}
-
-Test(shell_versions, unproven_units_are_those_above_the_proven_height, .fini = tear_down)
-{
-    begin_at_version_2(&(struct shell_bed_chain){.validators = 1});
-    learn_inflated_limits();
-    wait_for_blocks(0, 10);
-    cr_assert_gt(units_above(0), units_above(5));
-    cr_expect_eq(node_shell_unproven_units(bed.node[0].shell, 0), units_above(0));
-    wait_for_blocks(0, 3);
-    cr_expect_eq(node_shell_unproven_units(bed.node[0].shell, 5), units_above(5));
-    shell_bed_stop(&bed, 0);
-    shell_bed_start(&bed, 0);
-    cr_expect_eq(node_shell_unproven_units(bed.node[0].shell, 7), units_above(7));
-    cr_expect_eq(node_shell_unproven_units(bed.node[0].shell, shell_bed_head(&bed, 0)), 0);
-}

@@ -26,3 +26,23 @@ tests:
         eval_time: 135m
         exp_samples:
           - {labels: '{alertname="TandemL1OriginExpiring"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'tandem_backlog_units{instance="n0"}', values: "7200x20 14400x20 22000x20"}
+      - {series: 'tandem_backlog_bound_units{instance="n0"}', values: "21600x62"}
+      - {series: 'tandem_proving_capacity{instance="n0"}', values: "1x62"}
+      - {series: 'tandem_backlog_blocked{instance="n0"}', values: "0x41 1x20"}
+    alert_rule_test:
+      - {alertname: TandemBacklogHigh, eval_time: 20m, exp_alerts: []}
+      - {alertname: TandemBacklogBlocked, eval_time: 40m, exp_alerts: []}
+      - alertname: TandemBacklogHigh
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {instance: n0, severity: warning}
+            exp_annotations:
+              summary: "n0: 4 hours of work are unproven, over half the bound"
+              description: Look at `tandem prover list`, and add workers.
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="TandemBacklogBlocked", alertstate="firing"})
+        eval_time: 50m
+        exp_samples: [{labels: "{}", value: 1}]

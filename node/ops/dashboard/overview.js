@@ -52,6 +52,18 @@ function showSettlement(l1) {
   fill("sent", l1.transactions, t => [t.name, t.state, t.hash ? shortCode(t.hash) : "–"]);
 }
 
+function showBacklog(b) {
+  at("backlog").hidden = !b?.bound;
+  if (!b?.bound) return;
+  const hours = units => (units / b.capacity / 3600).toFixed(1);
+  at("backlogbar").value = b.units / b.bound;
+  at("backlogtext").textContent = b.capacity
+    ? `${hours(b.units)} of at most ${hours(b.bound)} hours, at ${count(b.capacity)} native units a second.`
+    : `${count(b.units)} of at most ${count(b.bound)} native units. The chain names no proving capacity.`;
+  at("backlogwaits").hidden = !b.waits;
+  at("backlogwaits").textContent = `Transactions wait: ${b.waits}.`;
+}
+
 function showReader(origin, reader) {
   at("reader").hidden = !origin;
   if (!origin) return;
@@ -104,6 +116,7 @@ function showTimeline(s) {
 export function showOverview(s) {
   showStrip(s);
   showSettlement(s.l1);
+  showBacklog(s.backlog);
   showBridge(s);
   showReader(s.l1_origin, s.l1_reader);
   showValidators(s);

@@ -1,0 +1,19 @@
+/* The node's side of the bound on unproven work (consensus/backlog.h).  [P-7.7]
+ *
+ * Executed blocks are counted as they come, and earlier batches are read back from the database as
+ * far as they are unproven.  Until L1 has been read, no batch counts as proven.  All on the loop;
+ * without an L1 nothing is counted, and everything is admitted. */
+#pragma once
+
+#include "node/shell/shell_internal.h"
+
+/* After the restore, before anything is executed.  False: no memory.  s->backlog is malloc'ed. */
+bool shell_backlog_new(struct node_shell *s);
+
+/* Counts the block, and retries the votes that waited for it. */
+void shell_backlog_executed(struct node_shell *s, const struct bft_header *h, uint64_t units);
+
+/* Whether this node may now vote for transactions in block `height`. */
+bool shell_backlog_admits(struct node_shell *s, uint64_t height);
+/* Whether it may propose them, when a quorum has reached block `l1_number` of L1. */
+bool shell_backlog_admits_own(struct node_shell *s, uint64_t height, uint64_t l1_number);
