@@ -16,6 +16,7 @@
 #include "home/companion.h"
 #include "home/home.h"
 #include "home/options.h"
+#include "l1/rebuild/keeper.h"
 #include "l1/session/client.h"
 #include "node/run/eras.h"
 
@@ -39,6 +40,7 @@ struct starting {
     struct node_run_options run;
     struct node_signer_remote remote;
     struct node_l1_watch_config watch;
+    struct node_l1_keeper *keeper;
     char guard[NODE_PATH_BYTES], database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
 };
 
@@ -151,7 +153,7 @@ static const struct node_l1_watch_config *watch_l1(struct starting *s)
     return &s->watch;
 }
 
-static int run(struct starting *s, FILE *err)
+static int run(struct starting *s, bool settles, FILE *err)
 {
     node_home_guard_path(s->guard, &s->cli);
     const int code = node_home_database(&s->cli, err, s->database);
@@ -176,7 +178,13 @@ static int run(struct starting *s, FILE *err)
     s->run.log = &s->log;
     if (node_config_boolean(&s->cli.config, NODE_OPT_FAULT_ENABLED))
         s->run.fault_home = s->cli.home;
-    return node_run_eras(&s->run, &s->genesis, &s->cli, watch_l1(s), err);
+    const struct node_l1_watch_config *watch = watch_l1(s);
+    /* Beside a validator, `tandem settle` keeps that data.  The watcher reports bad endpoints. */
+    if (watch != NULL && !settles && !s->has_key && s->run.remote == NULL &&
+        node_l1_keeper_new(&s->keeper, &s->genesis, &s->cli.config, s->archive, &s->log) ==
+            TD_E_NOMEM)
+        return node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "out of memory or threads");
+    return node_run_eras(&s->run, &s->genesis, &s->cli, watch, err);
 }
 
 int node_start_run(FILE *out, FILE *err, int argc, char **argv)
@@ -208,7 +216,8 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK)
         code = open_all(s, err);
     if (code == NODE_EXIT_OK)
-        code = run(s, err);
+        code = run(s, settle, err);
+    node_l1_keeper_free(s->keeper);
     node_companion_stop(settling);
     td_secp_key_reset(&s->key);
     td_secret_wipe(s->run.transport, sizeof s->run.transport);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/core/codec.h"
+#include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
@@ -226,5 +227,43 @@ enum td_error node_archive_proof(const char *dir, uint64_t batch, uint8_t **room
         return TD_OK;
     free(*room);
     *room = NULL;
+    return TD_E_CORRUPT;
+}
+
+/* ---- chunks */
+
+static void chunk_path(char path[PATH_BYTES], const char *dir, const struct td_hash *hash)
+{
+    char text[TD_HASH_TEXT_BYTES];
+    td_hash_print(text, hash);
+    snprintf(path, PATH_BYTES, "%s/chunks/%s", dir, text);
+}
+
+enum td_error node_archive_put_chunk(const char *dir, struct td_bytes chunk)
+{
+    char path[PATH_BYTES];
+    struct td_hash hash;
+    snprintf(path, sizeof path, "%s/chunks", dir);
+    if (td_folder_make(path, NULL) != 0)
+        return TD_E_IO;
+    td_keccak256(&hash, chunk.ptr, chunk.len);
+    chunk_path(path, dir, &hash);
+    return td_file_replace(path, 0666, &chunk, 1) == 0 ? TD_OK : TD_E_IO;
+}
+
+enum td_error node_archive_chunk(const char *dir, const struct td_hash *hash, uint8_t **bytes,
+                                 size_t *len)
+{
+    char path[PATH_BYTES];
+    struct td_hash is;
+    chunk_path(path, dir, hash);
+    *bytes = td_file_read(path, EXEC_CHUNK_BYTES, len);
+    if (*bytes == NULL)
+        return errno == ENOENT ? TD_E_NOTFOUND : errno == EFBIG ? TD_E_CORRUPT : TD_E_IO;
+    td_keccak256(&is, *bytes, *len);
+    if (td_hash_eq(&is, hash))
+        return TD_OK;
+    free(*bytes);
+    *bytes = NULL;
     return TD_E_CORRUPT;
 }

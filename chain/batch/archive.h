@@ -7,6 +7,7 @@
  *     DIR/certs/HEIGHT      a quorum's signatures on the batch that ends there [P-9.6]
  *     DIR/cursors/NUMBER    the cursor after that batch, which hashes to its post-state
  *     DIR/proofs/NUMBER     the proof that covers this batch: one file, a name for each batch
+ *     DIR/chunks/HASH       data of a batch on L1 that was not executed here (l1/rebuild/keeper.h)
  *     DIR/status.json       written by `tandem settle` while it runs
  *
  * 1. A file is there whole or not at all.  A node that executes a block again writes the same.
@@ -103,6 +104,12 @@ TD_MUST_CHECK enum td_error node_archive_cert(const char *dir, uint64_t height, 
                                               struct td_bytes *cert);
 TD_MUST_CHECK enum td_error node_archive_proof(const char *dir, uint64_t batch, uint8_t **room,
                                                struct node_archive_proof *out);
+
+/* Under its Keccak hash.  TD_E_IO. */
+TD_MUST_CHECK enum td_error node_archive_put_chunk(const char *dir, struct td_bytes chunk);
+/* The caller frees *bytes, which is NULL after an error.  TD_E_CORRUPT unless it has that hash. */
+TD_MUST_CHECK enum td_error node_archive_chunk(const char *dir, const struct td_hash *hash,
+                                               uint8_t **bytes, size_t *len);
 
 /* Forget a batch's blocks; it stays, with certificate and proof.  Doing it again costs one look. */
 void node_archive_drop(const char *dir, const struct node_archive_batch *batch);

@@ -222,7 +222,8 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
         .archive = c->archive,
         .cache_bytes = (size_t)node_config_number(&cli->config, NODE_OPT_STORAGE_CACHE_BYTES),
         .batches = c->batches,
-        .l1 = {c->at.rpc, c->genesis.contract, c->at.head, c->nodes, c->node_count, &cli->config},
+        .l1 = {c->at.rpc, c->genesis.contract, c->at.head, c->nodes, c->node_count, &cli->config,
+               c->archive},
         .progress = tell,
         .ctx = c};
     struct node_rebuild_result result;

@@ -428,12 +428,27 @@ static enum td_error no_source_has(struct node_l1_fetch *f, const struct node_l1
                                           "this chain that has the chunk");
 }
 
+static bool ask_archive(const struct node_l1_fetch *f, struct wanted_chunk *c)
+{
+    uint8_t *bytes = NULL;
+    size_t len;
+    c->found = f->archive != NULL &&
+               node_archive_chunk(f->archive, &c->record->hash, &bytes, &len) == TD_OK &&
+               len == c->record->length;
+    if (c->found)
+        memcpy(c->out, bytes, len);
+    free(bytes);
+    return c->found;
+}
+
 /* Fills out[length of that chunk]. */
 static enum td_error fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
                                  const struct node_l1_fetched *batch, uint32_t index)
 {
     const struct l1_chunk_record *record = &batch->records[index];
     struct wanted_chunk c = {.record = record, .out = out};
+    if (ask_archive(f, &c))
+        return TD_OK;
     enum td_error err =
         batch->attested ? TD_OK : search_week(f, &record->hash, batch->l1_block, visit_chunk, &c);
     if (c.found || ask_nodes(f, &c))
@@ -629,6 +644,7 @@ enum td_error node_l1_fetch_new(struct node_l1_fetch **out,
     f->rpc = config->rpc;
     f->contract = config->contract;
     f->head = config->head;
+    f->archive = config->archive;
     l1_scan_init(&f->commits, f->rpc, &f->contract, COMMITS);
     f->commits.end = f->head.number + 1u;
     l1_scan_init(&f->published, f->rpc, &f->contract, PUBLISHED);

@@ -30,6 +30,8 @@ struct node_l1_fetch_config {
     const char *const *nodes;          /* [node_count] JSON-RPC addresses of this chain's nodes */
     uint32_t node_count;               /* at most L1_ENDPOINTS_MAX */
     const struct node_config *options; /* l1.beacon, and da.members for after the nodes */
+    const char
+        *archive; /* borrowed; its chunks are taken before any source is asked.  May be NULL. */
 };
 
 /* node_l1_fetched_free releases it, after any result. */

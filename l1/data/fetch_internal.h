@@ -8,6 +8,7 @@ struct node_l1_fetch {
     struct l1_rpc *rpc;
     struct td_addr contract;
     struct l1_head head;
+    const char *archive;
     struct l1_blobs *blobs;
     struct l1_rpc *nodes[L1_ENDPOINTS_MAX + NODE_L1_MEMBER_URLS_MAX];
     uint32_t node_count;

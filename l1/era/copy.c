@@ -225,7 +225,8 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
         .l1 = {.rpc = c->l1.rpc,
                .contract = c->genesis->contract,
                .head = c->l1.head,
-               .options = c->config},
+               .options = c->config,
+               .archive = c->kept},
         .chunks = own,
         .progress = goes_on,
         .ctx = (void *)(uintptr_t)c};

@@ -26,6 +26,7 @@ struct node_era_copy {
     struct node_l1_at l1;
     const char *source, *target; /* neither has to exist */
     const char *archive;         /* gets the batches that are rebuilt */
+    const char *kept;            /* the home's archive, for its chunks; may be NULL */
     uint64_t batches;
 };
 

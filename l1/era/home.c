@@ -149,6 +149,7 @@ static enum td_error move_database(struct node_era_home *h, const struct node_l1
                               .l1 = *l1,
                               .source = path,
                               .archive = archive,
+                              .kept = archive,
                               .batches = news->ended ? news->proven : g->era.batches};
     database_path(path, h);
     node_home_archive_path(archive, h->cli);

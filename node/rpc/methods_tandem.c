@@ -449,12 +449,18 @@ static void chunk(struct node_rpc_call *c)
     struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
     if (err == TD_OK)
         err = node_chunk_load(r, &hash, &c->worker->arena, &found);
+    uint8_t *kept = NULL;
+    if (err == TD_E_NOTFOUND && c->rpc->backend.archive != NULL) {
+        err = node_archive_chunk(c->rpc->backend.archive, &hash, &kept, &found.bytes.len);
+        found.bytes.ptr = kept;
+    }
     if (err == TD_E_NOTFOUND) {
         node_rpc_answer_null(c);
         return;
     }
     if (err == TD_OK)
         node_text_hex(&c->out, found.bytes.ptr, found.bytes.len);
+    free(kept);
     node_rpc_fail_error(c, err, "chunk");
     node_rpc_answer(c);
 }

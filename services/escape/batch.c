@@ -120,6 +120,7 @@ enum td_error node_escape_batch(struct node_archive_batch *out, const struct nod
                                     .source = p->database,
                                     .target = target,
                                     .archive = archive,
+                                    .kept = p->kept,
                                     .batches = number};
     bool there;
     (void)snprintf(target, sizeof target, "%.4000s/chain.db", p->folder);

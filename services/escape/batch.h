@@ -18,6 +18,7 @@ struct node_escape_place {
     const struct td_log *log;
     const _Atomic bool *stop;       /* may be NULL */
     char database[NODE_PATH_BYTES]; /* the home's */
+    char kept[NODE_PATH_BYTES];     /* the home's archive */
     char folder[NODE_PATH_BYTES];
 };
 

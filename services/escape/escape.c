@@ -403,6 +403,7 @@ static int work(struct escape *e)
     e->place =
         (struct node_escape_place){.genesis = &e->genesis, .config = &cli->config, .log = &e->log};
     node_cli_path(e->place.database, cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    node_home_archive_path(e->place.kept, cli);
     node_cli_home_path(e->place.folder, cli, "data/escape");
     e->proving.folder = e->place.folder;
     e->proving.worker.config = (struct node_worker_config){.options = &cli->config,

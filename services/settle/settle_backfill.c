@@ -137,12 +137,11 @@ static bool complete(struct settle *s, const struct node_archive_batch *b)
     struct node_turn *turn = &s->turns[NODE_L1_PUBLISH];
     const bool again = turn->due && turn->number == b->closed.number;
     struct lack lack = {.cursor_len = 0};
-    if (settle_is_publishing(s, b->closed.number) ||
-        (again && !settle_is_my_turn(s, turn, b, NODE_OPT_L1_RESUBMIT_AFTER)))
+    if (settle_is_publishing(s, b->closed.number) || (again && !settle_is_my_turn(s, turn, b)))
         return false;
     const bool known = check_cursor(s, b, &lack) && check_data(s, b, &lack, again);
     const bool lacks = lack.cursor_len > 0 || lack.data.bytes != NULL;
-    if (known && lacks && settle_is_my_turn(s, turn, b, NODE_OPT_L1_RESUBMIT_AFTER))
+    if (known && lacks && settle_is_my_turn(s, turn, b))
         publish(s, b, &lack);
     free(lack.data.bytes);
     return known && !lacks;

@@ -31,25 +31,6 @@ enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
                                                                                       : L1_NEED_YES;
 }
 
-bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
-                       enum node_option each)
-{
-    struct bft_header header;
-    struct td_reader r;
-    if ((s->signers.count == 0 || s->signers.epoch != b->closed.epoch) &&
-        !settle_answered(s, node_l1_read_signers(&s->l1, &s->config.genesis->contract,
-                                                 b->closed.epoch, &s->signers))) {
-        s->signers.count = 0;
-        return false;
-    }
-    td_reader_init(&r, b->header, sizeof b->header);
-    bft_header_decode(&r, &header);
-    uint32_t place =
-        s->hurry ? 0 : node_turn_place(&s->signers, header.proposer, &s->config.validator);
-    return node_turn_is_mine(turn, b->closed.number, place, settle_option_ms(s, each),
-                             settle_now_ms());
-}
-
 /* ---- one call */
 
 bool settle_may_try(struct settle *s, const char *name, bool due)
@@ -138,7 +119,7 @@ void settle_offer_if(struct settle *s, const struct settle_offer *o, bool due)
 {
     struct node_turn *turn = &s->turns[o->kind];
     turn->due = turn->due && due;
-    if (due && settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER))
+    if (due && settle_is_my_turn(s, turn, &o->batch))
         settle_put(s, o);
 }
 
@@ -156,7 +137,8 @@ enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **ou
     const struct node_l1_fetch_config config = {.rpc = rpc,
                                                 .contract = s->config.genesis->contract,
                                                 .head = s->l1.head,
-                                                .options = s->config.options};
+                                                .options = s->config.options,
+                                                .archive = s->config.archive};
     return node_l1_fetch_new(out, &config);
 }
 

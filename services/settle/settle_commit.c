@@ -77,8 +77,7 @@ static void commit_large(struct settle *s, struct settle_offer *o,
     td_writer_init(&o->data, s->calldata, sizeof s->calldata);
     bool due = node_l1_put_commit(&o->data, NULL, &o->batch, cert) == TD_OK &&
                settle_goes_through(s, o, "EpochNotOpen");
-    if (!due || (settle_is_my_turn(s, &s->turns[o->kind], &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) &&
-                 publish(s, &o->batch)))
+    if (!due || (settle_is_my_turn(s, &s->turns[o->kind], &o->batch) && publish(s, &o->batch)))
         settle_offer_if(s, o, due);
 }
 
@@ -123,7 +122,7 @@ static bool is_left_to_others(struct settle *s, const struct settle_offer *o)
         return false;
     c->published = published;
     turn->due = false;
-    return !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER);
+    return !settle_is_my_turn(s, turn, &o->batch);
 }
 
 /* How many chunks from the first on have to be published ahead; the commit carries the rest. */
@@ -174,7 +173,7 @@ static void commit_version_2(struct settle *s, struct settle_offer *o,
     const bool due = !settle_goes_through(s, o, "EpochNotOpen|DataMissing") && o->reverts &&
                      (l1_revert_is(o->reason, "DataMissing") || l1_revert_name(o->reason) == NULL);
     turn->due = turn->due && due;
-    if (!due || !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) ||
+    if (!due || !settle_is_my_turn(s, turn, &o->batch) ||
         settle_is_publishing(s, o->batch.closed.number) || !load_chunks(s, o) ||
         !settle_must_publish(s, o, cert))
         return;

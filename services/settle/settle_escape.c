@@ -106,6 +106,7 @@ static struct settle_escape *make(const struct settle *s)
                                           .log = s->config.log,
                                           .stop = &e->stop};
     (void)snprintf(e->place.database, sizeof e->place.database, "%s", s->config.database);
+    (void)snprintf(e->place.kept, sizeof e->place.kept, "%s", s->config.archive);
     settle_path(e->place.folder, s, "escape");
     e->proving.worker = (struct node_worker){.config = s->c.config, .serving = true};
     e->proving.folder = e->place.folder;

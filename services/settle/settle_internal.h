@@ -3,7 +3,8 @@
  *     settle.c         the round, and what it waits for
  *     settle_follow.c  how far L1 is
  *     settle_trial.c   what a call would do there
- *     settle_calls.c   what is said to the chain's contracts, and by whom first
+ *     settle_calls.c   what is said to the chain's contracts
+ *     settle_deadlines.c  by whom first, and when nobody waits for a turn
  *     settle_commit.c  commits, with their data
  *     settle_chunks.c  chunks as blobs or calldata, and ahead of their commit
  *     settle_committee.c  a validium's commits, and falling back to L1
@@ -27,6 +28,7 @@
 #include "l1/calls/stake.h"
 #include "l1/data/chunks.h"
 #include "l1/data/fetch.h"
+#include "l1/rebuild/keeper.h"
 #include "l1/session/client.h"
 #include "services/attest/client.h"
 #include "services/da/collect.h"
@@ -178,6 +180,12 @@ struct settle_rewards {
     size_t cursor_len; /* 0: it is not final, or not known */
 };
 
+struct settle_deadlines {
+    bool took_over;    /* this node commits until batches are no longer late */
+    bool proof_urgent; /* as of this block: */
+    uint64_t read_block;
+};
+
 struct settle {
     struct node_settle_config config;
     struct node_worker c;  /* programs and job store; it proves nothing */
@@ -191,6 +199,8 @@ struct settle {
     struct bft_set signers; /* of the epoch last asked about; count 0: none was */
     struct node_turn turns[NODE_L1_CALLS];
     struct settle_view view;
+    struct settle_deadlines deadlines;
+    struct node_l1_keeper *keeper;
     struct settle_trial trials[SETTLE_TRIALS];
     uint32_t trial_next; /* to be replaced */
     struct settle_registry registry;
@@ -258,13 +268,18 @@ bool settle_is_stale(const struct settle *s, uint64_t block);
 const struct settle_trial *settle_try(struct settle *s, const char *name,
                                       const struct l1_call *call);
 
+/* ---- settle_deadlines.c */
+
+/* A call about batch `b` is due, or its proof: is it ours yet?  services/settle/turn.h. */
+bool settle_is_my_turn(struct settle *s, struct node_turn *turn,
+                       const struct node_archive_batch *b);
+bool settle_is_my_proof(struct settle *s, struct node_turn *turn,
+                        const struct node_archive_batch *b);
+
 /* ---- settle_calls.c */
 
 /* struct l1_sender_config's. */
 enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at);
-/* Work on batch `b` is due: is it ours yet?  services/settle/turn.h. */
-bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
-                       enum node_option each);
 
 /* A call being built, about a batch. */
 struct settle_offer {

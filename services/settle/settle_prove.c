@@ -236,8 +236,8 @@ static uint64_t blocks_of_a_proof(const struct settle *s)
 static bool may_prove(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b)
 {
     struct td_addr verifier;
-    return settle_is_my_turn(s, turn, b, NODE_OPT_PROVER_TAKEOVER_AFTER) &&
-           settle_plan_choose(s, b) && (s->proving.planning.wanted = find_verifier(s, &verifier));
+    return settle_is_my_proof(s, turn, b) && settle_plan_choose(s, b) &&
+           (s->proving.planning.wanted = find_verifier(s, &verifier));
 }
 
 static void begin(struct settle *s)

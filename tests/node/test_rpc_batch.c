@@ -250,3 +250,12 @@ Test(rpc_batch, a_chunk_is_served_by_its_hash)
     hash = rpc_hex(chunk.record.hash.b, TD_HASH_BYTES);
     cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getChunk", "\"%s\"", hash), "0x616263"));
 }
+
+Test(rpc_batch, a_chunk_that_was_only_kept_is_served_too)
+{
+    struct td_hash hash;
+    td_keccak256(&hash, "abd", 3);
+    cr_assert_eq(node_archive_put_chunk(w.bed.archive, td_bytes_of_text("abd")), TD_OK);
+    cr_expect_not_null(strstr(
+        rpc_call(&w, 0, "tandem_getChunk", "\"%s\"", rpc_hex(hash.b, TD_HASH_BYTES)), "0x616264"));
+}

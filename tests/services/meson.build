@@ -4,6 +4,7 @@ foreach name, row : {
   'da': [[], [services_da, l1_fixtures], 'unit', 120],
   'da_collect': [['rpc_stub.c'], [services_settle], 'unit', 120],
   'da_snapshot': [['rpc_stub.c'], [services_da, l1_fixtures], 'unit', 240],
+  'deadlines': [['rpc_stub.c', '../storage/chain_folder.c'], [services_settle], 'unit', 60],
   'escape': [[], [services_escape, l1_fixtures], 'unit', 60],
   'signer': [[], [node_fixtures], 'unit', 240],
 }

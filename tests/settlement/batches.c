@@ -207,6 +207,7 @@ static int fetch(uint64_t number, int argc, char **argv)
 {
     struct node_l1_fetch_config config = {.contract = genesis.contract,
                                           .options = &cli.config,
+                                          .archive = archive,
                                           .nodes = argc > 2 ? (const char *const *)&argv[2] : NULL,
                                           .node_count = argc > 2};
     struct node_l1_fetched fetched;

@@ -70,6 +70,30 @@ class Osaka(Case):
             node.quirk = lambda method, _: method == "tandem_getChunk" and {"result": "0x" + data.hex()}
             self.assert_published(data, beacon.url, node.url, url=self.endpoint.url)
 
+    def test_the_data_of_a_secret_batch_outlives_its_blobs(self):
+        self.add(500)
+        secret = self.add(CHUNK + 600)
+        self.settle("--l1.data", "blobs")
+        self.committed()
+        self.stop()
+        (self.home / f"data/l1/batches/{4:020}").unlink()
+        self.mine(121)
+        self.endpoint.quirk, chunks = without_anvil_blobs, self.home / "data/l1/chunks"
+        self.settle()
+        self.process.says("T1428.*l1.beacon names no source")
+        self.stop()
+        follower = ["start", "--node.role=follower", *self.ports.listening(0), "--p2p.peers="]
+        for command in (["settle"], follower):
+            self.assertIn("no source has chunk 0", self.fetch(url=self.endpoint.url).stderr)
+            with Beacon(blobs_on(self.l1)) as beacon, Process(
+                    TANDEM, *command, "--home", self.home, "--l1.endpoints", self.endpoint.url,
+                    "--l1.beacon", beacon.url) as keeper:
+                keeper.says("kept the data.*batch=4 chunks=2")
+            self.assert_published(secret, url=self.endpoint.url)
+            self.assertEqual(len(list(chunks.iterdir())), 2)
+            for path in chunks.iterdir():
+                path.write_bytes(path.read_bytes()[::-1])
+
     def test_a_lost_blob_starts_no_search_and_is_found_once_published_again(self):
         data = self.add(500)
         self.settle("--l1.data", "blobs")

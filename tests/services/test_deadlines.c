@@ -1,0 +1,123 @@
+/* When `tandem settle` stops waiting for its turn, with production's delays.  This node is last in
+ * the rotation of a hundred validators. */
+#include <criterion/criterion.h>
+
+#include "chain/genesis/capacity.h"
+#include "services/settle/settle_internal.h"
+#include "tests/services/rpc_stub.h"
+#include "tests/storage/chain_folder.h"
+
+#define HOUR_S UINT64_C(3600)
+#define NOW_S UINT64_C(1800000000)
+
+static struct settle s;
+static struct node_genesis genesis;
+static struct node_config options;
+static struct node_archive_batch batch;
+static struct rpc_stub l1;
+static _Atomic uint64_t overdue_at;
+
+static json_t *answer(void *ctx, const char *method, const json_t *params)
+{
+    (void)ctx;
+    (void)method;
+    (void)params;
+    return rpc_stub_result(json_sprintf("0x%064llx", (unsigned long long)overdue_at));
+}
+
+static void set_up(void)
+{
+    struct node_config_error error;
+    char why[160];
+    node_config_init(&options);
+    cr_assert_eq(node_config_flag(&options, &error, "l1.resubmit_after", "1h"), TD_OK);
+    chain_folder_make();
+    cr_assert_eq(node_archive_open(chain_folder), TD_OK);
+    l1.answer = answer;
+    rpc_stub_start(&l1);
+    cr_assert_eq(node_l1_rpc_new(&s.l1.rpc, &options, l1.url, why), TD_OK);
+    s.config = (struct node_settle_config){
+        .options = &options, .genesis = &genesis, .archive = chain_folder, .validator = {{1}}};
+    s.signers.count = 100;
+    s.l1.head.time = batch.closed.last_time = NOW_S;
+    batch.closed.version = 2;
+    genesis.proving_capacity = 1000;
+}
+
+static const char *batch_path(uint64_t number)
+{
+    char name[32];
+    (void)snprintf(name, sizeof name, "batches/%020llu", (unsigned long long)number);
+    return chain_folder_file(name);
+}
+
+static void tear_down(void)
+{
+    l1_rpc_free(s.l1.rpc);
+    rpc_stub_stop(&l1);
+    node_config_reset(&options);
+    for (batch.closed.number = 0; batch.closed.number < 2; batch.closed.number++)
+        (void)remove(batch_path(batch.closed.number));
+    chain_folder_remove();
+}
+
+TestSuite(deadlines, .init = set_up, .fini = tear_down);
+
+static bool proves(void)
+{
+    s.l1.head.number += 8;
+    return settle_is_my_proof(&s, &s.proving.turn, &batch);
+}
+
+static void put_batch(uint64_t number, uint64_t units)
+{
+    struct node_archive_batch b = batch;
+    b.closed.number = number;
+    b.native_used = units;
+    cr_assert_eq(node_archive_put_batch(chain_folder, &b), TD_OK);
+}
+
+Test(deadlines, half_the_bound_is_proven_at_once)
+{
+    put_batch(0, 3u * HOUR_S * 1000u - 1u);
+    cr_expect_not(proves());
+    put_batch(1, 1);
+    cr_expect(proves());
+    s.now.proven = 1;
+    cr_expect_not(proves());
+}
+
+Test(deadlines, a_request_of_a_day_and_a_batch_of_twelve_hours_are_proven_at_once)
+{
+    overdue_at = NOW_S + 72u * HOUR_S + 1u;
+    cr_expect_not(proves());
+    overdue_at--;
+    cr_expect(proves());
+    overdue_at = 0;
+    s.l1.head.time += 12u * HOUR_S - 1u;
+    cr_expect_not(proves());
+    s.l1.head.time++;
+    cr_expect(proves());
+}
+
+Test(deadlines, late_commits_are_taken_over_within_six_hours_until_l1_has_caught_up)
+{
+    struct node_turn *turn = &s.turns[NODE_L1_COMMIT];
+    s.l1.head.time += 6u * HOUR_S;
+    cr_expect_not(settle_is_my_turn(&s, turn, &batch), "the others have not had their turns");
+    turn->since_ms -= 6u * HOUR_S * 1000u;
+    cr_expect(settle_is_my_turn(&s, turn, &batch));
+    batch.closed.number++;
+    cr_expect(settle_is_my_turn(&s, turn, &batch));
+    batch.closed.number++;
+    batch.closed.last_time++;
+    cr_expect_not(settle_is_my_turn(&s, turn, &batch));
+}
+
+Test(deadlines, the_default_limit_lowers_no_bound_of_a_capacity)
+{
+    const uint64_t limit = (uint64_t)node_config_number(&options, NODE_OPT_PROVER_MAX_LAG_UNITS);
+    cr_expect_eq(node_capacity_bound(0, limit), limit);
+    cr_expect_eq(node_capacity_bound(limit, limit), 6u * HOUR_S * limit);
+    cr_expect_eq(node_capacity_bound(limit, limit + 1u), limit + 1u);
+}
