@@ -30,8 +30,8 @@ nav:
                  operate/systemd.md, operate/containers.md, operate/proxy.md]
       - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
                                operate/validators.md]
-      - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/proving.md, operate/fleet.md,
-                           operate/gpu.md, operate/validium.md, operate/tee.md]
+      - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
+                           operate/fleet.md, operate/gpu.md, operate/validium.md, operate/tee.md]
       - Keep it running: [operate/watch.md, operate/dashboard.md, {Metrics and alerts: monitoring/README.md},
                           operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/move.md,
                           operate/upgrade.md, operate/troubleshooting.md]
