@@ -44,6 +44,7 @@ struct node_rpc_filter {
     uint64_t next;    /* height, or number of a pending hash */
     uint64_t seen_ns; /* last asked */
     struct node_rpc_criteria *criteria;
+    bool overtaken; /* the client was told that block `next` is pruned */
 };
 
 struct node_rpc_sub {

@@ -262,9 +262,10 @@ static void put_block(struct node_text *out, const struct node_rpc_criteria *k,
 static void overflow(struct node_rpc_call *c, uint64_t height, size_t before, uint64_t *next)
 {
     if (next == NULL) {
-        node_rpc_fail(c, NODE_RPC_LIMIT,
-                      "query returns more than %u logs or 16 MiB: ask for fewer blocks",
-                      NODE_RPC_LOGS_MAX);
+        node_rpc_fail(
+            c, NODE_RPC_LIMIT,
+            "query returns more than %u logs or 16 MiB: ask for fewer blocks, addresses or topics",
+            NODE_RPC_LOGS_MAX);
     } else if (before > 1u || c->out.max < NODE_RPC_ANSWER_BYTES_MAX / 2u) {
         c->out.len = before;
         c->out.failed = before == 0;
@@ -297,7 +298,7 @@ static uint64_t put_blocks(struct search *s, const struct node_rpc_criteria *k, 
         td_arena_rewind(&c->worker->arena, mark);
         if (c->done)
             return s->from;
-        if (c->out.failed || (!partial && count > NODE_RPC_LOGS_MAX)) {
+        if (c->out.failed || (!partial && s->from < s->to && count > NODE_RPC_LOGS_MAX)) {
             overflow(c, n, before, partial ? &n : NULL);
             return n;
         }

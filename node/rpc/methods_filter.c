@@ -143,6 +143,23 @@ static struct reading *keep_reading(struct node_rpc_call *c, const struct node_r
     return k;
 }
 
+/* A filter that pruning has overtaken fails once.  It goes on from the oldest block at its next
+ * poll, not at this one: that block may be gone by then as well.  False: nothing to read. */
+static bool skip_pruned(struct node_rpc_call *c, struct node_rpc_filter *f, struct reading *k,
+                        uint64_t earliest)
+{
+    if (k->from >= earliest)
+        return true;
+    if (!f->overtaken) {
+        f->overtaken = true;
+        node_rpc_fail_pruned(c, k->from);
+        return false;
+    }
+    f->overtaken = false;
+    f->next = k->next = k->from = earliest;
+    return k->from <= k->to;
+}
+
 static void filter_changes(struct node_rpc_call *c)
 {
     struct node_rpc_filter *f = find(c);
@@ -167,7 +184,7 @@ static void filter_changes(struct node_rpc_call *c)
     k->next = k->from;
     if (!k->blocks && f->criteria->by_hash) /* a block that exists already has no changes */
         k->to = k->from - 1u;
-    if (k->from > k->to)
+    if (k->from > k->to || !skip_pruned(c, f, k, heads.earliest))
         return;
     if (k->to - k->from >= NODE_RPC_LOG_BLOCKS_MAX)
         k->to = k->from + NODE_RPC_LOG_BLOCKS_MAX - 1u;

@@ -278,7 +278,9 @@ bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, cons
     else if (strcmp(text, "finalized") == 0)
         *out = (struct node_rpc_block_ref){.finalized = true, .number = heads.finalized};
     else if (strcmp(text, "earliest") == 0)
-        out->number = heads.earliest < heads.latest ? heads.earliest : heads.latest;
+        *out = (struct node_rpc_block_ref){.earliest = true,
+                                           .number = heads.earliest < heads.latest ? heads.earliest
+                                                                                   : heads.latest};
     else if (text[0] == '0')
         (void)node_rpc_read_u64(c, at, v, &out->number);
     else
@@ -290,10 +292,11 @@ bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, cons
 uint64_t node_rpc_block_now(const struct node_rpc_block_ref *ref,
                             const struct node_rpc_heads *heads)
 {
-    if (node_rpc_block_is_fixed(ref))
+    if (node_rpc_block_is_fixed(ref) && !ref->earliest) /* which pruning moves */
         return ref->number;
     const uint64_t number = ref->safe        ? heads->safe
                             : ref->finalized ? heads->finalized
+                            : ref->earliest  ? heads->earliest
                                              : heads->latest;
     return number < heads->latest ? number : heads->latest;
 }

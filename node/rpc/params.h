@@ -62,7 +62,7 @@ bool node_rpc_param_bool(struct node_rpc_call *c, size_t i);
 
 struct node_rpc_block_ref {
     bool pending, by_hash, latest; /* latest: by that tag, or left out */
-    bool safe, finalized;
+    bool safe, finalized, earliest;
     uint64_t number; /* of tags, too */
     struct td_hash hash;
 };

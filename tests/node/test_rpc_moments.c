@@ -185,6 +185,41 @@ Test(rpc_moments, a_filter_loses_no_logs_at_the_limit_of_an_answer)
     cr_expect_eq(changes(filter), 0);
 }
 
+Test(rpc_moments, a_query_of_one_block_may_exceed_the_count_of_logs)
+{
+    logging_block(20001);
+    logging_block(1);
+    cr_expect_eq(length_of(logs("0x1", "0x1")), 20001);
+    expect_part(logs("0x1", "0x2"), "ask for fewer blocks");
+}
+
+Test(rpc_moments, a_filter_that_pruning_overtook_fails_once)
+{
+    char filters[2][ID_BYTES];
+    keep_id(filters[0], rpc_call(&w, 0, "eth_newFilter", "{}"));
+    keep_id(filters[1], rpc_call(&w, 0, "eth_newBlockFilter", "%s", ""));
+    for (uint64_t head = 4; head <= 8; head += 4) {
+        for (uint32_t i = 0; i < 4; i++)
+            logging_block(1);
+        w.heads.earliest = head - 2u;
+        for (uint32_t i = 0; i < 2; i++)
+            expect_part(rpc_call(&w, 0, "eth_getFilterChanges", "%s", filters[i]), "is pruned");
+        w.heads.earliest++;
+        for (uint32_t i = 0; i < 2; i++)
+            cr_expect_eq(changes(filters[i]), 2);
+    }
+}
+
+Test(rpc_moments, a_filters_earliest_moves_with_pruning)
+{
+    char filter[ID_BYTES];
+    keep_id(filter, rpc_call(&w, 0, "eth_newFilter", "{\"fromBlock\":\"earliest\"}"));
+    logging_block(1);
+    logging_block(2);
+    w.heads.earliest = 2;
+    cr_expect_eq(length_of(rpc_call(&w, 0, "eth_getFilterLogs", "%s", filter)), 2);
+}
+
 /* Together far more than the 16 MiB of an answer. */
 Test(rpc_moments, every_subscriber_gets_every_log_of_a_large_block)
 {
