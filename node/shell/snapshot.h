@@ -83,6 +83,10 @@ struct shell_fetch {
     struct shell_asked asked[SHELL_PARTS_ASKED];
     /* Serials of connections: that do not hold this snapshot, and that are asked for no other. */
     uint64_t lacks[BFT_PEERS_MAX], excluded[BFT_PEERS_MAX];
+    /* The snapshot of which a connection sent a bad part: only newer ones are taken from it. */
+    struct {
+        uint64_t serial, height;
+    } damaged[BFT_PEERS_MAX];
     atomic_uint loaded, to_load;
     /* [work] */
     struct node_snapshot_check *check;

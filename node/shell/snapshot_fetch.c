@@ -516,6 +516,8 @@ static void head_came(struct shell_snapshots *n, uint32_t peer, const struct nod
         /* One that saves fewer blocks is not worth its load. */
         if (m->bytes.len == 0 || m->height < n->s->executed + n->blocks)
             break;
+        if (f->damaged[peer].serial == h->serial && m->height <= f->damaged[peer].height)
+            break;
         h->height = m->height;
         h->frame = frame;
         h->len = len;
@@ -613,6 +615,21 @@ static void blame(struct shell_snapshots *n, uint32_t peer, uint64_t serial, con
     p2p_penalize(n->s->net, peer, 50, why);
 }
 
+/* An honest peer's file may have rotted, and it may be the only peer.  A liar gains one more try
+ * for each newer head that a quorum has signed. */
+static void blame_part(struct shell_snapshots *n, const struct fetch_job *q)
+{
+    struct shell_fetch *f = &n->fetch;
+    TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "a peer sent a bad part",
+           TD_LOG_U64("peer", q->peer), TD_LOG_U64("h", f->height), TD_LOG_STR("why", q->why));
+    blame(n, q->peer, q->serial, q->why);
+    if (!f->certified || f->excluded[q->peer] != q->serial)
+        return;
+    f->excluded[q->peer] = 0;
+    f->damaged[q->peer].serial = q->serial;
+    f->damaged[q->peer].height = f->height;
+}
+
 /* More parts are known once all leaves are in. */
 static bool part_taken(struct shell_snapshots *n, const struct fetch_job *q)
 {
@@ -640,7 +657,7 @@ static void part_done(struct shell_snapshots *n, const struct fetch_job *q)
         return; /* given up meanwhile */
     if (q->verdict == NODE_SNAPSHOT_BAD) {
         f->have[q->part] = PART_WANTED;
-        blame(n, q->peer, q->serial, q->why);
+        blame_part(n, q);
     } else if (q->verdict == NODE_SNAPSHOT_FALSE) {
         blame(n, f->source, f->source_serial, q->why);
         give_up(n, q->why);

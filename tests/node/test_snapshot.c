@@ -180,8 +180,8 @@ static bool fetched(uint32_t i)
     return true;
 }
 
-/* Two bytes of every part but the head. */
-static void spoil(uint32_t i, uint64_t h)
+/* Two bytes of each part from 1 to `last`. */
+static void spoil(uint32_t i, uint64_t h, uint32_t last)
 {
     char path[PATH_MAX];
     uint8_t entry[8];
@@ -192,7 +192,7 @@ static void spoil(uint32_t i, uint64_t h)
         uint32_t part = (uint32_t)entry[2] << 8 | entry[3];
         uint32_t len = (uint32_t)entry[4] << 24 | (uint32_t)entry[5] << 16 |
                        (uint32_t)entry[6] << 8 | entry[7];
-        if (part > 0) {
+        if (part > 0 && part <= last) {
             fseek(f, (long)at + 40, SEEK_SET);
             fputc(0x5a, f);
             fputc(0xa5, f);
@@ -263,8 +263,8 @@ Test(snapshot, peers_that_lie_are_left_and_the_state_still_comes, .fini = tear_d
         shell_bed_start(&bed, i);
     cr_assert_eq(shell_bed_write(&bed, 0, 2, 0, SHELL_BED_SLOTS_MAX), NODE_MEMPOOL_OK);
     uint64_t height = until_served(3);
-    spoil(0, height);
-    spoil(1, height);
+    spoil(0, height, UINT32_MAX);
+    spoil(1, height, UINT32_MAX);
     shell_bed_start(&bed, 3);
     struct node_shell *s = bed.node[3].shell;
     SHELL_BED_UNTIL(&bed, 60, node_shell_exit_code(s) == NODE_SHELL_AGAIN);
@@ -528,6 +528,37 @@ Test(snapshot, a_fetch_goes_on_after_a_restart, .fini = tear_down)
     cr_expect_gt(kept, 100000);
     cr_assert(fetched(3));
     cr_expect_eq(bed.errors, 0);
+}
+
+Test(snapshot, a_peer_with_a_damaged_file_is_asked_for_its_next_one, .fini = tear_down)
+{
+    struct node_shell_status status;
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 1, .interval_ms = 20, .batch_blocks = 16});
+    bed.snapshot_blocks = 48;
+    bed.node[0].prune = 1;
+    shell_bed_start(&bed, 0);
+    struct shell_snapshots *source = bed.node[0].shell->snapshots;
+    SHELL_BED_UNTIL(&bed, 60, (node_shell_status(bed.node[0].shell, &status), status.oldest > 32));
+    source->blocks = UINT64_MAX;
+    const uint64_t later = shell_bed_head(&bed, 0) + 32u;
+    SHELL_BED_UNTIL(&bed, 60,
+                    shell_bed_head(&bed, 0) > later && source->reading == SHELL_READING_FREE);
+    const uint64_t damaged = served(1);
+    spoil(0, damaged, 1); /* two bad parts would get the peer banned */
+    shell_bed_start(&bed, 3);
+    struct shell_fetch *f = &bed.node[3].shell->snapshots->fetch;
+    SHELL_BED_UNTIL(&bed, 60, f->again_ns != 0 && f->height == damaged);
+    const int64_t moved_ns = f->moved_ns;
+    f->again_ns = 0;
+    SHELL_BED_UNTIL(&bed, 60, f->again_ns != 0);
+    cr_expect_eq(f->moved_ns, moved_ns, "the damaged one is not tried again");
+    source->blocks = bed.snapshot_blocks;
+    SHELL_BED_UNTIL(&bed, 60, served(1) > damaged);
+    source->blocks = UINT64_MAX;
+    f->again_ns = 0;
+    SHELL_BED_UNTIL(&bed, 40, fetched(3));
+    cr_expect_gt(shell_bed_head(&bed, 3), damaged);
 }
 
 /* The only peer replaces the snapshot that is half fetched, and has pruned the first blocks. */
