@@ -51,7 +51,7 @@ static void choose_range(struct shell_prune *p)
                                          .end = head > s->o.prune ? head - s->o.prune + 1u : 1u,
                                          .base = head > BASE_BLOCKS ? head - BASE_BLOCKS : 0};
     p->limit_why = NULL;
-    if (s->snapshots != NULL)
+    if (s->snapshots != NULL && !shell_snapshots_release(s->snapshots, p->range.end))
         p->range.base = atomic_load(&s->snapshots->older_height);
     lower(p, p->range.base <= epochs.base ? 1u : node_snapshot_low(p->range.base, epochs),
           "snapshots and the current epoch need it");

@@ -27,6 +27,7 @@ struct file_job {
     struct node_job job; /* first */
     struct shell_snapshots *n;
     uint64_t open; /* height to be served from now on; 0: answer */
+    bool removes;  /* instead, serve none; `open` is the newest so far */
     uint32_t peer;
     uint64_t serial;
     struct node_snapshot_frame ask;
@@ -47,6 +48,22 @@ static bool is_foreign(const struct shell_snapshots *n, const struct node_snapsh
     return foreign;
 }
 
+/* The older file goes, and `f`, which may be NULL, becomes the newer one. */
+static void shift_files(struct shell_snapshots *n, struct node_snapshot_file *f, uint64_t height)
+{
+    char path[PATH_MAX];
+    if (n->file[1] != NULL) {
+        shell_snapshot_path(n->s, path, "", n->file_height[1]);
+        (void)unlink(path);
+        node_snapshot_file_close(n->file[1]);
+    }
+    n->file[1] = n->file[0];
+    n->file_height[1] = n->file_height[0];
+    n->file[0] = f;
+    n->file_height[0] = height;
+    atomic_store(&n->older_height, n->file_height[1]);
+}
+
 static void open_file(struct shell_snapshots *n, uint64_t height)
 {
     char path[PATH_MAX];
@@ -59,16 +76,7 @@ static void open_file(struct shell_snapshots *n, uint64_t height)
         (void)unlink(path);
         return;
     }
-    if (n->file[1] != NULL) {
-        shell_snapshot_path(n->s, path, "", n->file_height[1]);
-        (void)unlink(path);
-        node_snapshot_file_close(n->file[1]);
-    }
-    n->file[1] = n->file[0];
-    n->file_height[1] = n->file_height[0];
-    n->file[0] = f;
-    n->file_height[0] = height;
-    atomic_store(&n->older_height, n->file_height[1]);
+    shift_files(n, f, height);
 }
 
 /* Always an answer: whoever gets an empty one asks another peer at once. */
@@ -96,10 +104,14 @@ static void files_run(void *ctx, struct node_job *jobs)
     struct shell_snapshots *n = ctx;
     for (struct node_job *j = jobs; j != NULL; j = j->next) {
         struct file_job *q = (struct file_job *)j;
-        if (q->open > 0)
+        if (q->removes) {
+            shift_files(n, NULL, 0);
+            shift_files(n, NULL, 0);
+        } else if (q->open > 0) {
             open_file(n, q->open);
-        else
+        } else {
             q->answer = answer(n, &q->ask);
+        }
     }
 }
 
@@ -114,6 +126,8 @@ static void file_done(struct node_job *job)
 {
     struct file_job *q = (struct file_job *)job;
     struct shell_peer *p = &q->n->s->peers[q->peer];
+    if (q->removes && q->n->published == q->open)
+        q->n->published = 0;
     if (q->open == 0 && p->up && p->serial == q->serial) {
         p->serving--;
         shell_send_blob(q->n->s, q->peer, q->answer);
@@ -138,7 +152,25 @@ void shell_snapshot_publish(struct shell_snapshots *n, uint64_t height)
     if (q == NULL)
         return; /* found at the next start */
     q->open = height;
+    if (height > n->published)
+        n->published = height;
     node_thread_put(n->files, &q->job);
+}
+
+bool shell_snapshots_release(struct shell_snapshots *n, uint64_t end)
+{
+    /* Any peer's claim makes a node sync, so the distance must be confirmed as well. */
+    const uint64_t head = node_shell_head(n->s);
+    const bool far = (shell_catchup_now(n->s).known - head) / 2u >= n->blocks;
+    if (!far || atomic_load(&n->reading) != SHELL_READING_OFF)
+        return false;
+    struct file_job *q = n->published > 0 && n->published < end ? file_new(n) : NULL;
+    if (q != NULL) {
+        q->removes = true;
+        q->open = n->published;
+        node_thread_put(n->files, &q->job);
+    }
+    return n->published == 0;
 }
 
 static void asked(struct shell_snapshots *n, uint32_t peer, const struct node_snapshot_frame *f)

@@ -113,6 +113,7 @@ struct shell_snapshots {
     struct node_snapshot_making *making; /* [work] while `busy` */
     bool busy;
     struct shell_sets_walk sets;
+    uint64_t published; /* the highest that [files] was given; 0: it serves none */
     /* [files]: newest first */
     struct node_snapshot_file *file[2];
     uint64_t file_height[2];
@@ -138,6 +139,10 @@ void shell_snapshot_block(struct node_shell *s, uint64_t height);
 bool shell_snapshot_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len);
 /* Serve this file from now on; the oldest goes. */
 void shell_snapshot_publish(struct shell_snapshots *n, uint64_t height);
+/* Whether pruning up to block `end` may disregard snapshots.  A node that is far behind makes none,
+ * so its old ones would hold all blocks until it has caught up: this removes them once `end` has
+ * passed them, and is true when they are gone. */
+bool shell_snapshots_release(struct shell_snapshots *n, uint64_t end);
 
 /* ---- snapshot_fetch.c */
 void shell_fetch_timer(struct shell_snapshots *n);

@@ -6,6 +6,8 @@
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "base/host/file.h"
 #include "chain/batch/archive.h"
@@ -134,6 +136,35 @@ Test(prune, a_peer_behind_the_window_is_told_and_comes_back_by_snapshot, .fini =
     const uint64_t head = shell_bed_head(&bed, 0);
     SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 1) > head);
     cr_expect_not(status(1).history_gone);
+    cr_expect_eq(bed.errors, 0);
+}
+
+/* Pruning looks twice a second, and a fast machine syncs these blocks sooner. */
+static bool prunes_beyond(uint64_t height, uint64_t top)
+{
+    (void)nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+    cr_assert_lt(shell_bed_head(&bed, 1), top, "it has caught up first");
+    return status(1).oldest > height;
+}
+
+Test(prune, a_node_prunes_while_it_catches_up, .fini = tear_down)
+{
+    char path[PATH_MAX];
+    begin(false, 48);
+    bed.node[0].prune = 0;
+    bed.node[1].prune = WINDOW;
+    shell_bed_start(&bed, 0);
+    bed.node[0].shell->snapshots->blocks = UINT64_MAX;
+    shell_bed_start(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 120, bed.node[1].shell->snapshots->older_height > 0);
+    shell_snapshot_path(bed.node[1].shell, path, "", bed.node[1].shell->snapshots->older_height);
+    shell_bed_stop(&bed, 1);
+    const uint64_t left = shell_bed_head(&bed, 0), top = left + 4u * WINDOW;
+    SHELL_BED_UNTIL(&bed, 240, shell_bed_head(&bed, 0) >= top);
+    shell_bed_start(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 120, prunes_beyond(left, top));
+    cr_expect_neq(access(path, F_OK), 0, "no snapshot is served without the blocks after it");
+    cr_expect_geq(shell_bed_head(&bed, 1) - status(1).oldest + 1u, WINDOW);
     cr_expect_eq(bed.errors, 0);
 }
 
