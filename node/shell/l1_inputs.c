@@ -69,6 +69,8 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
     struct exec_inbox_op op;
     size_t at = 0;
     uint32_t count = 0;
+    uint32_t waiting = 0; /* of them, L1's unconsumed ones in ascending order */
+    uint64_t next = 0;
     for (; next_entry(payload, &at, &is); count++) {
         if (exec_inbox_decode(&op, is) != TD_OK || op.index < s->l1_consumed ||
             op.index >= h->origin.deposit_count)
@@ -77,11 +79,14 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
             return NODE_L1_LATER;
         if (is.len != want.len || memcmp(is.ptr, want.ptr, is.len) != 0)
             return NODE_L1_NO;
+        waiting += op.index >= next;
+        next = op.index + 1u;
     }
-    return count == h->tx_count || (admits(s, h->origin.deposit_count, h->ts_ms / 1000u) &&
-                                    shell_backlog_admits(s, h->height))
-               ? NODE_L1_YES
-               : NODE_L1_LATER;
+    if (count < h->tx_count && !admits(s, h->origin.deposit_count, h->ts_ms / 1000u))
+        return NODE_L1_LATER;
+    /* [P-7.7] An entry without effect is still hashed in the proof, and L1 has not metered it. */
+    const bool metered = waiting == h->tx_count && waiting <= EXEC_INBOX_PER_BLOCK_MAX;
+    return metered || shell_backlog_admits(s, h->height) ? NODE_L1_YES : NODE_L1_LATER;
 }
 
 uint64_t shell_l1_after(struct td_bytes payload, uint64_t next)

@@ -363,6 +363,38 @@ Test(shell_l1, requests_are_taken_over_the_bound_on_unproven_work, .fini = tear_
     cr_expect_neq(node_shell_backlog(bed.node[0].shell).state, NODE_BACKLOG_OPEN);
 }
 
+/* The verdict on a payload of these entries, when entry 0 is consumed and L1 has up to entry 3. */
+static enum node_l1_answer verdict_on(const uint64_t *indexes, uint32_t count, size_t bytes_each)
+{
+    uint8_t bytes[3][EXEC_INBOX_HEADER_BYTES], payload[3 * (EXEC_INBOX_HEADER_BYTES + 4u) + 4u];
+    struct td_bytes list[3];
+    struct node_shell *s = bed.node[0].shell;
+    const struct bft_header h = {
+        .height = s->executed + 1u, .tx_count = count, .origin.deposit_count = 4};
+    for (uint32_t i = 0; i < count; i++) {
+        write_entry(bytes[i], indexes[i], 100 + indexes[i]);
+        list[i] = td_bytes_of(bytes[i], bytes_each);
+    }
+    node_payload_encode(payload, list, count);
+    return shell_l1_payload(s, &h, td_bytes_of(payload, node_payload_bytes(list, count)));
+}
+
+/* The executor skips these, but hashing them is work for the provers that nobody has paid for. */
+Test(shell_l1, what_only_looks_like_requests_waits_over_the_bound, .fini = tear_down)
+{
+    begin(1, 1);
+    bed.genesis->proving_capacity = 1;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 60, views[0].consumed == 1);
+    views[0].head = START + 2 * entries;
+    cr_expect_eq(verdict_on((uint64_t[]){1, 2, 3}, 3, entry_bytes), NODE_L1_YES);
+    cr_expect_eq(verdict_on((uint64_t[]){1}, 1, 9), NODE_L1_LATER, "malformed");
+    cr_expect_eq(verdict_on((uint64_t[]){0, 1}, 2, entry_bytes), NODE_L1_LATER, "consumed");
+    cr_expect_eq(verdict_on((uint64_t[]){3, 4}, 2, entry_bytes), NODE_L1_LATER,
+                 "beyond the origin");
+    cr_expect_eq(verdict_on((uint64_t[]){1, 1}, 2, entry_bytes), NODE_L1_LATER, "repeated");
+}
+
 static void run_burst(uint32_t count, size_t bytes)
 {
     entries = count;

@@ -90,7 +90,7 @@ class Prover(unittest.TestCase):
     def test_the_capacity_is_twice_the_rate_of_the_dearest_loop(self):
         blocks, witness = self.path / "empty.json", self.path / "empty.witness"
         blocks.write_text('{"chain": {"version": "0x2"}, "pre": {}, "blocks": [{"transactions": []}]}')
-        run(BINARY, "exec", "block", blocks, "--witness", witness)
+        run(TANDEM, "exec", "block", blocks, "--witness", witness)
         table, last = self.prover("bench", witness).stdout.split("native units/s\n")[1].split("\n\n")
         cells, rates = zip(*(map(int, line.split()[-2:]) for line in table.splitlines()))
         self.assertAlmostEqual(int(last.split(": ")[1].split()[0]), 2 * rates[cells.index(max(cells))], delta=2)
