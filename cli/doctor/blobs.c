@@ -102,6 +102,10 @@ void doctor_check_blobs(struct doctor *d, struct l1_rpc *rpc)
     struct l1_head final, latest;
     struct l1_blobs *blobs;
     uint64_t unexpired = 0;
+    if (count == 0 && rpc != NULL && doctor_has_l1(d) && !d->genesis->development)
+        doctor_say(d, CHECK, DOCTOR_WARN,
+                   "l1.beacon names none, so the data of a secret batch could not be kept "
+                   "(docs/operate/rebuild.md)");
     if (count == 0 || node_l1_blobs_new(&blobs, &d->cli.config) != TD_OK)
         return; /* a rule of the options says why not */
     const bool answers = rpc != NULL && l1_rpc_head(rpc, L1_FINALIZED, &final) == TD_OK &&

@@ -151,7 +151,7 @@ struct node_shell_l1 {
     /* Who asks has it read once a minute, or if `urgent` every few seconds.  May be NULL.
      * [P-10.10] */
     void (*latest)(void *ctx, bool urgent, struct node_l1_latest *out);
-    /* As last read at or below block `most`, from the first question on.  False, and *out stays:
-     * there is no such reading.  May be NULL. */
+    /* As last read at or below block `most`, or else the oldest reading that is kept.  Read from
+     * the first question on.  False, and *out stays: there is none.  May be NULL. */
     bool (*proofs)(void *ctx, uint64_t most, struct node_l1_proofs *out);
 };

@@ -441,9 +441,8 @@ static bool ask_archive(const struct node_l1_fetch *f, struct wanted_chunk *c)
     return c->found;
 }
 
-/* Fills out[length of that chunk]. */
-static enum td_error fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
-                                 const struct node_l1_fetched *batch, uint32_t index)
+enum td_error node_l1_fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
+                                  const struct node_l1_fetched *batch, uint32_t index)
 {
     const struct l1_chunk_record *record = &batch->records[index];
     struct wanted_chunk c = {.record = record, .out = out};
@@ -490,7 +489,7 @@ static enum td_error fetch_chunks(struct node_l1_fetch *f, uint8_t **out, size_t
     if (at == NULL)
         return out_of_memory(f);
     for (; i < batch->record_count && err == TD_OK; at += batch->records[i++].length)
-        err = fetch_chunk(f, at, batch, i);
+        err = node_l1_fetch_chunk(f, at, batch, i);
     return err;
 }
 

@@ -85,6 +85,10 @@ TD_MUST_CHECK enum td_error node_l1_fetch_data(struct node_l1_fetch *f, struct n
 /* Both; for version 1 also from earlier commits of the same batch. */
 TD_MUST_CHECK enum td_error node_l1_fetch_batch(struct node_l1_fetch *f, uint64_t number,
                                                 struct node_l1_fetched *out);
+/* Fills out[batch->records[index].length] with one chunk. */
+TD_MUST_CHECK enum td_error node_l1_fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
+                                                const struct node_l1_fetched *batch,
+                                                uint32_t index);
 /* Adds the cursor after the batch, checked against its post-state: the end of a version 2 batch's
  * data, or what was published for one of version 1. */
 TD_MUST_CHECK enum td_error node_l1_fetch_cursor(struct node_l1_fetch *f,

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/core/assert.h"
+#include "chain/batch/mark.h"
 #include "common/codes.h"
 #include "l1/calls/eras.h"
 #include "l1/data/fetch.h"
@@ -17,6 +18,8 @@
 #define PERIOD_S 600
 #define PATIENCE_S 21600u
 #define DEVELOPMENT_S 120
+/* Of an older commit, only archives have the blobs, and they keep them. */
+#define BLOB_BLOCKS 131072u
 
 struct node_l1_keeper {
     struct node_l1_fetch_config l1; /* its rpc is owned */
@@ -28,6 +31,8 @@ struct node_l1_keeper {
     bool begun;
     uint64_t first;      /* earlier batches are finalized, and need nothing */
     struct td_hash kept; /* nor do this batch and its ancestors; zero: none */
+    char path[4096];     /* where `first` is stored */
+    uint8_t chunk[L1_CHUNK_BYTES];
 
     pthread_mutex_t mutex; /* of what follows */
     pthread_cond_t wake;
@@ -57,29 +62,29 @@ static void warn(const struct node_l1_keeper *k, uint64_t number, const char *wh
                                               .field_count = 2});
 }
 
-/* NULL, or why it failed. */
-static const char *store(struct node_l1_keeper *k, struct node_l1_fetched *batch)
+/* As many chunks as can be had.  NULL, or why one could not. */
+static const char *store(struct node_l1_keeper *k, const struct node_l1_fetched *batch)
 {
-    if (node_l1_fetch_data(k->fetch, batch, 0) != TD_OK)
-        return node_l1_fetch_why(k->fetch);
-    size_t at = 0;
+    const char *why = NULL;
     uint32_t added = 0;
-    for (uint32_t i = 0; i < batch->record_count; at += batch->records[i++].length) {
+    for (uint32_t i = 0; i < batch->record_count; i++) {
         const struct l1_chunk_record *r = &batch->records[i];
         uint8_t *bytes;
         size_t len;
-        TD_ASSERT(at + r->length <= batch->data_len);
-        const bool had = node_archive_chunk(k->l1.archive, &r->hash, &bytes, &len) == TD_OK;
-        free(bytes);
-        if (!had && node_archive_put_chunk(k->l1.archive,
-                                           td_bytes_of(batch->data + at, r->length)) != TD_OK)
-            return "data/l1/chunks cannot be written";
-        added += !had;
+        TD_ASSERT(r->length <= sizeof k->chunk);
+        if (node_archive_chunk(k->l1.archive, &r->hash, &bytes, &len) == TD_OK)
+            free(bytes);
+        else if (node_l1_fetch_chunk(k->fetch, k->chunk, batch, i) != TD_OK)
+            why = node_l1_fetch_why(k->fetch);
+        else if (node_archive_put_chunk(k->l1.archive, td_bytes_of(k->chunk, r->length)) != TD_OK)
+            why = "data/l1/chunks cannot be written";
+        else
+            added++;
     }
     if (added > 0)
         TD_LOG(k->log, TD_LOG_INFO, "l1", "kept the data of a batch that was not executed here",
                TD_LOG_U64("batch", batch->batch.closed.number), TD_LOG_U64("chunks", added));
-    return NULL;
+    return why;
 }
 
 /* From the newest batch, which has `hash`, down to one that needs nothing: a hash covers all
@@ -99,10 +104,12 @@ static uint64_t keep_unknown(struct node_l1_keeper *k, uint64_t count, struct td
             break;
         const bool read = node_l1_fetch_commit(k->fetch, count - 1u, &theirs) == TD_OK;
         const bool early = !has_own && theirs.batch.closed.last_time + patience_s > k->l1.head.time;
+        if (read && theirs.l1_block + BLOB_BLOCKS < k->l1.head.number) {
+            node_l1_fetched_free(&theirs);
+            break;
+        }
         /* Escapes, a committee's batches and version 1 have no records, and no blobs. */
-        const char *why = !read                               ? node_l1_fetch_why(k->fetch)
-                          : early || theirs.record_count == 0 ? NULL
-                                                              : store(k, &theirs);
+        const char *why = !read ? node_l1_fetch_why(k->fetch) : early ? NULL : store(k, &theirs);
         hash = theirs.batch.closed.parent;
         node_l1_fetched_free(&theirs);
         if (!set_fetch(k, k->fetch))
@@ -121,6 +128,14 @@ static uint64_t keep_unknown(struct node_l1_keeper *k, uint64_t count, struct td
     return done;
 }
 
+/* An older mark only costs requests. */
+static void advance(struct node_l1_keeper *k, uint64_t first)
+{
+    k->begun = true;
+    k->first = first;
+    (void)node_mark_write(k->path, &k->l1.contract, &k->first, 1);
+}
+
 /* The watcher and the daemon report an L1 that does not answer. */
 static void look(struct node_l1_keeper *k)
 {
@@ -132,8 +147,7 @@ static void look(struct node_l1_keeper *k)
         node_l1_read_status(&at, &k->l1.contract, &status) != TD_OK)
         return;
     if (!k->begun)
-        k->first = status.finalized;
-    k->begun = true;
+        advance(k, status.finalized);
     k->l1.head = at.head;
     if (status.committed <= k->first ||
         node_l1_read_batch_hash(&at, &k->l1.contract, status.committed - 1u, &hash) != TD_OK ||
@@ -145,7 +159,8 @@ static void look(struct node_l1_keeper *k)
     }
     const uint64_t done = set_fetch(k, fetch) ? keep_unknown(k, status.committed, hash) : 0;
     const uint64_t first = done < status.finalized ? done : status.finalized;
-    k->first = first > k->first ? first : k->first;
+    if (first > k->first)
+        advance(k, first);
     (void)set_fetch(k, NULL);
     node_l1_fetch_free(fetch);
 }
@@ -194,6 +209,8 @@ enum td_error node_l1_keeper_new(struct node_l1_keeper **out, const struct node_
         .l1 = {.contract = genesis->contract, .options = options, .archive = archive},
         .log = log,
         .development = genesis->development};
+    (void)snprintf(k->path, sizeof k->path, "%.4000s/kept", archive);
+    k->begun = node_mark_read(k->path, &genesis->contract, &k->first, 1);
     pthread_mutex_init(&k->mutex, NULL);
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);

@@ -2,8 +2,9 @@
  *
  * A quorum could commit a secret batch, and prove it only when its blobs have expired.  Nobody
  * could then rebuild the state, or escape.  So a thread compares L1's batches with the archive's,
- * every ten minutes, and stores the chunks of those that differ or stay unknown.  It starts at the
- * first batch that is not finalized, and removes nothing.  What fails is logged and tried again. */
+ * every ten minutes, and stores the chunks of those that differ or stay unknown.  Its first run in
+ * a home starts at the first batch that is not finalized.  It removes nothing.  What fails is
+ * logged and tried again. */
 #pragma once
 
 #include "base/host/log.h"

@@ -1,8 +1,8 @@
 /* The node's side of the bound on unproven work (consensus/backlog.h).  [P-7.7]
  *
  * Executed blocks are counted as they come, and earlier batches are read back from the database as
- * far as they are unproven.  Until L1 has been read, no batch counts as proven.  All on the loop;
- * without an L1 nothing is counted, and everything is admitted. */
+ * far as they are unproven.  Until L1 has ever been read, no batch counts as proven.  All on the
+ * loop; without an L1 nothing is counted, and everything is admitted. */
 #pragma once
 
 #include "node/shell/shell_internal.h"

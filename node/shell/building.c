@@ -227,8 +227,11 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, const stru
     plan.native_room = version == 1 ? native_room(params) : exec_native_threshold(&cursor);
     take_inbox(s, a, origin, &plan, f);
     const uint64_t budget = rest_of(shell_pacer_budget(s), f->gas);
+    /* A quorum has read the origin too, whatever it has reported since a restart. */
+    const uint64_t seen =
+        origin->number > fx->u.make.origin_max ? origin->number : fx->u.make.origin_max;
     if (budget == 0 || !shell_l1_admits(s, origin->deposit_count) ||
-        !shell_backlog_admits_own(s, fx->u.make.height, fx->u.make.origin_max))
+        !shell_backlog_admits_own(s, fx->u.make.height, seen))
         return;
     struct node_mempool_want want = {.base_fee = cursor.base_fee,
                                      .booking = version == 1 ? NULL : &plan.rates.booking,

@@ -462,6 +462,7 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (config->folder != NULL)
         snprintf(w->path, sizeof w->path, "%.4000s/" NODE_L1_POSITION_FILE, config->folder);
     watch_inbox_init(w);
+    watch_proofs_init(w);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);
     if (config->stepped || pthread_create(&w->thread, NULL, run, w) == 0)

@@ -1,7 +1,21 @@
+#include <stdio.h>
+
+#include "chain/batch/mark.h"
 #include "l1/calls/calls.h"
 #include "node/watch/watch_internal.h"
 
 #define AGAIN_MS 2000u
+
+void watch_proofs_init(struct node_l1_watch *w)
+{
+    struct watch_proofs *p = &w->proofs;
+    uint64_t mark[3];
+    if (w->config.folder == NULL)
+        return;
+    (void)snprintf(p->path, sizeof p->path, "%.4000s/proven", w->config.folder);
+    if (node_mark_read(p->path, &w->config.contract, mark, 3))
+        p->changes[p->count++] = (struct watch_proof_change){mark[0], {mark[1], mark[2]}};
+}
 
 void watch_proofs_step(struct node_l1_watch *w)
 {
@@ -31,20 +45,23 @@ void watch_proofs_step(struct node_l1_watch *w)
     pthread_mutex_lock(&w->mutex);
     p->changes[p->count++ % WATCH_PROOF_CHANGES] = (struct watch_proof_change){at.head.number, now};
     pthread_mutex_unlock(&w->mutex);
+    const uint64_t mark[3] = {at.head.number, now.proven, now.capacity};
+    if (p->path[0] != '\0') /* the inbox's position reports a folder that cannot be written */
+        (void)node_mark_write(p->path, &w->config.contract, mark, 3);
 }
 
 bool watch_proofs_at(void *ctx, uint64_t most, struct node_l1_proofs *out)
 {
     struct node_l1_watch *w = ctx;
     struct watch_proofs *p = &w->proofs;
-    bool known = false;
     pthread_mutex_lock(&w->mutex);
     p->wanted = true;
-    for (uint64_t back = 1; !known && back <= p->count && back <= WATCH_PROOF_CHANGES; back++) {
+    const bool known = p->count > 0;
+    for (uint64_t back = 1; back <= p->count && back <= WATCH_PROOF_CHANGES; back++) {
         const struct watch_proof_change *c = &p->changes[(p->count - back) % WATCH_PROOF_CHANGES];
-        known = c->block <= most;
-        if (known)
-            *out = c->proofs;
+        *out = c->proofs;
+        if (c->block <= most)
+            break;
     }
     pthread_mutex_unlock(&w->mutex);
     return known;

@@ -1,4 +1,6 @@
-/* The watcher's reading of how far proofs have come, once for each final block.  [P-7.7] */
+/* The watcher's reading of how far proofs have come, once for each final block.  [P-7.7]
+ *
+ * The last one is stored, so that a restart while L1 cannot be read stops no transactions. */
 #pragma once
 
 #include "l1/calls/l1.h"
@@ -14,6 +16,7 @@ struct watch_proofs {
     /* The thread's alone. */
     uint64_t read_at;  /* the final block of the last reading */
     uint64_t again_ms; /* no request before this */
+    char path[4096];   /* of the last reading; empty: it is not stored */
     /* Under the watch's mutex; the loop writes only `wanted`. */
     bool wanted;
     uint64_t count; /* of all changes so far */
@@ -23,6 +26,7 @@ struct watch_proofs {
     } changes[WATCH_PROOF_CHANGES];
 };
 
+void watch_proofs_init(struct node_l1_watch *w);
 void watch_proofs_step(struct node_l1_watch *w);
 
 /* Member of struct node_shell_l1. */

@@ -249,8 +249,8 @@ static void begin(struct settle *s)
         remember(s);
 }
 
-/* Only a proof that waiting would not make longer, and only where this node would be first for it:
- * nobody is late yet.  What fails is left to `begin`, and must not disturb the current proof. */
+/* Only a proof that waiting would not make longer, and only where this node would be first for it
+ * or a deadline is near.  What fails is left to `begin`, and must not disturb the current proof. */
 static void begin_next(struct settle *s)
 {
     struct settle_proving *p = &s->proving;

@@ -16,7 +16,7 @@ foreach name, row : {
   'relay': [[], [node_fixtures], 'unit', 60],
   'l1': [[], [node_watch, l1_data], 'unit', 30],
   'l1_endpoints': [['../cli/test_l1_probe.c'], [cli_verify, l1_fixtures, node_watch], 'unit', 120],
-  'l1_watch': [[], [node_watch], 'unit', 120],
+  'l1_watch': [['../storage/chain_folder.c'], [node_watch], 'unit', 120],
   'rpc_random': [['rpc_inline.c'], [rpc_fixtures], 'unit', 120],
   'shell_parts': [[], [node_shell], 'unit', 60],
   'shell_sequencer': [[], [node_fixtures], 'shell', 240],

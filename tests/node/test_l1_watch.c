@@ -16,6 +16,7 @@
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
 #include "node/watch/watch.h"
+#include "tests/storage/chain_folder.h"
 
 #define HEAD 2u /* has one more request; the others are in the block before */
 
@@ -28,6 +29,8 @@ static atomic_uint council = 1, listed_entry = 5;
 /* The registry's sets; set n is the code "set" followed by n in three bytes, if n > 0. */
 static atomic_uint set_count = 1, sets_read;
 static atomic_uint proven_batches;
+static const char *folder;
+static char url[64];
 static int listener;
 static pthread_t server;
 static struct td_log logger;
@@ -173,7 +176,7 @@ static void begin(unsigned count, unsigned bytes)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof at;
-    char url[64], why[160];
+    char why[160];
     requests = count;
     request_bytes = bytes;
     signal(SIGPIPE, SIG_IGN);
@@ -185,7 +188,8 @@ static void begin(unsigned count, unsigned bytes)
     snprintf(url, sizeof url, "http://127.0.0.1:%d", ntohs(at.sin_port));
     const char *const urls[] = {url};
     const struct l1_rpc_config rpc = {.urls = urls, .count = 1, .timeout_ms = 10000};
-    struct node_l1_watch_config config = {.final = L1_FINALIZED, .log = &logger, .keys = own_keys};
+    struct node_l1_watch_config config = {
+        .final = L1_FINALIZED, .log = &logger, .keys = own_keys, .folder = folder};
     td_log_init(&logger, TD_LOG_INFO, TD_LOG_TEXT, NULL, td_clock_system(),
                 (struct td_log_sink){on_line, NULL});
     cr_assert_eq(l1_rpc_new(&config.rpc, &rpc, why), TD_OK);
@@ -318,5 +322,37 @@ Test(l1_watch, proofs_are_known_as_of_each_final_block)
     atomic_store(&later_blocks, 2);
     UNTIL(l1->proofs(l1->ctx, UINT64_MAX, &is) && is.proven == 3);
     cr_expect(l1->proofs(l1->ctx, HEAD + 1u, &is) && is.proven == 5);
-    cr_expect_not(l1->proofs(l1->ctx, HEAD - 1u, &is));
+    cr_expect(l1->proofs(l1->ctx, 0, &is) && is.proven == 5, "for a quorum that lags");
+}
+
+/* Of a watcher that starts in the folder and never reaches L1; 0: it knows nothing. */
+static uint64_t proven_after_restart(struct td_addr contract)
+{
+    struct node_l1_watch_config config = {.stepped = true, .folder = folder, .contract = contract};
+    struct node_l1_proofs is = {0};
+    const char *const urls[] = {url};
+    char why[160];
+    node_l1_watch_free(watch);
+    cr_assert_eq(l1_rpc_new(&config.rpc,
+                            &(struct l1_rpc_config){.urls = urls, .count = 1, .timeout_ms = 1000},
+                            why),
+                 TD_OK);
+    cr_assert_eq(node_l1_watch_new(&watch, &config), TD_OK);
+    l1 = node_l1_watch_shell(watch);
+    return l1->proofs(l1->ctx, 0, &is) ? is.proven : 0;
+}
+
+Test(l1_watch, the_last_reading_of_proofs_outlives_a_restart)
+{
+    struct node_l1_proofs is;
+    chain_folder_make();
+    folder = chain_folder;
+    atomic_store(&proven_batches, 5);
+    begin(0, 32);
+    UNTIL(l1->proofs(l1->ctx, UINT64_MAX, &is));
+    cr_expect_eq(proven_after_restart((struct td_addr){{0}}), 5);
+    cr_expect_eq(proven_after_restart((struct td_addr){{1}}), 0, "of another chain");
+    cr_assert_eq(truncate(chain_folder_file("proven"), 30), 0);
+    cr_expect_eq(proven_after_restart((struct td_addr){{0}}), 0);
+    chain_folder_remove();
 }

@@ -76,6 +76,13 @@ class Osaka(Case):
         self.settle("--l1.data", "blobs")
         self.committed()
         self.stop()
+        mark = self.home / "data/l1/kept"
+        unchecked = mark.read_bytes()
+        self.prove(4)
+        self.settle()
+        self.wait("finality", lambda: self.l1.read(CHAIN, "status()")[2] == self.count)
+        self.stop()
+        mark.write_bytes(unchecked)
         (self.home / f"data/l1/batches/{4:020}").unlink()
         self.mine(121)
         self.endpoint.quirk, chunks = without_anvil_blobs, self.home / "data/l1/chunks"
@@ -84,6 +91,7 @@ class Osaka(Case):
         self.stop()
         follower = ["start", "--node.role=follower", *self.ports.listening(0), "--p2p.peers="]
         for command in (["settle"], follower):
+            mark.write_bytes(unchecked)
             self.assertIn("no source has chunk 0", self.fetch(url=self.endpoint.url).stderr)
             with Beacon(blobs_on(self.l1)) as beacon, Process(
                     TANDEM, *command, "--home", self.home, "--l1.endpoints", self.endpoint.url,
