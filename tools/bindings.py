@@ -21,12 +21,15 @@ SOURCES = "settlement/contracts"
 LIBRARY = "node_modules/@openzeppelin/contracts"
 # The contracts that get bindings, and what C calls them.
 CONTRACTS = {
-    "Bridge": "Bridge", "Chain": "Chain", "ChainFactory": "Factory", "Council": "Council", "FinalVerifier": "Verifier",
+    "Bridge": "Bridge", "Chain": "Chain", "ChainExtension": "Chain",
+    "ChainFactory": "Factory", "Council": "Council", "FinalVerifier": "Verifier",
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
     "ProxyAdmin": "ProxyAdmin", "Registry2": "Registry", "Rewards": "Rewards", "TeeFactor2": "Tee",
     "TestToken": "TestToken", "Timelock": "Timelock", "TransparentUpgradeableProxy": "Proxy",
     "VerifierHub": "VerifierHub",
 }
+# Only the events of these count. Linked libraries emit them, so the contracts' own ABIs lack them.
+EVENTS = {"IChain4": "Chain"}
 PROXY = f"{LIBRARY}/proxy/transparent/TransparentUpgradeableProxy.sol"
 VIEW_WORDS_MAX = 6  # of a view's arguments: struct l1_view
 LINE = re.compile(r"(struct|function|view|event|error) (\w+(?:\.\w+)?)(?:@(\d+))?\((.*?)\)(?: returns \((.*)\))?")
@@ -121,10 +124,11 @@ def revise(abis: dict[str, list[Any]], before: list[Line]) -> list[Line]:
 
     for contract, abi in sorted(abis.items()):
         for item in abi:
-            kind, name = item["type"], f"{CONTRACTS.get(contract)}.{item.get('name', 'constructor')}"
+            bound = CONTRACTS | EVENTS if item["type"] == "event" else CONTRACTS
+            kind, name = item["type"], f"{bound.get(contract)}.{item.get('name', 'constructor')}"
             if kind == "error":
                 add(Line(kind, item["name"], parameters(item["inputs"], named=False)))
-            elif contract in CONTRACTS and kind in ("function", "constructor", "event"):
+            elif contract in bound and kind in ("function", "constructor", "event"):
                 kind = "event" if kind == "event" else "view" if item["stateMutability"] in ("view", "pure") \
                     else "function"
                 add(Line(kind, name, parameters(item["inputs"]), parameters(item.get("outputs", []))))

@@ -8,7 +8,7 @@ ACCEPTS_ALL = bytes.fromhex("6760015f5260205ff35f5260086018f3")
 
 
 def call_of(contract, function, *arguments):
-    selectors = artifact(contract)["methodIdentifiers"]
+    selectors = artifact("IChain4" if contract == "Chain" else contract)["methodIdentifiers"]
     selector = next(s for name, s in selectors.items() if name.split("(")[0] == function)
     return bytes.fromhex(selector) + encode(*arguments)
 

@@ -24,15 +24,28 @@ GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge",
              "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor", "TeeFactor2",
-             "ChainFactory", "L2Code"]
+             "ChainFactory", "L2Code", "ChainExtension"]
+REPLACEABLE = ["Chain", "ChainExtension", "CommitLib", "ProofLib", "EraLib", "Bridge"]
 RELEASE = L1 / "release-0.1"
+RELEASE_0_2 = json.loads((L1 / "release-0.2/contracts.json").read_text())
 CODE_BYTES_MAX = 24576  # EIP-170
+# That one transaction creates. At EIP-8037's 1,530 gas a byte, more would exceed the 50 M that geth estimates.
+CREATED_BYTES_MAX = 31_000
 QUICK = ["quick-fibonacci", "quick-walk", "quick-circuit", "absent-fibonacci", "absent-hops"]
 PROOFS = ["fibonacci", "walk", "circuit"]
 
 
 def code_bytes(source, name):
     return (len(artifact(source, name)["deployedBytecode"]["object"]) - 2) // 2
+
+
+def functions(contract):
+    """By signature: whether it writes or takes ether, and the types that it returns."""
+    def types(items):
+        return "(" + ",".join(item["type"].replace("tuple", types(item.get("components", []))) for item in items) + ")"
+
+    return {item["name"] + types(item["inputs"]): (item["stateMutability"], types(item["outputs"]))
+            for item in artifact(contract)["abi"] if item["type"] == "function"}
 
 
 def layout(contract):
@@ -122,9 +135,13 @@ class Contracts(unittest.TestCase):
         logs += [line.rsplit(": ", 1) for line in chains["test_gas_of_many_chains()"]["decoded_logs"]]
         rows = [("transaction", "gas"), *logs, ("", ""), ("contract", "bytes"), *((c, code_bytes(c, c)) for c in CONTRACTS)]
         self.compare("\n".join([*(f"{what:<17} {figure:>9}".rstrip() for what, figure in rows), ""]), L1 / "gas.txt")
+        now = {what.strip(): int(figure) for what, figure in logs}
+        for what, before in RELEASE_0_2["gas"].items():
+            self.assertLessEqual(now[what], 1.1 * before, what)
 
     def test_layout(self):
         self.compare(layout(CONTRACTS[0]), L1 / "layout.txt")
+        self.assertEqual(layout("ChainExtension"), layout("Chain"))
 
     def test_the_storage_of_release_0_1_stays(self):
         old, new = places((RELEASE / "layout.txt").read_text()), places(layout("Chain"))
@@ -133,10 +150,27 @@ class Contracts(unittest.TestCase):
 
     def test_the_functions_and_other_contracts_of_release_0_1_stay(self):
         release = json.loads((RELEASE / "Chain.json").read_text())
-        self.assertLessEqual(set(release["methods"]), set(artifact("Chain", "Chain")["methodIdentifiers"]))
+        self.assertLessEqual(set(release["methods"]), set(functions("IChain4")))
         for name, digest in release["sha256"].items():
             code = bytes.fromhex(artifact(name, name)["bytecode"]["object"][2:])
             self.assertEqual(hashlib.sha256(code).hexdigest(), digest, name)
+
+    def test_the_functions_and_other_contracts_of_release_0_2_stay(self):
+        for old, new in (("Chain", "IChain4"), ("Bridge", "Bridge")):
+            self.assertLessEqual(set(RELEASE_0_2["methods"][old]), set(functions(new)))
+        for path, digest in RELEASE_0_2["sha256"].items():
+            code = bytes.fromhex(artifact(*path.split("/"))["bytecode"]["object"][2:])
+            self.assertEqual(hashlib.sha256(code).hexdigest(), digest, path)
+
+    def test_chain_and_its_extension_share_the_interface_and_no_selector(self):
+        self.assertEqual(functions("Chain") | functions("ChainExtension"), functions("IChain4"))
+        chain, extension = (set(artifact(name)["methodIdentifiers"].values()) for name in ("Chain", "ChainExtension"))
+        self.assertEqual(chain & extension, set())
+
+    def test_replaceable_contracts_have_room_for_a_repair(self):
+        for name in REPLACEABLE:
+            self.assertLessEqual(code_bytes(name, name), CODE_BYTES_MAX - 2000, name)
+        self.assertLessEqual(sum(code_bytes(name, name) for name in ("Chain", "ChainExtension")), CREATED_BYTES_MAX)
 
     def test_every_contract_fits_l1(self):
         """forge's tests deploy code of any size."""

@@ -26,6 +26,8 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         IChain2 chain;
         bool hasL2Bridge;
         bool introduced;
+        // It takes no funds while `unbacked`. In a byte that release 0.2 left zero, of the slot that `credit` reads.
+        bool awaitsBacking;
         address rewards;
         uint256 genesisEther;
         uint256 unbacked;
@@ -81,7 +83,8 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         address chain = messageHub.chains(chainId);
         if (chain == address(0)) revert UnknownChain();
         if (address(_rollups[chainId].chain) != address(0)) revert AlreadyDeclared();
-        _rollups[chainId] = Rollup(IChain2(chain), false, false, rewards_, genesisEther_, genesisEther_);
+        _rollups[chainId] =
+            Rollup(IChain2(chain), false, false, genesisEther_ != 0, rewards_, genesisEther_, genesisEther_);
         emit Declared(chainId, genesisEther_, rewards_);
     }
 
@@ -90,6 +93,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         Rollup storage rollup = _declared(chainId);
         uint256 amount = msg.value < rollup.unbacked ? msg.value : rollup.unbacked;
         rollup.unbacked -= amount;
+        if (rollup.unbacked == 0) rollup.awaitsBacking = false;
         balance[chainId][ETHER] += amount;
         emit PaidIn(chainId, msg.sender, amount, rollup.unbacked);
         _returnChange(amount);
@@ -98,6 +102,16 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     /// @inheritdoc IBridge
     /// @dev Needs no guard: it calls nobody, and no other function measures the bridge's ether.
     function credit(uint64 chainId) external payable {
+        _credit(chainId);
+        _requireTakesFunds(chainId);
+    }
+
+    /// @notice For the chain's contract: the ether that it held under release 0.1, which is on L2 already.
+    function creditMigrated(uint64 chainId) external payable {
+        _credit(chainId);
+    }
+
+    function _credit(uint64 chainId) private {
         if (msg.sender != address(_declared(chainId).chain)) revert WrongCaller();
         balance[chainId][ETHER] += msg.value;
     }
@@ -143,6 +157,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     {
         IChain2 chain = _withL2Bridge(chainId);
         if (to == address(0)) revert NoRecipient();
+        _requireTakesFunds(chainId);
         amount = _take(token, amount);
         balance[chainId][token] += amount;
         bytes memory call =
@@ -211,6 +226,8 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     /// @inheritdoc IBridge
     function announce(uint64 chainId, uint64 destination) external payable nonReentrant {
         _requireRoute(chainId, destination);
+        _requireTakesFunds(chainId);
+        _requireTakesFunds(destination);
         uint64 index = _call(chainId, 0, DEPOSIT_GAS, abi.encodeCall(L2Bridge.announce, (destination)));
         emit AnnouncementRequested(chainId, destination, index);
     }
@@ -352,7 +369,18 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     function _pay(uint64 chainId, address token, address to, uint256 amount) private {
         _debit(chainId, token, amount);
         if (token == ETHER) _sendEther(to, amount);
-        else if (!IERC20(token).trySafeTransfer(to, amount)) revert PaymentRefused();
+        else _sendToken(chainId, token, to, amount);
+    }
+
+    /// The bridge's balance decides, since some tokens answer false after a transfer, and some round it down. A fee
+    /// on top of the amount is the paying chain's, or it would spend the backing of others.
+    function _sendToken(uint64 chainId, address token, address to, uint256 amount) private {
+        uint256 held = IERC20(token).balanceOf(address(this));
+        if (!LowLevelCall.callNoReturn(token, abi.encodeCall(IERC20.transfer, (to, amount)))) revert PaymentRefused();
+        uint256 holds = IERC20(token).balanceOf(address(this));
+        uint256 fall = held > holds ? held - holds : 0;
+        if (fall == 0 && amount != 0) revert PaymentRefused();
+        if (fall > amount) _debit(chainId, token, fall - amount);
     }
 
     /// The only way out of a chain's balance.
@@ -367,6 +395,11 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     function _requireBacked(uint64 chainId) private view {
         uint256 missing = _declared(chainId).unbacked;
         if (missing != 0) revert Unbacked(missing);
+    }
+
+    function _requireTakesFunds(uint64 chainId) private view {
+        Rollup storage rollup = _rollups[chainId];
+        if (rollup.awaitsBacking) revert Unbacked(rollup.unbacked);
     }
 
     function _sendEther(address to, uint256 amount) private {

@@ -35,7 +35,8 @@ struct Entry {
 /// 1. For each token, the bridge holds at least the sum of the chains' balances. Tokens that change balances by
 ///    themselves, such as rebasing ones, break this and are not supported.
 /// 2. Each message pays once, and only from its own chain's balance.
-/// 3. No ether leaves a chain whose genesis balances have not been paid in.
+/// 3. No ether leaves a chain whose genesis balances have not been paid in. Nor does it take mints, tokens or
+///    announcements, unless release 0.2 declared it.
 /// 4. A payment that the recipient or the token refuses reverts, and can be claimed again.
 /// 5. A relay conserves the sum of the chains' balances.
 interface IBridge {

@@ -106,15 +106,27 @@ struct State {
     // A validium.
     address committeeCode;
     uint64 committee; // its number; 0: the chain is a rollup
+    // Zero on a chain that comes from release 0.2.
+    uint64 provingCapacity; // native units a second; 0: undeclared
+    mapping(uint256 word => uint256) weights; // running weights, 32 bits each: see `_runningWeight`
 }
 
 using ChainState for State global;
+
+/// The storage that Chain and ChainExtension share.
+abstract contract ChainStorage {
+    State internal _state;
+}
 
 /// @title Readings and state changes that Chain and its libraries share
 /// @notice Internal functions only: each user compiles what it calls.
 library ChainState {
     /// The first protocol version with chunk records, escape, eras and entry kinds 2 to 4.
     uint64 internal constant VERSION_2 = 2;
+    /// Gas in a unit of running weight.
+    uint256 private constant WEIGHT_UNIT = 1024;
+    /// Words of `weights` begin at other entries than words of `times`, so that no request pays for two new ones.
+    uint256 private constant WEIGHT_OFFSET = 4;
 
     function requireRunning(State storage s) internal view {
         if (s.frozenAt != 0) revert IChain.Frozen();
@@ -217,20 +229,36 @@ library ChainState {
         address to,
         uint256 value,
         uint64 gasLimit,
-        bytes memory data
+        bytes memory data,
+        uint256 weight
     ) internal returns (uint64 index) {
         index = s.count;
         uint64 l1Block = uint64(block.number);
         bytes32 entry = BatchLib.entry(s.chainId, index, kind, sender, to, value, gasLimit, keccak256(data), l1Block);
         s.accumulators[index + 1] = keccak256(abi.encode(s.accumulators[index], entry));
-        uint256 shift = 32 * (index % 8);
-        s.times[index / 8] = s.times[index / 8] & ((1 << shift) - 1) | uint256(uint32(block.timestamp)) << shift;
+        _push(s.times, index, uint32(block.timestamp));
+        uint256 running = _runningWeight(s, index) + (weight + WEIGHT_UNIT - 1) / WEIGHT_UNIT;
+        _push(s.weights, WEIGHT_OFFSET + index + 1, uint32(running));
         s.count = index + 1;
         emit IChain.Requested(index, sender, kind, to, value, gasLimit, l1Block, data);
     }
 
     function requestTime(State storage s, uint64 index) internal view returns (uint64) {
-        return uint32(s.times[index / 8] >> (32 * (index % 8)));
+        return _item(s.times, index);
+    }
+
+    /// @notice The inbox's counter now.
+    function currentLoad(State storage s) internal view returns (uint256) {
+        uint256 drained = (block.timestamp - s.loadTime) * s.inboxRate;
+        return s.load > drained ? s.load - drained : 0;
+    }
+
+    /// @notice Gas that the entries from `from` to `to` - 1 weigh, each rounded up to a unit. An entry has under 2^16
+    /// units, so this holds for up to 2^16 of them.
+    function weightBetween(State storage s, uint64 from, uint64 to) internal view returns (uint256) {
+        unchecked {
+            return WEIGHT_UNIT * uint32(_runningWeight(s, to) - _runningWeight(s, from));
+        }
     }
 
     /// @notice Reverts unless L1's first `count` entries have this running hash.
@@ -249,5 +277,20 @@ library ChainState {
     function overdue(State storage s, uint64 index, uint32 delay) internal view returns (bool) {
         uint64 time = s.overdueAt(index, delay);
         return time != 0 && block.timestamp >= time;
+    }
+
+    /// Units that the first `count` entries weigh, modulo 2^32. Those that an earlier release took weigh nothing.
+    function _runningWeight(State storage s, uint64 count) private view returns (uint32) {
+        return _item(s.weights, WEIGHT_OFFSET + count);
+    }
+
+    function _item(mapping(uint256 => uint256) storage words, uint256 index) private view returns (uint32) {
+        return uint32(words[index / 8] >> (32 * (index % 8)));
+    }
+
+    /// Write the last item of a list with eight to a word.
+    function _push(mapping(uint256 => uint256) storage words, uint256 index, uint32 item) private {
+        uint256 shift = 32 * (index % 8);
+        words[index / 8] = words[index / 8] & ((1 << shift) - 1) | uint256(item) << shift;
     }
 }

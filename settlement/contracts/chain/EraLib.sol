@@ -2,22 +2,21 @@
 pragma solidity 0.8.37;
 
 import {BatchLib} from "./BatchLib.sol";
+import {Capacity} from "./Capacity.sol";
 import {Certificates} from "./Certificates.sol";
 import {ChainState, Counts, State} from "./ChainState.sol";
-import {ChainViews} from "./ChainViews.sol";
-import {Batch, Genesis, IChain, Rules} from "./IChain.sol";
+import {Batch, Genesis, IChain, Limits, Rules} from "./IChain.sol";
 import {Delays, Era, IChain2, Round, Setup} from "./IChain2.sol";
-import {IChainBridge, IChainPreviousRegistry, IChainRegistry} from "./IPeers.sol";
+import {IChainBridge, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
+import {ValidatorRegistry} from "./ValidatorRegistry.sol";
 
-/// @title Chain's logic for beginnings and ends: the start, the upgrade, escape rounds and new eras
-/// @notice A linked library: it runs in Chain's storage. IChain2 describes the functions.
+/// @title Chain's logic for beginnings and ends: the start, the upgrade, capacity, escape rounds and new eras
+/// @notice A linked library: it runs in Chain's storage. IChain4 describes the functions.
 library EraLib {
-    /// Entries in one escape batch, which bounds the time to prove it.
-    uint64 private constant ROUND_ENTRIES_MAX = 1024;
     bytes32 private constant START_ERA = keccak256("StartEra(uint64 era,bytes32 batchHash)");
 
-    function start(State storage s, Genesis calldata genesis, IRegistry registry, Setup memory setup) external {
+    function start(State storage s, Genesis calldata genesis, IRegistry registry, Setup memory setup) public {
         if (msg.sender != s.starter) revert IChain.Unauthorized();
         Rules calldata rules = genesis.rules;
         if (genesis.chainId == 0 || rules.epochLength == 0) revert IChain.BadGenesis();
@@ -40,6 +39,21 @@ library EraLib {
         emit IChain2.Configured(setup);
     }
 
+    function startWithCapacity(
+        State storage s,
+        Genesis calldata genesis,
+        IRegistry registry,
+        Setup memory setup,
+        uint64 capacity
+    ) external {
+        start(s, genesis, registry, setup);
+        Capacity.declare(s, capacity, genesis.limits);
+    }
+
+    function setCapacity(State storage s, uint64 capacity, Limits calldata limits) external {
+        Capacity.set(s, capacity, limits);
+    }
+
     function migrate(State storage s, IChainBridge bridge, IRegistry registry, uint64 inboxRate) external {
         if (s.chainId == 0 || s.inboxRate != 0) revert IChain.Unauthorized();
         // Release 0.1 ran version 1 only.
@@ -52,7 +66,7 @@ library EraLib {
         (s.overdueFrom, s.firstCredit) = (uint64(block.timestamp), s.ranges);
         IChainRegistry(address(registry)).carryOver();
         // Mints and request fees were kept together, so all of it backs the chain.
-        if (address(this).balance != 0) bridge.credit{value: address(this).balance}(s.chainId);
+        if (address(this).balance != 0) bridge.creditMigrated{value: address(this).balance}(s.chainId);
         emit IChain2.Configured(setup);
     }
 
@@ -63,8 +77,8 @@ library EraLib {
         (s.registry, s.inboxRate, s.kindsOpen) = (registry, setup.inboxRate, setup.version >= ChainState.VERSION_2);
         s.genesisVersion = s.committedVersion = s.provenVersion = setup.version;
         // The first deposit pays for a new slot in the bridge, and should not pay for one here as well.
-        // The first entry overwrites this.
-        if (s.count == 0) s.times[0] = 1;
+        // The first entry overwrites this time, and this weight belongs to no entry.
+        if (s.count == 0) s.times[0] = s.weights[0] = 1;
     }
 
     function escape(State storage s, uint32 overdueDelay) external {
@@ -72,7 +86,9 @@ library EraLib {
         if (s.round.time != 0) revert IChain2.RoundOpen();
         (uint64 from, uint64 count) = (s.proven.inboxTo, s.count);
         if (from == count) revert IChain2.NothingWaiting();
-        if (!s.closed() && !s.overdue(from, overdueDelay)) revert IChain2.NotOverdue();
+        // An escape drops unproven batches, which only an overdue request justifies.
+        bool nothingToLose = s.closed() && s.counts.committed == s.counts.proven;
+        if (!nothingToLose && !s.overdue(from, overdueDelay)) revert IChain2.NotOverdue();
         // Entries are in the order of their times: bisect for the first that is not overdue.
         uint64 due = from;
         for (uint64 end = count; due < end;) {
@@ -80,7 +96,7 @@ library EraLib {
             if (s.overdue(middle, overdueDelay)) due = middle + 1;
             else end = middle;
         }
-        uint64 limit = count - from > ROUND_ENTRIES_MAX ? from + ROUND_ENTRIES_MAX : count;
+        uint64 limit = Capacity.roundLimit(s, from);
         s.round = Round(uint64(block.timestamp), limit, due);
         emit IChain2.RoundOpened(uint64(block.timestamp), limit, due);
     }
@@ -109,14 +125,15 @@ library EraLib {
         return s.finalEpoch < counts.epochs && s.signers[s.finalEpoch].set >= set;
     }
 
-    function answer(State storage s, Delays calldata delays, bytes calldata call) external view returns (bytes memory) {
-        return ChainViews.answer(s, delays, call);
-    }
-
     /// Without epochs the old registry lets its founder register again, and in a full registry that displaces
     /// members. So the founder gets no answer while it is full. A founder with code may act in anybody's transaction.
-    function refuseDisplacement(State storage s) external view {
-        IChainPreviousRegistry previous = IChainPreviousRegistry(s.previousRegistry);
+    /// @param releasing within `releaseCarried`, its validator; else 0
+    function refuseDisplacement(State storage s, address releasing) external view {
+        ValidatorRegistry previous = ValidatorRegistry(s.previousRegistry);
+        // `withdraw` ends this state before it pays, and so before anybody else's code runs.
+        if (releasing != address(0) && previous.validatorOf(releasing).state == ValidatorRegistry.State.Leaving) {
+            return;
+        }
         address founder = previous.founder();
         if (tx.origin != founder && founder.code.length == 0) return;
         (uint256 count,) = previous.active();

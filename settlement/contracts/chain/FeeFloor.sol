@@ -9,6 +9,8 @@ import {Chunks} from "./Chunks.sol";
 /// tells L2 the average when it is an eighth away from the last such entry.
 library FeeFloor {
     uint8 private constant KIND = 4;
+    /// As Inbox weighs 32 bytes without gas.
+    uint256 private constant WEIGHT = 512;
     /// The floor price of a nonzero byte of calldata (EIP-7623), which also covers its copy in the event.
     uint256 private constant CALLDATA_BYTE_GAS = 40;
     uint256 private constant BLOB_GAS = 131_072;
@@ -36,6 +38,6 @@ library FeeFloor {
         uint256 change = price > announced ? price - announced : announced - price;
         if (change == 0 || 8 * change < announced || !s.kindsOpen) return;
         s.announcedPrice = uint96(price);
-        s.append(KIND, address(this), address(0), 0, 0, abi.encode(price));
+        s.append(KIND, address(this), address(0), 0, 0, abi.encode(price), WEIGHT);
     }
 }

@@ -200,7 +200,8 @@ interface IChain2 is IChain {
 
     // ---- escape and eras
 
-    /// @notice Open an escape round. It needs an overdue request, or in a closed era any waiting request.
+    /// @notice Open an escape round. It needs an overdue request; in a closed era whose batches are all proven, any
+    /// waiting request. It takes 1 to 1,024 entries: as many as weigh four hours of the inbox rate.
     function escape() external;
 
     /// @notice Accept the proven batch of the open round, drop unproven batches and close the era.

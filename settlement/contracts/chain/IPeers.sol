@@ -16,6 +16,7 @@ interface IChainTeeFactor {
 
 interface IChainBridge {
     function credit(uint64 chainId) external payable;
+    function creditMigrated(uint64 chainId) external payable;
     function rewards(uint64 chainId) external view returns (address);
 }
 
@@ -24,10 +25,4 @@ interface IChainRegistry {
     function abandoned() external view returns (bool);
     function evidenceDomain() external view returns (bytes32);
     function requireQuorum(bytes32 digest, uint256 signers, bytes calldata signatures) external view returns (uint256);
-}
-
-interface IChainPreviousRegistry {
-    function founder() external view returns (address);
-    function active() external view returns (uint256 count, uint256 weight);
-    function validatorsMax() external view returns (uint256);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {State} from "./ChainState.sol";
+import {ChainStorage} from "./ChainState.sol";
 import {IChain} from "./IChain.sol";
 import {IChain2} from "./IChain2.sol";
 import {IChainBridge} from "./IPeers.sol";
@@ -12,7 +12,7 @@ import {IChainBridge} from "./IPeers.sol";
 ///
 /// Of the ether that comes with an entry, the mint goes to the bridge and the surcharge is burned. The rest
 /// of the fee stays here until `collectFees`, and nothing else does.
-abstract contract Inbox is IChain2 {
+abstract contract Inbox is ChainStorage {
     /// Wei, and what the entry adds to the counter.
     struct Price {
         uint256 fee; // includes the surcharge
@@ -46,16 +46,12 @@ abstract contract Inbox is IChain2 {
     uint256 private constant EXPONENT_MAX = 64;
     uint256 private constant ONE = 1e18;
 
-    /// @inheritdoc IChain2
     address public immutable bridge;
-
-    State internal _state;
 
     constructor(address bridge_) {
         bridge = bridge_;
     }
 
-    /// @inheritdoc IChain
     function request(uint8 kind, address to, uint64 gasLimit, bytes calldata data)
         external
         payable
@@ -67,87 +63,78 @@ abstract contract Inbox is IChain2 {
         _forward(mint, price);
     }
 
-    /// @inheritdoc IChain2
     function submit(uint8 kind, address to, uint256 value, uint64 gasLimit, bytes calldata data)
         external
         payable
         returns (uint64 index)
     {
         Price memory price = _admit(kind, gasLimit, data.length);
-        if (msg.value < value || msg.value - value < price.fee) revert FeeTooLow(price.fee);
+        if (msg.value < value || msg.value - value < price.fee) revert IChain.FeeTooLow(price.fee);
         index = _append(kind, to, value, gasLimit, data, price);
         _forward(value, price);
         // Last, because the caller may re-enter.
         _pay(msg.sender, msg.value - value - price.fee);
     }
 
-    /// @inheritdoc IChain2
     function depositTransaction(address to, uint256 value, uint64 gasLimit, bool isCreation, bytes calldata data)
         external
         payable
     {
-        if (isCreation && to != address(0)) revert BadTarget();
+        if (isCreation && to != address(0)) revert IChain2.BadTarget();
         Price memory price = _admit(SPEND, gasLimit, SPEND_PREFIX_BYTES + data.length);
         uint256 mint = _deposit(price);
         // OP's portal takes no fee from the deposit, so its clients send the call value and no more.
         if (value > mint && value <= msg.value) value = mint;
         _append(SPEND, to, mint, gasLimit, abi.encodePacked(value, isCreation, data), price);
-        emit TransactionDeposited(_sender(), to, 0, abi.encodePacked(mint, value, gasLimit, isCreation, data));
+        emit IChain2.TransactionDeposited(_sender(), to, 0, abi.encodePacked(mint, value, gasLimit, isCreation, data));
         _forward(mint, price);
     }
 
-    /// @inheritdoc IChain2
     function collectFees() external returns (uint256 amount) {
-        if (msg.sender != rewards()) revert Unauthorized();
+        if (msg.sender != rewards()) revert IChain.Unauthorized();
         amount = address(this).balance;
         _pay(msg.sender, amount);
     }
 
-    /// @inheritdoc IChain
     function requestFee(uint64 gasLimit) external view returns (uint256) {
         return _price(gasLimit == 0 ? RAW : CALL, gasLimit, 0).fee;
     }
 
-    /// @inheritdoc IChain2
     function entryFee(uint8 kind, uint64 gasLimit, uint256 dataLength) external view returns (uint256) {
-        if (dataLength > DATA_BYTES_MAX) revert DataTooLong();
+        if (dataLength > DATA_BYTES_MAX) revert IChain.DataTooLong();
         return _price(kind, gasLimit, dataLength).fee;
     }
 
-    /// @inheritdoc IChain
     function accumulator(uint64 count) external view returns (bytes32) {
         return _state.accumulators[count];
     }
 
-    /// @inheritdoc IChain2
     function kindsOpen() external view returns (bool) {
         return _state.kindsOpen;
     }
 
-    /// @inheritdoc IChain2
     function inboxRate() external view returns (uint64) {
         return _state.inboxRate;
     }
 
-    /// @inheritdoc IChain2
     function rewards() public view returns (address) {
         return IChainBridge(bridge).rewards(_state.chainId);
     }
 
     /// Check an entry's form and price it.
     function _admit(uint8 kind, uint64 gasLimit, uint256 length) private view returns (Price memory) {
-        if (_state.inboxRate == 0) revert Unauthorized();
-        if (kind > REFUNDABLE || (kind == REFUNDABLE && _sender() == msg.sender)) revert BadKind();
-        if (kind > RAW && !_state.kindsOpen) revert KindNotOpen();
-        if (length > DATA_BYTES_MAX) revert DataTooLong();
-        if (kind == RAW ? gasLimit != 0 : gasLimit < GAS_MIN || gasLimit > _state.gasLimit) revert GasRange();
+        if (_state.inboxRate == 0) revert IChain.Unauthorized();
+        if (kind > REFUNDABLE || (kind == REFUNDABLE && _sender() == msg.sender)) revert IChain.BadKind();
+        if (kind > RAW && !_state.kindsOpen) revert IChain2.KindNotOpen();
+        if (length > DATA_BYTES_MAX) revert IChain.DataTooLong();
+        if (kind == RAW ? gasLimit != 0 : gasLimit < GAS_MIN || gasLimit > _state.gasLimit) revert IChain.GasRange();
         return _price(kind, gasLimit, length);
     }
 
     /// The mint of a caller who states no value, and so cannot limit the fee.
     function _deposit(Price memory price) private view returns (uint256) {
-        if (price.surcharge > price.weight * 1 gwei) revert SurchargeTooHigh(price.surcharge);
-        if (msg.value < price.fee) revert FeeTooLow(price.fee);
+        if (price.surcharge > price.weight * 1 gwei) revert IChain2.SurchargeTooHigh(price.surcharge);
+        if (msg.value < price.fee) revert IChain.FeeTooLow(price.fee);
         return msg.value - price.fee;
     }
 
@@ -158,11 +145,11 @@ abstract contract Inbox is IChain2 {
         address sender = _sender();
         // Nobody has the key of an alias, so a mint must not be left there.
         if (sender != msg.sender) {
-            if (kind == RAW && mint != 0) revert ValueNotAllowed();
+            if (kind == RAW && mint != 0) revert IChain2.ValueNotAllowed();
             if (kind == CALL && _state.kindsOpen) kind = REFUNDABLE;
         }
-        (_state.load, _state.loadTime) = (uint128(_load() + price.weight), uint48(block.timestamp));
-        return _state.append(kind, sender, to, mint, gasLimit, data);
+        (_state.load, _state.loadTime) = (uint128(_state.currentLoad() + price.weight), uint48(block.timestamp));
+        return _state.append(kind, sender, to, mint, gasLimit, data, price.weight);
     }
 
     /// If validators received the surcharge, they could flood the inbox for free.
@@ -174,24 +161,18 @@ abstract contract Inbox is IChain2 {
     function _pay(address to, uint256 amount) private {
         if (amount == 0) return;
         (bool paid,) = to.call{value: amount}("");
-        if (!paid) revert PaymentRefused();
+        if (!paid) revert IChain2.PaymentRefused();
     }
 
     function _price(uint8 kind, uint64 gasLimit, uint256 length) private view returns (Price memory price) {
         uint256 gas = gasLimit < GAS_WEIGHT_MAX ? gasLimit : GAS_WEIGHT_MAX;
         price.weight = (kind == RAW ? RAW_WEIGHT : gas) + BYTE_WEIGHT * length;
-        (uint256 load, uint256 rate) = (_load(), _state.inboxRate);
+        (uint256 load, uint256 rate) = (_state.currentLoad(), _state.inboxRate);
         if (load > FREE_SECONDS * rate) {
             uint256 growth = _expm1(load - FREE_SECONDS * rate, GROWTH_SECONDS * rate);
             price.surcharge = price.weight * growth / (ONE / 1 gwei);
         }
         price.fee = uint256(gasLimit) * _state.gasPrice + price.surcharge;
-    }
-
-    /// The counter now.
-    function _load() private view returns (uint256) {
-        uint256 drained = (block.timestamp - _state.loadTime) * _state.inboxRate;
-        return _state.load > drained ? _state.load - drained : 0;
     }
 
     /// (e^(a / b) - 1) × ONE by its Taylor series. With b < 2^75, no product reaches 2^240.

@@ -7,6 +7,7 @@ import {FeeFloor} from "./FeeFloor.sol";
 import {Batch, IChain, Import} from "./IChain.sol";
 import {IChain2, Round} from "./IChain2.sol";
 import {IChain3} from "./IChain3.sol";
+import {IChain4} from "./IChain4.sol";
 import {IChainCouncil, IChainTeeFactor} from "./IPeers.sol";
 import {MessageHub} from "./MessageHub.sol";
 import {Verifiers} from "./Verifiers.sol";
@@ -57,7 +58,7 @@ library ProofLib {
         if (last.number < s.counts.proven) revert IChain.AlreadyProven();
         // Otherwise proofs of empty batches could void every escape proof before it is ready.
         if (last.inboxTo < s.round.due) revert IChain2.OverdueNotConsumed(s.round.due);
-        s.provenPoint = verifiers.requireProof(s, start, last, hash, beneficiary);
+        (s.provenPoint,) = verifiers.requireProof(s, start, last, hash, beneficiary);
         if (last.number >= s.counts.committed) _restore(s);
         s.cancelRound();
         s.proven.waiting = s.committed.waiting = s.clock();
@@ -72,7 +73,7 @@ library ProofLib {
         Round memory round = s.round;
         _checkEscape(s, round, batch);
         bytes32 hash = BatchLib.hash(batch, s.chainId);
-        s.provenPoint = verifiers.requireProof(s, s.provenPoint, batch, hash, beneficiary);
+        (s.provenPoint,) = verifiers.requireProof(s, s.provenPoint, batch, hash, beneficiary);
         delete s.round;
         s.closeEra();
         s.dropUnproven();
@@ -206,6 +207,8 @@ library ProofLib {
         s.requireRunning();
         bytes32 start = _pointBefore(s, a.number, parent);
         if (a.parent != s.parentOf(a.number)) revert IChain.BadParent();
+        // Otherwise a flaw in the verifier of a version that the chain has left could freeze it.
+        if (a.version < (a.number == 0 ? s.genesisVersion : parent.version)) revert IChain.BadVersion();
         if (b.number != a.number || b.parent != a.parent || b.version != a.version) revert IChain.DifferentInputs();
         if (b.inputs != a.inputs || b.imports != a.imports) revert IChain.DifferentInputs();
         (bytes32 first, bytes32 second) = (BatchLib.hash(a, s.chainId), BatchLib.hash(b, s.chainId));
@@ -213,10 +216,11 @@ library ProofLib {
         // An escape batch's `inputs` do not cover its entries, so honest proofs over invented ones differ.
         s.requireEntries(a.inboxTo, a.inboxAcc);
         s.requireEntries(b.inboxTo, b.inboxAcc);
-        verifiers.requireProof(s, start, a, first, forA);
-        verifiers.requireProof(s, start, b, second, forB);
+        (, uint64 entryA) = verifiers.requireProof(s, start, a, first, forA);
+        (, uint64 entryB) = verifiers.requireProof(s, start, b, second, forB);
         s.frozenAt = uint64(block.timestamp);
         emit IChain.Fault(a.number, first, second);
+        emit IChain4.FaultEntries(entryA, entryB);
     }
 
     // ---- finalizing
@@ -231,7 +235,7 @@ library ProofLib {
         bytes calldata attestations
     ) external {
         s.requireRunning();
-        (bool frozen, uint32 least) = _askCouncil(f);
+        (bool frozen, uint32 least) = _askCouncil(f.council, f.longDelay);
         if (frozen) revert IChain2.CouncilFrozen();
         if (attested) _checkAttestations(s, f.council.teeFactor(), batches, attestations);
         _finalize(s, f, batches, imports, attested ? 0 : least);
@@ -256,10 +260,10 @@ library ProofLib {
     }
 
     /// `least` is the least time from a proof to plain `finalize`.
-    function _askCouncil(Finality calldata f) private view returns (bool frozen, uint32 least) {
+    function _askCouncil(IChainCouncil council, uint32 longDelay) private view returns (bool frozen, uint32 least) {
         bool required;
-        (frozen, required) = IFinalityCouncil(address(f.council)).finality(address(this));
-        if (required) least = f.longDelay;
+        (frozen, required) = IFinalityCouncil(address(council)).finality(address(this));
+        if (required) least = longDelay;
     }
 
     /// @param mayEscape false spares reading whether the range is an escape batch
@@ -315,17 +319,21 @@ library ProofLib {
         if (hash != wanted) revert IChain.UnknownImport();
     }
 
-    function finalAt(State storage s, Finality calldata f, uint64 number) external view returns (uint64) {
+    function finalAt(State storage s, IChainCouncil council, uint32 longDelay, uint64 number)
+        external
+        view
+        returns (uint64)
+    {
         Counts memory counts = s.counts;
         if (number >= counts.proven) revert IChain.NotProven();
         if (number < counts.finalized) return 0;
         // Batches become final in order, so one behind an escape batch waits for it.
-        (, uint32 least) = _askCouncil(f);
+        (, uint32 least) = _askCouncil(council, longDelay);
         uint64 latest = 0;
         uint64 end = 0;
         for (uint64 index = s.rangeFirst; end <= number; ++index) {
             end = s.range[index].end;
-            uint64 time = _dueAt(s, index, true, f.longDelay, least);
+            uint64 time = _dueAt(s, index, true, longDelay, least);
             if (end > counts.finalized && time > latest) latest = time;
         }
         return s.l1Time(latest);

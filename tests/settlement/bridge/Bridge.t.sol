@@ -222,9 +222,47 @@ contract BridgeTest is BridgeWorld {
         require(FRIEND.balance == 1 ether && bridge.balance(CHAIN_ID, ETHER) == before + 99 ether, "paid");
     }
 
+    function _refusesAMint() private {
+        CHEATS.expectPartialRevert(IBridge.Unbacked.selector);
+        _asUser(FEE);
+        chain.submit{value: FEE}(0, USER, 1, 21000, "");
+    }
+
+    function test_an_unbacked_chain_takes_requests_but_no_funds() external {
+        genesisEther = 100 ether;
+        _withL2Bridge();
+        address token = address(_newToken());
+        _ask(0);
+        _refusesAMint();
+        CHEATS.expectPartialRevert(IBridge.Unbacked.selector);
+        _asUser(FEE);
+        bridge.depositToken{value: FEE}(CHAIN_ID, token, USER, 100);
+        CHEATS.expectRevert(IBridge.WrongCaller.selector);
+        bridge.creditMigrated(CHAIN_ID);
+        _withdrawEther(FRIEND, 1 ether);
+        _needsBacking(_finalMessages()[0]);
+        _ask(1 ether);
+        _depositToken(token, 100);
+    }
+
+    function test_a_chain_that_is_declared_later_needs_its_backing_first() external onAll {
+        CHEATS.prank(GOVERNOR);
+        messages.enroll(OTHER, address(this));
+        CHEATS.prank(GOVERNOR);
+        bridge.declare(OTHER, 2, address(0));
+        CHEATS.deal(address(this), 3);
+        bridge.payIn{value: 1}(OTHER);
+        CHEATS.expectRevert(abi.encodeWithSelector(IBridge.Unbacked.selector, 1));
+        bridge.credit{value: 1}(OTHER);
+        bridge.payIn{value: 1}(OTHER);
+        bridge.credit{value: 1}(OTHER);
+    }
+
     function test_genesis_ether_does_not_take_deposits_out() external {
         genesisEther = 100 ether;
+        _useRelease02();
         _deployNew();
+        _replaceCode();
         _ask(5 ether);
         _withdrawEther(FRIEND, 1 ether);
         _needsBacking(_finalMessages()[0]);
@@ -238,12 +276,15 @@ contract BridgeTest is BridgeWorld {
         Message memory m = _finalMessages()[0];
         _upgrade();
         require(address(chain).balance == 0 && bridge.balance(CHAIN_ID, ETHER) >= 5 ether, "the ether has moved");
+        _refusesAMint();
         _needsBacking(m);
     }
 
     function test_tokens_leave_a_chain_whose_ether_is_unbacked() external {
         genesisEther = 100 ether;
+        _useRelease02();
         _withL2Bridge();
+        _replaceCode();
         TestToken token = _newToken();
         _execute(_depositToken(address(token), 100));
         _withdrawToken(address(token), FRIEND, 100);
@@ -363,6 +404,40 @@ contract BridgeTest is BridgeWorld {
         CHEATS.expectPartialRevert(IChain.FeeTooLow.selector);
         _asUser(1);
         bridge.depositToken{value: 1}(CHAIN_ID, token, USER, 1);
+    }
+
+    /// A deposit of 100, and two final withdrawals of 50.
+    function _twoHalves() private returns (OddToken token, Message[] memory) {
+        _createL2Bridge();
+        token = _oddToken();
+        _execute(_depositToken(address(token), 100));
+        _withdrawToken(address(token), FRIEND, 50);
+        _withdrawToken(address(token), FRIEND, 50);
+        return (token, _finalMessages());
+    }
+
+    function test_a_fee_on_top_spends_only_the_chains_own_backing() external onAll {
+        (OddToken token, Message[] memory m) = _twoHalves();
+        token.mint(address(bridge), 500); // of other chains
+        token.chargeOnTop(5);
+        bridge.withdraw(m[0]);
+        require(bridge.balance(CHAIN_ID, address(token)) == 45, "the fee is not debited");
+        _depositToken(address(token), 9);
+        _refuses(IBridge.InsufficientBacking.selector, m[1]);
+        _depositToken(address(token), 1);
+        bridge.withdraw(m[1]);
+        require(token.balanceOf(address(bridge)) == 500, "others paid");
+    }
+
+    function test_a_payout_succeeds_when_the_bridges_balance_falls() external onAll {
+        (OddToken token, Message[] memory m) = _twoHalves();
+        token.behave(0, OddToken.Answer.TrueWithoutMoving);
+        _refuses(IBridge.PaymentRefused.selector, m[0]);
+        token.behave(0, OddToken.Answer.FalseAfterMoving);
+        bridge.withdraw(m[0]);
+        token.chargeOnTop(-1); // it rounds down
+        bridge.withdraw(m[1]);
+        require(bridge.balance(CHAIN_ID, address(token)) == 0, "less than the amount is debited");
     }
 
     function test_a_token_that_charges_a_fee_mints_what_arrived() external {

@@ -3,11 +3,11 @@
 pragma solidity 0.8.37;
 
 import {Ownable} from "@openzeppelin/contracts/access/Ownable.sol";
-import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Admission, ChainFactory, Start} from "../../../settlement/contracts/chain/ChainFactory.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IChain2} from "../../../settlement/contracts/chain/IChain2.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
 import {Registry2} from "../../../settlement/contracts/chain/Registry2.sol";
@@ -47,7 +47,7 @@ contract FactoryTest is ChainsWorld {
     }
 
     function test_the_creator_chooses_the_data_mode() external {
-        Chain created = Chain(address(_ready()));
+        IChain4 created = IChain4(address(_ready()));
         address[] memory members = new address[](2);
         (members[0], members[1]) = (FRIEND, USER);
         factory.start(ID, _start(), members);
@@ -96,9 +96,9 @@ contract FactoryTest is ChainsWorld {
         CHEATS.expectRevert(ChainFactory.NotTheCreator.selector);
         factory.start(ID, s, _rollup);
         CHEATS.expectRevert(IChain.Unauthorized.selector);
-        Chain(address(created)).start(genesis, IRegistry(registry_));
+        IChain4(address(created)).start(genesis, IRegistry(registry_));
         CHEATS.expectRevert(bytes4(keccak256("InvalidInitialization()")));
-        Chain(address(created)).initialize(address(this));
+        IChain4(address(created)).initialize(address(this));
         factory.start(ID, s, _rollup);
         CHEATS.expectRevert(IChain.Unauthorized.selector);
         factory.start(ID, s, _rollup);
@@ -160,7 +160,7 @@ contract FactoryTest is ChainsWorld {
         factory.releaseHub(address(this));
         CHEATS.prank(GOVERNOR);
         factory.upgradeTo(code);
-        require(Chain(address(created)).governor() == FRIEND, "the beacon's code");
+        require(IChain4(address(created)).governor() == FRIEND, "the beacon's code");
         CHEATS.prank(GOVERNOR);
         factory.releaseHub(GOVERNOR);
         require(messages.owner() == GOVERNOR, "taken back");

@@ -78,11 +78,14 @@ contract OddToken is Caller {
     enum Answer {
         True,
         False,
-        Nothing
+        Nothing,
+        FalseAfterMoving,
+        TrueWithoutMoving
     }
 
     mapping(address => uint256) public balanceOf;
     uint256 private _feePercent;
+    int256 private _extra;
     Answer private _answer;
     mapping(bytes4 selector => bytes) private _metadata;
 
@@ -92,6 +95,11 @@ contract OddToken is Caller {
 
     function behave(uint256 feePercent, Answer answer_) external {
         (_feePercent, _answer) = (feePercent, answer_);
+    }
+
+    /// What a sender loses beyond the amount.
+    function chargeOnTop(int256 extra) external {
+        _extra = extra;
     }
 
     /// What a function that this contract lacks returns; nothing makes it use up all gas.
@@ -105,10 +113,11 @@ contract OddToken is Caller {
 
     function transferFrom(address from, address to, uint256 amount) public returns (bool) {
         if (_answer == Answer.False) return false;
-        balanceOf[from] -= amount;
+        if (_answer == Answer.TrueWithoutMoving) return true;
+        balanceOf[from] -= uint256(int256(amount) + _extra);
         balanceOf[to] += amount - amount * _feePercent / 100;
         _callBack();
-        if (_answer == Answer.True) return true;
+        if (_answer != Answer.Nothing) return _answer == Answer.True;
         assembly ("memory-safe") {
             stop()
         }

@@ -222,9 +222,27 @@ contract TransfersTest is ChainsWorld {
         _notRelayed(_onL1(planted), _rootOf(planted), IBridge.NotATransfer.selector);
     }
 
+    function test_no_route_leads_to_or_from_an_unbacked_chain() external {
+        genesisEther = 3 ether;
+        _deployNew();
+        _buildChains();
+        for (uint256 i = A; i <= B; ++i) {
+            bridge.introduce(_onL1(_forge(i, hex"05")));
+            CHEATS.expectPartialRevert(IBridge.Unbacked.selector);
+            _asUser(FEE);
+            bridge.announce{value: FEE}(ids[1 - i], ids[i]);
+        }
+        _asUser(3 ether);
+        bridge.payIn{value: 3 ether}(CHAIN_ID);
+        _announce(A, B);
+        _announce(B, A);
+    }
+
     function test_a_relay_is_a_payout() external {
         genesisEther = 3 ether;
+        _useRelease02();
         _ready();
+        _replaceCode();
         _fund(B, address(token), 10);
         _transfer(B, A, address(token), 5);
         uint256[2] memory both = [_close(B), _sent(address(token), 5)];

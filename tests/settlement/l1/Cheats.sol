@@ -37,6 +37,7 @@ interface Cheats {
     function roll(uint256 number) external;
     function signCompact(uint256 privateKey, bytes32 digest) external pure returns (bytes32 r, bytes32 vs);
     function snapshotState() external returns (uint256 id);
+    function store(address target, bytes32 slot, bytes32 value) external;
     function toString(uint256 value) external pure returns (string memory);
     function warp(uint256 time) external;
 }

@@ -105,12 +105,34 @@ contract DataGasTest is Validium {
     function test_requests() external {
         while (_requests() % 8 != 0) _ask(0);
         _ask(1 ether);
-        _report("request, 1 in 8", _gas(), 120_000);
+        _report("request, 1 in 8", _gas(), 122_000);
         CHEATS.deal(address(this), 10 ether);
         chain.submit{value: 2 ether}(0, USER, 1 ether, 21000, "");
         _report("submit", _gas(), 120_000);
         chain.depositTransaction{value: 1 ether}(USER, 1 ether, 21000, false, "");
         _report("deposit as on OP", _gas(), 120_000);
+    }
+
+    function _meanRequest() private returns (uint256 gas) {
+        for (uint256 i = 0; i < 8; ++i) {
+            _ask(1 ether);
+            gas += _gas();
+        }
+        return gas / 8;
+    }
+
+    /// Another one in eight begins a word of weights.
+    function test_requests_on_average() external {
+        delete wallets;
+        delete oldRegistry;
+        _useRelease02();
+        _deployNew();
+        _ask(1 ether);
+        uint256 before = _meanRequest();
+        _replaceCode();
+        _ask(1 ether);
+        _report("request, mean", _meanRequest(), before * 11 / 10);
+        _report("  in release 0.2", before, 120_000);
     }
 
     /// It also opens the chain's balance in the bridge.
@@ -119,7 +141,7 @@ contract DataGasTest is Validium {
         delete oldRegistry;
         _deployNew();
         _ask(1 ether);
-        _report("request, first", _gas(), 120_000);
+        _report("request, first", _gas(), 122_000);
     }
 
     function test_escape_and_era() external {

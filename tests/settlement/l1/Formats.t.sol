@@ -5,6 +5,7 @@ import {Bridge} from "../../../settlement/contracts/bridge/Bridge.sol";
 import {BatchLib} from "../../../settlement/contracts/chain/BatchLib.sol";
 import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Batch, Genesis, IChain, Import} from "../../../settlement/contracts/chain/IChain.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
@@ -21,7 +22,7 @@ contract FormatsTest {
 
     uint256 private constant BATCHES = 5;
     /// Where C believes them to be.
-    Chain private constant CHAIN = Chain(address(bytes20(hex"cc")));
+    IChain4 private constant CHAIN = IChain4(address(bytes20(hex"cc")));
     ValidatorRegistry private constant REGISTRY = ValidatorRegistry(address(bytes20(hex"dd")));
 
     string private _json;

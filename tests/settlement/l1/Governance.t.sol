@@ -4,9 +4,9 @@ pragma solidity 0.8.37;
 
 import {ProxyAdmin} from "@openzeppelin/contracts/proxy/transparent/ProxyAdmin.sol";
 import {ITransparentUpgradeableProxy} from "@openzeppelin/contracts/proxy/transparent/TransparentUpgradeableProxy.sol";
-import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Timelock} from "../../../settlement/contracts/chain/Timelock.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {CHEATS, create} from "./Cheats.sol";
 import {World} from "./World.sol";
 
@@ -54,20 +54,20 @@ contract GovernanceTest is World {
 
     /// What a chain holds stays when its code changes, and it cannot begin again.
     function test_a_chain_s_code_changes_late() external {
-        bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
+        bytes memory call = abi.encodeCall(IChain4.initialize, (address(this)));
         address code = _chainCode(address(_timelock));
         address proxy = create("TransparentUpgradeableProxy", abi.encode(code, _timelock, call));
         ProxyAdmin admin = ProxyAdmin(address(uint160(uint256(CHEATS.load(proxy, ADMIN)))));
-        Chain(proxy).start(genesis, registry);
+        IChain4(proxy).start(genesis, registry);
         address other = _chainCode(address(1));
         bytes memory upgrade = abi.encodeCall(admin.upgradeAndCall, (ITransparentUpgradeableProxy(proxy), other, ""));
         (bool done,) = address(admin).call(upgrade);
         require(!done, "by anybody");
         _change(address(admin), upgrade);
-        require(Chain(proxy).governor() == address(1) && Chain(proxy).finalState() == genesis.state, "upgraded");
+        require(IChain4(proxy).governor() == address(1) && IChain4(proxy).finalState() == genesis.state, "upgraded");
         (done,) = proxy.call(call);
         require(!done, "initialized again");
-        (done,) = proxy.call(abi.encodeCall(Chain.start, (genesis, registry)));
+        (done,) = proxy.call(abi.encodeCall(IChain4.start, (genesis, registry)));
         require(!done, "started again");
     }
 }

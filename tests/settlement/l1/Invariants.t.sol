@@ -2,8 +2,8 @@
 // solc: unoptimized
 pragma solidity 0.8.37;
 
-import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Batch, Import, Status} from "../../../settlement/contracts/chain/IChain.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
@@ -30,7 +30,7 @@ contract Network is World {
         finalState = genesis.state;
     }
 
-    function parts() external view returns (Chain, ValidatorRegistry, VerifierHub, MessageHub) {
+    function parts() external view returns (IChain4, ValidatorRegistry, VerifierHub, MessageHub) {
         return (chain, registry, verifiers, messages);
     }
 
@@ -201,7 +201,7 @@ abstract contract Watched {
     }
 
     Network internal network;
-    Chain internal chain;
+    IChain4 internal chain;
     ValidatorRegistry internal registry;
     VerifierHub internal verifiers;
     MessageHub internal messages;
@@ -292,7 +292,7 @@ contract OutsiderInvariants is Watched {
 
     function targetInterfaces() external view returns (FuzzInterface[] memory targets) {
         targets = new FuzzInterface[](4);
-        targets[0] = _target(address(chain), "Chain");
+        targets[0] = _target(address(chain), "IChain4");
         targets[1] = _target(address(registry), "ValidatorRegistry");
         targets[2] = _target(address(verifiers), "VerifierHub");
         targets[3] = _target(address(messages), "MessageHub");

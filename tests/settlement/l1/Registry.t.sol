@@ -4,8 +4,8 @@ pragma solidity 0.8.37;
 
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
-import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {CHEATS, Wallet, create} from "./Cheats.sol";
 import {World} from "./World.sol";
 
@@ -259,9 +259,9 @@ contract RegistryTest is World {
         small.unstake(all[4]);
         small.withdraw(all[4]);
         require(small.oldestSet() == 1, "the set lacks stake");
-        bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
+        bytes memory call = abi.encodeCall(IChain4.initialize, (address(this)));
         address code = _chainCode(GOVERNOR);
-        Chain young = Chain(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
+        IChain4 young = IChain4(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
         CHEATS.expectRevert(IChain.BadGenesis.selector);
         young.start(genesis, small);
         assembly ("memory-safe") {

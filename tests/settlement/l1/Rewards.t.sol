@@ -165,7 +165,9 @@ contract RewardsTest is System {
     /// Fees paid with genesis ether must not drain deposits.
     function test_fees_wait_for_the_backing() external {
         genesisEther = 5 ether;
+        _useRelease02();
         _deployNew();
+        _replaceCode();
         _prepare();
         Batch memory b = _proven(1 ether, PROVER);
         _wait(DAY / 2);

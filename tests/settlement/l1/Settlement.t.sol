@@ -125,6 +125,91 @@ contract SettlementTest is System {
         chain.prove(b);
     }
 
+    /// A version with a program of its own, whose digest begins with 100 times the entry.
+    function _list(uint64 version_, uint32 entry) private {
+        CHEATS.prank(GOVERNOR);
+        verifiers.add(entry, verifier, _digest(100), _digest(100 * entry));
+        CHEATS.prank(GOVERNOR);
+        council.setVersion(version_, entry);
+    }
+
+    function _tellBy(uint32 entry, Batch memory b) private {
+        verifier.tellRun(_digest(100), _digest(100 * entry), _chainDigest(), provenPoint, _point(b));
+    }
+
+    function _proveBy(uint32 entry, Batch memory b, bool accepted) private {
+        _tellBy(entry, b);
+        if (!accepted) CHEATS.expectRevert(IChain.BadProof.selector);
+        chain.prove(b);
+        if (accepted) provenPoint = _point(b);
+    }
+
+    function test_the_programs_of_consecutive_later_versions_prove_a_batch() external onAll {
+        _list(3, 13);
+        _list(4, 14);
+        _list(6, 16);
+        _proveBy(14, _commitMany(1), true);
+        _proveBy(13, _commitMany(1), true);
+        _proveBy(16, _commitMany(1), false);
+        CHEATS.prank(GOVERNOR);
+        verifiers.disable(14);
+        _proveBy(14, _commitMany(1), false);
+        _proveBy(2, _commitMany(1), true);
+        version = 3;
+        _proveBy(2, _commitMany(1), false);
+        _proveBy(13, _commitMany(1), true);
+    }
+
+    function test_a_later_program_proves_an_escape_when_the_own_is_disabled() external onAll {
+        _list(3, 13);
+        CHEATS.prank(GOVERNOR);
+        verifiers.disable(2);
+        _ask(0);
+        _wait(OVERDUE);
+        chain.escape();
+        _tellBy(13, _escapeBatch());
+        chain.settleEscape(_escapeBatch(), address(0));
+    }
+
+    function test_no_later_program_proves_version_1() external {
+        _deployOld();
+        _upgrade();
+        _list(2, 12);
+        _proveBy(12, _commitMany(1), false);
+    }
+
+    function test_an_entry_is_asked_once() external {
+        _deployNew();
+        Batch memory b = _commitMany(1);
+        _proveBy(9, b, false);
+        uint256 once = CHEATS.lastCallGas().gasTotalUsed;
+        CHEATS.prank(GOVERNOR);
+        council.setVersion(3, 2);
+        _proveBy(9, b, false);
+        require(CHEATS.lastCallGas().gasTotalUsed < once + 20_000, "a second digest");
+    }
+
+    function test_a_fault_may_rest_on_two_entries() external onAll {
+        _list(3, 13);
+        (Batch memory a, Batch memory b) = (_next(), _next());
+        b.postState = keccak256("stolen");
+        _tellBy(2, a);
+        _tellBy(13, b);
+        CHEATS.recordLogs();
+        chain.proveFault(_lastProven(), a, b);
+        require(keccak256(CHEATS.getRecordedLogs()[1].data) == keccak256(abi.encode(2, 13)), "FaultEntries");
+    }
+
+    function test_a_version_that_the_chain_has_left_shows_no_fault() external onAll {
+        version = 1;
+        (Batch memory parent, Batch memory a, Batch memory b) = (_lastProven(), _next(), _next());
+        b.postState = keccak256("stolen");
+        _tell(provenPoint, _point(a));
+        _tell(provenPoint, _point(b));
+        CHEATS.expectRevert(IChain.BadVersion.selector);
+        chain.proveFault(parent, a, b);
+    }
+
     // ---- proveFrom
 
     function test_a_short_proof_does_not_void_a_long_one() external onBoth {

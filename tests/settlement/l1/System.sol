@@ -15,7 +15,7 @@ import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRe
 import {CHEATS, Wallet, create, createFrom} from "./Cheats.sol";
 import {World} from "./World.sol";
 
-/// The whole system of version 2 with the design's delays, deployed anew or upgraded from release 0.1.
+/// The whole system of version 2 with the design's delays, deployed anew or upgraded from an earlier release.
 ///
 /// GOVERNOR is a Timelock whose proposer and executor is the test, and which tests may also impersonate. Four
 /// validators weigh 3 each. `registry` is `registry2` under the old type. Hub entries 1 and 2 share one verifier.
@@ -32,6 +32,8 @@ abstract contract System is World {
     uint256 internal genesisEther;
     /// Of a new chain; with members, it is a validium.
     address[] internal firstCommittee;
+    /// Chain and Bridge are deployed as release 0.2 compiled them.
+    bool private _release02;
 
     event log_string(string text);
 
@@ -41,6 +43,23 @@ abstract contract System is World {
             uint256 empty = CHEATS.snapshotState();
             emit log_string(i == 0 ? "new chain" : "upgraded chain");
             _deploy(i == 1);
+            _;
+            require(CHEATS.revertToState(empty), "no snapshot");
+        }
+    }
+
+    /// The same, and then on a chain that was upgraded from release 0.2.
+    modifier onAll() {
+        for (uint256 i = 0; i < 3; ++i) {
+            uint256 empty = CHEATS.snapshotState();
+            emit log_string(["new chain", "from release 0.1", "from release 0.2"][i]);
+            _release02 = i == 2;
+            _deploy(i == 1);
+            if (_release02) {
+                _ask(1 ether);
+                _settle(_taking(1));
+                _replaceCode();
+            }
             _;
             require(CHEATS.revertToState(empty), "no snapshot");
         }
@@ -97,9 +116,35 @@ abstract contract System is World {
     }
 
     function _upgradeTo(address code, bytes memory call) internal {
-        ProxyAdmin admin = ProxyAdmin(address(uint160(uint256(CHEATS.load(address(chain), ADMIN)))));
+        _upgradeProxy(address(chain), code, call);
+    }
+
+    /// Until `_replaceCode`, deployments and `_upgrade` are those of release 0.2.
+    function _useRelease02() internal {
+        _release02 = true;
+    }
+
+    /// What `tandem l1 upgrade` does to release 0.2, but for the capacity.
+    function _replaceCode() internal {
+        _release02 = false;
+        _upgradeProxy(address(bridge), _code("Bridge", abi.encode(messages, council, GOVERNOR, bridge.l2Code())), "");
+        _upgradeTo(_chainCode(GOVERNOR), "");
+    }
+
+    function _code(string memory name, bytes memory arguments) internal override returns (address) {
+        if (!_release02) return create(name, arguments);
+        string memory file = CHEATS.readFile("tests/settlement/l1/release-0.2/contracts.json");
+        string[3] memory libraries = [".CommitLib", ".ProofLib", ".EraLib"];
+        for (uint160 i = 0; i < 3; ++i) {
+            CHEATS.etch(address(0x11b00 + i), CHEATS.parseJsonBytes(file, libraries[i]));
+        }
+        return createFrom(bytes.concat(CHEATS.parseJsonBytes(file, string.concat(".", name)), arguments));
+    }
+
+    function _upgradeProxy(address proxy, address code, bytes memory call) private {
+        ProxyAdmin admin = ProxyAdmin(address(uint160(uint256(CHEATS.load(proxy, ADMIN)))));
         CHEATS.prank(GOVERNOR);
-        admin.upgradeAndCall(ITransparentUpgradeableProxy(address(chain)), code, call);
+        admin.upgradeAndCall(ITransparentUpgradeableProxy(proxy), code, call);
     }
 
     /// Runs the constructor at the governor's address.

@@ -3,10 +3,11 @@
 pragma solidity 0.8.37;
 
 import {Initializable} from "@openzeppelin/contracts/proxy/utils/Initializable.sol";
-import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IChain2, Setup} from "../../../settlement/contracts/chain/IChain2.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
+import {Caller, createMock} from "../bridge/Mocks.sol";
 import {CHEATS, Wallet, create} from "./Cheats.sol";
 import {System} from "./System.sol";
 
@@ -142,8 +143,8 @@ contract UpgradeTest is System {
 
     function test_a_new_chain_starts_and_does_not_migrate() external {
         _buildCouncilAndBridge(new address[](0));
-        bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
-        Chain young = Chain(create("TransparentUpgradeableProxy", abi.encode(_chainCode(GOVERNOR), GOVERNOR, call)));
+        bytes memory call = abi.encodeCall(IChain4.initialize, (address(this)));
+        IChain4 young = IChain4(create("TransparentUpgradeableProxy", abi.encode(_chainCode(GOVERNOR), GOVERNOR, call)));
         CHEATS.prank(address(0));
         require(young.epochs() == 0 && !young.halted(), "before the start");
         CHEATS.expectRevert(IChain2.BadSetup.selector);
@@ -173,5 +174,55 @@ contract UpgradeTest is System {
         oldRegistry.unstake(member);
         _wait(21 * DAY);
         oldRegistry.withdraw(member);
+    }
+
+    /// A member leaves, and the founder, which has code, takes every seat.
+    function _lockOut(address member) private {
+        oldRegistry.unstake(member);
+        CHEATS.deal(address(this), 200 ether);
+        for (uint256 i = wallets.length; i < 129; ++i) {
+            this.registerInOld(_wallet(i), 1 ether, address(0));
+        }
+        _wait(21 * DAY);
+        CHEATS.expectRevert(IChain.Unauthorized.selector);
+        oldRegistry.withdraw(member);
+    }
+
+    function _release(address member) private {
+        CHEATS.expectRevert(IRegistry.Unknown.selector);
+        chain.releaseCarried(wallets[1].addr);
+        uint256 before = address(this).balance;
+        CHEATS.prank(USER, USER);
+        chain.releaseCarried(member);
+        require(address(this).balance == before + 3 ether, "not paid");
+    }
+
+    function test_the_old_founder_cannot_lock_carried_stake() external {
+        _upgrade();
+        _lockOut(wallets[0].addr);
+        _release(wallets[0].addr);
+    }
+
+    function test_stake_that_was_locked_under_release_0_2_leaves() external {
+        _useRelease02();
+        _upgrade();
+        _lockOut(wallets[0].addr);
+        _replaceCode();
+        _release(wallets[0].addr);
+    }
+
+    function test_the_founder_displaces_nobody_while_released_stake_is_paid() external {
+        _upgrade();
+        (Caller owner, Wallet memory w) = (Caller(payable(createMock("Caller"))), _wallet(200));
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, oldRegistry.registration(address(owner)));
+        CHEATS.deal(address(this), 1 ether);
+        oldRegistry.register{value: 1 ether}(
+            address(owner), bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, address(0)
+        );
+        owner.run(address(oldRegistry), abi.encodeCall(IRegistry.unstake, (w.addr)));
+        _lockOut(wallets[0].addr);
+        owner.callBack(address(this), abi.encodeCall(this.registerInOld, (_wallet(201), 4 ether, wallets[1].addr)));
+        chain.releaseCarried(w.addr);
+        require(bytes4(owner.answer()) == IChain.Unauthorized.selector, "displaced");
     }
 }

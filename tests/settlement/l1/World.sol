@@ -9,6 +9,7 @@ import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {Batch, Genesis, Import, Limits, Rules} from "../../../settlement/contracts/chain/IChain.sol";
 import {Chunk, Delays} from "../../../settlement/contracts/chain/IChain2.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
@@ -29,7 +30,7 @@ abstract contract World {
 
     /// Of L1: the compiler takes block.timestamp to stay the same all through a test.
     uint256 internal time;
-    Chain internal chain;
+    IChain4 internal chain;
     ValidatorRegistry internal registry;
     VerifierHub internal verifiers;
     MessageHub internal messages;
@@ -91,19 +92,24 @@ abstract contract World {
         uint64[] memory one = new uint64[](1);
         one[0] = 1;
         council = Council(create("Council", abi.encode(GOVERNOR, members, DAY / 2, 7 * DAY, 30 * DAY, one, one)));
-        address code = create("Bridge", abi.encode(messages, council, GOVERNOR, create("L2Code", "")));
+        address code = _code("Bridge", abi.encode(messages, council, GOVERNOR, create("L2Code", "")));
         bytes memory call = abi.encodeCall(Bridge.initialize, ());
         bridge = Bridge(payable(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call))));
     }
 
+    /// Of a contract that an upgrade can replace.
+    function _code(string memory name, bytes memory arguments) internal virtual returns (address) {
+        return create(name, arguments);
+    }
+
     function _chainCode(address governor) internal returns (address) {
         Delays memory delays = Delays(OVERDUE, ESCAPE_FINALITY, HALT);
-        return create("Chain", abi.encode(verifiers, messages, governor, council, bridge, delays));
+        return _code("Chain", abi.encode(verifiers, messages, governor, council, bridge, delays));
     }
 
     function _buildProxy(address code) internal {
-        bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
-        chain = Chain(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
+        bytes memory call = abi.encodeCall(IChain4.initialize, (address(this)));
+        chain = IChain4(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
         CHEATS.prank(GOVERNOR);
         messages.enroll(CHAIN_ID, address(chain));
     }

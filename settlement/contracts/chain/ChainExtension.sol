@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {ChainStorage, Counts, Credit, End} from "./ChainState.sol";
+import {Chunks} from "./Chunks.sol";
+import {Committees} from "./Committees.sol";
+import {EraLib} from "./EraLib.sol";
+import {Genesis, IChain, Limits, Rules, Status} from "./IChain.sol";
+import {Era, IChain2, Proof, Record, Round, Setup} from "./IChain2.sol";
+import {IChain4} from "./IChain4.sol";
+import {IChainCouncil, IChainRegistry} from "./IPeers.sol";
+import {IRegistry} from "./IRegistry.sol";
+import {ProofLib} from "./ProofLib.sol";
+
+/// @title The functions of IChain4 for which Chain has no room under EIP-170: views and rare calls
+/// @notice Chain's fallback delegates here. It has no immutables and asks Chain for those, so the two cannot disagree.
+contract ChainExtension is ChainStorage {
+    /// The validator for which `releaseCarried` is running.
+    address private transient _releasing;
+
+    // ---- capacity
+
+    function startWithCapacity(Genesis calldata genesis, IRegistry registry_, Setup calldata setup, uint64 capacity)
+        external
+    {
+        EraLib.startWithCapacity(_state, genesis, registry_, setup, capacity);
+    }
+
+    function setCapacity(uint64 capacity, Limits calldata limits) external {
+        if (msg.sender != _chain().governor()) revert IChain.Unauthorized();
+        EraLib.setCapacity(_state, capacity, limits);
+    }
+
+    function provingCapacity() external view returns (uint64) {
+        return _state.provingCapacity;
+    }
+
+    // ---- stake in the previous registry
+
+    function releaseCarried(address validator) external {
+        if (_state.previousRegistry == address(0)) revert IRegistry.Unknown();
+        _releasing = validator;
+        IRegistry(_state.previousRegistry).withdraw(validator);
+        _releasing = address(0);
+    }
+
+    // ---- views of batches and proofs
+
+    function status() external view returns (Status memory s) {
+        (Counts memory counts, End memory last) = (_state.counts, _state.committed);
+        (s.committed, s.proven, s.finalized, s.epochs) =
+        (counts.committed, counts.proven, counts.finalized, counts.epochs);
+        (s.lastBlock, s.lastTime, s.consumed) = (last.lastBlock, last.lastTime, last.inboxTo);
+        s.frozen = _state.frozenAt != 0;
+    }
+
+    function batchHash(uint64 number) external view returns (bytes32) {
+        return _state.held(number);
+    }
+
+    function provable(uint64 number) external view returns (bytes32) {
+        return _state.provable(number);
+    }
+
+    function finalState() external view returns (bytes32) {
+        return _state.finalState;
+    }
+
+    function provenVersion() external view returns (uint64) {
+        return _state.provenVersion;
+    }
+
+    function publishedUntil(Record calldata record) external view returns (uint256) {
+        return Chunks.publishedUntil(_state, record);
+    }
+
+    function proofs() external view returns (uint64 first, uint64 count) {
+        return (_state.firstCredit, _state.ranges);
+    }
+
+    function proofOf(uint64 index) external view returns (Proof memory) {
+        if (index >= _state.ranges) revert IChain2.UnknownProof();
+        (uint64 end, Credit storage credit) = (_state.range[index].end, _state.credits[index]);
+        uint64 time = _state.l1Time(_state.finalityTime(index, _chain().delays().escapeFinality));
+        bool finalized = end <= _state.counts.finalized;
+        return Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state);
+    }
+
+    function finalAt(uint64 number) external view returns (uint64) {
+        return ProofLib.finalAt(_state, IChainCouncil(_chain().council()), _chain().delays().escapeFinality, number);
+    }
+
+    function committee() external view returns (uint64, address[] memory) {
+        return (_state.committee, Committees.list(_state));
+    }
+
+    // ---- views of validators
+
+    function epochs() external view returns (uint64) {
+        if (!_fromPreviousRegistry()) return _state.counts.epochs;
+        EraLib.refuseDisplacement(_state, _releasing);
+        // The old registry then acts as before a start: it drops its churn bound and pays leavers after the
+        // unbonding delay.
+        return 0;
+    }
+
+    function epochEnd(uint64 epoch) external view returns (uint64) {
+        if (epoch < _state.eras[_state.era].firstEpoch) revert IChain.EpochNotOpen();
+        return _state.epochEnd(epoch);
+    }
+
+    function origin() external view returns (uint64 depositCount, bytes32 priorityHash, bytes32 registrySetHash) {
+        return EraLib.origin(_state);
+    }
+
+    function domainSeparator() external view returns (bytes32) {
+        // The old registry knows one domain. The new one names the era when it forwards evidence there.
+        if (_fromPreviousRegistry()) {
+            bytes32 named = IChainRegistry(address(_state.registry)).evidenceDomain();
+            if (named != 0) return named;
+        }
+        return _state.domainOf(_state.era);
+    }
+
+    function setOf(uint64 epoch) external view returns (uint256) {
+        if (epoch >= _state.counts.epochs) revert IChain.EpochNotOpen();
+        return _state.signers[epoch].set;
+    }
+
+    function retired(uint256 set) external view returns (bool) {
+        return EraLib.retired(_state, set);
+    }
+
+    // ---- views of escape and eras
+
+    function round() external view returns (Round memory) {
+        return _state.round;
+    }
+
+    function era() external view returns (uint64) {
+        return _state.era;
+    }
+
+    function currentEra() external view returns (Era memory) {
+        return _state.eras[_state.era];
+    }
+
+    function eraOf(uint64 number) external view returns (Era memory) {
+        if (number > _state.era) revert IChain2.UnknownEra();
+        return _state.eras[number];
+    }
+
+    function domainOf(uint64 number) external view returns (bytes32) {
+        if (number > _state.era) revert IChain2.UnknownEra();
+        return _state.domainOf(number);
+    }
+
+    function eraDigest() external view returns (bytes32) {
+        return EraLib.eraDigest(_state);
+    }
+
+    function overdueAt() external view returns (uint64) {
+        return _state.overdueAt(_state.proven.inboxTo, _chain().delays().overdue);
+    }
+
+    function haltedAt() external view returns (uint64) {
+        return _state.l1Time(_state.proven.waiting + _chain().delays().halt);
+    }
+
+    function halted() external view returns (bool) {
+        return _state.halted(_chain().delays().halt);
+    }
+
+    // ---- constants of the deployment
+
+    function chainId() external view returns (uint64) {
+        return _state.chainId;
+    }
+
+    function rules() external view returns (Rules memory) {
+        return _state.rules;
+    }
+
+    function registry() external view returns (IRegistry) {
+        return _state.registry;
+    }
+
+    function previousRegistry() external view returns (address) {
+        return _state.previousRegistry;
+    }
+
+    function _chain() private view returns (IChain4) {
+        return IChain4(address(this));
+    }
+
+    /// eth_call's default sender is zero, which is also the previous registry of a new chain.
+    function _fromPreviousRegistry() private view returns (bool) {
+        return msg.sender != address(0) && msg.sender == _state.previousRegistry;
+    }
+}
