@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/governance/governance.h"
+#include "cli/verify/keys.h"
 #include "common/exit_codes.h"
 
 #define COMMON                                                                                     \
@@ -24,16 +25,22 @@ static const char COUNCIL[] =
     "  --valid-for TIME until it expires, such as 12h, or seconds (1d)\n" COMMON;
 
 static const char GOV[] =
-    "usage: tandem gov list | tee | schedule OPERATION | execute ID | cancel ID\n\n"
+    "usage: tandem gov list | tee | schedule OPERATION | repair ENTRY CHAIN… | execute ID | cancel "
+    "ID\n\n"
     "  list      the timelock's pending operations and their calls\n"
     "  tee       whether the TEE factor is on, and the admissions that stand\n"
     "  schedule  resume, close-era, revert-to COUNT, set-version VERSION ENTRY,\n"
     "            disable-verifier ENTRY, set-council MEMBERS, admit VALIDATOR, evict VALIDATOR,\n"
     "            set-committee MEMBERS, tee-platform QUOTE, tee-measurement QUOTE|HASH,\n"
-    "            tee-revoke NUMBER, tee-on, tee-off\n"
+    "            tee-revoke NUMBER, tee-on, tee-off, set-capacity UNITS\n"
     "            or call TARGET DATA; for a proposer\n"
+    "  repair    schedule one operation that replaces a flawed ENTRY of the verifier hub by this\n"
+    "            program's keys and resumes each frozen CHAIN; CHAIN:COUNT keeps only COUNT "
+    "batches\n"
     "  execute   carry an operation out after its delay; for anybody\n"
     "  cancel    withdraw it; for a proposer\n\n"
+    "  --verifier ADDR  repair: the new verifier contract; else that of ENTRY\n"
+    "  --after ID       repair, in place of ENTRY: resume more chains once that operation is done\n"
     "  --print          print the transaction for another wallet and send nothing\n"
     "  --value AMOUNT   ether that a `call` takes, or that `execute` sends along\n" COMMON;
 
@@ -58,6 +65,7 @@ static const struct {
     [NODE_GOV_LIST] = {"gov list", GOV, "", 0, 0},
     [NODE_GOV_TEE] = {"gov tee", GOV, "", 0, 0},
     [NODE_GOV_SCHEDULE] = {"gov schedule", GOV, "--print --value", 1, 3},
+    [NODE_GOV_REPAIR] = {"gov repair", GOV, "--print --verifier --after", 1, NODE_CLI_WORDS_MAX},
     [NODE_GOV_EXECUTE] = {"gov execute", GOV, "--print --value", 1, 1},
     [NODE_GOV_CANCEL] = {"gov cancel", GOV, "--print", 1, 1},
     [NODE_GOV_REWARDS_SHOW] = {"rewards show", REWARDS, "", 0, 1},
@@ -68,12 +76,18 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
 {
     struct node_gov_options o = {.print = false};
     struct session_options *s = &o.session;
-    struct node_cli_flag flags[] = {
-        {"--l1", NULL, &s->l1},         {"--rpc", NULL, &s->rpc},
-        {"--sender", NULL, &s->sender}, {"--contract", NULL, &s->contract},
-        {"--out", NULL, &o.out},        {"--valid-for", NULL, &o.valid_for},
-        {"--print", &o.print, NULL},    {"--value", NULL, &o.value},
-        {"--to", NULL, &o.to},          {"--proofs", NULL, &o.proofs}};
+    struct node_cli_flag flags[] = {{"--l1", NULL, &s->l1},
+                                    {"--rpc", NULL, &s->rpc},
+                                    {"--sender", NULL, &s->sender},
+                                    {"--contract", NULL, &s->contract},
+                                    {"--out", NULL, &o.out},
+                                    {"--valid-for", NULL, &o.valid_for},
+                                    {"--print", &o.print, NULL},
+                                    {"--value", NULL, &o.value},
+                                    {"--to", NULL, &o.to},
+                                    {"--proofs", NULL, &o.proofs},
+                                    {"--verifier", NULL, &o.verifier},
+                                    {"--after", NULL, &o.after}};
     struct node_cli_spec spec = {
         COMMANDS[command].name, COMMANDS[command].usage,     flags,
         COMMON_FLAGS,           COMMANDS[command].words_min, COMMANDS[command].words_max};
@@ -84,6 +98,12 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !cli.help)
         code = node_cli_load(&cli, err);
+    if (code == NODE_EXIT_OK && !cli.help && command == NODE_GOV_REPAIR && o.after == NULL) {
+        struct l1_keys keys = {.encoded.len = 0};
+        code = l1_keys_init(&keys, &cli, err);
+        o.keys = keys.pinned;
+        l1_keys_free(&keys);
+    }
     if (code == NODE_EXIT_OK && !cli.help)
         code = node_gov_run(command, &o, &cli, out, err);
     node_cli_free(&cli);

@@ -136,8 +136,11 @@ static const char OPTIONS[] =
     "  --data MODE       deploy: rollup (the default), or validium with\n"
     "  --committee LIST  up to 16 addresses with commas; or development\n"
     "  --admission ADDR  deploy: validators join only when this account admits them\n"
+    "  --no-council      deploy: accept that nobody can freeze a production chain\n"
+    "  --open            deploy: accept that anybody can buy its quorum\n"
     "  --inbox-rate GAS  of requests a second that pays no surcharge; else from the genesis\n"
-    "  --back            pay the genesis balances into the bridge; until then no ether leaves\n"
+    "  --capacity UNITS  upgrade: declare what the provers sustain a second; sets the inbox rate\n"
+    "  --back            pay the genesis balances into the bridge; until then no funds move\n"
     "  --test-token      development chains: also deploy a token for the ten known accounts\n"
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
@@ -161,8 +164,8 @@ static const struct {
      "FILEs\n"
      "      that `register` wrote"},
     {"upgrade", l1_upgrade, 0,
-     "[--wait] [--council LIST] [--back] [--sender FILE] [--l1 URL] [--json]",
-     "take the contracts of a version 1 chain to protocol version 2: read L1, do what is next\n"
+     "[--wait] [--capacity UNITS] [--council LIST] [--back] [--sender FILE] [--l1 URL] [--json]",
+     "take the contracts of release 0.1 or 0.2 to this release's: read L1, do what is next\n"
      "      and say what remains.  It may be run again at any time"},
     {"verify", l1_verify, 0, "[--genesis FILE] [--l1 URL] [--governor ADDR] [--json]",
      "compare code, start, verifiers, owners, roles, delays and backing on L1 with this release\n"
@@ -207,6 +210,9 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--data", .value = &c->choices.data},
         {.name = "--committee", .value = &c->choices.committee},
         {.name = "--inbox-rate", .value = &c->choices.inbox_rate},
+        {.name = "--capacity", .value = &c->choices.capacity},
+        {.name = "--no-council", .seen = &c->no_council},
+        {.name = "--open", .seen = &c->open},
         {.name = "--back", .seen = &c->choices.back},
         {.name = "--test-token", .seen = &c->choices.test_token},
         {.name = "--registry", .value = &c->registry},
@@ -228,6 +234,11 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
     if (code == NODE_EXIT_OK && c->dry_run && COMMANDS[which].run != l1_deploy)
         code =
             node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE, "--dry-run goes with deploy only");
+    if (code == NODE_EXIT_OK && c->choices.capacity != NULL &&
+        (COMMANDS[which].run != l1_upgrade || c->choices.inbox_rate != NULL))
+        code = node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE,
+                             "--capacity goes with upgrade only, and not with --inbox-rate\nA "
+                             "deployment declares the genesis file's provingCapacity");
     return l1_execute(c, code, COMMANDS[which].run);
 }
 

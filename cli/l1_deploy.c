@@ -65,6 +65,12 @@ static int read_options(struct deploying *d)
         code = node_l1_choices_read(&d->in.choices, cli, err, &c->choices, &c->genesis);
     if (code == NODE_EXIT_OK)
         code = node_l1_deposits_read(&d->in.deposits, cli, err, c->deposit, c->deposit_for);
+    if (code == NODE_EXIT_OK && c->no_council && d->in.choices.council.count > 0)
+        return fail(d, NODE_EXIT_USAGE, "--no-council contradicts --council");
+    if (code == NODE_EXIT_OK && c->open &&
+        (c->choices.admission != NULL || node_l1_is_closed(&c->genesis)))
+        return fail(d, NODE_EXIT_USAGE,
+                    "--open goes neither with --admission nor with one sequencer");
     if (code != NODE_EXIT_OK || c->governor == NULL)
         return code;
     code = node_cli_address(cli, err, "--governor", c->governor, &d->in.governor);
@@ -172,6 +178,32 @@ static int open_account(struct deploying *d)
     return code;
 }
 
+/* A script gets the warnings and goes on. */
+static int confirm_risks(struct deploying *d)
+{
+    const struct l1_command *c = d->c;
+    const struct td_addr gatekeeper = node_l1_gatekeeper(&d->in);
+    const bool unguarded = c->choices.council == NULL && !c->no_council;
+    const bool for_sale = td_addr_is_zero(&gatekeeper) && !c->open;
+    char answer[8] = "";
+    if (c->genesis.development || c->by_factory || (!unguarded && !for_sale))
+        return NODE_EXIT_OK;
+    if (unguarded)
+        node_cli_warn(&c->prover.cli, c->prover.err,
+                      "without a council, nobody can stop a flaw while its repair waits in the "
+                      "timelock\nName one with --council LIST, or accept that with --no-council");
+    if (for_sale)
+        node_cli_warn(&c->prover.cli, c->prover.err,
+                      "without a gatekeeper, a stranger can buy the quorum in about eight "
+                      "days\nName one with --admission ADDR, or accept that with --open");
+    if (c->dry_run || isatty(STDIN_FILENO) != 1 || isatty(fileno(c->prover.err)) != 1)
+        return NODE_EXIT_OK;
+    fputs("Type yes to deploy: ", c->prover.err);
+    return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0
+               ? NODE_EXIT_OK
+               : fail(d, NODE_EXIT_CHECK_FAILED, "nothing was sent");
+}
+
 static int deploy(struct deploying *d)
 {
     bool started;
@@ -205,6 +237,8 @@ static int deploy(struct deploying *d)
         code = open_account(d);
     if (code == NODE_EXIT_OK)
         code = d->c->by_factory ? plan_in_factory(d) : make_plan(d);
+    if (code == NODE_EXIT_OK)
+        code = confirm_risks(d);
     if (code != NODE_EXIT_OK)
         return code;
     if (d->c->dry_run)

@@ -12,7 +12,7 @@ struct l1_command {
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     struct node_l1_choice_flags choices;
     const char *deposit, *deposit_for;
-    bool upgrade, wait, dry_run;
+    bool upgrade, wait, dry_run, no_council, open;
     bool by_factory;          /* the command is `tandem chain create` */
     const char *genesis_file; /* NULL: the home's */
     struct node_genesis genesis;

@@ -144,16 +144,16 @@ static struct l1_call call_of(const struct validator_command *v, const struct td
 }
 
 /* A function whose argument is the validator. */
-static int send_own(struct validator_command *v, const char **refusal,
-                    const struct node_stake_part *part, const char *name,
-                    void (*put)(struct td_writer *, struct td_addr), struct td_wei value)
+static int send_own(struct validator_command *v, const char **refusal, const struct td_addr *to,
+                    const char *name, void (*put)(struct td_writer *, struct td_addr),
+                    struct td_wei value)
 {
     uint8_t data[4u + WORD];
     struct td_writer w;
     td_writer_init(&w, data, sizeof data);
     put(&w, v->key.addr);
     struct l1_call call = call_of(v, &w, value);
-    call.to = part->registry;
+    call.to = *to;
     return validator_send(v, refusal, name, &call);
 }
 
@@ -288,13 +288,27 @@ int validator_join(struct validator_command *v)
         return end(v); /* it has as much */
     code = check_funds(v, &more);
     if (code == NODE_EXIT_OK)
-        code = v->own.state == NODE_STAKE_ACTIVE
-                   ? send_own(v, &refusal, &v->own.present, "stake", abi_registry_stake, more)
-                   : send_register(v, &refusal, more, &weaker);
+        code = v->own.state == NODE_STAKE_ACTIVE ? send_own(v, &refusal, &v->own.present.registry,
+                                                            "stake", abi_registry_stake, more)
+                                                 : send_register(v, &refusal, more, &weaker);
     return code != NODE_EXIT_OK ? code : refusal != NULL ? refused(v, refusal) : end(v);
 }
 
 /* ---- exit */
+
+/* While its founder keeps the previous registry full, only the chain can withdraw from it. */
+static int withdraw(struct validator_command *v, const char **refusal,
+                    const struct node_stake_part *part)
+{
+    const struct td_wei none = td_wei_of_u64(0);
+    const int code = send_own(v, refusal, &part->registry, "withdraw", abi_registry_withdraw, none);
+    if (part != &v->own.previous || *refusal == NULL || strcmp(*refusal, "Unauthorized") != 0)
+        return code;
+    fputs("withdraw: the founder blocks it, which contracts after release 0.2 overrule\n",
+          v->l1.prover.out);
+    return send_own(v, refusal, &v->l1.genesis.contract, "release", abi_chain_release_carried,
+                    none);
+}
 
 /* The next step for the stake in one registry. */
 static int leave(struct validator_command *v, const struct node_stake_part *part)
@@ -303,9 +317,10 @@ static int leave(struct validator_command *v, const struct node_stake_part *part
     int code = NODE_EXIT_OK;
     /* A carried member leaves by unstaking in the previous registry. */
     if (part->state == NODE_STAKE_ACTIVE && !(v->own.carried && part == &v->own.present))
-        code = send_own(v, &refusal, part, "unstake", abi_registry_unstake, td_wei_of_u64(0));
+        code = send_own(v, &refusal, &part->registry, "unstake", abi_registry_unstake,
+                        td_wei_of_u64(0));
     else if (part->state == NODE_STAKE_LEAVING && !td_wei_is_zero(&part->amount))
-        code = send_own(v, &refusal, part, "withdraw", abi_registry_withdraw, td_wei_of_u64(0));
+        code = withdraw(v, &refusal, part);
     if (refusal != NULL && strcmp(refusal, "Locked") != 0)
         return refused(v, refusal);
     if (refusal != NULL)

@@ -110,10 +110,11 @@ void testnet_backing_print(FILE *out, const struct testnet *t)
         fprintf(out, "  backing     %s%s\n", amount,
                 testnet_is_second(t) ? "" : ", paid into the bridge by the deployer");
     else
-        fprintf(out,
-                "  backing     %s is missing, so no ether can leave: tandem l1 upgrade --back "
-                "--home %s/n0 --sender %s/l1/deployer\n",
-                amount, t->dir, t->dir);
+        fprintf(
+            out,
+            "  backing     %s is missing, so no ether can enter or leave: tandem l1 upgrade --back "
+            "--home %s/n0 --sender %s/l1/deployer\n",
+            amount, t->dir, t->dir);
     fputs("  council     12 published keys: keccak(\"tandem development council\" | byte 0 to 11)\n"
           "Development delays:\n",
           out);

@@ -1,6 +1,8 @@
 /* `tandem bridge deposit`. */
 #include "cli/bridge/bridge_internal.h"
+#include "home/assets.h"
 #include "l1/deploy/factory.h"
+#include "l1/deploy/pending.h"
 
 /* Upper bounds on the data of the bridge's two requests, for their fees. */
 #define CREATION_BYTES EXEC_INBOX_DATA_BYTES_MAX
@@ -9,6 +11,8 @@
 #define REQUEST_SLOTS 26u
 /* Of a deposit that an earlier run has sent, should it be sent anew. */
 #define GAS_RESUMED 100000u
+/* Of the timelock's events, so that an endpoint with narrow ranges does not hold a deposit up. */
+#define TIMELOCK_PAGES 32u
 
 struct deposit {
     struct bridge_asset asset;
@@ -17,7 +21,7 @@ struct deposit {
     bool started;
 };
 
-/* Deposits are accepted all the same, but the depositor should know. */
+/* A chain that release 0.2 declared takes deposits all the same. */
 static bool warn_if_unbacked(struct l1_session *s)
 {
     char shown[BRIDGE_AMOUNT_BYTES];
@@ -30,6 +34,20 @@ static bool warn_if_unbacked(struct l1_session *s)
                       "balances",
                       session_ether_print(shown, &missing));
     return true;
+}
+
+static void warn_of_pending_code(struct l1_session *s)
+{
+    char contracts[NODE_PATH_BYTES], suspect[NODE_L1_SUSPECT_BYTES] = "";
+    struct node_l1_at at = {.rpc = s->l1};
+    const bool compiled = node_asset_find(contracts, NODE_ASSET_CONTRACTS, NULL);
+    if (l1_rpc_head(s->l1, L1_LATEST, &at.head) != TD_OK ||
+        node_l1_review_pending(&at, compiled ? contracts : NULL, &s->chain, TIMELOCK_PAGES,
+                               suspect) != TD_OK)
+        session_say(s, "not all of the timelock's operations could be checked");
+    if (suspect[0] != '\0')
+        node_cli_warn(s->cli, s->err, "%s\nOnce it is executed, that code may take your deposit",
+                      suspect);
 }
 
 /* Its creator need not have published one. */
@@ -199,6 +217,7 @@ bool bridge_deposit(struct l1_session *s)
         !(s->o->no_wait || session_need_node(s)) ||
         !bridge_show_data_mode(s, &s->chain, "this chain"))
         return false;
+    warn_of_pending_code(s);
     td_addr_print(to, &d.to);
     td_addr_print(token, &d.asset.token);
     td_wei_print(amount, &d.amount);

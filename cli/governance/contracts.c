@@ -20,15 +20,17 @@ bool gov_l1_chain_id(struct l1_session *s, uint64_t *out)
     return true;
 }
 
-bool gov_last_kept(struct l1_session *s, struct abi_batch *out, uint64_t count)
+bool gov_last_kept(struct l1_session *s, struct abi_batch *out, const struct td_addr *contract,
+                   uint64_t count)
 {
-    struct exec_chain chain = {.chain_id = s->chain_id, .contract = s->chain};
+    struct exec_chain chain = {.contract = *contract};
     struct node_l1_committed last = {.block = 0};
     struct abi_status status;
     struct node_l1_at at;
-    if (!session_need_contract(s) || !gov_l1_chain_id(s, &chain.l1_chain_id) || !gov_head(s, &at))
+    if (!session_need_contract(s) || !gov_call(s, contract, abi_chain_chain_id(&chain.chain_id)) ||
+        !gov_l1_chain_id(s, &chain.l1_chain_id) || !gov_head(s, &at))
         return false;
-    if (node_l1_read_status(&at, &s->chain, &status) != TD_OK)
+    if (node_l1_read_status(&at, contract, &status) != TD_OK)
         return session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
     if (count < status.finalized || count >= status.proven)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,

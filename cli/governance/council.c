@@ -204,7 +204,7 @@ static bool read_action(struct l1_session *s, struct gov_proposal *p)
         return gov_number_argument(s, "NUMBER", cli->words[1], &p->count);
     return p->action != GOV_REVERT_TO ||
            (gov_number_argument(s, "COUNT", cli->words[1], &p->count) &&
-            gov_last_kept(s, &last, p->count));
+            gov_last_kept(s, &last, &s->chain, p->count));
 }
 
 bool gov_council_new(struct l1_session *s)
@@ -324,7 +324,7 @@ static bool put_action(struct l1_session *s, struct td_writer *w, const struct c
         abi_council_fault_freeze(w, p->chain, p->expiry_s, signers, sigs);
         break;
     case GOV_REVERT_TO:
-        if (!gov_last_kept(s, &last, p->count))
+        if (!gov_last_kept(s, &last, &s->chain, p->count))
             return false;
         abi_council_revert_to(w, p->chain, p->count, last, p->expiry_s, signers, sigs);
         break;

@@ -3,6 +3,7 @@
  * continues when it is run again. */
 #pragma once
 
+#include "l1/deploy/hub.h"
 #include "l1/session/session.h"
 
 enum node_gov_command {
@@ -14,6 +15,7 @@ enum node_gov_command {
     NODE_GOV_LIST,
     NODE_GOV_TEE,
     NODE_GOV_SCHEDULE,
+    NODE_GOV_REPAIR,
     NODE_GOV_EXECUTE,
     NODE_GOV_CANCEL,
     NODE_GOV_REWARDS_SHOW,
@@ -24,8 +26,9 @@ enum node_gov_command {
 /* As typed; NULL where left out.  The arguments are cli->words. */
 struct node_gov_options {
     struct session_options session;
-    const char *to, *value, *out, *valid_for, *proofs;
+    const char *to, *value, *out, *valid_for, *proofs, *verifier, *after;
     bool print;
+    struct node_l1_keys keys; /* this program's, for a repair without `after` */
 };
 
 /* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */

@@ -19,6 +19,7 @@ bool gov_council_send(struct l1_session *s);
 bool gov_list(struct l1_session *s);
 bool gov_tee(struct l1_session *s);
 bool gov_schedule(struct l1_session *s);
+bool gov_repair(struct l1_session *s);
 bool gov_execute(struct l1_session *s);
 bool gov_cancel(struct l1_session *s);
 bool gov_rewards_show(struct l1_session *s);
@@ -34,7 +35,8 @@ static inline bool gov_call(struct l1_session *s, const struct td_addr *to, stru
 }
 /* For revertTo: the last of the `count` batches that stay.  Fails unless there are proven batches
  * behind it and none of them is final. */
-bool gov_last_kept(struct l1_session *s, struct abi_batch *out, uint64_t count);
+bool gov_last_kept(struct l1_session *s, struct abi_batch *out, const struct td_addr *contract,
+                   uint64_t count);
 /* A decimal argument from 0 to INT64_MAX; `name` is for the complaint. */
 bool gov_number_argument(struct l1_session *s, const char *name, const char *text, uint64_t *out);
 
@@ -97,6 +99,22 @@ bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required
 /* Calldata of a platform's or a measurement's admission, from cli->words[1]. */
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w);
 bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w);
+
+/* ---- schedule.c */
+
+#define GOV_CALLS_MAX 40u
+
+/* As the timelock's calldata, it must fit that of struct l1_session. */
+struct gov_operation {
+    size_t count;
+    struct td_addr targets[GOV_CALLS_MAX];
+    struct td_wei values[GOV_CALLS_MAX];
+    struct td_bytes payloads[GOV_CALLS_MAX];
+    struct td_hash predecessor; /* an operation that must be done first, or zero */
+};
+
+/* Show it, and schedule or print it. */
+bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op);
 
 /* ---- operations.c */
 

@@ -1,10 +1,14 @@
 /* `tandem gov schedule`: one call, named by a word and its arguments, as a timelock operation. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "base/host/list.h"
 #include "cli/governance/governance_internal.h"
 #include "home/argument.h"
+#include "home/home.h"
+#include "l1/deploy/genesis_file.h"
 #include "l1/deploy/hub.h"
 #include "settlement/client/revert.h"
 #include "settlement/client/submit.h"
@@ -65,7 +69,7 @@ static bool put_revert(struct l1_session *s, struct call *call)
     struct abi_batch last;
     uint64_t count;
     if (!gov_number_argument(s, "COUNT", s->cli->words[1], &count) ||
-        !gov_last_kept(s, &last, count))
+        !gov_last_kept(s, &last, &s->chain, count))
         return false;
     abi_chain_revert_to(&call->w, count, last);
     return true;
@@ -122,6 +126,40 @@ static bool put_committee(struct l1_session *s, struct call *call)
     abi_chain_set_committee(&call->w, next.members, next.count);
     return now.count > 0 ||
            session_fail(s, NODE_EXIT_CHECK_FAILED, "this chain is a rollup, and its mode is fixed");
+}
+
+/* From L1, since the governor need not have a home of this chain; else the home's. */
+static bool load_genesis(struct l1_session *s, struct node_genesis *out)
+{
+    struct node_l1_at at;
+    if (!gov_head(s, &at))
+        return false;
+    if (node_l1_genesis_fetch(out, &at, &s->chain) == TD_OK)
+        return true;
+    session_say(s, "L1 does not serve the chain's genesis file, so the home's is needed");
+    s->code = node_home_genesis(s->cli, s->err, out);
+    if (s->code != NODE_EXIT_OK || td_addr_eq(&out->contract, &s->chain))
+        return s->code == NODE_EXIT_OK;
+    node_genesis_free(out);
+    return session_fail(s, NODE_EXIT_CONFIG, "the home is another chain's");
+}
+
+static bool put_capacity(struct l1_session *s, struct call *call)
+{
+    struct node_genesis *g = malloc(sizeof *g);
+    uint64_t capacity = 0;
+    if (g == NULL)
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    if (load_genesis(s, g)) {
+        s->code = node_l1_capacity_read(&capacity, s->cli, s->err, "UNITS", s->cli->words[1], g);
+        abi_chain_set_capacity(&call->w, capacity, node_l1_limits(g));
+        if (s->code == NODE_EXIT_OK)
+            session_say(s, "the inbox rate will be %" PRIu64 " gas a second",
+                        node_l1_inbox_rate(g, capacity));
+        node_genesis_free(g);
+    }
+    free(g);
+    return s->code == NODE_EXIT_OK;
 }
 
 static bool aim_at_tee(struct l1_session *s, struct call *call)
@@ -182,6 +220,7 @@ static const struct kind {
     {"admit", " VALIDATOR", 1, abi_chain_registry, put_validator, true},
     {"evict", " VALIDATOR", 1, abi_chain_registry, put_validator, true},
     {"set-committee", " MEMBERS", 1, NULL, put_committee, true},
+    {"set-capacity", " UNITS", 1, NULL, put_capacity, true},
     {"tee-platform", " QUOTE", 1, NULL, put_tee_platform, true},
     {"tee-measurement", " QUOTE|HASH", 1, NULL, put_tee_measurement, true},
     {"tee-revoke", " NUMBER", 1, NULL, put_tee_revocation, true},
@@ -216,7 +255,29 @@ static bool read_call(struct l1_session *s, struct call *call)
 
 /* ---- the operation */
 
-static const struct td_hash NO_PREDECESSOR;
+/* `delay_s` NULL: its execution.  One call alone is no batch. */
+static struct td_writer put_operation(struct l1_session *s, const struct gov_operation *op,
+                                      uint64_t salt, const uint64_t *delay_s)
+{
+    const struct td_hash word = l1_abi_word_of_u64(salt);
+    const size_t n = op->count;
+    struct td_writer w;
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    if (n == 1 && delay_s == NULL)
+        abi_timelock_execute(&w, op->targets[0], op->values[0], op->payloads[0], op->predecessor,
+                             word);
+    else if (n == 1)
+        abi_timelock_schedule(&w, op->targets[0], op->values[0], op->payloads[0], op->predecessor,
+                              word, td_wei_of_u64(*delay_s));
+    else if (delay_s == NULL)
+        abi_timelock_execute_batch(&w, op->targets, n, op->values, n, op->payloads, n,
+                                   op->predecessor, word);
+    else
+        abi_timelock_schedule_batch(&w, op->targets, n, op->values, n, op->payloads, n,
+                                    op->predecessor, word, td_wei_of_u64(*delay_s));
+    TD_ASSERT(w.err == TD_OK);
+    return w;
+}
 
 struct slot {
     uint64_t salt, ready_s; /* ready_s is 0 unless the operation is pending */
@@ -226,13 +287,10 @@ struct slot {
 /* An id can be executed only once, so the salt counts the call's earlier executions.  Whoever
  * repeats the command thus finds the same operation. */
 static bool find_slot(struct l1_session *s, struct slot *out, const struct td_addr *timelock,
-                      const struct call *call)
+                      const struct gov_operation *op)
 {
     for (out->salt = 0; out->salt < REPEATS_MAX; out->salt++) {
-        struct td_writer w;
-        td_writer_init(&w, s->calldata, sizeof s->calldata);
-        abi_timelock_execute(&w, call->target, call->value, td_bytes_of(call->data, call->w.len),
-                             NO_PREDECESSOR, l1_abi_word_of_u64(out->salt));
+        const struct td_writer w = put_operation(s, op, out->salt, NULL);
         out->id = node_l1_operation_id(&w);
         if (!gov_operation_time(s, timelock, &out->id, &out->ready_s))
             return false;
@@ -244,10 +302,9 @@ static bool find_slot(struct l1_session *s, struct slot *out, const struct td_ad
 
 /* A call that fails now may well succeed after the delay, so this only warns. */
 static void try_call(struct l1_session *s, const struct node_l1_at *at,
-                     const struct td_addr *timelock, const struct call *call)
+                     const struct td_addr *timelock, const struct l1_call *call)
 {
-    const struct l1_rpc_call question = {
-        .from = *timelock, .to = call->target, .data = td_bytes_of(call->data, call->w.len)};
+    const struct l1_rpc_call question = {.from = *timelock, .to = call->to, .data = call->data};
     char text[L1_REVERT_TEXT_BYTES];
     struct l1_estimate estimate;
     if (td_wei_is_zero(&call->value) &&
@@ -257,28 +314,26 @@ static void try_call(struct l1_session *s, const struct node_l1_at *at,
                       l1_revert_text(text, estimate.reason));
 }
 
-bool gov_schedule(struct l1_session *s)
+bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op)
 {
     char id[TD_HASH_TEXT_BYTES], when[NODE_ERA_WHEN_BYTES];
     struct session_step step = {.name = "scheduling"};
-    struct call call = {.value = {{0}}};
     struct node_l1_at at;
-    struct td_writer w;
     struct slot slot;
     uint64_t delay_s;
     bool started;
-    if (!read_call(s, &call) || !gov_call(s, &s->chain, abi_chain_governor(&step.call.to)) ||
+    if (!gov_call(s, &s->chain, abi_chain_governor(&step.call.to)) ||
         !gov_call(s, &step.call.to, abi_timelock_get_min_delay_u64(&delay_s)) ||
-        !find_slot(s, &slot, &step.call.to, &call) || !gov_head(s, &at) ||
-        !gov_show_call(s, &(struct l1_call){.to = call.target,
-                                            .value = call.value,
-                                            .data = td_bytes_of(call.data, call.w.len)}))
+        !find_slot(s, &slot, &step.call.to, op) || !gov_head(s, &at))
         return false;
-    try_call(s, &at, &step.call.to, &call);
-    td_writer_init(&w, s->calldata, sizeof s->calldata);
-    abi_timelock_schedule(&w, call.target, call.value, td_bytes_of(call.data, call.w.len),
-                          NO_PREDECESSOR, l1_abi_word_of_u64(slot.salt), td_wei_of_u64(delay_s));
-    step.call.data = td_bytes_of(s->calldata, w.len);
+    for (size_t i = 0; i < op->count; i++) {
+        const struct l1_call call = {
+            .to = op->targets[i], .value = op->values[i], .data = op->payloads[i]};
+        if (!gov_show_call(s, &call))
+            return false;
+        try_call(s, &at, &step.call.to, &call);
+    }
+    step.call.data = td_bytes_of(s->calldata, put_operation(s, op, slot.salt, &delay_s).len);
     td_hash_print(id, &slot.id);
     session_put_text(s->result, "id", id);
     if (gov_options(s)->print) {
@@ -298,4 +353,15 @@ bool gov_schedule(struct l1_session *s)
     session_say(s, "%s is ready at %s", id, node_era_when(when, slot.ready_s, at.head.time));
     session_say(s, "Anybody can then run: tandem gov execute %.18s", id);
     return true;
+}
+
+bool gov_schedule(struct l1_session *s)
+{
+    struct call call = {.value = {{0}}};
+    return read_call(s, &call) &&
+           gov_schedule_operation(
+               s, &(struct gov_operation){.count = 1,
+                                          .targets = {call.target},
+                                          .values = {call.value},
+                                          .payloads = {td_bytes_of(call.data, call.w.len)}});
 }

@@ -8,6 +8,7 @@
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "chain/genesis/capacity.h"
 #include "cli/verify/verify_internal.h"
 #include "common/config/typed.h"
 #include "executor/statement.h"
@@ -116,13 +117,10 @@ static struct td_hash read_slot(struct verifying *v, const struct td_addr *contr
 
 struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *proxy, const char *name)
 {
-    char text[64];
-    struct td_hash slot;
-    const int len = snprintf(text, sizeof text, "eip1967.proxy.%s", name);
-    td_keccak256(&slot, text, (size_t)len);
-    slot.b[WORD - 1u]--; /* no such hash ends in zero */
-    const struct td_hash word = read_slot(v, proxy, slot);
-    return l1_abi_addr_of_word(&word);
+    struct td_addr address = {{0}};
+    if (v->err == TD_OK)
+        v->err = node_l1_read_proxy_slot(&v->at, proxy, name, &address);
+    return address;
 }
 
 static void read_addresses(struct verifying *v)
@@ -255,7 +253,7 @@ static void expect_timelock(struct verifying *v, const char *what, const struct 
 static void check_proxy_owner(struct verifying *v, const char *what, const struct td_addr *proxy)
 {
     struct td_addr admin;
-    node_l1_created(&admin, proxy, VERIFY_PROXY_ADMIN_NONCE);
+    node_l1_created(&admin, proxy, NODE_L1_PROXY_ADMIN_NONCE);
     expect_timelock(v, what, &admin, abi_proxy_admin_owner);
 }
 
@@ -329,7 +327,6 @@ static void check_new_delays(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
     const struct node_l1_delays *d = &v->delays;
-    const uint64_t rate = verify_number(v, &is->chain, abi_chain_inbox_rate);
     struct abi_delays own;
     uint32_t short_freeze, long_freeze, cooldown;
     verify_view(v, &is->chain, abi_chain_delays(&own));
@@ -350,11 +347,6 @@ static void check_new_delays(struct verifying *v)
     if (!td_addr_is_zero(&is->previous_registry))
         expect_getter(v, "the previous registry's unbonding delay", &is->previous_registry,
                       abi_registry_unbond_delay, d->unbond);
-    if (rate != node_l1_inbox_rate(v->c->genesis))
-        verify_say(v, NODE_L1_NOTICE,
-                   "the inbox takes %" PRIu64 " gas a second without surcharge, not the default of "
-                   "%" PRIu64 ": one independent prover has to sustain that",
-                   rate, node_l1_inbox_rate(v->c->genesis));
 }
 
 static void check_delays(struct verifying *v)
@@ -374,6 +366,40 @@ static void check_delays(struct verifying *v)
     verify_factory_delays(v);
     verify_pass(v, v->c->genesis->development ? "the short ones of a development chain"
                                               : "the release's");
+}
+
+/* ---- capacity */
+
+static void check_capacity(struct verifying *v)
+{
+    const struct node_genesis *g = v->c->genesis;
+    const uint64_t capacity = verify_number(v, &v->is.chain, abi_chain_proving_capacity);
+    const uint64_t rate = verify_number(v, &v->is.chain, abi_chain_inbox_rate);
+    const uint64_t usual = node_l1_inbox_rate(g, capacity != 0 ? capacity : g->proving_capacity);
+    verify_begin(v, "capacity");
+    if (capacity == 0 && v->outdated)
+        verify_say(v, NODE_L1_NOTICE,
+                   "capacity undeclared: a minority can drop final blocks\nDeclare it with the "
+                   "upgrade: tandem l1 upgrade --capacity UNITS");
+    else if (capacity == 0 && (!g->development || g->proving_capacity != 0))
+        verify_say(v, NODE_L1_NOTICE,
+                   "capacity undeclared: a minority can drop final blocks%s\nThe governor declares "
+                   "it: tandem gov schedule set-capacity UNITS",
+                   v->by_factory ? ", and the creator of a factory's chain cannot declare it" : "");
+    else if (capacity != 0 && capacity < node_capacity_min(g))
+        verify_say(v, NODE_L1_NOTICE,
+                   "the capacity is %" PRIu64 ", and this chain's empty blocks call for %" PRIu64,
+                   capacity, node_capacity_min(g));
+    if (rate != usual)
+        verify_say(v, NODE_L1_NOTICE,
+                   "the inbox takes %" PRIu64 " gas a second without surcharge, not the default of "
+                   "%" PRIu64 ": one independent prover has to sustain that",
+                   rate, usual);
+    if (capacity == 0)
+        verify_pass(v, "a development chain need not declare one");
+    else
+        verify_pass(v, "%" PRIu64 " native units a second, and an inbox rate of %" PRIu64 " gas",
+                    capacity, rate);
 }
 
 /* ---- backing */
@@ -424,8 +450,10 @@ static void run(struct verifying *v)
     check_owners(v);
     verify_check_roles(v);
     check_delays(v);
-    if (v->upgraded)
+    if (v->upgraded) {
+        check_capacity(v);
         check_backing(v);
+    }
     verify_check_data(v);
     verify_check_tee(v);
     verify_check_history(v);

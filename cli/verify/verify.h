@@ -1,4 +1,4 @@
-/* Whether the contracts on L1 are this release's, set up as the genesis file says
+/* Whether the contracts on L1 are a release's, set up as the genesis file says
  * (docs/use/verify.md). A deployer chooses all of that, and nothing on L1 checks it.
  *
  *     code       runtime code of every contract, behind both proxies and in the libraries
@@ -7,6 +7,7 @@
  *     owners     hubs, proxies and factory are the timelock's; the contracts name one another
  *     roles      who may schedule and execute; the council; operations that wait
  *     delays     those of l1/deploy/governance.h
+ *     capacity   whether it is declared, and the inbox rate
  *     backing    the declared genesis ether, and what is paid in
  *     data       rollup or validium
  *     tee        the factor's code, and each admitted platform against Intel's root

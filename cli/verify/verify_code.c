@@ -16,9 +16,6 @@
 static const char OLD_CHAIN[] = "21ed1e5c50a033459e985b07581eb14057965bcafb0f418161acb3fea81586d5";
 static const char OLD_KEYS[] = "57278ab6495adb76adafff481cca3a20b9ed7b96a983827d913116a8dd9424b8";
 
-/* FinalVerifier's immutable variables, in their order. */
-enum { KEY_HASH, HEADER_CHECK, QUERY_CHECK, FIRST_PAGE };
-
 static bool is_pinned(const struct td_hash *hash, const char *pin)
 {
     char text[TD_HASH_TEXT_BYTES];
@@ -47,6 +44,23 @@ bool verify_is(struct verifying *v, const struct td_addr *contract, const char *
     return verify_load(v, source, name, NODE_L1_RUNTIME_CODE) &&
            node_l1_artifact_matches(&v->artifact, filling != NULL ? filling : &unused,
                                     verify_code_at(v, contract));
+}
+
+static void note_reading(struct verifying *v, enum td_error err, const struct node_l1_code *code)
+{
+    if (err == TD_E_MALFORMED)
+        verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", code->text);
+    v->err = err;
+}
+
+struct node_l1_code verify_release(struct verifying *v, enum node_l1_proxied kind,
+                                   const struct td_addr *implementation)
+{
+    struct node_l1_code code = {.release = NODE_L1_UNKNOWN_CODE, .name = ""};
+    if (v->err == TD_OK)
+        note_reading(v, node_l1_read_release(&v->at, v->c->contracts, kind, implementation, &code),
+                     &code);
+    return code;
 }
 
 bool verify_is_old_chain(struct verifying *v, const struct td_addr *code)
@@ -78,7 +92,7 @@ static void check_proxy(struct verifying *v, const struct td_addr *proxy)
 {
     struct node_l1_filling filling;
     struct td_addr admin;
-    node_l1_created(&admin, proxy, VERIFY_PROXY_ADMIN_NONCE);
+    node_l1_created(&admin, proxy, NODE_L1_PROXY_ADMIN_NONCE);
     const struct td_hash wanted = l1_abi_word_of_addr(&admin);
     if (expect(v, proxy, "TransparentUpgradeableProxy", &filling) &&
         !td_hash_eq(&filling.immutables[0], &wanted))
@@ -87,15 +101,28 @@ static void check_proxy(struct verifying *v, const struct td_addr *proxy)
     (void)expect(v, &admin, "ProxyAdmin", NULL);
 }
 
+/* Whether it is release 0.2's. */
+static bool check_implementation(struct verifying *v, enum node_l1_proxied kind,
+                                 const struct td_addr *implementation)
+{
+    const struct node_l1_code code = verify_release(v, kind, implementation);
+    if (!node_l1_is_released(&code))
+        verify_say(v, NODE_L1_FAILED, "%s does not have this release's code of %s",
+                   verify_name(v, &code.address), code.name);
+    return code.release == NODE_L1_RELEASE_0_2;
+}
+
 static void check_new_code(struct verifying *v)
 {
-    struct node_l1_addresses *is = &v->is;
-    struct node_l1_filling chain;
-    if (expect(v, &is->chain_code, "Chain", &chain)) {
-        memcpy(is->libraries, chain.libraries, sizeof is->libraries);
-        for (uint32_t i = 0; i < NODE_L1_LIBRARIES; i++)
-            (void)expect(v, &is->libraries[i], NODE_L1_LIBRARY_NAMES[i], NULL);
-    }
+    const struct node_l1_addresses *is = &v->is;
+    v->outdated = check_implementation(v, NODE_L1_CHAIN, &is->chain_code);
+    if (v->outdated)
+        verify_say(v, NODE_L1_NOTICE,
+                   "Chain is that of release 0.2: heavy requests can stretch an escape round to "
+                   "weeks, and in a closed era any request can drop committed batches%s",
+                   td_addr_is_zero(&is->previous_registry)
+                       ? ""
+                       : ", and the founder can lock stake in the previous registry");
     if (!v->by_factory)
         (void)expect(v, &is->registry, "Registry2", NULL);
     if (!td_addr_is_zero(&is->previous_registry))
@@ -103,7 +130,10 @@ static void check_new_code(struct verifying *v)
     (void)expect(v, &is->council, "Council", NULL);
     (void)expect(v, &is->genesis_files, "GenesisFiles", NULL);
     check_proxy(v, &is->bridge);
-    (void)expect(v, &is->bridge_code, "Bridge", NULL);
+    if (check_implementation(v, NODE_L1_BRIDGE, &is->bridge_code))
+        verify_say(v, NODE_L1_NOTICE,
+                   "Bridge is that of release 0.2: a token's fee on top of a payout spends the "
+                   "backing of other chains");
     (void)expect(v, &is->rewards, "Rewards", NULL);
     (void)expect(v, &is->l2_code, "L2Code", NULL);
     verify_factory_code(v);
@@ -155,27 +185,13 @@ static void hash_keys(struct td_hash *out, const struct node_l1_keys *keys)
     td_keccak256(out, bytes, w.len);
 }
 
-/* Whether it is a FinalVerifier with the true checks, whose pages hold the key that it names.  What
- * the contract says of itself proves nothing. */
 static bool read_key_hash(struct verifying *v, const struct td_addr *verifier, struct td_hash *out)
 {
-    struct node_l1_filling f;
-    struct td_keccak k;
-    if (!verify_is(v, verifier, "ProofVerifier", "FinalVerifier", &f))
-        return false;
-    td_keccak_init(&k);
-    for (uint32_t i = 0; i < NODE_L1_PAGES_MAX; i++) {
-        const struct td_addr page = l1_abi_addr_of_word(&f.immutables[FIRST_PAGE + i]);
-        const size_t len = td_addr_is_zero(&page) ? 0 : verify_code_at(v, &page).len;
-        if (len > 0)
-            td_keccak_update(&k, v->code + 1, len - 1u);
-    }
-    td_keccak_final(&k, out);
-    const struct td_addr header = l1_abi_addr_of_word(&f.immutables[HEADER_CHECK]);
-    const struct td_addr query = l1_abi_addr_of_word(&f.immutables[QUERY_CHECK]);
-    return td_hash_eq(out, &f.immutables[KEY_HASH]) &&
-           verify_is(v, &header, "Header", "HeaderCheck", NULL) &&
-           verify_is(v, &query, "Query", "QueryCheck", NULL);
+    struct node_l1_code code = {.release = NODE_L1_UNKNOWN_CODE};
+    if (v->err == TD_OK)
+        note_reading(
+            v, node_l1_read_verifier_release(&v->at, v->c->contracts, verifier, &code, out), &code);
+    return node_l1_is_released(&code);
 }
 
 /* Which one an entry with the keys `there` is for, and on a second line what to do. */

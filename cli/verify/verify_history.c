@@ -6,6 +6,7 @@
 #include "base/core/keccak.h"
 #include "cli/verify/verify_internal.h"
 #include "l1/calls/events.h"
+#include "l1/deploy/pending.h"
 #include "settlement/client/inspect.h"
 
 #define GRANTS_MAX 64u
@@ -139,16 +140,25 @@ static void check_grant(struct history *h, const struct td_hash *role, const str
         verify_say(v, NODE_L1_PASSED, "%s can schedule upgrades", verify_name(v, who));
 }
 
-static void check_operation(struct verifying *v, const struct td_hash *id)
+static void check_call(struct verifying *v, const struct abi_timelock_call_scheduled_event *call)
 {
-    char text[TD_HASH_TEXT_BYTES];
+    char id[TD_HASH_TEXT_BYTES], suspect[NODE_L1_SUSPECT_BYTES];
     uint64_t due_s;
-    verify_view(v, &v->is.timelock, abi_timelock_get_timestamp_u64(*id, &due_s));
-    td_hash_print(text, id);
-    if (due_s > NODE_L1_EXECUTED)
+    verify_view(v, &v->is.timelock, abi_timelock_get_timestamp_u64(call->id, &due_s));
+    if (v->err != TD_OK || due_s <= NODE_L1_EXECUTED)
+        return;
+    td_hash_print(id, &call->id);
+    if (td_wei_is_zero(&call->index))
         verify_say(v, NODE_L1_NOTICE,
-                   "the timelock's operation %s may change all of this in %" PRIu64 " s", text,
+                   "the timelock's operation %s may change all of this in %" PRIu64 " s", id,
                    due_s > v->at.head.time ? due_s - v->at.head.time : 0);
+    const enum td_error err =
+        node_l1_review_call(&v->at, v->c->contracts, &v->is.chain, call, suspect);
+    if (err == TD_E_MALFORMED)
+        verify_say(v, NODE_L1_FAILED, "nothing to compare the code of operation %s with", id);
+    else if (suspect[0] != '\0')
+        verify_say(v, NODE_L1_FAILED, "%s", suspect);
+    v->err = err;
 }
 
 static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log *log)
@@ -156,8 +166,8 @@ static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log 
     struct history *h = (struct history *)s;
     struct abi_timelock_call_scheduled_event call;
     struct abi_timelock_role_granted_event e;
-    if (abi_timelock_call_scheduled_event(&call, log) && td_wei_is_zero(&call.index))
-        check_operation(h->v, &call.id);
+    if (abi_timelock_call_scheduled_event(&call, log))
+        check_call(h->v, &call);
     if (!abi_timelock_role_granted_event(&e, log))
         return TD_OK;
     for (uint32_t i = 0; i < h->grant_count; i++)
@@ -228,6 +238,9 @@ struct origins {
         bool seen;
     } contracts[CONTRACTS_MAX];
     struct node_l1_plan upgrade; /* what `tandem l1 upgrade` would create */
+    /* Arguments of the constructors of factory and bridge, and so part of their CREATE2 addresses.
+     */
+    struct td_addr first_chain_code, first_bridge_code;
 };
 
 static void want(struct origins *o, const struct td_addr *address, const char *source,
@@ -277,6 +290,8 @@ static void plan_upgrade(struct origins *o)
         .genesis = v->c->genesis, .contracts = v->c->contracts, .key = v->c->keys->encoded};
     struct node_l1_addresses old = v->is;
     char text[NODE_L1_PLAN_TEXT_BYTES];
+    old.chain_code = o->first_chain_code;
+    old.bridge_code = o->first_bridge_code;
     old.previous_registry = migrated ? v->is.previous_registry : v->is.registry;
     verify_view(v, &old.previous_registry, abi_registry_stake_unit(&in.stake_unit));
     if (node_l1_plan_upgrade(&o->upgrade, &in, &old, text) != TD_OK) {
@@ -323,22 +338,54 @@ static void check_creations(struct origins *o)
 
 /* ---- what happened before the start */
 
-/* Other code, however briefly, could write any storage. */
+/* Other code, however briefly, could write any storage; and so could a release's with other peers.
+ */
+static bool is_genuine(struct verifying *v, enum node_l1_proxied kind, const struct td_addr *code)
+{
+    const struct td_addr *present = kind == NODE_L1_CHAIN ? &v->is.chain_code : &v->is.bridge_code;
+    bool same = false;
+    if (td_addr_eq(code, present) || (kind == NODE_L1_CHAIN && verify_is_old_chain(v, code)))
+        return true;
+    const struct node_l1_code is = verify_release(v, kind, code);
+    if (v->err == TD_OK && node_l1_is_released(&is))
+        v->err = node_l1_same_constants(&v->at, kind, code, present, &same);
+    return same;
+}
+
+struct implementations {
+    struct history history;
+    uint64_t first_block;
+    struct td_addr first;
+};
+
 static enum td_error see_implementation(struct node_l1_search *s, const struct l1_log *log)
 {
-    struct verifying *v = ((struct history *)s)->v;
+    struct implementations *seen = (struct implementations *)s;
+    struct verifying *v = seen->history.v;
     struct abi_proxy_upgraded_event e; /* the factory, as a beacon, has the same */
     if (!abi_proxy_upgraded_event(&e, log))
         return TD_OK;
-    const struct td_addr code = e.implementation;
+    if (log->block < seen->first_block) {
+        seen->first_block = log->block;
+        seen->first = e.implementation;
+    }
     const bool chain = !td_addr_eq(&log->contract, &v->is.bridge);
-    const char *name = chain ? "Chain" : "Bridge";
-    if (!td_addr_eq(&code, chain ? &v->is.chain_code : &v->is.bridge_code) &&
-        !(chain && verify_is_old_chain(v, &code)))
+    const bool of_others = !v->by_factory && td_addr_eq(&log->contract, &v->is.factory);
+    if (!of_others && !is_genuine(v, chain ? NODE_L1_CHAIN : NODE_L1_BRIDGE, &e.implementation))
         verify_say(v, NODE_L1_FAILED,
                    "from block %" PRIu64 " on, the proxy of %s ran other code, at %s", log->block,
-                   name, verify_name(v, &code));
+                   chain ? "Chain" : "Bridge", verify_name(v, &e.implementation));
     return TD_OK;
+}
+
+/* Returns the first one; zero if there is no such proxy. */
+static struct td_addr check_implementations(struct verifying *v, const struct td_addr *proxy)
+{
+    struct implementations seen = {.history.v = v, .first_block = UINT64_MAX};
+    if (!td_addr_is_zero(proxy))
+        search(&seen.history, proxy, v->at.head.number, see_implementation,
+               &ABI_PROXY_UPGRADED_EVENT, NULL);
+    return seen.first;
 }
 
 struct start {
@@ -391,7 +438,6 @@ static void check_founding_stake(struct verifying *v)
 
 void verify_check_history(struct verifying *v)
 {
-    struct history h = {.v = v};
     if (!v->has_history || v->err != TD_OK)
         return;
     verify_begin(v, "history");
@@ -401,15 +447,15 @@ void verify_check_history(struct verifying *v)
         return;
     }
     o->v = v;
+    if (!v->by_factory)
+        (void)check_implementations(v, &v->is.chain);
+    o->first_chain_code = check_implementations(v, &v->is.factory);
+    o->first_bridge_code = check_implementations(v, &v->is.bridge);
     plan_upgrade(o);
-    check_creations(o);
+    if (v->has_history)
+        check_creations(o);
     node_l1_plan_free(&o->upgrade);
     free(o);
-    search(&h, v->by_factory ? &v->is.factory : &v->is.chain, v->at.head.number, see_implementation,
-           &ABI_PROXY_UPGRADED_EVENT, NULL);
-    if (v->upgraded)
-        search(&h, &v->is.bridge, v->at.head.number, see_implementation, &ABI_PROXY_UPGRADED_EVENT,
-               NULL);
     check_founding_stake(v);
     verify_pass(v, "the release's constructors created the contracts, from block %" PRIu64 " on",
                 v->first_block);

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "cli/verify/verify.h"
+#include "l1/deploy/release.h"
 
-#define VERIFY_PROXY_ADMIN_NONCE 1u
 #define VERIFY_ENTRIES_MAX 64u
 
 struct verifying {
@@ -16,6 +16,7 @@ struct verifying {
     enum td_error err;
     struct node_l1_addresses is;
     bool upgraded;   /* the chain's code is not release 0.1's */
+    bool outdated;   /* it is release 0.2's */
     bool by_factory; /* is.factory created the chain, and is its beacon */
     struct node_l1_delays delays;
     const char *check; /* under way, with */
@@ -67,6 +68,8 @@ bool verify_load(struct verifying *v, const char *source, const char *name,
 /* Whether it has this release's runtime code; `filling` may be NULL. */
 bool verify_is(struct verifying *v, const struct td_addr *contract, const char *source,
                const char *name, struct node_l1_filling *filling);
+struct node_l1_code verify_release(struct verifying *v, enum node_l1_proxied kind,
+                                   const struct td_addr *implementation);
 bool verify_is_old_chain(struct verifying *v, const struct td_addr *code);
 void verify_note_entry(struct verifying *v, uint64_t entry);
 void verify_check_code(struct verifying *v);

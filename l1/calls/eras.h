@@ -33,7 +33,8 @@ struct node_l1_exit {
     struct abi_status status;
     uint64_t era;
     bool closed;
-    uint64_t requests;          /* ever made */
+    bool guarded;      /* though closed, a round needs an overdue request: it would drop batches */
+    uint64_t requests; /* ever made */
     uint64_t overdue_at;        /* of the oldest request outside the proven batches; 0: none */
     uint64_t halted_at;         /* unless a batch is proven first */
     uint64_t round_time;        /* 0: no round is open */

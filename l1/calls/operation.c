@@ -27,6 +27,8 @@ static const struct function {
     {&ABI_CHAIN_MIGRATE, "move to the registry $0, with inbox rate $1"},
     {&ABI_CHAIN_RESUME, "end the fault freeze"},
     {&ABI_CHAIN_REVERT_TO, "drop the batches after the first $0"},
+    {&ABI_CHAIN_SET_CAPACITY,
+     "declare a proving capacity of $0 native units a second, which sets the inbox rate"},
     {&ABI_CHAIN_SET_COMMITTEE, "replace the data committee by $0"},
     {&ABI_COUNCIL_SET_MEMBERS, "replace the council by $0"},
     {&ABI_COUNCIL_SET_VERSION,

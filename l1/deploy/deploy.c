@@ -249,6 +249,11 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
     fputs(c->genesis->development ? "a development chain, with short delays:\n" : "delays:\n",
           c->out);
     node_l1_delays_print(c->out, &delays);
+    if (choices->capacity != 0)
+        fprintf(c->out, "proving capacity: %" PRIu64 " units a second%s\n", choices->capacity,
+                td_addr_is_zero(&c->genesis->factory)
+                    ? ""
+                    : ", which only the timelock can declare for a factory's chain");
     if (choices->committee.count > 0)
         fprintf(c->out, "a validium: its data stays with a committee of %u\n",
                 (unsigned)choices->committee.count);
@@ -258,8 +263,8 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
         node_amount_print(amount, &ether);
         fprintf(c->out, "backing: the genesis balances are %s%s\n", amount,
                 choices->back ? ", which this account pays into the bridge"
-                              : "; no ether can leave until somebody pays that in (tandem l1 "
-                                "upgrade --back)");
+                              : "; deposits are refused, and no ether can leave until somebody "
+                                "pays that in (tandem l1 upgrade --back)");
     }
     fflush(c->out);
 }

@@ -11,6 +11,7 @@
 #include "common/exit_codes.h"
 #include "executor/statement.h"
 #include "home/argument.h"
+#include "l1/deploy/release.h"
 #include "settlement/client/inspect.h"
 
 #define REGISTRY_NONCE 1u /* of the chain's proxy */
@@ -119,12 +120,9 @@ int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *c
 enum td_error node_l1_factory_created(const struct node_l1_at *at, const struct td_addr *chain,
                                       bool *out)
 {
-    static const char NAME[] = "eip1967.proxy.beacon";
-    struct td_hash slot, beacon = {{0}};
-    td_keccak256(&slot, NAME, sizeof NAME - 1u);
-    slot.b[TD_HASH_BYTES - 1u]--; /* it does not end in zero */
-    const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &beacon);
-    *out = !td_hash_is_zero(&beacon);
+    struct td_addr beacon;
+    const enum td_error err = node_l1_read_proxy_slot(at, chain, "beacon", &beacon);
+    *out = !td_addr_is_zero(&beacon);
     return err;
 }
 

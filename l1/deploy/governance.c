@@ -7,15 +7,19 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "base/host/list.h"
+#include "chain/genesis/capacity.h"
 #include "common/exit_codes.h"
 #include "common/keys/keystore.h"
 #include "executor/rules.h"
 #include "home/argument.h"
+#include "l1/deploy/factory.h"
 
 #define MINUTE_S 60u
 #define HOUR_S 3600u
 #define DAY_S 86400u
-#define INBOX_SHARE 5u
+/* The inbox gets a quarter of the capacity, or without one a fifth of the target. */
+#define CAPACITY_SHARE 4u
+#define TARGET_SHARE 5u
 #define INBOX_RATE_CHOICE_MAX 1000000000u
 
 void node_l1_delays(struct node_l1_delays *out, bool development)
@@ -80,11 +84,53 @@ void node_l1_delays_print(FILE *out, const struct node_l1_delays *d)
     fputc('\n', out);
 }
 
-uint64_t node_l1_inbox_rate(const struct node_genesis *g)
+struct abi_limits node_l1_limits(const struct node_genesis *g)
 {
+    const struct exec_chain *p = &g->params;
+    struct abi_limits limits = {.config_hash = g->config_hash,
+                                .gas_limit = p->gas_limit,
+                                .native_limit = p->native_limit,
+                                .native_per_gas = p->prices.native_per_gas,
+                                .gas_per_pubdata_byte = p->prices.gas_per_pubdata_byte,
+                                .tx_native_max = p->prices.tx_native_max,
+                                .fee_vault = p->fee_vault};
+    memcpy(limits.base_fee_min.limb, p->base_fee_min.w, sizeof limits.base_fee_min.limb);
+    return limits;
+}
+
+/* The twin of Capacity.set. */
+static uint64_t rate_of_capacity(const struct node_genesis *g, uint64_t capacity)
+{
+    const uint64_t share = capacity / CAPACITY_SHARE, most = NODE_L1_FACTORY_INBOX_NATIVE_MAX;
+    const uint64_t rate =
+        (share < most ? share : most) / exec_chain_prices(&g->params, 2).native_per_gas;
+    return rate < NODE_L1_FACTORY_INBOX_RATE_MIN ? NODE_L1_FACTORY_INBOX_RATE_MIN
+           : rate < NODE_L1_INBOX_RATE_MAX       ? rate
+                                                 : NODE_L1_INBOX_RATE_MAX;
+}
+
+int node_l1_capacity_read(uint64_t *out, const struct node_cli *cli, FILE *err, const char *name,
+                          const char *text, const struct node_genesis *g)
+{
+    /* L1 reckons with version 2's price of gas, which may be above that of a version 1 file. */
+    const uint64_t floor =
+        (uint64_t)CAPACITY_SHARE * NODE_L1_FACTORY_INBOX_RATE_MIN * EXEC_NATIVE_PER_GAS_MIN;
+    const uint64_t least = node_capacity_min(g) > floor ? node_capacity_min(g) : floor;
+    return node_cli_number(out, text, least, NODE_CAPACITY_MAX)
+               ? NODE_EXIT_OK
+               : node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                               "%s: this chain needs a capacity of %" PRIu64 " to %" PRIu64
+                               " native units a second",
+                               name, least, NODE_CAPACITY_MAX);
+}
+
+uint64_t node_l1_inbox_rate(const struct node_genesis *g, uint64_t capacity)
+{
+    if (capacity != 0)
+        return rate_of_capacity(g, capacity);
     /* A chain of version 1 gets its limit as its target (exec_cursor_upgrade). */
     const uint64_t target = g->version == 1 ? g->params.native_limit : g->native_target;
-    const uint64_t gas = target / INBOX_SHARE / exec_chain_prices(&g->params, 2).native_per_gas;
+    const uint64_t gas = target / TARGET_SHARE / exec_chain_prices(&g->params, 2).native_per_gas;
     uint64_t scaled;
     if (g->block_interval_ms == 0 || __builtin_mul_overflow(gas, UINT64_C(1000), &scaled))
         return NODE_L1_INBOX_RATE_MAX;
@@ -197,8 +243,10 @@ int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli
     const bool published = flags->council != NULL && strcmp(flags->council, "development") == 0;
     struct td_wei ether;
     int code = NODE_EXIT_OK;
-    *out = (struct node_l1_choices){
-        .inbox_rate = node_l1_inbox_rate(g), .back = flags->back, .test_token = flags->test_token};
+    *out = (struct node_l1_choices){.capacity = g->proving_capacity,
+                                    .inbox_rate = node_l1_inbox_rate(g, g->proving_capacity),
+                                    .back = flags->back,
+                                    .test_token = flags->test_token};
     if (!node_l1_genesis_ether(&ether, g))
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "the genesis balances add up to more than 2^256 wei");
@@ -213,6 +261,8 @@ int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli
         node_l1_dev_council(&out->council);
     else if (flags->council != NULL && strcmp(flags->council, "none") != 0)
         code = read_members(&out->council, cli, err, flags->council, g);
+    if (code == NODE_EXIT_OK && flags->capacity != NULL)
+        code = node_l1_capacity_read(&out->capacity, cli, err, "--capacity", flags->capacity, g);
     if (code == NODE_EXIT_OK)
         code = read_committee(&out->committee, cli, err, flags, g);
     if (code == NODE_EXIT_OK && flags->admission != NULL)

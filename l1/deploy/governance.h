@@ -32,9 +32,12 @@ void node_l1_delays(struct node_l1_delays *out, bool development);
 /* All of them for people, on lines that begin with two spaces. */
 void node_l1_delays_print(FILE *out, const struct node_l1_delays *delays);
 
-/* Weight of inbox entries a second that pays no surcharge: the gas that buys a fifth of the native
+/* Weight of inbox entries a second that pays no surcharge: the gas that buys a quarter of the
+ * capacity, within the factory's bounds.  For a capacity of 0, that of a fifth of the native
  * target, from 1 to NODE_L1_INBOX_RATE_MAX. */
-uint64_t node_l1_inbox_rate(const struct node_genesis *g);
+uint64_t node_l1_inbox_rate(const struct node_genesis *g, uint64_t capacity);
+
+struct abi_limits node_l1_limits(const struct node_genesis *g);
 
 /* The sum of the genesis balances.  False if it exceeds 256 bits. */
 bool node_l1_genesis_ether(struct td_wei *out, const struct node_genesis *g);
@@ -54,6 +57,7 @@ struct node_l1_choices {
     struct node_l1_council council;
     struct node_l1_committee committee; /* no members: a rollup */
     struct td_addr gatekeeper;          /* admits validators; zero: joining is open */
+    uint64_t capacity;                  /* native units a second; 0: none is declared */
     uint64_t inbox_rate;
     bool back;       /* pay the genesis balances into the bridge */
     bool test_token; /* deploy one, held by the ten development accounts */
@@ -64,6 +68,7 @@ struct node_l1_choice_flags {
     const char *council;    /* "none", "development", or twelve addresses with commas between */
     const char *admission;  /* an address */
     const char *inbox_rate; /* a number */
+    const char *capacity;   /* a number */
     bool back, test_token;
     const char *data;      /* "rollup" or "validium" */
     const char *committee; /* "development", or addresses with commas between */
@@ -73,3 +78,6 @@ struct node_cli;
 /* An exit code, whose reason is on `err`. */
 int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli, FILE *err,
                          const struct node_l1_choice_flags *flags, const struct node_genesis *g);
+/* The same for a capacity, typed as the argument `name`. */
+int node_l1_capacity_read(uint64_t *out, const struct node_cli *cli, FILE *err, const char *name,
+                          const char *text, const struct node_genesis *g);

@@ -67,47 +67,71 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
     return err;
 }
 
-struct chain_search {
+struct enrollments {
     struct node_l1_search search;
+    enum td_error (*see)(void *ctx, const struct td_addr *chain);
+    void *ctx;
+    uint64_t first_block;
+};
+
+static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct enrollments *e = (struct enrollments *)s;
+    struct abi_message_hub_ownership_transferred_event owned;
+    struct abi_message_hub_enrolled_event enrolled;
+    /* A contract gets its first owner when it is created: nothing is older. */
+    if (abi_message_hub_ownership_transferred_event(&owned, log) &&
+        td_addr_is_zero(&owned.previous_owner)) {
+        e->first_block = log->block;
+        s->done = true;
+    }
+    return abi_message_hub_enrolled_event(&enrolled, log) ? e->see(e->ctx, &enrolled.chain) : TD_OK;
+}
+
+enum td_error node_l1_each_chain(const struct node_l1_at *at, const struct td_addr *message_hub,
+                                 enum td_error (*see)(void *ctx, const struct td_addr *chain),
+                                 void *ctx, uint64_t *first_block)
+{
+    static const struct l1_abi_entry *const EVENTS[] = {
+        &ABI_MESSAGE_HUB_ENROLLED_EVENT, &ABI_MESSAGE_HUB_OWNERSHIP_TRANSFERRED_EVENT, NULL};
+    struct enrollments e = {
+        .search = {.see = see_enrollment, .events = EVENTS}, .see = see, .ctx = ctx};
+    const enum td_error err = search_back(at, message_hub, &e.search);
+    *first_block = e.first_block;
+    return err;
+}
+
+struct chain_search {
     const struct node_l1_at *latest, *final;
     struct td_addr hub, behind;
     uint64_t version;
 };
 
+/* TD_E_EXISTS: it is behind, which ends the search. */
 static enum td_error check_chain(struct chain_search *c, const struct td_addr *chain)
 {
     uint64_t version;
     enum td_error err = node_l1_read_final_version(c->final, chain, &version);
     if (err != TD_OK && err != TD_E_NOTFOUND) /* not found: too new for a final block */
         return err;
-    if (version < c->version) {
-        c->behind = *chain;
-        c->search.done = true;
-    }
-    return TD_OK;
+    if (version >= c->version)
+        return TD_OK;
+    c->behind = *chain;
+    return TD_E_EXISTS;
 }
 
-static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_log *log)
+static enum td_error check_enrolled(void *search, const struct td_addr *chain)
 {
-    struct chain_search *c = (struct chain_search *)s;
-    struct abi_message_hub_ownership_transferred_event owned;
-    struct abi_message_hub_enrolled_event enrolled;
+    struct chain_search *c = search;
     struct td_addr hub;
-    /* A contract gets its first owner when it is created: nothing is older. */
-    if (abi_message_hub_ownership_transferred_event(&owned, log) &&
-        td_addr_is_zero(&owned.previous_owner))
-        s->done = true;
-    if (!abi_message_hub_enrolled_event(&enrolled, log))
-        return TD_OK;
-    const struct td_addr chain = enrolled.chain;
     bool by_factory;
-    enum td_error err = node_l1_factory_created(c->latest, &chain, &by_factory);
+    enum td_error err = node_l1_factory_created(c->latest, chain, &by_factory);
     /* A factory's chain begins at version 2; and anybody can create one that never finalizes. */
     if (err != TD_OK || by_factory)
         return err;
-    err = node_l1_view(c->latest, &chain, abi_chain_verifier_hub(&hub));
+    err = node_l1_view(c->latest, chain, abi_chain_verifier_hub(&hub));
     if (err == TD_OK && td_addr_eq(&hub, &c->hub))
-        return check_chain(c, &chain);
+        return check_chain(c, chain);
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
@@ -115,22 +139,18 @@ enum td_error node_l1_find_chain_behind(const struct node_l1_at *latest,
                                         const struct node_l1_at *final, const struct td_addr *chain,
                                         uint64_t version, struct td_addr *out)
 {
-    static const struct l1_abi_entry *const EVENTS[] = {
-        &ABI_MESSAGE_HUB_ENROLLED_EVENT, &ABI_MESSAGE_HUB_OWNERSHIP_TRANSFERRED_EVENT, NULL};
-    struct chain_search c = {.search = {.see = see_enrollment, .events = EVENTS},
-                             .latest = latest,
-                             .final = final,
-                             .version = version};
+    struct chain_search c = {.latest = latest, .final = final, .version = version};
     struct td_addr messages;
+    uint64_t first_block;
     enum td_error err = check_chain(&c, chain); /* it may spare the long way back */
     if (err == TD_OK)
         err = node_l1_view(latest, chain, abi_chain_verifier_hub(&c.hub));
     if (err == TD_OK)
         err = node_l1_view(latest, chain, abi_chain_message_hub(&messages));
     if (err == TD_OK)
-        err = search_back(latest, &messages, &c.search);
+        err = node_l1_each_chain(latest, &messages, check_enrolled, &c, &first_block);
     *out = c.behind;
-    return err;
+    return td_addr_is_zero(out) ? err : TD_OK;
 }
 
 /* ---- the timelock */
@@ -172,6 +192,16 @@ void node_l1_operation_set_version(struct node_l1_operation *out, const struct t
     td_writer_init(&w, out->data, sizeof out->data);
     abi_council_set_version(&w, version, entry);
     out->target = *council;
+    out->len = w.len;
+}
+
+void node_l1_operation_set_capacity(struct node_l1_operation *out, const struct node_genesis *g,
+                                    uint64_t capacity)
+{
+    struct td_writer w;
+    td_writer_init(&w, out->data, sizeof out->data);
+    abi_chain_set_capacity(&w, capacity, node_l1_limits(g));
+    out->target = g->contract;
     out->len = w.len;
 }
 

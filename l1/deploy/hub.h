@@ -5,6 +5,7 @@
  * Errors of reading are those of l1/calls/calls.h. */
 #pragma once
 
+#include "chain/genesis/genesis.h"
 #include "l1/calls/calls.h"
 #include "l1/calls/l1.h"
 
@@ -26,6 +27,13 @@ TD_MUST_CHECK enum td_error node_l1_judge_entry(const struct node_l1_at *at,
  * events backwards to where that batch was committed. */
 TD_MUST_CHECK enum td_error node_l1_read_final_version(const struct node_l1_at *at,
                                                        const struct td_addr *chain, uint64_t *out);
+
+/* Call `see` for each chain that the message hub has enrolled, in no fixed order, until it fails.
+ * *first_block: where the hub was created. */
+TD_MUST_CHECK enum td_error
+node_l1_each_chain(const struct node_l1_at *at, const struct td_addr *message_hub,
+                   enum td_error (*see)(void *ctx, const struct td_addr *chain), void *ctx,
+                   uint64_t *first_block);
 
 /* A chain on the hub of `chain`, that one included, which as of `final` has not finalized a batch
  * of `version` or later; the zero address when there is none.  The hub keeps no list: its chains
@@ -59,6 +67,8 @@ void node_l1_operation_disable(struct node_l1_operation *out, const struct td_ad
                                uint64_t version);
 void node_l1_operation_set_version(struct node_l1_operation *out, const struct td_addr *council,
                                    uint64_t version, uint64_t entry);
+void node_l1_operation_set_capacity(struct node_l1_operation *out, const struct node_genesis *g,
+                                    uint64_t capacity);
 
 #define NODE_L1_EXECUTED 1u /* in place of an operation's time */
 

@@ -6,7 +6,6 @@
 #include "l1/calls/events.h"
 
 #define OLD_VERSION 1u
-#define PROXY_ADMIN_NONCE 1u /* a proxy creates its admin */
 
 /* ---- the calls */
 
@@ -40,22 +39,35 @@ static void add_factory(struct node_l1_migration *m, const struct node_l1_addres
     end_call(&w, m);
 }
 
+static void add_upgrade(struct node_l1_migration *m, const struct td_addr *proxy,
+                        const struct td_addr *code, struct td_bytes call)
+{
+    struct td_writer w;
+    struct td_addr admin;
+    node_l1_created(&admin, proxy, NODE_L1_PROXY_ADMIN_NONCE);
+    begin_call(&w, m, &admin);
+    abi_proxy_admin_upgrade_and_call(&w, *proxy, *code, call);
+    end_call(&w, m);
+}
+
+static void add_capacity(struct node_l1_migration *m, const struct node_l1_plan_input *in)
+{
+    TD_ASSERT(m->count < NODE_L1_MIGRATION_CALLS);
+    if (in->choices.capacity != 0)
+        node_l1_operation_set_capacity(&m->calls[m->count++], in->genesis, in->choices.capacity);
+}
+
 static void add_switch(struct node_l1_migration *m, const struct node_l1_addresses *to,
                        const struct node_l1_plan_input *in)
 {
     uint8_t migrate[L1_ABI_SELECTOR + 2u * L1_ABI_WORD];
     struct td_writer w;
-    struct td_addr admin;
     begin_call(&w, m, &to->bridge);
     node_l1_put_declare(&w, in->genesis, &to->rewards);
     end_call(&w, m);
     td_writer_init(&w, migrate, sizeof migrate);
     abi_chain_migrate(&w, to->registry, in->choices.inbox_rate);
-    node_l1_created(&admin, &to->chain, PROXY_ADMIN_NONCE);
-    begin_call(&w, m, &admin);
-    abi_proxy_admin_upgrade_and_call(&w, to->chain, to->chain_code,
-                                     td_bytes_of(migrate, sizeof migrate));
-    end_call(&w, m);
+    add_upgrade(m, &to->chain, &to->chain_code, td_bytes_of(migrate, sizeof migrate));
 }
 
 static bool is_ours(const struct node_l1_program *entry, const struct node_l1_addresses *to,
@@ -94,7 +106,29 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
     if (td_addr_eq(&hub_owner, &to->timelock)) /* else another chain's upgrade has done it */
         add_factory(out, to);
     add_switch(out, to, in);
+    add_capacity(out, in);
     return TD_OK;
+}
+
+void node_l1_migration_init_replacement(struct node_l1_migration *out,
+                                        const struct node_l1_outdated *outdated,
+                                        const struct node_l1_addresses *to,
+                                        const struct node_l1_plan_input *in)
+{
+    out->count = 0;
+    for (uint32_t i = 0; i < outdated->count; i++) {
+        const struct node_l1_proxy *p = &outdated->items[i];
+        const struct td_addr *code = p->kind == NODE_L1_CHAIN ? &to->chain_code : &to->bridge_code;
+        struct td_writer w;
+        if (p->beacon) {
+            begin_call(&w, out, &p->address);
+            abi_factory_upgrade_to(&w, *code);
+            end_call(&w, out);
+        } else {
+            add_upgrade(out, &p->address, code, td_bytes_of(NULL, 0));
+        }
+    }
+    add_capacity(out, in);
 }
 
 /* ---- the timelock */
@@ -149,12 +183,16 @@ struct finding {
     const struct node_l1_at *at;
     const struct node_l1_addresses *to;
     struct node_l1_migration seen, *found; /* `seen`: the calls of one operation so far */
+    bool installs;                         /* one of them does */
     uint64_t *due_s;
 };
 
 static bool installs(const struct node_l1_operation *call, const struct node_l1_addresses *to)
 {
     struct abi_proxy_admin_upgrade_and_call_args is;
+    struct abi_factory_upgrade_to_args beacon;
+    if (abi_factory_upgrade_to_decode(&beacon, td_bytes_of(call->data, call->len)))
+        return td_addr_eq(&beacon.new_implementation, &to->chain_code);
     return abi_proxy_admin_upgrade_and_call_decode(&is, td_bytes_of(call->data, call->len)) &&
            td_addr_eq(&is.proxy, &to->chain) && td_addr_eq(&is.implementation, &to->chain_code);
 }
@@ -175,7 +213,8 @@ static enum td_error see_call(struct node_l1_search *s, const struct l1_log *log
     call->target = e.target;
     call->len = e.data.len;
     memcpy(call->data, e.data.ptr, e.data.len);
-    if (!installs(call, f->to))
+    f->installs = (f->installs && f->seen.count > 1) || installs(call, f->to);
+    if (!f->installs)
         return TD_OK;
     const enum td_error err = node_l1_migration_due(&f->seen, f->at, &f->to->timelock, &due_s);
     if (err == TD_OK && due_s > NODE_L1_EXECUTED) {

@@ -1,8 +1,11 @@
-/* The one timelock operation that takes a deployment of release 0.1 to this release's contracts:
+/* The one timelock operation that takes a deployment to this release's contracts.  From 0.1:
  *
  *     add the verifier ─▶ fill the version table ─▶ set the council ─▶ declare the genesis ether
  *     ─▶ give the message hub to the factory
  *     ─▶ upgrade the proxy, which moves its ether to the bridge and switches to Registry2
+ *
+ * From 0.2, it replaces the code behind the bridge, the chains' proxies and the factory.  Either
+ * ends by declaring the capacity of one chain, if that was chosen.
  *
  * It has no value, predecessor or salt, so the same choices give everybody the same operation.
  * Source: scheduleBatch of OpenZeppelin's TimelockController.  Errors of reading are those of
@@ -10,9 +13,10 @@
 #pragma once
 
 #include "l1/deploy/hub.h"
+#include "l1/deploy/outdated.h"
 #include "l1/deploy/plan.h"
 
-#define NODE_L1_MIGRATION_CALLS 7u
+#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 1u)
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
 #define NODE_L1_MIGRATION_BYTES                                                                    \
@@ -29,6 +33,12 @@ TD_MUST_CHECK enum td_error node_l1_migration_init(struct node_l1_migration *out
                                                    const struct node_l1_at *at,
                                                    const struct node_l1_addresses *to,
                                                    const struct node_l1_plan_input *in);
+
+/* With the contracts of node_l1_plan_replacement at `to`. */
+void node_l1_migration_init_replacement(struct node_l1_migration *out,
+                                        const struct node_l1_outdated *outdated,
+                                        const struct node_l1_addresses *to,
+                                        const struct node_l1_plan_input *in);
 
 /* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
 TD_MUST_CHECK enum td_error node_l1_migration_due(const struct node_l1_migration *m,

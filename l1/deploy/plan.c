@@ -80,6 +80,7 @@ static void add_contracts(struct plan_maker *m)
     plan_add_registry(m);
     plan_add_libraries(m);
     plan_add_council(m, m->in->genesis->version == 1 ? 2 : 1);
+    plan_add_bridge_code(m);
     plan_add_bridge(m);
     plan_add_l2_code(m);
     plan_add_factory(m, &foreseen.registry);

@@ -29,7 +29,8 @@
 
 #define NODE_L1_CHAIN_NONCE 4u
 #define NODE_L1_REGISTRY_NONCE 5u
-#define NODE_L1_PAGES_MAX 6u /* settlement/contracts/Program.sol */
+#define NODE_L1_PROXY_ADMIN_NONCE 1u /* a proxy creates its admin */
+#define NODE_L1_PAGES_MAX 6u         /* settlement/contracts/Program.sol */
 /* Nineteen contracts and eleven calls beside pages and parts; a registration and a gift for each
  * validator, a gift for each candidate; deposits. */
 #define NODE_L1_STEPS_MAX                                                                          \
@@ -165,12 +166,21 @@ extern const struct td_addr NODE_L1_CREATE2_DEPLOYER;
 /* The contracts that a deployment of release 0.1 lacks, each a call of NODE_L1_CREATE2_DEPLOYER
  * with salt 0.  Their addresses follow from their code, whoever sends them, so L1 itself says which
  * are done.  The council has neither members nor a table yet.  `old` has timelock, hubs, chain and
- * previous_registry, and perhaps the registry_code of an existing factory; `in` has genesis,
- * stake_unit, contracts, key and choices.  Errors as above. */
+ * previous_registry, and perhaps the registry_code of an existing factory, and the chain_code and
+ * bridge_code that factory and bridge began with; `in` has genesis, stake_unit, contracts, key and
+ * choices.  Errors as above. */
 TD_MUST_CHECK enum td_error node_l1_plan_upgrade(struct node_l1_plan *out,
                                                  const struct node_l1_plan_input *in,
                                                  const struct node_l1_addresses *old,
                                                  char text[NODE_L1_PLAN_TEXT_BYTES]);
+
+/* The code that replaces release 0.2's Chain and Bridge, created in the same way.  `old` has
+ * timelock, hubs, council, bridge and l2_code; `in` has genesis and contracts. */
+TD_MUST_CHECK enum td_error node_l1_plan_replacement(struct node_l1_plan *out,
+                                                     const struct node_l1_plan_input *in,
+                                                     const struct node_l1_addresses *old,
+                                                     struct abi_delays delays,
+                                                     char text[NODE_L1_PLAN_TEXT_BYTES]);
 
 void node_l1_plan_free(struct node_l1_plan *p);
 

@@ -101,20 +101,6 @@ static void add_committee(struct plan_maker *m)
         (struct node_l1_work){25000 + 1500 * committee->count, 1, 1, 61 * committee->count});
 }
 
-static struct abi_limits limits_of(const struct node_genesis *g)
-{
-    const struct exec_chain *p = &g->params;
-    struct abi_limits limits = {.config_hash = g->config_hash,
-                                .gas_limit = p->gas_limit,
-                                .native_limit = p->native_limit,
-                                .native_per_gas = p->prices.native_per_gas,
-                                .gas_per_pubdata_byte = p->prices.gas_per_pubdata_byte,
-                                .tx_native_max = p->prices.tx_native_max,
-                                .fee_vault = p->fee_vault};
-    memcpy(limits.base_fee_min.limb, p->base_fee_min.w, sizeof limits.base_fee_min.limb);
-    return limits;
-}
-
 /* With set 0, sealed above.  Batches of version 1 need not bring their data, which may be more than
  * a transaction takes. */
 static void add_start(struct plan_maker *m)
@@ -124,19 +110,22 @@ static void add_start(struct plan_maker *m)
                                         .time = g->timestamp_ms / 1000u,
                                         .genesis_hash = g->genesis_hash,
                                         .state = g->state_commitment,
-                                        .limits = limits_of(g),
+                                        .limits = node_l1_limits(g),
                                         .rules = {.epoch_length = g->epoch_length,
                                                   .finality_delay = m->delays.finality,
                                                   .forced_delay = m->delays.forced,
                                                   .stall_delay = m->delays.stall,
                                                   .gas_price = exec_u256_u64_or_max(&g->base_fee),
                                                   .publishes = false}};
+    const struct abi_setup setup = {.version = g->version, .inbox_rate = m->in->choices.inbox_rate};
+    const uint64_t capacity = m->in->choices.capacity;
     plan_begin(m);
-    abi_chain_start_with(
-        &m->w, genesis, m->p->at.registry,
-        (struct abi_setup){.version = g->version, .inbox_rate = m->in->choices.inbox_rate});
+    if (capacity != 0)
+        abi_chain_start_with_capacity(&m->w, genesis, m->p->at.registry, setup, capacity);
+    else
+        abi_chain_start_with(&m->w, genesis, m->p->at.registry, setup);
     plan_end_call(m, "start the chain", (struct l1_call){.to = m->p->at.chain}, true,
-                  (struct node_l1_work){.gas = 45000, .slots = 14});
+                  (struct node_l1_work){.gas = 45000, .slots = capacity != 0 ? 16 : 15});
 }
 
 static void add_factory_start(struct plan_maker *m)
@@ -146,7 +135,7 @@ static void add_factory_start(struct plan_maker *m)
     const struct abi_start start = {.timestamp_ms = g->timestamp_ms,
                                     .genesis_hash = g->genesis_hash,
                                     .state = g->state_commitment,
-                                    .limits = limits_of(g),
+                                    .limits = node_l1_limits(g),
                                     .epoch_length = g->epoch_length,
                                     .base_fee = exec_u256_u64_or_max(&g->base_fee),
                                     .native_target = g->native_target,
@@ -156,7 +145,7 @@ static void add_factory_start(struct plan_maker *m)
     abi_factory_start(&m->w, g->chain_id, start, m->in->choices.committee.members, members);
     plan_end_call(
         m, "start the chain", (struct l1_call){.to = m->p->at.factory}, true,
-        (struct node_l1_work){70000 + 1500 * members, 14 + validium, validium, 61 * members});
+        (struct node_l1_work){70000 + 1500 * members, 15 + validium, validium, 61 * members});
 }
 
 void plan_add_chain(struct plan_maker *m)

@@ -74,6 +74,14 @@ void plan_add_council(struct plan_maker *m, uint32_t versions)
     node_l1_created(&m->p->at.genesis_files, &m->p->at.council, 1);
 }
 
+void plan_add_bridge_code(struct plan_maker *m)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    plan_begin_contract(m, "Bridge", "Bridge");
+    abi_bridge_constructor(&m->w, at->message_hub, at->council, at->timelock, at->l2_code);
+    at->bridge_code = plan_end_creation(m, "bridge's code", false, PLAN_STANDS_ALONE);
+}
+
 void plan_add_bridge(struct plan_maker *m)
 {
     struct node_l1_addresses *at = &m->p->at;
@@ -81,9 +89,6 @@ void plan_add_bridge(struct plan_maker *m)
     struct td_writer w;
     td_writer_init(&w, call, sizeof call);
     abi_bridge_initialize(&w);
-    plan_begin_contract(m, "Bridge", "Bridge");
-    abi_bridge_constructor(&m->w, at->message_hub, at->council, at->timelock, at->l2_code);
-    at->bridge_code = plan_end_creation(m, "bridge's code", false, PLAN_STANDS_ALONE);
     at->bridge = plan_add_proxy(m, "bridge", &at->bridge_code, td_bytes_of(call, w.len), 0);
     plan_begin_contract(m, "Rewards", "Rewards");
     abi_rewards_constructor(&m->w, at->message_hub, at->bridge, at->council);
@@ -194,12 +199,33 @@ enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l
     plan_add_libraries(&m);
     plan_add_council(&m, 0);
     plan_add_l2_code(&m);
+    if (td_addr_is_zero(&old->bridge_code))
+        plan_add_bridge_code(&m);
     plan_add_bridge(&m);
-    plan_add_chain_code(&m);
+    if (td_addr_is_zero(&old->chain_code))
+        plan_add_chain_code(&m);
     plan_add_registry(&m);
     plan_add_factory(&m, td_addr_is_zero(&old->registry_code) ? &out->at.registry
                                                               : &old->registry_code);
     plan_add_test_token(&m);
+    return plan_finish(&m);
+}
+
+enum td_error node_l1_plan_replacement(struct node_l1_plan *out,
+                                       const struct node_l1_plan_input *in,
+                                       const struct node_l1_addresses *old,
+                                       struct abi_delays delays, char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    struct plan_maker m;
+    plan_start(&m, out, in, text);
+    m.by_deployer = true;
+    m.delays.overdue = delays.overdue;
+    m.delays.escape_finality = delays.escape_finality;
+    m.delays.halt = delays.halt;
+    out->at = *old;
+    plan_add_libraries(&m);
+    plan_add_chain_code(&m);
+    plan_add_bridge_code(&m);
     return plan_finish(&m);
 }
 

@@ -47,7 +47,8 @@ void plan_add_registry(struct plan_maker *m);
 /* With its members and the table that gives `versions` 1 and 2, or only 2, their own entries; for
  * 0, without either. */
 void plan_add_council(struct plan_maker *m, uint32_t versions);
-/* Its code, its proxy, and Rewards. */
+void plan_add_bridge_code(struct plan_maker *m);
+/* Its proxy, and Rewards. */
 void plan_add_bridge(struct plan_maker *m);
 void plan_add_l2_code(struct plan_maker *m);
 /* `registry_code`: a Registry2, of which the factory's chains get clones. */

@@ -1,9 +1,10 @@
-/* Takes the contracts of release 0.1 to those of protocol version 2 (docs/operate/upgrade.md).
+/* Takes the contracts of an earlier release to this one's (docs/operate/upgrade.md).
  *
- *     deploy ─▶ publish the genesis ─▶ schedule (migration.h) ─▶ timelock ─▶ execute
- *                                                                               │
- *     done ◀─ execute ◀─ timelock ◀─ schedule disable(1) ◀─ validators activate, and all chains
- *                                                           finalize version 2
+ *     deploy ─▶ from 0.1: publish the genesis ─▶ schedule (migration.h) ─▶ timelock ─▶ execute
+ *
+ * While protocol version 1 is usable, it goes on:
+ *
+ *     schedule disable(1) ─▶ timelock, and all chains finalize version 2 ─▶ execute
  *
  * Nothing is remembered but the transaction on its way: the next step is decided anew for each
  * block of L1.  So an interruption, a reorg and another sender are all one case. */
@@ -24,6 +25,7 @@ struct node_l1_upgrade {
     struct node_l1_choices choices;
     struct td_bytes key; /* the verifying key, as prv_contract_encode has it */
     const char *sender;  /* as `file` of node_l1_secret */
+    bool names_capacity; /* choices.capacity is the operator's, not the genesis file's */
     bool wait;           /* also for the timelock and for finality */
     /* Fills the folder of the compiled contracts, if they are needed; an exit code. */
     int (*find_contracts)(void *ctx, char out[NODE_PATH_BYTES]);

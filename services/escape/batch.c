@@ -9,7 +9,7 @@
 #include "l1/calls/entries.h"
 #include "l1/calls/eras.h"
 
-#define ROUND_ENTRIES_MAX 1024u /* as in EraLib.sol */
+#define ROUND_ENTRIES_MAX 1024u /* as in Capacity.sol */
 
 void node_escape_archive(char out[NODE_PATH_BYTES], const struct node_escape_place *p)
 {

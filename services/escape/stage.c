@@ -18,7 +18,7 @@ enum node_escape_stage node_escape_stage_of(const struct node_escape_facts *f,
         return NODE_ESCAPE_FROZEN;
     if (waits && c->round_time != 0)
         return NODE_ESCAPE_PROVE;
-    if (waits && c->overdue_at != 0 && (c->closed || f->now >= c->overdue_at))
+    if (waits && c->overdue_at != 0 && ((c->closed && !c->guarded) || f->now >= c->overdue_at))
         return NODE_ESCAPE_OPEN;
     if (finalizes)
         return NODE_ESCAPE_FINALIZE;
@@ -55,7 +55,7 @@ const char *node_escape_stage_text(char out[NODE_ESCAPE_TEXT_BYTES], enum node_e
         break;
     case NODE_ESCAPE_OPEN:
         PUT("request %" PRIu64 " %s: a round can be opened", f->proven_requests,
-            c->closed ? "waits in a closed era" : "is overdue");
+            c->closed && !c->guarded ? "waits in a closed era" : "is overdue");
         break;
     case NODE_ESCAPE_PROVE:
         PUT("a round is open: batch %" PRIu64 " takes requests %" PRIu64 " to %" PRIu64,

@@ -1,4 +1,5 @@
 """Hints about deploying, upgrading, verifying and governing the contracts."""
+import json
 import os
 import pathlib
 import re
@@ -8,6 +9,7 @@ import unittest
 from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import Walk
 from tests.cli.common import ALICE, BINARY, BOB, NEW
+from tests.compat.stored import Stored
 from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.endpoint import Endpoint, error
@@ -137,6 +139,63 @@ class Contracts(Walk):
         self.govern(f"tandem gov schedule tee-platform {QUOTE}")
         flag = self.quote(self.type("tandem l1 verify"), "--tee.quotes FILE", FILE=QUOTE)
         self.assertNotIn("no certificate", self.type("tandem l1 verify " + flag))
+
+    @follows("Name one with --council", "Name one with --admission")
+    def test_the_risks_of_a_production_chain(self):
+        net = unpack_network(self.folder)
+        self.l1 = self.enterContext(Anvil(*ETHEREUM))
+        self.home.symlink_to(net / "n0")
+        self.write(".tandem/genesis.json", json.dumps(self.read(".tandem/genesis.json") | {"development": False,
+                                                                                           "alloc": {}}))
+        deploy = f"tandem l1 deploy testnet/n? --sender testnet/l1/deployer --governor {BOB} --l1 {self.l1} --dry-run"
+        said = self.type(deploy)
+        values = {"LIST": ",".join(f"0x{256 + member:040x}" for member in range(12)), "ADDR": BOB}
+        for flags in (("--council LIST", "--admission ADDR"), ("--no-council", "--open")):
+            chosen = " ".join(self.quote(said, flag, **values) for flag in flags)
+            self.assertNotIn("without a", self.type(f"{deploy} {chosen}"))
+
+    @follows("Declare it with the upgrade", "Schedule it beside the upgrade", "Change it: tandem gov",
+             "The governor declares it")
+    def test_contracts_of_release_0_2(self):
+        net = self.enterContext(Stored(BINARY, "rollup", self.folder))
+        self.l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json"))
+        self.l1.mine()
+        self.home.symlink_to(net.home())
+        self.env["TANDEM_L1_ENDPOINTS"] = self.l1.url
+        self.type("cp net/l1/deployer key")
+        upgrade = self.quote(self.type("tandem l1 verify"), "tandem l1 upgrade") + " --sender key"
+        self.type(upgrade.replace("UNITS", "2000000"))
+        upgrade = upgrade.replace("UNITS", "3000000")
+        beside = self.quote(self.type(upgrade), "tandem gov schedule", UNITS=3_000_000)
+        self.l1.pass_time(100)
+        self.assertEqual(self.quote(self.type(upgrade, 1).split("Change it")[1], "tandem gov", UNITS=3_000_000), beside)
+        self.govern(beside)
+        self.assertIn("nothing to do", self.type(upgrade))
+        self.home.unlink()
+        self.env["TANDEM_L1_PASSWORD_FILE"] = self.write("password", "secret")
+        self.found(f"tandem genesis new --factory {net.contracts['factory']} provingCapacity=2000000")
+        self.type("tandem chain create --sender deployer.json")
+        self.govern(self.quote(self.type("tandem l1 verify"), "tandem gov schedule", UNITS=2_000_000))
+        self.assertNotIn("undeclared", self.type("tandem l1 verify"))
+
+    @follows("Deploy one that has, and name it", "Freeze it first")
+    def test_a_repair(self):
+        self.start_l1()
+        self.found(f"tandem genesis new --sender {self.write('key', FIRST_KEY[2:])}")
+        self.type("tandem l1 deploy --sender key --council development")
+        chain = self.read("genesis.json")["l1"]["contract"]
+        flawed = self.l1.address(self.l1.address(chain, "verifierHub()"), "programOf(uint64)", 2)
+        self.l1("anvil_setCode", ALICE, self.l1("eth_getCode", flawed, "latest"))
+        self.l1("anvil_setCode", flawed, RETURNS_TRUE)
+        self.l1.mine()
+        repair = f"tandem gov repair 2 {chain} "
+        repair += self.quote(self.type(repair + "--print", 1), "--verifier ADDR", ADDR=ALICE)
+        self.obey(self.type(repair + " --print", 1), "tandem council new", FILE="p.json")
+        for member, key in enumerate(COUNCIL[:9]):
+            self.type(f"tandem council sign p.json --sender {self.write(f'member{member}', key[2:])}")
+        self.type("tandem council send p.json --sender key")
+        self.govern(repair)
+        self.assertFalse(self.l1.status(chain)["frozen"])
 
     @follows("Upgrade them: tandem l1 upgrade", "Its governor must run", "the chain's contracts are not on L1, or",
              "the chain's contracts are not on this L1", "Pay it in with --back", "whose `tandem prover keys` L1 pins",

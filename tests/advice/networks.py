@@ -66,7 +66,7 @@ class Testnet(OnL1):
         self.again(reorg)
         self.type(FAULT.format("l1 reorg 1"))
 
-    @follows("is missing, so no ether can leave: tandem l1 upgrade --back")
+    @follows("is missing, so no ether can enter or leave: tandem l1 upgrade --back")
     def test_an_l1_of_ones_own(self):
         l1 = self.enterContext(Anvil(*ETHEREUM, "--block-time", 0.3))
         l1("anvil_setBalance", DEPLOYER, hex(10**6 * ETHER))

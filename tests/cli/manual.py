@@ -20,7 +20,8 @@ import subprocess
 import sys
 import tempfile
 
-from tests.lib.abi import ETHER
+from tests.lib import anvil
+from tests.lib.abi import ETHER, calldata
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.counted import check, say
 from tests.lib.paths import ANVIL, ROOT
@@ -55,7 +56,7 @@ def fund(address, ether):
 def commands(page, heading):
     """The lines of each sh block under that heading."""
     section = (ROOT / "docs/operate" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return [block.splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
+    return [block.replace("\\\n", "").splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
 
 
 class Machine:
@@ -155,7 +156,8 @@ def found(m):
     founder, node, signer = m["founder"], m["v4"], m["signer"]
     plain = [m["v1"], m["v2"], m["v3"]]
     remote = commands("found.md", "With a remote signer")
-    founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR, "CAPACITY": "5000000"}
+    founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR, "GATEKEEPER": GOVERNOR,
+                    "MEMBERS": ",".join(f"0x{256 + member:040x}" for member in range(12)), "CAPACITY": "5000000"}
     draft = founder.follow(*commands("found.md", "1. Make the draft"))
     fund(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 4 * 32 + 10 + 5)
     send_genesis(founder, *plain, signer)
@@ -199,6 +201,9 @@ def join_and_leave(m):
     fifth.make_owner()
     fifth.follow(before)
     wait_for("v5 has caught up", lambda: fifth.height() > 0 and not fifth.ask("status")["syncing"])
+    l1, chain = anvil.L1(L1), json.loads((fifth.folder / "genesis.json").read_text())["l1"]["contract"]
+    l1.send(GOVERNOR, l1.address(chain, "registry()"),
+            calldata("admit(address,bool)", fifth.ask("validator info")["address"], 1))
     fifth.follow(stake)
     check(fifth.typed <= 3, "joining takes three commands")
     joined, leaving = (machine.ask("validator info")["address"].lower() for machine in (fifth, leaver))

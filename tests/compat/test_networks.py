@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """A stored network of release 0.2 opens whole, answers as it did and goes on, until its withdrawals are claimed.
+Its contracts are upgraded: the rollup's while batches are unproven, the validium's at the end.
 Its verifier is a mock, so this shows nothing about proofs; go_on.py does. Usage: test_networks.py NAME TANDEM"""
 import sys
 import unittest
 
+from tests.compat import upgrade
 from tests.compat.stored import FRIEND, Stored, claim
 from tests.lib import abi
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
@@ -40,15 +42,24 @@ class Network(unittest.TestCase):
             for chain in net.chains:
                 check(chain)
         self.check_the_interrupted_deposit(net)
-        self.assertTrue(run(TANDEM, "l1", "verify", "--json", "--home", net.chains[1].home()).json()["good"])
+        self.assertEqual(upgrade.risks(net.chains[1]), upgrade.RISKS)
         self.assertEqual(net.chains[1].accounts[8].run("gov", "tee")["on"], NAME == "rollup")
-        net.mock_verifier()
+        if NAME == "rollup":
+            old = upgrade.implementation(net)
+            upgrade.upgrade(net, *net.chains)
+            upgrade.check_forged_history(net, old)
+        verifier = net.mock_verifier()
         for chain in net.chains:
             chain.mock_prove(chain.accounts[8])
         net.l1.pass_time(ESCAPE_FINALITY_S)  # which the TEE factor takes without an attester
         for chain in net.chains:
             chain.await_finality(chain.status()["proven"])
             claim(chain)
+        if NAME == "validium":
+            net.l1("anvil_setCode", *verifier)
+            third = upgrade.create_chain(net)
+            upgrade.upgrade(net, *reversed(net.chains))
+            self.assertIn("the creator of a factory's chain cannot", upgrade.tandem(net, "l1", "verify", *third).stdout)
 
     def check_files(self, chain):
         for home in chain.dir.glob("n[0-9]"):

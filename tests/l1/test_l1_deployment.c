@@ -45,7 +45,26 @@ Test(governance, the_inbox_gets_a_fifth_of_the_native_target_up_to_what_one_prov
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         g.native_target = CASES[i].target;
         g.block_interval_ms = CASES[i].interval_ms;
-        cr_expect_eq(node_l1_inbox_rate(&g), CASES[i].rate, "case %zu", i);
+        cr_expect_eq(node_l1_inbox_rate(&g, 0), CASES[i].rate, "case %zu", i);
+    }
+}
+
+/* tests/settlement/l1/Capacity.t.sol has the same rows. */
+Test(governance, the_inbox_gets_a_quarter_of_the_capacity_within_the_factorys_bounds)
+{
+    static const struct {
+        uint64_t native_per_gas, capacity, rate;
+    } CASES[] = {{32, 640000, 5000},
+                 {32, 2000000, 15625},
+                 {32, UINT64_C(1) << 38, 32000},
+                 {100, UINT64_C(1) << 38, 10485},
+                 {1000, UINT64_C(1) << 38, 5000},
+                 {1, 640000, 8000}};
+    static struct node_genesis g;
+    node_genesis_defaults(&g);
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        g.params.prices.native_per_gas = CASES[i].native_per_gas;
+        cr_expect_eq(node_l1_inbox_rate(&g, CASES[i].capacity), CASES[i].rate, "case %zu", i);
     }
 }
 

@@ -42,6 +42,15 @@ Test(escape, from_a_waiting_request_to_a_finalized_one)
     EXPECT(REACHED);
 }
 
+Test(escape, unproven_batches_of_a_closed_era_stay_until_a_request_is_overdue)
+{
+    struct node_escape_facts f = waiting();
+    f.chain.closed = f.chain.guarded = true;
+    EXPECT(NOT_OVERDUE);
+    f.now = 1000;
+    EXPECT(OPEN);
+}
+
 Test(escape, a_closed_era_needs_no_overdue_request_for_the_next_round)
 {
     struct node_escape_facts f = waiting();

@@ -7,6 +7,8 @@ The L1 is an anvil, fresh or with the contracts of release 0.1 (tests/fixtures).
 in a snapshot of that L1, and `verify` has to name it."""
 import contextlib
 import json
+import os
+import pty
 import shutil
 import sys
 import unittest
@@ -27,6 +29,7 @@ CREATOR_KEY = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"
 STRANGER = "0x" + "5a" * 20
 DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
+ENDING = "roles: the timelock's operation"  # of version 1
 
 
 class Case(unittest.TestCase):
@@ -62,6 +65,13 @@ class Case(unittest.TestCase):
     def upgrade(self, *more):
         return self.tandem("l1", "upgrade", "--contracts", CONTRACTS, "--sender", self.net / "l1/deployer", "--json",
                            *more)
+
+    def deposit(self, code=0):
+        return self.tandem("bridge", "deposit", "1ether", "--sender", self.net / "l1/deployer", "--gas-limit", 21000,
+                           "--no-wait", code=code)
+
+    def govern(self, *words, code=0):
+        return self.tandem("gov", *words, "--sender", self.net / "l1/deployer", code=code)
 
     def verify(self, *more, code=0):
         """What failed, or with code 0 what deserves a look; each as "check: text"."""
@@ -108,16 +118,36 @@ class Case(unittest.TestCase):
             rules = int(self.l1("eth_getStorageAt", self.chain, hex(RULES_SLOT), "latest"), 16)
             self.l1("anvil_setStorageAt", self.chain, hex(RULES_SLOT), f"0x{rules & ~(0xffffffff << 64):064x}")
             self.l1("anvil_setBalance", at["bridge"], hex(ETHER))
+        with self.planted("code: .* ChainExtension"):
+            extension = self.l1.address(self.chain, "extension()")
+            self.l1("anvil_setCode", extension, self.l1("eth_getCode", extension, "latest") + "00")
         with self.planted("genesis: .* another state", "roles: 0x5[aA]5.* is not the governor",
                           options=("--governor", DEPLOYER)):
             self.l1("anvil_setStorageAt", self.chain, "0x9", "0x" + "11" * 32)
             self.l1.send(timelock, timelock, calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER))
 
+    def check_sleeping_operations(self):
+        factory, hub = self.at["factory"], self.at["verifierHub"]
+        code = self.l1("eth_getCode", self.l1.address(factory, "implementation()"), "latest")
+        with self.planted(*["roles: the timelock's operation .* names 0x5[aA]5.* no code yet"] * 3):
+            self.assertNotIn("timelock", self.deposit())
+            self.govern("schedule", "call", factory, calldata("upgradeTo(address)", STRANGER))
+            self.assertIn("may take your deposit", self.deposit())
+            self.govern("schedule", "call", STRANGER, calldata("resume()"))
+            self.govern("schedule", "call", hub, calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER,
+                                                          *[1] * 18))
+        with self.planted("roles: .* names 0x5[aA]5.* no known release's"):
+            self.l1("anvil_setCode", STRANGER, code.replace(self.at["timelock"][2:].lower(), STRANGER[2:]))
+            self.l1.send(DEPLOYER, self.at["timelock"], calldata(
+                "schedule(address,uint256,bytes,bytes32,bytes32,uint256)", factory, 0,
+                bytes.fromhex(calldata("upgradeTo(address)", STRANGER)[2:]), 0, 0, DELAY_S))
+
     def check_backing(self):
         self.expect(self.verify(code=1), "backing: 100000ether of the genesis balances .* not paid in")
+        self.assertIn("Unbacked", self.deposit(code=1))
         self.assertEqual(self.upgrade("--back")["next"], "activate")
         self.assertEqual(self.read(self.at["bridge"], "unbacked(uint64)", self.chain_id), 0)
-        self.expect(self.verify())
+        self.expect(self.verify(), ENDING)
 
     def check_genesis_file(self):
         """It is this chain's, without the validators' hosts."""
@@ -127,18 +157,18 @@ class Case(unittest.TestCase):
         text = data[64:][:int.from_bytes(data[32:64], "big")]
         self.assertNotIn(b"127.0.0.1", text)
         (self.net / "published.json").write_bytes(text)
-        self.expect(self.verify("--genesis", self.net / "published.json"))
+        self.expect(self.verify("--genesis", self.net / "published.json"), ENDING)
         # Under another name it is not listed, so it is fetched from L1 and compared.
         (self.net / "renamed.json").write_text(json.dumps({**self.genesis, "name": "another"}))
-        self.expect(self.verify("--genesis", self.net / "renamed.json"))
+        self.expect(self.verify("--genesis", self.net / "renamed.json"), ENDING)
 
     def found(self, name, *values, ask_l1=True):
-        """The genesis file of a factory's chain with one sequencer, and its creator's key, which has been used."""
+        """The genesis file of a chain with one sequencer, in the factory if there is one, and its creator's key."""
         home, key = self.net / name, secret(self.net / "creator", CREATOR_KEY)
         file = self.net / f"{name}.json"
         for words in (["genesis", "new", "--profile", "development", "profile=single", "--chain-id", "77",
-                       *(["--l1", self.url] if ask_l1 else []), "--factory", self.at["factory"], "--sender", key,
-                       *values],
+                       *(["--l1", self.url] if ask_l1 else []), "--sender", key,
+                       *(["--factory", self.at["factory"]] if self.at else []), *values],
                       ["init", "--validator", "--light", "--home", home, "--l1", self.url],
                       ["genesis", "add-validator", home / "registration.json"]):
             run(TANDEM, *words, "--genesis", file)
@@ -275,6 +305,7 @@ class NewChain(Case):
         self.check_genesis_file()
         self.check_factory_chain()
         self.check_planted_faults()
+        self.check_sleeping_operations()
         with Endpoint(self.url, lambda method, _: method == "eth_getLogs" and error("pruned history unavailable", 4444)
                       ) as endpoint:
             self.url = endpoint.url
@@ -312,9 +343,63 @@ class NewChain(Case):
         self.assertIn("development chains only", self.deploy("--council", "development", code=64))
         said = self.deploy("--governor", STRANGER, "--council", "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)
-        self.expect(self.verify("--governor", STRANGER))
+        self.assertEqual(("without a council" in said, "without a gatekeeper" in said), (False, True))
+        self.expect(self.verify("--governor", STRANGER), "capacity: capacity undeclared")
         self.assertEqual(self.read(self.at["timelock"], "getMinDelay()"), 21 * 86400)
         self.assertEqual(self.read(self.at["registry"], "refillTime()"), 3 * 86400)
+
+    def test_a_terminal_is_asked_about_council_and_gatekeeper(self):
+        self.start_l1()
+        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
+        self.assertIn("--open goes neither", self.deploy("--open", "--admission", STRANGER, code=64))
+        self.assertNotIn("without a", self.deploy("--governor", STRANGER, "--no-council", "--open", "--dry-run"))
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        for answer, code in ((b"no\n", 1), (b"yes\n", 0)):
+            self.assertEqual(self.l1.nonce(DEPLOYER), 0)
+            os.write(keyboard, answer)
+            run(TANDEM, "l1", "deploy", "--sender", self.net / "l1/deployer", "--governor", STRANGER, *self.homes,
+                "--home", self.homes[0], "--l1", self.url, "--l1.confirmations", "latest", stdin=terminal,
+                stderr=terminal, code=code, timeout=PATIENCE_S)
+
+    def test_the_capacity_is_declared_from_the_start(self):
+        self.start_l1()
+        self.at = {}
+        chain = self.found("own", "provingCapacity=2000000")
+        self.assertIn("with upgrade only", self.tandem("l1", "deploy", *chain, "--capacity", 2_000_000, code=64))
+        self.l1("anvil_setBalance", CREATOR, hex(2 * GENESIS_ETHER))
+        self.tandem("l1", "deploy", *chain, "--back")
+        self.expect(self.verify(*chain[:2]), "roles: the registry is closed")
+        self.assertEqual([self.read(self.at["chain"], name) for name in ("provingCapacity()", "inboxRate()")],
+                         [2_000_000, 15_625])
+        schedule = ["gov", "schedule", "--contract", self.at["chain"], *chain[2:], "set-capacity"]
+        self.assertIn("needs a capacity of 640000 to", self.tandem(*schedule, 639_999, code=64))
+        self.assertIn("inbox rate will be 5000", self.tandem(*schedule, 640_000))
+        self.assertIn("setCapacity: declare a proving capacity of 640000", self.tandem("gov", "list", *schedule[2:4]))
+
+    def test_a_repair_is_one_operation(self):
+        self.start_l1()
+        self.deploy("--back")
+        self.verify()
+        hub, council = self.at["verifierHub"], self.at["council"]
+        self.assertIn("would equal the flawed one", self.govern("repair", 2, self.chain, code=1))
+        verifier = self.l1.address(hub, "programOf(uint64)", 2)
+        self.l1.send(self.at["timelock"], hub,
+                     calldata("add(uint64,address,uint32[9],uint32[9])", 3, verifier, *[1] * 18))
+        self.assertIn("no version is proven by entry 3", self.govern("repair", 3, self.chain, code=1))
+        for version in (1, 2):
+            self.l1.send(self.at["timelock"], council, calldata("setVersion(uint64,uint64)", version, 3))
+        self.l1.send(council, self.chain, calldata("faultFreeze()"))
+        self.assertIn("has no entry 9", self.govern("repair", 9, self.chain, code=1))
+        self.govern("repair", 3, self.chain)
+        repair, = self.govern("list", "--json")["operations"]
+        self.assertEqual([call["function"].split("(")[0] for call in repair["calls"]],
+                         ["add", "setVersion", "setVersion", "disable", "resume"])
+        self.pass_time(DELAY_S)
+        self.govern("execute", repair["id"])
+        self.assertEqual((self.read(council, "entryOf(uint64)", 2), self.l1.status(self.chain)["frozen"]), (4, 0))
+        self.expect(self.verify())
 
     def test_admission_and_the_allowance(self):
         self.start_l1()
@@ -364,6 +449,18 @@ class UpgradedChain(Case):
         self.check_factory_chain()
         self.check_planted_faults()
 
+    def test_version_1_ends_though_the_quorum_never_raises(self):
+        self.start_old_l1()
+        self.upgrade("--capacity", 10**7)
+        self.pass_time(DELAY_S)
+        self.assertIsNotNone(self.upgrade()["due"])
+        self.assertEqual(self.read(self.chain, "provingCapacity()"), 10**7)
+        self.pass_time(DELAY_S)
+        self.assertEqual(self.upgrade()["next"], "activate", "this command would strand batches of version 1")
+        ending, = self.govern("list", "--json")["operations"]
+        self.govern("execute", ending["id"])
+        self.assertEqual(self.tandem("l1", "status", "--json")["versions"], [2])
+
     def test_another_chains_genesis_is_not_declared(self):
         self.start_old_l1()
         (self.net / "poor.json").write_text(json.dumps({**self.genesis, "alloc": {}}))
@@ -389,6 +486,16 @@ class UpgradedChain(Case):
         before = self.l1.balance(owner)
         self.assertIn("paid out", self.tandem("validator", "exit", home=1))
         self.assertGreater(self.l1.balance(owner), before + ETHER * 9 // 10)
+        self.check_a_founder_with_code_and_every_seat()
+
+    def check_a_founder_with_code_and_every_seat(self):
+        old = self.l1.address(self.chain, "previousRegistry()")
+        self.tandem("validator", "exit", home=2)
+        counts = int(self.l1("eth_getStorageAt", old, "0x2", "latest"), 16) >> 64 << 64  # ValidatorRegistry._count
+        self.l1("anvil_setStorageAt", old, "0x2", f"0x{counts | self.read(old, 'validatorsMax()'):064x}")
+        self.l1("anvil_setCode", DEPLOYER, RETURNS_TRUE)
+        self.pass_time(DELAY_S)
+        self.assertRegex(self.tandem("validator", "exit", home=2), "(?s)release: done.*paid out")
 
 
 if __name__ == "__main__":

@@ -203,6 +203,24 @@ class Gov(Case):
         self.assertEqual(d.read("Registry2", "admitted", d.at["Timelock"], accounts[9]), [1])
         self.assertEqual(d.read("Council", "members")[2], int(accounts[1], 16))
 
+    def test_further_chains_resume_only_after_the_repair(self):
+        d, chain = self.d, self.d.at["Chain"]
+        for burned in (1, 2):
+            d.prove_batch(burned, d.accounts[PROVER])
+        first = self.tandem("gov", "schedule", "disable-verifier", 2, sender=PROPOSER)["id"]
+        repair = ["gov", "repair", "--after", first]
+        self.refused("is not frozen", *repair, chain, sender=PROPOSER)
+        self.l1.send(d.at["Council"], chain, "0x" + call_of("Chain", "faultFreeze").hex())
+        self.refused("named twice", *repair, chain, chain, sender=PROPOSER, code=USAGE)
+        self.refused("is not scheduled", *repair[:3], "0x" + "11" * 32, chain, sender=PROPOSER)
+        self.assertIn("keeps 2 proven batches", self.text(*repair, chain, "--print").stderr)
+        second = self.tandem(*repair, chain + ":1", sender=PROPOSER)["id"]
+        self.l1.pass_time(DELAY_S)
+        self.refused("UnexecutedPredecessor", "gov", "execute", second, sender=STRANGER)
+        for operation in (first, second):
+            self.tandem("gov", "execute", operation, sender=STRANGER)
+        self.assertEqual([self.l1.status(chain)[name] for name in ("proven", "frozen")], [1, 0])
+
     def test_bad_operations(self):
         twice = ",".join(self.d.accounts[:11] + self.d.accounts[:1])
         for why, operation in (("unknown operation", ["upgrade"]), ("VERSION ENTRY", ["set-version", 3]),

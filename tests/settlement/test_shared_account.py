@@ -20,7 +20,6 @@ from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES
 from tests.lib.process import Process, run
 from tests.lib.rpc import page
 from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID
 from tests.settlement.upgraded import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
 
 SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
@@ -31,6 +30,8 @@ KINDS_OPEN_SLOT, BYTE_PRICE_SLOT = 18, 20  # tests/settlement/l1/layout.txt
 
 
 class SharedAccount(Case):
+    BACKED = True
+
     def start(self, *words, home=None, tandem=TANDEM):
         return self.enterContext(Process(tandem, *words, "--home", home or self.home, "--l1", self.endpoint.url,
                                          "--l1.confirmations", "latest", "--l1.resubmit_after", "1s"))
@@ -164,14 +165,12 @@ class SharedAccount(Case):
 
     def earn(self):
         """Batch 3 is final, and settle's account has proven it."""
-        bridge, rewards = self.peer("bridge"), self.peer("rewards")
+        rewards = self.peer("rewards")
         self.add(400)
         self.committed()
         first = self.l1.status(CHAIN)["proven"]
         parent, last = (run(BATCHES, "calls", self.net, n).stdout.split()[1][8:] for n in (first - 1, 3))
         self.send(calldata(f"proveFrom(uint64,{BATCH},{BATCH},address)", first) + parent + last + word(SETTLE).hex())
-        missing, = self.l1.read(bridge, "unbacked(uint64)", CHAIN_ID)
-        self.send(calldata("payIn(uint64)", CHAIN_ID), to=bridge, value=missing)
         self.wait("the reward", lambda: self.l1.read(rewards, "owed(address)", SETTLE)[0])
         return self.l1.read(rewards, "owed(address)", SETTLE)[0]
 

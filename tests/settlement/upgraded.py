@@ -27,6 +27,7 @@ INFINITY_OPENING = ("010657f37554c781402a22917dee2f75def7ab966d7b770905398eba3c4
 
 class Case(unittest.TestCase):
     FORK = "osaka"
+    BACKED = False  # and so without deposits
 
     @classmethod
     def setUpClass(cls):
@@ -34,9 +35,11 @@ class Case(unittest.TestCase):
         cls.ports = cls.enterClassContext(Network(TANDEM, name=""))  # for a gateway
         cls.l1 = cls.enterClassContext(Anvil("--hardfork", cls.FORK, *ETHEREUM[2:],
                                              "--load-state", net / "l1/state.json", port=cls.ports.base + 9))
+        cls.l1("anvil_addBalance", DEPLOYER, hex(10**23 * cls.BACKED))
         for _ in range(2):
             done = run(TANDEM, "l1", "upgrade", "--contracts", CONTRACTS, "--json", "--home", net / "n3", "--l1",
-                       cls.l1.url, "--sender", net / "l1/deployer", "--l1.confirmations", "latest")
+                       cls.l1.url, "--sender", net / "l1/deployer", "--l1.confirmations", "latest",
+                       *["--back"] * cls.BACKED)
             cls.l1("anvil_mine", "0x2", hex(100))
         cls.l1("anvil_setCode", json.loads(done.stdout)["verifier"], RETURNS_TRUE)
         with contextlib.suppress(Refused):  # anvil loads the trusted setup, for longer than the daemon waits

@@ -69,7 +69,11 @@ class OldFolder(unittest.TestCase):
         self.pass_time(UPGRADE_S)
         self.assertEqual(self.upgrade("stranger")["next"], "finality", "anybody executes")
         self.pass_time(0)
+        ending = self.upgrade("stranger")
+        self.assertEqual((ending["next"], ending["due"]), ("activate", None))
+        self.l1.send(GOVERNOR, ending["timelock"], ending["calldata"])
         said = self.upgrade()
+        self.assertEqual((said["calldata"], said["due"]), (None, self.l1.time() + UPGRADE_S))
         self.assertEqual((said["next"], said["height"], said["verifier"]), ("activate", 101, asked["verifier"]))
         self.assertEqual(self.command("status")["versions"], [1, 2])
 
@@ -103,7 +107,8 @@ class OldFolder(unittest.TestCase):
         until("the backing", ended, PATIENCE_S)
         self.assertIn("deploying test token", log.read_text())
         verified = self.command("verify", "--contracts", CONTRACTS)
-        self.assertEqual([check for check in verified["checks"] if check["warning"]], [])
+        self.assertEqual([check["check"] for check in verified["checks"] if check["warning"]], ["roles"],
+                         "the end of version 1 is scheduled")
         self.assertGreater(int(self.l1("eth_getBalance", verified["contracts"]["bridge"], "latest"), 16), 10**23)
         first = until("a batch of version 2 on L1", self.committed_of_version_2, PATIENCE_S)
         proving = until("its jobs", lambda: network.settling().get("proving"), PATIENCE_S)
@@ -136,9 +141,8 @@ class OldFolder(unittest.TestCase):
         self.pass_time(0)
         self.assertEqual(self.upgrade()["next"], "chains", "a second chain on the hub has finalized nothing")
         self.l1("anvil_setCode", other, answering("verifierHub()", 1, None))
-        self.assertEqual(self.upgrade()["next"], "timelock", "a chain on another hub does not count")
         self.pass_time(UPGRADE_S)
-        self.assertEqual(self.upgrade()["next"], "nothing")
+        self.assertEqual(self.upgrade()["next"], "nothing", "a chain on another hub does not count")
         self.assertEqual(self.command("status")["versions"], [2])
 
 

@@ -1,0 +1,180 @@
+/* `tandem gov repair`: replace a flawed entry of the verifier hub and resume frozen chains, as one
+ * operation.  Were they several, a stranger could execute `resume` first and freeze the chain again
+ * with the same proofs. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "cli/governance/governance_internal.h"
+
+/* A chain takes 1,000 bytes of the timelock's calldata, and a version 230. */
+#define CHAINS_MAX 12u
+#define VERSIONS_MAX 14u
+_Static_assert(2u + VERSIONS_MAX + 2u * CHAINS_MAX <= GOV_CALLS_MAX, "all calls fit");
+
+struct repair {
+    struct gov_operation op;
+    struct node_l1_at at;
+    struct td_addr hub, council;
+    uint64_t flawed;
+    struct td_writer w; /* to `data`, the calls one after the other */
+    size_t used;
+    uint8_t data[SESSION_CALLDATA_BYTES];
+};
+
+/* What has been written since the last one. */
+static void end_call(struct repair *r, const struct td_addr *target)
+{
+    TD_ASSERT(r->w.err == TD_OK && r->op.count < GOV_CALLS_MAX);
+    r->op.targets[r->op.count] = *target;
+    r->op.payloads[r->op.count++] = td_bytes_of(r->data + r->used, r->w.len - r->used);
+    r->used = r->w.len;
+}
+
+static bool answered(struct l1_session *s, enum td_error err)
+{
+    return err == TD_OK || session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
+}
+
+/* This program's keys, in the first free entry behind the flawed one. */
+static bool add_entry(struct l1_session *s, struct repair *r, const struct node_l1_program *flawed,
+                      uint64_t *entry)
+{
+    const struct node_gov_options *o = gov_options(s);
+    struct node_l1_program there,
+        next = {flawed->verifier, false, o->keys.whitelist, o->keys.program};
+    struct node_l1_operation add;
+    enum node_l1_verifier is;
+    if ((o->verifier != NULL &&
+         !session_address_option(s, "--verifier", o->verifier, &next.verifier)) ||
+        !answered(s, node_l1_judge_entry(&r->at, &next, &o->keys, &is)))
+        return false;
+    if (is != NODE_L1_VERIFIER_USABLE)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "the verifier does not have this program's verifying key\nDeploy one "
+                            "that has, and name it with --verifier ADDR");
+    if (td_addr_eq(&next.verifier, &flawed->verifier) &&
+        td_p2_digest_eq(&next.whitelist, &flawed->whitelist) &&
+        td_p2_digest_eq(&next.exec_key, &flawed->exec_key))
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "the new entry would equal the flawed one\nRun the release that repairs the flaw");
+    *entry = r->flawed;
+    do {
+        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, ++*entry, &there)))
+            return false;
+    } while (!td_addr_is_zero(&there.verifier));
+    node_l1_operation_add(&add, &r->hub, *entry, &next.verifier, &next.whitelist, &next.exec_key);
+    td_put_bytes(&r->w, add.data, add.len);
+    end_call(r, &r->hub);
+    return true;
+}
+
+static bool replace_entry(struct l1_session *s, struct repair *r)
+{
+    uint64_t room[VERSIONS_MAX], entry = 0, listed;
+    struct abi_uint64_list versions;
+    struct node_l1_program flawed;
+    if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
+        return false;
+    if (r->flawed == 0 || td_addr_is_zero(&flawed.verifier))
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "the hub has no entry %" PRIu64, r->flawed);
+    if (!add_entry(s, r, &flawed, &entry) ||
+        !gov_call(s, &r->council, abi_council_versions(&versions, L1_ABI_ROOM(room))))
+        return false;
+    for (size_t i = 0; i < versions.count; i++) {
+        if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed)))
+            return false;
+        if (listed != r->flawed)
+            continue;
+        abi_council_set_version(&r->w, versions.items[i], entry);
+        end_call(r, &r->council);
+    }
+    if (r->op.count == 1)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "no version is proven by entry %" PRIu64,
+                            r->flawed);
+    if (!flawed.disabled) {
+        abi_verifier_hub_disable(&r->w, r->flawed);
+        end_call(r, &r->hub);
+    }
+    return true;
+}
+
+static bool follow_operation(struct l1_session *s, struct repair *r, const char *id)
+{
+    struct td_addr timelock;
+    uint64_t time;
+    size_t len = 0;
+    if (gov_options(s)->verifier != NULL ||
+        td_hex_decode(r->op.predecessor.b, TD_HASH_BYTES, &len, TD_HEX_PREFIXED, id, strlen(id)) !=
+            TD_OK ||
+        len != TD_HASH_BYTES)
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "--after takes an operation's whole id, and no --verifier");
+    return gov_call(s, &s->chain, abi_chain_governor(&timelock)) &&
+           gov_operation_time(s, &timelock, &r->op.predecessor, &time) &&
+           (time != 0 || session_fail(s, NODE_EXIT_CHECK_FAILED, "%s is not scheduled", id));
+}
+
+/* `word` is CHAIN or CHAIN:COUNT.  One call that reverts would void the whole operation. */
+static bool resume_chain(struct l1_session *s, struct repair *r, const char *word)
+{
+    char address[2u * TD_ADDR_TEXT_BYTES];
+    const char *colon = strchr(word, ':');
+    struct td_addr chain, council;
+    struct abi_status status;
+    struct abi_batch last;
+    uint64_t count;
+    snprintf(address, sizeof address, "%.*s", (int)strcspn(word, ":"), word);
+    if (!session_address_option(s, "CHAIN", address, &chain) ||
+        !gov_call(s, &chain, abi_chain_council(&council)) ||
+        !gov_call(s, &chain, abi_chain_status(&status)))
+        return false;
+    for (size_t i = 0; i < r->op.count; i++)
+        if (td_addr_eq(&r->op.targets[i], &chain))
+            return session_fail(s, NODE_EXIT_USAGE, "%s is named twice", address);
+    if (!td_addr_eq(&council, &r->council))
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s belongs to another deployment", address);
+    if (!status.frozen)
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "%s is not frozen, so the flaw can reach it while the repair waits\nFreeze it first: "
+            "tandem council new fault-freeze --contract %s --out FILE",
+            address, address);
+    if (colon != NULL) {
+        if (!gov_number_argument(s, "COUNT", colon + 1, &count) ||
+            !gov_last_kept(s, &last, &chain, count))
+            return false;
+        abi_chain_revert_to(&r->w, count, last);
+        end_call(r, &chain);
+    } else if (status.proven > status.finalized) {
+        node_cli_warn(
+            s->cli, s->err,
+            "%s keeps %" PRIu64
+            " proven batches that are not final\nTo have them proven again, write %s:%" PRIu64,
+            address, status.proven - status.finalized, address, status.finalized);
+    }
+    abi_chain_resume(&r->w);
+    end_call(r, &chain);
+    return true;
+}
+
+bool gov_repair(struct l1_session *s)
+{
+    const char *after = gov_options(s)->after;
+    const size_t first = after == NULL ? 1 : 0, words = s->cli->word_count;
+    struct repair r = {.used = 0};
+    td_writer_init(&r.w, r.data, sizeof r.data);
+    if (words == first || words > first + CHAINS_MAX)
+        return session_fail(s, NODE_EXIT_USAGE, "one operation resumes 1 to %u chains", CHAINS_MAX);
+    bool good = session_need_contract(s) && gov_head(s, &r.at) &&
+                gov_call(s, &s->chain, abi_chain_verifier_hub(&r.hub)) &&
+                gov_call(s, &s->chain, abi_chain_council(&r.council));
+    if (good && after != NULL)
+        good = follow_operation(s, &r, after);
+    else if (good)
+        good = gov_number_argument(s, "ENTRY", s->cli->words[0], &r.flawed) && replace_entry(s, &r);
+    for (size_t i = first; good && i < words; i++)
+        good = resume_chain(s, &r, s->cli->words[i]);
+    return good && gov_schedule_operation(s, &r.op);
+}

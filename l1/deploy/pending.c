@@ -1,0 +1,119 @@
+#include "l1/deploy/pending.h"
+
+#include "base/core/hex.h"
+#include "l1/calls/events.h"
+#include "l1/deploy/hub.h"
+
+/* A release's code does whatever the contracts that it names say, so those must stay. */
+static enum td_error read_successor(const struct node_l1_at *at, const char *contracts,
+                                    const struct td_addr *chain, const struct td_addr *proxy,
+                                    const struct td_addr *implementation, struct node_l1_code *out)
+{
+    struct td_addr bridge = {{0}};
+    bool same = true;
+    enum td_error err = node_l1_view(at, chain, abi_chain_bridge(&bridge));
+    const bool has_bridge = err == TD_OK; /* release 0.1 has none, and no council to compare */
+    const bool is_bridge = has_bridge && td_addr_eq(proxy, &bridge);
+    const enum node_l1_proxied kind = is_bridge ? NODE_L1_BRIDGE : NODE_L1_CHAIN;
+    if (err == TD_OK || err == TD_E_NOTFOUND)
+        err = node_l1_read_release(at, contracts, kind, implementation, out);
+    if (err == TD_OK && has_bridge && node_l1_is_released(out))
+        err = node_l1_same_constants(at, kind, implementation, is_bridge ? &bridge : chain, &same);
+    if (!same) {
+        out->release = NODE_L1_UNKNOWN_CODE;
+        out->address = *implementation;
+    }
+    return err;
+}
+
+/* *out stays if the call installs no code. */
+static enum td_error read_installed(const struct node_l1_at *at, const char *contracts,
+                                    const struct td_addr *chain,
+                                    const struct abi_timelock_call_scheduled_event *call,
+                                    struct node_l1_code *out)
+{
+    struct abi_proxy_admin_upgrade_and_call_args proxy;
+    struct abi_factory_upgrade_to_args beacon;
+    struct abi_verifier_hub_add_args entry;
+    struct td_hash key_hash;
+    if (abi_proxy_admin_upgrade_and_call_decode(&proxy, call->data))
+        return read_successor(at, contracts, chain, &proxy.proxy, &proxy.implementation, out);
+    if (abi_factory_upgrade_to_decode(&beacon, call->data))
+        return read_successor(at, contracts, chain, &call->target, &beacon.new_implementation, out);
+    if (abi_verifier_hub_add_decode(&entry, call->data))
+        return node_l1_read_verifier_release(at, contracts, &entry.verifier, out, &key_hash);
+    /* Solidity may take an encoding that is refused here. */
+    if (l1_abi_is_call(&ABI_PROXY_ADMIN_UPGRADE_AND_CALL, call->data) ||
+        l1_abi_is_call(&ABI_FACTORY_UPGRADE_TO, call->data) ||
+        l1_abi_is_call(&ABI_VERIFIER_HUB_ADD, call->data))
+        out->release = NODE_L1_UNKNOWN_CODE;
+    return TD_OK;
+}
+
+enum td_error node_l1_review_call(const struct node_l1_at *at, const char *contracts,
+                                  const struct td_addr *chain,
+                                  const struct abi_timelock_call_scheduled_event *call,
+                                  char out[NODE_L1_SUSPECT_BYTES])
+{
+    char id[TD_HASH_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
+    struct node_l1_code code = {.release = NODE_L1_THIS_RELEASE, .address = call->target};
+    uint8_t target[NODE_L1_CODE_BYTES_MAX];
+    size_t len = 0;
+    out[0] = '\0';
+    if (call->data.len == 0) /* a payment */
+        return TD_OK;
+    enum td_error err = l1_rpc_code(at->rpc, &call->target, &at->head, target, sizeof target, &len);
+    if (err == TD_OK && len == 0)
+        code.release = NODE_L1_NO_CODE;
+    else if (err == TD_OK || err == TD_E_NOSPACE)
+        err = read_installed(at, contracts, chain, call, &code);
+    if (err != TD_OK || node_l1_is_released(&code))
+        return err;
+    td_hash_print(id, &call->id);
+    td_addr_print(address, &code.address);
+    snprintf(out, NODE_L1_SUSPECT_BYTES, "the timelock's operation %s names %s, %s", id, address,
+             code.release == NODE_L1_NO_CODE
+                 ? "which has no code yet and may get any"
+                 : "whose code is no known release's for this deployment");
+    return TD_OK;
+}
+
+struct review {
+    struct node_l1_search search;
+    const struct node_l1_at *at;
+    const char *contracts;
+    const struct td_addr *chain;
+    char *out;
+};
+
+static enum td_error see(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct review *r = (struct review *)s;
+    struct abi_timelock_call_scheduled_event call;
+    struct abi_timelock_role_granted_event grant;
+    uint64_t due_s;
+    /* Only its constructor gives the timelock a role in another's name. */
+    if (abi_timelock_role_granted_event(&grant, log) &&
+        td_addr_eq(&grant.account, &log->contract) && !td_addr_eq(&grant.sender, &log->contract))
+        s->done = true;
+    if (r->out[0] != '\0' || !abi_timelock_call_scheduled_event(&call, log))
+        return TD_OK;
+    enum td_error err = node_l1_read_timestamp(r->at, &log->contract, &call.id, &due_s);
+    if (err == TD_OK && due_s > NODE_L1_EXECUTED)
+        err = node_l1_review_call(r->at, r->contracts, r->chain, &call, r->out);
+    s->done = s->done || r->out[0] != '\0';
+    return err;
+}
+
+enum td_error node_l1_review_pending(const struct node_l1_at *at, const char *contracts,
+                                     const struct td_addr *chain, uint32_t pages,
+                                     char out[NODE_L1_SUSPECT_BYTES])
+{
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
+                                                        &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
+    struct review r = {{.see = see, .events = EVENTS, .pages = pages}, at, contracts, chain, out};
+    struct td_addr timelock;
+    out[0] = '\0';
+    const enum td_error err = node_l1_view(at, chain, abi_chain_governor(&timelock));
+    return err == TD_OK ? node_l1_search_back(at, &timelock, &r.search) : err;
+}

@@ -1,0 +1,23 @@
+/* The timelock's pending operations that name code which nobody can review.  Operations do not
+ * expire, so one that names an empty address can wait until everybody has forgotten it, get code
+ * there, and run at once.  Errors as in l1/deploy/release.h. */
+#pragma once
+
+#include "l1/deploy/release.h"
+
+#define NODE_L1_SUSPECT_BYTES 256u
+
+/* One call of a pending operation of the timelock of `chain`.  `out` is empty unless
+ * its target has no code, or it installs a Chain, a Bridge or a verifier that is no
+ * release's.  Then it says so. */
+TD_MUST_CHECK enum td_error
+node_l1_review_call(const struct node_l1_at *at, const char *contracts, const struct td_addr *chain,
+                    const struct abi_timelock_call_scheduled_event *call,
+                    char out[NODE_L1_SUSPECT_BYTES]);
+
+/* The same for all calls, until one is found.  TD_E_NOSPACE: `pages` of events do not reach back to
+ * the deployment. */
+TD_MUST_CHECK enum td_error node_l1_review_pending(const struct node_l1_at *at,
+                                                   const char *contracts,
+                                                   const struct td_addr *chain, uint32_t pages,
+                                                   char out[NODE_L1_SUSPECT_BYTES]);

@@ -1,0 +1,57 @@
+/* Which release the code at an address of L1 belongs to.  This release is known from its artifacts,
+ * and the contracts in which release 0.2 differs from it by their hashes.
+ *
+ * Errors of reading are those of l1/calls/calls.h.  TD_E_MALFORMED: an artifact cannot be read. */
+#pragma once
+
+#include "l1/calls/calls.h"
+#include "l1/deploy/artifact.h"
+
+enum node_l1_release {
+    NODE_L1_NO_CODE,
+    NODE_L1_UNKNOWN_CODE,
+    NODE_L1_RELEASE_0_2,
+    NODE_L1_THIS_RELEASE
+};
+
+/* The contracts that stand behind proxies. */
+enum node_l1_proxied { NODE_L1_CHAIN, NODE_L1_BRIDGE };
+
+struct node_l1_code {
+    enum node_l1_release release;
+    /* Unless it is a release's: the first contract or library that is not. */
+    const char *name;
+    struct td_addr address;
+    char text[NODE_L1_ARTIFACT_TEXT_BYTES]; /* after TD_E_MALFORMED */
+};
+
+static inline bool node_l1_is_released(const struct node_l1_code *code)
+{
+    return code->release >= NODE_L1_RELEASE_0_2;
+}
+
+/* An implementation, with its libraries and its extension.  `contracts` is the folder of the
+ * artifacts; with NULL this release's code counts as unknown. */
+TD_MUST_CHECK enum td_error node_l1_read_release(const struct node_l1_at *at, const char *contracts,
+                                                 enum node_l1_proxied kind,
+                                                 const struct td_addr *implementation,
+                                                 struct node_l1_code *out);
+
+/* A FinalVerifier with the true checks, whose pages hold the key that it names, *key_hash.  What
+ * the contract says of itself proves nothing. */
+TD_MUST_CHECK enum td_error node_l1_read_verifier_release(const struct node_l1_at *at,
+                                                          const char *contracts,
+                                                          const struct td_addr *verifier,
+                                                          struct node_l1_code *out,
+                                                          struct td_hash *key_hash);
+
+/* Whether two implementations, or proxies of them, name the same contracts and delays. */
+TD_MUST_CHECK enum td_error node_l1_same_constants(const struct node_l1_at *at,
+                                                   enum node_l1_proxied kind,
+                                                   const struct td_addr *a, const struct td_addr *b,
+                                                   bool *out);
+
+/* What an ERC-1967 proxy stores as "implementation", "admin" or "beacon". */
+TD_MUST_CHECK enum td_error node_l1_read_proxy_slot(const struct node_l1_at *at,
+                                                    const struct td_addr *proxy, const char *name,
+                                                    struct td_addr *out);

@@ -1,0 +1,71 @@
+"""`tandem l1 upgrade` and `verify` on the contracts of a stored network of release 0.2."""
+from tests.lib.abi import calldata
+from tests.lib.counted import expect
+from tests.lib.network import PATIENCE_S, UPGRADE_S
+from tests.lib.paths import secret
+from tests.lib.process import run
+
+CAPACITY, INBOX_RATE = 2_000_000, 15_625
+RISKS = ["Chain is that of release 0.2", "Bridge is that of release 0.2",
+         "capacity undeclared: a minority can drop final blocks"]
+IMPLEMENTATION = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc"  # ERC-1967
+
+
+def tandem(chain, *words, code=0):
+    return run(chain.tandem, *words, "--home", chain.home(), "--l1.confirmations", "latest", code=code,
+               timeout=PATIENCE_S)
+
+
+def risks(chain):
+    """Those that `verify` names while it passes."""
+    said = tandem(chain, "l1", "verify").stdout
+    return [risk for risk in RISKS if risk in said]
+
+
+def create_chain(net):
+    """One more in the factory, with a capacity that its creator cannot declare."""
+    home, file = net.folder / "third", ["--genesis", net.folder / "third.json"]
+    creator = ["--sender", secret(net.folder / "creator", net.keys[6][2:])]
+    for words in (["genesis", "new", "--profile", "development", "profile=single", f"provingCapacity={CAPACITY}",
+                   "--chain-id", 77, "--l1", net.l1, "--factory", net.contracts["factory"], *creator],
+                  ["init", "--validator", "--light", "--home", home, "--l1", net.l1],
+                  ["genesis", "add-validator", home / "registration.json"]):
+        run(net.tandem, *words, *file)
+    tandem(net, "chain", "create", *file, *creator)
+    return file
+
+
+def upgrade(net, own, other):
+    """From the home of one chain, whose capacity it declares. The other's has an operation of its own."""
+    governor = ["--sender", net.dir / "l1/deployer", "--json"]
+
+    def step(chain, *flags):
+        return tandem(chain, "l1", "upgrade", *governor, *flags).json()["next"]
+
+    expect(step(own, "--capacity", CAPACITY), "timelock", "the next step")
+    expect(step(other), "timelock", "the next step, from the other home")
+    operation, = tandem(own, "gov", "list", "--json").json()["operations"]
+    expect(sorted(call["function"].split("(")[0] for call in operation["calls"]),
+           ["setCapacity", "upgradeAndCall", "upgradeAndCall", "upgradeTo"], "its calls")
+    second = tandem(other, "gov", "schedule", "set-capacity", 2 * CAPACITY, *governor).json()["id"]
+    expect(risks(own), RISKS, "the risks while it waits")
+    net.l1.pass_time(UPGRADE_S)
+    expect(step(other), "nothing", "the next step after the delay")
+    tandem(other, "gov", "execute", second, *governor)
+    for times, chain in enumerate((own, other), 1):
+        expect(net.l1.read(chain.chain, "provingCapacity()") + net.l1.read(chain.chain, "inboxRate()"),
+               [times * CAPACITY, times * INBOX_RATE], "capacity and inbox rate")
+        expect(risks(chain), [], "the risks afterwards")
+
+
+def implementation(net):
+    return "0x" + net.l1("eth_getStorageAt", net.chain, IMPLEMENTATION, "latest")[-40:]
+
+
+def check_forged_history(net, old):
+    """The replaced code counts as release 0.2's only with its instructions, and with this deployment's governor."""
+    code, governor = net.l1("eth_getCode", old, "latest"), net.contracts["timelock"][2:]
+    for forged in (code.replace(calldata("resume()")[2:], "5a" * 4), code.replace(governor, "5a" * 20)):
+        net.l1("anvil_setCode", old, forged)
+        net.l1.mine()
+        assert "the proxy of Chain ran other code" in tandem(net, "l1", "verify", code=1).stdout
