@@ -190,11 +190,16 @@ static void check_sole(struct doctor *d)
                    "never takes: name three in l1.endpoints, and leave l1.quorum at 0");
 }
 
-static void check_bound(struct doctor *d)
+/* `rpc` is NULL if L1 does not answer, which other checks say. */
+static void check_bound(struct doctor *d, struct l1_rpc *rpc)
 {
     const uint64_t limit =
         (uint64_t)node_config_number(&d->cli.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
-    const uint64_t capacity = d->genesis->proving_capacity;
+    uint64_t capacity = d->genesis->proving_capacity;
+    struct node_l1_at at = {.rpc = rpc};
+    if (rpc != NULL && (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
+                        node_l1_read_capacity(&at, &d->genesis->contract, &capacity) != TD_OK))
+        return;
     if (capacity == 0 && (limit == 0 || limit == NODE_LAG_UNITS_DEFAULT))
         doctor_say(
             d, "capacity", DOCTOR_WARN,
@@ -231,7 +236,7 @@ void doctor_check_l1(struct doctor *d)
     if (doctor_has_l1(d) && !d->genesis->development && d->has_key)
         check_sole(d);
     if (doctor_has_l1(d) && !d->genesis->development && d->validator)
-        check_bound(d);
+        check_bound(d, answers ? rpc : NULL);
     if (open_account(d, &account) && answers) {
         check_balance(d, rpc, &account);
         doctor_check_outbox_l1(d, rpc, &account);

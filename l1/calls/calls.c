@@ -78,6 +78,16 @@ enum td_error node_l1_read_status(const struct node_l1_at *at, const struct td_a
     return err;
 }
 
+enum td_error node_l1_read_capacity(const struct node_l1_at *at, const struct td_addr *chain,
+                                    uint64_t *capacity)
+{
+    uint64_t declared = 0;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_proving_capacity(&declared));
+    if (err == TD_OK && declared != 0)
+        *capacity = declared;
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 enum td_error node_l1_read_council(const struct node_l1_at *at, const struct td_addr *chain,
                                    struct td_addr *out)
 {

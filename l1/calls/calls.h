@@ -57,6 +57,9 @@ TD_MUST_CHECK enum td_error node_l1_read_status(const struct node_l1_at *at,
 /* The chain's Council; zero, and TD_OK, if its contract is release 0.1's or is not there. */
 TD_MUST_CHECK enum td_error node_l1_read_council(const struct node_l1_at *at,
                                                  const struct td_addr *chain, struct td_addr *out);
+/* Native units a second.  *capacity stays if the chain has declared none, as under release 0.2. */
+TD_MUST_CHECK enum td_error node_l1_read_capacity(const struct node_l1_at *at,
+                                                  const struct td_addr *chain, uint64_t *capacity);
 
 /* Who signs in an epoch that is open. */
 TD_MUST_CHECK enum td_error node_l1_read_signers(const struct node_l1_at *at,

@@ -30,7 +30,9 @@ void watch_proofs_step(struct node_l1_watch *w)
     const struct node_l1_proofs last = p->changes[(p->count - 1u) % WATCH_PROOF_CHANGES].proofs;
     struct node_l1_proofs now = last;
     struct abi_status status;
-    const enum td_error err = node_l1_read_status(&at, &w->config.contract, &status);
+    enum td_error err = node_l1_read_status(&at, &w->config.contract, &status);
+    if (err == TD_OK)
+        err = node_l1_read_capacity(&at, &w->config.contract, &now.capacity);
     /* An endpoint that lacks the block's state may answer with no bytes, which the origin reports.
      */
     watch_outcome(w, WATCH_PROOFS, err == TD_E_NOTFOUND ? TD_OK : err);

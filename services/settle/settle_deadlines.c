@@ -51,11 +51,12 @@ static bool is_proof_urgent(struct settle *s)
 {
     const struct node_genesis *g = s->config.genesis;
     struct node_l1_delays delays;
-    uint64_t overdue_at = 0;
+    uint64_t overdue_at = 0, capacity = g->proving_capacity;
+    if (node_l1_read_capacity(&s->l1, &g->contract, &capacity) != TD_OK)
+        return false;
     node_l1_delays(&delays, g->development);
     const uint64_t bound = node_capacity_bound(
-        g->proving_capacity,
-        (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_MAX_LAG_UNITS));
+        capacity, (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_MAX_LAG_UNITS));
     if (bound > 0 && settle_plan_units(s, s->now.proven, UINT64_MAX) >= bound / 2u)
         return true;
     /* A quarter of the delay has passed: a day in production. */

@@ -28,7 +28,7 @@ static atomic_uint entry_verifier, entry_disabled, entry_whitelist, entry_progra
 static atomic_uint council = 1, listed_entry = 5;
 /* The registry's sets; set n is the code "set" followed by n in three bytes, if n > 0. */
 static atomic_uint set_count = 1, sets_read;
-static atomic_uint proven_batches;
+static atomic_uint proven_batches, capacity = 7;
 static const char *folder;
 static char url[64];
 static int listener;
@@ -126,6 +126,8 @@ static void put_result(FILE *out, const char *method, const json_t *param)
         fprintf(out, "\"0x%064x%0128x\"", requests + 1u, 0u);
     } else if (calls(param, "status()")) {
         fprintf(out, "\"0x%064x%064x%0384x\"", 99u, atomic_load(&proven_batches), 0u);
+    } else if (calls(param, "provingCapacity()")) {
+        fprintf(out, "\"0x%.*x\"", atomic_load(&capacity) != 0 ? 64 : 0, atomic_load(&capacity));
     } else if (calls(param, "verifierHub()")) {
         fprintf(out, "\"0x%064x\"", 1u);
     } else if (calls(param, "programOf(uint64)")) {
@@ -318,9 +320,11 @@ Test(l1_watch, proofs_are_known_as_of_each_final_block)
     begin(0, 32);
     UNTIL(l1->proofs(l1->ctx, UINT64_MAX, &is));
     cr_expect_eq(is.proven, 5);
+    atomic_store(&capacity, 0);       /* an empty answer must not lift the bound */
     atomic_store(&proven_batches, 3); /* governance has reverted two */
     atomic_store(&later_blocks, 2);
     UNTIL(l1->proofs(l1->ctx, UINT64_MAX, &is) && is.proven == 3);
+    cr_expect_eq(is.capacity, 7);
     cr_expect(l1->proofs(l1->ctx, HEAD + 1u, &is) && is.proven == 5);
     cr_expect(l1->proofs(l1->ctx, 0, &is) && is.proven == 5, "for a quorum that lags");
 }

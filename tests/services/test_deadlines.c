@@ -2,6 +2,8 @@
  * the rotation of a hundred validators. */
 #include <criterion/criterion.h>
 
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "chain/genesis/capacity.h"
 #include "services/settle/settle_internal.h"
 #include "tests/services/rpc_stub.h"
@@ -15,14 +17,19 @@ static struct node_genesis genesis;
 static struct node_config options;
 static struct node_archive_batch batch;
 static struct rpc_stub l1;
-static _Atomic uint64_t overdue_at;
+static _Atomic uint64_t overdue_at, declared;
 
 static json_t *answer(void *ctx, const char *method, const json_t *params)
 {
     (void)ctx;
     (void)method;
-    (void)params;
-    return rpc_stub_result(json_sprintf("0x%064llx", (unsigned long long)overdue_at));
+    char selector[TD_HASH_TEXT_BYTES];
+    struct td_hash hash;
+    td_keccak256(&hash, "overdueAt()", strlen("overdueAt()"));
+    td_hash_print(selector, &hash);
+    const char *data = json_string_value(json_object_get(json_array_get(params, 0), "data"));
+    const unsigned long long value = strncmp(data, selector, 10) == 0 ? overdue_at : declared;
+    return rpc_stub_result(json_sprintf("0x%064llx", value));
 }
 
 static void set_up(void)
@@ -83,6 +90,9 @@ Test(deadlines, half_the_bound_is_proven_at_once)
     cr_expect_not(proves());
     put_batch(1, 1);
     cr_expect(proves());
+    declared = 1001;
+    cr_expect_not(proves());
+    declared = 0;
     s.now.proven = 1;
     cr_expect_not(proves());
 }
