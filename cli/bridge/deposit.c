@@ -178,7 +178,7 @@ static bool prepare_token(struct l1_session *s, const struct deposit *d)
     struct td_wei have, allowed;
     if (!session_call(s, s->l1, &d->asset.token, abi_erc20_balance_of(s->account, &have)) ||
         !bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) || !check_ether(s) ||
-        !create_l2_bridge(s) ||
+        !warn_if_unbacked(s) || !create_l2_bridge(s) ||
         !session_call(s, s->l1, &d->asset.token,
                       abi_erc20_allowance(s->account, s->contract, &allowed)))
         return false;

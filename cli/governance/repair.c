@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
+#include "l1/deploy/pending.h"
 
 /* A chain takes 1,000 bytes of the timelock's calldata, and a version 230. */
 #define CHAINS_MAX 12u
@@ -19,6 +20,7 @@ struct repair {
     uint64_t flawed;
     struct td_writer w; /* to `data`, the calls one after the other */
     size_t used;
+    struct td_hash conflict;
     uint8_t data[SESSION_CALLDATA_BYTES];
 };
 
@@ -121,19 +123,21 @@ static bool resume_chain(struct l1_session *s, struct repair *r, const char *wor
 {
     char address[2u * TD_ADDR_TEXT_BYTES];
     const char *colon = strchr(word, ':');
-    struct td_addr chain, council;
+    struct td_addr chain, messages, enrolled;
     struct abi_status status;
     struct abi_batch last;
-    uint64_t count;
+    uint64_t count, id;
     snprintf(address, sizeof address, "%.*s", (int)strcspn(word, ":"), word);
     if (!session_address_option(s, "CHAIN", address, &chain) ||
-        !gov_call(s, &chain, abi_chain_council(&council)) ||
+        !gov_call(s, &chain, abi_chain_chain_id(&id)) ||
+        !gov_call(s, &s->chain, abi_chain_message_hub(&messages)) ||
+        !gov_call(s, &messages, abi_message_hub_chains(id, &enrolled)) ||
         !gov_call(s, &chain, abi_chain_status(&status)))
         return false;
     for (size_t i = 0; i < r->op.count; i++)
         if (td_addr_eq(&r->op.targets[i], &chain))
             return session_fail(s, NODE_EXIT_USAGE, "%s is named twice", address);
-    if (!td_addr_eq(&council, &r->council))
+    if (!td_addr_eq(&enrolled, &chain)) /* any contract can answer as a chain does */
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s belongs to another deployment", address);
     if (!status.frozen)
         return session_fail(
@@ -159,6 +163,34 @@ static bool resume_chain(struct l1_session *s, struct repair *r, const char *wor
     return true;
 }
 
+static enum td_error see_pending(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+{
+    struct repair *r = ctx;
+    const bool interferes = td_addr_eq(&call->target, &r->hub) ||
+                            l1_abi_is_call(&ABI_COUNCIL_SET_VERSION, call->data) ||
+                            l1_abi_is_call(&ABI_CHAIN_RESUME, call->data) ||
+                            l1_abi_is_call(&ABI_CHAIN_REVERT_TO, call->data);
+    r->conflict = call->id;
+    for (size_t i = 0; interferes && i < r->op.count; i++)
+        if (td_addr_eq(&r->op.targets[i], &call->target))
+            return TD_E_EXISTS;
+    return TD_OK;
+}
+
+static bool check_pending(struct l1_session *s, struct repair *r)
+{
+    char id[TD_HASH_TEXT_BYTES];
+    const enum td_error err = node_l1_each_pending(&r->at, &s->chain, 0, see_pending, r);
+    td_hash_print(id, &r->conflict);
+    return err != TD_E_EXISTS
+               ? answered(s, err)
+               : session_fail(
+                     s, NODE_EXIT_CHECK_FAILED,
+                     "anybody could make this repair revert by executing operation %s first\n"
+                     "Unless that is this repair, cancel it and run this command again",
+                     id);
+}
+
 bool gov_repair(struct l1_session *s)
 {
     const char *after = gov_options(s)->after;
@@ -176,5 +208,5 @@ bool gov_repair(struct l1_session *s)
         good = gov_number_argument(s, "ENTRY", s->cli->words[0], &r.flawed) && replace_entry(s, &r);
     for (size_t i = first; good && i < words; i++)
         good = resume_chain(s, &r, s->cli->words[i]);
-    return good && gov_schedule_operation(s, &r.op);
+    return good && check_pending(s, &r) && gov_schedule_operation(s, &r.op);
 }

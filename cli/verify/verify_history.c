@@ -291,7 +291,10 @@ static void plan_upgrade(struct origins *o)
     struct node_l1_addresses old = v->is;
     char text[NODE_L1_PLAN_TEXT_BYTES];
     old.chain_code = o->first_chain_code;
-    old.bridge_code = o->first_bridge_code;
+    bool of_0_2 = false;
+    if (v->err == TD_OK && !td_addr_is_zero(&o->first_bridge_code))
+        v->err = node_l1_is_upgrade_bridge_0_2(&v->at, &o->first_bridge_code, &of_0_2);
+    old.bridge_code = of_0_2 ? o->first_bridge_code : (struct td_addr){{0}};
     old.previous_registry = migrated ? v->is.previous_registry : v->is.registry;
     verify_view(v, &old.previous_registry, abi_registry_stake_unit(&in.stake_unit));
     if (node_l1_plan_upgrade(&o->upgrade, &in, &old, text) != TD_OK) {

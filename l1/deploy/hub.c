@@ -111,6 +111,14 @@ struct chain_search {
 static enum td_error check_chain(struct chain_search *c, const struct td_addr *chain)
 {
     uint64_t version;
+    if (c->final == NULL) {
+        struct td_addr council;
+        const enum td_error read = node_l1_read_council(c->latest, chain, &council);
+        if (read != TD_OK || !td_addr_is_zero(&council))
+            return read;
+        c->behind = *chain;
+        return TD_E_EXISTS;
+    }
     enum td_error err = node_l1_read_final_version(c->final, chain, &version);
     if (err != TD_OK && err != TD_E_NOTFOUND) /* not found: too new for a final block */
         return err;

@@ -26,6 +26,23 @@ static enum td_error read_successor(const struct node_l1_at *at, const char *con
     return err;
 }
 
+/* The new owner of a proxy's admin, the beacon or the verifier hub installs code without a delay.
+ */
+static enum td_error read_new_owner(const struct node_l1_at *at, const struct td_addr *chain,
+                                    const struct abi_timelock_call_scheduled_event *call,
+                                    struct node_l1_code *out)
+{
+    struct abi_proxy_admin_transfer_ownership_args to;
+    struct td_addr messages;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_message_hub(&messages));
+    if (err != TD_OK || td_addr_eq(&call->target, &messages)) /* which goes to a factory */
+        return err;
+    out->release = NODE_L1_UNKNOWN_CODE;
+    if (abi_proxy_admin_transfer_ownership_decode(&to, call->data))
+        out->address = to.new_owner;
+    return TD_OK;
+}
+
 /* *out stays if the call installs no code. */
 static enum td_error read_installed(const struct node_l1_at *at, const char *contracts,
                                     const struct td_addr *chain,
@@ -42,6 +59,8 @@ static enum td_error read_installed(const struct node_l1_at *at, const char *con
         return read_successor(at, contracts, chain, &call->target, &beacon.new_implementation, out);
     if (abi_verifier_hub_add_decode(&entry, call->data))
         return node_l1_read_verifier_release(at, contracts, &entry.verifier, out, &key_hash);
+    if (l1_abi_is_call(&ABI_PROXY_ADMIN_TRANSFER_OWNERSHIP, call->data))
+        return read_new_owner(at, chain, call, out);
     /* Solidity may take an encoding that is refused here. */
     if (l1_abi_is_call(&ABI_PROXY_ADMIN_UPGRADE_AND_CALL, call->data) ||
         l1_abi_is_call(&ABI_FACTORY_UPGRADE_TO, call->data) ||
@@ -78,17 +97,16 @@ enum td_error node_l1_review_call(const struct node_l1_at *at, const char *contr
     return TD_OK;
 }
 
-struct review {
+struct pending {
     struct node_l1_search search;
     const struct node_l1_at *at;
-    const char *contracts;
-    const struct td_addr *chain;
-    char *out;
+    node_l1_call_visitor visit;
+    void *ctx;
 };
 
 static enum td_error see(struct node_l1_search *s, const struct l1_log *log)
 {
-    struct review *r = (struct review *)s;
+    struct pending *p = (struct pending *)s;
     struct abi_timelock_call_scheduled_event call;
     struct abi_timelock_role_granted_event grant;
     uint64_t due_s;
@@ -96,24 +114,43 @@ static enum td_error see(struct node_l1_search *s, const struct l1_log *log)
     if (abi_timelock_role_granted_event(&grant, log) &&
         td_addr_eq(&grant.account, &log->contract) && !td_addr_eq(&grant.sender, &log->contract))
         s->done = true;
-    if (r->out[0] != '\0' || !abi_timelock_call_scheduled_event(&call, log))
+    if (!abi_timelock_call_scheduled_event(&call, log))
         return TD_OK;
-    enum td_error err = node_l1_read_timestamp(r->at, &log->contract, &call.id, &due_s);
-    if (err == TD_OK && due_s > NODE_L1_EXECUTED)
-        err = node_l1_review_call(r->at, r->contracts, r->chain, &call, r->out);
-    s->done = s->done || r->out[0] != '\0';
-    return err;
+    const enum td_error err = node_l1_read_timestamp(p->at, &log->contract, &call.id, &due_s);
+    return err == TD_OK && due_s > NODE_L1_EXECUTED ? p->visit(p->ctx, &call) : err;
+}
+
+enum td_error node_l1_each_pending(const struct node_l1_at *at, const struct td_addr *chain,
+                                   uint32_t pages, node_l1_call_visitor visit, void *ctx)
+{
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
+                                                        &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
+    struct pending p = {{.see = see, .events = EVENTS, .pages = pages}, at, visit, ctx};
+    struct td_addr timelock;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_governor(&timelock));
+    return err == TD_OK ? node_l1_search_back(at, &timelock, &p.search) : err;
+}
+
+struct review {
+    const struct node_l1_at *at;
+    const char *contracts;
+    const struct td_addr *chain;
+    char *out;
+};
+
+static enum td_error review(void *ctx, const struct abi_timelock_call_scheduled_event *call)
+{
+    const struct review *r = ctx;
+    const enum td_error err = node_l1_review_call(r->at, r->contracts, r->chain, call, r->out);
+    return r->out[0] != '\0' ? TD_E_EXISTS : err;
 }
 
 enum td_error node_l1_review_pending(const struct node_l1_at *at, const char *contracts,
                                      const struct td_addr *chain, uint32_t pages,
                                      char out[NODE_L1_SUSPECT_BYTES])
 {
-    static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
-                                                        &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
-    struct review r = {{.see = see, .events = EVENTS, .pages = pages}, at, contracts, chain, out};
-    struct td_addr timelock;
     out[0] = '\0';
-    const enum td_error err = node_l1_view(at, chain, abi_chain_governor(&timelock));
-    return err == TD_OK ? node_l1_search_back(at, &timelock, &r.search) : err;
+    const enum td_error err =
+        node_l1_each_pending(at, chain, pages, review, &(struct review){at, contracts, chain, out});
+    return out[0] != '\0' ? TD_OK : err;
 }

@@ -21,3 +21,12 @@ TD_MUST_CHECK enum td_error node_l1_review_pending(const struct node_l1_at *at,
                                                    const char *contracts,
                                                    const struct td_addr *chain, uint32_t pages,
                                                    char out[NODE_L1_SUSPECT_BYTES]);
+
+typedef enum td_error (*node_l1_call_visitor)(void *ctx,
+                                              const struct abi_timelock_call_scheduled_event *call);
+
+/* The calls of all pending operations of the chain's timelock, until `visit` returns an error,
+ * which is returned.  `pages` as above; 0: all. */
+TD_MUST_CHECK enum td_error node_l1_each_pending(const struct node_l1_at *at,
+                                                 const struct td_addr *chain, uint32_t pages,
+                                                 node_l1_call_visitor visit, void *ctx);

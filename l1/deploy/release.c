@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "l1/deploy/plan.h"
@@ -49,6 +50,16 @@ static const struct pin {
      .immutables =
          {{3267, 6971, 7702, 9614, 13064}, {1264, 16578}, {6511, 6841, 10483}, {1679, 5736}}},
 };
+
+/* What precedes the runtime code in the creation code of release 0.2's Bridge. */
+static const char BRIDGE_CONSTRUCTOR[] =
+    "6101003461010957601f6146b538819003918201601f19168301916001600160401b0383118484101761010d5780"
+    "8492608094604052833981010312610109578051906001600160a01b038216820361010957602081015190600160"
+    "0160a01b0382168203610109576040810151906001600160a01b038216820361010957606001516001600160a01b"
+    "03811681036101095760e05260c05260a05260805260405161459390816101228239608051818181610cc3015281"
+    "81611b3b01528181611e160152818161258e0152613308015260a0518181816104f001526140c2015260c0518181"
+    "8161196f01528181611ab901526128f3015260e05181818161068f01526116680152f35b5f80fd5b634e487b7160"
+    "e01b5f52604160045260245ffdfe";
 
 /* FinalVerifier's immutable variables, in their order. */
 enum { KEY_HASH, HEADER_CHECK, QUERY_CHECK, FIRST_PAGE };
@@ -137,7 +148,7 @@ static bool has_code(struct reading *r, struct td_addr address, enum node_l1_rel
 static bool has_parts(struct reading *r, const struct td_addr *chain, enum node_l1_release release)
 {
     const struct node_l1_filling own = r->filling;
-    struct td_addr extension = {{0}};
+    struct td_addr extension = {{0}}, own_child;
     for (uint32_t i = 0; i < NODE_L1_LIBRARIES; i++)
         if (!has_code(r, own.libraries[i], release, NODE_L1_LIBRARY_NAMES[i],
                       NODE_L1_LIBRARY_NAMES[i]))
@@ -145,7 +156,10 @@ static bool has_parts(struct reading *r, const struct td_addr *chain, enum node_
     if (release == NODE_L1_RELEASE_0_2)
         return true;
     r->err = node_l1_view(r->at, chain, abi_chain_extension(&extension));
-    if (!has_code(r, extension, release, "ChainExtension", "ChainExtension"))
+    /* Any other address may have had other code, for the length of one transaction. */
+    node_l1_created(&own_child, chain, 1);
+    if (!has_code(r, extension, release, "ChainExtension", "ChainExtension") ||
+        !td_addr_eq(&extension, &own_child))
         return false;
     node_l1_artifact_link(&r->artifact, own.libraries);
     return memcmp(r->artifact.code, r->code, r->len) == 0;
@@ -185,6 +199,33 @@ enum td_error node_l1_read_release(const struct node_l1_at *at, const char *cont
     const bool matched = (old || matches(r, release, name)) &&
                          (kind == NODE_L1_BRIDGE || has_parts(r, implementation, release));
     return finish(r, matched, release);
+}
+
+enum td_error node_l1_is_upgrade_bridge_0_2(const struct node_l1_at *at,
+                                            const struct td_addr *implementation, bool *out)
+{
+    enum { ARGUMENTS = 4 }; /* each becomes the immutable variable of its place */
+    uint8_t constructor[sizeof BRIDGE_CONSTRUCTOR / 2u];
+    struct node_l1_code code;
+    struct td_keccak k;
+    struct td_hash hash;
+    struct td_addr created;
+    struct reading *r = begin(at, NULL, &code);
+    if (r == NULL)
+        return TD_E_NOMEM;
+    *out = has_code(r, *implementation, NODE_L1_RELEASE_0_2, "Bridge", "Bridge");
+    const enum td_error err = td_hex_decode_fixed(constructor, sizeof constructor, TD_HEX_BARE,
+                                                  BRIDGE_CONSTRUCTOR, 2u * sizeof constructor);
+    TD_ASSERT(err == TD_OK);
+    td_keccak_init(&k);
+    td_keccak_update(&k, constructor, sizeof constructor);
+    td_keccak_update(&k, r->artifact.code, r->artifact.len);
+    for (size_t i = 0; i < ARGUMENTS; i++)
+        td_keccak_update(&k, r->filling.immutables[i].b, TD_HASH_BYTES);
+    td_keccak_final(&k, &hash);
+    node_l1_created2(&created, &NODE_L1_CREATE2_DEPLOYER, &(struct td_hash){{0}}, &hash);
+    *out = *out && td_addr_eq(&created, implementation);
+    return finish(r, *out, NODE_L1_RELEASE_0_2);
 }
 
 enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const char *contracts,

@@ -37,6 +37,12 @@ TD_MUST_CHECK enum td_error node_l1_read_release(const struct node_l1_at *at, co
                                                  const struct td_addr *implementation,
                                                  struct node_l1_code *out);
 
+/* Whether it is a Bridge at the address where release 0.2's `tandem l1 upgrade` creates it.  That
+ * address is a hash of the creation code, so it never had other code. */
+TD_MUST_CHECK enum td_error node_l1_is_upgrade_bridge_0_2(const struct node_l1_at *at,
+                                                          const struct td_addr *implementation,
+                                                          bool *out);
+
 /* A FinalVerifier with the true checks, whose pages hold the key that it names, *key_hash.  What
  * the contract says of itself proves nothing. */
 TD_MUST_CHECK enum td_error node_l1_read_verifier_release(const struct node_l1_at *at,

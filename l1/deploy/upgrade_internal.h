@@ -34,6 +34,8 @@ struct step {
 };
 
 struct upgrading {
+    bool checked_not_begun;
+    bool ending_waits; /* that of version 1, for another chain's upgrade */
     const struct node_l1_upgrade *c;
     FILE *progress;
     struct node_l1_plan plan; /* empty until the new contracts are needed */

@@ -9,6 +9,7 @@
 #include "base/core/hex.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
+#include "l1/deploy/pending.h"
 #include "l1/deploy/upgrade_internal.h"
 #include "l1/session/when.h"
 
@@ -96,6 +97,11 @@ static enum td_error next_of_operation(struct upgrading *u, const struct node_l1
     }
     if (due_s == 0)
         return next_is_schedule(u, op, what);
+    if (due_s == NODE_L1_EXECUTED)
+        return next_is(u, STEP_FAIL,
+                       "%s was executed, and governance has undone it\nThe governor has to "
+                       "schedule its calls anew",
+                       what);
     if (op != NULL)
         node_l1_put_execute(&u->w, op);
     else
@@ -258,11 +264,52 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
     return next_of_operation(u, NULL, "the upgrade", due_s);
 }
 
+#define PENDING_PAGES 256u
+
+static enum td_error see_other_upgrade(void *ctx,
+                                       const struct abi_timelock_call_scheduled_event *call)
+{
+    struct upgrading *u = ctx;
+    struct abi_proxy_admin_upgrade_and_call_args is;
+    char id[TD_HASH_TEXT_BYTES];
+    if (!abi_proxy_admin_upgrade_and_call_decode(&is, call->data) ||
+        !td_addr_eq(&is.proxy, &u->plan.at.chain) ||
+        td_addr_eq(&is.implementation, &u->plan.at.chain_code))
+        return TD_OK;
+    td_hash_print(id, &call->id);
+    return next_is(u, STEP_FAIL,
+                   "operation %s upgrades this chain to another release\nFinish it with that "
+                   "release, or cancel it",
+                   id);
+}
+
+/* A step that fails if release 0.2 has begun this upgrade, whose contracts have other addresses. */
+static enum td_error check_not_begun(struct upgrading *u)
+{
+    struct td_addr owner, bridge = u->plan.at.bridge;
+    enum td_error err =
+        node_l1_view(&u->latest, &u->plan.at.message_hub, abi_message_hub_owner(&owner));
+    if (err == TD_OK && !td_addr_eq(&owner, &u->timelock))
+        err = node_l1_view(&u->latest, &owner, abi_factory_bridge(&bridge));
+    if (err == TD_OK && !td_addr_eq(&bridge, &u->plan.at.bridge))
+        return next_is(u, STEP_FAIL,
+                       "release 0.2 has given this deployment a bridge, and this chain would get "
+                       "another\nUpgrade it with that release first");
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return err;
+    /* The upgrade itself needs no old events, so an endpoint without them does not stop it. */
+    (void)!node_l1_each_pending(&u->latest, &u->plan.at.chain, PENDING_PAGES, see_other_upgrade, u);
+    u->checked_not_begun = u->step.kind != STEP_FAIL;
+    return TD_OK;
+}
+
 static enum td_error next_from_release_0_1(struct upgrading *u)
 {
     uint64_t since = 0;
     enum td_error err = next_of_contracts(u, false);
     u->verifier = u->plan.at.verifier;
+    if (err == TD_OK && u->step.kind == STEP_SEND && !u->checked_not_begun)
+        err = check_not_begun(u);
     if (is_undecided(u, err))
         err = next_of_genesis_file(u, &since);
     if (is_undecided(u, err))
@@ -339,7 +386,9 @@ static enum td_error next_is_activation(struct upgrading *u, const struct td_add
     td_addr_print(address, behind);
     u->step.due_s = due_s;
     const char *from = due_s != 0 ? node_era_when(when, due_s, u->latest.head.time)
-                                  : "one delay after the governor sends the call below";
+                       : u->ending_waits
+                           ? "one delay after all of the hub's chains are seen upgraded"
+                           : "one delay after the governor sends the call below";
     if (!td_addr_eq(behind, &u->c->genesis->contract))
         return next_is(u, STEP_CHAINS,
                        "the chain at %s shares the hub and has not finalized a batch of version "
@@ -404,7 +453,14 @@ static enum td_error next_of_version_1(struct upgrading *u)
     if (err != TD_OK)
         return err;
     u->raised = td_addr_is_zero(&behind);
-    if (u->raised || due_s == 0)
+    /* A chain of release 0.1 could not raise in time.  That waits for the governor, not a quorum.
+     */
+    struct td_addr unmigrated = {{0}};
+    u->ending_waits =
+        !u->raised && due_s == 0 &&
+        (node_l1_find_chain_behind(&u->latest, NULL, chain, 0, &unmigrated) != TD_OK ||
+         !td_addr_is_zero(&unmigrated));
+    if (u->raised || (due_s == 0 && !u->ending_waits))
         err = next_of_operation(u, &op, "the end of version 1", due_s);
     if (err != TD_OK || u->raised || u->step.kind == STEP_SEND || u->step.kind == STEP_FAIL)
         return err;

@@ -58,6 +58,9 @@ static bool send(struct relayer *r, enum relayer_act act, struct relayer_chain *
         on->barrier = UNKNOWN;
         return true;
     }
+    /* No transfer can take that route until somebody backs the chain, so nothing is held up. */
+    if (act == RELAYER_ANNOUNCE && strstr(refusal, "Unbacked") != NULL)
+        return false;
     return refusal[0] != '\0' && relayer_trouble(&r->l1, "%s for %s is refused: %s",
                                                  RELAYER_ACT_NAMES[act], on->at.name, refusal);
 }

@@ -17,7 +17,7 @@ from tests.lib.abi import ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
-from tests.lib.paths import ANVIL, CONTRACTS, scratch, secret, unpack_network
+from tests.lib.paths import ANVIL, CONTRACTS, ROOT, scratch, secret, unpack_network
 from tests.lib.process import Process, run
 
 TANDEM = sys.argv[1]
@@ -29,6 +29,7 @@ CREATOR_KEY = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"
 STRANGER = "0x" + "5a" * 20
 DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
+IMPLEMENTATION_SLOT = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
 ENDING = "roles: the timelock's operation"  # of version 1
 
 
@@ -141,6 +142,8 @@ class Case(unittest.TestCase):
             self.l1.send(DEPLOYER, self.at["timelock"], calldata(
                 "schedule(address,uint256,bytes,bytes32,bytes32,uint256)", factory, 0,
                 bytes.fromhex(calldata("upgradeTo(address)", STRANGER)[2:]), 0, 0, DELAY_S))
+        with self.planted("roles: .* names 0x5[aA]5.* no known release's"):
+            self.govern("schedule", "call", factory, calldata("transferOwnership(address)", STRANGER))
 
     def check_backing(self):
         self.expect(self.verify(code=1), "backing: 100000ether of the genesis balances .* not paid in")
@@ -392,6 +395,13 @@ class NewChain(Case):
             self.l1.send(self.at["timelock"], council, calldata("setVersion(uint64,uint64)", version, 3))
         self.l1.send(council, self.chain, calldata("faultFreeze()"))
         self.assertIn("has no entry 9", self.govern("repair", 9, self.chain, code=1))
+        self.l1("anvil_setCode", STRANGER, "0x6101005ff3")  # answers every call with zeros
+        self.l1.mine()
+        self.assertIn("another deployment", self.govern("repair", 3, STRANGER, code=1))
+        for words in (["disable-verifier", 3], ["resume"]):
+            earlier = self.govern("schedule", *words, "--json")["id"]
+            self.assertIn(f"by executing operation {earlier}", self.govern("repair", 3, self.chain, code=1))
+            self.govern("cancel", earlier)
         self.govern("repair", 3, self.chain)
         repair, = self.govern("list", "--json")["operations"]
         self.assertEqual([call["function"].split("(")[0] for call in repair["calls"]],
@@ -460,6 +470,41 @@ class UpgradedChain(Case):
         ending, = self.govern("list", "--json")["operations"]
         self.govern("execute", ending["id"])
         self.assertEqual(self.tandem("l1", "status", "--json")["versions"], [2])
+
+    def test_the_upgrade_heeds_other_operations_and_chains(self):
+        self.start_old_l1()
+        timelock, messages = (self.l1.address(self.chain, name) for name in ("governor()", "messageHub()"))
+        old_code = "0x" + self.l1("eth_getStorageAt", self.chain, IMPLEMENTATION_SLOT, "latest")[-40:]
+        call = (STRANGER, 0, bytes.fromhex(calldata("upgradeAndCall(address,address,bytes)", self.chain, STRANGER,
+                                                    b"")[2:]), 0, 0)
+        self.l1.send(DEPLOYER, timelock, calldata("schedule(address,uint256,bytes,bytes32,bytes32,uint256)", *call,
+                                                  DELAY_S))
+        said = self.tandem("l1", "upgrade", "--sender", self.net / "l1/deployer", code=1)
+        self.govern("cancel", said.split(" upgrades this chain to another release")[0].split()[-1])
+        self.l1.send(timelock, messages, calldata("enroll(uint64,address)", 78, old_code))
+        self.upgrade()
+        self.pass_time(DELAY_S)
+        self.assertEqual(self.upgrade()["next"], "activate")
+        self.assertEqual(self.govern("list", "--json")["operations"], [], "version 1 would end under the other chain")
+
+    def test_a_bridge_must_have_begun_with_code_that_its_address_vouches_for(self):
+        """Other creation code could have left another implementation there for one transaction."""
+        self.start_old_l1()
+        old = json.loads((ROOT / "tests/settlement/l1/release-0.2/contracts.json").read_text())["Bridge"]
+        contracts = shutil.copytree(CONTRACTS, self.net / "contracts", ignore=shutil.ignore_patterns("*.t.sol"))
+        path = contracts / "Bridge.sol/Bridge.json"
+        compiled = json.loads(path.read_text())
+        self.l1("anvil_setBalance", self.chain, "0x0")  # that bridge takes no ether from this migration
+        for code, foreign in ((old, False), (old.replace("f35b5f80fd", "f35b5f5ffd", 1), True)):
+            before = self.l1("evm_snapshot")
+            path.write_text(json.dumps(compiled | {"bytecode": compiled["bytecode"] | {"object": code}}))
+            for _ in range(2):
+                self.tandem("l1", "upgrade", "--contracts", contracts, "--sender", self.net / "l1/deployer",
+                            home=int(foreign))
+                self.pass_time(DELAY_S)
+            findings = "\n".join(self.verify(code=1))  # it is not backed
+            self.assertEqual("history: TransparentUpgradeableProxy" in findings, foreign, findings)
+            self.l1("evm_revert", before)
 
     def test_another_chains_genesis_is_not_declared(self):
         self.start_old_l1()
