@@ -395,9 +395,8 @@ class NewChain(Case):
             self.l1.send(self.at["timelock"], council, calldata("setVersion(uint64,uint64)", version, 3))
         self.l1.send(council, self.chain, calldata("faultFreeze()"))
         self.assertIn("has no entry 9", self.govern("repair", 9, self.chain, code=1))
-        self.l1("anvil_setCode", STRANGER, "0x6101005ff3")  # answers every call with zeros
-        self.l1.mine()
-        self.assertIn("another deployment", self.govern("repair", 3, STRANGER, code=1))
+        lookalike = self.l1.address(self.at["factory"], "implementation()")
+        self.assertIn("another deployment", self.govern("repair", 3, lookalike, code=1))
         for words in (["disable-verifier", 3], ["resume"]):
             earlier = self.govern("schedule", *words, "--json")["id"]
             self.assertIn(f"by executing operation {earlier}", self.govern("repair", 3, self.chain, code=1))
