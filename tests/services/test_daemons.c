@@ -88,6 +88,8 @@ Test(daemons, settlement_without_an_l1_says_so_once_and_keeps_its_status)
     char url[40], why[160], status[80];
     const char *urls[] = {url};
     snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(at.sin_port));
+    struct node_config_error error;
+    cr_assert_eq(node_config_flag(&options, &error, "l1.endpoints", url), TD_OK);
     static struct node_genesis genesis;
     genesis_parsed(&genesis);
     struct node_settle_config config = {.options = &options,
