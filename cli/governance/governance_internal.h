@@ -113,6 +113,8 @@ struct gov_operation {
     struct td_hash predecessor; /* an operation that must be done first, or zero */
 };
 
+/* The id under which it is pending, or would be scheduled. */
+bool gov_operation_id(struct l1_session *s, const struct gov_operation *op, struct td_hash *out);
 /* Show it, and schedule or print it. */
 bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op);
 

@@ -20,7 +20,7 @@ struct repair {
     uint64_t flawed;
     struct td_writer w; /* to `data`, the calls one after the other */
     size_t used;
-    struct td_hash conflict;
+    struct td_hash id, conflict;
     uint8_t data[SESSION_CALLDATA_BYTES];
 };
 
@@ -170,6 +170,8 @@ static enum td_error see_pending(void *ctx, const struct abi_timelock_call_sched
                             l1_abi_is_call(&ABI_COUNCIL_SET_VERSION, call->data) ||
                             l1_abi_is_call(&ABI_CHAIN_RESUME, call->data) ||
                             l1_abi_is_call(&ABI_CHAIN_REVERT_TO, call->data);
+    if (td_hash_eq(&call->id, &r->id))
+        return TD_OK;
     r->conflict = call->id;
     for (size_t i = 0; interferes && i < r->op.count; i++)
         if (td_addr_eq(&r->op.targets[i], &call->target))
@@ -180,15 +182,20 @@ static enum td_error see_pending(void *ctx, const struct abi_timelock_call_sched
 static bool check_pending(struct l1_session *s, struct repair *r)
 {
     char id[TD_HASH_TEXT_BYTES];
+    if (!gov_operation_id(s, &r->op, &r->id))
+        return false;
     const enum td_error err = node_l1_each_pending(&r->at, &s->chain, 0, see_pending, r);
     td_hash_print(id, &r->conflict);
-    return err != TD_E_EXISTS
-               ? answered(s, err)
-               : session_fail(
-                     s, NODE_EXIT_CHECK_FAILED,
-                     "anybody could make this repair revert by executing operation %s first\n"
-                     "Unless that is this repair, cancel it and run this command again",
-                     id);
+    if (err == TD_E_EXISTS)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "anybody could make this repair revert by executing operation %s "
+                            "first\nCancel it and run this command again",
+                            id);
+    /* A repair is urgent, and needs no old events itself. */
+    if (err != TD_OK)
+        node_cli_warn(s->cli, s->err, "not all pending operations were checked for conflicts: %s",
+                      l1_rpc_why(s->l1));
+    return true;
 }
 
 bool gov_repair(struct l1_session *s)

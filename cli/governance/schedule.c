@@ -300,6 +300,17 @@ static bool find_slot(struct l1_session *s, struct slot *out, const struct td_ad
     return session_fail(s, NODE_EXIT_CHECK_FAILED, "the timelock reports every salt as used");
 }
 
+bool gov_operation_id(struct l1_session *s, const struct gov_operation *op, struct td_hash *out)
+{
+    struct td_addr timelock;
+    struct slot slot;
+    if (!gov_call(s, &s->chain, abi_chain_governor(&timelock)) ||
+        !find_slot(s, &slot, &timelock, op))
+        return false;
+    *out = slot.id;
+    return true;
+}
+
 /* A call that fails now may well succeed after the delay, so this only warns. */
 static void try_call(struct l1_session *s, const struct node_l1_at *at,
                      const struct td_addr *timelock, const struct l1_call *call)

@@ -34,7 +34,8 @@ struct step {
 };
 
 struct upgrading {
-    bool checked_not_begun;
+    struct td_addr hub_owner; /* of the message hub */
+    bool checked_pending;
     bool ending_waits; /* that of version 1, for another chain's upgrade */
     const struct node_l1_upgrade *c;
     FILE *progress;

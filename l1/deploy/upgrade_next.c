@@ -266,12 +266,32 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
 
 #define PENDING_PAGES 256u
 
+/* `owner`: that of the message hub, now or after a pending operation. */
+static enum td_error check_same_bridge(struct upgrading *u, const struct td_addr *owner)
+{
+    struct td_addr bridge = u->plan.at.bridge;
+    const enum td_error err = td_addr_eq(owner, &u->timelock)
+                                  ? TD_OK
+                                  : node_l1_view(&u->latest, owner, abi_factory_bridge(&bridge));
+    if (err == TD_OK && !td_addr_eq(&bridge, &u->plan.at.bridge))
+        return next_is(
+            u, STEP_FAIL,
+            "an earlier upgrade gives this deployment a bridge, and this chain would get "
+            "another\nUpgrade it with the same release first");
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 static enum td_error see_other_upgrade(void *ctx,
                                        const struct abi_timelock_call_scheduled_event *call)
 {
     struct upgrading *u = ctx;
     struct abi_proxy_admin_upgrade_and_call_args is;
+    struct abi_proxy_admin_transfer_ownership_args to;
     char id[TD_HASH_TEXT_BYTES];
+    if (td_addr_eq(&call->target, &u->plan.at.message_hub) &&
+        td_addr_eq(&u->hub_owner, &u->timelock) &&
+        abi_proxy_admin_transfer_ownership_decode(&to, call->data))
+        return check_same_bridge(u, &to.new_owner);
     if (!abi_proxy_admin_upgrade_and_call_decode(&is, call->data) ||
         !td_addr_eq(&is.proxy, &u->plan.at.chain) ||
         td_addr_eq(&is.implementation, &u->plan.at.chain_code))
@@ -286,20 +306,18 @@ static enum td_error see_other_upgrade(void *ctx,
 /* A step that fails if release 0.2 has begun this upgrade, whose contracts have other addresses. */
 static enum td_error check_not_begun(struct upgrading *u)
 {
-    struct td_addr owner, bridge = u->plan.at.bridge;
     enum td_error err =
-        node_l1_view(&u->latest, &u->plan.at.message_hub, abi_message_hub_owner(&owner));
-    if (err == TD_OK && !td_addr_eq(&owner, &u->timelock))
-        err = node_l1_view(&u->latest, &owner, abi_factory_bridge(&bridge));
-    if (err == TD_OK && !td_addr_eq(&bridge, &u->plan.at.bridge))
-        return next_is(u, STEP_FAIL,
-                       "release 0.2 has given this deployment a bridge, and this chain would get "
-                       "another\nUpgrade it with that release first");
-    if (err != TD_OK && err != TD_E_NOTFOUND)
+        node_l1_view(&u->latest, &u->plan.at.message_hub, abi_message_hub_owner(&u->hub_owner));
+    if (err == TD_OK)
+        err = check_same_bridge(u, &u->hub_owner);
+    if (err != TD_OK || u->checked_pending)
         return err;
     /* The upgrade itself needs no old events, so an endpoint without them does not stop it. */
-    (void)!node_l1_each_pending(&u->latest, &u->plan.at.chain, PENDING_PAGES, see_other_upgrade, u);
-    u->checked_not_begun = u->step.kind != STEP_FAIL;
+    if (node_l1_each_pending(&u->latest, &u->plan.at.chain, PENDING_PAGES, see_other_upgrade, u) !=
+        TD_OK)
+        node_cli_warn(u->c->cli, u->c->err,
+                      "not all pending operations were checked for another upgrade");
+    u->checked_pending = u->step.kind != STEP_FAIL;
     return TD_OK;
 }
 
@@ -308,7 +326,7 @@ static enum td_error next_from_release_0_1(struct upgrading *u)
     uint64_t since = 0;
     enum td_error err = next_of_contracts(u, false);
     u->verifier = u->plan.at.verifier;
-    if (err == TD_OK && u->step.kind == STEP_SEND && !u->checked_not_begun)
+    if (err == TD_OK && u->step.kind != STEP_FAIL)
         err = check_not_begun(u);
     if (is_undecided(u, err))
         err = next_of_genesis_file(u, &since);

@@ -33,6 +33,10 @@ IMPLEMENTATION_SLOT = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
 ENDING = "roles: the timelock's operation"  # of version 1
 
 
+def refuse_logs(method, _):
+    return method == "eth_getLogs" and error("pruned history unavailable", 4444)
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.net = unpack_network(self.enterContext(scratch()))
@@ -309,8 +313,7 @@ class NewChain(Case):
         self.check_factory_chain()
         self.check_planted_faults()
         self.check_sleeping_operations()
-        with Endpoint(self.url, lambda method, _: method == "eth_getLogs" and error("pruned history unavailable", 4444)
-                      ) as endpoint:
+        with Endpoint(self.url, refuse_logs) as endpoint:
             self.url = endpoint.url
             self.expect(self.verify(), "history: not checked")
 
@@ -401,7 +404,11 @@ class NewChain(Case):
             earlier = self.govern("schedule", *words, "--json")["id"]
             self.assertIn(f"by executing operation {earlier}", self.govern("repair", 3, self.chain, code=1))
             self.govern("cancel", earlier)
-        self.govern("repair", 3, self.chain)
+        with Endpoint(self.url, refuse_logs) as endpoint:
+            self.url = endpoint.url
+            self.assertIn("not all pending operations were checked", self.govern("repair", 3, self.chain))
+        self.url = self.l1.url
+        self.assertIn("is ready at", self.govern("repair", 3, self.chain))
         repair, = self.govern("list", "--json")["operations"]
         self.assertEqual([call["function"].split("(")[0] for call in repair["calls"]],
                          ["add", "setVersion", "setVersion", "disable", "resume"])
@@ -485,6 +492,24 @@ class UpgradedChain(Case):
         self.pass_time(DELAY_S)
         self.assertEqual(self.upgrade()["next"], "activate")
         self.assertEqual(self.govern("list", "--json")["operations"], [], "version 1 would end under the other chain")
+
+    def test_a_deployment_gets_no_second_bridge(self):
+        self.start_old_l1()
+        self.upgrade()
+        timelock, messages = (self.l1.address(self.chain, name) for name in ("governor()", "messageHub()"))
+        self.l1("anvil_setCode", STRANGER, "0x305f5260205ff3")  # a factory that names itself as its bridge
+        transfer = calldata("transferOwnership(address)", STRANGER)
+        scheduling = calldata("schedule(address,uint256,bytes,bytes32,bytes32,uint256)", messages, 0,
+                              bytes.fromhex(transfer[2:]), 0, 0, DELAY_S)
+        for transaction in ((DEPLOYER, timelock, scheduling), (timelock, messages, transfer)):
+            before = self.l1("evm_snapshot")
+            self.l1.send(*transaction)
+            self.assertIn("this chain would get another",
+                          self.tandem("l1", "upgrade", "--sender", self.net / "l1/deployer", code=1))
+            self.l1("evm_revert", before)
+        self.l1.send(DEPLOYER, timelock, scheduling)
+        self.l1.send(timelock, messages, calldata("transferOwnership(address)", self.chain))
+        self.assertIsNotNone(self.upgrade()["due"], "the pending transfer can no longer be executed")
 
     def test_a_bridge_must_have_begun_with_code_that_its_address_vouches_for(self):
         """Other creation code could have left another implementation there for one transaction."""
