@@ -101,10 +101,16 @@ static bool stat_of(pid_t pid, char *state, uint64_t *start)
     const char *end = strrchr(text, ')'); /* the name may hold anything, brackets too */
     if (end == NULL)
         return false;
-    return sscanf(end + 1,
-                  " %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %*d %*d "
-                  "%" SCNu64,
-                  state, start) == 2;
+    long threads;
+    if (sscanf(end + 1,
+               " %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %ld %*d "
+               "%" SCNu64,
+               state, &threads, start) != 3)
+        return false;
+    /* The state is the first thread's.  Locks and ports are held until the last has ended. */
+    if (threads > 1)
+        *state = 'R';
+    return true;
 }
 
 bool testnet_alive(const struct testnet_process *p)

@@ -119,9 +119,9 @@ def stat(pid):
 
 
 def is_alive(pid, start=None):
-    """With its start time, a later process of the same id does not count."""
+    """With its start time, a later process of the same id does not count. A zombie with threads does."""
     fields = stat(pid)
-    return bool(fields) and fields[0] not in "ZX" and start in (None, int(fields[19]))
+    return bool(fields) and (fields[0] not in "ZX" or int(fields[17]) > 1) and start in (None, int(fields[19]))
 
 
 def enter_namespaces(inside, *programs):

@@ -1,6 +1,7 @@
 /* The local network's pure parts: accounts, ports, the state file, logs. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -164,6 +165,35 @@ Test(process, is_known_by_its_start_too)
     cr_expect_not(testnet_alive(&self));
     const struct testnet_process none = {0};
     cr_expect_not(testnet_alive(&none));
+}
+
+static pthread_t first_thread;
+
+static void *outlive(void *unused)
+{
+    pthread_join(first_thread, NULL);
+    raise(SIGSTOP);
+    return unused;
+}
+
+Test(process, lives_until_its_last_thread_has_ended)
+{
+    struct testnet_process p;
+    siginfo_t info;
+    const pid_t pid = fork();
+    if (pid == 0) {
+        pthread_t other;
+        first_thread = pthread_self();
+        pthread_create(&other, NULL, outlive, NULL);
+        pthread_exit(NULL);
+    }
+    cr_assert_eq(waitid(P_PID, (id_t)pid, &info, WSTOPPED), 0);
+    testnet_process_of(&p, pid);
+    cr_expect(testnet_alive(&p));
+    kill(pid, SIGKILL);
+    cr_assert_eq(waitid(P_PID, (id_t)pid, &info, WEXITED | WNOWAIT), 0);
+    cr_expect_not(testnet_alive(&p));
+    cr_assert_eq(waitpid(pid, NULL, 0), pid);
 }
 
 /* A child that waits; `deaf` ignores SIGTERM and says so before it is asked. */
