@@ -19,7 +19,7 @@ static enum td_error read_successor(const struct node_l1_at *at, const char *con
         err = node_l1_read_release(at, contracts, kind, implementation, out);
     if (err == TD_OK && has_bridge && node_l1_is_released(out))
         err = node_l1_same_constants(at, kind, implementation, is_bridge ? &bridge : chain, &same);
-    if (!same) {
+    if (!same || out->release == NODE_L1_UNKNOWN_CODE) {
         out->release = NODE_L1_UNKNOWN_CODE;
         out->address = *implementation;
     }

@@ -133,7 +133,7 @@ class Case(unittest.TestCase):
 
     def check_sleeping_operations(self):
         factory, hub = self.at["factory"], self.at["verifierHub"]
-        code = self.l1("eth_getCode", self.l1.address(factory, "implementation()"), "latest")
+        genuine = self.l1.address(factory, "implementation()")
         with self.planted(*["roles: the timelock's operation .* names 0x5[aA]5.* no code yet"] * 3):
             self.assertNotIn("timelock", self.deposit())
             self.govern("schedule", "call", factory, calldata("upgradeTo(address)", STRANGER))
@@ -141,12 +141,18 @@ class Case(unittest.TestCase):
             self.govern("schedule", "call", STRANGER, calldata("resume()"))
             self.govern("schedule", "call", hub, calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER,
                                                           *[1] * 18))
-        with self.planted("roles: .* names 0x5[aA]5.* no known release's"):
-            self.l1("anvil_setCode", STRANGER, code.replace(self.at["timelock"][2:].lower(), STRANGER[2:]))
-            self.l1.send(DEPLOYER, self.at["timelock"], calldata(
-                "schedule(address,uint256,bytes,bytes32,bytes32,uint256)", factory, 0,
-                bytes.fromhex(calldata("upgradeTo(address)", STRANGER)[2:]), 0, 0, DELAY_S))
-        with self.planted("roles: .* names 0x5[aA]5.* no known release's"):
+        extension, own = (self.l1("web3_sha3", f"0xd694{creator[2:]}01")[-40:] for creator in (genuine, STRANGER))
+        timelock, unknown = self.at["timelock"][2:].lower(), "roles: .* names 0x5[aA]5.* no known release's"
+        # A copy with an extension that it did not create, and one with another governor.
+        for named, governor in ((extension, timelock), (own, STRANGER[2:])):
+            with self.planted(unknown):
+                for source, copy in ((genuine, STRANGER), ("0x" + extension, "0x" + own)):
+                    code = self.l1("eth_getCode", source, "latest")
+                    self.l1("anvil_setCode", copy, code.replace(timelock, governor).replace(extension, named))
+                self.l1.send(DEPLOYER, self.at["timelock"], calldata(
+                    "schedule(address,uint256,bytes,bytes32,bytes32,uint256)", factory, 0,
+                    bytes.fromhex(calldata("upgradeTo(address)", STRANGER)[2:]), 0, 0, DELAY_S))
+        with self.planted(unknown):
             self.govern("schedule", "call", factory, calldata("transferOwnership(address)", STRANGER))
 
     def check_backing(self):
