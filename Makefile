@@ -227,9 +227,15 @@ installed-job: deb ## the main job from the package, in a clean Debian 12 root (
 	@tools/deps.sh packaging
 	@python3 tests/packaging/installed_job.py $(BUILD)/deb/tandem_*.deb $(ARGS)
 
-upgrade: programs ## a running network of release 0.1 (OLD=PATH, or from git), upgraded and proven
+upgrade: upgrade-0-1 $(if $(OLD),,upgrade-0-2) ## both of the following
+
+upgrade-0-1: programs ## a running network of release 0.1 (OLD=PATH, or from git), upgraded and proven
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
-	@old=$(or $(OLD),$$(tools/old_release.sh)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.1)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
+
+upgrade-0-2: programs ## two chains of release 0.2, of which one raises to protocol version 3
+	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_draft.py $(ARGS) "$$old" $(BUILD)/tandem
 
 upgrade-stored: programs ## a stored network of release 0.2, up to a proof on L1 and a withdrawal
 	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e

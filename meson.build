@@ -100,7 +100,11 @@ tandem_byz = executable('tandem-byz', testnet_byz_src,
 guest_default = custom_target('top-tandem-guest.elf', input: guest_used, output: 'tandem-guest.elf',
   build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 # `make testnet` builds these alone.
-programs = [tandem, tandem_byz, guest_default] + guest_checks
+programs = [tandem, tandem_byz, guest_default]
+if guest_images.has_key('tandem-guest')
+  programs += custom_target('top-tandem-guest-draft.elf', input: guest_images['tandem-guest'],
+    output: 'tandem-guest-draft.elf', build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
+endif
 alias_target('programs', programs)
 # What `make install` and `make deb` take from the build; packaging/layout.py says where it goes.
 payload = programs

@@ -21,8 +21,8 @@
 struct status {
     struct node_l1_at at;
     struct abi_status chain;
-    struct node_l1_program program;           /* the hub's newest entry */
-    bool usable[NODE_L1_PROVEN_VERSION + 1u]; /* by version */
+    struct node_l1_program program;     /* the hub's newest entry */
+    bool usable[EXEC_VERSION_MAX + 1u]; /* by version */
     struct td_hash state;
     uint64_t set;
     bool has_account;
@@ -34,7 +34,7 @@ struct status {
 
 static enum td_error read_hub(const struct td_addr *chain, struct status *s)
 {
-    for (uint32_t version = 1; version <= NODE_L1_PROVEN_VERSION; version++) {
+    for (uint32_t version = 1; version <= EXEC_VERSION_MAX; version++) {
         struct node_l1_program entry;
         enum td_error err = node_l1_read_entry(&s->at, chain, version, &entry);
         if (err != TD_OK)
@@ -109,10 +109,11 @@ static void print(const struct l1_command *c, const struct status *s)
                 s->chain.epochs - 1u);
     td_addr_print(text, &s->program.verifier);
     fprintf(out, "verifier    %s%s\n", text, s->program.disabled ? ", disabled" : "");
-    fprintf(out, "versions    %s\n",
+    fprintf(out, "versions    %s%s\n",
             s->usable[2]   ? s->usable[1] ? "1 and 2" : "2"
             : s->usable[1] ? "1; this release proves version 2: `tandem l1 upgrade`"
-                           : "none");
+                           : "none",
+            s->usable[3] ? "; 3, a draft" : "");
     td_addr_print(text, &s->account);
     if (s->has_account)
         fprintf(out, "account     %s, %s\n", text, node_amount_print(money, &s->balance));
@@ -140,7 +141,7 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
     td_quantity_print(balance, &s->balance);
     json_t *here = s->settles ? node_json_load_file(path, 0, NULL) : NULL;
     json_t *versions = json_array();
-    for (uint32_t version = 1; version <= NODE_L1_PROVEN_VERSION; version++)
+    for (uint32_t version = 1; version <= EXEC_VERSION_MAX; version++)
         if (s->usable[version])
             json_array_append_new(versions, json_integer(version));
     json_t *root = json_pack(

@@ -32,6 +32,7 @@ int l1_upgrade(struct l1_command *c)
                                                       .rpc = c->rpc,
                                                       .genesis = &c->genesis,
                                                       .keys = &keys.pinned,
+                                                      .draft = keys.has_draft ? &keys.draft : NULL,
                                                       .choices = choices,
                                                       .key = keys.encoded,
                                                       .sender = c->sender,

@@ -27,7 +27,7 @@ int l1_verify(struct l1_command *c)
                                           .keys = &keys,
                                           .contracts = contracts,
                                           .governor = c->governor != NULL ? &governor : NULL,
-                                          .options = &cli->config,
+                                          .cli = cli,
                                           .pages = PAGES};
     if (code == NODE_EXIT_OK)
         code = node_l1_verify_print(&config, cli, c->prover.out, c->prover.err);

@@ -45,6 +45,7 @@ struct bft_config {
                                        last one's members (networks without an L1)  [P-8.1] */
     uint32_t schedule_count;        /* >= 1: [0] is the genesis set */
     bool has_l1;                    /* false: origin stays zero, its age is not checked */
+    bool drafts;     /* versions above BFT_VERSION_RELEASED count as known  [P-16.5] */
     bool sole_waits; /* a member that is a quorum by itself starts after EV_CURRENT  [P-10.9] */
     uint64_t epoch_length;   /* heights per epoch, >= 64 */
     uint32_t validators_max; /* <= BFT_SIGNERS_MAX */
@@ -217,7 +218,7 @@ enum bft_halt_reason {
     BFT_HALT_TWO_FINALS,   /* a proof contradicts a block final here */
     BFT_HALT_DOPPELGANGER, /* somebody else signs with this key */
     BFT_HALT_GUARD,        /* the guard refused what the core asked for */
-    BFT_HALT_VERSION, /* a final block has a protocol version above BFT_VERSION_KNOWN  [P-16.5] */
+    BFT_HALT_VERSION,      /* a final block has an unknown protocol version  [P-16.5] */
 };
 
 enum bft_alarm {
@@ -225,7 +226,7 @@ enum bft_alarm {
     BFT_ALARM_DIVERGED,     /* resultDigest of a certified block differs from ours */
     BFT_ALARM_ATTEST_SPLIT, /* a peer attests other results at our height */
     BFT_ALARM_CLOCK,        /* certified timestamps run ahead of the local clock */
-    BFT_ALARM_VERSION,      /* a leader proposes a protocol version above BFT_VERSION_KNOWN */
+    BFT_ALARM_VERSION,      /* a leader proposes an unknown protocol version */
 };
 #define BFT_ALARMS 5u
 
@@ -314,7 +315,7 @@ size_t bft_footprint(const struct bft_config *config);
  *
  * Copies config and everything restore points to, except config->schedule (borrowed).  Returns
  * TD_E_CORRUPT if the restored parts contradict each other or the config; TD_E_UNSUPPORTED if the
- * newest final block has a protocol version above BFT_VERSION_KNOWN. */
+ * newest final block has an unknown protocol version. */
 enum td_error bft_init(struct bft_replica **out, void *region, const struct bft_config *config,
                        const struct bft_restore *restore) TD_MUST_CHECK;
 

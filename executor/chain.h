@@ -13,7 +13,11 @@
 
 /* Protocol versions are 1 .. EXEC_VERSION_MAX.  Structures keep the version minus one, `upgrades`,
  * as the header's flags do: a zeroed one is of version 1. */
-#define EXEC_VERSION_MAX 2u
+#define EXEC_VERSION_MAX 3u
+/* A later version is a draft, for development chains only.  EXEC_DRAFT grows with every change of
+ * a draft's results (docs/adr/0062-draft-versions.md). */
+#define EXEC_VERSION_RELEASED 2u
+#define EXEC_DRAFT 1u
 
 /* Constants of the chain: genesis fixes them and configHash binds them. */
 struct exec_chain {
@@ -64,28 +68,39 @@ static inline uint32_t exec_cursor_version(const struct exec_cursor *c)
 /* The extension as databases, snapshots and run inputs keep it; big-endian.
  *
  *     0 version 4 | 4 native target 8 | 12 data target 8 | 20 native excess 8 | 28 data excess 8 |
- *     36 fee floor 32 | 68 burned 32 | 100 history: tree_end 8, from 8, root 36
+ *     36 fee floor 32 | 68 burned 32 | 100 history: tree_end 8, from 8, root 36 |
+ *     152 in a draft: EXEC_DRAFT 4
  *
- * Decoding sets these members only.  TD_E_UNSUPPORTED: no version of this program; TD_E_RANGE:
- * targets outside the bounds of rules.h, a history beyond c->number, or in version 1 anything but
- * zeros.  Then *c is as it was. */
+ * Encoding returns the length.  Decoding sets these members only.  TD_E_UNSUPPORTED: no version or
+ * draft of this program; TD_E_RANGE: not that version's length, targets outside the bounds of
+ * rules.h, a history beyond c->number, or in version 1 anything but zeros.  Then *c is as it was.
+ */
 #define EXEC_CURSOR_EXTENSION_BYTES 152u
-void exec_cursor_extension_encode(uint8_t out[EXEC_CURSOR_EXTENSION_BYTES],
-                                  const struct exec_cursor *c);
-TD_MUST_CHECK enum td_error
-exec_cursor_extension_decode(struct exec_cursor *c, const uint8_t in[EXEC_CURSOR_EXTENSION_BYTES]);
+#define EXEC_CURSOR_EXTENSION_BYTES_MAX (EXEC_CURSOR_EXTENSION_BYTES + 4u)
+static inline uint32_t exec_cursor_extension_bytes(uint32_t version)
+{
+    return version < 3u ? EXEC_CURSOR_EXTENSION_BYTES : EXEC_CURSOR_EXTENSION_BYTES_MAX;
+}
+size_t exec_cursor_extension_encode(uint8_t *out, const struct exec_cursor *c);
+TD_MUST_CHECK enum td_error exec_cursor_extension_decode(struct exec_cursor *c, struct td_bytes in);
 
 /* The cursor as it is published and hashed; big-endian.
  *
  *     version 1   "TandemState1" | tree root, 9 x 4 | a 32-byte word for each member to inbox_acc
- *     version 2   "TandemState2" | tree root | those members at their own sizes | the extension
+ *     later       "TandemState2" | tree root | those members at their own sizes | the extension
  *
- * Contracts read `burned` at EXEC_CURSOR_BURNED_AT.  Encoding returns the length.  Decoding takes
+ * The immutable Rewards contract reads that tag, and `burned` at EXEC_CURSOR_BURNED_AT, so a new
+ * version only appends members.  Encoding returns the length.  Decoding takes
  * exactly one encoding: TD_E_MALFORMED, or as the extension; *c is then zero. */
 #define EXEC_CURSOR_V1_BYTES 336u
-#define EXEC_CURSOR_BYTES 340u
-#define EXEC_CURSOR_BYTES_MAX EXEC_CURSOR_BYTES
+#define EXEC_CURSOR_EXTENSION_AT 188u
+#define EXEC_CURSOR_BYTES_MAX (EXEC_CURSOR_EXTENSION_AT + EXEC_CURSOR_EXTENSION_BYTES_MAX)
 #define EXEC_CURSOR_BURNED_AT 256u
+static inline uint32_t exec_cursor_bytes(uint32_t version)
+{
+    return version < 2u ? EXEC_CURSOR_V1_BYTES
+                        : EXEC_CURSOR_EXTENSION_AT + exec_cursor_extension_bytes(version);
+}
 size_t exec_cursor_encode(uint8_t out[EXEC_CURSOR_BYTES_MAX], const struct exec_cursor *c);
 TD_MUST_CHECK enum td_error exec_cursor_decode(struct exec_cursor *c, struct td_bytes bytes);
 

@@ -1,6 +1,6 @@
-/* What a batch of protocol version 2 publishes, and how L1 is bound to it (docs/internals/data.md).
+/* What a batch publishes from version 2 on, and how L1 is bound to it (docs/internals/data.md).
  *
- *     data    0x02 | a frame for each block | the cursor after the last (exec_cursor_encode)
+ *     data    version | a frame for each block | the cursor after the last (exec_cursor_encode)
  *     frame   varint 2 * bytes of the diff + (1 with messages) | diff (executor/tree/diff.h) |
  *             with messages: varint count | each: sender 20, varint bytes, payload
  *
@@ -20,7 +20,6 @@
 #include "executor/chain.h"
 
 #define EXEC_DATA_VERSION 1u /* first byte of a batch's data in protocol version 1 */
-#define EXEC_DATA_VERSION_2 2u
 
 #define EXEC_CHUNK_COEFFICIENT_BYTES 31u
 #define EXEC_CHUNK_BYTES 126976u /* 4,096 coefficients */

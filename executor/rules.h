@@ -21,7 +21,8 @@ static inline bool exec_version_follows(uint32_t parent, uint32_t version, bool 
 
 /* Make a cursor of version 1 one of version 2, without excess: for a new genesis. */
 void exec_cursor_start_v2(struct exec_cursor *c, uint64_t native_target, uint64_t data_target);
-/* The same with the targets that an upgraded chain starts with: what a raising block does first. */
+/* Raise the version by one, as a raising block does first.  From version 1 that sets the targets
+ * with which an upgraded chain starts. */
 void exec_cursor_upgrade(struct exec_cursor *c, const struct exec_chain *chain);
 
 static inline bool exec_native_target_valid(uint64_t units)

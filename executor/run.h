@@ -3,14 +3,14 @@
  * Little-endian 32-bit words; 64-bit numbers low word first; hashes and addresses as they come.
  *
  *     word 0  EXEC_RUN_MAGIC      statement  W 9, program 9
- *          1  format: 2 or 3      chain      struct exec_chain
- *          2  words in all        cursor     struct exec_cursor; in format 3 with its extension
+ *          1  format: 2 to 4      chain      struct exec_chain
+ *          2  words in all        cursor     struct exec_cursor; from format 3 with its extension
  *          3  blocks              batch      open?, number, parent, end state; if open the rest
  *          4  ...                 then per block: words of its witness, the witness [witness.h]
  *
- * A run that starts from a cursor of protocol version 1 has format 2, also where its blocks raise
- * the version; any other has format 3.  Format 2 is what release 0.1 wrote.  With
- * EXEC_RUN_BENEFICIARY added to the format, an address other than zero follows the chain.
+ * A run's format is the protocol version of the cursor that it starts from, plus one, also where
+ * its blocks raise the version.  Format 2 is what release 0.1 wrote.  With EXEC_RUN_BENEFICIARY
+ * added to the format, an address other than zero follows the chain.
  *
  * The witness's input section holds the block:
  *
@@ -42,7 +42,6 @@
 
 #define EXEC_RUN_MAGIC UINT32_C(0x4E524454) /* "TDRN" */
 #define EXEC_RUN_VERSION 2u
-#define EXEC_RUN_VERSION_EXTENDED 3u
 #define EXEC_RUN_BENEFICIARY 0x100u
 #define EXEC_RUN_BLOCKS_MAX 4096u
 

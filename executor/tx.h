@@ -46,6 +46,8 @@ enum exec_tx_verdict {
     /* exec_tx_admit only */
     EXEC_TX_ABOVE_BLOCK_GAS,
     EXEC_TX_ABOVE_BLOCK_NATIVE, /* version 1: no block can pay for looking at it */
+    /* version 3 */
+    EXEC_TX_CONTROL, /* a control entry, which took effect and has no receipt */
     EXEC_TX_COUNT
 };
 

@@ -8,12 +8,25 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
+#include "executor/chain.h"
 #include "executor/crypto/sha256.h"
 #include "executor/rv32/program.h"
 #include "home/assets.h"
 #include "td_version.h"
 
 #define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
+
+uint32_t node_image_version(const struct node_config *options)
+{
+    return node_config_number(options, NODE_OPT_UPGRADE_VERSION) > EXEC_VERSION_RELEASED
+               ? EXEC_VERSION_MAX
+               : EXEC_VERSION_RELEASED;
+}
+
+const char *node_image_name(uint32_t version)
+{
+    return version > EXEC_VERSION_RELEASED ? "tandem-guest-draft.elf" : "tandem-guest.elf";
+}
 
 uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
                         size_t *len)

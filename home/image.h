@@ -6,6 +6,14 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "common/config/options.h"
+
+/* The newest protocol version that a process with these options proves: the released one, unless
+ * upgrade.version names a draft. */
+uint32_t node_image_version(const struct node_config *options);
+/* The program's own image that proves `version`; static. */
+const char *node_image_name(uint32_t version);
+
 /* The whole file behind `head` reserved bytes, zero padded to a multiple of 4; *len excludes both.
  * Reading stops one byte past `max`, so that a wrong file cannot fill the memory.  NULL after a
  * complaint that begins with "tandem COMMAND: "; to be freed otherwise. */

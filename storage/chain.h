@@ -269,3 +269,8 @@ uint64_t store_chain_bytes(const struct store_chain *c);
 uint64_t store_chain_file_bytes(const char *path);
 /* The checksum column, exposed for tests: SipHash-2-4 under a fixed key. */
 uint64_t store_chain_checksum(uint32_t table, struct td_bytes key, struct td_bytes value);
+
+/* The protocol draft whose blocks the file has, from 1; 0: none.  It is part of the schema version,
+ * so earlier releases refuse such a file.  A reader answers as of its opening. */
+void store_chain_put_draft(struct store_chain *c, uint32_t draft);
+uint32_t store_chain_draft(const struct store_chain_reader *r);

@@ -46,6 +46,9 @@ enum store_table {
 #define STORE_NAMES_PAYLOAD                                                                        \
     "payload_root != x'0000000000000000000000000000000000000000000000000000000000000000'"
 
+/* user_version = STORE_DRAFT_UNIT * draft + the schema's version */
+#define STORE_DRAFT_UNIT 1000
+
 enum store_meta {
     STORE_META_GENESIS = 0,
 };
@@ -208,6 +211,7 @@ enum store_query {
 };
 
 struct store_chain_reader {
+    uint32_t draft;
     sqlite3 *db;
     char *path;
     sqlite3_stmt *begin, *end;

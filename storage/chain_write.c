@@ -402,3 +402,18 @@ void store_chain_prune(struct store_chain *c, uint64_t height, uint32_t rows, ui
         (*pruned)++;
     }
 }
+
+void store_chain_put_draft(struct store_chain *c, uint32_t draft)
+{
+    const uint32_t wanted = STORE_DRAFT_UNIT * draft + STORE_CHAIN_VERSION;
+    char sql[48];
+    int64_t version = 0;
+    if (!going(c))
+        return;
+    (void)snprintf(sql, sizeof sql, "PRAGMA user_version = %u", (unsigned)wanted);
+    int rc = store_sql_number(c->db, "PRAGMA user_version", &version);
+    if (rc == SQLITE_OK && version != wanted)
+        rc = store_sql_run(c->db, sql);
+    if (rc != SQLITE_OK)
+        store_writer_fail(c, rc);
+}

@@ -279,8 +279,9 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "mem_limit = %" PRIu64 "\n", t->mem_limit);
     if (t->queue != NULL && node == 0)
         fprintf(f, "queue = \"%s\"\n", t->queue);
-    if (t->upgrades)
-        fputs("\n[upgrade]\nversion_2_height = 1\n", f);
+    if (t->upgrades || t->draft)
+        fprintf(f, "\n[upgrade]\nversion = %u\n",
+                t->draft ? EXEC_VERSION_MAX : EXEC_VERSION_RELEASED);
     testnet_committee_print(f, t);
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");

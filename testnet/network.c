@@ -200,6 +200,7 @@ static bool read_state(struct testnet *t, const json_t *root)
         (links != NULL && !process(&t->links, links)) ||
         json_array_size(nodes) != validators + spares + followers)
         return false;
+    t->draft = json_is_true(json_object_get(root, "draft"));
     t->validium = json_is_true(json_object_get(root, "validium"));
     t->faults = json_is_true(json_object_get(root, "faults"));
     t->validators = (uint32_t)validators;
@@ -296,6 +297,8 @@ int testnet_save(const struct testnet *t)
                                                    : TESTNET_SETTLE + testnet_count(t));
     }
     fputc(']', f);
+    if (t->draft)
+        fputs(",\"draft\":true", f);
     if (t->validium)
         fputs(",\"validium\":true", f);
     if (t->profile == NODE_PROFILE_SINGLE)

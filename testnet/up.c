@@ -54,6 +54,7 @@
 #define WAIT_STEP_MS 100
 /* Compiling the contracts takes minutes.  Another's L1 may make blocks only when it is told to. */
 #define CONTRACTS_MS 900000u
+#define RAISE_MS 180000u /* a leader tries again after two minutes  [P-16.4] */
 #define PROGRESS_NS UINT64_C(2000000000)
 #define LINE_MS 2000     /* without a terminal */
 #define TERMINAL_MS 1000 /* with one */
@@ -65,7 +66,7 @@ struct up {
     struct testnet net;
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *data, *memory, *profile, *chain_profile, *ordering;
+        *data, *memory, *profile, *chain_profile, *ordering, *protocol;
     struct testnet_chain_options chains;
     bool detach, no_wait, fresh, existing, faults;
     int signals; /* signalfd */
@@ -121,6 +122,12 @@ static int wanted(struct up *u)
         !node_cli_number(&t->epoch_length, u->epoch, TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--epoch-length: %u to %u blocks",
                              TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX);
+    uint32_t version;
+    if (!option(&version, u->protocol, EXEC_VERSION_RELEASED, EXEC_VERSION_RELEASED,
+                EXEC_VERSION_MAX))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--protocol: %u, or the draft %u",
+                             EXEC_VERSION_RELEASED, EXEC_VERSION_MAX);
+    t->draft = version > EXEC_VERSION_RELEASED;
     t->faults = u->faults;
     if (u->profile != NULL && !testnet_profile_find(&t->l1_profile, u->profile))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
@@ -183,6 +190,12 @@ static int settle(struct up *u)
                              "%s holds a network with another profile or ordering\nStart anew: "
                              "--fresh; or in another folder: --dir",
                              old.dir);
+    if (u->protocol != NULL && old.draft != u->net.draft)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
+                             "%s holds a network of another protocol version\nStart anew: "
+                             "--fresh; or in another folder: --dir",
+                             old.dir);
+    u->net.draft = old.draft;
     u->net.validium = old.validium;
     u->net.two_chains = old.two_chains;
     u->net.first_deployer = old.first_deployer;
@@ -475,6 +488,27 @@ static int wait_deployment(struct up *u, const struct testnet *t)
                : NODE_EXIT_OK;
 }
 
+/* Validators raise once L1 has finalized the contracts, which takes long on some profiles. */
+static void wait_raise(struct up *u, const struct testnet *t)
+{
+    struct node_http_client rpc;
+    uint64_t version = 0;
+    testnet_rpc_init(&rpc, t, 0, RPC_TIMEOUT_MS);
+    for (uint32_t ms = 0; ms < RAISE_MS && version != EXEC_VERSION_MAX && !u->stop;
+         ms += WAIT_STEP_MS) {
+        wait_signals(u, WAIT_STEP_MS);
+        json_t *protocol = testnet_rpc_call(&rpc, "tandem_getProtocol", "[]");
+        (void)testnet_quantity(&version, json_object_get(protocol, "protocolVersion"));
+        json_decref(protocol);
+    }
+    node_http_client_free(&rpc);
+    if (version != EXEC_VERSION_MAX && !u->stop)
+        node_cli_warn(&u->cli, u->err,
+                      "the version is not raised yet; `protocol` in `tandem status --json --home "
+                      "%s/n0` says why",
+                      t->dir);
+}
+
 static int wait_contracts(struct up *u)
 {
     struct testnet second;
@@ -483,6 +517,10 @@ static int wait_contracts(struct up *u)
     snprintf(second.dir, sizeof second.dir, "%.4050s/chain2", u->net.dir);
     if (code == NODE_EXIT_OK && u->net.two_chains && testnet_load(&second) == TD_OK)
         code = wait_deployment(u, &second);
+    if (code == NODE_EXIT_OK && u->net.draft)
+        wait_raise(u, &u->net);
+    if (code == NODE_EXIT_OK && second.draft)
+        wait_raise(u, &second);
     return code;
 }
 
@@ -526,6 +564,10 @@ static void print_table(const struct up *u)
         fprintf(u->out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
+    if (t->draft)
+        fprintf(u->out,
+                "It raises to protocol version %u, draft %u; a later build may not open it\n",
+                EXEC_VERSION_MAX, EXEC_DRAFT);
     if (t->has_l1)
         testnet_backing_print(u->out, t);
     testnet_chains_print(u->out, t);
@@ -679,6 +721,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--block-interval", .value = &u->interval},
         {.name = "--profile", .value = &u->chain_profile},
         {.name = "--ordering", .value = &u->ordering},
+        {.name = "--protocol", .value = &u->protocol},
         {.name = "--chains", .value = &u->chains.count},
         {.name = "--second-n", .value = &u->chains.nodes},
         {.name = "--second-profile", .value = &u->chains.profile},
@@ -732,6 +775,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "Hardhat\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --data MODE          rollup, or validium with a committee of four\n"
+            "  --protocol VERSION   2, or 3: a draft, which a later build may refuse to open\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"

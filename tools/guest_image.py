@@ -1,11 +1,5 @@
 #!/usr/bin/env python3
-"""The build's two steps with a released guest image, which MANIFEST describes (executor/guest/released).
-
-    guest_image.py unpack MANIFEST OUT
-    guest_image.py compare MANIFEST COMPILED GCC_VERSION warn|fail STAMP
-
-`compare` says when the image compiled from the sources is another. With `fail` that is an error, if gcc is the pinned
-one: then the sources have changed the program."""
+"""Unpack and check the released guest image that MANIFEST describes.  Usage: guest_image.py MANIFEST OUT"""
 import hashlib
 import lzma
 import pathlib
@@ -30,29 +24,9 @@ def unpack(manifest: pathlib.Path, out: pathlib.Path) -> int:
     return 0
 
 
-def compare(manifest: pathlib.Path, compiled: pathlib.Path, gcc: str, strict: bool, stamp: pathlib.Path) -> int:
-    release = read(manifest)
-    if hashlib.sha256(compiled.read_bytes()).hexdigest() != release["SHA256"]:
-        differs = f"{compiled} differs from the guest image of release {release['RELEASE']}, so L1 refuses its proofs."
-        if gcc != release["GCC"]:
-            print(f"notice: {differs}\nThat is expected of gcc {gcc}, since the release has {release['GCC']}. "
-                  "Programs prove with the release's image unless GUEST names another.", file=sys.stderr)
-        else:
-            print(f"{'error' if strict else 'warning'}: {differs}\nUndo the change in executor/ or base/core (line "
-                  "numbers count), or make it a new protocol version and try it with GUEST=compiled.\n"
-                  f"If there is none, compare your toolchain with {release['PACKAGES']}.", file=sys.stderr)
-            if strict:
-                return 1
-    stamp.touch()
-    return 0
-
-
 def main(words: list[str]) -> int:
-    if len(words) == 3 and words[0] == "unpack":
-        return unpack(pathlib.Path(words[1]), pathlib.Path(words[2]))
-    if len(words) == 6 and words[0] == "compare" and words[4] in ("warn", "fail"):
-        return compare(pathlib.Path(words[1]), pathlib.Path(words[2]), words[3], words[4] == "fail",
-                       pathlib.Path(words[5]))
+    if len(words) == 2:
+        return unpack(pathlib.Path(words[0]), pathlib.Path(words[1]))
     print(__doc__, file=sys.stderr)
     return 64
 

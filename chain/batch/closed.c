@@ -41,7 +41,8 @@ enum td_error node_closed_decode(struct node_closed *out, struct td_bytes bytes)
     for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++)
         td_get_hash(&r, hashes[i]);
     out->version = 1u;
-    if (bytes.len > NODE_CLOSED_BYTES && (out->version = td_get_u8(&r)) != 2u)
+    if (bytes.len > NODE_CLOSED_BYTES &&
+        ((out->version = td_get_u8(&r)) < 2u || out->version > EXEC_VERSION_MAX))
         return TD_E_CORRUPT;
     return td_reader_finish(&r) == TD_OK ? TD_OK : TD_E_CORRUPT;
 }

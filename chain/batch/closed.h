@@ -21,7 +21,7 @@
 #define NODE_CLOSED_BYTES_MAX (NODE_CLOSED_BYTES + 1u)
 
 struct node_closed {
-    uint32_t version; /* of the protocol, as all its blocks have it: 1 or 2 */
+    uint32_t version; /* of the protocol, as all its blocks have it */
     uint64_t number, epoch, first_block, last_block, first_time, last_time, inbox_from, inbox_to,
         tx_count;
     struct td_hash parent, pre_state, post_state, last_block_hash, inputs, messages, imports, on,

@@ -46,7 +46,7 @@ static enum td_error load_header(struct bft_header *out, const struct node_genes
 }
 
 static enum td_error find_upgrade(uint64_t *out, const struct node_genesis *genesis,
-                                  struct store_chain_reader *r, uint64_t first,
+                                  struct store_chain_reader *r, uint64_t first, uint32_t version,
                                   struct td_arena *arena)
 {
     struct bft_header h;
@@ -54,16 +54,15 @@ static enum td_error find_upgrade(uint64_t *out, const struct node_genesis *gene
     struct td_reader in;
     uint64_t older = 0;
     enum td_error err = load_header(&h, genesis, r, first, arena);
-    if (err != TD_OK || bft_header_version(&h) == genesis->version)
+    if (err != TD_OK || version <= genesis->version || bft_header_version(&h) < version)
         return err;
-    const uint32_t version = bft_header_version(&h);
     *out = h.ts_ms;
     while (first - older > 1u) {
         const uint64_t middle = older + (first - older) / 2u;
         err = load_header(&h, genesis, r, middle, arena);
         if (err != TD_OK && err != TD_E_NOTFOUND)
             return err;
-        if (err == TD_OK && bft_header_version(&h) == version) {
+        if (err == TD_OK && bft_header_version(&h) >= version) {
             first = middle;
             *out = h.ts_ms;
         } else {
@@ -82,7 +81,8 @@ static enum td_error find_upgrade(uint64_t *out, const struct node_genesis *gene
 }
 
 enum td_error node_history_upgrade_ms(uint64_t *out, const struct node_genesis *genesis,
-                                      struct store_chain_reader *r, uint64_t height)
+                                      struct store_chain_reader *r, uint64_t height,
+                                      uint32_t version)
 {
     struct td_arena arena;
     void *memory = malloc(ARENA_BYTES);
@@ -90,7 +90,7 @@ enum td_error node_history_upgrade_ms(uint64_t *out, const struct node_genesis *
     if (memory == NULL)
         return TD_E_NOMEM;
     td_arena_init(&arena, memory, ARENA_BYTES);
-    const enum td_error err = find_upgrade(out, genesis, r, height, &arena);
+    const enum td_error err = find_upgrade(out, genesis, r, height, version, &arena);
     free(memory);
     return err;
 }

@@ -14,8 +14,10 @@ TD_MUST_CHECK enum td_error node_history_find(struct node_history *out,
                                               const struct node_genesis *genesis,
                                               struct store_chain_reader *r, uint64_t executed);
 
-/* The time of the first block with the protocol version of block `height`; 0 if that is the
- * genesis' version.  TD_E_NOTFOUND: this node has neither that block nor a note of its time. */
+/* The time of the first block of protocol `version`; 0 if the genesis has that version already, or
+ * block `height` not yet.  TD_E_NOTFOUND: this node has neither that block nor a note of its time.
+ */
 TD_MUST_CHECK enum td_error node_history_upgrade_ms(uint64_t *out,
                                                     const struct node_genesis *genesis,
-                                                    struct store_chain_reader *r, uint64_t height);
+                                                    struct store_chain_reader *r, uint64_t height,
+                                                    uint32_t version);

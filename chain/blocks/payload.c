@@ -2,6 +2,7 @@
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
 #include "chain/blocks/chain.h"
+#include "executor/control.h"
 #include "executor/inbox.h"
 
 #define FRAME_BYTES 4u
@@ -60,15 +61,30 @@ static bool entries_fit(const struct node_genesis *g, const struct bft_header *h
     return count <= g->txs_max;
 }
 
+/* [P-17.8] */
+static bool controls_valid(const struct td_bytes *entries, uint32_t count)
+{
+    struct exec_controls controls = {.closed = false};
+    bool inbox_over = false;
+    for (uint32_t i = 0; i < count; i++) {
+        inbox_over = inbox_over || entries[i].ptr[0] != EXEC_TX_DEPOSIT;
+        if (inbox_over && !exec_controls_take(&controls, entries[i]) &&
+            exec_has_control_type(entries[i]))
+            return false;
+    }
+    return true;
+}
+
 /* Fills entries[TD_TXS_PER_BLOCK_MAX]. */
 static bool fits(const struct node_genesis *g, const struct bft_header *header,
                  struct td_bytes payload, struct td_bytes *entries)
 {
     uint32_t count;
-    return bft_header_version(header) <= EXEC_VERSION_MAX && payload.len == header->payload_bytes &&
-           payload.len <= g->payload_bytes_max &&
+    return bft_header_version(header) <= node_genesis_version_max(g) &&
+           payload.len == header->payload_bytes && payload.len <= g->payload_bytes_max &&
            node_payload_decode(payload, entries, &count) == TD_OK && count == header->tx_count &&
            entries_fit(g, header, entries, count) &&
+           (bft_header_version(header) < 3u || controls_valid(entries, count)) &&
            exec_payload_valid(&g->params, bft_header_version(header), entries, count);
 }
 

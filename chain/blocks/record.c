@@ -282,7 +282,8 @@ void node_cursor_encode(uint8_t *out, const struct exec_cursor *c, const struct 
         td_put_u8(&w, b->escape ? 1u : 0u);
         td_put_u32(&w, b->chunk_bytes);
         td_put_hash(&w, &b->da_on);
-        exec_cursor_extension_encode(td_put_space(&w, EXEC_CURSOR_EXTENSION_BYTES), c);
+        (void)exec_cursor_extension_encode(
+            td_put_space(&w, exec_cursor_extension_bytes(exec_cursor_version(c))), c);
     }
     filled(&w);
 }
@@ -309,8 +310,8 @@ enum td_error node_cursor_decode(struct exec_cursor *c, struct exec_batch *b, st
         b->escape = td_get_bool(&r);
         b->chunk_bytes = td_get_u32(&r);
         td_get_hash(&r, &b->da_on);
-        struct td_bytes more = td_get_view(&r, EXEC_CURSOR_EXTENSION_BYTES);
-        if (r.err != TD_OK || exec_cursor_extension_decode(c, more.ptr) != TD_OK ||
+        struct td_bytes more = td_get_view(&r, exec_cursor_extension_bytes(version));
+        if (r.err != TD_OK || exec_cursor_extension_decode(c, more) != TD_OK ||
             exec_cursor_version(c) != version || b->chunk_bytes >= EXEC_CHUNK_BYTES)
             return TD_E_CORRUPT;
     }

@@ -29,7 +29,8 @@
 #define NODE_STATE_BYTES 21u
 #define NODE_RECORD_BYTES 305u
 #define NODE_CURSOR_BYTES 1446u /* of version 1 */
-#define NODE_CURSOR_BYTES_MAX (NODE_CURSOR_BYTES + 37u + EXEC_CURSOR_EXTENSION_BYTES)
+#define NODE_CURSOR_EXTENSION_AT (NODE_CURSOR_BYTES + 37u)
+#define NODE_CURSOR_BYTES_MAX (NODE_CURSOR_EXTENSION_AT + EXEC_CURSOR_EXTENSION_BYTES_MAX)
 #define NODE_RECEIPT_BYTES_MIN 107u /* without logs */
 #define NODE_LOG_BYTES_MIN 25u      /* without topics and data */
 
@@ -59,7 +60,8 @@ TD_MUST_CHECK enum td_error node_record_decode(struct node_record *out, struct t
 
 static inline size_t node_cursor_bytes(uint32_t version)
 {
-    return version == 1u ? NODE_CURSOR_BYTES : NODE_CURSOR_BYTES_MAX;
+    return version == 1u ? NODE_CURSOR_BYTES
+                         : NODE_CURSOR_EXTENSION_AT + exec_cursor_extension_bytes(version);
 }
 /* The encoding that stands next in a longer text, as long as its first byte says. */
 struct td_bytes node_cursor_view(struct td_reader *r);

@@ -36,11 +36,12 @@ uint64_t node_capacity_min(const struct node_genesis *g)
     return inbox > empty ? inbox : empty;
 }
 
-uint64_t node_capacity_target(const struct node_genesis *g)
+uint64_t node_capacity_target(const struct node_genesis *g, uint64_t capacity)
 {
-    TD_ASSERT(g->proving_capacity <= NODE_CAPACITY_MAX); /* and a gap is below 2^22 ms */
-    const uint64_t target =
-        g->proving_capacity * node_profile_busy_gap_ms(g) / 1000u / TARGET_SHARE;
+    uint64_t product;
+    if (__builtin_mul_overflow(capacity, node_profile_busy_gap_ms(g), &product))
+        return EXEC_TARGET_MAX;
+    const uint64_t target = product / 1000u / TARGET_SHARE;
     return target < EXEC_NATIVE_TARGET_MIN ? EXEC_NATIVE_TARGET_MIN
            : target > EXEC_TARGET_MAX      ? EXEC_TARGET_MAX
                                            : target;
@@ -68,9 +69,9 @@ void node_capacity_review(const struct node_genesis *g, struct node_genesis_repo
                             " ms needs a provingCapacity of %" PRIu64
                             "; choose a longer interval, or add provers",
                             node_profile_idle_gap_ms(g), for_empty_blocks(g));
-    if (g->native_target > node_capacity_target(g))
+    if (g->native_target > node_capacity_target(g, capacity))
         node_genesis_note(report, NODE_FINDING_WARNING,
                           "nativeTarget: above the %" PRIu64 " that provingCapacity bears, so "
                           "cheap load can make transactions wait before fees rise",
-                          node_capacity_target(g));
+                          node_capacity_target(g, capacity));
 }

@@ -17,8 +17,8 @@ struct node_genesis_report;
  * gas it exceeds NODE_CAPACITY_MAX. */
 uint64_t node_capacity_min(const struct node_genesis *g);
 
-/* The nativeTarget at which blocks take half of g->proving_capacity, within the key's bounds. */
-uint64_t node_capacity_target(const struct node_genesis *g);
+/* The nativeTarget at which blocks take half of `capacity`, within the key's bounds. */
+uint64_t node_capacity_target(const struct node_genesis *g, uint64_t capacity);
 
 /* The bound on unproven native units [P-7.7], or 0 for none.  `capacity` is 0 if the chain has
  * none, and only then does the default of prover.max_lag_units count. */

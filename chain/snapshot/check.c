@@ -293,11 +293,17 @@ static void note_leader(struct node_snapshot_check *c, const struct bft_header *
 static const char *check_upgrade(const struct node_snapshot_check *c,
                                  const struct node_snapshot_head *h)
 {
-    const bool upgraded = exec_cursor_version(&h->cursor) != c->genesis->version;
-    return h->upgrade_ms == 0 || (upgraded && h->upgrade_ms >= c->genesis->timestamp_ms &&
-                                  h->upgrade_ms <= h->cursor.ts_ms)
-               ? NULL
-               : "the time of its upgrade is impossible";
+    uint64_t earliest = c->genesis->timestamp_ms;
+    for (uint32_t v = 2; v <= EXEC_VERSION_MAX; v++) {
+        const uint64_t ms = h->upgrade_ms[v];
+        if (ms == 0)
+            continue;
+        if (v <= c->genesis->version || v > exec_cursor_version(&h->cursor) || ms < earliest ||
+            ms > h->cursor.ts_ms)
+            return "the time of its upgrade is impossible";
+        earliest = ms;
+    }
+    return NULL;
 }
 
 static bool keep_changes(const struct node_snapshot_sink *sink, struct td_bytes list)
@@ -364,6 +370,8 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
         node_snapshot_head_decode(h, td_bytes_of(c->head_bytes, bytes.len), &c->head_arena);
     if (err != TD_OK)
         return say(c, NODE_SNAPSHOT_BAD, td_error_text(err));
+    if (exec_cursor_version(&h->cursor) > node_genesis_version_max(c->genesis))
+        return say(c, NODE_SNAPSHOT_BAD, td_error_text(TD_E_UNSUPPORTED));
     if (!node_snapshot_possible(h->height, c->epochs))
         return say(c, NODE_SNAPSHOT_BAD,
                    "its block is too early in the epoch, or of an earlier era");

@@ -87,9 +87,15 @@ static void put_view(struct td_writer *w, struct td_bytes b)
 #define HEAD_BYTES                                                                                 \
     (9u + NODE_SNAPSHOT_RESULTS * RESULT_BYTES + 8u * BFT_BITMAP_WORDS + 1u + 3u * 4u)
 
+/* A head has a time for each version from 2 to this one. */
+static uint32_t last_upgrade(const struct node_snapshot_head *h)
+{
+    return h->cursor.upgrades == 0 ? 2u : exec_cursor_version(&h->cursor);
+}
+
 size_t node_snapshot_head_bytes(const struct node_snapshot_head *h)
 {
-    return HEAD_BYTES + (h->hashed ? 4u + 8u : 0u) +
+    return HEAD_BYTES + (h->hashed ? 4u + 8u * (last_upgrade(h) - 1u) : 0u) +
            node_cursor_bytes(exec_cursor_version(&h->cursor)) +
            node_closed_bytes(h->closed.version) + (size_t)h->header_count * BFT_HEADER_BYTES +
            h->block_hashes.len + h->proof.len + h->batch_cert.len + h->epoch_cert.len +
@@ -128,7 +134,8 @@ void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
     put_view(&w, h->epoch_cert);
     if (h->hashed) {
         td_put_u32(&w, h->set_parts);
-        td_put_u64(&w, h->upgrade_ms);
+        for (uint32_t v = 2; v <= last_upgrade(h); v++)
+            td_put_u64(&w, h->upgrade_ms[v]);
     }
     for (uint32_t i = 0; i < h->root_count; i++)
         put_digest(&w, &h->roots[i]);
@@ -189,7 +196,7 @@ enum td_error node_snapshot_head_decode(struct node_snapshot_head *h, struct td_
     td_reader_init(&r, bytes.ptr, bytes.len);
     const uint32_t first = td_get_u8(&r), version = first & ~NODE_SNAPSHOT_HASHED;
     h->hashed = first != version;
-    if (version == 0 || version > NODE_SNAPSHOT_VERSION)
+    if (version == 0 || version > EXEC_VERSION_MAX)
         td_reader_fail(&r, TD_E_UNSUPPORTED);
     h->height = td_get_u64(&r);
     if (h->height < NODE_SNAPSHOT_LEADERS || h->height > UINT64_MAX / 2u)
@@ -211,7 +218,8 @@ enum td_error node_snapshot_head_decode(struct node_snapshot_head *h, struct td_
     h->epoch_cert = td_get_view(&r, td_get_u32(&r));
     if (h->hashed) {
         h->set_parts = td_get_u32(&r);
-        h->upgrade_ms = td_get_u64(&r);
+        for (uint32_t v = 2; v <= last_upgrade(h); v++)
+            h->upgrade_ms[v] = td_get_u64(&r);
     }
     if (h->set_parts > NODE_SNAPSHOT_SET_PARTS_MAX)
         td_reader_fail(&r, TD_E_MALFORMED);

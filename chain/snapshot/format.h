@@ -67,19 +67,19 @@ uint64_t node_snapshot_low(uint64_t height, struct bft_epochs epochs);
  * In protocol version 2 the recent block hashes (chain/blocks/recent.h) follow the closed batch.
  *
  * The version has NODE_SNAPSHOT_HASHED added: leaves are those of chain/state/leaf.h, and before
- * the roots stand the number of parts with changes 4 | time of the last upgrade in ms 8, or 0.
+ * the roots stand the number of parts with changes 4 | for version 2 and each later one up to the
+ * cursor's, the time of the raise to it in ms 8, or 0.
  * Without it, as release 0.1 made them, leaves have addresses (below).  Nobody signs that time.
  *
  * The version is the protocol's at that height, so that a release which cannot go on from a
  * snapshot says so.  Certificates: u32 length, then the whole message (consensus/message.h). */
-#define NODE_SNAPSHOT_VERSION 2u /* the newest */
 #define NODE_SNAPSHOT_HASHED 0x80u
 #define NODE_SNAPSHOT_SET_PARTS_MAX (1u << 20)
 
 struct node_snapshot_head {
     bool hashed;
     uint32_t set_parts;
-    uint64_t upgrade_ms;
+    uint64_t upgrade_ms[EXEC_VERSION_MAX + 1u]; /* by version */
     uint64_t height;
     struct exec_cursor cursor;
     struct exec_batch batch;

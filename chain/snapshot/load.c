@@ -49,6 +49,7 @@ static void put_block(struct loading *l, const struct bft_header *h, const struc
     td_writer_init(&w, bytes, sizeof bytes);
     bft_header_encode(&w, h);
     node_chain_state_encode(state, &after);
+    node_chain_note_version(l->db, bft_header_version(h));
     store_chain_put_block(l->db, h->height, hash, &h->payload_root,
                           td_bytes_of(bytes, sizeof bytes), td_bytes_of(state, sizeof state));
 }
@@ -167,13 +168,14 @@ static void put_previous_set(struct loading *l, uint64_t epoch)
 /* As pruning notes it. */
 static void put_upgrade(struct loading *l, const struct node_snapshot_head *h)
 {
-    uint8_t bytes[sizeof h->upgrade_ms];
-    struct td_writer w;
-    td_writer_init(&w, bytes, sizeof bytes);
-    td_put_u64(&w, h->upgrade_ms);
-    if (h->upgrade_ms != 0)
-        store_chain_put_cert(l->db, NODE_CERT_UPGRADE, exec_cursor_version(&h->cursor),
-                             td_bytes_of(bytes, w.len));
+    for (uint32_t v = 2; v <= EXEC_VERSION_MAX; v++) {
+        uint8_t bytes[sizeof h->upgrade_ms[v]];
+        struct td_writer w;
+        td_writer_init(&w, bytes, sizeof bytes);
+        td_put_u64(&w, h->upgrade_ms[v]);
+        if (h->upgrade_ms[v] != 0)
+            store_chain_put_cert(l->db, NODE_CERT_UPGRADE, v, td_bytes_of(bytes, w.len));
+    }
 }
 
 static bool put_rest(struct loading *l)

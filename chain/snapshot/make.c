@@ -213,10 +213,14 @@ static enum td_error read_state(struct node_snapshot_making *m, struct td_arena 
     if (err != TD_OK)
         return err;
     h->hashed = true;
-    err = node_history_upgrade_ms(&h->upgrade_ms, m->genesis, m->reader, h->height);
-    if (err == TD_E_NOTFOUND)
-        h->upgrade_ms = 0;
-    return err == TD_E_NOTFOUND ? TD_OK : err;
+    for (uint32_t v = 2; v <= EXEC_VERSION_MAX; v++) {
+        err = node_history_upgrade_ms(&h->upgrade_ms[v], m->genesis, m->reader, h->height, v);
+        if (err == TD_E_NOTFOUND)
+            h->upgrade_ms[v] = 0;
+        else if (err != TD_OK)
+            return err;
+    }
+    return TD_OK;
 }
 
 /* epoch 8 | seed 32 | exclusions: node/shell/persist.c.  Gone once the next epoch has begun. */

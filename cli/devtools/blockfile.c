@@ -476,8 +476,9 @@ static void get_header(struct bft_header *h, struct node_json *j, const json_t *
         exec_version_follows(exec_cursor_version(c), (uint32_t)version, !l->batch.open))
         bft_header_set_version(h, (uint32_t)version);
     else
-        node_json_fail(j, "version",
-                       "neither that of the block before, nor 0x2 in the first block of a batch");
+        node_json_fail(
+            j, "version",
+            "neither that of the block before, nor the next in the first block of a batch");
     h->ts_ms = node_json_opt_u64(j, in, "timestampMs", h->ts_ms);
     h->epoch = node_json_opt_u64(j, in, "epoch", h->epoch);
     h->end_batch = node_json_opt_bool(j, in, "endBatch", false);

@@ -148,7 +148,7 @@ static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
                                           .genesis = d->genesis,
                                           .keys = &keys,
                                           .contracts = contracts,
-                                          .options = &d->cli.config,
+                                          .cli = &d->cli,
                                           .pages = HISTORY_PAGES,
                                           .report = say_verified,
                                           .ctx = d};

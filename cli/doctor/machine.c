@@ -20,7 +20,6 @@
 /* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
 #define CLOCK_LEAST_MS UINT64_C(1767225600000)
 #define BLOCK_BYTES (UINT64_C(4) << 30) /* of address space, for a block (chain/blocks/chain.c) */
-#define GUEST "tandem-guest.elf"
 
 static uint64_t number_of(const struct doctor *d, enum node_option option)
 {
@@ -90,12 +89,13 @@ static void check_image(struct doctor *d)
     size_t len;
     if (!doctor_has_l1(d) && strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") == 0)
         return;
-    uint8_t *image = node_image_read(d->err, "doctor", NULL, GUEST, &len);
-    (void)node_asset_find(path, NODE_ASSET_IMAGE, GUEST);
+    const uint32_t version = node_image_version(&d->cli.config);
+    uint8_t *image = node_image_read(d->err, "doctor", NULL, node_image_name(version), &len);
+    (void)node_asset_find(path, NODE_ASSET_IMAGE, node_image_name(version));
     if (doctor_result(d, "guest image", image == NULL ? NODE_EXIT_NO_INPUT : NODE_EXIT_OK)) {
         struct rv32_program program;
         const bool whole = rv32_program_decode(&program, td_bytes_of(image, len)) == RV32_LOADED;
-        if (whole && !node_image_is_released(text, image, len))
+        if (whole && version == EXEC_VERSION_RELEASED && !node_image_is_released(text, image, len))
             doctor_say(d, "guest image", DOCTOR_WARN, "%s", text);
         else
             doctor_say(d, "guest image", whole ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,

@@ -171,7 +171,7 @@ static void apply_capacity(struct founding *f)
     if (f->capacity_assumed)
         g->proving_capacity = least;
     if (g->proving_capacity > 0 && word_for(d->cli, "nativeTarget") == NULL)
-        g->native_target = node_capacity_target(g);
+        g->native_target = node_capacity_target(g, g->proving_capacity);
 }
 
 /* Bounds between keys, before a key is made: what reading the file back would refuse. */

@@ -127,3 +127,7 @@ bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
 bool gov_show_call(struct l1_session *s, const struct l1_call *call);
 /* Print calldata for another wallet, in place of sending it. */
 bool gov_print_call(struct l1_session *s, const struct l1_call *call);
+
+/* Fails if the call would leave a listed protocol version from 2 on without a usable verifier.
+ * If only a pending operation prevents that, *after becomes its id. */
+bool gov_keeps_versions(struct l1_session *s, const struct l1_call *call, struct td_hash *after);

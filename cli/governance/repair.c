@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
+#include "home/image.h"
 #include "l1/deploy/pending.h"
 
 /* A chain takes 1,000 bytes of the timelock's calldata, and a version 230. */
@@ -74,7 +75,7 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
 
 static bool replace_entry(struct l1_session *s, struct repair *r)
 {
-    uint64_t room[VERSIONS_MAX], entry = 0, listed;
+    uint64_t room[VERSIONS_MAX], entry = 0, listed, newest = 0;
     struct abi_uint64_list versions;
     struct node_l1_program flawed;
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
@@ -89,16 +90,44 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
             return false;
         if (listed != r->flawed)
             continue;
+        newest = versions.items[i] > newest ? versions.items[i] : newest;
         abi_council_set_version(&r->w, versions.items[i], entry);
         end_call(r, &r->council);
     }
     if (r->op.count == 1)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "no version is proven by entry %" PRIu64,
                             r->flawed);
+    /* A draft's guest replaces only a draft's. */
+    newest = newest > EXEC_VERSION_RELEASED ? newest : EXEC_VERSION_RELEASED;
+    if (newest != node_image_version(&s->cli->config))
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "entry %" PRIu64 " needs a guest of protocol version %" PRIu64
+                            "\nPass --upgrade.version=%" PRIu64,
+                            r->flawed, newest, newest);
     if (!flawed.disabled) {
         abi_verifier_hub_disable(&r->w, r->flawed);
         end_call(r, &r->hub);
     }
+    return true;
+}
+
+/* A draft's entry also proves released versions, with much the same code. */
+static bool disable_draft(struct l1_session *s, struct repair *r)
+{
+    struct node_l1_program draft;
+    uint64_t entry, released;
+    if (!gov_call(s, &r->council, abi_council_entry_of(EXEC_VERSION_MAX, &entry)) ||
+        !gov_call(s, &r->council, abi_council_entry_of(EXEC_VERSION_RELEASED, &released)) ||
+        !answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &draft)))
+        return false;
+    if (released != r->flawed || entry == r->flawed || !node_l1_program_usable(&draft))
+        return true;
+    abi_verifier_hub_disable(&r->w, entry);
+    end_call(r, &r->hub);
+    node_cli_warn(s->cli, s->err,
+                  "this also disables the draft's entry %" PRIu64
+                  ", so its chains stop until a repaired draft is listed",
+                  entry);
     return true;
 }
 
@@ -212,7 +241,8 @@ bool gov_repair(struct l1_session *s)
     if (good && after != NULL)
         good = follow_operation(s, &r, after);
     else if (good)
-        good = gov_number_argument(s, "ENTRY", s->cli->words[0], &r.flawed) && replace_entry(s, &r);
+        good = gov_number_argument(s, "ENTRY", s->cli->words[0], &r.flawed) &&
+               replace_entry(s, &r) && disable_draft(s, &r);
     for (size_t i = first; good && i < words; i++)
         good = resume_chain(s, &r, s->cli->words[i]);
     return good && check_pending(s, &r) && gov_schedule_operation(s, &r.op);

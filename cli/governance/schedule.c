@@ -369,10 +369,12 @@ bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op
 bool gov_schedule(struct l1_session *s)
 {
     struct call call = {.value = {{0}}};
-    return read_call(s, &call) &&
-           gov_schedule_operation(
-               s, &(struct gov_operation){.count = 1,
-                                          .targets = {call.target},
-                                          .values = {call.value},
-                                          .payloads = {td_bytes_of(call.data, call.w.len)}});
+    if (!read_call(s, &call))
+        return false;
+    const struct td_bytes data = td_bytes_of(call.data, call.w.len);
+    struct gov_operation op = {
+        .count = 1, .targets = {call.target}, .values = {call.value}, .payloads = {data}};
+    return gov_keeps_versions(s, &(struct l1_call){.to = call.target, .data = data},
+                              &op.predecessor) &&
+           gov_schedule_operation(s, &op);
 }

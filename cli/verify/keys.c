@@ -34,13 +34,14 @@ static enum td_error take_keys(struct l1_keys *out, struct programs *p)
     return err;
 }
 
-static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, bool warn)
+static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, uint32_t version,
+                bool warn)
 {
     const uint64_t memory = (uint64_t)node_config_number(&cli->config, NODE_OPT_PROVER_MEM_LIMIT);
     char text[NODE_PROVER_TEXT_BYTES] = "no memory for the verifying key";
     char warning[NODE_IMAGE_TEXT_BYTES];
     size_t len;
-    uint8_t *elf = node_image_read(err, cli->spec->command, NULL, "tandem-guest.elf", &len);
+    uint8_t *elf = node_image_read(err, cli->spec->command, NULL, node_image_name(version), &len);
     if (elf == NULL)
         return NODE_EXIT_NO_INPUT;
     if (warn && !node_image_is_released(warning, elf, len))
@@ -61,12 +62,16 @@ static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, bool
 
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
-    return init(out, cli, err, true);
+    const int code = init(out, cli, err, EXEC_VERSION_RELEASED, true);
+    out->has_draft = node_image_version(&cli->config) > EXEC_VERSION_RELEASED;
+    return code == NODE_EXIT_OK && out->has_draft
+               ? l1_keys_of_version(&out->draft, cli, err, EXEC_VERSION_MAX)
+               : code;
 }
 
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
-    return init(out, cli, err, false);
+    return init(out, cli, err, EXEC_VERSION_RELEASED, false);
 }
 
 void l1_keys_free(struct l1_keys *k)
@@ -74,11 +79,18 @@ void l1_keys_free(struct l1_keys *k)
     td_mem_arena_free(&k->arena);
 }
 
-bool l1_keys_of_node(void *cli, struct node_l1_keys *out)
+int l1_keys_of_version(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,
+                       uint32_t version)
 {
     struct l1_keys keys = {.encoded.len = 0};
-    const bool made = l1_keys_init_quietly(&keys, cli, stderr) == NODE_EXIT_OK;
+    const int code = init(&keys, cli, err, version, false);
     *out = keys.pinned;
     l1_keys_free(&keys);
-    return made;
+    return code;
+}
+
+bool l1_keys_of_node(void *cli, struct node_l1_keys *out)
+{
+    const struct node_cli *c = cli;
+    return l1_keys_of_version(out, c, stderr, node_image_version(&c->config)) == NODE_EXIT_OK;
 }

@@ -30,10 +30,10 @@ struct node_l1_verify {
     struct l1_rpc *rpc;
     const struct node_genesis *genesis;
     const struct l1_keys *keys;
-    const struct node_config *options; /* for tee.quotes; may be NULL */
-    const char *contracts;             /* folder of this release's artifacts */
-    const struct td_addr *governor;    /* the only proposer that is expected; NULL: any */
-    uint32_t pages;                    /* of events that the search for the deployment may read */
+    const struct node_cli *cli;     /* for its options */
+    const char *contracts;          /* folder of this release's artifacts */
+    const struct td_addr *governor; /* the only proposer that is expected; NULL: any */
+    uint32_t pages;                 /* of events that the search for the deployment may read */
     /* A line for each finding of a check; if it has none, one that says what passed. */
     void (*report)(void *ctx, const char *check, enum node_l1_verdict verdict, const char *text);
     void *ctx;

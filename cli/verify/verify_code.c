@@ -4,6 +4,9 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "cli/verify/verify_internal.h"
+#include "common/exit_codes.h"
+#include "home/assets.h"
+#include "home/image.h"
 #include "td_version.h"
 
 #define OLD_VERSION 1u
@@ -210,7 +213,23 @@ static const char *other_program(const struct node_l1_keys *there, const struct 
            "tandem-guest.elf, and build or install Tandem with GUEST=FILE";
 }
 
-enum origin { ABSENT, FOREIGN, RELEASE_0_1, THIS_RELEASE };
+#define LIST_DRAFT "tandem l1 upgrade --upgrade.version=3"
+
+enum origin { ABSENT, FOREIGN, RELEASE_0_1, THIS_RELEASE, DRAFT };
+
+/* Deriving the draft's keys takes a second, and few deployments have it. */
+static bool is_own_draft(const struct verifying *v, const struct td_hash *there)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_l1_keys draft;
+    struct td_hash own;
+    if (!v->c->genesis->development ||
+        !node_asset_find(path, NODE_ASSET_IMAGE, node_image_name(EXEC_VERSION_MAX)) ||
+        l1_keys_of_version(&draft, v->c->cli, stderr, EXEC_VERSION_MAX) != NODE_EXIT_OK)
+        return false;
+    hash_keys(&own, &draft);
+    return td_hash_eq(there, &own);
+}
 
 static enum origin judge(struct verifying *v, uint32_t index)
 {
@@ -239,10 +258,15 @@ static enum origin judge(struct verifying *v, uint32_t index)
     /* A factory's chain may share the hub with one that was upgraded. */
     if ((v->c->genesis->version == OLD_VERSION || v->by_factory) && is_pinned(&there, OLD_KEYS))
         return RELEASE_0_1;
+    if (is_own_draft(v, &there))
+        return DRAFT;
     verify_say(v, NODE_L1_FAILED,
                "entry %" PRIu64 " of the hub has other keys than this program, so it accepts "
                "proofs of %s",
-               entry, other_program(&keys, &v->c->keys->pinned));
+               entry,
+               v->c->genesis->development && entry >= NODE_L1_DRAFT_ENTRY
+                   ? "another build's draft\nRun that build, or list this one: " LIST_DRAFT
+                   : other_program(&keys, &v->c->keys->pinned));
     return FOREIGN;
 }
 
@@ -257,15 +281,39 @@ static void check_version(struct verifying *v, const enum origin *origins, uint6
         if (version == NODE_L1_PROVEN_VERSION)
             v->is.verifier = v->verifiers[i];
     }
-    if (is == ABSENT && version == NODE_L1_PROVEN_VERSION)
+    if (is == ABSENT &&
+        (version == NODE_L1_PROVEN_VERSION || (version > NODE_L1_PROVEN_VERSION && entry != 0)))
         verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has no usable verifier", version);
     if (is == RELEASE_0_1 && version != OLD_VERSION)
         verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
                    version);
     const uint64_t oldest = v->by_factory ? OLD_VERSION : v->c->genesis->version;
-    if (entry != 0 && (version < oldest || version > NODE_L1_PROVEN_VERSION))
+    /* With GUEST=compiled both images are one. */
+    struct td_hash own;
+    hash_keys(&own, &v->c->keys->pinned);
+    if (version == EXEC_VERSION_MAX &&
+        (is == DRAFT || (is == THIS_RELEASE && is_own_draft(v, &own))))
+        verify_say(v, NODE_L1_NOTICE,
+                   "version %" PRIu64 " is a draft, whose guest may also prove earlier versions",
+                   version);
+    else if (entry != 0 && (version < oldest || version > EXEC_VERSION_RELEASED))
         verify_say(v, NODE_L1_FAILED,
                    "the table lists version %" PRIu64 ", which this chain does not have", version);
+}
+
+/* Only a node that proves must wait for the listing. */
+static void check_draft_listed(struct verifying *v)
+{
+    const struct node_config *options = &v->c->cli->config;
+    const bool proves = strcmp(node_config_text(options, NODE_OPT_PROVER_MODE), "off") != 0;
+    uint64_t entry = 0;
+    if (!v->upgraded || node_image_version(options) == EXEC_VERSION_RELEASED)
+        return;
+    verify_view(v, &v->is.council, abi_council_entry_of(EXEC_VERSION_MAX, &entry));
+    if (entry == 0)
+        verify_say(v, proves ? NODE_L1_FAILED : NODE_L1_NOTICE,
+                   "L1 does not list upgrade.version, so this home can neither raise nor "
+                   "prove\nList it: " LIST_DRAFT);
 }
 
 void verify_check_verifiers(struct verifying *v)
@@ -293,5 +341,6 @@ void verify_check_verifiers(struct verifying *v)
         origins[i] = judge(v, i);
     for (uint64_t i = 0; v->upgraded && i < count; i++)
         check_version(v, origins, versions[i], entries[i]);
+    check_draft_listed(v);
     verify_pass(v, "every usable entry of the hub has a release's verifier and keys");
 }

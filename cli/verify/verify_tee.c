@@ -62,10 +62,10 @@ static void note_platform(struct verifying *v, struct platforms *seen, uint64_t 
 static bool find_certificate(struct verifying *v, struct platforms *seen,
                              const struct node_l1_admission *a)
 {
-    const struct node_config *o = v->c->options;
+    const struct node_config *o = &v->c->cli->config;
     char why[NODE_QUOTE_WHY_BYTES] = "";
     bool named = false;
-    for (uint32_t i = 0; o != NULL && i < node_config_count(o, NODE_OPT_TEE_QUOTES); i++) {
+    for (uint32_t i = 0; i < node_config_count(o, NODE_OPT_TEE_QUOTES); i++) {
         const char *path = node_config_item(o, NODE_OPT_TEE_QUOTES, i)->text;
         char wrong[NODE_QUOTE_WHY_BYTES];
         struct node_quote_platform platform;

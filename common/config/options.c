@@ -1,5 +1,7 @@
 #include "common/config/options.h"
 
+#include "executor/chain.h"
+
 #include "base/core/assert.h"
 
 #define SECOND INT64_C(1000000000)
@@ -179,8 +181,13 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
         TEE_QUOTES, "tee", "quotes", "",
         "for `tandem l1 verify`: quotes or PEM files with the certificates of admitted platforms"),
 
+    INTEGER(UPGRADE_VERSION, "upgrade", "version", "0", 0, EXEC_VERSION_MAX,
+            "newest protocol version that this validator votes to raise to; 0: none.  3 is a draft "
+            "for development chains, and also selects its guest for proving"),
+    INTEGER(UPGRADE_HEIGHT, "upgrade", "height", "0", 0, INT64_C(1) << 53,
+            "height from which it votes for a raise"),
     INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
-            "height from which this validator votes for protocol version 2; 0: never"),
+            "older form of upgrade.version = 2 with this upgrade.height; 0: not set"),
 
     TEXT(SIGNER_KEYSTORE, "signer", "keystore", "",
          "the validator's key file; empty: keys/validator.json, or the only one in HOME/keys"),

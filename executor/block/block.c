@@ -131,7 +131,7 @@ static void environment(struct run *r)
 static void finish_tx(struct run *r, struct exec_tx_result *x)
 {
     if (x->verdict != EXEC_TX_OK) {
-        r->out->skipped++;
+        r->out->skipped += x->verdict != EXEC_TX_CONTROL;
         return;
     }
     struct exec_receipt *rc = &x->receipt;
@@ -326,6 +326,8 @@ static void advance(struct run *r)
     const struct exec_usage used = {r->out->gas_used, r->out->native_charged,
                                     r->out->pubdata_bytes};
     exec_fee_advance(c, r->chain, &used);
+    if (h->version >= 3 && r->controls.native_target != 0)
+        c->native_target = r->controls.native_target;
     if (r->ports->results)
         exec_cursor_commit(&r->out->state_commitment, c);
 }

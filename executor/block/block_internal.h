@@ -3,6 +3,7 @@
 #pragma once
 
 #include "executor/block.h"
+#include "executor/control.h"
 #include "executor/evm/code.h"
 #include "executor/inbox.h"
 
@@ -26,7 +27,8 @@ struct run {
     /* Version 2. */
     uint64_t gas_paid; /* by signed transactions */
     struct exec_state_history history;
-    struct td_writer data; /* the block's part of the batch's, with room for the cursor */
+    struct td_writer data;         /* the block's part of the batch's, with room for the cursor */
+    struct exec_controls controls; /* version 3 */
 };
 
 static inline bool is_inbox(struct td_bytes entry)

@@ -42,15 +42,17 @@ static uint8_t *put_digest(uint8_t *at, const struct td_p2_digest *d)
     return at;
 }
 
-void exec_cursor_extension_encode(uint8_t out[EXEC_CURSOR_EXTENSION_BYTES],
-                                  const struct exec_cursor *c)
+size_t exec_cursor_extension_encode(uint8_t *out, const struct exec_cursor *c)
 {
     uint8_t *at = put_u32(out, exec_cursor_version(c));
     at = put_u64(put_u64(at, c->native_target), c->data_target);
     at = put_u64(put_u64(at, c->native_excess), c->data_excess);
     at = put_u256(put_u256(at, &c->fee_floor), &c->burned);
     at = put_u64(put_u64(at, c->history.tree_end), c->history.from);
-    (void)put_digest(at, &c->history.root);
+    at = put_digest(at, &c->history.root);
+    if (exec_cursor_version(c) > EXEC_VERSION_RELEASED)
+        at = put_u32(at, EXEC_DRAFT);
+    return (size_t)(at - out);
 }
 
 size_t exec_cursor_encode(uint8_t out[EXEC_CURSOR_BYTES_MAX], const struct exec_cursor *c)
@@ -71,8 +73,7 @@ size_t exec_cursor_encode(uint8_t out[EXEC_CURSOR_BYTES_MAX], const struct exec_
     at = put_hash(at, &c->inbox_acc);
     if (words)
         return EXEC_CURSOR_V1_BYTES;
-    exec_cursor_extension_encode(at, c);
-    return EXEC_CURSOR_BYTES;
+    return EXEC_CURSOR_EXTENSION_AT + exec_cursor_extension_encode(at, c);
 }
 
 void exec_cursor_commit(struct td_hash *out, const struct exec_cursor *c)
@@ -107,12 +108,11 @@ static bool all_zero(const uint8_t *bytes, size_t len)
     return any == 0;
 }
 
-enum td_error exec_cursor_extension_decode(struct exec_cursor *c,
-                                           const uint8_t in[EXEC_CURSOR_EXTENSION_BYTES])
+enum td_error exec_cursor_extension_decode(struct exec_cursor *c, struct td_bytes in)
 {
     struct td_reader r;
     struct exec_cursor x = *c;
-    td_reader_init(&r, in, EXEC_CURSOR_EXTENSION_BYTES);
+    td_reader_init(&r, in.ptr, in.len);
     x.upgrades = td_get_u32(&r) - 1u;
     x.native_target = td_get_u64(&r);
     x.data_target = td_get_u64(&r);
@@ -123,12 +123,14 @@ enum td_error exec_cursor_extension_decode(struct exec_cursor *c,
     x.history.tree_end = td_get_u64(&r);
     x.history.from = td_get_u64(&r);
     get_digest(&r, &x.history.root);
-    if (x.upgrades >= EXEC_VERSION_MAX)
+    if (x.upgrades >= EXEC_VERSION_MAX ||
+        (exec_cursor_version(&x) > EXEC_VERSION_RELEASED && td_get_u32(&r) != EXEC_DRAFT))
         return TD_E_UNSUPPORTED;
-    if (r.err != TD_OK || x.history.tree_end > x.history.from || x.history.from > x.number)
+    if (td_reader_finish(&r) != TD_OK || x.history.tree_end > x.history.from ||
+        x.history.from > x.number)
         return TD_E_RANGE;
     if (x.upgrades == 0
-            ? !all_zero(in + 4, EXEC_CURSOR_EXTENSION_BYTES - 4u)
+            ? !all_zero(in.ptr + 4, in.len - 4u)
             : !exec_native_target_valid(x.native_target) || !exec_data_target_valid(x.data_target))
         return TD_E_RANGE;
     *c = x;
@@ -150,7 +152,7 @@ enum td_error exec_cursor_decode(struct exec_cursor *c, struct td_bytes bytes)
     struct exec_cursor x = {.upgrades = 0};
     struct td_reader r;
     *c = x;
-    if (!words && bytes.len != EXEC_CURSOR_BYTES)
+    if (!words && bytes.len < exec_cursor_bytes(2))
         return TD_E_MALFORMED;
     td_reader_init(&r, bytes.ptr + TAG_BYTES, bytes.len - TAG_BYTES);
     get_digest(&r, &x.tree_root);
@@ -167,7 +169,7 @@ enum td_error exec_cursor_decode(struct exec_cursor *c, struct td_bytes bytes)
         return TD_E_MALFORMED;
     enum td_error err = TD_OK;
     if (!words)
-        err = exec_cursor_extension_decode(&x, bytes.ptr + bytes.len - EXEC_CURSOR_EXTENSION_BYTES);
+        err = exec_cursor_extension_decode(&x, td_get_view(&r, td_reader_left(&r)));
     if (err != TD_OK)
         return err;
     if (exec_cursor_encode(again, &x) != bytes.len || memcmp(again, bytes.ptr, bytes.len) != 0)

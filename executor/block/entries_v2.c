@@ -1,5 +1,5 @@
-/* How entries fill a block of protocol version 2: one starts only while the block is below every
- * threshold, and then has its whole caps (executor/limits.h).
+/* How entries fill a block from protocol version 2 on: one starts only while the block is below
+ * every threshold, and then has its whole caps (executor/limits.h).
  *
  * Units are counted twice.  native_used is the prover's work, on skipped entries too: it meets the
  * threshold.  native_charged leaves those out: it moves the base fee. */
@@ -24,7 +24,7 @@ _Static_assert(EXEC_TX_GAS_MAX / EXEC_GAS_WITHDRAW + 1u < EXEC_ENTRY_MESSAGES_MA
                    EXEC_TX_GAS_MAX / EXEC_GAS_MESSAGE + 1u < EXEC_ENTRY_MESSAGES_MAX &&
                    EXEC_MESSAGES_THRESHOLD + EXEC_ENTRY_MESSAGES_MAX <= EXEC_MESSAGES_MAX,
                "an entry that starts finds room for its messages, and for that of its failure");
-#define EMPTY_BLOCK_BYTES (EXEC_PUBDATA_V2_BLOCK_BYTES + EXEC_CURSOR_BYTES)
+#define EMPTY_BLOCK_BYTES (EXEC_PUBDATA_V2_BLOCK_BYTES + EXEC_CURSOR_BYTES_MAX)
 _Static_assert(EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH +
                            EMPTY_BLOCK_BYTES * EXEC_NATIVE_V2_CHUNK_BYTE <
                        EXEC_NATIVE_TARGET_MIN &&
@@ -230,8 +230,10 @@ void exec_block_v2_begin(struct run *r, bool within)
     o->native_charged = EXEC_NATIVE_V2_BLOCK + (within ? 0u : (uint32_t)EXEC_NATIVE_V2_BATCH) +
                         (r->header.escape ? (uint32_t)EXEC_NATIVE_V2_ESCAPE : 0u);
     o->native_used = o->native_charged + (count > 0 ? EXEC_NATIVE_SHARED : 0u);
-    o->pubdata_bytes = EXEC_PUBDATA_V2_BLOCK_BYTES + (r->header.end_batch ? EXEC_CURSOR_BYTES : 0u);
+    o->pubdata_bytes = EXEC_PUBDATA_V2_BLOCK_BYTES +
+                       (r->header.end_batch ? exec_cursor_bytes(r->header.version) : 0u);
     r->gas_paid = 0;
+    r->controls = (struct exec_controls){.closed = false};
     for (uint32_t i = 0; i < count; i++)
         exec_state_memory_add(o->state, MEMORY_ENTRY + r->block->payload[i].len);
 }
@@ -243,6 +245,9 @@ enum exec_tx_verdict exec_block_v2_entry(struct run *r, uint32_t index)
     enum exec_tx_verdict v = threshold_reached(r);
     /* Counted at its turn, though done before: what stands behind an entry cannot hold it back. */
     r->out->native_used += exec_native_hashing(entry.len);
+    /* A control entry costs no more than that, so no threshold holds it back. */
+    if (r->header.version >= 3 && !is_inbox(entry) && exec_controls_take(&r->controls, entry))
+        return EXEC_TX_CONTROL;
     if (v != EXEC_TX_OK)
         return v;
     return is_inbox(entry) ? run_inbox(r, index, x) : run_signed(r, entry, x);

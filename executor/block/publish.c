@@ -58,7 +58,7 @@ enum td_error exec_block_v2_frame(struct run *r, const struct exec_published *di
         !begin_writer(&off, r->arena, EXEC_VARINT_BYTES_MAX + diff->off.len))
         return TD_E_NOSPACE;
     if (r->header.number == r->batch->first_block)
-        td_put_u8(&r->data, EXEC_DATA_VERSION_2);
+        td_put_u8(&r->data, (uint8_t)r->header.version);
     put_diff(&r->data, diff->on, messages > 0);
     if (messages > 0) {
         exec_put_varint(&r->data, messages);
@@ -67,7 +67,8 @@ enum td_error exec_block_v2_frame(struct run *r, const struct exec_published *di
     put_diff(&off, diff->off, false);
     o->data_off = td_bytes_of(off.ptr, off.len);
     /* The base fee sees the second pass over these bytes now, whichever block will make it. */
-    const size_t published = r->data.len + (r->header.end_batch ? EXEC_CURSOR_BYTES : 0u);
+    const size_t published =
+        r->data.len + (r->header.end_batch ? exec_cursor_bytes(r->header.version) : 0u);
     o->native_charged += (uint64_t)published * EXEC_NATIVE_V2_CHUNK_BYTE;
     return r->data.err != TD_OK ? r->data.err : off.err;
 }

@@ -15,6 +15,10 @@ void exec_cursor_start_v2(struct exec_cursor *c, uint64_t native_target, uint64_
 
 void exec_cursor_upgrade(struct exec_cursor *c, const struct exec_chain *chain)
 {
+    if (c->upgrades > 0) {
+        c->upgrades++;
+        return;
+    }
     /* The bounds of a version 1 genesis are narrower: clamping is for chains that skipped them. */
     uint64_t target = chain->native_limit;
     if (!exec_native_target_valid(target))

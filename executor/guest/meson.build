@@ -6,11 +6,10 @@
 guest_link_script = files('link.ld')
 guest_images = {}
 
-# What programs prove with is the released image; docs/adr/0051-ship-the-guest-image.md says why.
+# Released versions are proven with the released image; docs/adr/0051-ship-the-guest-image.md says why.
 guest_tool = [find_program('python3'), files('../../tools/guest_image.py')]
 guest_released = custom_target('released-guest', input: guest_manifest, output: 'released-guest.elf',
-  depend_files: 'released/version-2.elf.xz', command: [guest_tool, 'unpack', '@INPUT@', '@OUTPUT@'])
-guest_checks = []
+  depend_files: 'released/version-2.elf.xz', command: [guest_tool, '@INPUT@', '@OUTPUT@'])
 
 guest_gcc = find_program('riscv64-unknown-elf-gcc', required: false)
 guest_why_not = 'no riscv64-unknown-elf-gcc (package gcc-riscv64-unknown-elf; tools/deps.sh)'
@@ -77,16 +76,6 @@ if guest_libgcc != ''
         command: [guest_gcc, guest_link_flags, '-o', '@OUTPUT@', '@INPUT@', guest_libgcc])}
     endforeach
   endforeach
-  guest_gcc_version = run_command(guest_gcc, '-dumpfullversion', check: false).stdout().strip()
-  guest_check = custom_target('guest-check', input: [guest_manifest, guest_images['tandem-guest']],
-    output: 'guest-checked', build_by_default: true,
-    command: [guest_tool, 'compare', '@INPUT@', guest_gcc_version, get_option('werror') ? 'fail' : 'warn', '@OUTPUT@'])
-  if guest_gcc_version == guest_release['GCC']
-    guest_checks = [guest_check]
-  else
-    message('riscv64-unknown-elf-gcc is @0@, not @1@: it cannot reproduce the guest image of release @2@'.format(
-      guest_gcc_version, guest_release['GCC'], guest_release['RELEASE']))
-  endif
 else
   message('guest images are not built: ' + guest_why_not)
 endif

@@ -48,9 +48,8 @@ static void put_cursor(struct exec_run_writer *w, const struct exec_cursor *c)
     put_u64(w, c->inbox_index);
     put_bytes(w, c->inbox_acc.b, sizeof c->inbox_acc.b);
     if (c->upgrades > 0) {
-        uint8_t extension[EXEC_CURSOR_EXTENSION_BYTES];
-        exec_cursor_extension_encode(extension, c);
-        put_bytes(w, extension, sizeof extension);
+        uint8_t extension[EXEC_CURSOR_EXTENSION_BYTES_MAX];
+        put_bytes(w, extension, exec_cursor_extension_encode(extension, c));
     }
 }
 
@@ -95,8 +94,7 @@ void exec_run_put_start(struct exec_run_writer *w, const struct exec_run_start *
 {
     const bool extended = start->cursor.upgrades > 0, named = !td_addr_is_zero(&start->beneficiary);
     put_u32(w, EXEC_RUN_MAGIC);
-    put_u32(w, (extended ? EXEC_RUN_VERSION_EXTENDED : EXEC_RUN_VERSION) +
-                   (named ? EXEC_RUN_BENEFICIARY : 0u));
+    put_u32(w, EXEC_RUN_VERSION + start->cursor.upgrades + (named ? EXEC_RUN_BENEFICIARY : 0u));
     put_u32(w, 0);
     put_u32(w, 0);
     put_digest(w, &start->whitelist);

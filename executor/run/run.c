@@ -37,9 +37,9 @@ static void read_chain(struct words *w, struct exec_chain *c)
     words_copy(w, c->fee_vault.b, sizeof c->fee_vault.b);
 }
 
-static void read_cursor(struct words *w, struct exec_cursor *c, bool extended)
+static void read_cursor(struct words *w, struct exec_cursor *c, uint32_t version)
 {
-    uint8_t extension[EXEC_CURSOR_EXTENSION_BYTES];
+    uint8_t extension[EXEC_CURSOR_EXTENSION_BYTES_MAX];
     memset(c, 0, sizeof *c);
     read_digest(w, &c->tree_root);
     c->leaf_count = words_u32(w);
@@ -51,10 +51,11 @@ static void read_cursor(struct words *w, struct exec_cursor *c, bool extended)
     c->message_count = words_u64(w);
     c->inbox_index = words_u64(w);
     words_copy(w, c->inbox_acc.b, sizeof c->inbox_acc.b);
-    if (!extended)
+    if (version < 2)
         return;
-    words_copy(w, extension, sizeof extension);
-    w->bad |= exec_cursor_extension_decode(c, extension) != TD_OK || c->upgrades == 0;
+    const struct td_bytes bytes = td_bytes_of(extension, exec_cursor_extension_bytes(version));
+    words_copy(w, extension, bytes.len);
+    w->bad |= exec_cursor_extension_decode(c, bytes) != TD_OK || exec_cursor_version(c) != version;
 }
 
 static void read_keccak(struct words *w, struct td_keccak *k)
@@ -111,8 +112,8 @@ enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words
     const bool named = (format & EXEC_RUN_BENEFICIARY) != 0;
     format &= ~EXEC_RUN_BENEFICIARY;
     *start_words = 0;
-    if (magic != EXEC_RUN_MAGIC || words_u32(&w) != word_count ||
-        (format != EXEC_RUN_VERSION && format != EXEC_RUN_VERSION_EXTENDED))
+    if (magic != EXEC_RUN_MAGIC || words_u32(&w) != word_count || format < EXEC_RUN_VERSION ||
+        format >= EXEC_RUN_VERSION + EXEC_VERSION_MAX)
         return TD_E_CORRUPT;
     (void)words_u32(&w); /* blocks */
     read_digest(&w, &out->whitelist);
@@ -123,8 +124,8 @@ enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words
         words_copy(&w, out->beneficiary.b, sizeof out->beneficiary.b);
         w.bad |= td_addr_is_zero(&out->beneficiary);
     }
-    read_cursor(&w, &out->cursor, format == EXEC_RUN_VERSION_EXTENDED);
-    read_batch(&w, &out->batch, format == EXEC_RUN_VERSION_EXTENDED);
+    read_cursor(&w, &out->cursor, format - 1u);
+    read_batch(&w, &out->batch, format > EXEC_RUN_VERSION);
     if (w.bad)
         return TD_E_CORRUPT;
     out->batch.upgrades = out->batch.open ? out->cursor.upgrades : 0;

@@ -26,6 +26,7 @@ static const char *const TEXT[EXEC_TX_COUNT] = {
     [EXEC_TX_GAS_CAP] = "transaction gas limit too high (cap: 16777216)",
     [EXEC_TX_DATA_SIZE] = "oversized data: calldata exceeds the cap of 131072 bytes",
     [EXEC_TX_BLOCK_MEMORY] = "memory threshold of the block reached",
+    [EXEC_TX_CONTROL] = "control entry",
     [EXEC_TX_BLOCK_MESSAGES] = "message threshold of the batch reached",
     [EXEC_TX_STATE_FULL] = "state tree is full: the sender has no account",
     [EXEC_TX_SIZE] = "oversized data: transaction exceeds the cap on its size",

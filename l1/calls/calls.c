@@ -137,9 +137,23 @@ enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_ad
 }
 
 enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_addr *chain,
-                                   struct node_l1_program *out)
+                                   uint64_t version, const struct td_p2_digest *whitelist,
+                                   const struct td_p2_digest *program, struct node_l1_program *out)
 {
-    return node_l1_read_entry(at, chain, NODE_L1_PROVEN_VERSION, out);
+    *out = (struct node_l1_program){.disabled = false};
+    for (; version <= BFT_VERSION_MAX; version++) {
+        struct node_l1_program entry;
+        const enum td_error err = node_l1_read_entry(at, chain, version, &entry);
+        if (err != TD_OK || td_addr_is_zero(&entry.verifier))
+            return err;
+        if (!td_p2_digest_eq(&entry.whitelist, whitelist) ||
+            !td_p2_digest_eq(&entry.exec_key, program))
+            continue;
+        *out = entry;
+        if (!entry.disabled)
+            break;
+    }
+    return TD_OK;
 }
 
 /* ---- calldata */

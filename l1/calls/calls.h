@@ -7,7 +7,7 @@
 #include "settlement/client/proof.h"
 
 #define NODE_L1_BATCH_WORDS 20u
-/* This release's proofs end in a batch of this version. */
+/* This release's proofs end in a batch of this version or a later one. */
 #define NODE_L1_PROVEN_VERSION 2u
 /* Batches finalized at once: their members are calldata. */
 #define NODE_L1_FINALIZE_MAX 16u
@@ -80,10 +80,18 @@ TD_MUST_CHECK enum td_error node_l1_read_hub_entry(const struct node_l1_at *at,
 TD_MUST_CHECK enum td_error node_l1_read_entry(const struct node_l1_at *at,
                                                const struct td_addr *chain, uint64_t version,
                                                struct node_l1_program *out);
-/* That of NODE_L1_PROVEN_VERSION. */
+/* The entry with these keys among those that may prove a batch of `version`, from 2: its own, and
+ * those of the consecutive versions above it.  A usable one is preferred. */
 TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
-                                                 const struct td_addr *chain,
+                                                 const struct td_addr *chain, uint64_t version,
+                                                 const struct td_p2_digest *whitelist,
+                                                 const struct td_p2_digest *program,
                                                  struct node_l1_program *out);
+
+static inline bool node_l1_program_usable(const struct node_l1_program *p)
+{
+    return !p->disabled && !td_addr_is_zero(&p->verifier);
+}
 
 /* ---- calldata; w->err says whether there was room */
 

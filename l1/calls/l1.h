@@ -154,4 +154,6 @@ struct node_shell_l1 {
     /* As last read at or below block `most`, or else the oldest reading that is kept.  Read from
      * the first question on.  False, and *out stays: there is none.  May be NULL. */
     bool (*proofs)(void *ctx, uint64_t most, struct node_l1_proofs *out);
+    /* The declared capacity in final block `number`, or 0.  False: not known here.  May be NULL. */
+    bool (*capacity)(void *ctx, uint64_t number, uint64_t *out);
 };

@@ -110,12 +110,49 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
     return TD_OK;
 }
 
-void node_l1_migration_init_replacement(struct node_l1_migration *out,
-                                        const struct node_l1_outdated *outdated,
-                                        const struct node_l1_addresses *to,
-                                        const struct node_l1_plan_input *in)
+enum td_error node_l1_migration_init_draft(struct node_l1_migration *out,
+                                           const struct node_l1_at *at, const struct td_addr *chain,
+                                           const struct td_addr *verifier,
+                                           const struct node_l1_keys *keys)
 {
+    struct node_l1_program listed, there;
+    struct td_addr hub, council;
+    enum node_l1_verifier is = NODE_L1_VERIFIER_UNKNOWN;
+    uint64_t old = 0, released = 0, entry = NODE_L1_DRAFT_ENTRY - 1u;
     out->count = 0;
+    if (keys == NULL)
+        return TD_OK;
+    enum td_error err = node_l1_read_entry(at, chain, EXEC_VERSION_MAX, &listed);
+    if (err == TD_OK)
+        err = node_l1_judge_entry(at, &listed, keys, &is);
+    if (err != TD_OK || is == NODE_L1_VERIFIER_USABLE)
+        return err;
+    err = node_l1_view(at, chain, abi_chain_verifier_hub(&hub));
+    if (err == TD_OK)
+        err = node_l1_view(at, chain, abi_chain_council(&council));
+    if (err == TD_OK)
+        err = node_l1_view(at, &council, abi_council_entry_of(EXEC_VERSION_MAX, &old));
+    if (err == TD_OK)
+        err = node_l1_view(at, &council, abi_council_entry_of(EXEC_VERSION_RELEASED, &released));
+    for (bool taken = true; err == TD_OK && taken;) {
+        err = node_l1_read_hub_entry(at, &hub, ++entry, &there);
+        taken = err == TD_OK && !td_addr_is_zero(&there.verifier);
+    }
+    if (err != TD_OK)
+        return err;
+    node_l1_operation_add(&out->calls[out->count++], &hub, entry, verifier, &keys->whitelist,
+                          &keys->program);
+    node_l1_operation_set_version(&out->calls[out->count++], &council, EXEC_VERSION_MAX, entry);
+    if (is == NODE_L1_VERIFIER_FOREIGN && old != released)
+        node_l1_operation_disable(&out->calls[out->count++], &hub, old);
+    return TD_OK;
+}
+
+void node_l1_migration_add_replacement(struct node_l1_migration *out,
+                                       const struct node_l1_outdated *outdated,
+                                       const struct node_l1_addresses *to,
+                                       const struct node_l1_plan_input *in)
+{
     for (uint32_t i = 0; i < outdated->count; i++) {
         const struct node_l1_proxy *p = &outdated->items[i];
         const struct td_addr *code = p->kind == NODE_L1_CHAIN ? &to->chain_code : &to->bridge_code;

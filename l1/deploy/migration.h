@@ -16,7 +16,7 @@
 #include "l1/deploy/outdated.h"
 #include "l1/deploy/plan.h"
 
-#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 1u)
+#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 4u)
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
 #define NODE_L1_MIGRATION_BYTES                                                                    \
@@ -34,11 +34,20 @@ TD_MUST_CHECK enum td_error node_l1_migration_init(struct node_l1_migration *out
                                                    const struct node_l1_addresses *to,
                                                    const struct node_l1_plan_input *in);
 
-/* With the contracts of node_l1_plan_replacement at `to`. */
-void node_l1_migration_init_replacement(struct node_l1_migration *out,
-                                        const struct node_l1_outdated *outdated,
-                                        const struct node_l1_addresses *to,
-                                        const struct node_l1_plan_input *in);
+/* Up to three calls that list `keys` for the draft version in the deployment of `chain`, and
+ * disable an earlier draft.  None if `keys` is NULL or listed.  `verifier` has their verifying key.
+ */
+TD_MUST_CHECK enum td_error node_l1_migration_init_draft(struct node_l1_migration *out,
+                                                         const struct node_l1_at *at,
+                                                         const struct td_addr *chain,
+                                                         const struct td_addr *verifier,
+                                                         const struct node_l1_keys *keys);
+
+/* Appends to those, with the contracts of node_l1_plan_replacement at `to`. */
+void node_l1_migration_add_replacement(struct node_l1_migration *out,
+                                       const struct node_l1_outdated *outdated,
+                                       const struct node_l1_addresses *to,
+                                       const struct node_l1_plan_input *in);
 
 /* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
 TD_MUST_CHECK enum td_error node_l1_migration_due(const struct node_l1_migration *m,

@@ -31,10 +31,10 @@
 #define NODE_L1_REGISTRY_NONCE 5u
 #define NODE_L1_PROXY_ADMIN_NONCE 1u /* a proxy creates its admin */
 #define NODE_L1_PAGES_MAX 6u         /* settlement/contracts/Program.sol */
-/* Nineteen contracts and eleven calls beside pages and parts; a registration and a gift for each
+/* Nineteen contracts and twelve calls beside pages and parts; a registration and a gift for each
  * validator, a gift for each candidate; deposits. */
 #define NODE_L1_STEPS_MAX                                                                          \
-    (30u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
+    (31u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */
@@ -98,6 +98,7 @@ struct node_l1_plan_input {
     const char *contracts;                   /* folder that forge filled: NAME.sol/NAME.json */
     struct td_bytes key;                     /* as prv_contract_encode has it */
     struct td_p2_digest list, blocks;        /* W and the program, as the hub pins them */
+    const struct td_p2_digest *draft; /* the program to list for the draft version; NULL: none */
     /* [genesis->validator_count], in its set's order; NULL: no validator is registered, and the
      * chain is not started. */
     const struct node_l1_registration *registrations;

@@ -3,6 +3,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
+#include "l1/deploy/hub.h"
 #include "l1/deploy/plan_internal.h"
 
 /* settlement/contracts/Program.sol: of the verifying key. */
@@ -62,14 +63,19 @@ void plan_add_registry(struct plan_maker *m)
 
 void plan_add_council(struct plan_maker *m, uint32_t versions)
 {
-    static const uint64_t TABLE[] = {NODE_L1_PROVEN_VERSION, NODE_L1_PROVEN_VERSION - 1u};
+    uint64_t listed[3] = {NODE_L1_PROVEN_VERSION, 1}, entries[3] = {NODE_L1_PROVEN_VERSION, 1};
     const struct node_l1_council *council = &m->in->choices.council;
     const uint32_t members = versions > 0 ? council->count : 0;
     plan_begin_contract(m, "Council", "Council");
-    TD_ASSERT(versions <= sizeof TABLE / sizeof TABLE[0]);
+    TD_ASSERT(versions <= 2u);
+    if (versions > 0 && m->in->draft != NULL) {
+        TD_ASSERT(m->in->genesis->development);
+        listed[versions] = EXEC_VERSION_MAX;
+        entries[versions++] = NODE_L1_DRAFT_ENTRY;
+    }
     abi_council_constructor(&m->w, m->p->at.timelock, council->members, members,
                             m->delays.short_freeze, m->delays.long_freeze, m->delays.cooldown,
-                            TABLE, versions, TABLE, versions);
+                            listed, versions, entries, versions);
     m->p->at.council = plan_end_creation(m, "council", false, PLAN_STANDS_ALONE);
     node_l1_created(&m->p->at.genesis_files, &m->p->at.council, 1);
 }

@@ -335,7 +335,7 @@ static enum td_error next_from_release_0_1(struct upgrading *u)
     return is_undecided(u, err) ? next_of_migration(u, since) : err;
 }
 
-/* A step, if anything runs the code of release 0.2. */
+/* A step, if anything runs the code of release 0.2.  Its operation begins with u->migration. */
 static enum td_error next_from_release_0_2(struct upgrading *u)
 {
     enum td_error err = node_l1_read_outdated(&u->latest, &u->c->genesis->contract, &u->outdated);
@@ -349,8 +349,16 @@ static enum td_error next_from_release_0_2(struct upgrading *u)
     err = next_of_contracts(u, true);
     if (!is_undecided(u, err))
         return err;
-    node_l1_migration_init_replacement(&u->migration, &u->outdated, &u->plan.at, &u->in);
+    node_l1_migration_add_replacement(&u->migration, &u->outdated, &u->plan.at, &u->in);
     return next_of_migration(u, u->outdated.first_block);
+}
+
+static enum td_error next_of_draft(struct upgrading *u)
+{
+    uint64_t due_s;
+    const enum td_error err =
+        node_l1_migration_due(&u->migration, &u->latest, &u->timelock, &due_s);
+    return err == TD_OK ? next_of_operation(u, NULL, "the draft's verifier", due_s) : err;
 }
 
 /* A step, if a capacity is named that the chain does not have. */
@@ -419,7 +427,7 @@ static enum td_error next_is_activation(struct upgrading *u, const struct td_add
     return next_is(u, STEP_ACTIVATE,
                    "L1 takes version 2.  When every node runs this release, restart each validator "
                    "with this setting, or a later height:\n\n"
-                   "    [upgrade]\n    version_2_height = %" PRIu64 "\n\n"
+                   "    [upgrade]\n    version = 2\n    height = %" PRIu64 "\n\n"
                    "Anybody can end version 1 from %s.\n"
                    "Once a batch of version 2 is finalized, run this command again to end it.",
                    u->step.height, from);
@@ -454,11 +462,12 @@ static enum td_error next_of_version_1(struct upgrading *u)
     uint64_t due_s;
     enum td_error err = node_l1_read_entry(&u->latest, chain, OLD_VERSION, &old);
     if (err == TD_OK && (old.disabled || td_addr_is_zero(&old.verifier)))
-        return next_is(u, STEP_DONE, "nothing to do: L1 takes version 2 and no older one");
+        return next_is(u, STEP_DONE, "nothing to do: L1 takes version 2%s and no older one",
+                       u->c->draft != NULL ? ", this build's draft" : "");
     if (err == TD_OK)
         err = l1_rpc_head(final.rpc, node_l1_final(&u->c->cli->config), &final.head);
     if (err == TD_OK)
-        err = node_l1_read_program(&final, chain, &settled);
+        err = node_l1_read_entry(&final, chain, NODE_L1_PROVEN_VERSION, &settled);
     if (err == TD_E_NOTFOUND || (err == TD_OK && td_addr_is_zero(&settled.verifier)))
         return next_is(u, STEP_FINALITY,
                        "the contracts are upgraded, in a block that is not final yet");
@@ -502,7 +511,8 @@ static enum td_error next_after_upgrade(struct upgrading *u)
 {
     struct node_l1_program entry;
     enum node_l1_verifier is;
-    enum td_error err = node_l1_read_program(&u->latest, &u->c->genesis->contract, &entry);
+    enum td_error err =
+        node_l1_read_entry(&u->latest, &u->c->genesis->contract, NODE_L1_PROVEN_VERSION, &entry);
     if (err == TD_OK)
         err = node_l1_judge_entry(&u->latest, &entry, u->c->keys, &is);
     if (err != TD_OK)
@@ -518,7 +528,12 @@ static enum td_error next_after_upgrade(struct upgrading *u)
                   "another and name it in the version table: see docs/use/governance.md");
     err = next_of_backing(u);
     if (is_undecided(u, err))
+        err = node_l1_migration_init_draft(&u->migration, &u->latest, &u->c->genesis->contract,
+                                           &u->verifier, u->c->draft);
+    if (is_undecided(u, err))
         err = next_from_release_0_2(u);
+    if (is_undecided(u, err) && u->migration.count > 0)
+        err = next_of_draft(u);
     if (is_undecided(u, err))
         err = next_of_capacity(u);
     if (err == TD_OK && u->step.kind == STEP_TIMELOCK)

@@ -43,14 +43,22 @@ static enum td_error check_frames(struct work *w)
 {
     const struct node_closed *c = w->closed;
     const struct node_l1_fetched *f = w->fetched;
-    const size_t cursor_bytes = c->version < 2 ? 0 : EXEC_CURSOR_BYTES;
+    const size_t cursor_bytes = c->version < 2 ? 0 : exec_cursor_bytes(c->version);
     struct exec_messages tree;
     struct td_reader in;
     struct td_hash root;
     uint64_t messages = 0;
-    if (f->data_len <= cursor_bytes ||
-        f->data[0] != (c->version < 2 ? EXEC_DATA_VERSION : EXEC_DATA_VERSION_2))
+    if (f->data_len <= cursor_bytes || f->data[0] != c->version)
         return false_batch(w, "its data is not of its version");
+    struct exec_cursor cursor;
+    if (c->version > EXEC_VERSION_RELEASED &&
+        exec_cursor_decode(
+            &cursor, td_bytes_of(f->data + f->data_len - cursor_bytes, cursor_bytes)) != TD_OK)
+        return rebuild_fail(
+            w->r, TD_E_UNSUPPORTED,
+            "batch %" PRIu64
+            " is of another draft of its protocol version; run the build that made it",
+            c->number);
     w->frames = td_bytes_of(f->data + 1, f->data_len - 1u - cursor_bytes);
     exec_messages_init(&tree);
     td_reader_init(&in, w->frames.ptr, w->frames.len);
@@ -171,7 +179,8 @@ static enum td_error find_cursor(struct exec_cursor *out, struct work *w)
 {
     struct rebuild *r = w->r;
     struct node_l1_fetched *f = w->fetched;
-    struct td_bytes bytes = td_bytes_of(w->frames.ptr + w->frames.len, EXEC_CURSOR_BYTES);
+    struct td_bytes bytes =
+        td_bytes_of(w->frames.ptr + w->frames.len, exec_cursor_bytes(w->closed->version));
     struct td_hash state;
     if (w->closed->version < 2) {
         if (guess_cursor(out, w))
@@ -197,7 +206,8 @@ static enum td_error find_cursor(struct exec_cursor *out, struct work *w)
 static enum td_error skip_diffs(struct work *w)
 {
     struct rebuild *r = w->r;
-    const struct td_bytes bytes = td_bytes_of(w->frames.ptr + w->frames.len, EXEC_CURSOR_BYTES);
+    const struct td_bytes bytes =
+        td_bytes_of(w->frames.ptr + w->frames.len, exec_cursor_bytes(w->closed->version));
     struct exec_cursor cursor;
     if (exec_cursor_decode(&cursor, bytes) != TD_OK)
         return false_batch(w, "its cursor is not its postState");
@@ -286,6 +296,7 @@ static void put_stand_in(const struct work *w, const struct exec_cursor *cursor,
     bft_header_encode(&out, &h);
     node_chain_state_encode(state, &(struct bft_chain_state){.origin_ts = cursor->ts_ms});
     node_record_encode(executed, &record);
+    node_chain_note_version(writer, exec_cursor_version(cursor));
     store_chain_put_block(writer, h.height, &cursor->block_hash, &h.payload_root,
                           td_bytes_of(header, BFT_HEADER_BYTES), td_bytes_of(state, sizeof state));
     store_chain_put_executed(writer, h.height, td_bytes_of(executed, sizeof executed),
@@ -375,7 +386,7 @@ static enum td_error finish(struct work *w)
 enum td_error rebuild_published(struct rebuild *r, struct node_l1_fetched *batch)
 {
     struct work w = {.r = r, .fetched = batch, .closed = &batch->batch.closed};
-    if (w.closed->version > EXEC_VERSION_MAX)
+    if (w.closed->version > node_genesis_version_max(r->options->genesis))
         return rebuild_fail(r, TD_E_UNSUPPORTED,
                             "batch %" PRIu64 " is of protocol version %" PRIu32
                             "; install a newer release",

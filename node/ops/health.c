@@ -106,17 +106,17 @@ const char *node_upgrade_text(enum node_upgrade u)
     case NODE_UPGRADE_NONE:
         break;
     case NODE_UPGRADE_UNSET:
-        return "upgrade.version_2_height is not set";
+        return "upgrade.version is not set";
     case NODE_UPGRADE_L1_UNKNOWN:
-        return "L1 has not said whether it has a verifier for version 2";
+        return "L1 has not said whether it has a verifier for the next version";
     case NODE_UPGRADE_L1_MISSING:
-        return "finalized L1 has no verifier for version 2: see `tandem l1 upgrade`";
+        return "finalized L1 has no verifier for the next version: see `tandem l1 upgrade`";
     case NODE_UPGRADE_L1_DISABLED:
-        return "L1's verifier for version 2 is disabled";
+        return "L1's verifier for the next version is disabled";
     case NODE_UPGRADE_L1_FOREIGN:
-        return "L1's verifier for version 2 has other keys than this build of tandem";
+        return "L1's verifier for the next version has other keys than this build of tandem";
     case NODE_UPGRADE_HEIGHT:
-        return "the chain has not reached upgrade.version_2_height";
+        return "the chain has not reached upgrade.height";
     case NODE_UPGRADE_READY:
         return "a new batch and a quorum of ready validators";
     }
@@ -276,8 +276,8 @@ static void consensus(const struct node_ops_view *v, struct node_component_healt
     else if (v->core.mode == BFT_MODE_STARTING && !v->core.detached)
         say(h, NODE_AFFECTED, "asks the others where they are before it signs");
     else if (v->upgrade == NODE_UPGRADE_L1_DISABLED || v->upgrade == NODE_UPGRADE_L1_FOREIGN)
-        say(h, NODE_AFFECTED, "cannot become ready for protocol version 2: %s",
-            node_upgrade_text(v->upgrade));
+        say(h, NODE_AFFECTED, "cannot become ready for protocol version %u: %s",
+            (unsigned)v->core.version + 1u, node_upgrade_text(v->upgrade));
 }
 
 static void network(const struct node_ops_view *v, struct node_component_health *h)

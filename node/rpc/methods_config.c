@@ -27,16 +27,23 @@ static const char *const PRECOMPILES[EXEC_PRECOMPILE_P256] = {"ECREC",
                                                               "BLS12_MAP_FP2_TO_G2",
                                                               "P256VERIFY"};
 
-/* EIP-6122: CRC-32 of the genesis hash and, where there was a fork, its time. */
-static void put_fork_id(struct node_text *t, const struct td_hash *genesis, uint64_t fork_s)
+/* When each version after the genesis' began, in seconds. */
+struct forks {
+    uint32_t count;
+    uint64_t times[EXEC_VERSION_MAX];
+};
+
+/* EIP-6122: CRC-32 of the genesis hash and the distinct times of the forks. */
+static void put_fork_id(struct node_text *t, const struct td_hash *genesis, const struct forks *f)
 {
-    uint8_t bytes[TD_HASH_BYTES + sizeof fork_s];
+    uint8_t bytes[TD_HASH_BYTES + sizeof f->times];
     struct td_writer w;
     uint32_t crc = UINT32_MAX;
     td_writer_init(&w, bytes, sizeof bytes);
     td_put_bytes(&w, genesis->b, TD_HASH_BYTES);
-    if (fork_s != 0)
-        td_put_u64(&w, fork_s);
+    for (uint32_t i = 0; i < f->count; i++)
+        if (i == 0 || f->times[i] != f->times[i - 1u])
+            td_put_u64(&w, f->times[i]);
     for (size_t i = 0; i < w.len; i++) {
         crc ^= bytes[i];
         for (uint32_t bit = 0; bit < 8u; bit++)
@@ -47,23 +54,26 @@ static void put_fork_id(struct node_text *t, const struct td_hash *genesis, uint
     node_text_hex(t, bytes, w.len);
 }
 
-/* Time of the first block with the head's version; 0 if that is the genesis' version.  False:
- * answered. */
-static bool activation_time(struct node_rpc_call *c, uint64_t *out_s)
+/* False: answered. */
+static bool read_forks(struct node_rpc_call *c, struct forks *out)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
-    uint64_t ms = 0;
+    const uint64_t head = b->heads(b->self).latest;
     enum td_error err;
     struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK)
-        err = node_history_upgrade_ms(&ms, b->genesis, r, b->heads(b->self).latest);
+    out->count = 0;
+    for (uint32_t v = b->genesis->version + 1u; v <= EXEC_VERSION_MAX && err == TD_OK; v++) {
+        uint64_t ms;
+        err = node_history_upgrade_ms(&ms, b->genesis, r, head, v);
+        if (ms != 0)
+            out->times[out->count++] = ms / 1000u;
+    }
     if (err == TD_E_NOTFOUND)
         node_rpc_fail(c, NODE_RPC_SERVER,
                       "this node began with a snapshot that does not name the time of the last "
                       "upgrade: ask another node");
     else
         node_rpc_fail_error(c, err, "database");
-    *out_s = ms / 1000u;
     return !c->done;
 }
 
@@ -71,19 +81,18 @@ static void config(struct node_rpc_call *c)
 {
     const struct node_genesis *g = c->rpc->backend.genesis;
     struct node_text *t = &c->out;
-    uint64_t activation_s;
-    if (!node_rpc_params(c, 0, 0) || !activation_time(c, &activation_s))
+    struct forks forks;
+    if (!node_rpc_params(c, 0, 0) || !read_forks(c, &forks))
         return;
-    const uint32_t version = activation_s > 0 ? g->version + 1u : g->version;
-    _Static_assert(EXEC_VERSION_MAX == 2u, "a chain has had one upgrade at most");
+    const uint32_t version = g->version + forks.count;
     node_text_raw(t, "{\"current\":{\"activationTime\":");
-    node_text_decimal(t, activation_s);
+    node_text_decimal(t, forks.count > 0 ? forks.times[forks.count - 1u] : 0);
     node_text_key(t, "blobSchedule"); /* no blobs; clients divide by the fraction */
     node_text_raw(t, "{\"baseFeeUpdateFraction\":1,\"max\":0,\"target\":0}");
     node_text_key(t, "chainId");
     node_text_quantity(t, g->chain_id);
     node_text_key(t, "forkId");
-    put_fork_id(t, &g->genesis_hash, activation_s);
+    put_fork_id(t, &g->genesis_hash, &forks);
     node_text_key(t, "precompiles");
     node_text_open(t, '{');
     for (uint32_t i = 0; i < exec_precompile_count(version - 1u); i++) {

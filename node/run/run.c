@@ -55,6 +55,15 @@ static void fill_sequencer(struct run *r, struct node_shell_options *o)
     }
 }
 
+static struct bft_readiness upgrade_of(const struct node_config *c)
+{
+    const uint32_t version = (uint32_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION);
+    const uint64_t older = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION_2_HEIGHT);
+    const uint64_t height = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_HEIGHT);
+    return (struct bft_readiness){version == 0 && older > 0 ? 2u : version,
+                                  height > 0 ? height : older};
+}
+
 static int start_shell(struct run *r, FILE *err)
 {
     const struct node_config *c = r->o.config;
@@ -77,7 +86,7 @@ static int start_shell(struct run *r, FILE *err)
         .snapshot_blocks = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_SNAPSHOT_BLOCKS),
         .prune = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_PRUNE),
         .l1 = r->o.l1,
-        .version_2_height = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION_2_HEIGHT),
+        .upgrade = upgrade_of(c),
         .max_lag_units = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_UNITS),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,

@@ -8,6 +8,7 @@
 #include "executor/inbox.h"
 #include "node/shell/backlog.h"
 #include "node/shell/clock.h"
+#include "node/shell/control.h"
 #include "node/shell/gossip.h"
 #include "node/shell/pacing.h"
 #include "node/shell/pool.h"
@@ -83,7 +84,7 @@ static struct exec_cursor cursor_expected(struct node_shell *s, const struct anc
     node_chain_lock(s->chain);
     struct exec_cursor c = *node_chain_cursor(s->chain);
     node_chain_unlock(s->chain);
-    if (exec_cursor_version(&c) < version)
+    while (exec_cursor_version(&c) < version)
         exec_cursor_upgrade(&c, params);
     for (uint32_t i = a->count; i-- > 0;) {
         const struct shell_payload *p =
@@ -97,6 +98,10 @@ static struct exec_cursor cursor_expected(struct node_shell *s, const struct anc
                                  .bytes = node_mempool_scale(gas, rates->bytes_per_gas)});
         if (exec_u256_cmp(&c.base_fee, &before) < 0)
             c.base_fee = before; /* what lowers it may turn out to have used more */
+        if (bft_header_version(&a->block[i]->header) >= 3u && p != NULL && p->bytes != NULL) {
+            const uint64_t target = shell_controls_of(node_blob_view(p->bytes)).native_target;
+            c.native_target = target != 0 ? target : c.native_target;
+        }
     }
     return c;
 }
@@ -152,9 +157,10 @@ static uint64_t next_of_inbox(struct node_shell *s, const struct ancestry *a)
 /* What this block is to have: entries of the inbox first, then transactions of the pool.  s->taken
  * has the latter. */
 struct filling {
-    uint32_t inbox, count; /* entries: of the inbox, in all */
+    uint32_t inbox, count; /* entries: of the inbox and control entries, in all */
     size_t bytes;          /* with their framing */
     uint64_t gas, native;  /* booked: what they are expected to use */
+    uint8_t control[EXEC_CONTROL_TARGET_BYTES];
 };
 
 /* How one block is filled. */
@@ -208,6 +214,22 @@ static void take_inbox(struct node_shell *s, const struct ancestry *a,
     }
 }
 
+/* [P-17.8] */
+static void take_target(struct node_shell *s, const struct bft_origin *origin, uint64_t present,
+                        struct filling *f)
+{
+    const struct node_genesis *g = s->o.genesis;
+    const size_t bytes = sizeof f->control + 4u;
+    uint64_t target;
+    if (shell_control_target(s, origin, &target) != NODE_L1_YES || target == present ||
+        f->count == g->txs_max || f->bytes + bytes > g->payload_bytes_max)
+        return;
+    exec_control_put_target(f->control, target);
+    s->built_entries[f->count] = td_bytes_of(f->control, sizeof f->control);
+    f->inbox = ++f->count;
+    f->bytes += bytes;
+}
+
 static uint64_t rest_of(uint64_t most, uint64_t used)
 {
     return most > used ? most - used : 0;
@@ -233,6 +255,8 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, const stru
     if (budget == 0 || !shell_l1_admits(s, origin->deposit_count) ||
         !shell_backlog_admits_own(s, fx->u.make.height, seen))
         return;
+    if (version >= 3)
+        take_target(s, origin, cursor.native_target, f);
     struct node_mempool_want want = {.base_fee = cursor.base_fee,
                                      .booking = version == 1 ? NULL : &plan.rates.booking,
                                      .gas = rest_of(params->gas_limit, f->gas),
@@ -276,6 +300,8 @@ static void keep(struct node_shell *s, const struct filling *f, struct bft_paylo
         if (p != NULL && p->bytes != NULL) {
             built->payload_bytes = (uint32_t)blob->len;
             built->tx_count = n;
+            s->built_root = p->root;
+            s->built_unpooled = f->inbox;
             p->height = s->final + TD_EXEC_LAG + 1u; /* its own is known when it is proposed */
             shell_write_payload(s, p);
         } else {

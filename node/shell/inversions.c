@@ -1,16 +1,18 @@
 /* Who reorders: counted for each leader, and never a reason to refuse a block.  [P-17.7] */
+#include "executor/control.h"
 #include "executor/inbox.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/shell_internal.h"
 
-/* They come first by rule, and are in no pool. */
+/* They and control entries come first by rule, and are in no pool. */
 static uint32_t inbox_entries(struct td_bytes payload)
 {
     struct td_reader r;
     td_reader_init(&r, payload.ptr, payload.len);
     for (uint32_t count = 0;; count++) {
         const struct td_bytes entry = td_get_view(&r, td_get_u32(&r));
-        if (r.err != TD_OK || entry.len == 0 || entry.ptr[0] != EXEC_TX_DEPOSIT)
+        if (r.err != TD_OK || entry.len == 0 ||
+            (entry.ptr[0] != EXEC_TX_DEPOSIT && !exec_has_control_type(entry)))
             return count;
     }
 }

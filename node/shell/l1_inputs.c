@@ -10,6 +10,7 @@
 #include "executor/inbox.h"
 #include "node/shell/absence.h"
 #include "node/shell/backlog.h"
+#include "node/shell/control.h"
 #include "node/shell/sole.h"
 
 /* ---- no request becomes overdue [P-7.6] */
@@ -82,6 +83,9 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
         waiting += op.index >= next;
         next = op.index + 1u;
     }
+    const enum node_l1_answer controls = shell_controls_check(s, h, payload);
+    if (controls != NODE_L1_YES)
+        return controls;
     if (count < h->tx_count && !admits(s, h->origin.deposit_count, h->ts_ms / 1000u))
         return NODE_L1_LATER;
     /* [P-7.7] An entry without effect is still hashed in the proof, and L1 has not metered it. */

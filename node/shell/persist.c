@@ -44,6 +44,16 @@ static void put_mended(struct store_chain *c, const struct shell_write *w)
         store_chain_drop_cert(c, NODE_CERT_ATTEST, w->id);
 }
 
+static uint32_t version_of(struct td_bytes header)
+{
+    struct td_reader r;
+    struct bft_header h;
+    td_reader_init(&r, header.ptr, header.len);
+    bft_header_decode(&r, &h);
+    TD_ASSERT(r.err == TD_OK);
+    return bft_header_version(&h);
+}
+
 static void put_one(struct store_chain *c, const struct shell_write *w)
 {
     switch (w->kind) {
@@ -54,6 +64,7 @@ static void put_one(struct store_chain *c, const struct shell_write *w)
         store_chain_put_payload(c, &w->root, w->id, node_blob_view(w->a));
         break;
     case SHELL_WRITE_BLOCK:
+        node_chain_note_version(c, version_of(node_blob_view(w->a)));
         store_chain_put_block(c, w->id, &w->hash, &w->root, node_blob_view(w->a),
                               node_blob_view(w->b));
         store_chain_drop_headers(c, w->epoch, w->round);

@@ -269,6 +269,22 @@ static void put(struct node_shell *s, uint32_t peer, const struct bft_get_blocks
     node_thread_put(s->serve, &q->job);
 }
 
+/* An entry of this leader's payload that no pool has. */
+static bool find_unpooled(struct node_shell *s, const struct td_hash *hash, struct td_bytes *out)
+{
+    const struct shell_payload *p = node_table_find(&s->payloads, &s->built_root);
+    struct td_reader r;
+    if (p == NULL || p->bytes == NULL || p->hashes == NULL)
+        return false;
+    td_reader_init(&r, p->bytes->bytes, p->bytes->len);
+    for (uint32_t i = 0; i < s->built_unpooled && i < p->count; i++) {
+        *out = td_get_view(&r, td_get_u32(&r));
+        if (td_hash_eq(&p->hashes[i], hash))
+            return true;
+    }
+    return false;
+}
+
 /* From memory, since these are asked for in the middle of a round. */
 static void serve_txs(struct node_shell *s, uint32_t peer, const struct bft_get_by_hash *q)
 {
@@ -280,7 +296,8 @@ static void serve_txs(struct node_shell *s, uint32_t peer, const struct bft_get_
     m.u.by_hash = (struct bft_by_hash){.kind = BFT_OBJECT_TX, .objects = objects};
     for (uint32_t i = 0; i < q->hash_count; i++) {
         struct node_mempool_tx tx;
-        if (!shell_pool_find(s, &q->hashes[i], &tx) || bytes + tx.raw.len > TD_SYNC_BYTES_MAX)
+        if (!(shell_pool_find(s, &q->hashes[i], &tx) || find_unpooled(s, &q->hashes[i], &tx.raw)) ||
+            bytes + tx.raw.len > TD_SYNC_BYTES_MAX)
             continue;
         bytes += tx.raw.len;
         objects[m.u.by_hash.object_count++] = tx.raw;

@@ -99,9 +99,9 @@ struct node_shell_options {
     uint64_t prune; /* so many of the newest blocks are kept at least (prune.h); 0: all */
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
     uint64_t max_lag_units;         /* as node_capacity_bound takes it */
-    uint64_t version_2_height; /* ready for protocol version 2 from here on; 0: never  [P-16.3] */
-    const char *archive;       /* folder for L1 and provers (chain/batch/archive.h), or NULL */
-    bool archive_runs;         /* provers, too */
+    struct bft_readiness upgrade;   /* as configured; zero: never ready  [P-16.3] */
+    const char *archive;            /* folder for L1 and provers (chain/batch/archive.h), or NULL */
+    bool archive_runs;              /* provers, too */
     const char *name;
     const struct td_log *log;
     struct td_clock clock;

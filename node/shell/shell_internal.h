@@ -359,6 +359,8 @@ struct node_shell {
     uint64_t head_ts_ms;
     struct td_hash *built_hashes; /* [TD_TXS_PER_BLOCK_MAX] scratch */
     struct td_bytes *built_entries;
+    struct td_hash built_root; /* of the payload that this node built last */
+    uint32_t built_unpooled;   /* its first entries, the inbox's and control entries */
     struct node_mempool_tx *taken;
     uint64_t native_per_gas_milli; /* lately, in version 1; execution.c */
     struct shell_booking booking;

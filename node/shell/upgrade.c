@@ -1,8 +1,15 @@
-/* This node's readiness for protocol version 2, as the core and the operator learn it.  [P-16.3] */
+/* This node's readiness for the next protocol version, for the core and the operator.  [P-16.3] */
 #include "node/shell/shell_internal.h"
 
-#define NEXT_VERSION 2u
-_Static_assert(NEXT_VERSION == BFT_VERSION_KNOWN, "a new version needs an option for its height");
+_Static_assert(BFT_VERSION_KNOWN == EXEC_VERSION_MAX &&
+                   BFT_VERSION_RELEASED == EXEC_VERSION_RELEASED,
+               "consensus orders what the executor runs");
+
+static bool wants_raise(const struct node_shell *s)
+{
+    return s->final_version < s->o.upgrade.version &&
+           s->final_version < node_genesis_version_max(s->o.genesis);
+}
 
 static enum node_l1_verifier verifier_of(const struct node_shell *s)
 {
@@ -10,15 +17,15 @@ static enum node_l1_verifier verifier_of(const struct node_shell *s)
     if (!s->config.has_l1)
         return NODE_L1_VERIFIER_USABLE;
     return l1 == NULL || l1->verifier == NULL ? NODE_L1_VERIFIER_UNKNOWN
-                                              : l1->verifier(l1->ctx, NEXT_VERSION);
+                                              : l1->verifier(l1->ctx, s->final_version + 1u);
 }
 
 static enum node_upgrade state_of(const struct node_shell *s)
 {
-    if (s->final_version >= NEXT_VERSION)
-        return NODE_UPGRADE_NONE;
-    if (s->o.version_2_height == 0) /* a follower needs no readiness */
-        return s->o.key != NULL || s->o.remote != NULL ? NODE_UPGRADE_UNSET : NODE_UPGRADE_NONE;
+    const bool votes = s->o.key != NULL || s->o.remote != NULL;
+    if (!wants_raise(s))
+        return votes && s->final_version < EXEC_VERSION_RELEASED ? NODE_UPGRADE_UNSET
+                                                                 : NODE_UPGRADE_NONE;
     switch (s->verifier) {
     case NODE_L1_VERIFIER_UNKNOWN:
         return NODE_UPGRADE_L1_UNKNOWN;
@@ -31,7 +38,7 @@ static enum node_upgrade state_of(const struct node_shell *s)
     case NODE_L1_VERIFIER_USABLE:
         break;
     }
-    return s->final + 1u < s->o.version_2_height ? NODE_UPGRADE_HEIGHT : NODE_UPGRADE_READY;
+    return s->final + 1u < s->o.upgrade.from_height ? NODE_UPGRADE_HEIGHT : NODE_UPGRADE_READY;
 }
 
 /* Each state is logged once, when it begins. */
@@ -41,35 +48,37 @@ static void report(struct node_shell *s)
     s->stats.upgrade = is;
     if (is == was || is == NODE_UPGRADE_NONE)
         return;
-    const struct td_log_field fields[] = {TD_LOG_STR("waits", node_upgrade_text(is)),
-                                          TD_LOG_U64("from", s->o.version_2_height)};
+    const struct td_log_field fields[] = {TD_LOG_U64("version", s->final_version + 1u),
+                                          TD_LOG_STR("waits", node_upgrade_text(is)),
+                                          TD_LOG_U64("from", s->o.upgrade.from_height)};
     struct td_log_event e = {.level = TD_LOG_INFO,
                              .mod = "consensus",
-                             .msg = is == NODE_UPGRADE_READY ? "ready for protocol version 2"
-                                                             : "not ready for protocol version 2",
+                             .msg = is == NODE_UPGRADE_READY
+                                        ? "ready for the next protocol version"
+                                        : "not ready for the next protocol version",
                              .fields = fields,
-                             .field_count = 2};
+                             .field_count = 3};
     if (is == NODE_UPGRADE_L1_DISABLED || is == NODE_UPGRADE_L1_FOREIGN) /* time will not help */
         e = (struct td_log_event){.level = TD_LOG_WARN,
                                   .mod = "consensus",
-                                  .msg = "cannot become ready for protocol version 2",
+                                  .msg = "cannot become ready for the next protocol version",
                                   .code = NODE_T_UPGRADE_BLOCKED,
                                   .hint = "see `tandem l1 upgrade`",
                                   .fields = fields,
-                                  .field_count = 2};
+                                  .field_count = 3};
     td_log_put(s->o.log, &e);
 }
 
 void shell_upgrade_look(struct node_shell *s)
 {
-    if (s->final_version >= NEXT_VERSION)
-        return;
-    if (s->o.version_2_height > 0) /* the first question makes the watcher derive its keys */
-        s->verifier = verifier_of(s);
+    /* The first question makes the watcher derive its keys. */
+    s->verifier = wants_raise(s) ? verifier_of(s) : NODE_L1_VERIFIER_UNKNOWN;
     report(s);
     struct bft_readiness ready = {0};
     if (s->verifier == NODE_L1_VERIFIER_USABLE)
-        ready = (struct bft_readiness){NEXT_VERSION, s->o.version_2_height};
+        ready = s->o.upgrade;
+    if (ready.version != 0 && s->config.has_l1) /* which has vouched for one version */
+        ready.version = s->final_version + 1u;
     if (ready.version == s->ready.version)
         return;
     s->ready = ready;
@@ -82,6 +91,8 @@ void shell_upgrade_final(struct node_shell *s, const struct bft_header *h)
     if (bft_header_version(h) != s->final_version)
         TD_LOG(s->o.log, TD_LOG_INFO, "consensus", "protocol version raised",
                TD_LOG_U64("version", bft_header_version(h)), TD_LOG_U64("h", h->height));
+    if (bft_header_version(h) != s->final_version && s->config.has_l1)
+        s->verifier = NODE_L1_VERIFIER_UNKNOWN;
     s->final_version = bft_header_version(h);
     report(s);
 }

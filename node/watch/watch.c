@@ -389,11 +389,10 @@ static void contracts(void *ctx, struct node_l1_contracts *out)
 static enum node_l1_verifier verifier(void *ctx, uint32_t version)
 {
     struct node_l1_watch *w = ctx;
-    if (version != NODE_L1_PROVEN_VERSION)
-        return NODE_L1_VERIFIER_FOREIGN; /* this release has keys for no other */
     pthread_mutex_lock(&w->mutex);
-    const enum node_l1_verifier is = w->verifier;
-    w->verifier_wanted = true;
+    const enum node_l1_verifier is =
+        version == w->verifier_version ? w->verifier : NODE_L1_VERIFIER_UNKNOWN;
+    w->verifier_wanted = version;
     pthread_mutex_unlock(&w->mutex);
     return is;
 }
@@ -456,7 +455,8 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                       .era = watch_era_news,
                                       .committed = watch_committed,
                                       .latest = watch_latest,
-                                      .proofs = watch_proofs_at};
+                                      .proofs = watch_proofs_at,
+                                      .capacity = watch_capacity_at};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)

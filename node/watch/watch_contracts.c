@@ -218,37 +218,46 @@ static void read_standing(struct node_l1_watch *w)
 
 /* ---- the hub */
 
-static enum td_error judge_entry(struct node_l1_watch *w, enum node_l1_verifier *out)
+static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
+                                 enum node_l1_verifier *out)
 {
     const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
     struct node_l1_program entry;
-    enum td_error err = node_l1_read_program(&at, &w->config.contract, &entry);
-    *out = NODE_L1_VERIFIER_MISSING;
-    if (err != TD_OK || td_addr_is_zero(&entry.verifier))
+    enum td_error err = node_l1_read_entry(&at, &w->config.contract, version, &entry);
+    *out = entry.disabled ? NODE_L1_VERIFIER_DISABLED : NODE_L1_VERIFIER_MISSING;
+    if (err != TD_OK || !node_l1_program_usable(&entry)) /* `commit` needs the version's own */
         return err == TD_E_NOTFOUND ? TD_OK : err;
     if (!w->keys_asked)
         w->has_keys = w->config.keys(w->config.keys_ctx, &w->keys);
     w->keys_asked = true;
     *out = NODE_L1_VERIFIER_FOREIGN;
-    return w->has_keys ? node_l1_judge_entry(&at, &entry, &w->keys, out) : TD_OK;
+    if (!w->has_keys)
+        return TD_OK;
+    err = node_l1_read_program(&at, &w->config.contract, version, &w->keys.whitelist,
+                               &w->keys.program, &entry);
+    return err == TD_OK && node_l1_program_usable(&entry)
+               ? node_l1_judge_entry(&at, &entry, &w->keys, out)
+               : err;
 }
 
 static void read_verifier(struct node_l1_watch *w)
 {
     enum node_l1_verifier is;
     pthread_mutex_lock(&w->mutex);
-    const bool wanted = w->verifier_wanted;
+    const uint32_t version = w->verifier_wanted;
     pthread_mutex_unlock(&w->mutex);
-    if (!wanted || w->judged_at == w->inputs.head.number || w->origin_failures > 0)
+    if (version == 0 || (version == w->verifier_version && w->judged_at == w->inputs.head.number) ||
+        w->origin_failures > 0)
         return;
-    if (judge_entry(w, &is) != TD_OK) {
+    if (judge_entry(w, version, &is) != TD_OK) {
         w->contracts_ms = watch_now_ms(w) + RETRY_MS;
         return;
     }
     w->judged_at = w->inputs.head.number;
     pthread_mutex_lock(&w->mutex);
     w->verifier = is;
-    w->verifier_wanted = false;
+    w->verifier_version = version;
+    w->verifier_wanted = 0;
     pthread_mutex_unlock(&w->mutex);
 }
 

@@ -159,8 +159,10 @@ struct node_l1_watch {
     struct node_l1_contracts contracts;
     struct node_l1_standing standing;
     struct node_l1_op_hashes op_hashes;
-    bool standing_wanted, verifier_wanted;
-    enum node_l1_verifier verifier; /* of NODE_L1_PROVEN_VERSION */
+    bool standing_wanted;
+    uint32_t verifier_wanted;       /* a protocol version; 0: none */
+    enum node_l1_verifier verifier; /* of verifier_version */
+    uint32_t verifier_version;
     uint64_t asked[WATCH_ASKED_MAX];
     uint32_t asked_count;
     struct td_hash wanted_set[NODE_L1_ASKERS]; /* zero: none */

@@ -40,13 +40,17 @@ void watch_proofs_step(struct node_l1_watch *w)
         p->again_ms = watch_now_ms(w) + (err == TD_E_NOTFOUND ? w->pace.block_ms : 0) + AGAIN_MS;
         return;
     }
-    p->read_at = at.head.number;
     now.proven = status.proven;
-    if (p->count > 0 && now.proven == last.proven && now.capacity == last.capacity)
-        return;
+    const bool changed =
+        p->count == 0 || now.proven != last.proven || now.capacity != last.capacity;
     pthread_mutex_lock(&w->mutex);
-    p->changes[p->count++ % WATCH_PROOF_CHANGES] = (struct watch_proof_change){at.head.number, now};
+    p->read_at = at.head.number;
+    if (changed)
+        p->changes[p->count++ % WATCH_PROOF_CHANGES] =
+            (struct watch_proof_change){at.head.number, now};
     pthread_mutex_unlock(&w->mutex);
+    if (!changed)
+        return;
     const uint64_t mark[3] = {at.head.number, now.proven, now.capacity};
     if (p->path[0] != '\0') /* the inbox's position reports a folder that cannot be written */
         (void)node_mark_write(p->path, &w->config.contract, mark, 3);
@@ -64,6 +68,25 @@ bool watch_proofs_at(void *ctx, uint64_t most, struct node_l1_proofs *out)
         *out = c->proofs;
         if (c->block <= most)
             break;
+    }
+    pthread_mutex_unlock(&w->mutex);
+    return known;
+}
+
+/* Not every block is read, so it is known only between two readings that agree. */
+bool watch_capacity_at(void *ctx, uint64_t number, uint64_t *out)
+{
+    struct node_l1_watch *w = ctx;
+    struct watch_proofs *p = &w->proofs;
+    bool known = false;
+    pthread_mutex_lock(&w->mutex);
+    p->wanted = true;
+    *out = p->changes[(p->count - 1u) % WATCH_PROOF_CHANGES].proofs.capacity;
+    for (uint64_t back = 1; back <= p->count && back <= WATCH_PROOF_CHANGES && !known; back++) {
+        const struct watch_proof_change *c = &p->changes[(p->count - back) % WATCH_PROOF_CHANGES];
+        if (c->proofs.capacity != *out)
+            break;
+        known = c->block <= number && number <= p->read_at;
     }
     pthread_mutex_unlock(&w->mutex);
     return known;

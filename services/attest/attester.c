@@ -214,7 +214,8 @@ static bool answer_run(struct node_attester *a, struct td_writer *answer, struct
     td_get_hash(in, &run.inbox_acc);
     td_get_hash(in, &run.token);
     if (in->err != TD_OK || node_closed_decode(&run.batch, batch) != TD_OK)
-        return refuse(why, "the request does not begin with a batch of protocol version 2");
+        return refuse(why,
+                      "the request does not begin with a batch of protocol version 2 or later");
     const struct td_bytes words = td_get_view(in, request_bytes - NODE_ATTEST_RUN_HEAD_BYTES);
     if (words.len == 0 || words.len % sizeof *run.words != 0)
         return refuse(why, "a run is whole words");

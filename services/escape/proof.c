@@ -12,6 +12,7 @@
 #include "base/host/mem.h"
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
+#include "home/image.h"
 #include "services/worker/proof_cut.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_outlook.h"
@@ -130,6 +131,9 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const char *a
 {
     struct prover_adding adding;
     uint64_t job = 0;
+    p->version = batch->closed.version;
+    if (p->version > node_image_version(p->worker.config.options))
+        return fail(p, TD_E_UNSUPPORTED, "prover", PROVER_NEEDS_DRAFT);
     if (p->programs == NULL && prover_programs_open(&p->worker, &p->programs) != NODE_EXIT_OK)
         return fail(p, TD_E_UNSUPPORTED, "prover", "its programs cannot be loaded");
     if (p->jobs == NULL && prover_store_open(&p->worker, true, &p->jobs) != NODE_EXIT_OK)
@@ -172,11 +176,11 @@ static enum td_error find_verifier(struct node_escape_proof *p, const struct nod
 {
     const struct node_aggregator *a = &p->programs->aggregator;
     struct node_l1_program entry;
-    if (node_l1_read_program(l1, chain, &entry) != TD_OK)
+    if (node_l1_read_program(l1, chain, p->version, &a->circuits.whitelist, &a->program, &entry) !=
+        TD_OK)
         return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
     *out = entry.verifier;
-    if (entry.disabled || !td_p2_digest_eq(&entry.whitelist, &a->circuits.whitelist) ||
-        !td_p2_digest_eq(&entry.exec_key, &a->program))
+    if (!node_l1_program_usable(&entry))
         return fail(p, TD_E_UNSUPPORTED, "L1", "it takes no proofs of this release's programs");
     return TD_OK;
 }

@@ -15,6 +15,7 @@ struct node_escape_proof {
     const _Atomic bool *stop; /* ends planning; may be NULL */
     struct prover_programs *programs;
     struct store_jobs *jobs;
+    uint32_t version;                  /* of the batch */
     uint64_t job;                      /* the last one; 0: none is begun */
     char text[NODE_PROVER_TEXT_BYTES]; /* why a call failed, or how far the jobs are */
 };

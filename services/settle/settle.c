@@ -184,6 +184,11 @@ static int round_of(struct settle *s)
         settle_tend_jobs(s);
     if (!running)
         return s->txmgr.sender != NULL ? send_due(s) : NODE_EXIT_OK;
+    /* Unnoticed, such a prover would let requests become overdue. */
+    if (settle_prover_unlisted(s))
+        return stop(s, NODE_EXIT_CONFIG,
+                    "L1 takes no proofs of this release's programs (`tandem prover keys`): run the "
+                    "build that L1 lists, or finish `tandem l1 upgrade`");
     const enum settle_whose committed = s->view.committed;
     if (committed == SETTLE_FOREIGN)
         settle_wait(s,

@@ -78,6 +78,8 @@ struct settle_proving {
     struct l1_proof proof;        /* zeroed until the job is done */
     struct node_l1_program entry; /* of the verifier hub */
     struct td_hash entry_at;      /* the block where that was read */
+    uint32_t entry_version;       /* and for which protocol version */
+    bool keys_checked;            /* by settle_prover_unlisted */
 };
 
 /* Whether the batches that L1 has are this chain's. */
@@ -388,6 +390,8 @@ void settle_plan_stop(struct settle *s);
 uint64_t settle_prover_day_units(const struct settle *s);
 /* Programs and job store; an exit code. */
 int settle_prover_open(struct settle *s);
+/* True once, at L1's first answer, if this node proves with keys that L1 does not list. */
+bool settle_prover_unlisted(struct settle *s);
 void settle_prover_close(struct settle *s);
 /* Look after the jobs; needs no L1. */
 void settle_tend_jobs(struct settle *s);

@@ -5,6 +5,7 @@
 
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
+#include "home/image.h"
 #include "services/settle/settle_internal.h"
 #include "services/worker/prover_batch.h"
 
@@ -19,20 +20,26 @@ uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last
     return units;
 }
 
-/* L1 picks the verifier by the last batch's version, and this release has only version 2's: so its
- * first proof takes all batches of version 1 along, however many they are.  While an escape round
- * is open, L1 takes only a proof that consumes what was overdue. */
+/* L1 picks the verifier by the last batch's version, and this release has none for version 1: so
+ * its first proof takes all batches of version 1 along, however many they are.  While an escape
+ * round is open, L1 takes only a proof that consumes what was overdue. */
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 {
     const uint64_t blocks_max =
         (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
     uint64_t units = from->native_used;
+    const uint32_t newest = node_image_version(s->config.options);
+    if (from->closed.version > newest) {
+        settle_wait(s, PROVER_NEEDS_DRAFT);
+        return false;
+    }
     if (node_archive_batch(s->config.archive, s->now.committed - 1, &next) == TD_OK &&
         next.closed.version == 1)
         last = next; /* nothing to look for */
     while (last.closed.number + 1 < s->now.committed &&
            node_archive_batch(s->config.archive, last.closed.number + 1, &next) == TD_OK &&
+           next.closed.version <= newest &&
            (last.closed.version == 1 || last.closed.inbox_to < s->round.due ||
             (next.closed.last_block - from->closed.first_block < blocks_max &&
              units + next.native_used <= s->proving.range_units))) {

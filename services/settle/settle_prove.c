@@ -207,22 +207,44 @@ void settle_prover_close(struct settle *s)
 
 /* ---- jobs */
 
-/* The verifier that L1 asks, if it takes proofs of our programs. */
-static bool find_verifier(struct settle *s, struct td_addr *out)
+/* Fills s->proving.entry.  False: L1 did not answer. */
+static bool read_entry(struct settle *s, uint32_t version)
 {
     const struct node_aggregator *a = &s->programs->aggregator;
     struct settle_proving *p = &s->proving;
-    if (!td_hash_eq(&p->entry_at, &s->l1.head.hash)) {
-        p->entry_at = (struct td_hash){{0}};
-        if (!settle_answered(s,
-                             node_l1_read_program(&s->l1, &s->config.genesis->contract, &p->entry)))
-            return false;
-        p->entry_at = s->l1.head.hash;
+    if (td_hash_eq(&p->entry_at, &s->l1.head.hash) && p->entry_version == version)
+        return true;
+    p->entry_at = (struct td_hash){{0}};
+    if (!settle_answered(s, node_l1_read_program(&s->l1, &s->config.genesis->contract, version,
+                                                 &a->circuits.whitelist, &a->program, &p->entry)))
+        return false;
+    p->entry_at = s->l1.head.hash;
+    p->entry_version = version;
+    return true;
+}
+
+bool settle_prover_unlisted(struct settle *s)
+{
+    if (s->programs == NULL || s->proving.keys_checked || !settle_is_upgraded(s) ||
+        !read_entry(s, NODE_L1_PROVEN_VERSION))
+        return false;
+    s->proving.keys_checked = true;
+    /* In a freeze, provers are updated ahead of the repair that lists them. */
+    return td_addr_is_zero(&s->proving.entry.verifier) && s->now.frozen == 0;
+}
+
+/* The verifier that L1 asks about the graph's proof, if it takes proofs of our programs. */
+static bool find_verifier(struct settle *s, const struct settle_graph *graph, struct td_addr *out)
+{
+    struct node_archive_batch last;
+    if (node_archive_batch(s->config.archive, graph->last, &last) != TD_OK) {
+        settle_wait(s, "the archive lacks batch %" PRIu64, graph->last);
+        return false;
     }
-    const struct node_l1_program is = p->entry;
-    *out = is.verifier;
-    if (!is.disabled && memcmp(&is.whitelist, &a->circuits.whitelist, sizeof is.whitelist) == 0 &&
-        memcmp(&is.exec_key, &a->program, sizeof is.exec_key) == 0)
+    if (!read_entry(s, last.closed.version))
+        return false;
+    *out = s->proving.entry.verifier;
+    if (node_l1_program_usable(&s->proving.entry))
         return true;
     settle_wait(s, "L1 takes no proofs of this release's programs (`tandem prover keys`)");
     return false;
@@ -237,7 +259,7 @@ static bool may_prove(struct settle *s, struct node_turn *turn, const struct nod
 {
     struct td_addr verifier;
     return settle_is_my_proof(s, turn, b) && settle_plan_choose(s, b) &&
-           (s->proving.planning.wanted = find_verifier(s, &verifier));
+           (s->proving.planning.wanted = find_verifier(s, &s->proving.planning.graph, &verifier));
 }
 
 static void begin(struct settle *s)
@@ -431,7 +453,7 @@ static void take(struct settle *s, const struct last_job *last, struct td_arena 
     struct node_job claim;
     struct td_bytes proof;
     struct td_addr verifier;
-    if (!find_verifier(s, &verifier))
+    if (!find_verifier(s, &s->proving.current, &verifier))
         return;
     if (!is_ours(s, &claim, last)) { /* of an earlier release */
         retire(s);
@@ -463,7 +485,7 @@ static void post(struct settle *s)
 {
     struct td_addr verifier;
     bool proven;
-    if (!find_verifier(s, &verifier))
+    if (!find_verifier(s, &s->proving.current, &verifier))
         return;
     if (!td_addr_eq(&verifier, &s->proving.proof.verifier)) { /* the table names a repaired one */
         l1_proof_free(&s->proving.proof);

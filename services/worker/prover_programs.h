@@ -5,6 +5,9 @@
 #include "services/worker/aggregator.h"
 #include "services/worker/worker.h"
 
+#define PROVER_NEEDS_DRAFT                                                                         \
+    "only the draft's guest proves this batch: set upgrade.version = 3, also for the workers"
+
 struct prover_programs {
     uint8_t *elf; /* NULL: the guest is the command's own, c->prover, which must outlive this */
     struct node_prover guest;

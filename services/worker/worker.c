@@ -84,7 +84,8 @@ int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **
 {
     char text[NODE_PROVER_TEXT_BYTES];
     uint64_t memory = (uint64_t)node_config_number(c->config.options, NODE_OPT_PROVER_MEM_LIMIT);
-    *elf = node_image_read(c->config.err, "prover", path, "tandem-guest.elf", len);
+    *elf = node_image_read(c->config.err, "prover", path,
+                           node_image_name(node_image_version(c->config.options)), len);
     if (*elf == NULL)
         return NODE_EXIT_NO_INPUT;
     enum td_error err = node_prover_init(out, td_bytes_of(*elf, *len), prv_set_get(PRV_SET_BASE),

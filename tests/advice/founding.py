@@ -148,7 +148,7 @@ class Staking(OnL1):
         self.pass_time(0)
         self.works(self.type("tandem start --storage.min_free_bytes=0 --prover.mode=off"))
 
-    @follows("no verifier for version 2: see", "see `tandem l1 upgrade`", "--from-l1` again, with the same options")
+    @follows("no verifier for the next version: see", "see `tandem l1 upgrade`", "--from-l1` again, with the same options")
     def test_before_version_2(self):
         self.start_l1("--load-state", self.folder / "testnet/l1/state.json")
         flags = " --storage.min_free_bytes=0 --prover.mode=off " + " ".join(ports.flags(ports.listening()))
@@ -158,7 +158,7 @@ class Staking(OnL1):
         self.type("tandem init --upgrade.version_2_height=1" + flags)
         node = self.type("tandem start")
         self.upgrade(self.quote(node.says(".*has no verifier.*")[0], "tandem l1 upgrade"))
-        node.says(r"(?<!not )ready for protocol version 2")
+        node.says(r"(?<!not )ready for the next protocol version")
         node.stop()
 
         (self.folder / "other").mkdir()
@@ -170,7 +170,7 @@ class Staking(OnL1):
         self.assertIn("Run the build", self.type("other/" + upgrade + GOVERNOR, None))
         node.stop()
         node = self.type("tandem start")
-        node.says(r"(?<!not )ready for protocol version 2")
+        node.says(r"(?<!not )ready for the next protocol version")
 
         settle = self.type("tandem settle")
         until("the rebuild ends", lambda: self.l1.hurry() or "lacks" not in self.type(rebuild, None), PATIENCE_S, 2)

@@ -217,12 +217,8 @@ class Proving(OnL1):
         shutil.copy((ROOT / BINARY).parent / "executor/guest/tandem-guest-soft.elf",
                     self.folder / "other/tandem-guest.elf")
         self.type(START)
-        self.env["PATH"], path = f"{self.folder}/other:{self.env['PATH']}", self.env["PATH"]
-        settle = self.type("tandem settle")
-        self.env["PATH"] = path
-        keys = self.quote(self.sees("L1 takes no proofs", self.l1_status), "tandem prover keys")
+        keys = self.quote(self.type("other/tandem settle", 78), "tandem prover keys")
         self.assertNotEqual(self.type(keys), self.type(keys.replace("tandem", other, 1)))
-        settle.stop()
         self.type("tandem settle")
         self.sees("waiting for a worker", self.l1_status)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The shipped guest image is release 0.2's, with its keys; the build, `doctor` and `l1 verify` say when an image is
+"""The shipped guest image is release 0.2's, with its keys; `doctor` and `l1 verify` say when an image is
 another. Usage: test_guest.py TANDEM RELEASED_IMAGE [IMAGE_BUILT_DIFFERENTLY]"""
 import hashlib
 import pathlib
@@ -44,16 +44,8 @@ class Guest(unittest.TestCase):
     def test_the_build_refuses_a_damaged_file(self):
         packed = MANIFEST.with_suffix(".elf.xz")
         (self.folder / packed.name).write_bytes(packed.read_bytes()[:-100])
-        self.assertIn("damaged", self.tool("unpack", shutil.copy(MANIFEST, self.folder), code=1))
+        self.assertIn("damaged", self.tool(shutil.copy(MANIFEST, self.folder), code=1))
         self.assertFalse((self.folder / "out").exists())
-
-    @unittest.skipUnless(OTHER, "no cross compiler")
-    def test_the_build_compares(self):
-        self.assertRegex(self.tool("compare", MANIFEST, OTHER, "12.2.0", "fail", code=1), "^error: .* differs")
-        self.assertFalse((self.folder / "out").exists(), "so the next build fails again")
-        self.assertRegex(self.tool("compare", MANIFEST, OTHER, "12.2.0", "warn"), "^warning: .* differs")
-        self.assertRegex(self.tool("compare", MANIFEST, OTHER, "14.2.0", "fail"), "^notice: .* differs.*\n.*gcc 14")
-        self.assertEqual(self.tool("compare", MANIFEST, RELEASED, "12.2.0", "fail"), "")
 
     @unittest.skipUnless(OTHER and ANVIL and FORGE, f"no cross compiler, or {NO_FOUNDRY}")
     def test_doctor_and_verify_compare_with_the_release_and_with_l1(self):

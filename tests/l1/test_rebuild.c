@@ -298,7 +298,7 @@ Test(rebuild, no_changed_byte_of_the_data_is_taken)
     withdraw(5);
     rebuild_bed_block(bed, true);
     struct node_l1_fetched *f = &bed->batches[0];
-    for (size_t i = 0; i < f->data_len; i += i < f->data_len - EXEC_CURSOR_BYTES ? 2u : 37u) {
+    for (size_t i = 0; i < f->data_len; i += i < f->data_len - exec_cursor_bytes(2) ? 2u : 37u) {
         f->data[i] ^= 1;
         cr_expect_eq(rebuild_to(1), TD_E_CORRUPT, "byte %zu: %s", i, result.why);
         f->data[i] ^= 1;

@@ -77,6 +77,19 @@ static bool proofs(void *ctx, uint64_t most, struct node_l1_proofs *out)
     return number > 0;
 }
 
+static bool capacity(void *ctx, uint64_t number, uint64_t *out)
+{
+    const struct l1_registry *l = ctx;
+    *out = number <= l->head ? l->proofs[number].capacity : 0;
+    return number <= l->head;
+}
+
+static enum node_l1_verifier verifier(void *ctx, uint32_t version)
+{
+    const struct l1_registry *l = ctx;
+    return version <= l->listed ? NODE_L1_VERIFIER_USABLE : NODE_L1_VERIFIER_MISSING;
+}
+
 void l1_registry_init(struct l1_registry *l, struct shell_bed *b)
 {
     *l = (struct l1_registry){.shell = {.ctx = l,
@@ -87,6 +100,8 @@ void l1_registry_init(struct l1_registry *l, struct shell_bed *b)
                                         .consumed = consumed,
                                         .origin_time = origin_time,
                                         .entry_time = entry_time,
+                                        .verifier = verifier,
+                                        .capacity = capacity,
                                         .proofs = proofs}};
     for (uint32_t i = 0; i < SHELL_BED_NODES; i++)
         b->node[i].l1 = &l->shell;

@@ -261,7 +261,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .cache_bytes = b->cache_bytes,
         .archive = b->node[i].archive,
         .l1 = n->l1,
-        .version_2_height = n->version_2_height,
+        .upgrade = n->upgrade,
         .snapshot_blocks = b->snapshot_blocks,
         .prune = n->prune,
         .name = "bed",

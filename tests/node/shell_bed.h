@@ -19,7 +19,7 @@ struct shell_bed_node {
     int keeper; /* a socket that holds the port once the node has stopped; -1: none */
     const struct node_shell_l1 *l1;          /* of nodes started from now on; NULL: it reads none */
     const struct node_signer_remote *remote; /* the same, for a `follower`: its key is there */
-    uint64_t version_2_height;               /* the same; 0: never ready */
+    struct bft_readiness upgrade;            /* the same; 0: never ready */
     uint64_t prune;                          /* the same; 0: all blocks are kept */
     void (*tune)(struct node_shell_options *o); /* the same; NULL: the options stay */
     uint64_t blocks, pending;                   /* calls of on_block; newest height told */

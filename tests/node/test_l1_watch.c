@@ -329,6 +329,23 @@ Test(l1_watch, proofs_are_known_as_of_each_final_block)
     cr_expect(l1->proofs(l1->ctx, 0, &is) && is.proven == 5, "for a quorum that lags");
 }
 
+Test(l1_watch, the_capacity_is_known_only_between_readings_that_agree)
+{
+    uint64_t is = 0;
+    begin(0, 32);
+    UNTIL(l1->capacity(l1->ctx, HEAD, &is));
+    cr_expect_not(l1->capacity(l1->ctx, HEAD - 1u, &is) || l1->capacity(l1->ctx, HEAD + 1u, &is));
+    atomic_store(&proven_batches, 3);
+    atomic_store(&later_blocks, 2);
+    UNTIL(l1->capacity(l1->ctx, HEAD + 1u, &is));
+    cr_expect_eq(is, 7);
+    atomic_store(&capacity, 9);
+    atomic_store(&later_blocks, 4);
+    UNTIL(l1->capacity(l1->ctx, HEAD + 4u, &is));
+    cr_expect_eq(is, 9);
+    cr_expect_not(l1->capacity(l1->ctx, HEAD + 3u, &is));
+}
+
 /* Of a watcher that starts in the folder and never reaches L1; 0: it knows nothing. */
 static uint64_t proven_after_restart(struct td_addr contract)
 {

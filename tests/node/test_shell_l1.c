@@ -427,7 +427,7 @@ static enum node_upgrade upgrade(void)
 Test(shell_l1, version_2_waits_for_a_usable_verifier_on_l1, .fini = tear_down)
 {
     begin(1, 1);
-    bed.node[0].version_2_height = 1;
+    bed.node[0].upgrade = (struct bft_readiness){2, 1};
     shell_bed_start(&bed, 0);
     cr_expect_eq(upgrade(), NODE_UPGRADE_L1_UNKNOWN);
     views[0].verifier = NODE_L1_VERIFIER_MISSING;

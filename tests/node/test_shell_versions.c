@@ -81,7 +81,7 @@ Test(shell_versions, validators_become_ready_one_by_one_and_all_follow_the_raise
 {
     shell_bed_init_as(
         &bed, &(struct shell_bed_chain){.validators = 4, .interval_ms = 20, .batch_blocks = BATCH});
-    bed.node[0].version_2_height = bed.node[1].version_2_height = 1;
+    bed.node[0].upgrade = bed.node[1].upgrade = (struct bft_readiness){2, 1};
     for (uint32_t i = 0; i < 4; i++)
         shell_bed_start(&bed, i);
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) > UINT64_C(3) * BATCH);
@@ -89,7 +89,7 @@ Test(shell_versions, validators_become_ready_one_by_one_and_all_follow_the_raise
     cr_expect_eq(status(0).upgrade, NODE_UPGRADE_READY);
     cr_expect_eq(status(3).upgrade, NODE_UPGRADE_UNSET);
 
-    bed.node[2].version_2_height = 1;
+    bed.node[2].upgrade = (struct bft_readiness){2, 1};
     for (uint32_t i = 3; i-- > 0;) { /* a restart also ends the wait after a lost raise */
         shell_bed_stop(&bed, i);
         shell_bed_start(&bed, i);
@@ -117,7 +117,7 @@ Test(shell_versions, the_pool_changes_its_caps_at_the_raise_and_keeps_them, .fin
         .from = 2, .gas_limit = 2000000, .to = {{0xaa}}, .data = {data, sizeof data}};
     shell_bed_init_as(
         &bed, &(struct shell_bed_chain){.validators = 1, .interval_ms = 20, .batch_blocks = BATCH});
-    bed.node[0].version_2_height = BATCH + 2u;
+    bed.node[0].upgrade = (struct bft_readiness){2, BATCH + 2u};
     shell_bed_start(&bed, 0);
     cr_expect_eq(status(0).upgrade, NODE_UPGRADE_HEIGHT);
     cr_expect_eq(shell_bed_send(&bed, 0, &big), NODE_MEMPOOL_SIZE);
@@ -129,7 +129,7 @@ Test(shell_versions, the_pool_changes_its_caps_at_the_raise_and_keeps_them, .fin
     cr_expect_eq(pooled(0), 1);
 
     shell_bed_stop(&bed, 0);
-    bed.node[0].version_2_height = 0;
+    bed.node[0].upgrade.version = 0;
     shell_bed_start(&bed, 0);
     cr_expect_eq(status(0).view.version, 2);
     cr_expect_eq(pay(0, 0, 0, EXEC_TX_GAS_MAX + 1u), NODE_MEMPOOL_GAS_CAP);
@@ -149,7 +149,7 @@ static void raise_snapshot_version(const char *path)
         td_reader_init(&r, entry, sizeof entry);
         if (td_get_u32(&r) == 0) {
             cr_assert_eq(fseek(f, at + 8, SEEK_SET), 0);
-            fputc(NODE_SNAPSHOT_VERSION + 1, f);
+            fputc(EXEC_VERSION_MAX + 1, f);
         }
         at += 8 + (long)td_get_u32(&r);
     }
@@ -184,23 +184,26 @@ Test(shell_versions, a_snapshot_names_the_time_of_an_upgrade_before_its_headers,
 {
     uint64_t ms;
     shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1, .batch_blocks = BATCH});
-    bed.node[0].version_2_height = 1;
+    bed.node[0].upgrade.version = 3;
     bed.snapshot_blocks = 32;
     shell_bed_start(&bed, 0);
     struct shell_snapshots *served = bed.node[0].shell->snapshots;
     SHELL_BED_UNTIL(&bed, 120, served->file_height[0] > BFT_FINAL_RING + 128u && !served->busy);
     served->blocks = UINT64_MAX;
-    uint64_t first = 1;
-    while (version_at(0, first) == 1)
-        first++;
     shell_bed_start(&bed, 1);
     SHELL_BED_UNTIL(&bed, 60, node_shell_exit_code(bed.node[1].shell) == NODE_SHELL_AGAIN);
     shell_bed_stop(&bed, 1);
     shell_bed_start(&bed, 1);
     const struct node_shell *s = bed.node[1].shell;
-    cr_assert_gt(s->lowest, first);
-    cr_assert_eq(node_history_upgrade_ms(&ms, bed.genesis, s->reader, s->executed), TD_OK);
-    cr_expect_eq(ms, block_at(0, first).header.ts_ms);
+    for (uint32_t version = 2, first = 1; version <= 3; version++) {
+        while (version_at(0, first) < version)
+            first++;
+        cr_assert_gt(s->lowest, first);
+        cr_assert_eq(node_history_upgrade_ms(&ms, bed.genesis, s->reader, s->executed, version),
+                     TD_OK);
+        cr_expect_eq(ms, block_at(0, first).header.ts_ms);
+    }
+    cr_expect_eq(store_chain_draft(s->reader), EXEC_DRAFT);
 }
 
 /* ---- filling blocks */

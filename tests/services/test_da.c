@@ -77,7 +77,7 @@ Test(member, false_data_changes_nothing)
 {
     struct node_l1_fetched *b = &bed->batches[1];
     uint8_t *const places[] = {b->batch.closed.post_state.b, b->batch.closed.messages.b,
-                               b->data + b->data_len - EXEC_CURSOR_BYTES - 1u};
+                               b->data + b->data_len - exec_cursor_bytes(2) - 1u};
     cr_assert_eq(apply(&state, &bed->batches[0]), TD_OK, "%s", state.why);
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         *places[i] ^= 1;

@@ -30,6 +30,7 @@ STRANGER = "0x" + "5a" * 20
 DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
 IMPLEMENTATION_SLOT = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
+DRAFT = "--upgrade.version=3"
 ENDING = "roles: the timelock's operation"  # of version 1
 
 
@@ -353,6 +354,7 @@ class NewChain(Case):
         self.start_l1()
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
         self.assertIn("development chains only", self.deploy("--council", "development", code=64))
+        self.assertIn("is a draft, and this is a production chain", self.deploy(DRAFT, code=78))
         said = self.deploy("--governor", STRANGER, "--council", "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)
         self.assertEqual(("without a council" in said, "without a gatekeeper" in said), (False, True))
@@ -390,6 +392,32 @@ class NewChain(Case):
         self.assertIn("inbox rate will be 5000", self.tandem(*schedule, 640_000))
         self.assertIn("setCapacity: declare a proving capacity of 640000", self.tandem("gov", "list", *schedule[2:4]))
 
+    def test_a_draft_has_an_entry_of_its_own(self):
+        self.start_l1()
+        self.at = {}
+        chain = self.found("own")
+        self.l1("anvil_setBalance", CREATOR, hex(2 * GENESIS_ETHER))
+        self.tandem("l1", "deploy", *chain, "--back", DRAFT)
+        self.expect(self.verify(*chain[:2]), "roles: the registry is closed", "verifiers: version 3 is a draft")
+        hub, council, timelock = self.at["verifierHub"], self.at["council"], self.at["timelock"]
+        self.assertIn("--upgrade.version=3", self.tandem("gov", "repair", 1000, self.at["chain"], "--contract",
+                                                         self.at["chain"], *chain[2:], code=1))
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
+        self.expect(self.verify(*chain[:2], code=1), "verifiers: the table lists version 3")
+        self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1001, self.at["verifier"],
+                                             *[1] * 18))
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 1001))
+        self.assertIn(f"tandem l1 upgrade {DRAFT}", str(self.verify(*chain[:2], code=1)))
+        for step in ("timelock", "nothing"):
+            self.assertEqual(self.tandem("l1", "upgrade", *chain, DRAFT, "--json")["next"], step)
+            self.pass_time(DELAY_S)
+        self.assertEqual([self.read(council, "entryOf(uint64)", version) for version in (2, 3)], [2, 1002])
+        self.verify(*chain[:2])
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 2, 1001))
+        self.l1.send(council, self.at["chain"], calldata("faultFreeze()"))
+        repair = self.tandem("gov", "repair", 1001, self.at["chain"], "--contract", self.at["chain"], "--print")
+        self.assertIn(calldata("disable(uint64)", 1002)[2:], repair, "it would prove version 2 with the same flaw")
+
     def test_a_repair_is_one_operation(self):
         self.start_l1()
         self.deploy("--back")
@@ -406,7 +434,7 @@ class NewChain(Case):
         self.assertIn("has no entry 9", self.govern("repair", 9, self.chain, code=1))
         lookalike = self.l1.address(self.at["factory"], "implementation()")
         self.assertIn("another deployment", self.govern("repair", 3, lookalike, code=1))
-        for words in (["disable-verifier", 3], ["resume"]):
+        for words in (["disable-verifier", 2], ["resume"]):
             earlier = self.govern("schedule", *words, "--json")["id"]
             self.assertIn(f"by executing operation {earlier}", self.govern("repair", 3, self.chain, code=1))
             self.govern("cancel", earlier)

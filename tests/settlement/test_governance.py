@@ -184,7 +184,12 @@ class Gov(Case):
         d.prove_batch(1, accounts[PROVER])
         self.propose("fault-freeze")
         self.tandem("council", "send", self.file, sender=PROPOSER)
-        for operation in (["revert-to", 0], ["resume"], ["close-era"], ["disable-verifier", 2], ["evict", accounts[1]],
+        add = call_of("VerifierHub", "add", 3, d.at["VerifierHub"], [1] * 9, [1] * 9)
+        for operation in (["disable-verifier", 2], ["set-version", 2, 0], ["set-version", 2, 3],
+                          ["call", d.at["Council"], "0x" + call_of("Council", "setVersion", 2, 0).hex()]):
+            self.refused("version 2 would have no verifier", "gov", "schedule", *operation, sender=PROPOSER)
+        for operation in (["call", d.at["VerifierHub"], "0x" + add.hex()], ["set-version", 2, 3],
+                          ["revert-to", 0], ["resume"], ["close-era"], ["disable-verifier", 2], ["evict", accounts[1]],
                           ["admit", accounts[9]], ["set-council", ",".join(accounts[1:13])],
                           ["call", d.at["Council"], "0x" + call_of("Council", "setVersion", 9, 9).hex()]):
             printed = self.tandem("gov", "schedule", *operation, "--print")
@@ -194,6 +199,8 @@ class Gov(Case):
             calls = [call_of("Council", "setVersion", version, 4) for version in versions]
             d.send("Timelock", "scheduleBatch", [d.at["Council"]] * len(calls), [0] * len(calls), calls, 0, 99, DELAY_S)
         self.l1.pass_time(DELAY_S)
+        for early in (1, 5):  # the listing and the old entry's end
+            self.refused("UnexecutedPredecessor", "gov", "execute", self.pending()[early]["id"], sender=STRANGER)
         for operation in self.pending():
             self.tandem("gov", "execute", operation["id"], sender=STRANGER)
         self.assertEqual([d.read("Council", "entryOf", version)[0] for version in (5, 6, 7, 9)], [4, 4, 4, 9])
@@ -207,7 +214,7 @@ class Gov(Case):
         d, chain = self.d, self.d.at["Chain"]
         for burned in (1, 2):
             d.prove_batch(burned, d.accounts[PROVER])
-        first = self.tandem("gov", "schedule", "disable-verifier", 2, sender=PROPOSER)["id"]
+        first = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"]
         repair = ["gov", "repair", "--after", first]
         self.refused("is not frozen", *repair, chain, sender=PROPOSER)
         self.l1.send(d.at["Council"], chain, "0x" + call_of("Chain", "faultFreeze").hex())

@@ -14,7 +14,8 @@ test('executor_block',
 
 test('executor_version_2',
   executable('test_executor_version_2', 'test_upgrade.c', 'test_gas_v2.c', 'test_filling.c', 'test_fee.c',
-    'test_entries.c', 'test_data.c', 'test_escape.c', 'bed_v2.c', link_with: evm_world, dependencies: [chain_fixture, criterion]),
+    'test_entries.c', 'test_data.c', 'test_escape.c', 'test_version_3.c', 'bed_v2.c',
+    link_with: evm_world, dependencies: [chain_fixture, criterion]),
   suite: ['unit', 'executor'], env: test_env, timeout: 120)
 
 if guest_images.has_key('tandem-guest')
@@ -45,8 +46,11 @@ if guest_images.has_key('tandem-guest')
   # 1,000 blocks natively and in the emulator, in runs of ten.
   guest_blocks = executable('test_guest_blocks', 'test_guest_blocks.c', dependencies: guest_fixture)
   test('executor_guest_blocks', guest_blocks,
-    args: [guest_images['tandem-guest'], '1000', '10', '1'], suite: ['unit', 'executor'],
+    args: [guest_images['tandem-guest'], '1000', '10', '1', '3'], suite: ['unit', 'executor'],
     env: test_env, timeout: 300)
+  # Two listed guests that differ on a version would let anybody freeze a chain.
+  test('executor_released_guest_blocks', guest_blocks, args: [guest_released, '1000', '10', '1', '2'],
+    suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
 
   # Instructions of a transfer, on the benchmarks' ledger.
   test('executor_guest_costs',

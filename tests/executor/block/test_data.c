@@ -123,12 +123,12 @@ static void expect_records(size_t bytes)
     }
     cr_expect(td_hash_eq(&da_on, &bed->l.result.da_on));
     struct td_hash state;
-    td_keccak256(&state, data + bytes - EXEC_CURSOR_BYTES, EXEC_CURSOR_BYTES);
+    td_keccak256(&state, data + bytes - exec_cursor_bytes(2), exec_cursor_bytes(2));
     cr_expect(td_hash_eq(&state, &bed->l.batch.post_state), "the data ends with the cursor");
 }
 
 /* The last block is empty: one byte and the cursor. */
-#define LAST_BLOCK_BYTES (1u + EXEC_CURSOR_BYTES)
+#define LAST_BLOCK_BYTES (1u + exec_cursor_bytes(2))
 
 static void batch_of(size_t bytes)
 {
@@ -173,7 +173,7 @@ BED_TEST(data, one_block_closes_several_chunks_and_its_messages_can_be_read_back
 
     struct exec_messages tree = {.count = 0};
     struct td_hash hash;
-    td_reader_init(&r, data, data_bytes - EXEC_CURSOR_BYTES);
+    td_reader_init(&r, data, data_bytes - exec_cursor_bytes(2));
     cr_expect_eq(td_get_u8(&r), 2);
     for (uint32_t b = 0; b < 3; b++) {
         exec_data_frame(&r, 2, &frame);
@@ -198,7 +198,7 @@ BED_TEST(data, the_cursor_is_enough_to_go_on_from)
     bed_send(0, 0x61, 21000);
     block(true);
     const struct td_bytes bytes =
-        td_bytes_of(data + data_bytes - EXEC_CURSOR_BYTES, EXEC_CURSOR_BYTES);
+        td_bytes_of(data + data_bytes - exec_cursor_bytes(2), exec_cursor_bytes(2));
     cr_assert_eq(exec_cursor_decode(&read, bytes), TD_OK);
     cr_expect_eq(read.ts_ms, bed->l.cursor.ts_ms);
     cr_expect(exec_u256_eq(&read.base_fee, &bed->l.cursor.base_fee));

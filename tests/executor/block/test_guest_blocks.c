@@ -1,8 +1,8 @@
 /* The node and the proven program agree: random blocks executed natively, then as a guest in the
  * emulator; the nine words must be the statement's digest.  The chain begins in protocol version 1
- * and is raised to 2 half way, in the middle of a run.
+ * and is raised up to VERSION at equal distances, in the middle of runs.
  *
- *     test_guest_blocks GUEST.elf BLOCKS PER_RUN SEED
+ *     test_guest_blocks GUEST.elf BLOCKS PER_RUN SEED VERSION
  *
  * A plain main: Criterion's process per test would pay the set-up each time. */
 #include <stdio.h>
@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "executor/control.h"
 #include "tests/executor/block/guest.h"
 #include "tests/executor/block/random.h"
 
@@ -54,9 +55,10 @@ static bool foreign_words_stop(const struct guest *g, struct random_blocks *r)
 
 int main(int argc, char **argv)
 {
-    if (argc != 5)
+    if (argc != 6)
         return 64;
     uint32_t blocks = (uint32_t)atoi(argv[2]), per_run = (uint32_t)atoi(argv[3]);
+    const uint32_t last = (uint32_t)atoi(argv[5]);
     struct guest guest;
     struct random_blocks r;
     guest_load(&guest, argv[1]);
@@ -66,8 +68,12 @@ int main(int argc, char **argv)
     for (uint32_t done = 0; done < blocks; done += per_run) {
         chain_run_begin(r.c);
         for (uint32_t i = 0; i < per_run; i++) {
-            if (done + i >= blocks / 2u && i > 0 && !r.c->l.batch.open)
-                r.c->version = 2;
+            if (i > 0 && !r.c->l.batch.open)
+                r.c->version = 1u + (done + i) * last / blocks;
+            uint8_t control[EXEC_CONTROL_TARGET_BYTES];
+            exec_control_put_target(control, EXEC_NATIVE_TARGET_DEFAULT + done);
+            if (i == 0)
+                chain_add_bytes(r.c, td_bytes_of(control, sizeof control));
             random_block(&r);
             check_published(r.c);
             txs += r.c->l.result.tx_count;
@@ -92,7 +98,9 @@ int main(int argc, char **argv)
     printf("%u blocks, %lu transactions (%lu failed), %lu skipped, %u leaves, %lu instructions\n",
            blocks, (unsigned long)txs, (unsigned long)failed, (unsigned long)skipped,
            r.c->l.cursor.leaf_count, (unsigned long)instructions);
-    TD_ASSERT(exec_cursor_version(&r.c->l.cursor) == 2);
+    TD_ASSERT(exec_cursor_version(&r.c->l.cursor) == last);
+    TD_ASSERT((r.c->l.cursor.native_target == EXEC_NATIVE_TARGET_DEFAULT + blocks - per_run) ==
+              (last >= 3));
     bool stopped = foreign_words_stop(&guest, &r);
     random_blocks_free(&r);
     guest_free(&guest);

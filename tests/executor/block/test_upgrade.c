@@ -83,6 +83,8 @@ Test(upgrade, a_lower_or_unknown_version_is_refused)
     bed->version = 1;
     cr_expect_eq(chain_try(bed, true), TD_E_CORRUPT);
     bed->version = 3;
+    chain_block(bed, true);
+    bed->version = 4;
     cr_expect_eq(chain_try(bed, true), TD_E_CORRUPT);
 }
 
@@ -144,23 +146,24 @@ Test(version_2_cursor, the_extension_has_one_encoding)
     struct exec_cursor c = {.number = 9}, d = {.number = 9};
     uint8_t bytes[EXEC_CURSOR_EXTENSION_BYTES];
     exec_cursor_extension_encode(bytes, &c);
-    cr_expect_eq(exec_cursor_extension_decode(&d, bytes), TD_OK);
+    cr_expect_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)), TD_OK);
     bytes[35] = 1; /* an excess in version 1, which its commitment would not bind */
-    cr_expect_eq(exec_cursor_extension_decode(&d, bytes), TD_E_RANGE);
+    cr_expect_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)), TD_E_RANGE);
     exec_cursor_start_v2(&c, 1u << 17, 1024);
     c.native_excess = 5;
     c.data_excess = UINT64_MAX;
     exec_cursor_extension_encode(bytes, &c);
-    cr_assert_eq(exec_cursor_extension_decode(&d, bytes), TD_OK);
+    cr_assert_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)), TD_OK);
     cr_expect(d.number == 9 && d.upgrades == 1 && d.native_target == 1u << 17 &&
               d.data_target == 1024 && d.native_excess == 5 && d.data_excess == UINT64_MAX);
-    for (uint8_t version = 0; version <= 3; version += 3) {
+    for (uint8_t version = 0; version <= 4; version += 4) {
         bytes[3] = version;
-        cr_expect_eq(exec_cursor_extension_decode(&d, bytes), TD_E_UNSUPPORTED);
+        cr_expect_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)),
+                     TD_E_UNSUPPORTED);
     }
     c.data_target = 1023;
     exec_cursor_extension_encode(bytes, &c);
-    cr_expect_eq(exec_cursor_extension_decode(&d, bytes), TD_E_RANGE);
+    cr_expect_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)), TD_E_RANGE);
     cr_expect_eq(d.data_target, 1024);
 }
 
