@@ -398,14 +398,14 @@ class NewChain(Case):
         chain = self.found("own")
         self.l1("anvil_setBalance", CREATOR, hex(2 * GENESIS_ETHER))
         self.tandem("l1", "deploy", *chain, "--back", DRAFT)
-        self.expect(self.verify(*chain[:2]), "roles: the registry is closed", "verifiers: version 3 is a draft")
+        self.expect(self.verify(*chain[:2]), "verifiers: version 3 is a draft", "roles: the registry is closed")
         hub, council, timelock = self.at["verifierHub"], self.at["council"], self.at["timelock"]
         self.assertIn("--upgrade.version=3", self.tandem("gov", "repair", 1000, self.at["chain"], "--contract",
                                                          self.at["chain"], *chain[2:], code=1))
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
         self.expect(self.verify(*chain[:2], code=1), "verifiers: the table lists version 3")
-        self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1001, self.at["verifier"],
-                                             *[1] * 18))
+        self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1001,
+                                             self.l1.address(hub, "programOf(uint64)", 2), *[1] * 18))
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 1001))
         self.assertIn(f"tandem l1 upgrade {DRAFT}", str(self.verify(*chain[:2], code=1)))
         for step in ("timelock", "nothing"):
