@@ -129,5 +129,5 @@ bool gov_show_call(struct l1_session *s, const struct l1_call *call);
 bool gov_print_call(struct l1_session *s, const struct l1_call *call);
 
 /* Fails if the call would leave a listed protocol version from 2 on without a usable verifier.
- * If only a pending operation prevents that, *after becomes its id. */
+ * If only a pending operation prevents that, *after, zero before, becomes its id. */
 bool gov_keeps_versions(struct l1_session *s, const struct l1_call *call, struct td_hash *after);

@@ -5,12 +5,13 @@
 #include "cli/governance/governance_internal.h"
 #include "l1/deploy/pending.h"
 
-/* One version's entry, as calls change it. */
+/* A version, the entry that a call lists or disables, and what pending operations do to them. */
 struct listing {
     struct td_addr hub, council;
     uint64_t version, entry;
     bool exists, disabled;
-    struct td_hash *after; /* the pending operation on which that depends */
+    bool named;           /* one lists the entry for the version */
+    struct td_hash after; /* one that adds the entry, or lists another; zero: none */
 };
 
 static enum td_error see_table(void *ctx, const struct abi_timelock_call_scheduled_event *call)
@@ -19,8 +20,8 @@ static enum td_error see_table(void *ctx, const struct abi_timelock_call_schedul
     struct abi_council_set_version_args set;
     if (td_addr_eq(&call->target, &l->council) &&
         abi_council_set_version_decode(&set, call->data) && set.version == l->version) {
-        l->entry = set.entry;
-        *l->after = call->id;
+        l->named |= set.entry == l->entry;
+        l->after = call->id;
     }
     return TD_OK;
 }
@@ -34,7 +35,7 @@ static enum td_error see_hub(void *ctx, const struct abi_timelock_call_scheduled
         return TD_OK;
     if (!l->exists && abi_verifier_hub_add_decode(&add, call->data) && add.version == l->entry) {
         l->exists = true;
-        *l->after = call->id;
+        l->after = call->id;
     }
     l->disabled |=
         abi_verifier_hub_disable_decode(&disable, call->data) && disable.version == l->entry;
@@ -50,38 +51,44 @@ static void apply_pending(struct l1_session *s, const struct node_l1_at *at,
                       l1_rpc_why(s->l1));
 }
 
-/* *ends: the version is listed, and has no usable entry after the pending operations and `call`. */
+/* *ends: the version is listed, and in some order of execution `call` leaves it no usable entry. */
 static enum td_error check_version(struct l1_session *s, const struct node_l1_at *at,
-                                   const struct l1_call *call, struct listing l, bool *ends)
+                                   const struct l1_call *call, struct listing l,
+                                   struct td_hash *after, bool *ends)
 {
     struct abi_council_set_version_args set;
     struct abi_verifier_hub_disable_args disable;
     struct node_l1_program there = {.disabled = false};
-    enum td_error err = node_l1_view(at, &l.council, abi_council_entry_of(l.version, &l.entry));
-    if (err != TD_OK || l.entry == 0)
+    uint64_t listed;
+    enum td_error err = node_l1_view(at, &l.council, abi_council_entry_of(l.version, &listed));
+    if (err != TD_OK || listed == 0)
         return err;
     if (abi_verifier_hub_disable_decode(&disable, call->data)) {
-        struct td_hash unrelated;
-        l.after = disable.version == l.entry ? l.after : &unrelated;
+        l.entry = disable.version;
         apply_pending(s, at, see_table, &l);
-        *ends = disable.version == l.entry;
-        return TD_OK;
+        *ends = l.named;
+        if (listed != l.entry)
+            return TD_OK;
+        /* An operation has one predecessor at most. */
+        *ends |=
+            td_hash_is_zero(&l.after) || !(td_hash_is_zero(after) || td_hash_eq(after, &l.after));
+        *after = l.after;
+    } else if (abi_council_set_version_decode(&set, call->data) && set.version == l.version) {
+        l.entry = set.entry;
+        err = node_l1_read_hub_entry(at, &l.hub, l.entry, &there);
+        l.exists = !td_addr_is_zero(&there.verifier);
+        l.disabled = there.disabled;
+        apply_pending(s, at, see_hub, &l);
+        *ends = l.entry <= 1u || !l.exists || l.disabled; /* entry 1 is version 1's */
+        *after = l.after;
     }
-    if (!abi_council_set_version_decode(&set, call->data) || set.version != l.version)
-        return TD_OK;
-    l.entry = set.entry;
-    err = node_l1_read_hub_entry(at, &l.hub, l.entry, &there);
-    l.exists = !td_addr_is_zero(&there.verifier);
-    l.disabled = there.disabled;
-    apply_pending(s, at, see_hub, &l);
-    *ends = l.entry == 0 || !l.exists || l.disabled;
     return err;
 }
 
 bool gov_keeps_versions(struct l1_session *s, const struct l1_call *call, struct td_hash *after)
 {
     const bool lists = l1_abi_is_call(&ABI_COUNCIL_SET_VERSION, call->data);
-    struct listing l = {.version = 1, .after = after};
+    struct listing l = {.version = 1};
     struct node_l1_at at;
     bool ends = false;
     if (!lists && !l1_abi_is_call(&ABI_VERIFIER_HUB_DISABLE, call->data))
@@ -93,7 +100,7 @@ bool gov_keeps_versions(struct l1_session *s, const struct l1_call *call, struct
         (td_addr_is_zero(&l.council) || !td_addr_eq(&call->to, lists ? &l.council : &l.hub)))
         return true;
     while (err == TD_OK && !ends && ++l.version <= BFT_VERSION_MAX)
-        err = check_version(s, &at, call, l, &ends);
+        err = check_version(s, &at, call, l, after, &ends);
     if (err != TD_OK)
         return session_fail(s, NODE_EXIT_UNAVAILABLE,
                             "cannot check that every protocol version keeps a verifier: %s",

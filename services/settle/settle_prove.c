@@ -225,12 +225,12 @@ static bool read_entry(struct settle *s, uint32_t version)
 
 bool settle_prover_unlisted(struct settle *s)
 {
-    if (s->programs == NULL || s->proving.keys_checked || !settle_is_upgraded(s) ||
-        !read_entry(s, NODE_L1_PROVEN_VERSION))
+    /* In a freeze, provers are updated ahead of the repair that lists them. */
+    if (s->programs == NULL || s->proving.keys_checked || s->now.frozen != 0 ||
+        !settle_is_upgraded(s) || !read_entry(s, NODE_L1_PROVEN_VERSION))
         return false;
     s->proving.keys_checked = true;
-    /* In a freeze, provers are updated ahead of the repair that lists them. */
-    return td_addr_is_zero(&s->proving.entry.verifier) && s->now.frozen == 0;
+    return td_addr_is_zero(&s->proving.entry.verifier);
 }
 
 /* The verifier that L1 asks about the graph's proof, if it takes proofs of our programs. */

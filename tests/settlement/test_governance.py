@@ -210,6 +210,16 @@ class Gov(Case):
         self.assertEqual(d.read("Registry2", "admitted", d.at["Timelock"], accounts[9]), [1])
         self.assertEqual(d.read("Council", "members")[2], int(accounts[1], 16))
 
+    def test_no_order_of_execution_ends_a_version(self):
+        d = self.d
+        for contract, *call in (("Council", "setVersion", 3, 2),
+                                *(("VerifierHub", "add", n, d.at["VerifierHub"], [1] * 9, [1] * 9) for n in (5, 6))):
+            self.l1.send(d.at["Timelock"], d.at[contract], "0x" + call_of(contract, *call).hex())
+        for version, entry in ((2, 5), (2, 6), (3, 6)):
+            self.tandem("gov", "schedule", "set-version", version, entry, sender=PROPOSER)
+        for entry in (2, 5, 6):
+            self.refused("would have no verifier", "gov", "schedule", "disable-verifier", entry, sender=PROPOSER)
+
     def test_further_chains_resume_only_after_the_repair(self):
         d, chain = self.d, self.d.at["Chain"]
         for burned in (1, 2):
