@@ -309,7 +309,7 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 	@CC=clang tools/configure.sh build-fuzz -Dbuildtype=debugoptimized -Dfuzz=true \
 		-Db_sanitize=address,undefined -Db_lundef=false -Dvectors=$(VECTORS)
 	@ninja -C build-fuzz -t targets all | sed -nE 's|^(tests/fuzz/\w+/fuzz_\w+): .*|\1|p' | xargs ninja -C build-fuzz -j $(JOBS)
-	@tools/fuzz.sh build-fuzz $(FUZZ_RUNS)
+	@JOBS=$(JOBS) tools/fuzz.sh build-fuzz $(FUZZ_RUNS) $(ARGS)
 
 ##@ Test settlement
 
