@@ -115,10 +115,10 @@ class Network(contextlib.ExitStack):
         self.keys = re.findall(r"key (0x\w{64})", screen)
         return screen
 
-    def up_with_l1(self, *options):
+    def up_with_l1(self, *options, waits=False):
         """With faults, and a batch for each epoch of 64 blocks."""
         build_contracts(self.tandem)  # not while blocks are made, which would all have to be proven
-        self.up("--epoch-length", 64, "--faults", *options)
+        self.up("--epoch-length", 64, "--faults", *options, waits=waits)
 
     def make_homes(self, *options, how=signal.SIGTERM):
         """For start_node(), without an L1. The first processes end by that signal."""

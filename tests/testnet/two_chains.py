@@ -46,10 +46,10 @@ class Chain(Network):
 
 
 @contextlib.contextmanager
-def two_chains(tandem, folder, *options):
+def two_chains(tandem, folder, *options, waits=False):
     """Both chains, in `folder`."""
     with Chain(tandem, folder, base=free_base(2)) as first:
-        first.up_with_l1("--chains", 2, *options)
+        first.up_with_l1("--chains", 2, *options, waits=waits)
         second = first.enter_context(Chain(tandem, first.folder / "second", base=first.base + 100))
         second.dir, second.l1, second.keys = first.dir / "chain2", first.l1, first.keys
         first.other, second.other = second, first

@@ -145,7 +145,7 @@ class Rehearsal:
         era, base = self.net.l1.read(self.net.chain, "era()")[0], self.net.status()["lastBlock"]
         for node in set(range(NODES)) - set(self.daemons):
             self.start(node)
-        self.wait("the era", lambda: json.loads((self.net.home() / "era.json").read_text())["era"] == era)
+        self.wait("the era", lambda: json.loads((self.net.home() / "era.json").read_text())["era"] == hex(era))
         self.wait("its blocks", lambda: self.net.head() > base + 3)
         check(self.protocol("protocolVersion", hex(base)) == version, f"era {era} begins at version {version}")
 
@@ -190,7 +190,8 @@ def main():
     folder = pathlib.Path(tempfile.mkdtemp(prefix="tandem-upgrade-"))
     print(f"the network and its logs are in {folder}, which stays after a failure", flush=True)
     build_contracts(options.new)
-    with two_chains(options.old, folder, "--prover", "cpu", "--second-profile", "single") as chains:
+    # Release 0.2 has no --no-wait.
+    with two_chains(options.old, folder, "--prover", "cpu", "--second-profile", "single", waits=True) as chains:
         chains[0].stop("services", PROVER)
         for chain in chains:
             chain.await_contracts()
