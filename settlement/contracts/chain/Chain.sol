@@ -177,6 +177,14 @@ contract Chain is Initializable, Inbox {
         EraLib.startEra(_state, delays(), last, signers, signatures);
     }
 
+    function restart(bool keep, uint64 deadline, uint256 signers, bytes calldata signatures) external {
+        EraLib.restart(_state, delays(), keep, deadline, signers, signatures);
+    }
+
+    function showEraBatch(Batch calldata batch) external {
+        EraLib.showEraBatch(_state, batch);
+    }
+
     // ---- the rest
 
     function delays() public view returns (Delays memory) {

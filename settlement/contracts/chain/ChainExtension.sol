@@ -6,7 +6,7 @@ import {Chunks} from "./Chunks.sol";
 import {Committees} from "./Committees.sol";
 import {EraLib} from "./EraLib.sol";
 import {Genesis, IChain, Limits, Rules, Status} from "./IChain.sol";
-import {Era, IChain2, Proof, Record, Round, Setup} from "./IChain2.sol";
+import {Delays, Era, IChain2, Proof, Record, Round, Setup} from "./IChain2.sol";
 import {IChain4} from "./IChain4.sol";
 import {IChainCouncil, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
@@ -33,6 +33,12 @@ contract ChainExtension is ChainStorage {
 
     function provingCapacity() external view returns (uint64) {
         return _state.provingCapacity;
+    }
+
+    // ---- the open batch of a halted era
+
+    function endorse(bytes32 hash, uint64 deadline, uint256 signers, bytes calldata signatures) external {
+        EraLib.endorse(_state, _delays().halt, hash, deadline, signers, signatures);
     }
 
     // ---- stake in the previous registry
@@ -81,13 +87,13 @@ contract ChainExtension is ChainStorage {
     function proofOf(uint64 index) external view returns (Proof memory) {
         if (index >= _state.ranges) revert IChain2.UnknownProof();
         (uint64 end, Credit storage credit) = (_state.range[index].end, _state.credits[index]);
-        uint64 time = _state.l1Time(_state.finalityTime(index, _chain().delays().escapeFinality));
+        uint64 time = _state.l1Time(_state.finalityTime(index, _delays().escapeFinality));
         bool finalized = end <= _state.counts.finalized;
         return Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state);
     }
 
     function finalAt(uint64 number) external view returns (uint64) {
-        return ProofLib.finalAt(_state, IChainCouncil(_chain().council()), _chain().delays().escapeFinality, number);
+        return ProofLib.finalAt(_state, IChainCouncil(_chain().council()), _delays().escapeFinality, number);
     }
 
     function committee() external view returns (uint64, address[] memory) {
@@ -160,15 +166,19 @@ contract ChainExtension is ChainStorage {
     }
 
     function overdueAt() external view returns (uint64) {
-        return _state.overdueAt(_state.proven.inboxTo, _chain().delays().overdue);
+        return _state.overdueAt(_state.proven.inboxTo, _delays().overdue);
     }
 
     function haltedAt() external view returns (uint64) {
-        return _state.l1Time(_state.proven.waiting + _chain().delays().halt);
+        return _state.haltedAt(_delays().halt);
     }
 
     function halted() external view returns (bool) {
-        return _state.halted(_chain().delays().halt);
+        return _state.halted(_delays().halt);
+    }
+
+    function discardableAt() external view returns (uint64) {
+        return _state.discardableAt(_delays().halt);
     }
 
     // ---- constants of the deployment
@@ -191,6 +201,10 @@ contract ChainExtension is ChainStorage {
 
     function _chain() private view returns (IChain4) {
         return IChain4(address(this));
+    }
+
+    function _delays() private view returns (Delays memory) {
+        return _chain().delays();
     }
 
     /// eth_call's default sender is zero, which is also the previous registry of a new chain.

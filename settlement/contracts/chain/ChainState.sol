@@ -109,6 +109,9 @@ struct State {
     // Zero on a chain that comes from release 0.2.
     uint64 provingCapacity; // native units a second; 0: undeclared
     mapping(uint256 word => uint256) weights; // running weights, 32 bits each: see `_runningWeight`
+    uint64 certifiedTime; // `lastCertified` at the last drop or uncertified batch; at first the time of the start
+    uint64 uncertifiedTime; // the highest `lastTime` of an endorsed or escape batch
+    mapping(uint256 era => mapping(bytes32 batchHash => uint64)) endorsedUntil;
 }
 
 using ChainState for State global;
@@ -166,12 +169,38 @@ library ChainState {
     /// @notice Drop the unproven batches, and the epochs that they opened.
     function dropUnproven(State storage s) internal {
         Counts memory counts = s.counts;
+        s.certifiedTime = s.lastCertified();
         s.committed = s.proven;
         s.committedVersion = s.provenVersion;
         s.counts.committed = counts.proven;
         uint64 known = (s.closed() ? s.provenEpoch : s.epochAfter(s.proven.lastBlock)) + 1;
         if (known < counts.epochs) s.counts.epochs = known;
         if (counts.committed != counts.proven) emit IChain.Dropped(counts.proven);
+    }
+
+    /// @notice Undo `dropUnproven`. The backlog must be longer than what is committed.
+    function restore(State storage s) internal {
+        Backlog memory backlog = s.dropped;
+        delete s.dropped;
+        (s.committed, s.committedVersion, s.counts.committed) = (backlog.end, backlog.version, backlog.committed);
+        if (backlog.epochs > s.counts.epochs) s.counts.epochs = backlog.epochs;
+        emit IChain2.Restored(backlog.committed);
+    }
+
+    /// @notice The highest `lastTime` that was committed with a certificate, and at least the time of the start.
+    /// It is derived, so a certified commit stores nothing for it, and batches from before an upgrade count.
+    function lastCertified(State storage s) internal view returns (uint64) {
+        uint64 last = s.committed.lastTime;
+        return later(s.certifiedTime, last > s.uncertifiedTime ? last : 0);
+    }
+
+    /// @notice Must precede the commit of a batch without a certificate, which does not show that the chain runs.
+    function noteUncertified(State storage s, uint64 lastTime) internal {
+        (s.certifiedTime, s.uncertifiedTime) = (s.lastCertified(), later(s.uncertifiedTime, lastTime));
+    }
+
+    function later(uint64 a, uint64 b) internal pure returns (uint64) {
+        return a > b ? a : b;
     }
 
     // ---- epochs and eras
@@ -210,8 +239,19 @@ library ChainState {
         emit IChain2.EraClosed(s.era);
     }
 
+    /// @notice A running freeze counts as ending now.
+    function haltedAt(State storage s, uint32 delay) internal view returns (uint64) {
+        if (s.chainId == 0 || s.frozenAt != 0) return uint64(block.timestamp) + delay;
+        uint64 resumed = s.frozenSeconds == 0 ? 0 : s.overdueFrom;
+        return later(later(s.lastCertified(), s.eras[s.era].l1Time), resumed) + delay;
+    }
+
     function halted(State storage s, uint32 delay) internal view returns (bool) {
-        return s.chainId != 0 && s.clock() >= s.proven.waiting + delay;
+        return block.timestamp >= s.haltedAt(delay);
+    }
+
+    function discardableAt(State storage s, uint32 delay) internal view returns (uint64) {
+        return s.l1Time(s.proven.waiting + delay);
     }
 
     function cancelRound(State storage s) internal {
@@ -270,8 +310,7 @@ library ChainState {
     /// @notice L1 time from which an entry that no proven batch consumes is overdue; 0 if there is no such entry.
     function overdueAt(State storage s, uint64 index, uint32 delay) internal view returns (uint64) {
         if (index >= s.count) return 0;
-        uint64 time = s.requestTime(index);
-        return (time > s.overdueFrom ? time : s.overdueFrom) + delay;
+        return later(s.requestTime(index), s.overdueFrom) + delay;
     }
 
     function overdue(State storage s, uint64 index, uint32 delay) internal view returns (bool) {

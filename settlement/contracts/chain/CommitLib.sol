@@ -10,6 +10,7 @@ import {FeeFloor} from "./FeeFloor.sol";
 import {Batch, IChain} from "./IChain.sol";
 import {Chunk, IChain2, Record} from "./IChain2.sol";
 import {IChain3} from "./IChain3.sol";
+import {IChain4} from "./IChain4.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {Verifiers} from "./Verifiers.sol";
 
@@ -119,12 +120,17 @@ library CommitLib {
         if (s.requestTime(next) + s.rules.forcedDelay < batch.lastTime) revert IChain.ForcedOpOverdue(next);
     }
 
+    /// Requires a certificate or an endorsement.
     function _certified(State storage s, Batch calldata batch, uint256 signers, bytes calldata signatures)
         private
-        view
         returns (bytes32 hash)
     {
         hash = BatchLib.hash(batch, s.chainId);
+        if (signers == 0 && block.timestamp <= s.endorsedUntil[s.era][hash]) {
+            if (_replacesDropped(s, batch.number, hash)) revert IChain4.WouldDropBatches();
+            s.noteUncertified(batch.lastTime);
+            return hash;
+        }
         Signers memory who = s.signers[batch.epoch];
         Members memory members = Certificates.read(who.code, batch.epoch);
         uint256 weight = Certificates.weigh(members, s.domainOf(s.era), batch.epoch, hash, signers, signatures);
@@ -132,10 +138,14 @@ library CommitLib {
         if (weight < quorum) revert IChain.QuorumTooSmall(weight, quorum);
     }
 
+    function _replacesDropped(State storage s, uint64 number, bytes32 hash) private view returns (bool) {
+        return number < s.dropped.committed && s.hashes[number] != hash;
+    }
+
     function _append(State storage s, Batch calldata batch, bytes32 hash) private {
         Counts memory counts = s.counts;
         // Another batch in place of a dropped one: the dropped ones cannot come back.
-        if (batch.number < s.dropped.committed && s.hashes[batch.number] != hash) delete s.dropped;
+        if (_replacesDropped(s, batch.number, hash)) delete s.dropped;
         s.hashes[batch.number] = hash;
         uint64 waiting = counts.proven == counts.committed ? s.clock() : s.committed.waiting;
         s.committed = End(batch.lastBlock, batch.lastTime, batch.inboxTo, waiting);

@@ -7,6 +7,7 @@ import {Certificates} from "./Certificates.sol";
 import {ChainState, Counts, State} from "./ChainState.sol";
 import {Batch, Genesis, IChain, Limits, Rules} from "./IChain.sol";
 import {Delays, Era, IChain2, Round, Setup} from "./IChain2.sol";
+import {IChain4} from "./IChain4.sol";
 import {IChainBridge, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {ValidatorRegistry} from "./ValidatorRegistry.sol";
@@ -15,6 +16,9 @@ import {ValidatorRegistry} from "./ValidatorRegistry.sol";
 /// @notice A linked library: it runs in Chain's storage. IChain4 describes the functions.
 library EraLib {
     bytes32 private constant START_ERA = keccak256("StartEra(uint64 era,bytes32 batchHash)");
+    bytes32 private constant RESTART = keccak256("Restart(uint64 era,bool keep,uint64 deadline)");
+    bytes32 private constant ENDORSE = keccak256("Endorse(bytes32 batchHash,uint64 deadline)");
+    uint256 private constant DEADLINE_AHEAD_MAX = 3 days;
 
     function start(State storage s, Genesis calldata genesis, IRegistry registry, Setup memory setup) public {
         if (msg.sender != s.starter) revert IChain.Unauthorized();
@@ -33,6 +37,7 @@ library EraLib {
         s.provenPoint = BatchLib.point(0, 0, genesis.state);
         s.committed.lastTime = s.proven.lastTime = genesis.time;
         s.proven.waiting = s.clock();
+        s.certifiedTime = uint64(block.timestamp);
         (s.chainId, s.gasLimit, s.gasPrice) = (genesis.chainId, genesis.limits.gasLimit, rules.gasPrice);
         s.openEpoch(0, genesis.set);
         emit IChain.Started(genesis);
@@ -157,34 +162,104 @@ library EraLib {
         uint256 signers,
         bytes calldata signatures
     ) external {
-        s.requireRunning();
-        if (!s.closed() && !s.halted(delays.halt)) revert IChain2.NotHalted();
-        // Otherwise validators who censor could void each escape round with a new era.
-        if (s.overdue(s.proven.inboxTo, delays.overdue)) revert IChain2.RequestOverdue(s.proven.inboxTo);
-        Era memory era = _nextEra(s, last);
-        era.set = uint64(IChainRegistry(address(s.registry)).requireQuorum(eraDigest(s), signers, signatures));
-        s.cancelRound();
-        s.closeEra();
-        s.proven.waiting = s.clock();
-        s.dropUnproven();
-        (s.era, s.escapeEnd) = (era.number, 0);
-        s.eras[era.number] = era;
-        s.openEpoch(era.firstEpoch, era.set);
-        // The old era's sets stay bonded until its last batch is final.
-        if (s.counts.finalized == era.batches) s.finalEpoch = era.firstEpoch;
-        else if (s.finalEpoch > s.provenEpoch) s.finalEpoch = s.provenEpoch;
+        _requireRestartable(s, delays, true);
+        // These signatures never expire, so they may be from a halt that the chain has overcome.
+        if (s.provable(s.counts.proven) != 0) revert IChain4.WouldDropBatches();
+        Era storage era = _beginEra(s, _requireQuorum(s, eraDigest(s), signers, signatures));
+        if (era.batches != 0) showEraBatch(s, last);
         emit IChain2.EraStarted(era.number, era);
     }
 
-    function _nextEra(State storage s, Batch calldata last) private view returns (Era memory era) {
-        (era.number, era.batches, era.firstEpoch) = (s.era + 1, s.counts.proven, s.provenEpoch + 1);
-        (era.lastBlock, era.lastTime) = (s.proven.lastBlock, s.proven.lastTime);
+    function restart(
+        State storage s,
+        Delays calldata delays,
+        bool keep,
+        uint64 deadline,
+        uint256 signers,
+        bytes calldata signatures
+    ) external {
+        _requireRestartable(s, delays, keep);
+        bytes32 digest = _unexpired(s, keccak256(abi.encode(RESTART, s.era + 1, keep, deadline)), deadline);
+        uint64 set = _requireQuorum(s, digest, signers, signatures);
+        if (!keep) {
+            s.closeEra(); // first, since the drop may go behind this era's start
+            s.dropUnproven();
+        } else if (s.dropped.committed > s.counts.committed) {
+            s.restore();
+        }
+        Era storage era = _beginEra(s, set);
+        emit IChain2.EraStarted(era.number, era);
+    }
+
+    function showEraBatch(State storage s, Batch calldata batch) public {
+        Era storage era = s.eras[s.era];
+        if (BatchLib.hash(batch, s.chainId) != era.batchHash) revert IChain.HeaderMismatch();
+        (era.lastBlockHash, era.postState) = (batch.lastBlockHash, batch.postState);
+    }
+
+    function endorse(
+        State storage s,
+        uint32 haltDelay,
+        bytes32 batchHash,
+        uint64 deadline,
+        uint256 signers,
+        bytes calldata signatures
+    ) external {
+        if (s.closed()) revert IChain2.EraIsClosed();
+        if (!s.halted(haltDelay)) revert IChain2.NotHalted();
+        bytes32 digest = _unexpired(s, keccak256(abi.encode(ENDORSE, batchHash, deadline)), deadline);
+        _requireQuorum(s, digest, signers, signatures);
+        // Replaying an earlier endorsement must not shorten a later one.
+        if (deadline > s.endorsedUntil[s.era][batchHash]) s.endorsedUntil[s.era][batchHash] = deadline;
+        emit IChain4.Endorsed(batchHash, deadline);
+    }
+
+    function _requireRestartable(State storage s, Delays calldata delays, bool keep) private view {
+        s.requireRunning();
+        if (keep && !s.closed() && !s.halted(delays.halt)) revert IChain2.NotHalted();
+        if (!keep && block.timestamp < s.discardableAt(delays.halt)) revert IChain4.RecentProof();
+        // Otherwise validators who censor could void each escape round with a new era.
+        if (s.overdue(s.proven.inboxTo, delays.overdue)) revert IChain2.RequestOverdue(s.proven.inboxTo);
+    }
+
+    /// The digest of a message that contains `deadline`.
+    function _unexpired(State storage s, bytes32 message, uint64 deadline) private view returns (bytes32) {
+        if (block.timestamp > deadline) revert IChain4.Expired();
+        if (deadline > block.timestamp + DEADLINE_AHEAD_MAX) revert IChain4.DeadlineTooFar();
+        return Certificates.digest(s.domainOf(s.era), message);
+    }
+
+    function _requireQuorum(State storage s, bytes32 digest, uint256 signers, bytes calldata signatures)
+        private
+        view
+        returns (uint64 newestSet)
+    {
+        return uint64(IChainRegistry(address(s.registry)).requireQuorum(digest, signers, signatures));
+    }
+
+    /// The next era, after the last committed batch.
+    function _beginEra(State storage s, uint64 set) private returns (Era storage era) {
+        (uint64 batches, uint64 lastEpoch) = (s.counts.committed, _committedEpoch(s));
+        s.cancelRound();
+        s.closeEra();
+        (s.proven.waiting, s.escapeEnd) = (s.clock(), 0);
+        era = s.eras[++s.era];
+        (era.number, era.batches, era.firstEpoch, era.set) = (s.era, batches, lastEpoch + 1, set);
+        (era.lastBlock, era.lastTime) = (s.committed.lastBlock, s.committed.lastTime);
         (era.l1Block, era.l1Time) = (uint64(block.number), uint64(block.timestamp));
         (era.depositCount, era.priorityHash, era.registrySetHash) = origin(s);
-        era.postState = s.genesisState;
-        if (era.batches == 0) return era;
-        era.batchHash = s.parentOf(era.batches);
-        if (BatchLib.hash(last, s.chainId) != era.batchHash) revert IChain.HeaderMismatch();
-        (era.lastBlockHash, era.postState) = (last.lastBlockHash, last.postState);
+        if (batches == 0) era.postState = s.genesisState;
+        else era.batchHash = s.parentOf(batches);
+        s.openEpoch(lastEpoch + 1, set);
+        // The old era's sets stay bonded until its last batch is final.
+        if (s.counts.finalized == batches) s.finalEpoch = lastEpoch + 1;
+        else if (s.finalEpoch > lastEpoch) s.finalEpoch = lastEpoch;
+    }
+
+    /// The epoch of the last committed batch, which may be one that the current era kept.
+    function _committedEpoch(State storage s) private view returns (uint64) {
+        if (s.counts.committed == s.counts.proven) return s.provenEpoch;
+        Era storage era = s.eras[s.era];
+        return s.counts.committed == era.batches ? era.firstEpoch - 1 : s.epochAfter(s.committed.lastBlock - 1);
     }
 }

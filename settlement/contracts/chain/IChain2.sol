@@ -8,7 +8,7 @@ import {IRegistry} from "./IRegistry.sol";
 struct Delays {
     uint32 overdue; // from a request until it justifies an escape
     uint32 escapeFinality; // from the proof of an escape batch to its finalization
-    uint32 halt; // without a proof, until the chain counts as halted
+    uint32 halt; // without a certified block, until the chain counts as halted
 }
 
 /// What a new chain needs besides its genesis.
@@ -46,7 +46,7 @@ struct Round {
 struct Era {
     uint64 number;
     bool closed;
-    uint64 batches; // proven at the start
+    uint64 batches; // that it follows; after `restart`, some may be unproven
     uint64 lastBlock; // of the last of those
     uint64 firstEpoch; // begins after `lastBlock`
     uint64 set; // signs in that epoch
@@ -54,8 +54,8 @@ struct Era {
     uint64 l1Block; // of the call
     uint64 l1Time;
     uint64 depositCount; // with priorityHash and registrySetHash: origin() during the call
-    bytes32 batchHash; // of the last proven batch; zero, like lastBlockHash, if there was none
-    bytes32 lastBlockHash;
+    bytes32 batchHash; // of the last of `batches`; zero, like lastBlockHash, if there was none
+    bytes32 lastBlockHash; // with postState: see IChain4.showEraBatch
     bytes32 postState;
     bytes32 priorityHash;
     bytes32 registrySetHash;
@@ -79,7 +79,7 @@ struct Proof {
 ///     commitChunks (certificate, data) ─▶ proveFrom ─▶ finality delay ─▶ finalize
 ///     overdue request ─▶ escape ─▶ settleEscape (proof alone) ─▶ escape finality ─▶ finalize
 ///
-/// The second path closes the era: `commit` stops until a quorum of the newest set calls `startEra`.
+/// The second path closes the era: `commit` stops until a quorum of the newest set starts the next.
 interface IChain2 is IChain {
     /// The chain was started or upgraded.
     event Configured(Setup setup);
@@ -127,7 +127,7 @@ interface IChain2 is IChain {
     /// Its inputs, imports, `daOn` or transaction count are not those of the open round's batch.
     error NotTheRound();
     error EraIsClosed();
-    /// The era is open and had a proof recently.
+    /// The era is open, and it is before `haltedAt`.
     error NotHalted();
     /// An escape must consume this request before an era can start.
     error RequestOverdue(uint64 index);
@@ -210,7 +210,7 @@ interface IChain2 is IChain {
     /// @notice Stop `commit` until a new era starts. For the governor, or for anybody if the registry is abandoned.
     function closeEra() external;
 
-    /// @notice Restart the chain from its last proven batch with the newest set.
+    /// @notice Restart the chain from its last proven batch with the newest set, unless a later one is provable.
     /// @param last       that batch; ignored if there is none
     /// @param signers    bit i for member i of the newest set
     /// @param signatures of `eraDigest()`, as in `commit`
@@ -237,7 +237,8 @@ interface IChain2 is IChain {
     /// @notice L1 time from which the oldest request outside the proven batches is overdue; 0 if there is none.
     function overdueAt() external view returns (uint64);
 
-    /// @notice L1 time from which the chain counts as halted, unless a committed batch is proven first.
+    /// @notice L1 time from which the chain counts as halted: the halt delay after the highest `lastTime` that
+    /// was committed with a certificate, the era's start or the end of a fault freeze, whichever is latest.
     function haltedAt() external view returns (uint64);
 
     function halted() external view returns (bool);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {Genesis, Limits} from "./IChain.sol";
+import {Batch, Genesis, Limits} from "./IChain.sol";
 import {IChain2, Setup} from "./IChain2.sol";
 import {IChain3} from "./IChain3.sol";
 import {IRegistry} from "./IRegistry.sol";
@@ -12,11 +12,22 @@ interface IChain4 is IChain2, IChain3 {
     event CapacitySet(uint64 capacity, uint64 inboxRate);
     /// Follows `Fault`: the entries of the verifier hub that accepted its two proofs.
     event FaultEntries(uint64 a, uint64 b);
+    event Endorsed(bytes32 indexed batchHash, uint64 deadline);
 
     /// A quarter of the capacity must buy the least inbox rate.
     error CapacityTooLow(uint256 least);
     /// The chain was not started with these limits.
     error OtherLimits();
+    /// The signatures' deadline has passed.
+    error Expired();
+    /// It is more than three days ahead.
+    error DeadlineTooFar();
+    /// It is before `discardableAt`.
+    error RecentProof();
+    /// `startEra` or an endorsed batch would displace a batch that can still be proven.
+    error WouldDropBatches();
+    /// The era follows batches that are not proven yet.
+    error BatchesKept();
 
     // ---- set-up
 
@@ -39,6 +50,29 @@ interface IChain4 is IChain2, IChain3 {
 
     /// @notice Native units a second that the chain's provers sustain; 0 if that is not declared.
     function provingCapacity() external view returns (uint64);
+
+    // ---- restart
+
+    /// @notice Start the next era with the newest set. No request may be overdue.
+    /// @param keep       true: follow the last committed batch, after undoing `dropUnproven`; the era must be closed or
+    /// halted. False: drop the unproven batches, from `discardableAt` on.
+    /// @param deadline   the last L1 second for the call, at most three days ahead
+    /// @param signers    bit i for member i of the newest set
+    /// @param signatures of Restart(uint64 era,bool keep,uint64 deadline) for the next era, in the current domain
+    function restart(bool keep, uint64 deadline, uint256 signers, bytes calldata signatures) external;
+
+    /// @notice Fill in the current era's `lastBlockHash` and `postState`, which `restart` leaves zero.
+    /// @param batch the one with the era's `batchHash`
+    function showEraBatch(Batch calldata batch) external;
+
+    /// @notice In a halted era: until the deadline, this batch can be committed with `signers` of 0 in place of a
+    /// certificate. Such a commit does not end the halt.
+    /// @param signatures of Endorse(bytes32 batchHash,uint64 deadline); the rest is as in `restart`
+    function endorse(bytes32 batchHash, uint64 deadline, uint256 signers, bytes calldata signatures) external;
+
+    /// @notice L1 time from which `restart` may drop batches: the halt delay after the last proof of a committed batch,
+    /// `revertTo` or start of an era. Fault freezes do not count.
+    function discardableAt() external view returns (uint64);
 
     // ---- faults and stake
 

@@ -59,7 +59,7 @@ library ProofLib {
         // Otherwise proofs of empty batches could void every escape proof before it is ready.
         if (last.inboxTo < s.round.due) revert IChain2.OverdueNotConsumed(s.round.due);
         (s.provenPoint,) = verifiers.requireProof(s, start, last, hash, beneficiary);
-        if (last.number >= s.counts.committed) _restore(s);
+        if (last.number >= s.counts.committed) s.restore();
         s.cancelRound();
         s.proven.waiting = s.committed.waiting = s.clock();
         _accept(s, first, last, hash, beneficiary, false);
@@ -77,6 +77,7 @@ library ProofLib {
         delete s.round;
         s.closeEra();
         s.dropUnproven();
+        s.noteUncertified(batch.lastTime);
         if (s.escapeEnd == 0) s.escapeEnd = batch.number + 1;
         s.hashes[batch.number] = hash;
         emit IChain.Committed(batch.number, hash, batch);
@@ -144,6 +145,7 @@ library ProofLib {
         s.requireRunning();
         Counts memory counts = s.counts;
         if (counts.committed == counts.proven) revert IChain.NotCommitted();
+        if (counts.proven < s.eras[s.era].batches) revert IChain4.BatchesKept();
         if (s.clock() < s.committed.waiting + s.rules.stallDelay) revert IChain.DelayNotOver();
         // A longer backlog from an earlier drop contains this one. In a closed era a drop is final, because
         // the era's validators may then take their stake.
@@ -151,14 +153,6 @@ library ProofLib {
             s.dropped = Backlog(counts.committed, counts.epochs, s.committedVersion, s.committed);
         }
         s.dropUnproven();
-    }
-
-    function _restore(State storage s) private {
-        Backlog memory backlog = s.dropped;
-        delete s.dropped;
-        (s.committed, s.committedVersion, s.counts.committed) = (backlog.end, backlog.version, backlog.committed);
-        if (backlog.epochs > s.counts.epochs) s.counts.epochs = backlog.epochs;
-        emit IChain2.Restored(backlog.committed);
     }
 
     function revertTo(State storage s, uint64 count, Batch calldata last) external {

@@ -34,10 +34,9 @@ contract ErasTest is System {
         chain.closeEra();
     }
 
-    function test_an_era_starts_after_a_day_without_a_proof() external onBoth {
-        Batch memory last = _advance(_next());
+    function test_an_era_starts_after_a_day_without_a_block() external onBoth {
+        Batch memory last = _advance(_current());
         _prove(last);
-        _advance(_next());
         _join(_wallet(50), 1);
         _wait(DAY - 1);
         registry.seal(_members());
@@ -52,7 +51,6 @@ contract ErasTest is System {
         require(era.lastBlock == last.lastBlock && era.lastBlockHash == last.lastBlockHash, "block");
         require(era.firstEpoch == last.epoch + 1 && era.set == 1 && chain.setOf(era.firstEpoch) == 1, "set");
         require(era.l1Time == time && era.depositCount == _requests() && era.postState == last.postState, "origin");
-        require(chain.status().committed == era.batches, "unproven batches stay");
         bytes32 salt =
             keccak256(abi.encodePacked(keccak256(abi.encodePacked(CHAIN_ID, genesis.genesisHash)), uint64(1)));
         bytes32 type_ = keccak256("EIP712Domain(uint256 chainId,address verifyingContract,bytes32 salt)");

@@ -54,8 +54,8 @@ contract FinalityInvariants {
         targets[0].selectors[0] = Walks.step.selector;
     }
 
-    /// Walk.sol states both.
-    function invariant_1_and_4_finality_and_requests() public view {
+    /// Walk.sol states them.
+    function invariant_1_4_8_9_finality_requests_and_restarts() public view {
         if (address(_walks.walk()) == address(0)) return;
         string memory broken = _walks.walk().broken();
         require(bytes(broken).length == 0, broken);
@@ -69,7 +69,7 @@ contract FinalityInvariants {
             for (uint256 i = 0; i < 12; ++i) {
                 _walks.step(100 * run + i);
             }
-            invariant_1_and_4_finality_and_requests();
+            invariant_1_4_8_9_finality_requests_and_restarts();
             reached |= _walks.walk().reached();
             CHEATS.revertToState(start);
         }

@@ -318,7 +318,7 @@ contract SettlementTest is System {
     function test_the_end_of_the_era_makes_a_drop_final() external onBoth {
         (Batch memory first,) = _dropped();
         uint256 dropped = CHEATS.snapshotState();
-        _startEra();
+        _restart(false);
         _refuseProof(first);
         CHEATS.revertToState(dropped);
         CHEATS.prank(GOVERNOR);

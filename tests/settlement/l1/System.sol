@@ -232,6 +232,12 @@ abstract contract System is World {
         (b.inboxTo, b.inboxAcc) = (to, chain.accumulator(to));
     }
 
+    /// The next batch, ending at L1's time.
+    function _current() internal view returns (Batch memory b) {
+        b = _next();
+        (b.lastTime, b.l2TxCount) = (uint64(time), 0);
+    }
+
     /// Commit, and open the next epoch if the batch ends one.
     function _advance(Batch memory b) internal returns (Batch memory) {
         _commit(b);
@@ -316,10 +322,25 @@ abstract contract System is World {
     function _signEra(uint256 signers) internal returns (bytes memory signatures) {
         bytes32 hash = chain.status().proven == 0 ? bytes32(0) : _hash(_lastProven());
         bytes32 type_ = keccak256("StartEra(uint64 era,bytes32 batchHash)");
+        return _signAsNewest(signers, keccak256(abi.encode(type_, chain.era() + 1, hash)));
+    }
+
+    function _signRestart(uint256 signers, bool keep, uint64 deadline) internal returns (bytes memory) {
+        bytes32 type_ = keccak256("Restart(uint64 era,bool keep,uint64 deadline)");
+        return _signAsNewest(signers, keccak256(abi.encode(type_, chain.era() + 1, keep, deadline)));
+    }
+
+    function _signAsNewest(uint256 signers, bytes32 message) internal returns (bytes memory signatures) {
         uint256 before = seated;
         seated = registry.setCount() - 1;
-        signatures = _sign(signers, _typed(keccak256(abi.encode(type_, chain.era() + 1, hash))));
+        signatures = _sign(signers, _typed(message));
         seated = before;
+    }
+
+    function _restart(bool keep) internal {
+        seated = registry.setCount() - 1;
+        chain.restart(keep, uint64(time), _quorum(), _signRestart(_quorum(), keep, uint64(time)));
+        _recordEra();
     }
 
     function _startEra() internal {
@@ -338,7 +359,8 @@ abstract contract System is World {
 
     function _recordEra() internal {
         _forgetDropped();
-        Batch memory last = _lastProven();
+        Batch memory last;
+        if (batches.length > 0) last = batches[batches.length - 1];
         (eraBlock, eraEpoch, version) = (last.lastBlock, last.epoch + 1, 2);
     }
 }

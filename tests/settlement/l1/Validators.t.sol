@@ -87,9 +87,9 @@ abstract contract ValidatorsBase is System {
         registry2.evict(who, signatures);
     }
 
-    /// A proof now, so that the chain does not count as halted.
+    /// A batch now, so that the chain does not count as halted.
     function _progress() internal {
-        _prove(_advance(_next()));
+        _prove(_advance(_current()));
     }
 
     /// The newest set signs, and a batch of it is final.
@@ -465,7 +465,7 @@ contract EvictionTest is ValidatorsBase {
         _join(_wallet(51), 3);
         registry2.seal(_active());
         _finishEpoch();
-        _prove(batches[batches.length - 1]);
+        _progress();
         _wait(HALT - 1);
         _evict(50, FOUNDERS, _tooFew(12, 13));
         _wait(1);

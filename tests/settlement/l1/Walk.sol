@@ -30,6 +30,9 @@ contract QuickHub {
 ///
 /// 1. Finalization needs proof, delay, no freeze, and either escape or certificate and data.
 /// 4. Requests are consumed once, in order.
+/// 8. A committed batch stays provable, but for an escape with an overdue request, `revertTo`, a restart without
+///    `keep`, a drop in a closed era, or the quorum's certificate of another batch.
+/// 9. Until their deadline, a restart's signatures work whenever fresh ones would.
 contract Walk is System {
     /// Bits of `reached`.
     enum Reached {
@@ -44,6 +47,9 @@ contract Walk is System {
         Reverted,
         RefusedCommit,
         RefusedEscape,
+        KeptUnproven,
+        Discarded,
+        SignedBeforeAnotherBatch,
         Count
     }
 
@@ -51,6 +57,14 @@ contract Walk is System {
         None,
         CertificateAndData,
         Escape
+    }
+
+    /// Signatures for a restart, and the last committed batch when they were made.
+    struct Signed {
+        bool keep;
+        uint64 deadline;
+        bytes signatures;
+        bytes32 point;
     }
 
     /// The first violation.
@@ -63,6 +77,7 @@ contract Walk is System {
     /// The running hash of the first n requests, computed here.
     bytes32[] private _accumulators;
     Batch[] private _dropped;
+    Signed private _signed;
     uint64 private _proven;
     uint64 private _finalized;
     uint64 private _eraBatches;
@@ -95,6 +110,7 @@ contract Walk is System {
         _wait(3); // the time that a batch takes
         uint256 dice = uint256(keccak256(abi.encode(seed, _serial++)));
         (uint256 action, uint256 a, uint256 flaw) = (dice % 32, uint32(dice >> 8), uint8(dice >> 40) % 24);
+        _signAhead(a);
         if (_frozenAt != 0 && action % 4 == 0) _thaw();
         else if (action < 4) _request(a);
         else if (action < 11) _tryCommit(a, flaw);
@@ -102,7 +118,7 @@ contract Walk is System {
         else if (action < 23) _tryFinalize(a);
         else if (action < 25) _tryDrop();
         else if (action < 27) _tryEscape(a, flaw);
-        else if (action < 29) _tryEra();
+        else if (action < 29) _tryEra(a);
         else if (action < 31) _freeze(a);
         else _tryRevert(a);
         _compare();
@@ -129,6 +145,11 @@ contract Walk is System {
         _must(s.committed == batches.length && s.proven == _proven && s.finalized == _finalized, "1: counts");
         _must(chain.finalState() == (_finalized == 0 ? genesis.state : batches[_finalized - 1].postState), "1: state");
         _must(s.consumed == (batches.length == 0 ? 0 : batches[batches.length - 1].inboxTo), "4: consumed");
+        // The last batch's hash covers the others.
+        Batch[] storage held = _dropped.length == 0 ? batches : _dropped;
+        if (held.length == 0) return;
+        Batch memory last = held[held.length - 1];
+        _must(chain.provable(last.number) == _hash(last), "8: a batch is lost");
     }
 
     // ---- requests
@@ -159,7 +180,7 @@ contract Walk is System {
     function _tryCommit(uint256 a, uint256 flaw) private {
         Batch memory b = _next();
         bool closed = chain.currentEra().closed;
-        if (closed && a % 2 == 0) return _tryEra();
+        if (closed && a % 2 == 0) return _tryEra(a >> 1);
         b.inboxTo += uint64(a % (_accumulators.length - b.inboxFrom));
         (b.inboxAcc, b.l2TxCount, b.postState) = (_accumulators[b.inboxTo], 0, bytes32(_serial));
         _tamper(b, flaw);
@@ -197,11 +218,15 @@ contract Walk is System {
         _must(flaw >= 6 && _frozenAt == 0, "1: proven without a proof, or while frozen");
         if (round) _reach(Reached.RoundCancelled);
         if (restores) _reach(Reached.Restored);
+        _restore();
+        _accept(b);
+    }
+
+    function _restore() private {
         for (uint256 i = 0; i < _dropped.length; ++i) {
             batches.push(_dropped[i]);
         }
         delete _dropped;
-        _accept(b);
     }
 
     function _accept(Batch memory last) private {
@@ -213,6 +238,7 @@ contract Walk is System {
         if (batches.length == _proven) return;
         _wait(3 * DAY);
         if (!_try(abi.encodeCall(chain.dropUnproven, ()))) return;
+        _must(_proven >= _eraBatches, "8: a kept batch is dropped");
         for (uint256 n = _proven; n < batches.length && !chain.currentEra().closed; ++n) {
             _dropped.push(batches[n]);
         }
@@ -252,6 +278,7 @@ contract Walk is System {
         // Some rounds stay open for the validators to answer.
         if (chain.round().time == 0 || (a >> 2) % 3 == 0) return;
         Batch memory b = _escapeBatch();
+        bool justified = chain.overdueAt() <= time || batches.length + _dropped.length == _proven;
         _tamper(b, flaw);
         b.lastBlock = b.firstBlock - 1 + (b.inboxTo - b.inboxFrom);
         if (flaw < 3 || flaw > 5) _tellFor(address(uint160(_serial)), provenPoint, _point(b));
@@ -261,18 +288,46 @@ contract Walk is System {
         }
         _must((flaw < 3 || flaw > 5) && _frozenAt == 0, "1: escape without a proof, or while frozen");
         _checkRequests(b);
+        _must(justified, "8: an escape drops batches without an overdue request");
+        if (b.number < _eraBatches) (eraBlock, eraEpoch) = (0, 0);
         _ground[_hash(b)] = Ground.Escape;
         delete _dropped;
         _recordEscape(b);
         _accept(b);
     }
 
-    function _tryEra() private {
+    function _signAhead(uint256 a) private {
+        if (time <= _signed.deadline) return;
+        (bool keep, uint64 deadline) = ((a >> 16) % 3 != 0, uint64(time + 3 * DAY));
+        _signed = Signed(keep, deadline, _signRestart(7, keep, deadline), _pointBefore(uint64(batches.length)));
+    }
+
+    function _tryEra(uint256 a) private {
         if (!chain.currentEra().closed) _wait(DAY);
-        if (!_try(abi.encodeCall(chain.startEra, (_lastProven(), 7, _signEra(7))))) return;
+        if (a % 4 == 0) {
+            if (!_try(abi.encodeCall(chain.startEra, (_lastProven(), 7, _signEra(7))))) return;
+            _must(batches.length + _dropped.length == _proven, "8: startEra drops batches");
+        } else if (!_tryRestart(a)) {
+            return;
+        }
         delete _dropped;
+        delete _signed;
         _recordEra();
-        _eraBatches = _proven;
+        _eraBatches = uint64(batches.length);
+    }
+
+    function _tryRestart(uint256 a) private returns (bool done) {
+        _signAhead(a);
+        bool keep = _signed.keep;
+        bool due = keep ? chain.currentEra().closed || chain.halted() : time >= chain.discardableAt();
+        due = due && _frozenAt == 0 && (chain.overdueAt() == 0 || time < chain.overdueAt());
+        done = _try(abi.encodeCall(chain.restart, (keep, _signed.deadline, 7, _signed.signatures)));
+        _must(done == due, done ? "8: an early restart" : "9: the signatures are void");
+        if (!done) return false;
+        if (_signed.point != _pointBefore(uint64(batches.length))) _reach(Reached.SignedBeforeAnotherBatch);
+        _restore();
+        if (batches.length > _proven) _reach(keep ? Reached.KeptUnproven : Reached.Discarded);
+        _must(chain.status().committed == (keep ? batches.length : _proven), "8: the era follows another batch");
     }
 
     // ---- council and governor
