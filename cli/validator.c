@@ -177,16 +177,19 @@ static int run_info(struct validator_command *v)
 
 static const char USAGE[] =
     "usage: tandem validator info [--json] | join --stake AMOUNT | exit | slash | evict | "
-    "restart\n\n"
+    "endorse | restart\n\n"
     "  info    the validator key of this home: what the running node and L1 say of it\n"
     "  join    register it on L1, or raise its stake to AMOUNT (32ether, 1.5gwei, or wei)\n"
     "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
     "  slash   send the evidence of equivocation that this node holds to L1\n"
     "  evict ADDRESS   sign that a member is absent; the running node passes that on\n"
-    "  restart         sign a new era for a halted chain, which drops its unproven blocks\n\n"
-    "  --out FILE      evict, restart: also write the signature there\n"
-    "  --yes           restart: do not ask\n"
-    "  --send SIG…     evict, restart: send these signatures, or files of them, to L1\n"
+    "  endorse         sign a halted chain's last blocks, so that L1 takes them before a restart\n"
+    "  restart         sign a new era for a halted chain, after its last committed batch\n\n"
+    "  --out FILE      evict, endorse, restart: also write the signature there\n"
+    "  --yes           endorse, restart: do not ask\n"
+    "  --discard       restart: drop the unproven batches; give it with --send too\n"
+    "  --force         restart: sign although endorsed blocks are not on L1\n"
+    "  --send SIG…     evict, endorse, restart: send these signatures, or files of them, to L1\n"
     "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
@@ -199,12 +202,13 @@ static const struct {
     int (*run)(struct validator_command *v);
     size_t first_flag, flag_count; /* of dispatch's */
 } COMMANDS[] = {
-    {"info", "validator info", run_info, 3, 1},
-    {"join", "validator join", validator_join, 3, 4},
-    {"exit", "validator exit", validator_exit, 3, 2},
-    {"slash", "validator slash", validator_slash, 3, 2},
-    {"evict", "validator evict", validator_evict, 1, 4},
-    {"restart", "validator restart", validator_restart, 0, 5},
+    {"info", "validator info", run_info, 5, 1},
+    {"join", "validator join", validator_join, 5, 4},
+    {"exit", "validator exit", validator_exit, 5, 2},
+    {"slash", "validator slash", validator_slash, 5, 2},
+    {"evict", "validator evict", validator_evict, 3, 4},
+    {"endorse", "validator endorse", validator_endorse, 2, 5},
+    {"restart", "validator restart", validator_restart, 0, 7},
 };
 
 static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
@@ -214,6 +218,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         return NODE_EXIT_INTERNAL;
     struct node_cli *cli = &v->l1.prover.cli;
     const struct node_cli_flag flags[] = {
+        {.name = "--force", .seen = &v->force},       {.name = "--discard", .seen = &v->discard},
         {.name = "--yes", .seen = &v->yes},           {.name = "--send", .seen = &v->send},
         {.name = "--out", .value = &v->out_file},     {.name = "--l1", .value = &v->l1.url},
         {.name = "--sender", .value = &v->l1.sender}, {.name = "--stake", .value = &v->stake},
@@ -224,7 +229,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
                                        .flags = flags + COMMANDS[which].first_flag,
                                        .flag_count = COMMANDS[which].flag_count,
                                        .words_max =
-                                           COMMANDS[which].first_flag < 3 ? NODE_CLI_WORDS_MAX : 0};
+                                           COMMANDS[which].first_flag < 5 ? NODE_CLI_WORDS_MAX : 0};
     v->l1.prover.out = out;
     v->l1.prover.err = err;
     int code = node_cli_parse(cli, &spec, out, err, argc, argv);

@@ -17,7 +17,7 @@
 struct validator_command {
     struct l1_command l1; /* options, streams, genesis, L1's nodes */
     const char *stake, *replace, *out_file;
-    bool send, yes;
+    bool send, yes, discard, force;
     char refusal_text[L1_REVERT_TEXT_BYTES]; /* of the last refusal, with what to do */
     struct node_key_file key;
     struct node_stakes stakes;
@@ -33,6 +33,7 @@ int validator_join(struct validator_command *v);
 int validator_exit(struct validator_command *v);
 int validator_slash(struct validator_command *v);
 int validator_evict(struct validator_command *v);
+int validator_endorse(struct validator_command *v);
 int validator_restart(struct validator_command *v);
 /* Seal a set if the registry has changed. */
 int validator_seal(struct validator_command *v);

@@ -8,10 +8,29 @@ void bft_era_header(struct bft_header *out, const struct bft_era *era)
 {
     *out = (struct bft_header){.epoch = era->set.epoch,
                                .height = era->height,
-                               .upgrades = 1,
+                               .upgrades = (uint8_t)(bft_era_version(era->version) - 1u),
                                .ts_ms = era->ts_ms,
                                .origin = era->origin,
                                .att_height = era->height};
+}
+
+void bft_closing_header(struct bft_header *out, const struct bft_header *last)
+{
+    struct td_hash parent;
+    bft_header_hash(&parent, last);
+    *out = (struct bft_header){.epoch = last->epoch,
+                               .round = last->round + 1u,
+                               .height = last->height + 1u,
+                               .end_batch = true,
+                               .upgrades = last->upgrades,
+                               .proposer = last->proposer,
+                               .parent = parent,
+                               .parent_round = last->round,
+                               .prev_hash = parent,
+                               .ts_ms = last->ts_ms + 1u,
+                               .origin = last->origin,
+                               .att_height = last->att_height,
+                               .att_digest = last->att_digest};
 }
 
 void bft_era_configure(struct bft_config *config, const struct bft_era *era)
@@ -104,4 +123,25 @@ void bft_digest_start_era(struct td_hash *out, const struct bft_chain_id *chain,
     td_eip712_put_u64(&s, era);
     td_eip712_put_hash(&s, batch_hash);
     end(out, &s, chain, era - 1u);
+}
+
+void bft_digest_restart(struct td_hash *out, const struct bft_chain_id *chain, uint64_t era,
+                        bool keep, uint64_t deadline_s)
+{
+    struct td_eip712_struct s;
+    begin(&s, "Restart(uint64 era,bool keep,uint64 deadline)");
+    td_eip712_put_u64(&s, era);
+    td_eip712_put_u64(&s, keep);
+    td_eip712_put_u64(&s, deadline_s);
+    end(out, &s, chain, era - 1u);
+}
+
+void bft_digest_endorse(struct td_hash *out, const struct bft_chain_id *chain, uint64_t era,
+                        const struct td_hash *batch_hash, uint64_t deadline_s)
+{
+    struct td_eip712_struct s;
+    begin(&s, "Endorse(bytes32 batchHash,uint64 deadline)");
+    td_eip712_put_hash(&s, batch_hash);
+    td_eip712_put_u64(&s, deadline_s);
+    end(out, &s, chain, era);
 }

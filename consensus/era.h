@@ -4,7 +4,7 @@
  *     era 1                                    ╰── epoch 2 ── epoch 3 ──
  *
  * Era 0 begins at the genesis block.  A later one begins at the last block H of the last batch
- * that was proven on L1, with another set and another signing domain. */
+ * that L1 kept, with another set and another signing domain. */
 #pragma once
 
 #include "consensus/digest.h"
@@ -35,9 +35,18 @@ static inline bool bft_epoch_ends(struct bft_epochs e, uint64_t height)
     return height > e.base && (height - e.base) % e.length == 0;
 }
 
+#define BFT_ERA_VERSION_MIN 2u
+
+/* The protocol version of an era that follows a block of this version.  [P-18.2] */
+static inline uint32_t bft_era_version(uint32_t followed)
+{
+    return followed > BFT_ERA_VERSION_MIN ? followed : BFT_ERA_VERSION_MIN;
+}
+
 /* What L1 records when an era starts.  [P-18.1] */
 struct bft_era {
     uint64_t number;
+    uint32_t version;          /* of the protocol: BFT_ERA_VERSION_MIN to BFT_VERSION_MAX */
     uint64_t height;           /* H */
     struct td_hash block_hash; /* of H */
     struct td_hash state;      /* the state commitment after H */
@@ -48,6 +57,9 @@ struct bft_era {
 
 /* The header that stands for block H as the era's genesis.  It does not hash to H's hash. */
 void bft_era_header(struct bft_header *out, const struct bft_era *era);
+
+/* The empty block that ends the open batch of a halted era after block `last`.  [P-18.6] */
+void bft_closing_header(struct bft_header *out, const struct bft_header *last);
 
 struct bft_config;
 /* Makes a configuration that of `era`, which it borrows.  The domain is the caller's to set. */
@@ -73,3 +85,9 @@ void bft_digest_absent(struct td_hash *out, const struct bft_chain_id *chain, ui
 /* StartEra(uint64 era,bytes32 batchHash) in the domain of the era before; era >= 1.  [P-18.1] */
 void bft_digest_start_era(struct td_hash *out, const struct bft_chain_id *chain, uint64_t era,
                           const struct td_hash *batch_hash);
+/* Restart(uint64 era,bool keep,uint64 deadline), likewise.  Deadlines are L1's times. */
+void bft_digest_restart(struct td_hash *out, const struct bft_chain_id *chain, uint64_t era,
+                        bool keep, uint64_t deadline_s);
+/* Endorse(bytes32 batchHash,uint64 deadline) in the domain of `era`.  [P-18.6] */
+void bft_digest_endorse(struct td_hash *out, const struct bft_chain_id *chain, uint64_t era,
+                        const struct td_hash *batch_hash, uint64_t deadline_s);

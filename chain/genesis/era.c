@@ -14,6 +14,10 @@ static void read_fields(struct node_era *out, struct node_json *j, const json_t 
 {
     struct bft_era *e = &out->start;
     e->number = node_json_u64(j, root, "era");
+    const uint64_t version = node_json_opt_u64(j, root, "version", BFT_ERA_VERSION_MIN);
+    if (version < BFT_ERA_VERSION_MIN || version > BFT_VERSION_MAX)
+        node_json_fail(j, "version", "must be a protocol version from 2 to 16");
+    e->version = (uint32_t)version;
     out->batches = node_json_u64(j, root, "batches");
     e->height = node_json_u64(j, root, "block");
     node_json_hash(j, root, "blockHash", &e->block_hash);
@@ -86,6 +90,7 @@ int node_era_save(const struct node_era *era, const char *path, const struct td_
     (void)fputs("{\n", out);
     put_hash(out, "genesis", genesis);
     put_number(out, "era", e->number);
+    put_number(out, "version", e->version);
     put_number(out, "epoch", e->set.epoch);
     put_number(out, "batches", era->batches);
     put_number(out, "block", e->height);

@@ -1,7 +1,8 @@
 /* The era that a home is in, beside its genesis file.  [P-18]
  *
  * HOME/era.json is a copy of what L1 recorded when the era started.  A home without one is in era
- * 0. Numbers are hex strings; `members` is the set's registry preimage [P-1.5]. */
+ * 0. Numbers are hex strings; `members` is the set's registry preimage [P-1.5].  Without
+ * `version`, the era has protocol version 2. */
 #pragma once
 
 #include "consensus/era.h"
@@ -11,7 +12,7 @@
 /* Zeroed: era 0. */
 struct node_era {
     struct bft_era start;
-    uint64_t batches; /* that were proven at its start */
+    uint64_t batches; /* that it follows, proven or not */
     /* No validators continue this database: `start` describes its newest executed block, and the
      * node only answers requests.  Never in the file. */
     bool read_only;

@@ -57,7 +57,8 @@ static void check_chain(struct doctor *d, const char *path, struct store_chain_r
         .archive = has_endpoints(d) ? archive : NULL,
         .log = &log,
         .clock = td_clock_system()};
-    const bool signs = d->validator && !d->remote && d->has_key && !genesis->era.read_only;
+    const bool signs =
+        d->validator && !d->remote && d->has_key && !genesis->era.read_only && !home.endorsed;
     if (!node_shell_check(&options, reader, signs ? &d->key.addr : NULL, d->running, &why))
         doctor_say(d,
                    why.exit_code == NODE_EXIT_SAFETY_HALT || why.exit_code == NODE_SHELL_LATER_GUARD

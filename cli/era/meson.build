@@ -1,6 +1,6 @@
 # What operators sign to begin a new era.
-cli_era_deps = [l1_era, node_signer]
+cli_era_deps = [l1_era, node_signer, services_signer]
 cli_era_lib = static_library('cli_era',
-  'signatures.c',
+  'endorsement.c', 'eviction.c', 'halt.c', 'restart.c', 'signatures.c',
   include_directories: root, dependencies: cli_era_deps)
 cli_era = declare_dependency(link_with: cli_era_lib, dependencies: cli_era_deps)

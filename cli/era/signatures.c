@@ -7,166 +7,159 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
 #include "base/host/secret.h"
-#include "chain/batch/evictions.h"
-#include "common/exit_codes.h"
-#include "l1/calls/entries.h"
-#include "l1/era/database.h"
-#include "l1/session/when.h"
 #include "node/signer/home.h"
-#include "node/signer/protocol.h"
 
-#define SIGNATURE_LETTERS (2u + 2u * TD_SIG_BYTES)
+#define DAY_S UINT64_C(86400)
+#define WORD_BYTES ((size_t)ERA_BATCHES_MAX * (ERA_DEADLINES + 1u) * (3u + 2u * TD_SIG_BYTES))
 #define FILE_BYTES_MAX ((size_t)1 << 20)
-#define SIGNERS_MAX (2u * BFT_SIGNERS_MAX) /* of the newest set and the older one */
-
-struct signature {
-    struct td_addr signer;
-    struct td_sig sig;
-};
-
-struct session {
-    const struct node_era_command *c;
-    struct td_secp *secp;
-    struct node_l1_at l1;
-    struct td_addr registry;
-    struct node_l1_exit chain;
-    struct node_l1_newest newest;
-    struct bft_set older; /* whose members may sign too; none for a restart */
-    struct node_signer_request request;
-    struct td_hash digest;
-    uint32_t count;
-    struct signature signatures[SIGNERS_MAX]; /* ascending by signer */
-};
-
-#define FAIL(s, code, ...) node_cli_fail((s)->c->cli, (s)->c->err, code, __VA_ARGS__)
 
 /* ---- what is to be signed */
 
-static int l1_failed(const struct session *s)
+int era_l1_failed(const struct era_session *s)
 {
-    return FAIL(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1.rpc));
+    return ERA_FAIL(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1.rpc));
 }
 
-static int read_l1(struct session *s)
+int era_read_l1(struct era_session *s)
 {
     const struct td_addr *chain = &s->c->genesis->contract;
     enum td_error err = l1_rpc_head(s->l1.rpc, L1_LATEST, &s->l1.head);
     if (err == TD_OK)
         err = node_l1_read_exit(&s->l1, chain, &s->chain);
     if (err == TD_E_NOTFOUND)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "the chain's contracts are not on L1, or are those of release 0.1\n"
-                    "See `tandem l1 status` and `tandem l1 upgrade`");
+        return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED,
+                        "the chain's contracts are not on L1, or are those of release 0.1\n"
+                        "See `tandem l1 status` and `tandem l1 upgrade`");
     if (err == TD_OK)
         err = node_l1_view(&s->l1, chain, abi_chain_registry(&s->registry));
     if (err == TD_OK)
         err = node_l1_read_newest(&s->l1, &s->registry, &s->newest);
-    return err == TD_OK ? NODE_EXIT_OK : l1_failed(s);
+    return err == TD_OK ? NODE_EXIT_OK : era_l1_failed(s);
 }
 
-static int about_absence(struct session *s, const struct td_addr *validator)
-{
-    const struct bft_chain_id id = node_genesis_id(s->c->genesis);
-    char name[TD_ADDR_TEXT_BYTES];
-    uint64_t older;
-    td_addr_print(name, validator);
-    if (bft_set_find(&s->newest.set, validator) == BFT_NO_SIGNER)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED, "%s is not in the newest set, number %" PRIu64, name,
-                    s->newest.number);
-    if (node_l1_view(&s->l1, &s->registry, abi_registry_older_set_u64(&older)) != TD_OK ||
-        node_l1_read_set(&s->l1, &s->registry, older, 0, &s->older) != TD_OK)
-        return l1_failed(s);
-    s->request = (struct node_signer_request){.kind = NODE_SIGNER_ABSENT,
-                                              .era = s->chain.era,
-                                              .set = s->newest.number,
-                                              .validator = *validator};
-    bft_digest_absent(&s->digest, &id, s->chain.era, s->newest.number, validator);
-    return NODE_EXIT_OK;
-}
-
-/* A signature for a chain that runs could be used after a later halt, unless a batch is proven. */
-static int about_restart(struct session *s)
-{
-    const struct bft_chain_id id = node_genesis_id(s->c->genesis);
-    char when[NODE_ERA_WHEN_BYTES];
-    if (!s->chain.closed && s->l1.head.time < s->chain.halted_at)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "the chain does not count as halted before %s\n"
-                    "Run this again then, unless a batch has been proven",
-                    node_era_when(when, s->chain.halted_at, s->l1.head.time));
-    if (s->chain.overdue_at != 0 && s->l1.head.time >= s->chain.overdue_at)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "a request is overdue, and no era can start before it is consumed\n"
-                    "Run `tandem escape` first");
-    s->request = (struct node_signer_request){.kind = NODE_SIGNER_START_ERA,
-                                              .era = s->chain.era + 1u,
-                                              .batch_hash = s->chain.proven_hash};
-    bft_digest_start_era(&s->digest, &id, s->request.era, &s->request.batch_hash);
-    return NODE_EXIT_OK;
-}
-
-/* Zeroed if there is none. */
-static int read_last_proven(const struct session *s, struct node_l1_committed *out)
-{
-    memset(out, 0, sizeof *out);
-    if (s->chain.status.proven == 0 ||
-        node_l1_committed_read(&s->l1, &s->c->genesis->params, s->chain.status.proven - 1u, out) ==
-            TD_OK)
-        return NODE_EXIT_OK;
-    return l1_failed(s);
-}
-
-static bool may_sign(const struct session *s, const struct td_addr *signer)
+static bool may_sign(const struct era_session *s, const struct td_addr *signer)
 {
     return bft_set_find(&s->newest.set, signer) != BFT_NO_SIGNER ||
            bft_set_find(&s->older, signer) != BFT_NO_SIGNER;
 }
 
+static uint32_t deadline_count(const struct era_session *s)
+{
+    return s->request.kind == NODE_SIGNER_RESTART || s->request.kind == NODE_SIGNER_ENDORSE
+               ? ERA_DEADLINES
+               : 1u;
+}
+
+/* Gives the request one of its deadlines, and returns its digest. */
+static struct td_hash use_deadline(struct era_session *s, uint32_t index)
+{
+    const struct bft_chain_id id = node_genesis_id(s->c->genesis);
+    struct td_hash digest;
+    s->request.deadline_s = (s->l1.head.time / DAY_S + 1u + index) * DAY_S;
+    node_signer_l1_digest(&digest, &id, &s->request);
+    return digest;
+}
+
 /* ---- signing */
 
-static int sign_here(const struct session *s, const struct node_key_file *file, struct td_sig *out)
+int era_confirm(const struct era_session *s)
+{
+    char answer[8] = "";
+    if (s->c->yes)
+        return NODE_EXIT_OK;
+    if (!isatty(STDIN_FILENO))
+        return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED, "nothing was signed; --yes accepts this");
+    (void)fputs("Type yes to sign: ", s->c->err);
+    if (fgets(answer, sizeof answer, stdin) == NULL || strcmp(answer, "yes\n") != 0)
+        return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED, "nothing was signed");
+    return NODE_EXIT_OK;
+}
+
+static int unlock_here(struct era_session *s, const struct node_key_file *file)
 {
     struct node_password password;
-    struct td_secp_key key;
     uint8_t secret[NODE_SECRET_BYTES] = {0};
     int code = node_home_password(s->c->cli, s->c->err, NULL, false, &password);
     if (code == NODE_EXIT_OK)
         code = node_home_unlock(s->c->cli, s->c->err, file, &password, secret);
     node_password_wipe(&password);
-    if (code == NODE_EXIT_OK && (td_secp_key_init(s->secp, &key, secret) != TD_OK ||
-                                 td_secp_sign(s->secp, &key, &s->digest, out) != TD_OK))
-        code = FAIL(s, NODE_EXIT_INTERNAL, "%s: cannot sign", file->path);
+    if (code == NODE_EXIT_OK && td_secp_key_init(s->secp, &s->key, secret) != TD_OK)
+        code = ERA_FAIL(s, NODE_EXIT_INTERNAL, "%s: cannot sign", file->path);
     td_secret_wipe(secret, sizeof secret);
-    td_secp_key_reset(&key);
     return code;
 }
 
-static int sign(const struct session *s)
+int era_unlock(struct era_session *s)
 {
-    char signer[TD_ADDR_TEXT_BYTES], text[SIGNATURE_LETTERS + 1u];
+    char signer[TD_ADDR_TEXT_BYTES];
     struct node_key_file file;
-    struct td_sig sig;
-    int code = node_signer_key(s->c->cli, s->c->err, &file);
+    const int code = node_signer_key(s->c->cli, s->c->err, &file);
     if (code != NODE_EXIT_OK)
         return code;
     td_addr_print(signer, &file.addr);
     if (!may_sign(s, &file.addr))
-        return FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "this home's key %s is not in the newest set, number %" PRIu64
-                    "\n`tandem validator info` says what it waits for",
-                    signer, s->newest.number);
-    code = node_signer_is_remote(s->c->cli)
-               ? node_signer_sign(s->c->cli, s->c->err, &s->request, &sig)
-               : sign_here(s, &file, &sig);
-    if (code != NODE_EXIT_OK ||
-        td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, sig.b, sizeof sig.b) != TD_OK)
+        return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED,
+                        "this home's key %s is not in the newest set, number %" PRIu64
+                        "\n`tandem validator info` says what it waits for",
+                        signer, s->newest.number);
+    s->signer = file.addr;
+    return node_signer_is_remote(s->c->cli) ? NODE_EXIT_OK : unlock_here(s, &file);
+}
+
+static int sign_once(struct era_session *s, const struct td_hash *digest, struct td_sig *out)
+{
+    static const uint8_t NO_NODE[P2P_NOISE_KEY_BYTES];
+    struct store_error error = {.text = "the validator key cannot sign"};
+    struct node_signer_answer answer = {.kind = NODE_SIGNER_SIGNATURE};
+    if (node_signer_is_remote(s->c->cli))
+        return node_signer_sign(s->c->cli, s->c->err, &s->request, out);
+    const enum td_error err =
+        s->keeper != NULL ? node_keeper_decide(s->keeper, &answer, &s->request, NO_NODE, 0, &error)
+                          : td_secp_sign(s->secp, &s->key, digest, &answer.signature);
+    *out = answer.signature;
+    return err == TD_OK ? NODE_EXIT_OK : ERA_FAIL(s, NODE_EXIT_IO, "%s", error.text);
+}
+
+static void append_hex(char word[WORD_BYTES], const uint8_t *bytes, size_t count)
+{
+    size_t len = strlen(word);
+    if (len > 0)
+        word[len++] = ',';
+    TD_ASSERT(td_hex_encode(word + len, WORD_BYTES - len, TD_HEX_PREFIXED, bytes, count) == TD_OK);
+}
+
+static int sign_deadlines(struct era_session *s, char word[WORD_BYTES])
+{
+    for (uint32_t i = 0; i < deadline_count(s); i++) {
+        const struct td_hash digest = use_deadline(s, i);
+        struct td_sig sig;
+        const int code = sign_once(s, &digest, &sig);
+        if (code != NODE_EXIT_OK)
+            return code;
+        append_hex(word, sig.b, sizeof sig.b);
+    }
+    return NODE_EXIT_OK;
+}
+
+int era_sign(struct era_session *s)
+{
+    char signer[TD_ADDR_TEXT_BYTES], text[WORD_BYTES] = "";
+    int code = s->batch_count == 0 ? sign_deadlines(s, text) : NODE_EXIT_OK;
+    for (uint32_t i = 0; i < s->batch_count && code == NODE_EXIT_OK; i++) {
+        s->request.batch_hash = s->batches[i];
+        append_hex(text, s->batches[i].b, TD_HASH_BYTES);
+        code = sign_deadlines(s, text);
+    }
+    if (code != NODE_EXIT_OK)
         return code;
+    td_addr_print(signer, &s->signer);
     const struct td_bytes line[] = {td_bytes_of_text(text), td_bytes_of_text("\n")};
     if (s->c->file != NULL && td_file_replace(s->c->file, 0644, line, 2) != 0)
-        return FAIL(s, NODE_EXIT_CANT_CREATE, "%s: %s", s->c->file, strerror(errno));
+        return ERA_FAIL(s, NODE_EXIT_CANT_CREATE, "%s: %s", s->c->file, strerror(errno));
     if (s->c->cli->json)
         (void)fprintf(s->c->out, "{\"signer\":\"%s\",\"signature\":\"%s\"}\n", signer, text);
     else
@@ -174,142 +167,111 @@ static int sign(const struct session *s)
     return NODE_EXIT_OK;
 }
 
-static int sign_absence(struct session *s, const struct td_addr *validator)
-{
-    char archive[NODE_PATH_BYTES];
-    const int code = sign(s);
-    if (code != NODE_EXIT_OK)
-        return code;
-    node_home_archive_path(archive, s->c->cli);
-    if (node_evictions_order(archive, validator) != 0)
-        return FAIL(s, NODE_EXIT_CANT_CREATE, "%s: %s", archive, strerror(errno));
-    (void)fputs("A running node of this home now sends this signature to the other validators.\n"
-                "If the chain has halted, collect the signatures for `tandem validator evict "
-                "--send`.\n",
-                s->c->err);
-    return NODE_EXIT_OK;
-}
-
-static int tell_loss(const struct session *s)
-{
-    const struct abi_status *l1 = &s->chain.status;
-    char path[NODE_PATH_BYTES];
-    struct node_l1_committed last;
-    struct store_error ignored;
-    struct node_era_tip tip;
-    FILE *to = s->c->err;
-    const int code = read_last_proven(s, &last);
-    if (code != NODE_EXIT_OK)
-        return code;
-    const uint64_t height = last.batch.closed.last_block;
-    (void)fprintf(to,
-                  "Era %" PRIu64 " continues the chain after block %" PRIu64
-                  ", the last one proven on L1,\nwith the %" PRIu32 " validators of set %" PRIu64
-                  ".\nEvery later block is LOST, although it was final:\n",
-                  s->request.era, height, s->newest.set.count, s->newest.number);
-    node_cli_path(path, s->c->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
-    if (node_era_tip_read(&tip, s->c->genesis, path, &ignored) == TD_OK)
-        (void)fprintf(to, "  %" PRIu64 " blocks that this node holds; others may hold more\n",
-                      tip.final > height ? tip.final - height : 0);
-    (void)fprintf(to, "  %" PRIu64 " batches that are committed on L1%s\n",
-                  l1->committed - l1->proven,
-                  l1->committed > l1->proven ? "; proving them first saves their blocks" : "");
-    (void)fputs("Their transactions return to the pool, and may run in another order or not at "
-                "all.\nRequests from L1 are not lost.\n",
-                to);
-    return NODE_EXIT_OK;
-}
-
-static int sign_restart(struct session *s)
-{
-    char answer[8] = "";
-    const int code = tell_loss(s);
-    if (code != NODE_EXIT_OK || s->c->yes)
-        return code == NODE_EXIT_OK ? sign(s) : code;
-    if (!isatty(STDIN_FILENO))
-        return FAIL(s, NODE_EXIT_CHECK_FAILED, "nothing was signed; --yes accepts this");
-    (void)fputs("Type yes to sign: ", s->c->err);
-    if (fgets(answer, sizeof answer, stdin) == NULL || strcmp(answer, "yes\n") != 0)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED, "nothing was signed");
-    return sign(s);
-}
-
 /* ---- collecting */
 
-static void take(struct session *s, const struct td_sig *sig, const char *where)
+static void take_batch(struct era_session *s, const struct td_hash *hash)
 {
-    struct td_addr signer;
     uint32_t at = 0;
-    if (td_secp_recover(s->secp, &signer, NULL, &s->digest, sig) != TD_OK ||
-        !may_sign(s, &signer)) {
-        node_cli_warn(s->c->cli, s->c->err,
-                      "%.60s: no member's signature of this; if the set or the last proven batch "
-                      "has changed, it must be made again",
-                      where);
-        return;
-    }
-    while (at < s->count && memcmp(&s->signatures[at].signer, &signer, sizeof signer) < 0)
+    while (at < s->batch_count && !td_hash_eq(&s->batches[at], hash))
         at++;
-    if (at < s->count && td_addr_eq(&s->signatures[at].signer, &signer))
-        return;
-    memmove(&s->signatures[at + 1u], &s->signatures[at], (s->count++ - at) * sizeof *s->signatures);
-    s->signatures[at] = (struct signature){signer, *sig};
+    if (at == s->batch_count && at < ERA_BATCHES_MAX)
+        s->batches[s->batch_count++] = *hash;
 }
 
-/* Returns how many there are. */
-static uint32_t take_text(struct session *s, const char *text, const char *where)
+/* Returns how many signatures there are. */
+static uint32_t take_text(struct era_session *s, const char *text, size_t word)
 {
     uint32_t found = 0;
     for (; (text = strstr(text, "0x")) != NULL; text += 2) {
+        struct td_hash hash;
         struct td_sig sig;
         const size_t len = 2u + strspn(text + 2, "0123456789abcdefABCDEF");
+        if (td_hex_decode_fixed(hash.b, sizeof hash.b, TD_HEX_PREFIXED, text, len) == TD_OK)
+            take_batch(s, &hash);
         if (td_hex_decode_fixed(sig.b, sizeof sig.b, TD_HEX_PREFIXED, text, len) != TD_OK)
             continue;
-        take(s, &sig, where);
+        if (s->given_count < ERA_GIVEN_MAX)
+            s->given[s->given_count++] = (struct era_given){sig, word};
         found++;
     }
     return found;
 }
 
-static int take_word(struct session *s, const char *word)
+static int take_word(struct era_session *s, size_t index)
 {
+    const char *word = s->c->words[index];
     size_t len;
-    if (take_text(s, word, word) > 0)
+    if (take_text(s, word, index) > 0)
         return NODE_EXIT_OK;
     char *text = (char *)(strcmp(word, "-") == 0 ? td_file_read_fd(0, FILE_BYTES_MAX, &len)
                                                  : td_file_read(word, FILE_BYTES_MAX, &len));
     if (text == NULL)
-        return FAIL(s, NODE_EXIT_NO_INPUT,
-                    "%.140s: %s\nExpected a file, or a signature: 0x and 128 hex digits", word,
-                    strerror(errno));
-    const uint32_t found = take_text(s, text, word);
+        return ERA_FAIL(s, NODE_EXIT_NO_INPUT,
+                        "%.140s: %s\nExpected a file, or a signature: 0x and 128 hex digits", word,
+                        strerror(errno));
+    const uint32_t found = take_text(s, text, index);
     free(text);
-    return found > 0 ? NODE_EXIT_OK : FAIL(s, NODE_EXIT_NO_INPUT, "%s holds no signature", word);
+    return found > 0 ? NODE_EXIT_OK
+                     : ERA_FAIL(s, NODE_EXIT_NO_INPUT, "%s holds no signature", word);
 }
 
-static struct bft_bitmap signers_in(const struct session *s, const struct bft_set *set)
+struct bft_bitmap era_signers_in(const struct era_session *s, const struct bft_set *set)
 {
     struct bft_bitmap signers = {{0}};
     for (uint32_t i = 0; i < s->count; i++) {
-        const uint16_t member = bft_set_find(set, &s->signatures[i].signer);
+        const uint16_t member = bft_set_find(set, &s->signers[i]);
         if (member != BFT_NO_SIGNER)
             bft_bitmap_add(&signers, member);
     }
     return signers;
 }
 
-/* Fills out[s->count]. */
-static int collect(struct session *s, struct td_sig out[SIGNERS_MAX])
+static void insert(struct era_session *s, const struct td_addr *signer, const struct td_sig *sig)
+{
+    uint32_t at = 0;
+    while (at < s->count && memcmp(&s->signers[at], signer, sizeof *signer) < 0)
+        at++;
+    if (at < s->count && td_addr_eq(&s->signers[at], signer))
+        return;
+    memmove(&s->signers[at + 1u], &s->signers[at], (s->count - at) * sizeof *signer);
+    memmove(&s->sigs[at + 1u], &s->sigs[at], (s->count++ - at) * sizeof *sig);
+    s->signers[at] = *signer;
+    s->sigs[at] = *sig;
+}
+
+/* Fills s->sigs for one deadline, and marks the words that have any.  Returns their weight. */
+static uint64_t match(struct era_session *s, uint32_t deadline, bool used[NODE_CLI_WORDS_MAX])
+{
+    const struct td_hash digest = use_deadline(s, deadline);
+    struct td_addr signer;
+    s->count = 0;
+    for (const struct era_given *g = s->given; g < s->given + s->given_count; g++) {
+        if (td_secp_recover(s->secp, &signer, NULL, &digest, &g->sig) != TD_OK ||
+            !may_sign(s, &signer))
+            continue;
+        insert(s, &signer, &g->sig);
+        used[g->word] = true;
+    }
+    const struct bft_bitmap signers = era_signers_in(s, &s->newest.set);
+    return bft_set_weight(&s->newest.set, &signers);
+}
+
+void era_collect(struct era_session *s)
 {
     const struct bft_set *set = &s->newest.set;
-    for (size_t i = 0; i < s->c->word_count; i++) {
-        const int code = take_word(s, s->c->words[i]);
-        if (code != NODE_EXIT_OK)
-            return code;
-    }
-    for (uint32_t i = 0; i < s->count; i++)
-        out[i] = s->signatures[i].sig;
-    const struct bft_bitmap signers = signers_in(s, set);
+    bool used[NODE_CLI_WORDS_MAX] = {false};
+    /* Whoever signed a later deadline signed the earlier ones too, unless they have passed. */
+    uint32_t deadline = deadline_count(s) - 1u;
+    while (match(s, deadline, used) < set->quorum && deadline > 0)
+        deadline--;
+    for (size_t i = 0; i < s->c->word_count && deadline == 0; i++)
+        if (!used[i])
+            node_cli_warn(
+                s->c->cli, s->c->err,
+                "%.60s: no member's signature of this; if it has expired, or is for another "
+                "set, batch or kind of restart, it must be made again",
+                s->c->words[i]);
+    const struct bft_bitmap signers = era_signers_in(s, set);
     for (uint32_t i = 0; i < set->count; i++) {
         char name[TD_ADDR_TEXT_BYTES];
         td_addr_print(name, &set->v[i].addr);
@@ -320,107 +282,74 @@ static int collect(struct session *s, struct td_sig out[SIGNERS_MAX])
                   "signed: %" PRIu64 " of %" PRIu64 " in set %" PRIu64 "; a quorum is %" PRIu64
                   "\n",
                   bft_set_weight(set, &signers), set->total, s->newest.number, set->quorum);
-    return NODE_EXIT_OK;
 }
 
-static int call_evict(struct session *s, const struct td_addr *validator, struct td_writer *w)
+/* ---- sending */
+
+static int try_call(struct era_session *s, const char **refusal, const char *what,
+                    const struct td_addr *to)
 {
-    struct td_sig sigs[SIGNERS_MAX];
-    char when[NODE_ERA_WHEN_BYTES];
-    const int code = collect(s, sigs);
-    const struct bft_bitmap signers = signers_in(s, &s->newest.set);
-    const struct bft_bitmap elders = signers_in(s, &s->older);
-    const uint64_t weight = bft_set_weight(&s->newest.set, &signers);
-    const uint64_t older_weight = bft_set_weight(&s->older, &elders);
-    node_l1_put_evict(w, validator, sigs, code == NODE_EXIT_OK ? s->count : 0);
-    if (code != NODE_EXIT_OK || weight >= s->newest.set.quorum)
-        return code;
-    if (s->l1.head.time < s->chain.halted_at)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "too few signatures\nWithout a proof until %s, more than half will do",
-                    node_era_when(when, s->chain.halted_at, s->l1.head.time));
-    if (2u * weight <= s->newest.set.total || 2u * older_weight <= s->older.total)
-        return FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "too few signatures\nOn a halted chain they need more than half of the newest "
-                    "set, and of the older one, where they have %" PRIu64 " of %" PRIu64,
-                    older_weight, s->older.total);
-    return NODE_EXIT_OK;
+    TD_ASSERT(s->call.err == TD_OK);
+    const struct l1_call call = {.to = *to, .data = td_bytes_of(s->calldata, s->call.len)};
+    td_writer_init(&s->call, s->calldata, sizeof s->calldata);
+    return s->c->send(s->c->ctx, refusal, what, &call);
 }
 
-static int call_start_era(struct session *s, struct td_writer *w)
+static int refused(const struct era_session *s, const char *what, const char *refusal)
 {
-    struct td_sig sigs[SIGNERS_MAX];
-    struct node_l1_committed last;
-    int code = collect(s, sigs);
-    const struct bft_bitmap signers = signers_in(s, &s->newest.set);
-    if (code == NODE_EXIT_OK && bft_set_weight(&s->newest.set, &signers) < s->newest.set.quorum)
-        code = FAIL(s, NODE_EXIT_CHECK_FAILED,
-                    "too few signatures\nMembers who are gone can be evicted first: `tandem "
-                    "validator evict`");
-    if (code == NODE_EXIT_OK)
-        code = read_last_proven(s, &last);
-    if (code == NODE_EXIT_OK)
-        node_l1_put_start_era(w, &last.batch, &signers, sigs);
-    return code;
+    return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED, "L1 refuses %s: %s", what, refusal);
 }
 
-/* ---- the four commands */
-
-/* `validator` NULL: a restart.  `call` NULL: sign. */
-static int run_session(struct session *s, const struct td_addr *validator,
-                       struct node_era_call *call)
+int era_send(struct era_session *s, const char *what, const struct td_addr *to)
 {
-    struct td_writer w;
-    int code = read_l1(s);
-    if (code == NODE_EXIT_OK)
-        code = validator != NULL ? about_absence(s, validator) : about_restart(s);
-    if (code != NODE_EXIT_OK)
-        return code;
-    if (call == NULL)
-        return validator != NULL ? sign_absence(s, validator) : sign_restart(s);
-    td_writer_init(&w, call->data, sizeof call->data);
-    code = validator != NULL ? call_evict(s, validator, &w) : call_start_era(s, &w);
-    call->to = validator != NULL ? s->registry : s->c->genesis->contract;
-    call->len = w.len;
-    return code;
+    const char *refusal;
+    const int code = try_call(s, &refusal, what, to);
+    return refusal == NULL ? code : refused(s, what, refusal);
 }
 
-static int run(const struct node_era_command *c, const struct td_addr *validator,
-               struct node_era_call *call)
+int era_send_quorum(struct era_session *s, const char *what,
+                    int (*put)(struct era_session *s, const struct bft_bitmap *signers))
 {
-    struct session *s = calloc(1, sizeof *s);
-    struct td_secp *secp = td_secp_new();
-    int code = NODE_EXIT_INTERNAL;
-    if (s != NULL && secp != NULL) {
-        s->c = c;
-        s->secp = secp;
-        s->l1.rpc = c->rpc;
-        code = run_session(s, validator, call);
-    } else {
-        (void)node_cli_fail(c->cli, c->err, code, "out of memory");
+    for (;;) {
+        const uint64_t set = s->newest.number;
+        const char *refusal = NULL;
+        era_collect(s);
+        const struct bft_bitmap signers = era_signers_in(s, &s->newest.set);
+        if (bft_set_weight(&s->newest.set, &signers) < s->newest.set.quorum)
+            return ERA_FAIL(
+                s, NODE_EXIT_CHECK_FAILED,
+                "too few signatures\nMembers who are gone can be evicted first: `tandem "
+                "validator evict`");
+        int code = put(s, &signers);
+        if (code == NODE_EXIT_OK)
+            code = try_call(s, &refusal, what, &s->c->genesis->contract);
+        if (code == NODE_EXIT_OK)
+            code = era_read_l1(s);
+        if (code != NODE_EXIT_OK || refusal == NULL)
+            return code;
+        if (s->newest.number == set)
+            return refused(s, what, refusal);
     }
-    td_secp_free(secp);
+}
+
+int era_run(const struct node_era_command *c, int (*run)(struct era_session *s))
+{
+    struct era_session *s = calloc(1, sizeof *s);
+    if (s == NULL || (s->secp = td_secp_new()) == NULL) {
+        free(s);
+        return node_cli_fail(c->cli, c->err, NODE_EXIT_INTERNAL, "out of memory");
+    }
+    s->c = c;
+    s->l1.rpc = c->rpc;
+    td_writer_init(&s->call, s->calldata, sizeof s->calldata);
+    int code = era_read_l1(s);
+    for (size_t i = 0; i < c->word_count && code == NODE_EXIT_OK; i++)
+        code = take_word(s, i);
+    if (code == NODE_EXIT_OK)
+        code = run(s);
+    node_keeper_close(s->keeper);
+    td_secp_key_reset(&s->key);
+    td_secp_free(s->secp);
     free(s);
     return code;
-}
-
-int node_era_sign_absent(const struct node_era_command *c, const struct td_addr *validator)
-{
-    return run(c, validator, NULL);
-}
-
-int node_era_sign_restart(const struct node_era_command *c)
-{
-    return run(c, NULL, NULL);
-}
-
-int node_era_collect_absent(const struct node_era_command *c, const struct td_addr *validator,
-                            struct node_era_call *out)
-{
-    return run(c, validator, out);
-}
-
-int node_era_collect_restart(const struct node_era_command *c, struct node_era_call *out)
-{
-    return run(c, NULL, out);
 }

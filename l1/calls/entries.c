@@ -145,11 +145,22 @@ static bool take_batch(struct node_l1_committed *out, const struct exec_chain *c
 enum td_error node_l1_committed_read(const struct node_l1_at *at, const struct exec_chain *chain,
                                      uint64_t number, struct node_l1_committed *out)
 {
+    struct td_hash hash;
+    memset(out, 0, sizeof *out);
+    const enum td_error err = node_l1_read_batch_hash(at, &chain->contract, number, &hash);
+    return err == TD_OK ? node_l1_committed_find(at, chain, number, &hash, out) : err;
+}
+
+enum td_error node_l1_committed_find(const struct node_l1_at *at, const struct exec_chain *chain,
+                                     uint64_t number, const struct td_hash *hash,
+                                     struct node_l1_committed *out)
+{
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_COMMITTED_EVENT,
                                                         &ABI_CHAIN_ESCAPED_EVENT, NULL};
     struct l1_scan scan;
     memset(out, 0, sizeof *out);
-    enum td_error err = node_l1_read_batch_hash(at, &chain->contract, number, &out->batch.hash);
+    out->batch.hash = *hash;
+    enum td_error err = TD_OK;
     l1_scan_init(&scan, at->rpc, &chain->contract, EVENTS);
     scan.filter.first_argument = l1_abi_word_of_u64(number);
     scan.end = td_hash_is_zero(&out->batch.hash) ? 0 : at->head.number + 1u;

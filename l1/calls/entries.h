@@ -29,3 +29,8 @@ struct node_l1_committed {
 TD_MUST_CHECK enum td_error node_l1_committed_read(const struct node_l1_at *at,
                                                    const struct exec_chain *chain, uint64_t number,
                                                    struct node_l1_committed *out);
+/* The same for the batch with this hash, which L1 may have dropped since. */
+TD_MUST_CHECK enum td_error node_l1_committed_find(const struct node_l1_at *at,
+                                                   const struct exec_chain *chain, uint64_t number,
+                                                   const struct td_hash *hash,
+                                                   struct node_l1_committed *out);

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "l1/calls/entries.h"
+
 enum td_error node_l1_read_era_news(const struct node_l1_at *at, const struct td_addr *chain,
                                     struct node_l1_era_news *out)
 {
@@ -31,6 +33,34 @@ enum td_error node_l1_read_set(const struct node_l1_at *at, const struct td_addr
     return err == TD_OK ? bft_set_decode(out, epoch, members, len, BFT_SIGNERS_MAX) : err;
 }
 
+/* Fills what an era has from the block that it follows.  Endpoints may have pruned an old batch's
+ * event, so that is read only where the contract's state does not tell.  [P-18.2] */
+static enum td_error read_followed(const struct node_l1_at *at, const struct node_genesis *g,
+                                   const struct abi_era *e, const struct l1_head *call,
+                                   struct bft_era *out)
+{
+    struct node_l1_committed last;
+    struct abi_status status;
+    uint64_t proven_version;
+    out->version = bft_era_version(bft_header_version(&g->header));
+    out->block_hash = e->batches > 0 ? e->last_block_hash : g->genesis_hash;
+    out->state = e->post_state;
+    if (e->batches == 0)
+        return TD_OK;
+    enum td_error err = node_l1_read_status(at, &g->contract, &status);
+    if (err == TD_OK)
+        err = node_l1_view(at, &g->contract, abi_chain_proven_version(&proven_version));
+    if (err != TD_OK || (!td_hash_is_zero(&e->post_state) && status.proven >= e->batches &&
+                         proven_version <= out->version))
+        return err;
+    err = node_l1_committed_find(&(struct node_l1_at){at->rpc, *call}, &g->params, e->batches - 1u,
+                                 &e->batch_hash, &last);
+    out->version = bft_era_version(last.batch.closed.version);
+    out->block_hash = last.batch.closed.last_block_hash;
+    out->state = last.batch.closed.post_state;
+    return err;
+}
+
 enum td_error node_l1_read_era(const struct node_l1_at *at, const struct node_genesis *g,
                                struct node_era *out)
 {
@@ -50,17 +80,17 @@ enum td_error node_l1_read_era(const struct node_l1_at *at, const struct node_ge
     if (err != TD_OK)
         return err == TD_E_NOTFOUND ? TD_E_BUSY : err;
     out->batches = e.batches;
-    out->start =
-        (struct bft_era){.number = e.number,
-                         .height = e.last_block,
-                         .block_hash = out->batches > 0 ? e.last_block_hash : g->genesis_hash,
-                         .state = e.post_state,
-                         .ts_ms = call_ms > last_ms ? call_ms : last_ms,
-                         .origin = {.number = call.number,
-                                    .hash = call.hash,
-                                    .deposit_count = e.deposit_count,
-                                    .priority_hash = e.priority_hash,
-                                    .registry_set_hash = e.registry_set_hash}};
+    out->start = (struct bft_era){.number = e.number,
+                                  .height = e.last_block,
+                                  .ts_ms = call_ms > last_ms ? call_ms : last_ms,
+                                  .origin = {.number = call.number,
+                                             .hash = call.hash,
+                                             .deposit_count = e.deposit_count,
+                                             .priority_hash = e.priority_hash,
+                                             .registry_set_hash = e.registry_set_hash}};
+    err = read_followed(at, g, &e, &call, &out->start);
+    if (err != TD_OK)
+        return err == TD_E_NOTFOUND ? TD_E_BUSY : err;
     return node_l1_read_set(at, &registry, e.set, e.first_epoch, &out->start.set);
 }
 
@@ -87,6 +117,17 @@ enum td_error node_l1_read_batch_hash(const struct node_l1_at *at, const struct 
                                       uint64_t number, struct td_hash *out)
 {
     return node_l1_view(at, chain, abi_chain_batch_hash(number, out));
+}
+
+enum td_error node_l1_read_provable(const struct node_l1_at *at, const struct td_addr *chain,
+                                    uint64_t *count)
+{
+    for (;; ++*count) {
+        struct td_hash hash;
+        const enum td_error err = node_l1_view(at, chain, abi_chain_provable(*count, &hash));
+        if (err != TD_OK || td_hash_is_zero(&hash))
+            return err;
+    }
 }
 
 enum td_error node_l1_read_exit(const struct node_l1_at *at, const struct td_addr *chain,
@@ -130,13 +171,6 @@ void node_l1_put_evict(struct td_writer *w, const struct td_addr *validator,
                        const struct td_sig *signatures, uint32_t count)
 {
     abi_registry_evict(w, *validator, node_l1_signatures(signatures, count));
-}
-
-void node_l1_put_start_era(struct td_writer *w, const struct node_archive_batch *last,
-                           const struct bft_bitmap *signers, const struct td_sig *signatures)
-{
-    abi_chain_start_era(w, node_l1_batch_to_abi(last), node_l1_signers(signers),
-                        node_l1_signatures(signatures, bft_bitmap_count(signers)));
 }
 
 void node_l1_put_settle_escape(struct td_writer *w, const struct node_archive_batch *batch,

@@ -28,6 +28,11 @@ TD_MUST_CHECK enum td_error node_l1_read_batch_hash(const struct node_l1_at *at,
                                                     const struct td_addr *chain, uint64_t number,
                                                     struct td_hash *out);
 
+/* Raises *count, that of the committed batches, by the dropped ones that a proof or a restart would
+ * restore.  Each takes a request. */
+TD_MUST_CHECK enum td_error node_l1_read_provable(const struct node_l1_at *at,
+                                                  const struct td_addr *chain, uint64_t *count);
+
 /* Everything that decides about an escape or a restart, at one block.  Times are L1's seconds. */
 struct node_l1_exit {
     struct abi_status status;
@@ -36,7 +41,7 @@ struct node_l1_exit {
     bool guarded;      /* though closed, a round needs an overdue request: it would drop batches */
     uint64_t requests; /* ever made */
     uint64_t overdue_at;        /* of the oldest request outside the proven batches; 0: none */
-    uint64_t halted_at;         /* unless a batch is proven first */
+    uint64_t halted_at;         /* unless the chain makes progress first */
     uint64_t round_time;        /* 0: no round is open */
     uint64_t round_limit;       /* its batch consumes the entries below this index */
     struct td_hash proven_hash; /* of the last proven batch; zero: none */
@@ -52,9 +57,6 @@ TD_MUST_CHECK enum td_error node_l1_read_exit(const struct node_l1_at *at,
 /* For the registry.  Signatures ascend by their signers' addresses. */
 void node_l1_put_evict(struct td_writer *w, const struct td_addr *validator,
                        const struct td_sig *signatures, uint32_t count);
-/* `last` is zeroed if no batch is proven. */
-void node_l1_put_start_era(struct td_writer *w, const struct node_archive_batch *last,
-                           const struct bft_bitmap *signers, const struct td_sig *signatures);
 void node_l1_put_settle_escape(struct td_writer *w, const struct node_archive_batch *batch,
                                const struct td_addr *beneficiary);
 /* Two proven results of the same inputs, each with the beneficiary of its proof. */

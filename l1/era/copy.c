@@ -1,46 +1,10 @@
 #include "l1/era/copy.h"
 
-#include <inttypes.h>
-
-#include "base/host/mem.h"
 #include "home/notify.h"
+#include "l1/calls/entries.h"
 #include "l1/calls/eras.h"
+#include "l1/era/source.h"
 #include "l1/rebuild/rebuild.h"
-
-/* A payload of 2 MiB, and small rows. */
-#define ARENA_BYTES ((size_t)8 << 20)
-/* A commit holds this many blocks, or fewer that have this many bytes. */
-#define COMMIT_BLOCKS 256u
-#define COMMIT_BYTES ((size_t)1 << 20)
-#define TELL_BLOCKS 65536u
-
-/* One state of the source. */
-struct source {
-    struct store_chain_reader *reader; /* NULL: there is none */
-    struct node_era_tip tip;
-    struct td_arena arena;
-};
-
-static enum td_error source_open(struct source *s, const struct node_era_copy *c,
-                                 struct store_error *error)
-{
-    *s = (struct source){.reader = NULL};
-    if (td_mem_arena_new(&s->arena, ARENA_BYTES) != TD_OK)
-        return node_era_fail(error, TD_E_NOMEM, "out of memory");
-    const enum td_error err =
-        store_chain_reader_open(&s->reader, c->source, &c->genesis->genesis_hash, error);
-    if (err != TD_OK)
-        return err == TD_E_NOTFOUND ? TD_OK : err;
-    if (store_chain_read_begin(s->reader) != TD_OK)
-        return node_era_fail(error, TD_E_IO, "%.150s cannot be read", c->source);
-    return node_era_tip_of(&s->tip, c->genesis, s->reader, error);
-}
-
-static void source_close(struct source *s)
-{
-    store_chain_reader_close(s->reader);
-    td_mem_arena_free(&s->arena);
-}
 
 /* Whether L1's first c->batches have one that is the `count`th and has this hash. */
 static enum td_error is_on_l1(bool *out, const struct node_era_copy *c, uint64_t count,
@@ -56,24 +20,21 @@ static enum td_error is_on_l1(bool *out, const struct node_era_copy *c, uint64_t
     return TD_OK;
 }
 
-static enum td_error find_fork(struct node_era_fork *out, const struct node_era_copy *c,
-                               struct source *s, struct store_error *error)
+static enum td_error find_shared_batch(struct node_era_fork *out, const struct node_era_copy *c,
+                                       struct node_era_source *s, struct store_error *error)
 {
     uint64_t batches = s->tip.batches;
     *out = (struct node_era_fork){.batches = 0};
     for (uint64_t height = s->tip.cursor.number; height > 0 && batches > 0; height--) {
         struct node_block b;
         bool shared;
-        td_arena_reset(&s->arena);
-        enum td_error err =
-            node_block_load(c->genesis, s->reader, height, false, false, &s->arena, &b);
-        if (err != TD_OK)
+        if (!node_era_source_block(s, c, height, &b))
             return TD_OK; /* what is older comes from L1 */
         if (!b.header.end_batch)
             continue;
-        err = is_on_l1(&shared, c, batches, &b.exec.batch_hash, error);
+        const enum td_error err = is_on_l1(&shared, c, batches, &b.exec.batch_hash, error);
         if (shared)
-            *out = (struct node_era_fork){batches, height};
+            *out = (struct node_era_fork){batches, height, false};
         if (shared || err != TD_OK)
             return err;
         batches--;
@@ -81,86 +42,29 @@ static enum td_error find_fork(struct node_era_fork *out, const struct node_era_
     return TD_OK;
 }
 
-enum td_error node_era_fork_find(struct node_era_fork *out, const struct node_era_copy *c,
-                                 struct store_error *error)
+static enum td_error find_fork(struct node_era_fork *out, const struct node_era_copy *c,
+                               struct node_era_source *s, struct store_error *error)
 {
-    struct source s;
-    enum td_error err = source_open(&s, c, error);
-    if (err == TD_OK)
-        err = find_fork(out, c, &s, error);
-    source_close(&s);
-    return err;
-}
-
-/* ---- executing the source's blocks again */
-
-static void copy_certificate(struct node_era_database *d, struct source *s, enum node_cert kind,
-                             uint64_t number)
-{
-    struct td_bytes bytes;
-    if (store_chain_cert(s->reader, kind, number, &s->arena, &bytes) == TD_OK)
-        store_chain_put_cert(d->writer, kind, number, bytes);
-}
-
-/* TD_E_NOTFOUND: the source does not have all of it. */
-static enum td_error replay_block(struct node_era_database *d, const struct node_era_copy *c,
-                                  struct source *s, uint64_t height, size_t *bytes,
-                                  struct store_error *error)
-{
-    struct td_bytes payload = {NULL, 0};
-    struct node_executed x;
-    struct node_block b;
-    td_arena_reset(&s->arena);
-    enum td_error err = node_block_load(c->genesis, s->reader, height, false, false, &s->arena, &b);
-    if (err == TD_OK && b.header.tx_count > 0)
-        err = store_chain_payload(s->reader, &b.header.payload_root, &s->arena, &payload);
-    if (err != TD_OK || b.bare || b.header.escape)
-        return TD_E_NOTFOUND;
-    err = node_chain_execute(d->chain, &b.header, payload, NULL, &x);
-    if (err != TD_OK)
-        return node_era_fail(error, TD_E_CORRUPT, "block %" PRIu64 ": %.160s", height,
-                             node_chain_why(d->chain));
-    node_era_database_put(d, &b.header, &b.state, payload, &x);
-    copy_certificate(d, s, NODE_CERT_ATTEST, height);
-    if (b.header.end_batch)
-        copy_certificate(d, s, NODE_CERT_BATCH, height);
-    *bytes += payload.len;
+    struct node_l1_committed next;
+    const enum td_error err = find_shared_batch(out, c, s, error);
+    if (err != TD_OK || out->batches == c->batches || out->height == s->tip.cursor.number)
+        return err;
+    if (node_l1_committed_read(&c->l1, &c->genesis->params, out->batches, &next) != TD_OK)
+        return node_era_fail(error, TD_E_BUSY, "L1: %.190s", l1_rpc_why(c->l1.rpc));
+    if (node_era_source_precedes(s, c, &next.batch.closed))
+        *out = (struct node_era_fork){out->batches + 1u, next.batch.closed.last_block - 1u, true};
     return TD_OK;
 }
 
-static enum td_error replay_some(struct node_era_database *d, const struct node_era_copy *c,
-                                 struct source *s, uint64_t last, struct store_error *error)
+enum td_error node_era_fork_find(struct node_era_fork *out, const struct node_era_copy *c,
+                                 struct store_error *error)
 {
-    size_t bytes = 0;
-    enum td_error err = store_chain_begin(d->writer);
-    for (uint32_t i = 0; err == TD_OK && i < COMMIT_BLOCKS && bytes < COMMIT_BYTES; i++) {
-        const uint64_t height = node_chain_executed(d->chain) + 1u;
-        if (height > last)
-            break;
-        if (height % TELL_BLOCKS == 1)
-            TD_LOG(c->log, TD_LOG_INFO, "era", "executing this node's blocks again",
-                   TD_LOG_U64("h", height), TD_LOG_U64("to", last));
-        err = replay_block(d, c, s, height, &bytes, error);
-    }
-    node_notify_alive();
-    if (err != TD_OK && err != TD_E_NOTFOUND)
-        return err;
-    const enum td_error committed = store_chain_commit(d->writer, error);
-    return committed == TD_OK ? err : committed;
-}
-
-/* Ends early, with TD_OK, before a block that came from L1 or that the source lacks. */
-static enum td_error replay(const struct node_era_copy *c, struct source *s, uint64_t last,
-                            struct store_error *error)
-{
-    const struct node_chain_options options = node_era_chain_options(c->genesis, c->config);
-    struct node_era_database d;
-    enum td_error err = node_era_database_open(&d, c->target, &options, error);
-    while (err == TD_OK && node_chain_executed(d.chain) < last)
-        err = c->stop != NULL && *c->stop ? node_era_fail(error, TD_E_CANCELLED, "stopped")
-                                          : replay_some(&d, c, s, last, error);
-    node_era_database_close(&d);
-    return err == TD_E_NOTFOUND ? TD_OK : err;
+    struct node_era_source s;
+    enum td_error err = node_era_source_open(&s, c, error);
+    if (err == TD_OK)
+        err = find_fork(out, c, &s, error);
+    node_era_source_close(&s);
+    return err;
 }
 
 /* ---- the whole */
@@ -181,17 +85,19 @@ static enum td_error keep_target(bool *kept, const struct node_era_copy *c,
 static enum td_error from_source(const struct node_era_copy *c, struct store_error *error)
 {
     struct node_era_fork fork = {.batches = 0};
-    struct source s;
+    struct node_era_source s;
     bool kept;
-    enum td_error err = source_open(&s, c, error);
+    enum td_error err = node_era_source_open(&s, c, error);
     if (err == TD_OK)
         err = find_fork(&fork, c, &s, error);
     if (err == TD_OK && fork.height > 0 && fork.height == s.tip.final)
         err = store_chain_backup(s.reader, c->target, error);
     else if (err == TD_OK && fork.height > 0)
-        err = replay(c, &s, fork.height, error);
-    source_close(&s);
-    return err == TD_OK ? keep_target(&kept, c, error) : err;
+        err = node_era_source_replay(&s, c, fork.height, false, error);
+    if (err == TD_OK && fork.needs_closing)
+        err = node_era_source_end_batch(&s, c, error);
+    node_era_source_close(&s);
+    return err == TD_OK || err == TD_E_NOTFOUND ? keep_target(&kept, c, error) : err;
 }
 
 static bool goes_on(void *ctx, const struct node_rebuild_progress *p)

@@ -1,4 +1,4 @@
-/* A chain database that stands exactly at the end of a batch that L1 has proven, made from one that
+/* A chain database that stands exactly at the end of a batch that L1 holds, made from one that
  * may be past that batch, behind it, or on blocks that L1 has dropped.  [P-18.5]
  *
  *     source:  ── batches that L1 has too ──┬┄┄ dropped
@@ -25,7 +25,7 @@ struct node_era_copy {
     const _Atomic bool *stop; /* ends the work with TD_E_CANCELLED; may be NULL */
     struct node_l1_at l1;
     const char *source, *target; /* neither has to exist */
-    const char *archive;         /* gets the batches that are rebuilt */
+    const char *archive;         /* gets the batches that are rebuilt or closed here */
     const char *kept;            /* the home's archive, for its chunks; may be NULL */
     uint64_t batches;
 };
@@ -33,6 +33,7 @@ struct node_era_copy {
 /* The last batch end that a database shares with L1's first `batches`. */
 struct node_era_fork {
     uint64_t batches, height;
+    bool needs_closing; /* the last batch ends with the closing block after `height`  [P-18.6] */
 };
 
 /* Of the source. */

@@ -125,6 +125,7 @@ void node_era_database_put(struct node_era_database *d, const struct bft_header 
     node_chain_state_encode(state_bytes, state);
     if (payload.len > 0)
         store_chain_put_payload(d->writer, &header->payload_root, header->height, payload);
+    node_chain_note_version(d->writer, bft_header_version(header));
     store_chain_put_block(d->writer, header->height, &x->core.result.block_hash,
                           &header->payload_root, td_bytes_of(header_bytes, sizeof header_bytes),
                           td_bytes_of(state_bytes, sizeof state_bytes));

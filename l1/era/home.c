@@ -10,6 +10,7 @@
 #include "home/home.h"
 #include "l1/calls/eras.h"
 #include "l1/era/swap.h"
+#include "l1/era/unproven.h"
 #include "l1/session/client.h"
 
 /* `tandem rebuild` may have brought it past the start of the era. */
@@ -24,6 +25,7 @@ static void make_read_only(struct node_genesis *g, const struct node_era_tip *ti
     g->era.read_only = true;
     g->era.batches = tip->batches;
     *start = (struct bft_era){.number = start->number,
+                              .version = bft_era_version(exec_cursor_version(&tip->cursor)),
                               .height = tip->cursor.number,
                               .block_hash = tip->cursor.block_hash,
                               .state = tip->state,
@@ -61,9 +63,12 @@ static void look(struct node_era_home *h, bool over, struct store_chain_reader *
 {
     struct node_genesis *g = h->genesis;
     struct node_era_tip tip;
+    char archive[NODE_PATH_BYTES];
     h->behind = over;
     load_era(h);
     h->at = (struct node_l1_era_news){.number = g->era.start.number};
+    node_home_archive_path(archive, h->cli);
+    h->endorsed = node_endorsed_in(archive, g, h->at.number);
     /* The node reports what cannot be opened. */
     if (td_addr_is_zero(&g->contract) || !read_tip(&tip, h, reader))
         return;

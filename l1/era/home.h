@@ -26,6 +26,7 @@ struct node_era_home {
     /* Filled by both functions. */
     struct node_l1_era_news at; /* what the home has followed */
     bool behind;                /* its database is not of its era */
+    bool endorsed;              /* its key signs no more blocks in this era  [P-18.6] */
 };
 
 /* Sets genesis->era to what the home's files allow a node to do; needs no L1. */

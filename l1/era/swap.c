@@ -142,13 +142,17 @@ static void remove_from(const char *prefix, const char *suffix, uint64_t first)
     globfree(&found);
 }
 
-/* Their numbers are given out again. */
-static void cut_archive(const struct swap *s)
+/* Their numbers are given out again.  A closing block's file stays: an interrupted swap may have
+ * written it, and one that resumes would not. */
+static enum td_error cut_archive(const struct swap *s)
 {
+    if (node_archive_split(s->copy.archive, s->fork.height) == TD_E_IO)
+        return node_era_fail(s->error, TD_E_IO, "%.150s cannot be written", s->copy.archive);
     remove_from(s->copy.archive, "/batches/", s->fork.batches);
     remove_from(s->copy.archive, "/proofs/", s->fork.batches);
     remove_from(s->copy.archive, "/certs/", s->fork.height + 1u);
-    remove_from(s->copy.archive, "/blocks/", s->fork.height + 1u);
+    remove_from(s->copy.archive, "/blocks/", s->fork.height + 1u + s->fork.needs_closing);
+    return TD_OK;
 }
 
 /* Closing brings each log into its database, unless another process still reads it. */
@@ -200,11 +204,12 @@ enum td_error node_era_swap(const struct node_era_copy *c, const struct node_era
         err = node_era_tip_of(&s.tip, c->genesis, s.old.reader, error);
     if (err == TD_OK)
         err = node_era_fork_find(&s.fork, c, error);
+    if (err == TD_OK)
+        err = cut_archive(&s);
     if (err == TD_OK) {
-        cut_archive(&s);
         remove_from(c->source, ".snapshot-", 0); /* no other era can check them */
-        const bool there =
-            s.tip.exists && s.fork.batches == c->batches && s.fork.height == s.tip.final;
+        const bool there = s.tip.exists && s.fork.batches == c->batches &&
+                           s.fork.height == s.tip.final && !s.fork.needs_closing;
         err = there ? put_mark(&s, &s.old) : replace(&s);
     }
     node_era_database_close(&s.old);

@@ -5,6 +5,7 @@
 #include "common/exit_codes.h"
 #include "home/notify.h"
 #include "l1/era/home.h"
+#include "l1/era/unproven.h"
 #include "l1/session/client.h"
 #include "node/run/run_internal.h"
 
@@ -12,19 +13,32 @@
 #define AGAIN_FIRST_S 10u
 #define AGAIN_MOST_S 640u
 
-void run_look_at_era(struct run *r)
+static bool must_follow_l1(struct run *r)
 {
     const struct node_shell_l1 *l1 = r->o.l1;
     const struct node_l1_era_news *at = &r->o.era;
     struct node_l1_era_news news;
     if (l1 == NULL || l1->era == NULL || !l1->era(l1->ctx, &news) || news.number < at->number)
-        return;
+        return false;
     const bool moved =
         news.number > at->number || (news.ended && (!at->ended || news.proven != at->proven));
     const uint64_t now = td_clock_mono_ns(&r->clock);
     if (r->era_ns == 0)
         r->era_ns = now;
-    if (r->o.era_again_s > 0 ? now - r->era_ns >= r->o.era_again_s * UINT64_C(1000000000) : moved) {
+    return r->o.era_again_s > 0 ? now - r->era_ns >= r->o.era_again_s * UINT64_C(1000000000)
+                                : moved;
+}
+
+/* [P-18.6] */
+static bool must_stop_signing(const struct node_run_options *o)
+{
+    return (o->key != NULL || o->remote != NULL) && o->archive != NULL &&
+           node_endorsed_in(o->archive, o->genesis, o->era.number);
+}
+
+void run_look_at_era(struct run *r)
+{
+    if (must_follow_l1(r) || must_stop_signing(&r->o)) {
         r->era_over = true;
         event_base_loopbreak(r->base);
     }
@@ -63,6 +77,12 @@ static int run_once(struct node_run_options o, const struct node_era_home *home,
         const struct td_log_field height = TD_LOG_U64("h", o.genesis->era.start.height);
         warn(o.log, NODE_T_READ_ONLY, "this node only answers requests",
              "no validators continue its blocks; it joins the next era by itself", &height);
+    } else if (home->endorsed) {
+        const struct td_log_field era = TD_LOG_U64("era", home->at.number);
+        warn(o.log, NODE_T_ENDORSED, "this validator signs no more blocks in this era",
+             "its operator has endorsed the last batch; it signs again in the next era", &era);
+    }
+    if (o.genesis->era.read_only || home->endorsed) {
         o.key = NULL;
         o.remote = NULL;
     }

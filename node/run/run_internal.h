@@ -52,7 +52,7 @@ void run_backend(struct run *r);
 bool run_ops(struct run *r, FILE *err);
 /* Read how far L1 is. */
 void run_look_at_l1(struct run *r);
-/* End the loop if L1 has left the era. */
+/* End the loop if L1 has left the era, or the key is done with it. */
 void run_look_at_era(struct run *r);
 /* Log why there are no blocks, when that is so: at once when it changes, else once a minute. */
 void run_stall(struct run *r);

@@ -64,6 +64,20 @@ static struct td_bytes get_blob(struct td_reader *r, size_t max)
 
 /* ---- requests */
 
+void node_signer_l1_digest(struct td_hash *out, const struct bft_chain_id *chain,
+                           const struct node_signer_request *request)
+{
+    TD_ASSERT(request->kind >= NODE_SIGNER_ABSENT && request->kind <= NODE_SIGNER_ENDORSE);
+    if (request->kind == NODE_SIGNER_ABSENT)
+        bft_digest_absent(out, chain, request->era, request->set, &request->validator);
+    else if (request->kind == NODE_SIGNER_START_ERA)
+        bft_digest_start_era(out, chain, request->era, &request->batch_hash);
+    else if (request->kind == NODE_SIGNER_RESTART)
+        bft_digest_restart(out, chain, request->era, request->keep, request->deadline_s);
+    else
+        bft_digest_endorse(out, chain, request->era, &request->batch_hash, request->deadline_s);
+}
+
 size_t node_signer_request_encode(uint8_t *out, const struct node_signer_request *request)
 {
     struct td_writer w;
@@ -107,6 +121,16 @@ size_t node_signer_request_encode(uint8_t *out, const struct node_signer_request
     case NODE_SIGNER_START_ERA:
         td_put_u64(&w, request->era);
         td_put_hash(&w, &request->batch_hash);
+        break;
+    case NODE_SIGNER_RESTART:
+        td_put_u64(&w, request->era);
+        td_put_u8(&w, request->keep);
+        td_put_u64(&w, request->deadline_s);
+        break;
+    case NODE_SIGNER_ENDORSE:
+        td_put_u64(&w, request->era);
+        td_put_hash(&w, &request->batch_hash);
+        td_put_u64(&w, request->deadline_s);
         break;
     }
     TD_ASSERT(w.err == TD_OK);
@@ -175,6 +199,16 @@ enum td_error node_signer_request_decode(struct node_signer_request *out, struct
     case NODE_SIGNER_START_ERA:
         out->era = get_later_era(&r);
         td_get_hash(&r, &out->batch_hash);
+        break;
+    case NODE_SIGNER_RESTART:
+        out->era = get_later_era(&r);
+        out->keep = td_get_bool(&r);
+        out->deadline_s = td_get_u64(&r);
+        break;
+    case NODE_SIGNER_ENDORSE:
+        out->era = td_get_u64(&r);
+        td_get_hash(&r, &out->batch_hash);
+        out->deadline_s = td_get_u64(&r);
         break;
     default:
         td_reader_fail(&r, TD_E_MALFORMED);

@@ -11,6 +11,8 @@
  *        5 REGISTER  registry 20, owner 20                          SIGNATURE
  *        6 ABSENT    era 8, set 8, validator 20                     SIGNATURE
  *        7 START_ERA era 8 (not 0), batch hash 32                   SIGNATURE
+ *        8 RESTART   era 8 (not 0), keep 1, deadline 8              SIGNATURE
+ *        9 ENDORSE   era 8, batch hash 32, deadline 8               SIGNATURE
  *
  *     kind answer    fields
  *      129 IDENTITY  validator 20, in use 1
@@ -24,6 +26,7 @@
  * value. */
 #pragma once
 
+#include "consensus/era.h"
 #include "consensus/guard.h"
 #include "consensus/header.h"
 #include "node/shards/relay.h"
@@ -47,6 +50,8 @@ enum node_signer_request_kind {
     NODE_SIGNER_REGISTER = 5,  /* consent to be registered on L1 (l1/deploy/plan.h) */
     NODE_SIGNER_ABSENT = 6,    /* [P-19.2] */
     NODE_SIGNER_START_ERA = 7, /* [P-18.1] */
+    NODE_SIGNER_RESTART = 8,   /* [P-18.1] */
+    NODE_SIGNER_ENDORSE = 9, /* moves the guard to the next era, and detaches the node  [P-18.6] */
 };
 
 /* Only the members of its kind have a meaning. */
@@ -64,7 +69,13 @@ struct node_signer_request {
     uint64_t era, set;
     struct td_addr validator;
     struct td_hash batch_hash;
+    bool keep;
+    uint64_t deadline_s; /* L1's time */
 };
+
+/* What is signed for a request of the kinds ABSENT to ENDORSE, which L1 checks. */
+void node_signer_l1_digest(struct td_hash *out, const struct bft_chain_id *chain,
+                           const struct node_signer_request *request);
 
 enum node_signer_answer_kind {
     NODE_SIGNER_IDENTITY = 129,

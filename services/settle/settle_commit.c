@@ -6,6 +6,7 @@
 
 #include "consensus/message.h"
 #include "l1/data/data.h"
+#include "l1/era/unproven.h"
 #include "services/settle/settle_internal.h"
 
 /* What a chunk takes of a commit's calldata besides its bytes: offset, record, two offsets, two
@@ -191,6 +192,18 @@ static void commit_version_2(struct settle *s, struct settle_offer *o,
         send_commit(s, o, cert);
 }
 
+static void commit(struct settle *s, struct settle_offer *o, const struct bft_batch_cert *cert)
+{
+    if (o->batch.closed.version == 1)
+        commit_version_1(s, o, cert);
+    else if (settle_is_upgraded(s))
+        commit_version_2(s, o, cert);
+    else
+        settle_wait(
+            s, "%s: the contracts take no batch of protocol version 2; run `tandem l1 upgrade`",
+            o->name);
+}
+
 void settle_commit(struct settle *s)
 {
     uint8_t memory[BFT_DECODE_ARENA_BYTES], *room;
@@ -198,20 +211,18 @@ void settle_commit(struct settle *s)
     struct td_bytes cert;
     struct bft_msg m;
     struct settle_offer o;
-    if (!settle_offer_init(&o, s, NODE_L1_COMMIT, s->now.committed) ||
-        node_archive_cert(s->config.archive, o.batch.closed.last_block, &room, &cert) != TD_OK)
+    if (!settle_offer_init(&o, s, NODE_L1_COMMIT, s->now.committed))
         return;
+    if (node_archive_cert(s->config.archive, o.batch.closed.last_block, &room, &cert) != TD_OK) {
+        if (node_endorsed_in(s->config.archive, s->config.genesis, s->era.number)) /* [P-18.6] */
+            commit(s, &o, &(struct bft_batch_cert){.batch_hash = o.batch.hash});
+        return;
+    }
     td_arena_init(&arena, memory, sizeof memory);
     if (bft_msg_decode(&m, &arena, cert.ptr, cert.len) != TD_OK || m.kind != BFT_MSG_BATCH_CERT ||
         !td_hash_eq(&m.u.batch_cert.batch_hash, &o.batch.hash))
         settle_wait(s, "%s: its certificate here is damaged; another node has to send it", o.name);
-    else if (o.batch.closed.version == 1)
-        commit_version_1(s, &o, &m.u.batch_cert);
-    else if (settle_is_upgraded(s))
-        commit_version_2(s, &o, &m.u.batch_cert);
     else
-        settle_wait(
-            s, "%s: the contracts take no batch of protocol version 2; run `tandem l1 upgrade`",
-            o.name);
+        commit(s, &o, &m.u.batch_cert);
     free(room);
 }

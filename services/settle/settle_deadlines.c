@@ -1,5 +1,5 @@
 /* Whose turn it is, and when L1's deadlines leave no time for taking turns.  A chain without a
- * proof for a day counts as halted, and an overdue request lets an escape drop final blocks. */
+ * new batch for a day counts as halted, and an overdue request lets an escape drop final blocks. */
 #include "chain/genesis/capacity.h"
 #include "l1/deploy/governance.h"
 #include "services/settle/settle_internal.h"

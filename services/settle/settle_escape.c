@@ -209,7 +209,8 @@ static void answer(struct settle *s, struct settle_escape *e, uint64_t end)
 void settle_escape(struct settle *s)
 {
     /* Only a closed era has escape batches. */
-    const uint64_t end = s->era.closed != 0 ? s->now.proven : s->era.batches;
+    const uint64_t end =
+        s->era.closed != 0 || s->now.proven < s->era.batches ? s->now.proven : s->era.batches;
     if (s->escape == NULL && (s->now.finalized >= end || s->config.database == NULL))
         return;
     if (s->escape == NULL)

@@ -6,6 +6,7 @@
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
 #include "home/image.h"
+#include "l1/era/unproven.h"
 #include "services/settle/settle_internal.h"
 #include "services/worker/prover_batch.h"
 
@@ -100,11 +101,38 @@ static enum td_error find_blocks(struct settle *s, uint64_t *first, uint64_t *la
     return provable ? TD_OK : TD_E_NOTFOUND;
 }
 
+/* Validators vouch for the batches that a restart keeps, also if their prover was off.  [P-18.1] */
+static enum td_error make_witnesses(struct settle *s)
+{
+    struct settle_planning *p = &s->proving.planning;
+    char target[NODE_PATH_BYTES];
+    struct node_archive_batch b;
+    struct store_error error;
+    const struct node_era_copy copy = {.genesis = s->config.genesis,
+                                       .config = s->config.options,
+                                       .log = s->config.log,
+                                       .stop = &p->stop,
+                                       .source = s->config.database,
+                                       .target = target,
+                                       .archive = s->config.archive};
+    if (p->replay_to == 0 || copy.source == NULL ||
+        node_archive_batch(copy.archive, p->graph.first, &b) != TD_OK)
+        return TD_E_NOTFOUND;
+    snprintf(target, sizeof target, "%.4000s.witnesses", copy.source);
+    const enum td_error err =
+        node_unproven_make_witnesses(&copy, b.closed.first_block, p->replay_to, &error);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        snprintf(p->text, sizeof p->text, "making witnesses: %.150s", error.text);
+    return err;
+}
+
 static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
 {
     struct settle_planning *p = &s->proving.planning;
     uint64_t height = 0, last = 0;
     enum td_error err = find_blocks(s, &height, &last);
+    if (err != TD_OK && make_witnesses(s) == TD_OK)
+        err = find_blocks(s, &height, &last);
     while (err == TD_OK && height <= last) {
         struct td_bytes run;
         err = node_runs_next(&run, s->config.archive, &height, last);
@@ -173,6 +201,7 @@ bool settle_plan_step(struct settle *s)
     if (p->running)
         return false;
     p->graph.job = 0;
+    p->replay_to = p->graph.first < s->era.batches ? s->now.last_block : 0;
     p->segments = 0;
     p->store_failed = false;
     p->ended = false;

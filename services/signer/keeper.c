@@ -254,15 +254,14 @@ static struct node_signer_answer sign_registration(struct node_keeper *k,
     return sign(k, &digest);
 }
 
-/* Neither message can contradict another, so the guard is not asked. */
+/* None of these can contradict another, so the guard is not asked. */
 static struct node_signer_answer sign_for_l1(struct node_keeper *k,
                                              const struct node_signer_request *q)
 {
     struct td_hash digest;
-    if (q->kind == NODE_SIGNER_ABSENT)
-        bft_digest_absent(&digest, &k->chain, q->era, q->set, &q->validator);
-    else
-        bft_digest_start_era(&digest, &k->chain, q->era, &q->batch_hash);
+    if (q->kind == NODE_SIGNER_ENDORSE) /* [P-18.6] */
+        enter_era(k, q->era + 1u);
+    node_signer_l1_digest(&digest, &k->chain, q);
     return sign(k, &digest);
 }
 
@@ -284,6 +283,8 @@ static struct node_signer_answer decide(struct node_keeper *k, const struct node
         return sign_registration(k, q);
     case NODE_SIGNER_ABSENT:
     case NODE_SIGNER_START_ERA:
+    case NODE_SIGNER_RESTART:
+    case NODE_SIGNER_ENDORSE:
         return sign_for_l1(k, q);
     }
     return refuse(NODE_SIGNER_MALFORMED);

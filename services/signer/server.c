@@ -138,6 +138,8 @@ static bool may_ask(const struct session *c, enum node_signer_request_kind kind,
     case NODE_SIGNER_REGISTER:
     case NODE_SIGNER_ABSENT:
     case NODE_SIGNER_START_ERA:
+    case NODE_SIGNER_RESTART:
+    case NODE_SIGNER_ENDORSE:
         return c->identified;
     }
     return false;
@@ -168,6 +170,17 @@ static void note(struct session *c, const struct node_signer_request *request,
     } else if (request->kind == NODE_SIGNER_START_ERA) {
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "new era signed", TD_LOG_STR("node", c->id_text),
                TD_LOG_U64("era", request->era), TD_LOG_HASH("batch", &request->batch_hash));
+    } else if (request->kind == NODE_SIGNER_RESTART) {
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "new era signed", TD_LOG_STR("node", c->id_text),
+               TD_LOG_U64("era", request->era),
+               TD_LOG_STR("unproven", request->keep ? "kept" : "discarded"));
+    } else if (request->kind == NODE_SIGNER_ENDORSE) {
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "batch endorsed", TD_LOG_STR("node", c->id_text),
+               TD_LOG_U64("era", request->era), TD_LOG_HASH("batch", &request->batch_hash));
+        /* Its messages would be signed in the next era's domain. */
+        if (s->attached != NULL && s->attached != c)
+            end(s->attached, "the key has left its era");
+        s->attached = NULL;
     }
     if (c->identified)
         c->heard_ns = now_ns(s);

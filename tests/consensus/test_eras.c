@@ -232,9 +232,23 @@ Test(eras, digests_are_eip_712)
     expect_hash(&digest, "0x8d9c36ad95ecee948a647499927fe73fe82758d166015e7fb263289b2a7563e1");
     bft_digest_start_era(&digest, &id, 3, &batch);
     expect_hash(&digest, "0x7cc73e01860cd46e08aa7b59c7e20115d9ff302a17a2e6d038994d21aa8aca9e");
+    bft_digest_restart(&digest, &id, 3, true, 86400);
+    expect_hash(&digest, "0xb572d1eaa4354385fbc2487e901eb0d12b78c1f3eabd771b059841d72481e7ef");
+    bft_digest_endorse(&digest, &id, 2, &batch, 86400);
+    expect_hash(&digest, "0xbf6dca6a65b512f246f577f92bd102033cb6ec803e98a4e85a8c6d7a0420bc38");
     bft_domain_init(&plain, id.l1_chain_id, &id.contract, id.l2_chain_id, &id.genesis_hash);
     bft_domain_of_era(&first, &id, 0);
     cr_expect_arr_eq(&plain, &first, sizeof plain);
+}
+
+Test(eras, it_has_the_version_of_its_batch_but_at_least_2)
+{
+    struct bft_header h;
+    for (uint32_t version = 1; version <= BFT_VERSION_MAX; version++) {
+        era.version = bft_era_version(version);
+        bft_era_header(&h, &era);
+        cr_expect_eq(bft_header_version(&h), version == 1 ? 2 : version);
+    }
 }
 
 Test(eras, peers_never_send_an_escape_block)

@@ -2,6 +2,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <glob.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -331,10 +332,21 @@ Test(era, a_new_node_begins_with_a_snapshot_of_it)
     bed.genesis->era.start.number = 1;
 }
 
+/* The remote signer's, after its restart. */
+static struct bft_guard stored_guard(void)
+{
+    struct bft_guard guard;
+    signer_bed_stop(&signer);
+    signer_bed_reopen(&signer, false);
+    const struct node_signer_answer attached = signer_bed_ask(
+        &signer, (struct node_signer_request){.kind = NODE_SIGNER_ATTACH, .host = "a", .port = 1});
+    cr_assert_eq(bft_guard_decode(&guard, attached.guard.ptr, attached.guard.len), TD_OK);
+    return guard;
+}
+
 Test(era, nothing_is_signed_in_an_earlier_one)
 {
     struct node_shell_error error;
-    struct bft_guard guard;
     restart_chain(true);
     start(2);
     grow(1, BASE + 2u);
@@ -346,13 +358,33 @@ Test(era, nothing_is_signed_in_an_earlier_one)
     memset(&bed.genesis->era, 0, sizeof bed.genesis->era);
     cr_expect_not(shell_bed_try(&bed, 1, &error));
     cr_expect_eq(error.exit_code, NODE_SHELL_LATER_GUARD);
-
-    signer_bed_stop(&signer);
-    signer_bed_reopen(&signer, false);
-    const struct node_signer_answer attached = signer_bed_ask(
-        &signer, (struct node_signer_request){.kind = NODE_SIGNER_ATTACH, .host = "a", .port = 1});
-    cr_assert_eq(bft_guard_decode(&guard, attached.guard.ptr, attached.guard.len), TD_OK);
+    const struct bft_guard guard = stored_guard();
     cr_expect(guard.era == 1 && guard.present[BFT_SIGNED_VOTE - 1]);
+}
+
+/* Over the wire format; the answer must be the signature of `digest`. */
+static void expect_signed(struct node_signer_request request, const struct td_hash *digest)
+{
+    uint8_t frame[NODE_SIGNER_FRAME_BYTES];
+    struct td_addr who;
+    const size_t len = node_signer_request_encode(frame, &request);
+    cr_assert_eq(node_signer_request_decode(&request, td_bytes_of(frame, len)), TD_OK);
+    const struct node_signer_answer answer = signer_bed_ask(&signer, request);
+    cr_assert_eq(td_secp_recover(bed.secp, &who, NULL, digest, &answer.signature), TD_OK);
+    cr_expect(td_addr_eq(&who, &signer.validator));
+}
+
+Test(era, an_endorsement_ends_it_for_the_key)
+{
+    const struct node_signer_request request = {
+        .kind = NODE_SIGNER_ENDORSE, .batch_hash = {{0xba}}, .deadline_s = 9};
+    struct td_hash digest;
+    begin(2, 2, 0, true);
+    const struct bft_chain_id id = node_genesis_id(bed.genesis);
+    bft_digest_endorse(&digest, &id, 0, &request.batch_hash, 9);
+    for (uint32_t i = 0; i < 2; i++)
+        expect_signed(request, &digest);
+    cr_expect_eq(stored_guard().era, 1);
 }
 
 Test(era, the_remote_signer_signs_its_start)
@@ -361,23 +393,24 @@ Test(era, the_remote_signer_signs_its_start)
     struct node_signer_request request = {
         .kind = NODE_SIGNER_START_ERA, .era = 3, .batch_hash = {{0xba}}};
     struct td_hash digest;
-    struct td_addr who;
     begin(2, 2, 0, true);
     const struct bft_chain_id id = node_genesis_id(bed.genesis);
-    size_t len = node_signer_request_encode(frame, &request);
-    cr_assert_eq(node_signer_request_decode(&request, td_bytes_of(frame, len)), TD_OK);
-    const struct node_signer_answer answer = signer_bed_ask(&signer, request);
-    bft_digest_start_era(&digest, &id, 3, &(struct td_hash){{0xba}});
-    cr_assert_eq(td_secp_recover(bed.secp, &who, NULL, &digest, &answer.signature), TD_OK);
-    cr_expect(td_addr_eq(&who, &signer.validator));
+    bft_digest_start_era(&digest, &id, 3, &request.batch_hash);
+    expect_signed(request, &digest);
+    bft_digest_restart(&digest, &id, 3, true, 9);
+    expect_signed(
+        (struct node_signer_request){
+            .kind = NODE_SIGNER_RESTART, .era = 3, .keep = true, .deadline_s = 9},
+        &digest);
     request.era = 0;
-    len = node_signer_request_encode(frame, &request);
+    const size_t len = node_signer_request_encode(frame, &request);
     cr_expect_eq(node_signer_request_decode(&request, td_bytes_of(frame, len)), TD_E_RANGE);
 }
 
 Test(era, its_file_reads_back_for_its_chain_only)
 {
     static struct node_era era = {.start = {.number = 2,
+                                            .version = 3,
                                             .height = 77,
                                             .block_hash = {{1}},
                                             .state = {{2}},
@@ -397,4 +430,13 @@ Test(era, its_file_reads_back_for_its_chain_only)
     cr_expect(td_hash_eq(&back.start.set.hash, &era.start.set.hash) && back.batches == 4);
     cr_expect_eq(node_era_load(&back, path, &era.start.state, why), TD_E_MALFORMED);
     cr_expect_eq(back.start.number, 0);
+
+    json_t *file = json_load_file(path, 0, NULL);
+    cr_assert(json_object_del(file, "version") == 0 && json_dump_file(file, path, 0) == 0);
+    json_decref(file);
+    cr_assert_eq(node_era_load(&back, path, genesis, why), TD_OK, "%s", why);
+    cr_expect_eq(back.start.version, 2, "as release 0.2 wrote it");
+    era.start.version = BFT_VERSION_MAX + 1u;
+    cr_assert_eq(node_era_save(&era, path, genesis), 0);
+    cr_expect_eq(node_era_load(&back, path, genesis, why), TD_E_MALFORMED);
 }

@@ -389,6 +389,19 @@ Test(signer, a_node_talks_to_no_signer_but_the_pinned_one)
     cr_expect_not_null(strstr(c->lost, "another transport id"));
 }
 
+Test(signer, an_endorsement_detaches_the_node)
+{
+    signer_bed_start(&signer);
+    struct caller *node = dial(0, 0, &bed.genesis->genesis_hash);
+    cr_assert_eq(call(node, ATTACH), SIGNED);
+    struct caller *command = dial(1, 0, &bed.genesis->genesis_hash);
+    cr_expect_eq(call(command, (struct node_signer_request){.kind = NODE_SIGNER_RESTART, .era = 1}),
+                 SIGNED);
+    cr_expect_eq(call(node, vote(1, 5, 4)), SIGNED);
+    cr_expect_eq(call(command, (struct node_signer_request){.kind = NODE_SIGNER_ENDORSE}), SIGNED);
+    cr_expect_neq(call(node, vote(1, 6, 5)), SIGNED);
+}
+
 Test(signer, the_second_node_waits_and_then_is_bound_by_what_the_first_had_signed)
 {
     signer_bed_start(&signer);

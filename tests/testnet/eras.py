@@ -2,21 +2,25 @@
 """A chain that has lost its validators, on a local network with an L1 whose clock the test moves.
 
 halt    two offline newcomers halt it; operators evict them and start an era; a false escape batch freezes it
+keep    half of the validators stop inside a batch; operators endorse it, and the next era loses no block
+old     a restart on the contracts of release 0.2
 escape  all validators are deleted; a user rebuilds, escapes and claims; a new validator starts an era
 
 L1's verifier is replaced by one that accepts everything.  With --prove, the last escape batch has a real proof.
-Usage: eras.py TANDEM [--prove] [halt|escape]"""
+Usage: eras.py TANDEM [--prove] [halt|keep|old|escape]"""
 import functools
 import json
+import os
 import re
 import shutil
 import sys
 import unittest
 
+from tests.compat.stored import Stored
 from tests.lib.abi import BATCH, ETHER, calldata, topic, word, words
 from tests.lib.anvil import NO_FOUNDRY, RETURNS_TRUE
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PROOF_S, SEAL_S, Network
+from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PROOF_S, SEAL_S, SETTLE, Network
 from tests.lib.paths import ANVIL, CAST, FORGE
 from tests.lib.process import run
 from tests.lib.waiting import until
@@ -24,16 +28,21 @@ from tests.lib.wallet import cast
 
 BINARY, *CHOICES = sys.argv[1:]
 PROVE = "--prove" in CHOICES
-PARTS = set(CHOICES) - {"--prove"} or {"halt", "escape"}
+PARTS = set(CHOICES) - {"--prove"} or {"halt", "keep", "old", "escape"}
 PATIENCE_S = 180
 EPOCH = 64
+HALT_S, DAY_S = 300, 86_400
 LAST_BLOCK, INBOX_TO, POST_STATE = 4, 8, 12  # words of a Batch
 
 
 class Case(unittest.TestCase):
     def up(self, spare):
-        self.net = net = self.enterContext(Network(BINARY))
+        net = self.enterContext(Network(BINARY))
         net.up_with_l1("--l1", "anvil", "--prover", "off", "--block-interval", 250, "--spare", spare)
+        self.use(net)
+
+    def use(self, net: Network) -> None:
+        self.net = net
         self.dir, self.l1, self.l2, self.contracts = net.dir, net.l1, net.l2, net.contracts
         self.accounts, self.status = net.accounts, functools.partial(net.l1.status, net.chain)
         self.wait("the contracts", lambda: self.l2("tandem_l1Contracts")["registry"])
@@ -148,11 +157,12 @@ class Halt(Case):
 
     def restart(self):
         self.assertIn("nothing was signed", self.tandem("n0", "validator", "restart", code=1))
-        files, said = self.signatures(range(3), "restart", "--yes")
+        files, said = self.signatures(range(3), "restart", "--discard", "--yes")
         self.assertIn(f"after block {self.base_block},", said)
-        self.assertIn("too few", self.tandem("n0", "validator", "restart", "--send", *files[:2], code=1))
+        self.assertIn("too few", self.tandem("n0", "validator", "restart", "--discard", "--send", *files[:2], code=1))
+        self.assertIn("must be made again", self.tandem("n0", "validator", "restart", "--send", *files, code=1))
         self.net.testnet("fault", "stop", "n3")
-        self.tandem("n1", "validator", "restart", "--send", *files)
+        self.tandem("n1", "validator", "restart", "--discard", "--send", *files)
         self.wait("the new era's blocks", lambda: self.hash_of(self.base_block + 1) not in (None, self.dropped_hash))
         lost = self.lost["transactionHash"]
         again = self.wait("the dropped transfer", lambda: self.l2("eth_getTransactionReceipt", lost))
@@ -192,6 +202,113 @@ class Halt(Case):
         self.assertIn("a fault has frozen", self.tandem("n0", "escape", "--status"))
 
 
+@unittest.skipUnless("keep" in PARTS, "not chosen")
+class Keep(Case):
+    def test_a_restart_loses_no_final_block(self) -> None:
+        self.up(spare=1)
+        self.halt_inside_a_batch()
+        self.endorse()
+        self.restart()
+        self.plan_proof()
+        self.discard_across_midnight_and_a_seal()
+
+    def halt_inside_a_batch(self) -> None:
+        """n4 lacks the unproven blocks."""
+        self.proven_block = self.prove_with(self.transfer(1))[LAST_BLOCK]
+        self.net.testnet("fault", "stop", "n4")
+        self.assertIn("does not count as halted", self.tandem("n0", "validator", "endorse", "--yes", code=1))
+        self.assertIn("no batch can be discarded", self.tandem("n0", "validator", "restart", "--discard", code=1))
+        while True:
+            self.net.await_commit(self.net.height(0) + 1)
+            self.receipt = self.transfer(2)
+            self.net.testnet("fault", "stop", "n2,n3")
+            if 0 < self.net.height(0) % EPOCH < EPOCH - 2:  # the others may be a block or two ahead
+                break
+            self.net.testnet("fault", "restart", "n2,n3")
+        self.net.warp(2 * HALT_S)
+        self.assertIn("tandem validator endorse", self.tandem("n0", "validator", "restart", code=1))
+        self.assertIn("has not executed", self.tandem("n4", "validator", "restart", "--yes", code=1))
+
+    def endorse(self) -> None:
+        """With two keys out of the era, the others return without a quorum. n3 endorses nothing."""
+        self.signatures(range(2), "endorse", "--yes")
+        self.net.testnet("fault", "restart", "n2,n3")
+        self.wait("equal heights", lambda: len({self.net.height(node) for node in range(4)}) == 1)
+        self.assertEqual(self.net.node_status(0)["mode"], "follower")
+        self.last = self.net.height(0)
+        files, _ = self.signatures(range(3), "endorse", "--yes")
+        self.assertIn("too few", self.tandem("n3", "validator", "endorse", "--send", *files[:2], code=1))
+        self.assertIn("not on L1 yet", self.tandem("n0", "validator", "restart", "--yes", code=1))
+        self.assertIn("LOST", self.tandem("n0", "validator", "restart", "--force", code=1))
+        self.tandem("n3", "validator", "endorse", "--send", *files)
+        self.wait("the endorsed batch on L1", lambda: self.status()["lastBlock"] == self.last + 1)
+        self.assertIn("nothing to endorse", self.tandem("n3", "validator", "endorse", code=1))
+
+    def restart(self) -> None:
+        kept = self.batch(self.status()["committed"] - 1)
+        files, said = self.signatures(range(1, 4), "restart", "--yes")
+        self.assertIn("  0 blocks that this node holds", said)
+        self.tandem("n1", "validator", "restart", "--send", *files)
+        self.assertIn(kept[POST_STATE], self.read("chain", "currentEra()"))
+        self.net.testnet("fault", "restart", "n4")
+        self.wait("the new era on all nodes", lambda: min(map(self.net.height, range(5))) > self.last + 4)
+        for node in range(4):
+            self.assertEqual(self.net.rpc(node)("eth_getTransactionReceipt", self.receipt["transactionHash"]),
+                             self.receipt)
+        self.assertEqual(list(self.dir.glob("n[0-3]/data/chain.db.dropped-*")), [])
+        self.net.await_commit(self.last + 2)
+        self.assertIn("neither their witnesses", self.refusal_of_n4())
+
+    def refusal_of_n4(self) -> str:
+        """It has rebuilt the kept batches from L1."""
+        self.net.testnet("fault", "stop", "n2,n3")
+        self.net.warp(2 * HALT_S)
+        return self.tandem("n4", "validator", "restart", "--yes", code=1)
+
+    def plan_proof(self) -> None:
+        """No node had its prover on. Planning runs the guest on the kept blocks, the closing one and the era's."""
+        for node in range(5):
+            self.net.stop("services", SETTLE + node)
+        daemon = self.start("n3", "settle", "--prover.mode", "cpu", "--prover.batch_blocks", 100 * EPOCH)
+        file = self.dir / "n3/data/l1/proving"
+        self.wait("the jobs of a proof", lambda: file.read_text().split()[2] != "0")
+        daemon.stop()
+        first, last = map(int, file.read_text().split()[:2])
+        self.assertEqual(first, self.status()["proven"])
+        self.assertGreater(self.batch(last)[LAST_BLOCK], self.last + 1)
+
+    def discard_across_midnight_and_a_seal(self) -> None:
+        """The command opens its files after it has read the set."""
+        early, _ = self.signatures((0, 1), "restart", "--discard", "--yes")
+        self.net.warp(DAY_S)
+        late, _ = self.signatures((2, 3), "restart", "--discard", "--yes")
+        first, *others = sorted(map(self.address, range(4)), key=str.lower)
+        os.mkfifo(self.dir / "pipe")
+        sending = self.start("n1", "validator", "restart", "--discard", "--send", *early, self.dir / "pipe")
+        pipe = self.wait("its reading", lambda: os.open(self.dir / "pipe", os.O_WRONLY | os.O_NONBLOCK))
+        self.send("registry", "evict(address,bytes)", first, 64, 0, sender=self.contracts["timelock"])
+        self.send("registry", "seal(address[])", 32, 3, *others)
+        os.write(pipe, b"".join(file.read_bytes() for file in late))
+        os.close(pipe)
+        self.assertEqual(sending.finish().text().count("a quorum is"), 2)
+        self.wait("the era after the proven batch", lambda: self.net.height(0) == self.proven_block)
+
+
+@unittest.skipUnless("old" in PARTS, "not chosen")
+class OldContracts(Case):
+    def test_the_era_follows_the_last_proven_batch(self) -> None:
+        net = self.enterContext(Stored(BINARY, "rollup"))
+        net.up("--prover", "off", "--faults")
+        self.use(net)
+        base = self.prove_with(self.transfer(1))[LAST_BLOCK]
+        net.warp(HALT_S)
+        self.assertIn("release 0.2 take no", self.tandem("n0", "validator", "endorse", code=1))
+        files, said = self.signatures(range(3), "restart", "--yes")
+        self.assertIn(f"after block {base}, the last one proven", said)
+        self.assertIn("startEra: done", self.tandem("n1", "validator", "restart", "--send", *files))
+        self.wait("the era's first batch", lambda: self.status()["lastBlock"] > base)
+
+
 @unittest.skipUnless("escape" in PARTS, "not chosen")
 class Escape(Case):
     USER = 3
@@ -209,6 +326,9 @@ class Escape(Case):
         self.wait("an unproven batch", lambda: self.status()["committed"] > self.status()["proven"])
         self.old = [self.address(node) for node in range(4)]
         self.net.testnet("fault", "kill", "n0,n1,n2,n3,n4")
+        for node in range(4):  # nothing may write while the homes are removed
+            self.net.stop("processes", node)
+            self.net.stop("services", SETTLE + node)
         self.force_withdrawal(self.USER, "3ether")
         for node in range(4):
             shutil.rmtree(self.dir / f"n{node}")
