@@ -190,7 +190,7 @@ library ChainState {
     /// @notice The highest `lastTime` that was committed with a certificate, and at least the time of the start.
     /// It is derived, so a certified commit stores nothing for it, and batches from before an upgrade count.
     function lastCertified(State storage s) internal view returns (uint64) {
-        uint64 last = s.committed.lastTime;
+        uint64 last = s.certifiedTime == 0 ? later(s.committed.lastTime, s.dropped.end.lastTime) : s.committed.lastTime;
         return later(s.certifiedTime, last > s.uncertifiedTime ? last : 0);
     }
 

@@ -110,6 +110,9 @@ library EraLib {
         if (s.chainId == 0) revert IChain.Unauthorized();
         if (s.closed()) revert IChain2.EraIsClosed();
         if (!byGovernor && !IChainRegistry(address(s.registry)).abandoned()) revert IChain.Unauthorized();
+        // From here on a drop is final, so unproven batches get the whole delay again.
+        if (s.dropped.committed > s.counts.committed) s.restore();
+        s.committed.waiting = s.clock();
         s.closeEra();
     }
 

@@ -26,7 +26,7 @@ interface IChain4 is IChain2, IChain3 {
     error RecentProof();
     /// `startEra` or an endorsed batch would displace a batch that can still be proven.
     error WouldDropBatches();
-    /// The era follows batches that are not proven yet.
+    /// The open era follows batches that are not proven yet.
     error BatchesKept();
 
     // ---- set-up

@@ -145,7 +145,7 @@ library ProofLib {
         s.requireRunning();
         Counts memory counts = s.counts;
         if (counts.committed == counts.proven) revert IChain.NotCommitted();
-        if (counts.proven < s.eras[s.era].batches) revert IChain4.BatchesKept();
+        if (!s.closed() && counts.proven < s.eras[s.era].batches) revert IChain4.BatchesKept();
         if (s.clock() < s.committed.waiting + s.rules.stallDelay) revert IChain.DelayNotOver();
         // A longer backlog from an earlier drop contains this one. In a closed era a drop is final, because
         // the era's validators may then take their stake.

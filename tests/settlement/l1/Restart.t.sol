@@ -65,6 +65,26 @@ contract RestartTest is System {
         require(chain.currentEra().set == 1, "set");
     }
 
+    function test_added_stake_can_ask_for_a_further_signer() external onAll {
+        _wait(3 * DAY);
+        CHEATS.deal(address(this), 2 ether);
+        registry2.stake{value: 2 ether}(wallets[3].addr);
+        registry.seal(_members());
+        _refuseRestart(true, time, IChain.QuorumTooSmall.selector);
+        chain.restart(true, uint64(time), 0xf, _signRestart(0xf, true, uint64(time)));
+    }
+
+    function test_the_signatures_outlast_a_withheld_certificate() external onAll {
+        _wait(DAY);
+        uint64 deadline = uint64(time + 2 * DAY);
+        bytes memory signatures = _signRestart(7, true, deadline);
+        Batch memory withheld = _advance(_current());
+        _refuseRestart(true, deadline, IChain2.NotHalted.selector);
+        _wait(DAY);
+        chain.restart(true, deadline, 7, signatures);
+        _requireEraAfter(withheld);
+    }
+
     function test_stale_signatures_of_startEra_drop_nothing() external onAll {
         _wait(DAY);
         (Batch memory proven, bytes memory stale) = (_lastProven(), _signEra(7));
@@ -142,7 +162,43 @@ contract RestartTest is System {
         require(chain.haltedAt() == b.lastTime + DAY, "the escape");
     }
 
+    function test_batches_dropped_before_the_upgrade_count() external {
+        _useRelease02();
+        _deployNew();
+        _advance(_next());
+        _wait(3 * DAY);
+        _advance(_current());
+        chain.dropUnproven();
+        _replaceCode();
+        require(chain.haltedAt() == time + DAY, "haltedAt");
+    }
+
     // ---- kept batches
+
+    function test_closing_the_era_gives_batches_three_more_days() external onAll {
+        Batch memory last = _advance(_next());
+        _wait(3 * DAY);
+        chain.dropUnproven();
+        CHEATS.prank(GOVERNOR);
+        chain.closeEra();
+        _wait(3 * DAY - 1);
+        CHEATS.expectRevert(IChain.DelayNotOver.selector);
+        chain.dropUnproven();
+        _restart(true);
+        _requireEraAfter(last);
+    }
+
+    function test_kept_batches_lock_no_stake_in_a_closed_era() external onAll {
+        (Batch memory proven,) = _keep();
+        _finalize(proven);
+        CHEATS.prank(GOVERNOR);
+        chain.closeEra();
+        _wait(3 * DAY);
+        chain.dropUnproven();
+        require(chain.retired(1), "locked");
+        _restart(true);
+        _requireEraAfter(proven);
+    }
 
     function test_anybody_shows_the_batch_that_the_era_follows() external onAll {
         (Batch memory proven, Batch memory kept) = _keep();

@@ -323,6 +323,8 @@ contract SettlementTest is System {
         CHEATS.revertToState(dropped);
         CHEATS.prank(GOVERNOR);
         chain.closeEra();
+        _wait(3 * DAY);
+        chain.dropUnproven();
         _refuseProof(first);
     }
 

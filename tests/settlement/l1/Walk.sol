@@ -238,7 +238,7 @@ contract Walk is System {
         if (batches.length == _proven) return;
         _wait(3 * DAY);
         if (!_try(abi.encodeCall(chain.dropUnproven, ()))) return;
-        _must(_proven >= _eraBatches, "8: a kept batch is dropped");
+        _must(_proven >= _eraBatches || chain.currentEra().closed, "8: a kept batch is dropped");
         for (uint256 n = _proven; n < batches.length && !chain.currentEra().closed; ++n) {
             _dropped.push(batches[n]);
         }
