@@ -2,7 +2,6 @@
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -38,42 +37,22 @@ static int take_key(struct era_session *s, const struct era_halt *h)
                           "%s\nNothing was signed; stop the node and run this again", error.text);
 }
 
-/* The closing block must not take the place of a real one in the archive. */
-static int require_same_tip(const struct era_session *s, const struct era_halt *h)
-{
-    struct store_error error;
-    struct node_era_tip now;
-    if (node_era_tip_read(&now, s->c->genesis, h->database, &error) != TD_OK)
-        return ERA_FAIL(s, NODE_EXIT_IO, "%s", error.text);
-    if (now.final == h->source.tip.final)
-        return NODE_EXIT_OK;
-    return ERA_FAIL(
-        s, NODE_EXIT_CHECK_FAILED,
-        "this node has got new blocks, so nothing was signed\n"
-        "Run this again; or, if the chain runs, delete %s/endorsed and restart the node",
-        h->archive);
-}
-
-/* Fills s->batches with those that are not on L1 and have no certificate. */
+/* Fills s->batches with the newest that L1 lacks: other operators may not have their certificates.
+ */
 static int choose_batches(struct era_session *s, struct era_halt *h)
 {
     const struct node_era_tip *tip = &h->source.tip;
     struct store_error error;
     if (tip->in_batch && node_unproven_end_batch(&h->source, &h->home, &error) != TD_OK)
-        return ERA_FAIL(s, NODE_EXIT_IO, "%s\nNothing was signed", error.text);
+        return ERA_FAIL(s, NODE_EXIT_IO, "%s", error.text);
     const uint64_t end = tip->batches + tip->in_batch;
-    for (uint64_t n = h->provable_count; n < end && s->batch_count < ERA_BATCHES_MAX; n++) {
+    const uint64_t first =
+        end - h->provable_count > ERA_BATCHES_MAX ? end - ERA_BATCHES_MAX : h->provable_count;
+    for (uint64_t n = first; n < end; n++) {
         struct node_archive_batch b;
-        struct td_bytes cert;
-        uint8_t *room;
         if (node_archive_batch(h->archive, n, &b) != TD_OK)
             return ERA_FAIL(s, NODE_EXIT_IO, "%s lacks batch %" PRIu64, h->archive, n);
-        /* The last one is always signed, since other operators may lack its certificate. */
-        if (n + 1u < end &&
-            node_archive_cert(h->archive, b.closed.last_block, &room, &cert) == TD_OK)
-            free(room);
-        else
-            s->batches[s->batch_count++] = b.hash;
+        s->batches[s->batch_count++] = b.hash;
     }
     return NODE_EXIT_OK;
 }
@@ -101,13 +80,19 @@ static int sign(struct era_session *s, struct era_halt *h)
     code = era_confirm(s);
     if (code == NODE_EXIT_OK)
         code = era_unlock(s);
-    if (code == NODE_EXIT_OK)
-        code = take_key(s, h);
-    if (code == NODE_EXIT_OK)
-        code = require_same_tip(s, h);
+    if (code != NODE_EXIT_OK)
+        return code;
+    code = take_key(s, h);
     if (code == NODE_EXIT_OK)
         code = choose_batches(s, h);
-    return code == NODE_EXIT_OK ? era_sign(s) : code;
+    if (code == NODE_EXIT_OK)
+        code = era_sign(s);
+    if (code != NODE_EXIT_OK)
+        (void)fprintf(s->c->err,
+                      "Run this again. If the key has endorsed nothing, deleting %s/endorsed and "
+                      "restarting the node lets it vote again.\n",
+                      h->archive);
+    return code;
 }
 
 /* ---- sending */
@@ -122,7 +107,7 @@ static int put_endorse(struct era_session *s, const struct bft_bitmap *signers)
 /* A batch that only a few have signed does not hold up the others. */
 static int send_all(struct era_session *s)
 {
-    int result = NODE_EXIT_CHECK_FAILED;
+    uint32_t endorsed = 0;
     if (s->batch_count == 0)
         return ERA_FAIL(
             s, NODE_EXIT_NO_INPUT,
@@ -134,15 +119,19 @@ static int send_all(struct era_session *s)
         (void)fprintf(s->c->out, "batch %s\n", hash);
         const int code = era_send_quorum(s, "endorse", put_endorse);
         if (code == NODE_EXIT_OK)
-            result = code;
+            endorsed++;
         else if (code != NODE_EXIT_CHECK_FAILED)
             return code;
     }
-    if (result == NODE_EXIT_OK)
-        (void)fputs(
-            "The signers' settlement daemons now commit it. Restart the chain after that.\n",
-            s->c->err);
-    return result;
+    if (endorsed < s->batch_count)
+        return ERA_FAIL(
+            s, NODE_EXIT_CHECK_FAILED,
+            "%" PRIu32 " of %" PRIu32
+            " batches are endorsed\nOperators whose last block differs must endorse again",
+            endorsed, s->batch_count);
+    (void)fputs("The signers' settlement daemons now commit. Restart the chain after that.\n",
+                s->c->err);
+    return NODE_EXIT_OK;
 }
 
 static int endorse(struct era_session *s)

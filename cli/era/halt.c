@@ -51,11 +51,15 @@ int era_require_provable(const struct era_session *s, struct era_halt *h, uint64
                         "Let it catch up; if nobody can prove that batch, restart with --discard",
                         h->provable_count - 1u);
     if (!node_unproven_can_prove(&h->source, &h->home, first, own > height ? own : height))
-        return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED,
-                        "this node could not prove the blocks from %" PRIu64
-                        " on: it has neither their witnesses nor the whole chain\n"
-                        "Wait for another node's proof; if none can come, restart with --discard",
-                        first);
+        return ERA_FAIL(
+            s, NODE_EXIT_CHECK_FAILED,
+            "this node could not prove the blocks from %" PRIu64
+            " on: it has neither their witnesses nor the whole chain\n"
+            "%s",
+            first,
+            height > 0
+                ? "A sequencer writes its newest witnesses when it stops; stop it and try again"
+                : "Wait for another node's proof; if none can come, restart with --discard");
     return NODE_EXIT_OK;
 }
 

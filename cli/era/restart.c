@@ -39,11 +39,11 @@ static int sign(struct era_session *s, struct era_halt *h)
 {
     /* Whoever gets a quorum's signatures could start the era before that commit. */
     if (s->request.keep && !s->c->force && !s->chain.closed &&
-        h->source.tip.final > h->provable.closed.last_block &&
+        (!h->source.tip.exists || h->source.tip.final > h->provable.closed.last_block) &&
         node_endorsed_in(h->archive, s->c->genesis, s->chain.era))
         return ERA_FAIL(s, NODE_EXIT_CHECK_FAILED,
                         "the blocks that this node has endorsed are not on L1 yet\n"
-                        "Wait for their commit, or give them up with --force");
+                        "Wait for their commit, endorse again, or give them up with --force");
     int code = s->request.keep ? era_require_provable(s, h, 0) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK)
         return code;
@@ -91,13 +91,10 @@ static int show_batch(struct era_session *s, bool *needed)
 /* ---- the command */
 
 /* Fills s->request, unless L1 would refuse it now. */
-static int make_request(struct era_session *s)
+static int make_request(struct era_session *s, uint64_t discardable_s)
 {
     char when[NODE_ERA_WHEN_BYTES];
-    uint64_t discardable_s;
-    int code = era_read_discardable(s, &discardable_s);
-    if (code == NODE_EXIT_OK && (discardable_s == 0 || !s->c->discard))
-        code = era_require_halted(s);
+    const int code = discardable_s == 0 || !s->c->discard ? era_require_halted(s) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK)
         return code;
     if (s->c->discard && s->l1.head.time < discardable_s)
@@ -125,10 +122,13 @@ static int restart(struct era_session *s)
 {
     const bool sends = s->c->word_count > 0;
     bool resumed = false; /* an interrupted run has started the era */
-    int code =
-        sends && s->l1.head.time < s->chain.halted_at ? show_batch(s, &resumed) : NODE_EXIT_OK;
+    uint64_t discardable_s;
+    int code = era_read_discardable(s, &discardable_s);
+    if (code == NODE_EXIT_OK && sends &&
+        s->l1.head.time < (s->c->discard ? discardable_s : s->chain.halted_at))
+        code = show_batch(s, &resumed);
     if (code == NODE_EXIT_OK && !resumed)
-        code = make_request(s);
+        code = make_request(s, discardable_s);
     if (code != NODE_EXIT_OK || resumed)
         return code;
     if (!sends)

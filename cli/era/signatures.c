@@ -174,7 +174,11 @@ static void take_batch(struct era_session *s, const struct td_hash *hash)
     uint32_t at = 0;
     while (at < s->batch_count && !td_hash_eq(&s->batches[at], hash))
         at++;
-    if (at == s->batch_count && at < ERA_BATCHES_MAX)
+    if (at == ERA_BATCHES_MAX)
+        node_cli_warn(s->c->cli, s->c->err,
+                      "a hash is ignored: the signatures name more than %u batches",
+                      ERA_BATCHES_MAX);
+    else if (at == s->batch_count)
         s->batches[s->batch_count++] = *hash;
 }
 

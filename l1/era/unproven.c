@@ -4,16 +4,6 @@
 #include "chain/batch/runs.h"
 #include "home/options.h"
 
-bool node_unproven_is_own(struct node_era_source *s, const struct node_era_copy *c,
-                          const struct node_archive_batch *batch, uint64_t *height)
-{
-    const bool closing = node_era_source_precedes(s, c, &batch->closed);
-    struct node_archive_batch own;
-    *height = batch->closed.last_block - closing;
-    return closing || (node_archive_batch(c->archive, batch->closed.number, &own) == TD_OK &&
-                       td_hash_eq(&own.hash, &batch->hash));
-}
-
 static bool has_history(struct node_era_source *s, const struct node_era_copy *c, uint64_t last)
 {
     struct node_block b;
@@ -21,6 +11,18 @@ static bool has_history(struct node_era_source *s, const struct node_era_copy *c
         if (!node_era_source_block(s, c, height, &b) || b.bare || b.header.escape)
             return false;
     return true;
+}
+
+bool node_unproven_is_own(struct node_era_source *s, const struct node_era_copy *c,
+                          const struct node_archive_batch *batch, uint64_t *height)
+{
+    const bool closing = node_era_source_precedes(s, c, &batch->closed);
+    struct node_archive_batch own;
+    *height = batch->closed.last_block - closing;
+    if (closing) /* only a replay gets back behind a real block that came in its place */
+        return s->tip.final == *height || has_history(s, c, *height);
+    return node_archive_batch(c->archive, batch->closed.number, &own) == TD_OK &&
+           td_hash_eq(&own.hash, &batch->hash);
 }
 
 bool node_unproven_can_prove(struct node_era_source *s, const struct node_era_copy *c,
@@ -57,9 +59,15 @@ enum td_error node_unproven_make_witnesses(const struct node_era_copy *c, uint64
 enum td_error node_unproven_end_batch(struct node_era_source *s, const struct node_era_copy *c,
                                       struct store_error *error)
 {
+    struct node_era_tip now;
     enum td_error err = store_chain_remove(c->target, error);
     if (err == TD_OK)
         err = store_chain_backup(s->reader, c->target, error);
+    if (err == TD_OK)
+        err = node_era_tip_read(&now, c->genesis, c->source, error);
+    /* The closing block must not take the place of a real one in the archive. */
+    if (err == TD_OK && now.final != s->tip.final)
+        err = node_era_fail(error, TD_E_BUSY, "this node has got new blocks");
     if (err == TD_OK)
         err = node_era_source_end_batch(s, c, error);
     return remove_target(c, err, error);

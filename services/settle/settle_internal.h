@@ -54,7 +54,7 @@ struct settle_planning {
     bool wanted;  /* graph.first and .last are chosen; outlives the process */
     bool running; /* the thread has the members below, up to `ended` */
     struct settle_graph graph;
-    uint64_t replay_to;  /* the last block whose witness is made if it is missing; 0: none is */
+    uint64_t era;        /* L1's */
     uint64_t last_batch; /* before graph.last where witnesses are missing */
     struct td_hash last_hash;
     bool store_failed;

@@ -115,12 +115,15 @@ static enum td_error make_witnesses(struct settle *s)
                                        .source = s->config.database,
                                        .target = target,
                                        .archive = s->config.archive};
-    if (p->replay_to == 0 || copy.source == NULL ||
-        node_archive_batch(copy.archive, p->graph.first, &b) != TD_OK)
+    struct node_era_tip tip;
+    /* The node cannot enter the era while its database is read here. */
+    if (p->era == 0 || copy.source == NULL ||
+        node_era_tip_read(&tip, copy.genesis, copy.source, &error) != TD_OK ||
+        tip.mark.era != p->era || node_archive_batch(copy.archive, p->graph.first, &b) != TD_OK)
         return TD_E_NOTFOUND;
     snprintf(target, sizeof target, "%.4000s.witnesses", copy.source);
     const enum td_error err =
-        node_unproven_make_witnesses(&copy, b.closed.first_block, p->replay_to, &error);
+        node_unproven_make_witnesses(&copy, b.closed.first_block, tip.cursor.number, &error);
     if (err != TD_OK && err != TD_E_NOTFOUND)
         snprintf(p->text, sizeof p->text, "making witnesses: %.150s", error.text);
     return err;
@@ -201,7 +204,7 @@ bool settle_plan_step(struct settle *s)
     if (p->running)
         return false;
     p->graph.job = 0;
-    p->replay_to = p->graph.first < s->era.batches ? s->now.last_block : 0;
+    p->era = s->era.number;
     p->segments = 0;
     p->store_failed = false;
     p->ended = false;

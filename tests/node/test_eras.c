@@ -436,6 +436,9 @@ Test(era, its_file_reads_back_for_its_chain_only)
     json_decref(file);
     cr_assert_eq(node_era_load(&back, path, genesis, why), TD_OK, "%s", why);
     cr_expect_eq(back.start.version, 2, "as release 0.2 wrote it");
+    back.start.state = (struct td_hash){{0}};
+    cr_assert_eq(node_era_save(&back, path, genesis), 0);
+    cr_expect_eq(node_era_load(&back, path, genesis, why), TD_E_MALFORMED);
     era.start.version = BFT_VERSION_MAX + 1u;
     cr_assert_eq(node_era_save(&era, path, genesis), 0);
     cr_expect_eq(node_era_load(&back, path, genesis, why), TD_E_MALFORMED);
