@@ -313,7 +313,7 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 
 ##@ Test settlement
 
-invariants: ## the contracts' seven invariants, 10,000 runs each (about 20 core-minutes)
+invariants: ## the contracts' nine invariants, 10,000 runs each (about 20 core-minutes)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py
 
