@@ -364,7 +364,8 @@ static pid_t start_worker(const struct node_cli *cli)
         words[count++] = cli->file;
     }
     for (size_t i = 0; i < cli->setting_count; i++) {
-        if (strncmp(cli->settings[i].name, "prover.", 7) != 0)
+        if (strncmp(cli->settings[i].name, "prover.", 7) != 0 &&
+            strcmp(cli->settings[i].name, "upgrade.version") != 0)
             continue;
         (void)snprintf(names[i], sizeof names[i], "--%.63s", cli->settings[i].name);
         words[count++] = names[i];

@@ -121,7 +121,7 @@ class EndToEnd(unittest.TestCase):
         for name in names:
             (self.root / f"{name}.c").write_text("#include <criterion/criterion.h>\n#include <stdlib.h>\n"
                                                  + CASES[name])
-            text += f"test('{name}', executable('{name}', '{name}.c', dependencies: criterion))\n"
+            text += f"test('{name}', executable('{name}', '{name}.c', dependencies: criterion), timeout: 300)\n"
         return text
 
     def test_good_program_counts_cases_and_prints_the_reason(self):
