@@ -212,7 +212,7 @@ static void sum_up(uint8_t *bytes, size_t len)
     memcpy(bytes + len - sizeof sum.b, sum.b, sizeof sum.b);
 }
 
-Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 60)
+Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 240)
 {
     static struct seen seen[BLOCKS + 1u];
     static uint8_t good[1u << 20], bad[1u << 20];

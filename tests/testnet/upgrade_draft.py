@@ -26,6 +26,7 @@ class Rehearsal:
         self.net, self.other, self.proves = net, other, proves
         net.tandem = new
         self.user, self.daemons = net.accounts[3], {}
+        self.payers = iter(net.accounts)  # a dropped transfer may wait in the pool for a lower base fee
 
     def tandem(self, *words, node=0, code=0):
         return self.net.run(*words, "--home", self.net.home(node), code=code)
@@ -38,7 +39,7 @@ class Rehearsal:
 
     def transfer(self):
         """Until its batch is committed."""
-        self.net.await_commit(int(self.net.accounts[2].send(self.net.l2, PAYEE, "--value", 1)["blockNumber"], 16))
+        self.net.await_commit(int(next(self.payers).send(self.net.l2, PAYEE, "--value", 1)["blockNumber"], 16))
 
     @contextlib.contextmanager
     def verifier(self):
