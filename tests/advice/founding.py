@@ -148,7 +148,8 @@ class Staking(OnL1):
         self.pass_time(0)
         self.works(self.type("tandem start --storage.min_free_bytes=0 --prover.mode=off"))
 
-    @follows("no verifier for the next version: see", "see `tandem l1 upgrade`", "--from-l1` again, with the same options")
+    @follows("no verifier for the next version: see", "see `tandem l1 upgrade`",
+             "--from-l1` again, with the same options")
     def test_before_version_2(self):
         self.start_l1("--load-state", self.folder / "testnet/l1/state.json")
         flags = " --storage.min_free_bytes=0 --prover.mode=off " + " ".join(ports.flags(ports.listening()))
