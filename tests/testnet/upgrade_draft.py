@@ -171,13 +171,15 @@ class Rehearsal:
         home = self.rebuild("rebuilt")
         node = self.net.start("start", "--home", home, "--p2p.peers=", *self.net.listening(7))
         self.wait("the rebuilt node", lambda: self.net.head(7) > 0)
-        head = self.net.rpc(7).block(self.net.height(7))
-        check(head["stateRoot"] == self.net.l2.block(int(head["number"], 16))["stateRoot"]
-              and self.net.rpc(7)("tandem_getProtocol")["protocolVersion"] == "0x3", "a rebuild crosses the raise")
+        cursor = self.net.rpc(7)("tandem_getProtocol")
+        expect(cursor, self.net.l2("tandem_getProtocol", cursor["blockNumber"]), "the rebuilt cursor")
+        check(cursor["protocolVersion"] == "0x3" and self.net.rpc(7).balance(PAYEE) > 0, "a rebuild crosses the raise")
         node.stop()
 
     def restart_at_version_3(self):
         self.net.l1.send(self.net.contracts["timelock"], self.net.chain, calldata("closeEra()"))
+        if self.net.status()["committed"] > self.net.status()["proven"]:  # only n0 could prove them
+            self.prove(self.net)
         self.restart(3)
         self.transfer()
 
