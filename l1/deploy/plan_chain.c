@@ -125,7 +125,7 @@ static void add_start(struct plan_maker *m)
     else
         abi_chain_start_with(&m->w, genesis, m->p->at.registry, setup);
     plan_end_call(m, "start the chain", (struct l1_call){.to = m->p->at.chain}, true,
-                  (struct node_l1_work){.gas = 45000, .slots = capacity != 0 ? 16 : 15});
+                  (struct node_l1_work){.gas = 45000, .slots = capacity != 0 ? 17 : 16});
 }
 
 static void add_factory_start(struct plan_maker *m)
@@ -145,7 +145,7 @@ static void add_factory_start(struct plan_maker *m)
     abi_factory_start(&m->w, g->chain_id, start, m->in->choices.committee.members, members);
     plan_end_call(
         m, "start the chain", (struct l1_call){.to = m->p->at.factory}, true,
-        (struct node_l1_work){70000 + 1500 * members, 15 + validium, validium, 61 * members});
+        (struct node_l1_work){70000 + 1500 * members, 16 + validium, validium, 61 * members});
 }
 
 void plan_add_chain(struct plan_maker *m)

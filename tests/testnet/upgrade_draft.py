@@ -161,7 +161,8 @@ class Rehearsal:
     def check_rewards(self):
         def paid():
             return self.net.l1.read(self.net.contracts["rewards"], "burned(uint64)", self.net.chain_id)[0]
-        blocks = map(self.net.l2.block, range(1, self.net.height() + 1))
+        last = self.net.l2("tandem_getBatch", hex(self.net.status()["proven"] - 1))["lastBlock"]
+        blocks = map(self.net.l2.block, range(1, int(last, 16) + 1))
         fees = sum(int(receipt["gasUsed"], 16) * int(block["baseFeePerGas"], 16) for block in blocks
                    for receipt in map(self.net.l2.receipt, block["transactions"]) if receipt["type"] != "0x7e")
         self.wait("the rewards", lambda: paid() >= fees)
