@@ -46,6 +46,9 @@ static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint6
     err = node_l1_view(&s->l1, chain, abi_chain_proof_of(*next, &proof));
     if (err == TD_OK && proof.finalized)
         *end = proof.end;
+    /* Until the node has followed an escape, its archive has another batch under that number. */
+    if (err == TD_OK && !td_hash_eq(&proof.state, &r->last.closed.post_state))
+        r->cursor_len = 0;
     return err;
 }
 
