@@ -84,7 +84,9 @@ Test(shell_backlog, a_leader_over_the_bound_gets_no_votes_until_a_proof_is_final
     begin(4, 4, TINY);
     l1[0].proofs[1].proven = ALL;
     transfer(0);
-    cr_assert(proposes());
+    /* In any one turn, a leader whose execution lags proposes an empty block. */
+    SHELL_BED_UNTIL(&bed, 120, bed.node[0].shell->payloads.count > 0);
+    pass_blocks(12);
     cr_expect_eq(executed(), 0);
     cr_expect_eq(state(1), NODE_BACKLOG_FULL);
     for (uint32_t i = 0; i < 4; i++)
