@@ -63,8 +63,10 @@ static void press_back(struct run *r, bool was_paused, const struct node_settlin
     /* Of blocks before its snapshot a node cannot tell whether L1 has proven them. */
     const uint64_t oldest = node_shell_oldest(r->shell), safe = atomic_load(&r->safe),
                    proven = oldest > safe ? oldest - 1u : safe;
-    const uint64_t units = node_shell_unproven_units(r->shell, s->batches.proven),
-                   most = r->backlog.bound, day_units = s->day_units;
+    const uint64_t most = r->backlog.bound, day_units = s->day_units;
+    uint64_t units = node_shell_unproven_units(r->shell, s->batches.proven);
+    if (r->backlog.known && r->backlog.units < units) /* `tandem settle` may have stopped */
+        units = r->backlog.units;
     r->settling.unproven_units = units;
     r->settling.paused = (most > 0 && (units > most || (day_units > 0 && units > day_units))) ||
                          lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
