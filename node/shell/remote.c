@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "chain/batch/archive.h"
 #include "node/shell/sole.h"
 #include "node/signer/history.h"
 
@@ -15,8 +16,9 @@ struct shell_remote {
     struct node_shell *s;
     struct node_signer_client *client;
     bool attaching, attached;
-    bool behind; /* its guard is: the node stays attached there, to keep others out, and asks
-                    nothing */
+    bool takes_batches; /* NODE_SIGNER_BATCH */
+    bool behind;        /* its guard is: the node stays attached there, to keep others out, and asks
+                           nothing */
     struct signing *held, **held_end; /* wait for the epoch to be on disk; BFT_OWN_MAX at most */
     const char *trouble;              /* static; why it is not attached */
     char error[NODE_REASON_BYTES];
@@ -230,11 +232,22 @@ static void learn_address(struct shell_remote *r, const struct td_addr *validato
         report(r, "validator.address cannot be written in this node's home");
 }
 
+static void on_probed(void *ctx, const struct node_signer_answer *answer)
+{
+    struct shell_remote *r = ctx;
+    r->takes_batches = answer != NULL && answer->kind == NODE_SIGNER_IDENTITY;
+    if (answer != NULL && !r->takes_batches)
+        TD_LOG(r->s->o.log, TD_LOG_INFO, "signer", "the signer is of release 0.2",
+               TD_LOG_STR("lacks", "the guard of batch numbers, and evictions that expire"));
+}
+
 static void on_identified(void *ctx, const struct node_signer_answer *identity)
 {
     struct shell_remote *r = ctx;
     const struct node_shell *s = r->s;
     struct node_signer_request request = {.kind = NODE_SIGNER_ATTACH, .port = s->o.net.self.port};
+    const struct node_signer_request probe = {.kind = NODE_SIGNER_PROBE,
+                                              .genesis = s->o.genesis->genesis_hash};
     request.era = s->o.genesis->era.start.number;
     memcpy(request.host, s->o.net.self.host, sizeof request.host);
     if (td_addr_is_zero(&s->self))
@@ -247,7 +260,8 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
     else if (r->behind)
         report(r, BEHIND);
     else if (!r->attached && !r->attaching)
-        r->attaching = node_signer_client_ask(r->client, &request, on_attached, r);
+        r->attaching = node_signer_client_ask(r->client, &probe, on_probed, r) &&
+                       node_signer_client_ask(r->client, &request, on_attached, r);
 }
 
 static void on_lost(void *ctx, const char *why)
@@ -323,6 +337,26 @@ static bool news(struct td_bytes *out, struct node_blob **sent, const struct bft
     return true;
 }
 
+/* Only a node with an L1 has an archive.  The batch is nearly always its newest: one small file. */
+static void show_batch(const struct node_shell *s, struct node_signer_request *request)
+{
+    const struct bft_batch_attest *m = &request->message.u.batch;
+    struct node_archive_batch b = {.closed.last_block = UINT64_MAX};
+    struct node_chain_point at;
+    if (s->o.archive == NULL || s->chain == NULL)
+        return;
+    node_chain_lock(s->chain);
+    enum td_error err = node_chain_point_at(s->chain, node_chain_executed(s->chain), &at);
+    node_chain_unlock(s->chain);
+    while (err == TD_OK && at.batch.number > 0 && b.closed.last_block > m->height)
+        err = node_archive_batch(s->o.archive, --at.batch.number, &b);
+    if (err != TD_OK || !td_hash_eq(&b.hash, &m->batch_hash))
+        return;
+    request->kind = NODE_SIGNER_BATCH;
+    request->batch = b.closed;
+    request->inbox_acc = b.inbox_acc;
+}
+
 static bool send_to_signer(struct shell_remote *r, struct signing *job)
 {
     struct node_signer_request request = {
@@ -334,6 +368,8 @@ static bool send_to_signer(struct shell_remote *r, struct signing *job)
         (!news(&request.lock, &r->sent[0], lock, NULL) ||
          !news(&request.entry, &r->sent[1], entry.qc, entry.tc)))
         return false;
+    if (request.message.kind == BFT_SIGNED_BATCH && r->takes_batches)
+        show_batch(r->s, &request);
     return node_signer_client_ask(r->client, &request, on_signed, job);
 }
 

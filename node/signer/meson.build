@@ -1,5 +1,5 @@
 # What a node needs of the remote signer.
-node_signer_deps = [home, node_shards]
+node_signer_deps = [chain_batch, home, node_shards]
 node_signer_lib = static_library('node_signer',
   'client.c', 'history.c', 'home.c', 'protocol.c',
   include_directories: root, dependencies: node_signer_deps)

@@ -78,12 +78,34 @@ void node_signer_l1_digest(struct td_hash *out, const struct bft_chain_id *chain
         bft_digest_endorse(out, chain, request->era, &request->batch_hash, request->deadline_s);
 }
 
+static void put_batch(struct td_writer *w, const struct node_signer_request *request)
+{
+    uint8_t batch[NODE_CLOSED_BYTES_MAX];
+    node_closed_encode(batch, &request->batch);
+    bft_signed_encode(w, &request->message);
+    td_put_hash(w, &request->inbox_acc);
+    put_blob(w, td_bytes_of(batch, node_closed_bytes(request->batch.version)));
+}
+
+static void get_batch(struct td_reader *r, struct node_signer_request *out)
+{
+    bft_signed_decode(r, &out->message);
+    td_get_hash(r, &out->inbox_acc);
+    if (node_closed_decode(&out->batch, get_blob(r, NODE_CLOSED_BYTES_MAX)) != TD_OK ||
+        out->message.kind != BFT_SIGNED_BATCH)
+        td_reader_fail(r, TD_E_MALFORMED);
+}
+
 size_t node_signer_request_encode(uint8_t *out, const struct node_signer_request *request)
 {
     struct td_writer w;
     td_writer_init(&w, out, NODE_SIGNER_FRAME_BYTES);
     td_put_u8(&w, (uint8_t)request->kind);
     switch (request->kind) {
+    case NODE_SIGNER_BATCH:
+        put_batch(&w, request);
+        break;
+    case NODE_SIGNER_PROBE:
     case NODE_SIGNER_IDENTIFY:
         td_put_hash(&w, &request->genesis);
         break;
@@ -166,6 +188,10 @@ enum td_error node_signer_request_decode(struct node_signer_request *out, struct
     td_reader_init(&r, frame.ptr, frame.len);
     const uint8_t kind = td_get_u8(&r);
     switch (kind) {
+    case NODE_SIGNER_BATCH:
+        get_batch(&r, out);
+        break;
+    case NODE_SIGNER_PROBE:
     case NODE_SIGNER_IDENTIFY:
         td_get_hash(&r, &out->genesis);
         break;

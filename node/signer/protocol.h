@@ -13,6 +13,9 @@
  *        7 START_ERA era 8 (not 0), batch hash 32                   SIGNATURE
  *        8 RESTART   era 8 (not 0), keep 1, deadline 8              SIGNATURE
  *        9 ENDORSE   era 8, batch hash 32, deadline 8               SIGNATURE
+ *       10 PROBE     genesis hash 32                                IDENTITY
+ *       11 BATCH     kind 1 and BatchAttest, inbox hash 32, blob    SIGNATURE
+ *                    batch (chain/batch/closed.h)
  *
  *     kind answer    fields
  *      129 IDENTITY  validator 20, in use 1
@@ -26,6 +29,7 @@
  * value. */
 #pragma once
 
+#include "chain/batch/closed.h"
 #include "consensus/era.h"
 #include "consensus/guard.h"
 #include "consensus/header.h"
@@ -52,6 +56,8 @@ enum node_signer_request_kind {
     NODE_SIGNER_START_ERA = 7, /* [P-18.1] */
     NODE_SIGNER_RESTART = 8,   /* [P-18.1] */
     NODE_SIGNER_ENDORSE = 9, /* moves the guard to the next era, and detaches the node  [P-18.6] */
+    NODE_SIGNER_PROBE = 10,  /* release 0.2 refuses it, and takes SIGN in place of the next */
+    NODE_SIGNER_BATCH = 11,
 };
 
 /* Only the members of its kind have a meaning. */
@@ -70,7 +76,9 @@ struct node_signer_request {
     struct td_addr validator;
     struct td_hash batch_hash;
     bool keep;
-    uint64_t deadline_s; /* L1's time */
+    uint64_t deadline_s;      /* L1's time */
+    struct node_closed batch; /* with inbox_acc, it hashes to what `message` names */
+    struct td_hash inbox_acc;
 };
 
 /* What is signed for a request of the kinds ABSENT to ENDORSE, which L1 checks. */

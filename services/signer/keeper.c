@@ -7,7 +7,15 @@
 #include "consensus/message.h"
 #include "l1/deploy/plan.h"
 
-enum { SLOT_RECORD = 0, SLOT_LOCK = 1, SLOT_ENTRY = 2, SLOT_REDO = 3, SLOT_OWN = 4 };
+enum {
+    SLOT_RECORD = 0,
+    SLOT_LOCK = 1,
+    SLOT_ENTRY = 2,
+    SLOT_REDO = 3,
+    SLOT_OWN = 4,
+    SLOT_BATCH = 5
+};
+#define BATCH_BYTES 16u
 #define OWN_BYTES (8u + 8u + 8u + TD_HASH_BYTES)
 
 struct node_keeper {
@@ -186,6 +194,29 @@ static bool is_header_of(const struct bft_header *h, const struct bft_vote *vote
            h->height == vote->height && h->parent_round < h->round;
 }
 
+/* Two batches of one number cost the stake, and the guard's heights are not signed.  Fills what
+ * SLOT_BATCH is to hold.  Release 0.2 shows no batch, which passes only until a node has shown one.
+ */
+static bool admits_batch(const struct node_keeper *k, const struct node_signer_request *q,
+                         uint8_t next[BATCH_BYTES])
+{
+    const struct td_bytes last = store_guard_get(k->file, SLOT_BATCH);
+    struct td_writer w;
+    if (q->kind != NODE_SIGNER_BATCH)
+        return last.len == 0;
+    td_writer_init(&w, next, BATCH_BYTES);
+    td_put_u64(&w, k->guard.era);
+    td_put_u64(&w, q->batch.number);
+    return last.len == 0 || (last.len == BATCH_BYTES && memcmp(next, last.ptr, BATCH_BYTES) > 0);
+}
+
+static bool shows_its_batch(const struct node_keeper *k, const struct node_signer_request *q)
+{
+    struct td_hash hash;
+    node_closed_hash(&hash, &q->batch, &k->o.genesis->params, &q->inbox_acc);
+    return td_hash_eq(&hash, &q->message.u.batch.batch_hash);
+}
+
 /* [P-10.7] */
 static struct node_signer_answer sign_message(struct node_keeper *k,
                                               const struct node_signer_request *q)
@@ -193,7 +224,8 @@ static struct node_signer_answer sign_message(struct node_keeper *k,
     struct bft_signed m = q->message;
     struct td_hash digest;
     if ((m.kind == BFT_SIGNED_VOTE && !is_header_of(&q->header, &m.u.vote)) ||
-        !is_certificate(k, q->lock) || !is_certificate(k, q->entry))
+        (q->kind == NODE_SIGNER_BATCH && !shows_its_batch(k, q)) || !is_certificate(k, q->lock) ||
+        !is_certificate(k, q->entry))
         return refuse(NODE_SIGNER_MALFORMED);
     switch (bft_guard_admit(&k->guard, &m)) {
     case BFT_GUARD_CONFLICT:
@@ -208,15 +240,20 @@ static struct node_signer_answer sign_message(struct node_keeper *k,
     case BFT_GUARD_OK:
         break;
     }
+    uint8_t batch[BATCH_BYTES];
+    if (m.kind == BFT_SIGNED_BATCH && !admits_batch(k, q, batch))
+        return refuse(NODE_SIGNER_OLD);
     bft_digest_signed(&digest, &k->domain, &m);
     const struct node_signer_answer answer = sign(k, &digest);
     *node_signer_signature_of(&m) = answer.signature;
     bft_guard_keep(&k->guard, &m, q->header.parent_round);
 
     uint8_t record[BFT_GUARD_BYTES_MAX];
-    struct store_guard_item items[3] = {
+    struct store_guard_item items[4] = {
         {SLOT_RECORD, td_bytes_of(record, bft_guard_encode(record, sizeof record, &k->guard))}};
     size_t count = 1;
+    if (q->kind == NODE_SIGNER_BATCH)
+        items[count++] = (struct store_guard_item){SLOT_BATCH, td_bytes_of(batch, sizeof batch)};
     if (q->lock.len > 0)
         items[count++] = (struct store_guard_item){SLOT_LOCK, q->lock};
     if (q->entry.len > 0)
@@ -270,12 +307,14 @@ static struct node_signer_answer decide(struct node_keeper *k, const struct node
 {
     switch (q->kind) {
     case NODE_SIGNER_IDENTIFY:
+    case NODE_SIGNER_PROBE:
         if (!td_hash_eq(&q->genesis, &k->o.genesis->genesis_hash))
             return refuse(NODE_SIGNER_OTHER_CHAIN);
         return (struct node_signer_answer){.kind = NODE_SIGNER_IDENTITY, .validator = k->validator};
     case NODE_SIGNER_ATTACH:
         return attach(k, q, node, wall_ms);
     case NODE_SIGNER_SIGN:
+    case NODE_SIGNER_BATCH:
         return sign_message(k, q);
     case NODE_SIGNER_DISPERSE:
         return sign_dispersal(k, q);

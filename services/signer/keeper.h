@@ -11,7 +11,8 @@
  *
  * The file is a node's sign guard, slot for slot, so `tandem guard` moves a key's history between a
  * node and a signer.  Slot 4 is the signer's own: u64 sequence of the newest address record, then
- * u64 epoch, u64 round and the digest of the newest dispersal. */
+ * u64 epoch, u64 round and the digest of the newest dispersal.  So is slot 5: u64 era and u64
+ * number of the newest batch. */
 #pragma once
 
 #include "chain/genesis/genesis.h"

@@ -129,10 +129,12 @@ static bool may_ask(const struct session *c, enum node_signer_request_kind kind,
         kind == NODE_SIGNER_ATTACH && c->identified ? NODE_SIGNER_IN_USE : NODE_SIGNER_NOT_ATTACHED;
     switch (kind) {
     case NODE_SIGNER_IDENTIFY:
+    case NODE_SIGNER_PROBE:
         return true;
     case NODE_SIGNER_ATTACH:
         return c->identified && !serves_another(c);
     case NODE_SIGNER_SIGN:
+    case NODE_SIGNER_BATCH:
     case NODE_SIGNER_DISPERSE:
         return c->server->attached == c;
     case NODE_SIGNER_REGISTER:

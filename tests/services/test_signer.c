@@ -93,6 +93,15 @@ static struct node_signer_request batch(uint64_t epoch, uint64_t height, uint8_t
         BFT_SIGNED_BATCH, .u.batch = {.epoch = epoch, .height = height, .batch_hash = {{what}}}});
 }
 
+static struct node_signer_request shown_batch(uint64_t number, uint64_t height)
+{
+    struct node_signer_request q = batch(1, height, 0);
+    q.kind = NODE_SIGNER_BATCH;
+    q.batch = (struct node_closed){.version = 2, .number = number, .last_block = height};
+    node_closed_hash(&q.message.u.batch.batch_hash, &q.batch, &bed.genesis->params, &q.inbox_acc);
+    return q;
+}
+
 static struct node_signer_request disperse(uint64_t round, uint8_t what)
 {
     return (struct node_signer_request){
@@ -137,6 +146,8 @@ Test(signer, every_request_reads_back_and_no_part_or_extension_of_it_does)
                                         timeout(1, 3, 2),
                                         attest(1, 2, 3),
                                         batch(1, 2, 3),
+                                        shown_batch(1, 2),
+                                        {.kind = NODE_SIGNER_PROBE},
                                         vote(1, 3, 2)};
     struct node_signer_request read;
     all[9].lock = td_bytes_of_text("lock");
@@ -193,6 +204,8 @@ Test(signer, attempts_to_sign_twice_are_refused_over_a_restart)
         {"a forgotten height", attest(1, 25, 1), attest(1, 9, 2), NODE_SIGNER_OLD},
         {"two batches", batch(1, 9, 1), batch(1, 9, 2), NODE_SIGNER_CONFLICT},
         {"an earlier batch", batch(1, 9, 1), batch(1, 8, 2), NODE_SIGNER_OLD},
+        {"one number at two heights", shown_batch(3, 9), shown_batch(3, 10), NODE_SIGNER_OLD},
+        {"a batch that is not shown", shown_batch(3, 9), batch(1, 10, 1), NODE_SIGNER_OLD},
         {"an earlier vote", vote(1, 5, 4), vote(1, 4, 3), NODE_SIGNER_OLD},
         {"vote after timeout", timeout(1, 5, 1), vote(1, 5, 4), NODE_SIGNER_OLD},
         {"commit after timeout", timeout(1, 5, 1), commit(1, 5, 1), NODE_SIGNER_OLD},
@@ -477,4 +490,17 @@ Test(signer, a_server_that_cannot_write_sends_no_answer)
     SHELL_BED_UNTIL(&bed, 20, a->done);
     cr_expect_eq(a->result, -1);
     store_fault_disk_set(STORE_FAULT_NONE);
+}
+
+Test(signer, batch_numbers_are_read_from_the_hash_and_ascend_within_an_era)
+{
+    struct node_signer_request relabelled = shown_batch(255, 10), next_era = ATTACH;
+    relabelled.batch.number++;
+    next_era.era = 1;
+    cr_expect_eq(ask(shown_batch(255, 9)), SIGNED);
+    cr_expect_eq(ask(relabelled), NODE_SIGNER_MALFORMED);
+    cr_expect_eq(ask(shown_batch(256, 10)), SIGNED);
+    cr_expect_eq(ask(shown_batch(255, 9)), SIGNED, "the same again");
+    cr_expect_eq(ask(next_era), SIGNED);
+    cr_expect_eq(ask(shown_batch(200, 5)), SIGNED);
 }
