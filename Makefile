@@ -237,6 +237,10 @@ upgrade-0-2: programs ## two chains of release 0.2, of which one raises to proto
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_draft.py $(ARGS) "$$old" $(BUILD)/tandem
 
+recovery-walk: programs ## release 0.2 upgraded, then overload, a halt, a repair and slashing; six proofs
+	@tools/npm.sh recovery-walk . && tools/npm.sh recovery-walk tests/e2e
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/recovery_walk.py $(ARGS) "$$old" $(BUILD)/tandem
+
 upgrade-stored: programs ## a stored network of release 0.2, up to a proof on L1 and a withdrawal
 	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e
 	@python3 tests/compat/go_on.py $(BUILD)/tandem
@@ -313,7 +317,7 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 
 ##@ Test settlement
 
-invariants: ## the contracts' nine invariants, 10,000 runs each (about 20 core-minutes)
+invariants: ## the contracts' eleven invariants, 10,000 runs each (about 30 core-minutes)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py
 

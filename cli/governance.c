@@ -17,28 +17,35 @@ static const char COUNCIL[] =
     "usage: tandem council status | new ACTION | sign FILE | collect FILE OTHER… | send FILE\n\n"
     "  status   members, freezes and cooldowns\n"
     "  new      write a proposal: freeze-short, freeze-long, unfreeze, renew, fault-freeze or\n"
-    "           revert-to COUNT; for the TEE factor, tee-revoke NUMBER or tee-off\n"
+    "           revert-to COUNT; for the TEE factor, tee-revoke NUMBER or tee-off; after a fault,\n"
+    "           approve ID for a pending operation, or authorize ID to let anybody schedule one\n"
     "  sign     add the sender's signature to it\n"
-    "  collect  add the signatures of other copies, or signatures in hex from a wallet\n"
+    "  collect  add the signatures of other copies, or signatures in hex from a wallet;\n"
+    "           MEMBER:SIGNATURE for a member that is a contract\n"
     "  send     carry it out on L1\n\n"
     "  --out FILE       the new proposal\n"
     "  --valid-for TIME until it expires, such as 12h, or seconds (1d)\n" COMMON;
 
 static const char GOV[] =
     "usage: tandem gov list | tee | schedule OPERATION | repair ENTRY CHAIN… | execute ID | cancel "
-    "ID\n\n"
+    "ID | new-registry [SEATS]\n\n"
     "  list      the timelock's pending operations and their calls\n"
     "  tee       whether the TEE factor is on, and the admissions that stand\n"
     "  schedule  resume, close-era, revert-to COUNT, set-version VERSION ENTRY,\n"
     "            disable-verifier ENTRY, set-council MEMBERS, admit VALIDATOR, evict VALIDATOR,\n"
     "            set-committee MEMBERS, tee-platform QUOTE, tee-measurement QUOTE|HASH,\n"
-    "            tee-revoke NUMBER, tee-on, tee-off, set-capacity UNITS\n"
+    "            tee-revoke NUMBER, tee-on, tee-off, set-capacity UNITS, appoint VALIDATOR "
+    "WEIGHT,\n"
+    "            set-gatekeeper ADDR, reset-registry GATEKEEPER SEATS, replace-registry ADDR\n"
     "            or call TARGET DATA; for a proposer\n"
     "  repair    schedule one operation that replaces a flawed ENTRY of the verifier hub by this\n"
     "            program's keys and resumes each frozen CHAIN; CHAIN:COUNT keeps only COUNT "
     "batches\n"
     "  execute   carry an operation out after its delay; for anybody\n"
-    "  cancel    withdraw it; for a proposer\n\n"
+    "  cancel    withdraw it; for a proposer\n"
+    "  new-registry  create a successor of the registry; for anybody.  SEATS are\n"
+    "            VALIDATOR:WEIGHT with commas between; else the newest set\n\n"
+    "  --admission ADDR new-registry: its gatekeeper; else the present one\n"
     "  --verifier ADDR  repair: the new verifier contract; else that of ENTRY\n"
     "  --after ID       repair, in place of ENTRY: resume more chains once that operation is done\n"
     "  --print          print the transaction for another wallet and send nothing\n"
@@ -66,6 +73,7 @@ static const struct {
     [NODE_GOV_TEE] = {"gov tee", GOV, "", 0, 0},
     [NODE_GOV_SCHEDULE] = {"gov schedule", GOV, "--print --value", 1, 3},
     [NODE_GOV_REPAIR] = {"gov repair", GOV, "--print --verifier --after", 1, NODE_CLI_WORDS_MAX},
+    [NODE_GOV_NEW_REGISTRY] = {"gov new-registry", GOV, "--admission", 0, 1},
     [NODE_GOV_EXECUTE] = {"gov execute", GOV, "--print --value", 1, 1},
     [NODE_GOV_CANCEL] = {"gov cancel", GOV, "--print", 1, 1},
     [NODE_GOV_REWARDS_SHOW] = {"rewards show", REWARDS, "", 0, 1},
@@ -87,6 +95,7 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
                                     {"--to", NULL, &o.to},
                                     {"--proofs", NULL, &o.proofs},
                                     {"--verifier", NULL, &o.verifier},
+                                    {"--admission", NULL, &o.admission},
                                     {"--after", NULL, &o.after}};
     struct node_cli_spec spec = {
         COMMANDS[command].name, COMMANDS[command].usage,     flags,

@@ -135,6 +135,8 @@ static const char OPTIONS[] =
     "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
     "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"
     "  --council LIST    twelve addresses with commas; none (the default); or development\n"
+    "  --governance STAGE  stage1 (the default); or stage2: upgrades wait 45 days, and the\n"
+    "                    council acts only on a proven fault\n"
     "  --data MODE       deploy: rollup (the default), or validium with\n"
     "  --committee LIST  up to 16 addresses with commas; or development\n"
     "  --admission ADDR  deploy: validators join only when this account admits them\n"
@@ -208,6 +210,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--stake-unit", .value = &c->unit},
         {.name = "--fund", .value = &c->gift},
         {.name = "--council", .value = &c->choices.council},
+        {.name = "--governance", .value = &c->choices.governance},
         {.name = "--admission", .value = &c->choices.admission},
         {.name = "--data", .value = &c->choices.data},
         {.name = "--committee", .value = &c->choices.committee},

@@ -16,6 +16,6 @@ cli_lib = static_library('cli',
   'l1_verify.c', 'prover.c', 'prover_bench.c', 'prover_bench_print.c', 'prover_final.c', 'prover_plans.c', 'prover_post.c',
   'prover_security.c', 'rebuild.c', 'relay.c', 'services.c', 'settle.c', 'signer.c', 'snapshot.c', 'start.c',
   'status.c', 'tar.c', 'top.c', 'top_frame.c', 'validator.c', 'validator_era.c', 'validator_send.c',
-  'validator_stake.c',
+  'validator_slash.c', 'validator_stake.c',
   include_directories: root, dependencies: cli_deps)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps)

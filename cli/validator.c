@@ -107,6 +107,10 @@ static void fill_registry(struct info *n)
         td_wei_print(text, &own->previous.amount);
         put_text(n, "l1OldStake", text);
     }
+    if (own->previous.state != NODE_STAKE_UNKNOWN) {
+        td_addr_print(text, &own->previous.registry);
+        put_text(n, "l1OldRegistry", text);
+    }
     if (own->state != NODE_STAKE_UNKNOWN) {
         td_addr_print(text, &own->owner);
         put_text(n, "l1Owner", text);
@@ -181,7 +185,8 @@ static const char USAGE[] =
     "  info    the validator key of this home: what the running node and L1 say of it\n"
     "  join    register it on L1, or raise its stake to AMOUNT (32ether, 1.5gwei, or wei)\n"
     "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
-    "  slash   send the evidence of equivocation that this node holds to L1\n"
+    "  slash   send the evidence of equivocation that this node holds to L1, and that against\n"
+    "          the signers of a batch on L1 who have certified another one here\n"
     "  evict ADDRESS   sign that a member is absent; the running node passes that on\n"
     "  endorse         sign a halted chain's last blocks, so that L1 takes them before a restart\n"
     "  restart         sign a new era for a halted chain, after its last committed batch\n\n"
@@ -193,6 +198,7 @@ static const char USAGE[] =
     "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
+    "  --registry ADDR join: a successor that waits; exit: only the registry that was replaced\n"
     "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
     "Interrupted, each goes on when it is run again.\n"
     "Exit: 0 done, or only waiting is left; 1 refused; 69 L1 does not answer.";
@@ -203,8 +209,8 @@ static const struct {
     size_t first_flag, flag_count; /* of dispatch's */
 } COMMANDS[] = {
     {"info", "validator info", run_info, 5, 1},
-    {"join", "validator join", validator_join, 5, 4},
-    {"exit", "validator exit", validator_exit, 5, 2},
+    {"join", "validator join", validator_join, 5, 5},
+    {"exit", "validator exit", validator_exit, 5, 3},
     {"slash", "validator slash", validator_slash, 5, 2},
     {"evict", "validator evict", validator_evict, 3, 4},
     {"endorse", "validator endorse", validator_endorse, 2, 5},
@@ -218,10 +224,15 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         return NODE_EXIT_INTERNAL;
     struct node_cli *cli = &v->l1.prover.cli;
     const struct node_cli_flag flags[] = {
-        {.name = "--force", .seen = &v->force},       {.name = "--discard", .seen = &v->discard},
-        {.name = "--yes", .seen = &v->yes},           {.name = "--send", .seen = &v->send},
-        {.name = "--out", .value = &v->out_file},     {.name = "--l1", .value = &v->l1.url},
-        {.name = "--sender", .value = &v->l1.sender}, {.name = "--stake", .value = &v->stake},
+        {.name = "--force", .seen = &v->force},
+        {.name = "--discard", .seen = &v->discard},
+        {.name = "--yes", .seen = &v->yes},
+        {.name = "--send", .seen = &v->send},
+        {.name = "--out", .value = &v->out_file},
+        {.name = "--l1", .value = &v->l1.url},
+        {.name = "--sender", .value = &v->l1.sender},
+        {.name = "--registry", .value = &v->l1.registry},
+        {.name = "--stake", .value = &v->stake},
         {.name = "--replace", .value = &v->replace},
     };
     const struct node_cli_spec spec = {.command = COMMANDS[which].command,

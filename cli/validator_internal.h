@@ -1,5 +1,6 @@
 /* `tandem validator`: what its parts share.  validator.c options and `info`, validator_stake.c the
- * commands that change the registry, validator_send.c one call on its way there.
+ * commands that change the registry, validator_slash.c evidence, validator_send.c one call on its
+ * way there.
  *
  * A command first sees to its end what an interrupted one had signed, then looks at L1, and
  * sends what is still missing: running it again is always right.
@@ -42,6 +43,8 @@ int validator_seal(struct validator_command *v);
 TD_MUST_CHECK enum td_error validator_read(struct validator_command *v);
 /* Such an error, for people. */
 const char *validator_trouble(const struct validator_command *v, enum td_error err);
+/* The same as an exit code. */
+int validator_check(struct validator_command *v, enum td_error err);
 /* What comes next for v->own, for people. */
 void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEXT_BYTES]);
 

@@ -5,17 +5,16 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "chain/blocks/chain.h"
 #include "cli/validator_internal.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "l1/calls/calls.h"
+#include "l1/deploy/factory.h"
 #include "l1/session/funds.h"
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
-#define OLD_MEMBERS_MIN 4u   /* of a set that release 0.1's registry seals */
-#define EVIDENCE_BYTES 2048u /* two attestations take 680 [P-14.17] */
+#define OLD_MEMBERS_MIN 4u /* of a set that release 0.1's registry seals */
 
 /* ---- where a key stands */
 
@@ -32,7 +31,7 @@ const char *validator_trouble(const struct validator_command *v, enum td_error e
                                    : l1_rpc_why(v->l1.rpc);
 }
 
-static int check(struct validator_command *v, enum td_error err)
+int validator_check(struct validator_command *v, enum td_error err)
 {
     return err == TD_OK ? NODE_EXIT_OK
                         : VALIDATOR_FAIL(v, NODE_EXIT_UNAVAILABLE, "%s", validator_trouble(v, err));
@@ -173,7 +172,7 @@ int validator_seal(struct validator_command *v)
               "may do after the unbonding delay\n",
               v->l1.prover.out);
     if (err != TD_OK || !changed || members.count == 0)
-        return check(v, err);
+        return validator_check(v, err);
     td_writer_init(&w, data, sizeof data);
     abi_registry_seal(&w, members.list, members.count);
     struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
@@ -189,7 +188,7 @@ static int begin(struct validator_command *v)
     int code = node_signer_key(&v->l1.prover.cli, v->l1.prover.err, &v->key);
     if (code == NODE_EXIT_OK)
         code = validator_open(v);
-    return code == NODE_EXIT_OK ? check(v, validator_read(v)) : code;
+    return code == NODE_EXIT_OK ? validator_check(v, validator_read(v)) : code;
 }
 
 static int end(struct validator_command *v)
@@ -197,7 +196,7 @@ static int end(struct validator_command *v)
     char text[VALIDATOR_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
     int code = validator_seal(v);
     if (code == NODE_EXIT_OK)
-        code = check(v, validator_read(v));
+        code = validator_check(v, validator_read(v));
     if (code != NODE_EXIT_OK)
         return code;
     validator_outlook(v, text);
@@ -242,7 +241,7 @@ static int check_funds(struct validator_command *v, const struct td_wei *value)
     struct td_wei balance;
     enum td_error err = l1_rpc_balance(v->l1.rpc, account, &v->stakes.at, &balance);
     if (err != TD_OK || td_wei_cmp(&balance, value) > 0)
-        return check(v, err);
+        return validator_check(v, err);
     return VALIDATOR_FAIL(
         v, NODE_EXIT_CHECK_FAILED,
         "too little for stake and gas: %s, and more for gas\nSend it ether on L1, "
@@ -264,11 +263,51 @@ static int check_home(struct validator_command *v)
                           "\"validator\" and a sign guard: see `tandem doctor`");
 }
 
+/* Points v->stakes and v->own at --registry.  Stake goes only to a contract that is known. */
+static int use_successor(struct validator_command *v, bool *waiting)
+{
+    const struct node_l1_at at = {v->l1.rpc, v->stakes.at};
+    struct td_addr registry, previous = {{0}};
+    const int code = node_cli_address(&v->l1.prover.cli, v->l1.prover.err, "--registry",
+                                      v->l1.registry, &registry);
+    if (code != NODE_EXIT_OK || td_addr_eq(&registry, &v->stakes.registry))
+        return code;
+    enum td_error err = node_l1_is_successor(&at, &v->stakes.chain, &registry, waiting);
+    if (err == TD_OK && *waiting)
+        err = node_l1_view(&at, &registry, abi_registry_previous(&previous));
+    if (err == TD_OK && !td_addr_eq(&previous, &v->stakes.registry))
+        return VALIDATOR_FAIL(
+            v, NODE_EXIT_CHECK_FAILED,
+            "--registry is no successor of this chain's registry from `tandem gov new-registry`");
+    v->stakes.registry = registry;
+    return validator_check(
+        v, err == TD_OK ? node_stakes_get_in(&v->stakes, &v->own, &registry, &v->key.addr) : err);
+}
+
+/* Whether a key that has left may return is for the registry to say. */
+static int raise_stake(struct validator_command *v, struct td_wei total,
+                       const struct td_addr *weaker)
+{
+    const bool active = v->own.state == NODE_STAKE_ACTIVE;
+    const char *refusal = NULL;
+    struct td_wei more;
+    if (td_wei_sub(&more, &total, active ? &v->own.amount : &v->own.present.amount) != TD_OK)
+        more = td_wei_of_u64(0);
+    if (active && td_wei_is_zero(&more))
+        return NODE_EXIT_OK;
+    int code = check_funds(v, &more);
+    if (code == NODE_EXIT_OK)
+        code = active ? send_own(v, &refusal, &v->own.present.registry, "stake", abi_registry_stake,
+                                 more)
+                      : send_register(v, &refusal, more, weaker);
+    return code == NODE_EXIT_OK && refusal != NULL ? refused(v, refusal) : code;
+}
+
 int validator_join(struct validator_command *v)
 {
-    struct td_wei stake, more;
+    struct td_wei stake;
     struct td_addr weaker = {{0}};
-    const char *refusal = NULL;
+    bool waiting = false;
     const struct node_cli *cli = &v->l1.prover.cli;
     int code = node_cli_amount(cli, v->l1.prover.err, "--stake", v->stake, &stake);
     if (code == NODE_EXIT_OK && td_wei_is_zero(&stake))
@@ -280,18 +319,13 @@ int validator_join(struct validator_command *v)
         code = check_home(v);
     if (code == NODE_EXIT_OK)
         code = begin(v);
-    if (code != NODE_EXIT_OK)
-        return code;
-    if (v->own.state != NODE_STAKE_UNKNOWN && v->own.state != NODE_STAKE_ACTIVE)
-        return refused(v, "KeyUsed");
-    if (td_wei_sub(&more, &stake, &v->own.amount) != TD_OK || td_wei_is_zero(&more))
-        return end(v); /* it has as much */
-    code = check_funds(v, &more);
+    if (code == NODE_EXIT_OK && v->l1.registry != NULL)
+        code = use_successor(v, &waiting);
     if (code == NODE_EXIT_OK)
-        code = v->own.state == NODE_STAKE_ACTIVE ? send_own(v, &refusal, &v->own.present.registry,
-                                                            "stake", abi_registry_stake, more)
-                                                 : send_register(v, &refusal, more, &weaker);
-    return code != NODE_EXIT_OK ? code : refusal != NULL ? refused(v, refusal) : end(v);
+        code = raise_stake(v, stake, &weaker);
+    if (code == NODE_EXIT_OK && waiting)
+        fputs("the stake counts once the timelock has replaced the registry\n", v->l1.prover.out);
+    return code == NODE_EXIT_OK && !waiting ? end(v) : code;
 }
 
 /* ---- exit */
@@ -321,6 +355,12 @@ static int leave(struct validator_command *v, const struct node_stake_part *part
                         td_wei_of_u64(0));
     else if (part->state == NODE_STAKE_LEAVING && !td_wei_is_zero(&part->amount))
         code = withdraw(v, &refusal, part);
+    if (refusal != NULL && strcmp(refusal, "Carried") == 0) {
+        char address[TD_ADDR_TEXT_BYTES];
+        td_addr_print(address, &part->registry);
+        fprintf(v->l1.prover.out, "stake of release 0.1 leaves with --registry %s\n", address);
+        return code;
+    }
     if (refusal != NULL && strcmp(refusal, "Locked") != 0)
         return refused(v, refusal);
     if (refusal != NULL)
@@ -328,12 +368,32 @@ static int leave(struct validator_command *v, const struct node_stake_part *part
     return code;
 }
 
+/* A replaced registry, with what it has carried; or a successor that never took over. */
+static int leave_other(struct validator_command *v)
+{
+    struct td_addr registry;
+    int code = node_cli_address(&v->l1.prover.cli, v->l1.prover.err, "--registry", v->l1.registry,
+                                &registry);
+    if (code != NODE_EXIT_OK)
+        return code;
+    const enum td_error err = node_stakes_get_in(&v->stakes, &v->own, &registry, &v->key.addr);
+    if (err == TD_E_NOTFOUND || (err == TD_OK && v->own.present.state == NODE_STAKE_UNKNOWN))
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "%s is no registry that knows this key",
+                              v->l1.registry);
+    code = validator_check(v, err);
+    if (code == NODE_EXIT_OK && td_wei_is_zero(&v->own.amount))
+        fputs("no stake is left there\n", v->l1.prover.out);
+    if (code == NODE_EXIT_OK && v->own.carried)
+        code = leave(v, &v->own.previous);
+    return code == NODE_EXIT_OK ? leave(v, &v->own.present) : code;
+}
+
 int validator_exit(struct validator_command *v)
 {
     struct node_allowance allowance;
     int code = begin(v);
-    if (code != NODE_EXIT_OK)
-        return code;
+    if (code != NODE_EXIT_OK || v->l1.registry != NULL)
+        return code == NODE_EXIT_OK ? leave_other(v) : code;
     if (v->own.state == NODE_STAKE_UNKNOWN && v->own.previous.state == NODE_STAKE_UNKNOWN)
         return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the key in %s is not registered",
                               v->key.path);
@@ -348,58 +408,4 @@ int validator_exit(struct validator_command *v)
     if (code == NODE_EXIT_OK)
         code = leave(v, &v->own.present);
     return code == NODE_EXIT_OK ? end(v) : code;
-}
-
-/* ---- slash */
-
-static int send_evidence(struct validator_command *v, struct store_chain_reader *db,
-                         uint64_t number)
-{
-    uint8_t room[EVIDENCE_BYTES], data[4u + 3u * WORD + EVIDENCE_BYTES];
-    char what[32];
-    const char *refusal;
-    struct td_arena arena;
-    struct td_bytes message;
-    struct td_writer w;
-    snprintf(what, sizeof what, "evidence %" PRIu64, number);
-    td_arena_init(&arena, room, sizeof room);
-    if (store_chain_cert(db, NODE_CERT_EVIDENCE, number, &arena, &message) != TD_OK ||
-        message.len == 0)
-        return VALIDATOR_FAIL(v, NODE_EXIT_CORRUPT, "%s cannot be read\nOther nodes have it, too",
-                              what);
-    td_writer_init(&w, data, sizeof data);
-    abi_registry_slash(&w, td_bytes_of(message.ptr + 1, message.len - 1u)); /* behind its kind */
-    const struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
-    int code = validator_send(v, &refusal, what, &call);
-    if (refusal != NULL)
-        fprintf(v->l1.prover.out, "%s: not sent (%s)\n", what, refusal);
-    return code;
-}
-
-int validator_slash(struct validator_command *v)
-{
-    char path[NODE_PATH_BYTES];
-    struct store_chain_reader *db;
-    struct store_error why;
-    uint64_t number = 0;
-    int code = validator_open(v);
-    if (code == NODE_EXIT_OK)
-        code = check(v, node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract));
-    if (code != NODE_EXIT_OK)
-        return code;
-    node_cli_path(path, &v->l1.prover.cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
-    if (store_chain_reader_open(&db, path, &v->l1.genesis.genesis_hash, &why) != TD_OK)
-        return VALIDATOR_FAIL(v, NODE_EXIT_NO_INPUT, "%s", why.text);
-    enum td_error err = store_chain_cert_last(db, NODE_CERT_EVIDENCE, INT64_MAX, &number);
-    const bool any = err == TD_OK;
-    while (err == TD_OK && code == NODE_EXIT_OK && number > 0) {
-        code = send_evidence(v, db, number);
-        err = store_chain_cert_last(db, NODE_CERT_EVIDENCE, number - 1u, &number);
-    }
-    store_chain_reader_close(db);
-    if (err != TD_OK && err != TD_E_NOTFOUND)
-        return VALIDATOR_FAIL(v, NODE_EXIT_IO, "%s: %s", path, td_error_text(err));
-    if (!any)
-        fputs("this node holds no evidence\n", v->l1.prover.out);
-    return code == NODE_EXIT_OK && any ? validator_seal(v) : code;
 }

@@ -109,9 +109,15 @@ void bft_digest_absent(struct td_hash *out, const struct bft_chain_id *chain, ui
                        uint64_t set, const struct td_addr *validator)
 {
     struct td_eip712_struct s;
-    begin(&s, "Absent(uint64 set,address validator)");
-    td_eip712_put_u64(&s, set);
-    td_eip712_put_addr(&s, validator);
+    if (set >= BFT_ABSENT_DATED) {
+        begin(&s, "Absent2(address validator,uint64 day)");
+        td_eip712_put_addr(&s, validator);
+        td_eip712_put_u64(&s, set - BFT_ABSENT_DATED);
+    } else {
+        begin(&s, "Absent(uint64 set,address validator)");
+        td_eip712_put_u64(&s, set);
+        td_eip712_put_addr(&s, validator);
+    }
     end(out, &s, chain, era);
 }
 

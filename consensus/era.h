@@ -79,7 +79,12 @@ struct bft_chain_id {
 /* The signing domain of an era; for era 0 that of bft_domain_init.  [P-18.3] */
 void bft_domain_of_era(struct bft_domain *out, const struct bft_chain_id *chain, uint64_t era);
 
-/* Absent(uint64 set,address validator) in the domain of `era`.  [P-19.2] */
+/* In place of a set's number: this bit and a day since 1970, for a registry whose evictions expire.
+ */
+#define BFT_ABSENT_DATED (UINT64_C(1) << 63)
+#define BFT_ABSENT_DAY_S 86400u
+/* Absent(uint64 set,address validator), or Absent2(address validator,uint64 day), in the domain of
+ * `era`.  [P-19.2] */
 void bft_digest_absent(struct td_hash *out, const struct bft_chain_id *chain, uint64_t era,
                        uint64_t set, const struct td_addr *validator);
 /* StartEra(uint64 era,bytes32 batchHash) in the domain of the era before; era >= 1.  [P-18.1] */

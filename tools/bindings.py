@@ -22,9 +22,9 @@ LIBRARY = "node_modules/@openzeppelin/contracts"
 # The contracts that get bindings, and what C calls them.
 CONTRACTS = {
     "Bridge": "Bridge", "Chain": "Chain", "ChainExtension": "Chain",
-    "ChainFactory": "Factory", "Council": "Council", "FinalVerifier": "Verifier",
+    "ChainFactory2": "Factory", "Council2": "Council", "Scheduler": "Scheduler", "FinalVerifier": "Verifier",
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
-    "ProxyAdmin": "ProxyAdmin", "Registry2": "Registry", "Rewards": "Rewards", "TeeFactor2": "Tee",
+    "ProxyAdmin": "ProxyAdmin", "Registry3": "Registry", "Rewards": "Rewards", "TeeFactor2": "Tee",
     "TestToken": "TestToken", "Timelock": "Timelock", "TransparentUpgradeableProxy": "Proxy",
     "VerifierHub": "VerifierHub",
 }

@@ -4,7 +4,7 @@
 //
 // That compiler is WebAssembly, and nearly all its time goes into the IR pipeline and the optimizer. So the requested
 // files are divided among threads, and a test file with the line `// solc: unoptimized` skips both, which is about
-// ten times faster.
+// ten times faster. The line `// solc: 200 runs` sets a file's optimizer runs, to trade gas for code size.
 //
 // The optimizer's result depends on the numbers of the syntax tree's nodes, and so on every file in the compiler's
 // input, imported or not. Each optimized file is therefore compiled with only what it imports. Its code is then the
@@ -14,6 +14,7 @@ import { availableParallelism } from "node:os";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 
 const UNOPTIMIZED = /^\/\/ solc: unoptimized$/m;
+const RUNS = /^\/\/ solc: (\d+) runs$/m;
 // A thread takes seconds to load the compiler and half a gigabyte to run it.
 const THREADS_MAX = 4;
 const BYTES_PER_THREAD = 100_000;
@@ -56,7 +57,11 @@ function divide(input) {
   const count = Math.max(1, Math.min(THREADS_MAX, availableParallelism(), Math.ceil(bytes / BYTES_PER_THREAD)));
   optimized.sort((a, b) => size(b) - size(a));
   const shares = Array.from({ length: count }, (_, i) => optimized.filter((_, k) => k % count === i));
-  const threads = shares.filter((names) => names.length > 0).map((names) => names.map((file) => part([file], {})));
+  const alone = (file) => {
+    const runs = RUNS.exec(text(file))?.[1];
+    return part([file], runs ? { optimizer: { enabled: true, runs: Number(runs) } } : {});
+  };
+  const threads = shares.filter((names) => names.length > 0).map((names) => names.map(alone));
   if (unoptimized.length > 0) threads.push([part(unoptimized, { viaIR: false, optimizer: { enabled: false } })]);
   return threads.length > 0 ? threads : [[input]];
 }

@@ -63,7 +63,7 @@ static int evict(struct era_session *s)
         return era_l1_failed(s);
     s->request = (struct node_signer_request){.kind = NODE_SIGNER_ABSENT,
                                               .era = s->chain.era,
-                                              .set = s->newest.number,
+                                              .set = node_l1_absence_scope(&s->newest),
                                               .validator = *validator};
     if (s->c->word_count == 0)
         return sign_absence(s, validator);

@@ -243,18 +243,28 @@ static void insert(struct era_session *s, const struct td_addr *signer, const st
     s->sigs[at] = *sig;
 }
 
-/* Fills s->sigs for one deadline, and marks the words that have any.  Returns their weight. */
-static uint64_t match(struct era_session *s, uint32_t deadline, bool used[NODE_CLI_WORDS_MAX])
+static void insert_matching(struct era_session *s, struct td_hash digest,
+                            bool used[NODE_CLI_WORDS_MAX])
 {
-    const struct td_hash digest = use_deadline(s, deadline);
     struct td_addr signer;
-    s->count = 0;
     for (const struct era_given *g = s->given; g < s->given + s->given_count; g++) {
         if (td_secp_recover(s->secp, &signer, NULL, &digest, &g->sig) != TD_OK ||
             !may_sign(s, &signer))
             continue;
         insert(s, &signer, &g->sig);
         used[g->word] = true;
+    }
+}
+
+/* Fills s->sigs for one deadline, and marks the words that have any.  Returns their weight. */
+static uint64_t match(struct era_session *s, uint32_t deadline, bool used[NODE_CLI_WORDS_MAX])
+{
+    s->count = 0;
+    insert_matching(s, use_deadline(s, deadline), used);
+    if (s->request.set >= BFT_ABSENT_DATED) { /* yesterday's count too */
+        s->request.set--;
+        insert_matching(s, use_deadline(s, deadline), used);
+        s->request.set++;
     }
     const struct bft_bitmap signers = era_signers_in(s, &s->newest.set);
     return bft_set_weight(&s->newest.set, &signers);

@@ -12,6 +12,21 @@ bool gov_head(struct l1_session *s, struct node_l1_at *out)
     return true;
 }
 
+bool gov_timelock(struct l1_session *s, struct node_l1_timelock *out)
+{
+    struct node_l1_at at;
+    /* This question has the complaint for an address that is no chain's. */
+    if (!gov_call(s, &s->chain, abi_chain_governor(&out->address)))
+        return false;
+    while (gov_head(s, &at)) {
+        if (node_l1_timelock_read(&at, &s->chain, out) == TD_OK)
+            return true;
+        if (!session_retry(s, s->l1))
+            break;
+    }
+    return false;
+}
+
 bool gov_l1_chain_id(struct l1_session *s, uint64_t *out)
 {
     while (l1_rpc_chain_id(s->l1, out) != TD_OK)

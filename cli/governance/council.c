@@ -1,5 +1,5 @@
 /* `tandem council`: new ─▶ sign, by each member ─▶ collect ─▶ send
- * (settlement/contracts/chain/Council.sol). */
+ * (settlement/contracts/chain/Council2.sol). */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <string.h>
@@ -27,6 +27,8 @@ static const struct {
     [GOV_TEE_REVOKE] = {"tee-revoke",
                         "end a TEE platform's or measurement's admission, and its keys", 9},
     [GOV_TEE_OFF] = {"tee-off", "switch the chain's TEE factor off", 9},
+    [GOV_APPROVE] = {"approve", "let a pending operation be executed despite a fault", 9},
+    [GOV_AUTHORIZE] = {"authorize", "let anybody schedule an operation that nobody can cancel", 9},
 };
 
 struct council {
@@ -88,6 +90,30 @@ static bool show_time(struct l1_session *s, const struct council *c,
     return true;
 }
 
+/* The council of release 0.2 knows none of this. */
+static bool show_fault(struct l1_session *s, const struct council *c)
+{
+    char when[NODE_ERA_WHEN_BYTES];
+    uint64_t since;
+    bool answered, strict, emergency;
+    if (!session_try_call(s, s->l1, L1_LATEST, &c->address, abi_council_fault_since(&since),
+                          &answered) ||
+        !answered)
+        return s->code == NODE_EXIT_OK;
+    if (!gov_call(s, &c->address, abi_council_strict(&strict)) ||
+        !gov_call(s, &c->address, abi_council_in_emergency(&emergency)))
+        return false;
+    session_put_number(s->result, "faultSince", since);
+    (void)json_object_set_new(s->result, "strict", json_boolean(strict));
+    (void)json_object_set_new(s->result, "emergency", json_boolean(emergency));
+    session_say(s, "proven fault  %s%s%s", since != 0 ? "stands since " : "none stands",
+                since != 0 ? node_era_when(when, since, c->now_s)
+                : strict   ? ", so this strict council cannot freeze"
+                           : "",
+                emergency && c->members.count > 0 ? "; operations need approval" : "");
+    return true;
+}
+
 bool gov_council_status(struct l1_session *s)
 {
     char address[TD_ADDR_TEXT_BYTES];
@@ -111,7 +137,8 @@ bool gov_council_status(struct l1_session *s)
     (void)json_object_set_new(s->result, "faultFrozen", json_boolean(fault));
     session_say(s, "fault freeze  %s",
                 fault ? "yes, until the timelock resumes the chain" : "none");
-    return show_time(s, &c, abi_council_frozen_until, "frozenUntil", "freeze        until",
+    return show_fault(s, &c) &&
+           show_time(s, &c, abi_council_frozen_until, "frozenUntil", "freeze        until",
                      "freeze        none") &&
            show_time(s, &c, abi_council_next_short_freeze, "nextShortFreeze",
                      "freeze-short  possible from", "freeze-short  possible now") &&
@@ -155,13 +182,16 @@ static bool check(struct l1_session *s, const struct council *c, const struct go
 
 static void describe(struct l1_session *s, const struct council *c, const struct gov_proposal *p)
 {
-    char when[NODE_ERA_WHEN_BYTES], chain[TD_ADDR_TEXT_BYTES];
+    char when[NODE_ERA_WHEN_BYTES], chain[TD_ADDR_TEXT_BYTES], id[TD_HASH_TEXT_BYTES];
     struct td_hash digest;
+    td_hash_print(id, &p->operation);
     gov_proposal_digest(&digest, p);
     td_addr_print(chain, &p->chain);
     session_say(s, "action      %s: %s", ACTIONS[p->action].name, ACTIONS[p->action].effect);
     if (gov_action_has_chain(p->action))
         session_say(s, "chain       %s", chain);
+    if (gov_action_has_operation(p->action))
+        session_say(s, "operation   %s", id);
     if (p->action == GOV_TEE_REVOKE)
         session_say(s, "admission   %" PRIu64, p->count);
     if (p->action == GOV_REVERT_TO)
@@ -170,7 +200,9 @@ static void describe(struct l1_session *s, const struct council *c, const struct
                 node_era_when(when, p->expiry_s, c->now_s), p->nonce);
     session_say(s, "signatures  %" PRIu32 " of the %" PRIu32 " it needs%s", p->signed_count,
                 ACTIONS[p->action].needed,
-                p->action >= GOV_RENEW ? "; a proposer of the timelock must send it" : "");
+                p->action >= GOV_RENEW && p->action <= GOV_TEE_OFF
+                    ? "; a proposer of the timelock must send it"
+                    : "");
     session_put_text(s->result, "action", ACTIONS[p->action].name);
     session_put_hash(s->result, "digest", &digest);
     session_put_number(s->result, "expiry", p->expiry_s);
@@ -187,6 +219,12 @@ static bool store(struct l1_session *s, const struct council *c, const struct go
     return true;
 }
 
+/* Members see what they approve. */
+static bool show_operation(struct l1_session *s, const struct gov_proposal *p)
+{
+    return p->action != GOV_APPROVE || gov_show_pending(s, &p->operation);
+}
+
 static bool read_action(struct l1_session *s, struct gov_proposal *p)
 {
     const struct node_cli *cli = s->cli;
@@ -194,10 +232,18 @@ static bool read_action(struct l1_session *s, struct gov_proposal *p)
     p->action = GOV_FREEZE_SHORT;
     while (p->action < GOV_ACTIONS && strcmp(cli->words[0], ACTIONS[p->action].name) != 0)
         p->action++;
-    if (p->action == GOV_ACTIONS || cli->word_count != (gov_action_has_count(p->action) ? 2u : 1u))
+    if (p->action == GOV_ACTIONS ||
+        cli->word_count !=
+            (gov_action_has_count(p->action) || gov_action_has_operation(p->action) ? 2u : 1u))
         return session_fail(s, NODE_EXIT_USAGE,
                             "the actions are freeze-short, freeze-long, unfreeze, renew, "
-                            "fault-freeze, revert-to COUNT, tee-revoke NUMBER and tee-off");
+                            "fault-freeze, revert-to COUNT, tee-revoke NUMBER, tee-off, approve ID "
+                            "and authorize ID");
+    /* The whole id: a proposer can make two operations whose ids begin alike. */
+    if (gov_action_has_operation(p->action) &&
+        td_hex_decode_fixed(p->operation.b, TD_HASH_BYTES, TD_HEX_PREFIXED, cli->words[1],
+                            strlen(cli->words[1])) != TD_OK)
+        return session_fail(s, NODE_EXIT_USAGE, "ID: 0x and all 64 digits");
     if (gov_action_has_chain(p->action))
         p->chain = s->chain;
     if (p->action == GOV_TEE_REVOKE)
@@ -222,7 +268,7 @@ bool gov_council_new(struct l1_session *s)
         return session_fail(s, NODE_EXIT_USAGE,
                             "--valid-for: 1 to %u seconds, or a time such as 12h or 7d",
                             VALID_FOR_MAX_S);
-    if (!read_action(s, &p) || !read_council(s, &c))
+    if (!read_action(s, &p) || !read_council(s, &c) || !show_operation(s, &p))
         return false;
     p.l1_chain_id = c.l1_chain_id;
     p.council = c.address;
@@ -236,26 +282,15 @@ bool gov_council_sign(struct l1_session *s)
     struct gov_proposal p;
     struct council c;
     return gov_proposal_read(s, &p, s->cli->words[0]) && read_council(s, &c) && check(s, &c, &p) &&
-           gov_proposal_sign(s, &p) && store(s, &c, &p, s->cli->words[0]);
+           show_operation(s, &p) && gov_proposal_sign(s, &p) && store(s, &c, &p, s->cli->words[0]);
 }
 
-/* 64 bytes, or r, s and v as wallets print them. */
 static bool add_typed(struct l1_session *s, struct gov_proposal *p, const char *text)
 {
-    uint8_t bytes[65];
-    struct td_sig sig;
-    size_t len;
-    if (td_hex_decode(bytes, sizeof bytes, &len, TD_HEX_PREFIXED, text, strlen(text)) != TD_OK ||
-        len < sizeof sig.b)
-        return session_fail(s, NODE_EXIT_USAGE, "%.20s…: a signature has 64 or 65 bytes", text);
-    if (len == sizeof bytes) {
-        const uint32_t parity = bytes[64] >= 27u ? bytes[64] - 27u : bytes[64];
-        if (parity > 1u || bytes[32] >= 0x80u)
-            return session_fail(s, NODE_EXIT_USAGE, "%.20s…: its v or s is out of range", text);
-        bytes[32] |= (uint8_t)(parity << 7);
-    }
-    memcpy(sig.b, bytes, sizeof sig.b);
-    return gov_proposal_add(s, p, &sig, text);
+    struct gov_signature signature;
+    const char *wrong = gov_signature_parse(&signature, text);
+    return wrong == NULL ? gov_proposal_add(s, p, signature, text)
+                         : session_fail(s, NODE_EXIT_USAGE, "%.20s…: %s", text, wrong);
 }
 
 static bool add_file(struct l1_session *s, struct gov_proposal *p, const char *path)
@@ -271,7 +306,7 @@ static bool add_file(struct l1_session *s, struct gov_proposal *p, const char *p
                             "%s is another proposal\nAll members must sign copies of one file",
                             path);
     for (uint32_t i = 0; i < other.signed_count; i++)
-        if (!gov_proposal_add(s, p, &other.signatures[i].sig, path))
+        if (!gov_proposal_add(s, p, other.signatures[i], path))
             return false;
     return true;
 }
@@ -293,20 +328,35 @@ bool gov_council_collect(struct l1_session *s)
 
 /* ---- sending */
 
+/* Returns the bitmap that goes with them. */
+static struct td_wei put_signatures(struct td_writer *w, const struct council *c,
+                                    const struct gov_proposal *p)
+{
+    struct td_wei signers = {{0}};
+    for (uint32_t member = 0; member < c->members.count; member++)
+        for (uint32_t i = 0; i < p->signed_count; i++) {
+            const struct gov_signature *one = &p->signatures[i];
+            if (member_index(c, &one->signer) != member)
+                continue;
+            signers.limb[0] |= UINT64_C(1) << member;
+            if (one->by_contract) {
+                signers.limb[2] |= UINT64_C(1) << member;
+                td_put_u16(w, (uint16_t)one->len);
+            }
+            td_put_bytes(w, one->bytes, one->len);
+        }
+    return signers;
+}
+
 static bool put_action(struct l1_session *s, struct td_writer *w, const struct council *c,
                        const struct gov_proposal *p)
 {
-    struct td_sig ordered[NODE_L1_COUNCIL_MEMBERS];
-    struct td_wei signers = {{0}};
+    uint8_t room[NODE_L1_COUNCIL_MEMBERS * (2u + GOV_SIGNATURE_BYTES_MAX)];
+    struct td_writer ordered;
     struct abi_batch last;
-    size_t count = 0;
-    for (uint32_t member = 0; member < c->members.count; member++)
-        for (uint32_t i = 0; i < p->signed_count; i++)
-            if (member_index(c, &p->signatures[i].signer) == member) {
-                signers.limb[0] |= UINT64_C(1) << member;
-                ordered[count++] = p->signatures[i].sig;
-            }
-    const struct td_bytes sigs = node_l1_signatures(ordered, count);
+    td_writer_init(&ordered, room, sizeof room);
+    const struct td_wei signers = put_signatures(&ordered, c, p);
+    const struct td_bytes sigs = td_bytes_of(room, ordered.len);
     switch (p->action) {
     case GOV_FREEZE_SHORT:
         abi_council_freeze_short(w, p->expiry_s, signers, sigs);
@@ -333,6 +383,12 @@ static bool put_action(struct l1_session *s, struct td_writer *w, const struct c
         break;
     case GOV_TEE_OFF:
         abi_council_tee_off(w, p->chain, p->expiry_s, signers, sigs);
+        break;
+    case GOV_APPROVE:
+        abi_council_approve(w, p->operation, p->expiry_s, signers, sigs);
+        break;
+    case GOV_AUTHORIZE:
+        abi_council_authorize(w, p->operation, p->expiry_s, signers, sigs);
         break;
     case GOV_ACTIONS:
         TD_ASSERT(p->action < GOV_ACTIONS);

@@ -16,6 +16,7 @@ enum node_gov_command {
     NODE_GOV_TEE,
     NODE_GOV_SCHEDULE,
     NODE_GOV_REPAIR,
+    NODE_GOV_NEW_REGISTRY,
     NODE_GOV_EXECUTE,
     NODE_GOV_CANCEL,
     NODE_GOV_REWARDS_SHOW,
@@ -26,7 +27,7 @@ enum node_gov_command {
 /* As typed; NULL where left out.  The arguments are cli->words. */
 struct node_gov_options {
     struct session_options session;
-    const char *to, *value, *out, *valid_for, *proofs, *verifier, *after;
+    const char *to, *value, *out, *valid_for, *proofs, *verifier, *after, *admission;
     bool print;
     struct node_l1_keys keys; /* this program's, for a repair without `after` */
 };

@@ -20,6 +20,7 @@ bool gov_list(struct l1_session *s);
 bool gov_tee(struct l1_session *s);
 bool gov_schedule(struct l1_session *s);
 bool gov_repair(struct l1_session *s);
+bool gov_new_registry(struct l1_session *s);
 bool gov_execute(struct l1_session *s);
 bool gov_cancel(struct l1_session *s);
 bool gov_rewards_show(struct l1_session *s);
@@ -28,6 +29,7 @@ bool gov_rewards_claim(struct l1_session *s);
 /* ---- contracts.c: questions to L1's newest block */
 
 bool gov_head(struct l1_session *s, struct node_l1_at *out);
+bool gov_timelock(struct l1_session *s, struct node_l1_timelock *out);
 bool gov_l1_chain_id(struct l1_session *s, uint64_t *out);
 static inline bool gov_call(struct l1_session *s, const struct td_addr *to, struct l1_view view)
 {
@@ -43,9 +45,9 @@ bool gov_number_argument(struct l1_session *s, const char *name, const char *tex
 /* ---- proposal.c: an action of the council and its signatures
  *
  * The file is EIP-712 typed data, as wallets take it, with one more member: "signatures", an array
- * of 64-byte signatures (ERC-2098) in hex. */
+ * of 64-byte signatures (ERC-2098) in hex, or of "MEMBER:SIGNATURE" for a contract (ERC-1271). */
 
-/* Council.Kind. */
+/* Council2.Kind. */
 enum gov_action {
     GOV_FREEZE_SHORT,
     GOV_FREEZE_LONG,
@@ -55,6 +57,8 @@ enum gov_action {
     GOV_REVERT_TO,
     GOV_TEE_REVOKE,
     GOV_TEE_OFF,
+    GOV_APPROVE,
+    GOV_AUTHORIZE,
     GOV_ACTIONS,
 };
 
@@ -68,27 +72,42 @@ static inline bool gov_action_has_count(enum gov_action a)
     return a == GOV_REVERT_TO || a == GOV_TEE_REVOKE;
 }
 
+static inline bool gov_action_has_operation(enum gov_action a)
+{
+    return a == GOV_APPROVE || a == GOV_AUTHORIZE;
+}
+
+/* Twenty owners of a multisig.  Twelve of these fit the session's calldata. */
+#define GOV_SIGNATURE_BYTES_MAX 1300u
+
+struct gov_signature {
+    struct td_addr signer; /* recovered, unless it is a contract */
+    bool by_contract;
+    size_t len;
+    uint8_t bytes[GOV_SIGNATURE_BYTES_MAX];
+};
+
 struct gov_proposal {
     uint64_t l1_chain_id;
     struct td_addr council;
     enum gov_action action;
     struct td_addr chain; /* zero unless the action concerns one chain */
     uint64_t count;       /* the batches that stay, or the admission that ends */
+    struct td_hash operation;
     uint64_t nonce, expiry_s;
     uint32_t signed_count;
-    struct {
-        struct td_addr signer; /* recovered; no two are the same */
-        struct td_sig sig;
-    } signatures[NODE_L1_COUNCIL_MEMBERS];
+    struct gov_signature signatures[NODE_L1_COUNCIL_MEMBERS]; /* of distinct signers */
 };
 
 /* Computed here, so that an endpoint cannot choose what a member signs. */
 void gov_proposal_digest(struct td_hash *out, const struct gov_proposal *p);
 bool gov_proposal_read(struct l1_session *s, struct gov_proposal *out, const char *path);
 bool gov_proposal_write(struct l1_session *s, const struct gov_proposal *p, const char *path);
-/* Does nothing if the signer has signed already.  `source` is for the complaint. */
-bool gov_proposal_add(struct l1_session *s, struct gov_proposal *p, const struct td_sig *sig,
+/* It replaces an earlier one of its signer.  `source` is for the complaint. */
+bool gov_proposal_add(struct l1_session *s, struct gov_proposal *p, struct gov_signature signature,
                       const char *source);
+/* One as the file has it, or 65 bytes as wallets print them.  NULL, or what is wrong with it. */
+const char *gov_signature_parse(struct gov_signature *out, const char *text);
 /* Sign with the session's key. */
 bool gov_proposal_sign(struct l1_session *s, struct gov_proposal *p);
 
@@ -99,6 +118,20 @@ bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required
 /* Calldata of a platform's or a measurement's admission, from cli->words[1]. */
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w);
 bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w);
+
+/* ---- registry.c */
+
+struct gov_seats {
+    size_t count;
+    struct abi_seat items[BFT_SIGNERS_MAX]; /* ascending */
+};
+
+/* "ADDRESS:WEIGHT,…", for the chain's registry. */
+bool gov_read_seats(struct l1_session *s, struct gov_seats *out, const char *text);
+/* *id becomes that of a pending replacement of the registry, if there is one. */
+bool gov_find_replacement(struct l1_session *s, struct td_hash *id);
+/* Fails unless it can succeed the chain's registry; shows its seats. */
+bool gov_show_successor(struct l1_session *s, const struct td_addr *registry);
 
 /* ---- schedule.c */
 
@@ -120,9 +153,11 @@ bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op
 
 /* ---- operations.c */
 
-/* The timelock's time for an operation: 0 if it is unknown, NODE_L1_EXECUTED if it is done. */
-bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
+/* As node_l1_read_timestamp. */
+bool gov_operation_time(struct l1_session *s, const struct td_addr *scheduler,
                         const struct td_hash *id, uint64_t *out);
+/* Fails unless the operation is pending. */
+bool gov_show_pending(struct l1_session *s, const struct td_hash *id);
 /* For people: the target, and in words what the call does. */
 bool gov_show_call(struct l1_session *s, const struct l1_call *call);
 /* Print calldata for another wallet, in place of sending it. */

@@ -1,8 +1,8 @@
 /* `tandem gov list`, `execute` and `cancel`.  The timelock stores only an operation's hash and
  * time, so its calls are read from events.  Source: OpenZeppelin's TimelockController.
  *
- * An operation is held in the form that --json prints: {"id", "readyAt", "ready", "predecessor",
- * "salt", "calls": [{"target", "value", "data", "function"}]}. */
+ * An operation is held in the form that --json prints: {"id", "readyAt", "ready", "expiresAt",
+ * "needsApproval", "predecessor", "salt", "calls": [{"target", "value", "data", "function"}]}. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,11 +28,11 @@ static const char *text_of(const json_t *object, const char *name)
     return text != NULL ? text : "";
 }
 
-bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
+bool gov_operation_time(struct l1_session *s, const struct td_addr *scheduler,
                         const struct td_hash *id, uint64_t *out)
 {
     struct td_wei time = {{0}};
-    const bool good = gov_call(s, timelock, abi_timelock_get_timestamp(*id, &time));
+    const bool good = gov_call(s, scheduler, abi_timelock_get_timestamp(*id, &time));
     *out = l1_abi_u64(time); /* a proposer may choose any delay */
     return good;
 }
@@ -53,8 +53,7 @@ bool gov_print_call(struct l1_session *s, const struct l1_call *call)
 
 struct search {
     struct node_l1_search search; /* first: `see` gets its address */
-    struct td_addr timelock;
-    json_t *operations; /* by id */
+    json_t *operations;           /* by id */
 };
 
 static json_t *operation_of(struct search *s, const struct td_hash *id)
@@ -92,33 +91,58 @@ static enum td_error see(struct node_l1_search *search, const struct l1_log *log
 {
     struct search *s = (struct search *)search;
     struct abi_timelock_call_salt_event salt;
-    struct abi_timelock_role_granted_event grant;
     if (l1_abi_is_event(&ABI_TIMELOCK_CALL_SCHEDULED_EVENT, log))
         return note_call(s, log);
     if (abi_timelock_call_salt_event(&salt, log))
         session_put_hash(operation_of(s, &salt.id), "salt", &salt.salt);
-    /* Only its constructor gives the timelock a role in another's name. */
-    if (abi_timelock_role_granted_event(&grant, log) && td_addr_eq(&grant.account, &s->timelock) &&
-        !td_addr_eq(&grant.sender, &s->timelock))
-        search->done = true;
+    search->done = search->done || node_l1_is_first_grant(log);
     return TD_OK;
+}
+
+/* A member that this file wrote. */
+static struct td_hash hash_of(const json_t *operation, const char *name)
+{
+    struct td_hash hash = {{0}};
+    (void)session_get_fixed(hash.b, sizeof hash.b, json_object_get(operation, name));
+    return hash;
+}
+
+/* From the timelock's batch to the operation that its proposer gave the scheduler. */
+static bool unwrap(struct l1_session *s, json_t *operation, const struct td_addr *scheduler,
+                   const struct td_hash *id, uint64_t ready_s)
+{
+    struct abi_scheduler_operations_result is;
+    bool unapproved;
+    if (!gov_call(s, scheduler, abi_scheduler_operations(*id, &is)) ||
+        !gov_call(s, scheduler, abi_scheduler_needs_approval(*id, &unapproved)))
+        return false;
+    (void)json_array_remove(json_object_get(operation, "calls"), 0);
+    session_put_hash(operation, "id", id);
+    session_put_hash(operation, "predecessor", &is.predecessor);
+    session_put_number(operation, "expiresAt",
+                       ready_s < INT64_MAX - NODE_L1_GRACE_S ? ready_s + NODE_L1_GRACE_S
+                                                             : INT64_MAX);
+    (void)json_object_set_new(operation, "needsApproval", json_boolean(unapproved));
+    return true;
 }
 
 /* Adds the operation to `pending`, behind those that are ready no later, if it is pending. */
 static bool keep_pending(struct l1_session *s, json_t *pending, json_t *operation,
-                         const struct td_addr *timelock, uint64_t now_s)
+                         const struct node_l1_timelock *timelock, const struct node_l1_at *at)
 {
-    struct td_hash id;
-    uint64_t time = 0;
+    const struct td_hash id = hash_of(operation, "id");
+    struct node_l1_scheduled is;
     size_t place = 0;
-    if (session_get_fixed(id.b, sizeof id.b, json_object_get(operation, "id")) &&
-        !gov_operation_time(s, timelock, &id, &time))
-        return false;
-    if (time <= NODE_L1_EXECUTED)
+    while (node_l1_read_scheduled(at, timelock, &id, &is) != TD_OK)
+        if (!session_retry(s, s->l1))
+            return false;
+    const uint64_t time = is.due_s < INT64_MAX ? is.due_s : INT64_MAX;
+    if (time == 0)
         return true;
-    time = time < INT64_MAX ? time : INT64_MAX;
+    if (is.checked && !unwrap(s, operation, &timelock->scheduler, &is.id, time))
+        return false;
     session_put_number(operation, "readyAt", time);
-    (void)json_object_set_new(operation, "ready", json_boolean(time <= now_s));
+    (void)json_object_set_new(operation, "ready", json_boolean(time <= at->head.time));
     while (place < json_array_size(pending) &&
            json_integer_value(json_object_get(json_array_get(pending, place), "readyAt")) <=
                (json_int_t)time)
@@ -128,16 +152,14 @@ static bool keep_pending(struct l1_session *s, json_t *pending, json_t *operatio
 }
 
 /* Appends to the array `pending`. */
-static bool find_pending(struct l1_session *s, json_t *pending, const struct td_addr *timelock,
-                         const struct node_l1_at *at)
+static bool find_pending(struct l1_session *s, json_t *pending,
+                         const struct node_l1_timelock *timelock, const struct node_l1_at *at)
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
                                                         &ABI_TIMELOCK_CALL_SALT_EVENT,
                                                         &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
-    struct search found = {.search = {.see = see, .events = EVENTS},
-                           .timelock = *timelock,
-                           .operations = json_object()};
-    const enum td_error err = node_l1_search_back(at, timelock, &found.search);
+    struct search found = {.search = {.see = see, .events = EVENTS}, .operations = json_object()};
+    const enum td_error err = node_l1_search_back(at, &timelock->address, &found.search);
     bool good = err == TD_OK ||
                 session_fail(s, NODE_EXIT_UNAVAILABLE,
                              "cannot read the timelock's events: %s\n"
@@ -146,7 +168,7 @@ static bool find_pending(struct l1_session *s, json_t *pending, const struct td_
                                                                         : l1_rpc_why(s->l1));
     for (void *i = json_object_iter(found.operations); good && i != NULL;
          i = json_object_iter_next(found.operations, i))
-        good = keep_pending(s, pending, json_object_iter_value(i), timelock, at->head.time);
+        good = keep_pending(s, pending, json_object_iter_value(i), timelock, at);
     json_decref(found.operations);
     return good;
 }
@@ -236,6 +258,12 @@ static bool show(struct l1_session *s, const json_t *operation, uint64_t now_s)
     const json_t *calls = json_object_get(operation, "calls");
     session_say(s, "%s  %s %s", text_of(operation, "id"),
                 time <= now_s ? "ready since" : "ready at", node_era_when(when, time, now_s));
+    const uint64_t end = (uint64_t)json_integer_value(json_object_get(operation, "expiresAt"));
+    if (end != 0)
+        session_say(s, "  expires at %s%s", node_era_when(when, end, now_s),
+                    json_is_true(json_object_get(operation, "needsApproval"))
+                        ? "; needs the council's approval"
+                        : "");
     for (size_t i = 0; i < json_array_size(calls); i++)
         if (!show_call(s, json_array_get(calls, i)))
             return false;
@@ -245,20 +273,21 @@ static bool show(struct l1_session *s, const json_t *operation, uint64_t now_s)
 bool gov_list(struct l1_session *s)
 {
     char address[TD_ADDR_TEXT_BYTES];
-    struct td_addr timelock;
+    struct node_l1_timelock timelock;
     struct node_l1_at at;
     uint64_t delay_s;
     json_t *pending = json_array();
-    bool good = gov_call(s, &s->chain, abi_chain_governor(&timelock)) && gov_head(s, &at) &&
-                gov_call(s, &timelock, abi_timelock_get_min_delay_u64(&delay_s)) &&
+    bool good = gov_timelock(s, &timelock) && gov_head(s, &at) &&
+                gov_call(s, &timelock.address, abi_timelock_get_min_delay_u64(&delay_s)) &&
                 find_pending(s, pending, &timelock, &at);
     if (good) {
-        td_addr_print(address, &timelock);
+        td_addr_print(address, &timelock.address);
         session_say(s, "timelock %s, delay %" PRIu64 " s, %zu pending", address, delay_s,
                     json_array_size(pending));
         for (size_t i = 0; good && i < json_array_size(pending); i++)
             good = show(s, json_array_get(pending, i), at.head.time);
         session_put_text(s->result, "timelock", address);
+        session_put_address(s->result, "scheduler", &timelock.scheduler);
         session_put_number(s->result, "delay", delay_s);
         (void)json_object_set(s->result, "operations", pending);
     }
@@ -267,14 +296,6 @@ bool gov_list(struct l1_session *s)
 }
 
 /* ---- calldata */
-
-/* A member that this file wrote. */
-static struct td_hash hash_of(const json_t *operation, const char *name)
-{
-    struct td_hash hash = {{0}};
-    (void)session_get_fixed(hash.b, sizeof hash.b, json_object_get(operation, name));
-    return hash;
-}
 
 /* A call takes four words of `executeBatch`, and its data. */
 #define CALLS_MAX (L1_TX_BYTES_MAX / (4u * WORD))
@@ -335,10 +356,9 @@ static bool put_execute(struct l1_session *s, struct td_writer *w, uint8_t *room
 
 /* ---- execute and cancel */
 
-/* The one whose id begins with the command's argument; NULL after a complaint. */
-static const json_t *choose(struct l1_session *s, const json_t *pending)
+/* The one whose id begins with `word`; NULL after a complaint. */
+static const json_t *choose(struct l1_session *s, const json_t *pending, const char *word)
 {
-    const char *word = s->cli->words[0];
     const json_t *chosen = NULL;
     size_t matches = 0;
     for (size_t i = 0; i < json_array_size(pending); i++)
@@ -354,15 +374,30 @@ static const json_t *choose(struct l1_session *s, const json_t *pending)
     return NULL;
 }
 
+bool gov_show_pending(struct l1_session *s, const struct td_hash *id)
+{
+    struct node_l1_timelock timelock;
+    struct node_l1_at at;
+    json_t *pending = json_array();
+    const json_t *operation = NULL;
+    char word[TD_HASH_TEXT_BYTES];
+    td_hash_print(word, id);
+    if (gov_timelock(s, &timelock) && gov_head(s, &at) && find_pending(s, pending, &timelock, &at))
+        operation = choose(s, pending, word);
+    const bool good = operation != NULL && show(s, operation, at.head.time);
+    json_decref(pending);
+    return good;
+}
+
 static bool put_call(struct l1_session *s, struct td_writer *w, uint8_t *room,
-                     const struct td_addr *timelock, bool execute)
+                     const struct node_l1_timelock *timelock, bool execute)
 {
     char when[NODE_ERA_WHEN_BYTES];
     struct node_l1_at at;
     json_t *pending = json_array();
     const json_t *operation = NULL;
     if (gov_head(s, &at) && find_pending(s, pending, timelock, &at))
-        operation = choose(s, pending);
+        operation = choose(s, pending, s->cli->words[0]);
     bool good = operation != NULL && show(s, operation, at.head.time);
     if (good) {
         const uint64_t time = (uint64_t)json_integer_value(json_object_get(operation, "readyAt"));
@@ -387,14 +422,16 @@ static bool act(struct l1_session *s, uint8_t *room, bool execute)
     const bool print = gov_options(s)->print;
     const char *id = s->cli->words[0];
     bool started = false;
+    struct node_l1_timelock timelock;
     struct td_writer w;
     if (strlen(id) < ID_LETTERS_MIN)
         return session_fail(s, NODE_EXIT_USAGE, "ID: 0x and at least the first 8 digits");
     if (gov_options(s)->value != NULL)
         s->code =
             node_cli_amount(s->cli, s->err, "--value", gov_options(s)->value, &step.call.value);
-    if (s->code != NODE_EXIT_OK || !gov_call(s, &s->chain, abi_chain_governor(&step.call.to)))
+    if (s->code != NODE_EXIT_OK || !gov_timelock(s, &timelock))
         return false;
+    step.call.to = timelock.scheduler;
     if (!print &&
         (!session_begin(s, "gov %s %.66s", step.name, id) || !session_started(s, &step, &started)))
         return false;
@@ -403,7 +440,7 @@ static bool act(struct l1_session *s, uint8_t *room, bool execute)
         /* The outbox has the call, and the operation may be gone.  Should that transaction revert,
          * the next try must be refused: the timelock would accept an empty call. */
         abi_timelock_cancel(&w, (struct td_hash){{0}});
-    } else if (!put_call(s, &w, room, &step.call.to, execute)) {
+    } else if (!put_call(s, &w, room, &timelock, execute)) {
         session_end(s);
         return false;
     }

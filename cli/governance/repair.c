@@ -133,7 +133,7 @@ static bool disable_draft(struct l1_session *s, struct repair *r)
 
 static bool follow_operation(struct l1_session *s, struct repair *r, const char *id)
 {
-    struct td_addr timelock;
+    struct node_l1_timelock timelock;
     uint64_t time;
     size_t len = 0;
     if (gov_options(s)->verifier != NULL ||
@@ -142,8 +142,8 @@ static bool follow_operation(struct l1_session *s, struct repair *r, const char 
         len != TD_HASH_BYTES)
         return session_fail(s, NODE_EXIT_USAGE,
                             "--after takes an operation's whole id, and no --verifier");
-    return gov_call(s, &s->chain, abi_chain_governor(&timelock)) &&
-           gov_operation_time(s, &timelock, &r->op.predecessor, &time) &&
+    return gov_timelock(s, &timelock) &&
+           gov_operation_time(s, &timelock.scheduler, &r->op.predecessor, &time) &&
            (time != 0 || session_fail(s, NODE_EXIT_CHECK_FAILED, "%s is not scheduled", id));
 }
 
@@ -202,6 +202,9 @@ static enum td_error see_pending(void *ctx, const struct abi_timelock_call_sched
     if (td_hash_eq(&call->id, &r->id))
         return TD_OK;
     r->conflict = call->id;
+    /* The repair would then list its entry in a table that no chain reads. */
+    if (l1_abi_is_call(&ABI_COUNCIL_TAKE_OVER, call->data))
+        return TD_E_EXISTS;
     for (size_t i = 0; interferes && i < r->op.count; i++)
         if (td_addr_eq(&r->op.targets[i], &call->target))
             return TD_E_EXISTS;

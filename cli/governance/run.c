@@ -13,6 +13,7 @@ static const struct {
     [NODE_GOV_TEE] = {gov_tee, false},
     [NODE_GOV_SCHEDULE] = {gov_schedule, true},
     [NODE_GOV_REPAIR] = {gov_repair, true},
+    [NODE_GOV_NEW_REGISTRY] = {gov_new_registry, true},
     [NODE_GOV_EXECUTE] = {gov_execute, true},
     [NODE_GOV_CANCEL] = {gov_cancel, true},
     [NODE_GOV_REWARDS_SHOW] = {gov_rewards_show, false},

@@ -13,8 +13,9 @@
 #include "settlement/client/revert.h"
 #include "settlement/client/submit.h"
 
-/* With the arguments of `schedule`, this fits struct l1_session's calldata. */
-#define DATA_BYTES_MAX (16u << 10)
+/* The longest is a reset with all seats.  With the arguments of `scheduleBatch`, it fits struct
+ * l1_session's calldata. */
+#define DATA_BYTES_MAX (17u << 10)
 /* How often one call can have been executed before; each time costs a request. */
 #define REPEATS_MAX 10000u
 
@@ -85,6 +86,46 @@ static bool put_validator(struct l1_session *s, struct call *call)
     else /* the governor needs no signatures */
         abi_registry_evict(&call->w, validator, td_bytes_of(NULL, 0));
     return true;
+}
+
+static bool put_appointment(struct l1_session *s, struct call *call)
+{
+    struct td_addr validator;
+    uint64_t weight;
+    if (!session_address_option(s, "VALIDATOR", s->cli->words[1], &validator) ||
+        !number(s, 2, &weight))
+        return false;
+    abi_registry_appoint(&call->w, validator, weight);
+    return true;
+}
+
+static bool put_gatekeeper(struct l1_session *s, struct call *call)
+{
+    struct td_addr gatekeeper;
+    if (!session_address_option(s, "GATEKEEPER", s->cli->words[1], &gatekeeper))
+        return false;
+    abi_registry_set_gatekeeper(&call->w, gatekeeper);
+    return true;
+}
+
+static bool put_reset(struct l1_session *s, struct call *call)
+{
+    struct td_addr gatekeeper;
+    struct gov_seats seats;
+    if (!session_address_option(s, "GATEKEEPER", s->cli->words[1], &gatekeeper) ||
+        !gov_read_seats(s, &seats, s->cli->words[2]))
+        return false;
+    abi_registry_reset(&call->w, gatekeeper, seats.items, seats.count);
+    return true;
+}
+
+static bool put_successor(struct l1_session *s, struct call *call)
+{
+    struct td_addr registry;
+    if (!session_address_option(s, "REGISTRY", s->cli->words[1], &registry))
+        return false;
+    abi_chain_replace_registry(&call->w, registry);
+    return gov_show_successor(s, &registry);
 }
 
 /* The council would refuse a wrong list too, but only after the delay. */
@@ -219,6 +260,10 @@ static const struct kind {
     {"set-council", " MEMBERS", 1, abi_chain_council, put_members, true},
     {"admit", " VALIDATOR", 1, abi_chain_registry, put_validator, true},
     {"evict", " VALIDATOR", 1, abi_chain_registry, put_validator, true},
+    {"appoint", " VALIDATOR WEIGHT", 2, abi_chain_registry, put_appointment, true},
+    {"set-gatekeeper", " GATEKEEPER", 1, abi_chain_registry, put_gatekeeper, true},
+    {"reset-registry", " GATEKEEPER SEATS", 2, abi_chain_registry, put_reset, true},
+    {"replace-registry", " REGISTRY", 1, NULL, put_successor, true},
     {"set-committee", " MEMBERS", 1, NULL, put_committee, true},
     {"set-capacity", " UNITS", 1, NULL, put_capacity, true},
     {"tee-platform", " QUOTE", 1, NULL, put_tee_platform, true},
@@ -286,13 +331,13 @@ struct slot {
 
 /* An id can be executed only once, so the salt counts the call's earlier executions.  Whoever
  * repeats the command thus finds the same operation. */
-static bool find_slot(struct l1_session *s, struct slot *out, const struct td_addr *timelock,
+static bool find_slot(struct l1_session *s, struct slot *out, const struct td_addr *scheduler,
                       const struct gov_operation *op)
 {
     for (out->salt = 0; out->salt < REPEATS_MAX; out->salt++) {
         const struct td_writer w = put_operation(s, op, out->salt, NULL);
         out->id = node_l1_operation_id(&w);
-        if (!gov_operation_time(s, timelock, &out->id, &out->ready_s))
+        if (!gov_operation_time(s, scheduler, &out->id, &out->ready_s))
             return false;
         if (out->ready_s != NODE_L1_EXECUTED)
             return true;
@@ -302,10 +347,9 @@ static bool find_slot(struct l1_session *s, struct slot *out, const struct td_ad
 
 bool gov_operation_id(struct l1_session *s, const struct gov_operation *op, struct td_hash *out)
 {
-    struct td_addr timelock;
+    struct node_l1_timelock timelock;
     struct slot slot;
-    if (!gov_call(s, &s->chain, abi_chain_governor(&timelock)) ||
-        !find_slot(s, &slot, &timelock, op))
+    if (!gov_timelock(s, &timelock) || !find_slot(s, &slot, &timelock.scheduler, op))
         return false;
     *out = slot.id;
     return true;
@@ -325,24 +369,61 @@ static void try_call(struct l1_session *s, const struct node_l1_at *at,
                       l1_revert_text(text, estimate.reason));
 }
 
-bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op)
+/* Then it is sent even if a proposer's copy is pending. */
+static bool read_authorized(struct l1_session *s, const struct node_l1_at *at,
+                            const struct node_l1_timelock *timelock, const struct td_hash *id,
+                            bool *out)
+{
+    uint64_t until = 0;
+    const bool good =
+        !node_l1_has_scheduler(timelock) ||
+        gov_call(s, &timelock->scheduler, abi_scheduler_authorized_until_u64(*id, &until));
+    *out = at->head.time < until;
+    return good;
+}
+
+static bool say_next(struct l1_session *s, const struct node_l1_at *at,
+                     const struct node_l1_timelock *timelock, const struct slot *slot)
 {
     char id[TD_HASH_TEXT_BYTES], when[NODE_ERA_WHEN_BYTES];
+    const bool checked = node_l1_has_scheduler(timelock);
+    bool unapproved = false;
+    if (checked &&
+        !gov_call(s, &timelock->scheduler, abi_scheduler_needs_approval(slot->id, &unapproved)))
+        return false;
+    td_hash_print(id, &slot->id);
+    session_put_number(s->result, "readyAt", slot->ready_s);
+    session_say(s, "%s is ready at %s%s", id, node_era_when(when, slot->ready_s, at->head.time),
+                checked ? ", for seven days" : "");
+    if (unapproved)
+        session_say(s, "Nine members must approve it: tandem council new approve %s --out FILE",
+                    id);
+    session_say(s, "Anybody can then run: tandem gov execute %.18s", id);
+    return true;
+}
+
+bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op)
+{
+    char id[TD_HASH_TEXT_BYTES];
     struct session_step step = {.name = "scheduling"};
     struct node_l1_at at;
     struct slot slot;
     uint64_t delay_s;
-    bool started;
-    if (!gov_call(s, &s->chain, abi_chain_governor(&step.call.to)) ||
-        !gov_call(s, &step.call.to, abi_timelock_get_min_delay_u64(&delay_s)) ||
-        !find_slot(s, &slot, &step.call.to, op) || !gov_head(s, &at))
+    struct node_l1_timelock timelock;
+    bool started, authorized;
+    if (!gov_timelock(s, &timelock) ||
+        !gov_call(s, &timelock.address, abi_timelock_get_min_delay_u64(&delay_s)) ||
+        !find_slot(s, &slot, &timelock.scheduler, op) || !gov_head(s, &at) ||
+        !read_authorized(s, &at, &timelock, &slot.id, &authorized))
         return false;
+    step.call.to = timelock.scheduler;
     for (size_t i = 0; i < op->count; i++) {
         const struct l1_call call = {
             .to = op->targets[i], .value = op->values[i], .data = op->payloads[i]};
         if (!gov_show_call(s, &call))
             return false;
-        try_call(s, &at, &step.call.to, &call);
+        if (i == 0) /* later calls build on it */
+            try_call(s, &at, &timelock.address, &call);
     }
     step.call.data = td_bytes_of(s->calldata, put_operation(s, op, slot.salt, &delay_s).len);
     td_hash_print(id, &slot.id);
@@ -353,17 +434,14 @@ bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op
     }
     if (!session_begin(s, "gov schedule %s", id) || !session_started(s, &step, &started))
         return false;
-    if ((started || slot.ready_s == 0) &&
+    if ((started || authorized || slot.ready_s == 0) &&
         (!session_send(s, &step) ||
          !gov_operation_time(s, &step.call.to, &slot.id, &slot.ready_s) || !gov_head(s, &at)))
         return false;
     session_end(s);
     if (slot.ready_s == 0)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s was scheduled and then cancelled", id);
-    session_put_number(s->result, "readyAt", slot.ready_s);
-    session_say(s, "%s is ready at %s", id, node_era_when(when, slot.ready_s, at.head.time));
-    session_say(s, "Anybody can then run: tandem gov execute %.18s", id);
-    return true;
+    return say_next(s, &at, &timelock, &slot);
 }
 
 bool gov_schedule(struct l1_session *s)
@@ -374,6 +452,14 @@ bool gov_schedule(struct l1_session *s)
     const struct td_bytes data = td_bytes_of(call.data, call.w.len);
     struct gov_operation op = {
         .count = 1, .targets = {call.target}, .values = {call.value}, .payloads = {data}};
+    /* The ousted quorum would go on signing, and could use up a separate operation beforehand. */
+    const struct td_hash close_era = l1_abi_id(&ABI_CHAIN_CLOSE_ERA);
+    if (strcmp(s->cli->words[0], "reset-registry") == 0) {
+        op.targets[op.count] = s->chain;
+        op.payloads[op.count++] = td_bytes_of(close_era.b, L1_ABI_SELECTOR);
+    }
+    if (strcmp(s->cli->words[0], "close-era") == 0 && !gov_find_replacement(s, &op.predecessor))
+        return false;
     return gov_keeps_versions(s, &(struct l1_call){.to = call.target, .data = data},
                               &op.predecessor) &&
            gov_schedule_operation(s, &op);

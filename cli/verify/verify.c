@@ -44,6 +44,7 @@ void verify_say(struct verifying *v, enum node_l1_verdict is, const char *format
     report(v, is, format, args);
     va_end(args);
     v->findings += is != NODE_L1_PASSED ? 1u : 0u;
+    v->failures += is == NODE_L1_FAILED ? 1u : 0u;
 }
 
 void verify_pass(struct verifying *v, const char *format, ...)
@@ -126,20 +127,26 @@ struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *prox
 static void read_addresses(struct verifying *v)
 {
     struct node_l1_addresses *is = &v->is;
-    is->factory = verify_proxy_slot(v, &is->chain, "beacon");
+    v->beacon = is->factory = verify_proxy_slot(v, &is->chain, "beacon");
     v->by_factory = !td_addr_is_zero(&is->factory);
     is->chain_code = v->by_factory ? verify_address(v, &is->factory, abi_factory_implementation)
                                    : verify_proxy_slot(v, &is->chain, "implementation");
     is->timelock = verify_address(v, &is->chain, abi_chain_governor);
     is->verifier_hub = verify_address(v, &is->chain, abi_chain_verifier_hub);
     is->message_hub = verify_address(v, &is->chain, abi_chain_message_hub);
-    is->registry = verify_address(v, &is->chain, abi_chain_registry);
+    v->first_registry = is->registry = verify_address(v, &is->chain, abi_chain_registry);
+    v->timelock = (struct node_l1_timelock){is->timelock, is->timelock};
+    if (v->err == TD_OK && !td_addr_is_zero(&is->timelock))
+        v->err = node_l1_timelock_read(&v->at, &is->chain, &v->timelock);
     v->upgraded = !verify_is_old_chain(v, &is->chain_code);
     if (!v->upgraded)
         return;
     is->previous_registry = verify_address(v, &is->chain, abi_chain_previous_registry);
     is->council = verify_address(v, &is->chain, abi_chain_council);
     is->genesis_files = verify_address(v, &is->council, abi_council_genesis_files);
+    is->scheduler = verify_address(v, &is->council, abi_council_scheduler);
+    is->previous_council = verify_address(v, &is->council, abi_council_previous);
+    is->tee_factor = verify_address(v, &is->council, abi_council_tee_factor);
     is->bridge = verify_address(v, &is->chain, abi_chain_bridge);
     is->bridge_code = verify_proxy_slot(v, &is->bridge, "implementation");
     is->rewards = verify_address(v, &is->chain, abi_chain_rewards);
@@ -265,7 +272,7 @@ static void check_new_owners(struct verifying *v)
     expect_timelock(v, "the council's governor", &is->council, abi_council_governor);
     expect_timelock(v, "the registry's governor", &is->registry, abi_registry_governor);
     expect_address(v, "the registry's predecessor",
-                   verify_address(v, &is->registry, abi_registry_previous), "the chain's",
+                   verify_address(v, &v->first_registry, abi_registry_previous), "the chain's",
                    &is->previous_registry);
     expect_address(v, "the bridge's council", verify_address(v, &is->bridge, abi_bridge_council),
                    "the chain's", &is->council);
@@ -274,7 +281,15 @@ static void check_new_owners(struct verifying *v)
                    &is->message_hub);
     expect_address(v, "the council of Rewards",
                    verify_address(v, &is->rewards, abi_rewards_council), "the chain's",
-                   &is->council);
+                   td_addr_is_zero(&is->previous_council) ? &is->council : &is->previous_council);
+    if (!td_addr_is_zero(&is->scheduler)) {
+        expect_address(v, "the council's verifier hub",
+                       verify_address(v, &is->council, abi_council_verifier_hub), "the chain's",
+                       &is->verifier_hub);
+        expect_address(v, "the council's message hub",
+                       verify_address(v, &is->council, abi_council_message_hub), "the chain's",
+                       &is->message_hub);
+    }
     expect_address(v, "the message hub of Rewards",
                    verify_address(v, &is->rewards, abi_rewards_message_hub), "the chain's",
                    &is->message_hub);
@@ -323,6 +338,14 @@ static void expect_getter(struct verifying *v, const char *what, const struct td
     expect_delay(v, what, verify_number(v, contract, getter), wanted);
 }
 
+static void expect_upgrade_delay(struct verifying *v, const char *what,
+                                 struct l1_view (*getter)(uint64_t *out))
+{
+    const uint64_t is = verify_number(v, &v->is.timelock, getter);
+    if (is != node_l1_stage2_delay(v->c->genesis->development))
+        expect_delay(v, what, is, v->delays.upgrade);
+}
+
 static void check_new_delays(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
@@ -358,9 +381,8 @@ static void check_delays(struct verifying *v)
     expect_delay(v, "the forced-inclusion delay", field(&rules, 12, 4), d->forced);
     expect_delay(v, "the stall delay", field(&rules, 16, 4), d->stall);
     expect_getter(v, "the unbonding delay", &v->is.registry, abi_registry_unbond_delay, d->unbond);
-    expect_getter(v, "the timelock's floor", &v->is.timelock, abi_timelock_floor_u64, d->upgrade);
-    expect_getter(v, "the timelock's delay", &v->is.timelock, abi_timelock_get_min_delay_u64,
-                  d->upgrade);
+    expect_upgrade_delay(v, "the timelock's floor", abi_timelock_floor_u64);
+    expect_upgrade_delay(v, "the timelock's delay", abi_timelock_get_min_delay_u64);
     if (v->upgraded)
         check_new_delays(v);
     verify_factory_delays(v);
@@ -383,9 +405,8 @@ static void check_capacity(struct verifying *v)
                    "upgrade: tandem l1 upgrade --capacity UNITS");
     else if (capacity == 0 && (!g->development || g->proving_capacity != 0))
         verify_say(v, NODE_L1_NOTICE,
-                   "capacity undeclared: a minority can drop final blocks%s\nThe governor declares "
-                   "it: tandem gov schedule set-capacity UNITS",
-                   v->by_factory ? ", and the creator of a factory's chain cannot declare it" : "");
+                   "capacity undeclared: a minority can drop final blocks\nThe governor declares "
+                   "it: tandem gov schedule set-capacity UNITS");
     else if (capacity != 0 && capacity < node_capacity_min(g))
         verify_say(v, NODE_L1_NOTICE,
                    "the capacity is %" PRIu64 ", and this chain's empty blocks call for %" PRIu64,
@@ -457,6 +478,7 @@ static void run(struct verifying *v)
     verify_check_data(v);
     verify_check_tee(v);
     verify_check_history(v);
+    verify_check_stage(v);
 }
 
 enum td_error node_l1_verify(const struct node_l1_verify *config, struct node_l1_addresses *found)

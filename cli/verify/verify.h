@@ -12,6 +12,7 @@
  *     data       rollup or validium
  *     tee        the factor's code, and each admitted platform against Intel's root
  *     history    how the contracts were created, since a constructor can leave any storage behind
+ *     stage      the L2BEAT stage that the contracts meet, and why not the next
  *
  * All but `history` and the list of roles need only the state of L1's newest block. */
 #pragma once

@@ -115,6 +115,57 @@ static bool check_implementation(struct verifying *v, enum node_l1_proxied kind,
     return code.release == NODE_L1_RELEASE_0_2;
 }
 
+static bool has_child(struct verifying *v, const struct td_addr *parent,
+                      struct l1_view (*getter)(struct td_addr *out), const char *name)
+{
+    const struct td_addr named = verify_address(v, parent, getter);
+    struct td_addr child;
+    node_l1_created(&child, parent, 1);
+    return td_addr_eq(&named, &child) && verify_is(v, &child, name, name, NULL);
+}
+
+const char *verify_registry_name(struct verifying *v, const struct td_addr *code)
+{
+    if (verify_is(v, code, "Registry3", "Registry3", NULL) &&
+        has_child(v, code, abi_registry_evidence_verifier, "EvidenceVerifier"))
+        return "Registry3";
+    return verify_is(v, code, "Registry2", "Registry2", NULL) ? "Registry2" : NULL;
+}
+
+static void check_registry(struct verifying *v)
+{
+    const struct td_addr *registry = &v->is.registry;
+    const struct td_addr evidence = verify_address(v, registry, abi_registry_evidence_verifier);
+    const struct td_addr gatekeeper = verify_address(v, registry, abi_registry_gatekeeper);
+    if (!v->by_factory && verify_registry_name(v, &v->first_registry) == NULL)
+        verify_say(v, NODE_L1_FAILED, "%s does not have this release's code of Registry3",
+                   verify_name(v, &v->first_registry));
+    else if (td_addr_is_zero(&evidence))
+        verify_say(v, NODE_L1_NOTICE,
+                   "the registry is that of release 0.2: double certificates are not slashable; "
+                   "absence never expires%s",
+                   td_addr_is_zero(&gatekeeper) ? "; the quorum can be bought" : "");
+}
+
+static void check_council(struct verifying *v)
+{
+    const struct node_l1_addresses *is = &v->is;
+    if (verify_is(v, &is->council, "Council", "Council", NULL))
+        verify_say(v, v->outdated ? NODE_L1_NOTICE : NODE_L1_FAILED,
+                   "the council is that of release 0.2: %s",
+                   v->outdated ? "one key decides after a fault"
+                               : "this Chain cannot record a fault there");
+    else if (expect(v, &is->council, "Council2", NULL) &&
+             !has_child(v, &is->council, abi_council_scheduler, "Scheduler"))
+        verify_say(v, NODE_L1_FAILED, "%s does not have this release's code of Scheduler",
+                   verify_name(v, &is->scheduler));
+    if (!td_addr_is_zero(&is->previous_council) &&
+        expect(v, &is->previous_council, "Council", NULL))
+        verify_say(v, NODE_L1_NOTICE,
+                   "Rewards keeps the council of release 0.2: a freeze does not stop rewards "
+                   "already distributed");
+}
+
 static void check_new_code(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
@@ -126,11 +177,10 @@ static void check_new_code(struct verifying *v)
                    td_addr_is_zero(&is->previous_registry)
                        ? ""
                        : ", and the founder can lock stake in the previous registry");
-    if (!v->by_factory)
-        (void)expect(v, &is->registry, "Registry2", NULL);
+    check_registry(v);
     if (!td_addr_is_zero(&is->previous_registry))
         (void)expect(v, &is->previous_registry, "ValidatorRegistry", NULL);
-    (void)expect(v, &is->council, "Council", NULL);
+    check_council(v);
     (void)expect(v, &is->genesis_files, "GenesisFiles", NULL);
     check_proxy(v, &is->bridge);
     if (check_implementation(v, NODE_L1_BRIDGE, &is->bridge_code))

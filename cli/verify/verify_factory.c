@@ -9,15 +9,41 @@ static const uint8_t CLONE_HEAD[] = {0x36, 0x3d, 0x3d, 0x37, 0x3d, 0x3d, 0x3d, 0
 static const uint8_t CLONE_TAIL[] = {0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90, 0x3d,
                                      0x91, 0x60, 0x2b, 0x57, 0xfd, 0x5b, 0xf3};
 
+/* Each takes the timelock's whole delay. */
+#define SUCCESSORS_MAX 64u
+
+static bool is_factory(struct verifying *v, const struct td_addr *contract)
+{
+    return verify_is(v, contract, "ChainFactory2", "ChainFactory2", NULL) ||
+           verify_is(v, contract, "ChainFactory", "ChainFactory", NULL);
+}
+
 void verify_read_factory(struct verifying *v)
 {
     struct node_l1_addresses *is = &v->is;
     const struct td_addr owner = verify_address(v, &is->message_hub, abi_message_hub_owner);
-    /* An owner that is no factory is a finding of the owners' check. */
-    if (!v->by_factory && verify_is(v, &owner, "ChainFactory", "ChainFactory", NULL))
+    const struct td_addr previous = verify_address(v, &owner, abi_factory_previous);
+    /* Any other owner is a finding of the owners' check. */
+    if ((!v->by_factory || td_addr_eq(&previous, &v->beacon)) && is_factory(v, &owner))
         is->factory = owner;
-    if (!td_addr_is_zero(&is->factory))
-        is->registry_code = verify_address(v, &is->factory, abi_factory_registry_code);
+    if (td_addr_is_zero(&is->factory))
+        return;
+    is->previous_factory = verify_address(v, &is->factory, abi_factory_previous);
+    bool succeeds = true;
+    for (uint32_t i = 0; i < SUCCESSORS_MAX && succeeds; i++) {
+        verify_view(v, &is->factory, abi_factory_is_successor(v->first_registry, &succeeds));
+        if (succeeds)
+            v->first_registry = verify_address(v, &v->first_registry, abi_registry_previous);
+    }
+}
+
+static void each_factory(struct verifying *v,
+                         void (*check)(struct verifying *v, const struct td_addr *factory))
+{
+    if (!td_addr_is_zero(&v->is.factory))
+        check(v, &v->is.factory);
+    if (!td_addr_is_zero(&v->is.previous_factory))
+        check(v, &v->is.previous_factory);
 }
 
 static void expect(struct verifying *v, bool good, const struct td_addr *contract, const char *text)
@@ -42,14 +68,21 @@ static void check_created(struct verifying *v)
     const uint64_t id = v->c->genesis->chain_id;
     struct abi_factory_addresses_of_result own;
     struct td_addr creator;
-    verify_view(v, &is->factory, abi_factory_creator_of(id, &creator));
-    verify_view(v, &is->factory, abi_factory_addresses_of(creator, id, &own));
+    const struct td_addr code = verify_address(v, &v->beacon, abi_factory_registry_code);
+    verify_view(v, &v->beacon, abi_factory_creator_of(id, &creator));
+    verify_view(v, &v->beacon, abi_factory_addresses_of(creator, id, &own));
     expect(v, td_addr_eq(&own.chain, &is->chain), &is->chain,
            "is not what the factory created for this chain id");
-    expect(v,
-           td_addr_eq(&own.registry, &is->registry) &&
-               is_clone(v, &own.registry, &is->registry_code),
-           &is->registry, "is not the factory's clone of Registry2");
+    expect(v, td_addr_eq(&own.registry, &v->first_registry) && is_clone(v, &own.registry, &code),
+           &v->first_registry, "is not the factory's clone of a registry");
+}
+
+static void check_code(struct verifying *v, const struct td_addr *factory)
+{
+    const struct td_addr registry = verify_address(v, factory, abi_factory_registry_code);
+    expect(v, is_factory(v, factory), factory, "does not have this release's code of ChainFactory");
+    expect(v, verify_registry_name(v, &registry) != NULL, &registry,
+           "does not have this release's code of Registry3, and the factory clones it");
 }
 
 void verify_factory_code(struct verifying *v)
@@ -58,10 +91,7 @@ void verify_factory_code(struct verifying *v)
     if (td_addr_is_zero(&is->factory))
         return;
     const struct td_addr code = verify_address(v, &is->factory, abi_factory_implementation);
-    expect(v, verify_is(v, &is->factory, "ChainFactory", "ChainFactory", NULL), &is->factory,
-           "does not have this release's code of ChainFactory");
-    expect(v, verify_is(v, &is->registry_code, "Registry2", "Registry2", NULL), &is->registry_code,
-           "does not have this release's code of Registry2, and the factory clones it");
+    each_factory(v, check_code);
     if (v->by_factory)
         check_created(v);
     else if (!td_addr_eq(&code, &is->chain_code))
@@ -69,7 +99,7 @@ void verify_factory_code(struct verifying *v)
                    verify_name(v, &code));
 }
 
-void verify_factory_owners(struct verifying *v)
+static void check_owners(struct verifying *v, const struct td_addr *factory)
 {
     const struct node_l1_addresses *is = &v->is;
     struct td_addr there;
@@ -81,8 +111,8 @@ void verify_factory_owners(struct verifying *v)
                  {abi_factory_message_hub(&there), &is->message_hub},
                  {abi_factory_bridge(&there), &is->bridge},
                  {abi_factory_rewards(&there), &is->rewards}};
-    for (size_t i = 0; !td_addr_is_zero(&is->factory) && i < sizeof links / sizeof links[0]; i++) {
-        verify_view(v, &is->factory, links[i].view);
+    for (size_t i = 0; i < sizeof links / sizeof links[0]; i++) {
+        verify_view(v, factory, links[i].view);
         if (!td_addr_eq(&there, links[i].wanted))
             verify_say(v, NODE_L1_FAILED, "the factory's %s is %s, and should be %s",
                        links[i].view.function->signature, verify_name(v, &there),
@@ -90,15 +120,23 @@ void verify_factory_owners(struct verifying *v)
     }
 }
 
-void verify_factory_delays(struct verifying *v)
+void verify_factory_owners(struct verifying *v)
+{
+    each_factory(v, check_owners);
+}
+
+static void check_delays(struct verifying *v, const struct td_addr *factory)
 {
     const struct node_l1_delays *d = &v->delays;
     const struct abi_factory_delays_result wanted = {
         d->finality, d->forced, d->stall, d->unbond, d->refill, d->older_set, d->absence};
     struct abi_factory_delays_result is;
-    if (td_addr_is_zero(&v->is.factory))
-        return;
-    verify_view(v, &v->is.factory, abi_factory_delays(&is));
-    expect(v, memcmp(&is, &wanted, sizeof is) == 0, &v->is.factory,
+    verify_view(v, factory, abi_factory_delays(&is));
+    expect(v, memcmp(&is, &wanted, sizeof is) == 0, factory,
            "gives its chains other delays than the release's");
+}
+
+void verify_factory_delays(struct verifying *v)
+{
+    each_factory(v, check_delays);
 }

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "base/core/keccak.h"
 #include "cli/verify/verify_internal.h"
 #include "l1/calls/events.h"
 #include "l1/deploy/pending.h"
@@ -12,7 +11,7 @@
 #define GRANTS_MAX 64u
 /* A deployment creates its contracts within a dozen blocks, unless it is interrupted. */
 #define CREATION_BLOCKS_MAX 512u
-#define CONTRACTS_MAX (10u + VERIFY_ENTRIES_MAX)
+#define CONTRACTS_MAX (14u + VERIFY_ENTRIES_MAX)
 
 struct history {
     struct node_l1_search search;
@@ -22,13 +21,6 @@ struct history {
     struct abi_timelock_role_granted_event grants[GRANTS_MAX];
     struct td_wei staked;
 };
-
-static struct td_hash role_named(const char *name)
-{
-    struct td_hash role;
-    td_keccak256(&role, name, strlen(name));
-    return role;
-}
 
 /* A failure to read the past ends only the checks that need it. */
 static bool has_past(struct verifying *v, enum td_error err)
@@ -107,29 +99,38 @@ void verify_find_history(struct verifying *v)
 
 /* ---- roles */
 
-static bool has_role(struct verifying *v, struct td_hash role, const struct td_addr *account)
+static bool has_role(struct verifying *v, const struct td_addr *contract, struct td_hash role,
+                     const struct td_addr *account)
 {
     bool has;
-    verify_view(v, &v->is.timelock, abi_timelock_has_role(role, *account, &has));
+    verify_view(v, contract, abi_timelock_has_role(role, *account, &has));
     return has;
 }
 
-static void check_grant(struct history *h, const struct td_hash *role, const struct td_addr *who)
+/* `contract`: the timelock or its scheduler. */
+static void check_grant(struct history *h, const struct td_addr *contract,
+                        const struct td_hash *role, const struct td_addr *who)
 {
     struct verifying *v = h->v;
-    const struct td_hash proposer = role_named("PROPOSER_ROLE");
-    const struct td_hash canceller = role_named("CANCELLER_ROLE");
-    if (!has_role(v, *role, who))
+    const struct td_hash proposer = node_l1_role("PROPOSER_ROLE");
+    const struct td_hash canceller = node_l1_role("CANCELLER_ROLE");
+    if (!has_role(v, contract, *role, who) ||
+        (node_l1_has_scheduler(&v->timelock) && !td_hash_is_zero(role) &&
+         td_addr_eq(who, &v->timelock.scheduler)))
         return;
     if (td_hash_is_zero(role) && !td_addr_eq(who, &v->is.timelock))
         verify_say(v, NODE_L1_FAILED, "%s can grant the timelock's roles without any delay",
                    verify_name(v, who));
-    if (td_hash_eq(role, &canceller) && !has_role(v, proposer, who))
+    if (td_hash_eq(role, &canceller) && !has_role(v, contract, proposer, who))
         verify_say(v, NODE_L1_NOTICE, "%s can cancel the timelock's operations",
                    verify_name(v, who));
     if (!td_hash_eq(role, &proposer))
         return;
     h->proposers++;
+    if (!td_addr_eq(contract, &v->timelock.scheduler))
+        verify_say(v, NODE_L1_FAILED,
+                   "%s can bypass the scheduler, and with it expiry and the council's approval",
+                   verify_name(v, who));
     if (v->c->governor != NULL && !td_addr_eq(who, v->c->governor))
         verify_say(v, NODE_L1_FAILED, "%s can schedule upgrades, and is not the governor %s",
                    verify_name(v, who), verify_name(v, v->c->governor));
@@ -140,13 +141,18 @@ static void check_grant(struct history *h, const struct td_hash *role, const str
         verify_say(v, NODE_L1_PASSED, "%s can schedule upgrades", verify_name(v, who));
 }
 
-static void check_call(struct verifying *v, const struct abi_timelock_call_scheduled_event *call)
+static void check_call(struct verifying *v, struct abi_timelock_call_scheduled_event *call)
 {
     char id[TD_HASH_TEXT_BYTES], suspect[NODE_L1_SUSPECT_BYTES];
-    uint64_t due_s;
-    verify_view(v, &v->is.timelock, abi_timelock_get_timestamp_u64(call->id, &due_s));
-    if (v->err != TD_OK || due_s <= NODE_L1_EXECUTED)
+    struct node_l1_scheduled is = {.due_s = 0};
+    const enum td_error read =
+        v->err == TD_OK ? node_l1_unwrap_call(&v->at, &v->timelock, call, &is) : v->err;
+    const uint64_t due_s = is.due_s;
+    if (read != TD_E_NOTFOUND) /* other code, which is reported */
+        v->err = read;
+    if (v->err != TD_OK || due_s == 0)
         return;
+    v->unchecked = v->unchecked || !is.checked;
     td_hash_print(id, &call->id);
     if (td_wei_is_zero(&call->index))
         verify_say(v, NODE_L1_NOTICE,
@@ -176,7 +182,7 @@ static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log 
             return TD_OK;
     if (h->grant_count < GRANTS_MAX) /* beyond that a grant may be reported twice */
         h->grants[h->grant_count++] = e;
-    check_grant(h, &e.role, &e.account);
+    check_grant(h, &log->contract, &e.role, &e.account);
     return TD_OK;
 }
 
@@ -199,6 +205,9 @@ static void check_council(struct verifying *v)
     }
     verify_say(v, NODE_L1_PASSED, "%s",
                members.count == 0 ? "there is no council" : "the council has 12 members");
+    if (verify_number(v, &v->is.council, abi_council_fault_since) != 0)
+        verify_say(v, NODE_L1_NOTICE,
+                   "a proven fault stands, so nine members can schedule upgrades");
     const struct td_addr gatekeeper = verify_address(v, &v->is.registry, abi_registry_gatekeeper);
     if (!td_addr_is_zero(&gatekeeper))
         verify_view(v, &v->is.registry, abi_registry_closed(&closed));
@@ -214,13 +223,20 @@ void verify_check_roles(struct verifying *v)
 {
     struct history h = {.v = v};
     verify_begin(v, "roles");
-    if (!has_role(v, role_named("EXECUTOR_ROLE"), &(struct td_addr){{0}}))
+    if (!has_role(v, &v->is.timelock, node_l1_role("EXECUTOR_ROLE"), &(struct td_addr){{0}}))
         verify_say(v, NODE_L1_FAILED, "not everybody can execute the timelock's operations");
-    if (v->c->governor != NULL && !has_role(v, role_named("PROPOSER_ROLE"), v->c->governor))
+    if (v->c->governor != NULL &&
+        !has_role(v, &v->timelock.scheduler, node_l1_role("PROPOSER_ROLE"), v->c->governor))
         verify_say(v, NODE_L1_FAILED, "the governor %s cannot schedule upgrades",
                    verify_name(v, v->c->governor));
     search(&h, &v->is.timelock, v->at.head.number, see_timelock, &ABI_TIMELOCK_ROLE_GRANTED_EVENT,
            &ABI_TIMELOCK_CALL_SCHEDULED_EVENT);
+    h.grant_count = 0;
+    if (node_l1_has_scheduler(&v->timelock))
+        search(&h, &v->timelock.scheduler, v->at.head.number, see_timelock,
+               &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL);
+    else if (v->upgraded)
+        verify_say(v, NODE_L1_NOTICE, "the timelock has no scheduler: operations never expire");
     if (v->has_history && h.proposers == 0)
         verify_say(v, NODE_L1_NOTICE, "nobody can schedule upgrades");
     if (v->upgraded)
@@ -237,7 +253,7 @@ struct origins {
         const char *source, *name;
         bool seen;
     } contracts[CONTRACTS_MAX];
-    struct node_l1_plan upgrade; /* what `tandem l1 upgrade` would create */
+    struct node_l1_plan upgrades[2]; /* what `tandem l1 upgrade` creates for releases 0.1 and 0.2 */
     /* Arguments of the constructors of factory and bridge, and so part of their CREATE2 addresses.
      */
     struct td_addr first_chain_code, first_bridge_code;
@@ -250,9 +266,10 @@ static void want(struct origins *o, const struct td_addr *address, const char *s
         if (td_addr_eq(&o->contracts[i].address, address))
             return;
     /* An address from CREATE2 is a hash of the creation code. */
-    for (uint32_t i = 0; i < o->upgrade.count; i++)
-        if (td_addr_eq(&o->upgrade.steps[i].created, address))
-            return;
+    for (size_t k = 0; k < 2; k++)
+        for (uint32_t i = 0; i < o->upgrades[k].count; i++)
+            if (td_addr_eq(&o->upgrades[k].steps[i].created, address))
+                return;
     if (td_addr_is_zero(address))
         return;
     o->contracts[o->count].address = *address;
@@ -282,6 +299,11 @@ static void see_creation(void *ctx, const struct l1_creation *c)
     }
 }
 
+static const struct td_addr *first_factory(const struct verifying *v)
+{
+    return td_addr_is_zero(&v->is.previous_factory) ? &v->is.factory : &v->is.previous_factory;
+}
+
 static void plan_upgrade(struct origins *o)
 {
     struct verifying *v = o->v;
@@ -297,27 +319,46 @@ static void plan_upgrade(struct origins *o)
     old.bridge_code = of_0_2 ? o->first_bridge_code : (struct td_addr){{0}};
     old.previous_registry = migrated ? v->is.previous_registry : v->is.registry;
     verify_view(v, &old.previous_registry, abi_registry_stake_unit(&in.stake_unit));
-    if (node_l1_plan_upgrade(&o->upgrade, &in, &old, text) != TD_OK) {
+    old.registry_code = verify_address(v, first_factory(v), abi_factory_registry_code);
+    const bool replaced = !td_addr_is_zero(&v->is.previous_council);
+    const struct abi_delays delays = {v->delays.overdue, v->delays.escape_finality, v->delays.halt};
+    const enum td_error err =
+        replaced ? node_l1_plan_replacement(&o->upgrades[1], &in, &v->is, delays, text) : TD_OK;
+    in.release_0_2 = replaced || td_addr_is_zero(&v->is.scheduler);
+    if (err != TD_OK || node_l1_plan_upgrade(&o->upgrades[0], &in, &old, text) != TD_OK) {
         verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", text);
         v->err = TD_E_MALFORMED;
     }
+}
+
+/* A contract of which there are two generations. */
+static void want_either(struct origins *o, const struct td_addr *address, const char *older,
+                        const char *newer)
+{
+    const char *name =
+        !td_addr_is_zero(address) && verify_is(o->v, address, older, older, NULL) ? older : newer;
+    want(o, address, name, name);
 }
 
 static void check_creations(struct origins *o)
 {
     static const char PROXY[] = "TransparentUpgradeableProxy";
     struct verifying *v = o->v;
-    const char *registry = v->upgraded ? "Registry2" : "ValidatorRegistry";
     want(o, &v->is.timelock, "Timelock", "Timelock");
     want(o, &v->is.verifier_hub, "VerifierHub", "VerifierHub");
     want(o, &v->is.message_hub, "MessageHub", "MessageHub");
-    want(o, &v->is.factory, "ChainFactory", "ChainFactory");
+    want_either(o, &v->is.factory, "ChainFactory", "ChainFactory2");
+    want(o, &v->is.previous_factory, "ChainFactory", "ChainFactory");
     if (!v->by_factory) {
         want(o, &v->is.chain, PROXY, PROXY);
-        want(o, &v->is.registry, registry, registry);
+        want_either(o, &v->first_registry, v->upgraded ? "Registry2" : "ValidatorRegistry",
+                    "Registry3");
     }
     want(o, &v->is.previous_registry, "ValidatorRegistry", "ValidatorRegistry");
-    want(o, &v->is.council, "Council", "Council");
+    want_either(o, &v->is.council, "Council", "Council2");
+    want(o, &v->is.previous_council, "Council", "Council");
+    if (!td_addr_is_zero(&v->is.scheduler)) /* the older council creates its own */
+        want(o, &v->is.tee_factor, "TeeFactor2", "TeeFactor2");
     want(o, &v->is.bridge, PROXY, PROXY);
     want(o, &v->is.rewards, "Rewards", "Rewards");
     for (uint32_t i = 0; i < v->entry_count; i++)
@@ -330,6 +371,9 @@ static void check_creations(struct origins *o)
                              ? TD_E_NOSPACE
                              : l1_rpc_creations(v->at.rpc, block, see_creation, o)))
             return;
+        /* Then the timelock's first event was imitated, to hide those before it. */
+        if (!o->contracts[0].seen)
+            break;
     }
     for (uint32_t i = 0; i < o->count; i++)
         if (!o->contracts[i].seen)
@@ -373,7 +417,7 @@ static enum td_error see_implementation(struct node_l1_search *s, const struct l
         seen->first = e.implementation;
     }
     const bool chain = !td_addr_eq(&log->contract, &v->is.bridge);
-    const bool of_others = !v->by_factory && td_addr_eq(&log->contract, &v->is.factory);
+    const bool of_others = !v->by_factory && td_addr_eq(&log->contract, first_factory(v));
     if (!of_others && !is_genuine(v, chain ? NODE_L1_CHAIN : NODE_L1_BRIDGE, &e.implementation))
         verify_say(v, NODE_L1_FAILED,
                    "from block %" PRIu64 " on, the proxy of %s ran other code, at %s", log->block,
@@ -389,6 +433,37 @@ static struct td_addr check_implementations(struct verifying *v, const struct td
         search(&seen.history, proxy, v->at.head.number, see_implementation,
                &ABI_PROXY_UPGRADED_EVENT, NULL);
     return seen.first;
+}
+
+/* An enrolled contract can report faults, which give the council power. */
+static enum td_error see_enrolled(struct node_l1_search *s, const struct l1_log *log)
+{
+    static const char PROXY[] = "TransparentUpgradeableProxy";
+    struct verifying *v = ((struct history *)s)->v;
+    struct abi_message_hub_enrolled_event e;
+    struct node_l1_filling filling;
+    struct td_addr creator = {{0}}, admin;
+    if (!abi_message_hub_enrolled_event(&e, log) || td_addr_eq(&e.chain, &v->is.chain))
+        return TD_OK;
+    const struct td_addr beacon = verify_proxy_slot(v, &e.chain, "beacon");
+    const bool ours = td_addr_eq(&beacon, &v->is.factory) || td_addr_eq(&beacon, first_factory(v));
+    if (ours)
+        verify_view(v, &beacon, abi_factory_creator_of(e.chain_id, &creator));
+    if (!td_addr_is_zero(&creator))
+        return TD_OK;
+    node_l1_created(&admin, &e.chain, NODE_L1_PROXY_ADMIN_NONCE);
+    const struct td_hash admin_word = l1_abi_word_of_addr(&admin);
+    const struct td_addr owner = verify_address(v, &admin, abi_proxy_admin_owner);
+    const struct td_addr code = verify_proxy_slot(v, &e.chain, "implementation");
+    if (!verify_is(v, &e.chain, PROXY, PROXY, &filling) ||
+        !td_hash_eq(&filling.immutables[0], &admin_word) ||
+        !verify_is(v, &admin, "ProxyAdmin", "ProxyAdmin", NULL) ||
+        !td_addr_eq(&owner, &v->is.timelock) || !is_genuine(v, NODE_L1_CHAIN, &code))
+        verify_say(v, NODE_L1_FAILED,
+                   "%s is enrolled as chain %" PRIu64
+                   " with other code or owners, and can report false faults",
+                   verify_name(v, &e.chain), e.chain_id);
+    return TD_OK;
 }
 
 struct start {
@@ -423,7 +498,7 @@ static void check_founding_stake(struct verifying *v)
 {
     const struct bft_set *set = &v->c->genesis->set;
     const struct td_addr *registry =
-        td_addr_is_zero(&v->is.previous_registry) ? &v->is.registry : &v->is.previous_registry;
+        td_addr_is_zero(&v->is.previous_registry) ? &v->first_registry : &v->is.previous_registry;
     struct start start = {.history.v = v};
     struct td_wei unit, limit;
     uint64_t weight = 0;
@@ -452,14 +527,18 @@ void verify_check_history(struct verifying *v)
     o->v = v;
     if (!v->by_factory)
         (void)check_implementations(v, &v->is.chain);
-    o->first_chain_code = check_implementations(v, &v->is.factory);
+    o->first_chain_code = check_implementations(v, first_factory(v));
     o->first_bridge_code = check_implementations(v, &v->is.bridge);
     plan_upgrade(o);
     if (v->has_history)
         check_creations(o);
-    node_l1_plan_free(&o->upgrade);
+    node_l1_plan_free(&o->upgrades[0]);
+    node_l1_plan_free(&o->upgrades[1]);
     free(o);
     check_founding_stake(v);
+    if (!td_addr_is_zero(&v->is.scheduler))
+        search(&(struct history){.v = v}, &v->is.message_hub, v->at.head.number, see_enrolled,
+               &ABI_MESSAGE_HUB_ENROLLED_EVENT, NULL);
     verify_pass(v, "the release's constructors created the contracts, from block %" PRIu64 " on",
                 v->first_block);
 }

@@ -5,7 +5,9 @@
  * reported.  A call that reverts answers zero too, which the comparison then reports. */
 #pragma once
 
+#include "base/core/hex.h"
 #include "cli/verify/verify.h"
+#include "l1/calls/timelock.h"
 #include "l1/deploy/release.h"
 
 #define VERIFY_ENTRIES_MAX 64u
@@ -17,7 +19,13 @@ struct verifying {
     struct node_l1_addresses is;
     bool upgraded;   /* the chain's code is not release 0.1's */
     bool outdated;   /* it is release 0.2's */
-    bool by_factory; /* is.factory created the chain, and is its beacon */
+    bool by_factory; /* `beacon` created the chain */
+    struct td_addr beacon;
+    struct td_addr first_registry; /* is.registry, or the oldest one that it succeeds */
+    struct node_l1_timelock timelock;
+    bool unchecked; /* a pending operation bypasses the scheduler */
+    bool validium;
+    uint32_t failures;
     struct node_l1_delays delays;
     const char *check; /* under way, with */
     uint32_t findings;
@@ -70,6 +78,8 @@ bool verify_is(struct verifying *v, const struct td_addr *contract, const char *
                const char *name, struct node_l1_filling *filling);
 struct node_l1_code verify_release(struct verifying *v, enum node_l1_proxied kind,
                                    const struct td_addr *implementation);
+/* "Registry2", or "Registry3" with the contract that it created; NULL: neither. */
+const char *verify_registry_name(struct verifying *v, const struct td_addr *code);
 bool verify_is_old_chain(struct verifying *v, const struct td_addr *code);
 void verify_note_entry(struct verifying *v, uint64_t entry);
 void verify_check_code(struct verifying *v);
@@ -86,6 +96,11 @@ void verify_factory_delays(struct verifying *v);
 
 void verify_check_data(struct verifying *v);
 void verify_check_tee(struct verifying *v);
+
+/* ---- verify_stage.c */
+
+/* After all other checks. */
+void verify_check_stage(struct verifying *v);
 
 /* ---- verify_history.c */
 

@@ -28,6 +28,7 @@ void verify_check_data(struct verifying *v)
     verify_begin(v, "data");
     if (v->err == TD_OK && v->upgraded)
         v->err = node_l1_committee_read(&v->at, &v->is.chain, &c);
+    v->validium = c.count > 0;
     node_l1_dev_committee(&published);
     for (uint32_t i = 0; i < c.count && !v->c->genesis->development; i++)
         if (node_l1_committee_index(&published, &c.members[i]) < published.count ||

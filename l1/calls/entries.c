@@ -131,6 +131,7 @@ static bool take_batch(struct node_l1_committed *out, const struct exec_chain *c
             found = found && td_hash_eq(&out->batch.hash, &wanted);
             out->batch.hash = wanted;
             out->block = log.block;
+            out->tx = log.tx;
         } else if (abi_chain_escaped_event(&escape, &log) && td_hash_eq(&escape.hash, &wanted)) {
             out->escape = true;
             out->round_time = escape.time;

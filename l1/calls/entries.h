@@ -20,7 +20,8 @@ void node_l1_entries_free(struct td_bytes *entries, uint64_t count);
 struct node_l1_committed {
     struct node_archive_batch batch; /* without header and units */
     uint64_t block;                  /* of L1, that has the event */
-    bool escape;                     /* then the rest is its round's, and its proof's */
+    struct td_hash tx;
+    bool escape; /* then the rest is its round's, and its proof's */
     uint64_t round_time, round_limit;
     struct td_addr beneficiary;
 };

@@ -97,12 +97,18 @@ enum td_error node_l1_read_era(const struct node_l1_at *at, const struct node_ge
 enum td_error node_l1_read_newest(const struct node_l1_at *at, const struct td_addr *registry,
                                   struct node_l1_newest *known)
 {
-    struct node_l1_newest now;
+    const uint64_t today = BFT_ABSENT_DATED + at->head.time / BFT_ABSENT_DAY_S;
+    struct node_l1_newest now = {.registry = *registry};
+    struct td_addr verifier;
     uint64_t count, absence_s;
     enum td_error err = node_l1_view(at, registry, abi_registry_set_count_u64(&count));
-    if (err != TD_OK || (known->set.count > 0 && known->number + 1u == count))
+    known->dated = known->dated != 0 ? today : 0;
+    if (err != TD_OK || (td_addr_eq(&known->registry, registry) && known->number + 1u == count))
         return err;
-    err = node_l1_view(at, registry, abi_registry_absence_delay(&absence_s));
+    err = node_l1_view(at, registry, abi_registry_evidence_verifier(&verifier));
+    now.dated = err == TD_OK ? today : 0;
+    if (err == TD_OK || err == TD_E_NOTFOUND)
+        err = node_l1_view(at, registry, abi_registry_absence_delay(&absence_s));
     if (err == TD_OK)
         err = node_l1_read_set(at, registry, count - 1u, 0, &now.set);
     if (err != TD_OK)

@@ -84,7 +84,15 @@ struct node_l1_newest {
     uint64_t number;
     uint64_t absence_ms; /* after which a member is evicted */
     struct bft_set set;  /* without members: not known, or the registry cannot evict */
+    struct td_addr registry;
+    uint64_t dated; /* with BFT_ABSENT_DATED, that block's day; 0: the registry is a Registry2 */
 };
+
+/* The `set` of bft_digest_absent. */
+static inline uint64_t node_l1_absence_scope(const struct node_l1_newest *newest)
+{
+    return newest->dated != 0 ? newest->dated : newest->number;
+}
 
 /* The era in that block.  [P-18.5] */
 struct node_l1_era_news {

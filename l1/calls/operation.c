@@ -25,12 +25,16 @@ static const struct function {
      "replace the code of chain $0's L2 bridge by that of $1, with code hash $2"},
     {&ABI_CHAIN_CLOSE_ERA, "stop commits until a new era starts"},
     {&ABI_CHAIN_MIGRATE, "move to the registry $0, with inbox rate $1"},
+    {&ABI_CHAIN_REPLACE_REGISTRY, "take validators from the registry $0"},
     {&ABI_CHAIN_RESUME, "end the fault freeze"},
     {&ABI_CHAIN_REVERT_TO, "drop the batches after the first $0"},
     {&ABI_CHAIN_SET_CAPACITY,
      "declare a proving capacity of $0 native units a second, which sets the inbox rate"},
     {&ABI_CHAIN_SET_COMMITTEE, "replace the data committee by $0"},
     {&ABI_COUNCIL_SET_MEMBERS, "replace the council by $0"},
+    {&ABI_COUNCIL_SET_STRICT, "let the council act $0{only on|also without} a proven fault"},
+    {&ABI_COUNCIL_SET_TEE_FACTOR, "replace the TEE factor by $0"},
+    {&ABI_COUNCIL_TAKE_OVER, "take over members, table and freeze of the previous council"},
     {&ABI_COUNCIL_SET_VERSION,
      "$1{verify|refuse} proofs of protocol version $0, by entry $1 of the verifier hub"},
     {&ABI_FACTORY_RELEASE_HUB, "give the message hub to $0"},
@@ -45,6 +49,7 @@ static const struct function {
     {&ABI_REGISTRY_APPOINT, "appoint the validator $0 with weight $1"},
     {&ABI_REGISTRY_CARRY_OVER, "take over the validators of the previous registry"},
     {&ABI_REGISTRY_EVICT, "remove the validator $0 without a penalty"},
+    {&ABI_REGISTRY_RESET, "remove all validators but $1, and make $0 the gatekeeper"},
     {&ABI_REGISTRY_SET_GATEKEEPER, "make $0 the gatekeeper, who admits validators, or in a closed "
                                    "registry appoints and evicts them"},
     {&ABI_TEE_ADMIT_MEASUREMENT, "trust TEEs with the measurement $0"},
@@ -100,7 +105,6 @@ static struct td_wei number_of(const struct l1_abi_type *type, const void *value
     return number;
 }
 
-/* Items and fields are at most one level deep in FUNCTIONS. */
 static void put_word(FILE *out, const struct l1_abi_type *type, const void *value)
 {
     char text[TD_WEI_TEXT_BYTES];
@@ -116,6 +120,7 @@ static void put_word(FILE *out, const struct l1_abi_type *type, const void *valu
     fputs(text, out);
 }
 
+/* In FUNCTIONS, items are words or structs of words. */
 static void put_value(FILE *out, const struct l1_abi_type *type, const void *value)
 {
     struct abi_address_list items = {value, type->count}; /* all lists have this layout */
@@ -128,7 +133,13 @@ static void put_value(FILE *out, const struct l1_abi_type *type, const void *val
     const struct l1_abi_type *item = type->fields[0].type;
     fputs(items.count == 0 ? "nobody" : "[", out);
     for (size_t i = 0; i < items.count; i++) {
-        put_word(out, item, (const uint8_t *)items.items + i * item->size);
+        const uint8_t *one = (const uint8_t *)items.items + i * item->size;
+        if (item->kind != L1_ABI_TUPLE)
+            put_word(out, item, one);
+        for (uint32_t k = 0; item->kind == L1_ABI_TUPLE && k < item->count; k++) {
+            fputs(k > 0 ? ":" : "", out);
+            put_word(out, item->fields[k].type, one + item->fields[k].offset);
+        }
         fputs(i + 1u < items.count ? ", " : "]", out);
     }
 }

@@ -168,14 +168,21 @@ static void add_previous(struct asking *a, struct node_stake *v, const struct td
 enum td_error node_stakes_get(const struct node_stakes *s, struct node_stake *out,
                               const struct td_addr *validator)
 {
-    struct asking a = {.s = s};
-    *out = read_stake(&a, &s->registry, validator);
-    if (a.err == TD_OK)
-        add_previous(&a, out, validator);
+    struct asking a = {.s = s, .err = node_stakes_get_in(s, out, &s->registry, validator)};
     if (out->state != NODE_STAKE_UNKNOWN) {
         out->signs = in_set(&a, set_of(&a, s->epochs - 1u), validator);
         find_beginning(&a, out, validator);
     }
+    return a.err;
+}
+
+enum td_error node_stakes_get_in(const struct node_stakes *s, struct node_stake *out,
+                                 const struct td_addr *registry, const struct td_addr *validator)
+{
+    struct asking a = {.s = s};
+    *out = read_stake(&a, registry, validator);
+    if (a.err == TD_OK)
+        add_previous(&a, out, validator);
     return a.err;
 }
 

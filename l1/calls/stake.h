@@ -74,6 +74,11 @@ TD_MUST_CHECK enum td_error node_stakes_read(struct node_stakes *out, struct l1_
 TD_MUST_CHECK enum td_error node_stakes_get(const struct node_stakes *s, struct node_stake *out,
                                             const struct td_addr *validator);
 
+/* The same for any registry, without sets and epochs. */
+TD_MUST_CHECK enum td_error node_stakes_get_in(const struct node_stakes *s, struct node_stake *out,
+                                               const struct td_addr *registry,
+                                               const struct td_addr *validator);
+
 /* TD_E_NOTFOUND: the registry is release 0.1's, which has none. */
 TD_MUST_CHECK enum td_error node_stakes_allowance(const struct node_stakes *s,
                                                   struct node_allowance *out);

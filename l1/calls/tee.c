@@ -6,13 +6,12 @@ enum td_error node_l1_tee_required(const struct node_l1_at *at, const struct td_
                                    const struct td_addr *chain, struct td_addr *factor, bool *out)
 {
     *out = false;
-    if (td_addr_is_zero(factor)) {
-        struct td_addr found;
-        const enum td_error err = node_l1_view(at, council, abi_council_tee_factor(&found));
-        if (err != TD_OK)
-            return err == TD_E_NOTFOUND ? TD_OK : err;
+    struct td_addr found = {{0}};
+    const enum td_error err = node_l1_view(at, council, abi_council_tee_factor(&found));
+    if (err == TD_OK || err == TD_E_NOTFOUND)
         *factor = found;
-    }
+    if (err != TD_OK)
+        return err == TD_E_NOTFOUND ? TD_OK : err;
     return td_addr_is_zero(factor) ? TD_OK
                                    : node_l1_view(at, factor, abi_tee_required(*chain, out));
 }

@@ -3,8 +3,8 @@
 
 #include "l1/calls/calls.h"
 
-/* The council's factor, and whether it is on for the chain.  A zero *factor is read first, and
- * stays zero where the contracts have none. */
+/* The council's factor, and whether it is on for the chain.  *factor is zero where the contracts
+ * have none. */
 TD_MUST_CHECK enum td_error node_l1_tee_required(const struct node_l1_at *at,
                                                  const struct td_addr *council,
                                                  const struct td_addr *chain,

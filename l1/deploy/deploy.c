@@ -246,14 +246,15 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
     struct node_l1_delays delays;
     struct td_wei ether;
     node_l1_delays(&delays, c->genesis->development);
+    if (choices->stage2)
+        delays.upgrade = node_l1_stage2_delay(c->genesis->development);
     fputs(c->genesis->development ? "a development chain, with short delays:\n" : "delays:\n",
           c->out);
     node_l1_delays_print(c->out, &delays);
     if (choices->capacity != 0)
-        fprintf(c->out, "proving capacity: %" PRIu64 " units a second%s\n", choices->capacity,
-                td_addr_is_zero(&c->genesis->factory)
-                    ? ""
-                    : ", which only the timelock can declare for a factory's chain");
+        fprintf(c->out, "proving capacity: %" PRIu64 " units a second\n", choices->capacity);
+    if (choices->stage2)
+        fputs("a strict council: it cannot stop a flaw without two contradicting proofs\n", c->out);
     if (choices->committee.count > 0)
         fprintf(c->out, "a validium: its data stays with a committee of %u\n",
                 (unsigned)choices->committee.count);

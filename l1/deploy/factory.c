@@ -126,6 +126,25 @@ enum td_error node_l1_factory_created(const struct node_l1_at *at, const struct 
     return err;
 }
 
+enum td_error node_l1_read_hub_owner(const struct node_l1_at *at, const struct td_addr *chain,
+                                     struct td_addr *out)
+{
+    struct td_addr hub;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_message_hub(&hub));
+    return err == TD_OK ? node_l1_view(at, &hub, abi_message_hub_owner(out)) : err;
+}
+
+enum td_error node_l1_is_successor(const struct node_l1_at *at, const struct td_addr *chain,
+                                   const struct td_addr *registry, bool *out)
+{
+    struct td_addr factory;
+    enum td_error err = node_l1_read_hub_owner(at, chain, &factory);
+    *out = false;
+    if (err == TD_OK)
+        err = node_l1_view(at, &factory, abi_factory_is_successor(*registry, out));
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 static enum td_error slot_is(const struct node_l1_at *at, const struct td_addr *chain,
                              uint8_t number, const struct td_hash *wanted, bool *out)
 {
@@ -265,6 +284,17 @@ static enum td_error ask_factory(struct node_l1_at *at, const struct node_genesi
                    "the deployment prints its address");
     if (err != TD_OK)
         return TD_E_IO;
+    struct td_addr previous;
+    if (td_addr_is_zero(&a->enrolled) &&
+        node_l1_view(at, &a->hub_owner, abi_factory_previous(&previous)) == TD_OK &&
+        td_addr_eq(&previous, &g->factory)) {
+        char successor[TD_ADDR_TEXT_BYTES];
+        td_addr_print(successor, &a->hub_owner);
+        snprintf(text, NODE_L1_PLAN_TEXT_BYTES,
+                 "an upgrade has replaced this factory\nMake the genesis file with --factory %s",
+                 successor);
+        return TD_E_RANGE;
+    }
     const char *why = misfit(g, is, a);
     return why == NULL ? TD_OK : say(text, TD_E_RANGE, why);
 }
@@ -304,7 +334,7 @@ static enum td_error check_registry(const struct node_l1_at *at, const struct no
 }
 
 enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_chain_stage *stage,
-                                  struct l1_rpc *rpc, const struct node_l1_plan_input *in,
+                                  struct l1_rpc *rpc, struct node_l1_plan_input *in,
                                   char text[NODE_L1_PLAN_TEXT_BYTES])
 {
     struct node_l1_at at = {.rpc = rpc};
@@ -316,6 +346,10 @@ enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_ch
     const char *why = obstacle(in, at.head.time);
     if (why != NULL)
         return say(text, TD_E_RANGE, why);
+    err = node_l1_view(&at, &out->factory, abi_factory_previous(&out->previous_factory));
+    in->release_0_2 = err == TD_E_NOTFOUND;
+    if (err != TD_OK && !in->release_0_2)
+        return TD_E_IO;
     if (!td_addr_is_zero(&a.enrolled)) {
         err = ask_stage(&at, in, stage);
         return err == TD_OK && *stage == NODE_L1_CREATED ? check_registry(&at, out, in, text) : err;

@@ -25,6 +25,14 @@ uint64_t node_l1_factory_inbox_rate(const struct node_genesis *g, uint64_t wante
 /* Whether a factory has created the chain.  Errors as in l1/calls/calls.h. */
 TD_MUST_CHECK enum td_error node_l1_factory_created(const struct node_l1_at *at,
                                                     const struct td_addr *chain, bool *out);
+/* The owner of the chain's message hub: a factory, unless the timelock has taken it back. */
+TD_MUST_CHECK enum td_error node_l1_read_hub_owner(const struct node_l1_at *at,
+                                                   const struct td_addr *chain,
+                                                   struct td_addr *out);
+/* Whether that factory has created `registry` to succeed another. */
+TD_MUST_CHECK enum td_error node_l1_is_successor(const struct node_l1_at *at,
+                                                 const struct td_addr *chain,
+                                                 const struct td_addr *registry, bool *out);
 /* Whether L1 has the genesis file that the chain was started with, which an escape needs.  Errors
  * of node_l1_genesis_fetch, but for TD_E_NOTFOUND. */
 TD_MUST_CHECK enum td_error node_l1_factory_has_file(const struct node_l1_at *at,
@@ -47,9 +55,10 @@ TD_MUST_CHECK enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc,
                                                       char text[NODE_L1_PLAN_TEXT_BYTES]);
 
 /* Ask L1 whether in->genesis can be created in its factory, before anything is spent.  Fills what
- * node_l1_plan_chain needs.  TD_E_RANGE: it cannot; TD_E_NOTFOUND: not yet, for lack of a factory
- * that owns the message hub; `text` then says why and what to do.  TD_E_IO: l1_rpc_why. */
+ * node_l1_plan_chain needs, in->release_0_2 included.  TD_E_RANGE: it cannot; TD_E_NOTFOUND: not
+ * yet, for lack of a factory that owns the message hub; `text` then says why and what to do.
+ * TD_E_IO: l1_rpc_why. */
 TD_MUST_CHECK enum td_error node_l1_factory_ask(struct node_l1_addresses *out,
                                                 enum node_l1_chain_stage *stage, struct l1_rpc *rpc,
-                                                const struct node_l1_plan_input *in,
+                                                struct node_l1_plan_input *in,
                                                 char text[NODE_L1_PLAN_TEXT_BYTES]);

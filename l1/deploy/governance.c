@@ -55,6 +55,11 @@ void node_l1_delays(struct node_l1_delays *out, bool development)
     *out = development ? DEVELOPMENT : PRODUCTION;
 }
 
+uint32_t node_l1_stage2_delay(bool development)
+{
+    return development ? 2u * MINUTE_S : 45u * DAY_S;
+}
+
 static void print_delay(FILE *out, const char *before, uint32_t seconds)
 {
     if (seconds % DAY_S == 0)
@@ -247,6 +252,9 @@ int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli
                                     .inbox_rate = node_l1_inbox_rate(g, g->proving_capacity),
                                     .back = flags->back,
                                     .test_token = flags->test_token};
+    out->stage2 = flags->governance != NULL && strcmp(flags->governance, "stage2") == 0;
+    if (flags->governance != NULL && !out->stage2 && strcmp(flags->governance, "stage1") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--governance: stage1 or stage2");
     if (!node_l1_genesis_ether(&ether, g))
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "the genesis balances add up to more than 2^256 wei");

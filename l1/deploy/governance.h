@@ -29,6 +29,9 @@ struct node_l1_delays {
 };
 /* Short ones for a development chain. */
 void node_l1_delays(struct node_l1_delays *out, bool development);
+/* The timelock's under `--governance stage2`.  After an overdue request, a day of proving and an
+ * escape's finality it leaves 33 days to exit. */
+uint32_t node_l1_stage2_delay(bool development);
 /* All of them for people, on lines that begin with two spaces. */
 void node_l1_delays_print(FILE *out, const struct node_l1_delays *delays);
 
@@ -59,6 +62,7 @@ struct node_l1_choices {
     struct td_addr gatekeeper;          /* admits validators; zero: joining is open */
     uint64_t capacity;                  /* native units a second; 0: none is declared */
     uint64_t inbox_rate;
+    bool stage2;     /* the longer delay, and a strict council */
     bool back;       /* pay the genesis balances into the bridge */
     bool test_token; /* deploy one, held by the ten development accounts */
 };
@@ -70,8 +74,9 @@ struct node_l1_choice_flags {
     const char *inbox_rate; /* a number */
     const char *capacity;   /* a number */
     bool back, test_token;
-    const char *data;      /* "rollup" or "validium" */
-    const char *committee; /* "development", or addresses with commas between */
+    const char *governance; /* "stage1" or "stage2" */
+    const char *data;       /* "rollup" or "validium" */
+    const char *committee;  /* "development", or addresses with commas between */
 };
 
 struct node_cli;

@@ -221,7 +221,7 @@ struct td_hash node_l1_operation_id(const struct td_writer *w)
     return id;
 }
 
-enum td_error node_l1_read_due(const struct node_l1_at *at, const struct td_addr *timelock,
+enum td_error node_l1_read_due(const struct node_l1_at *at, const struct td_addr *scheduler,
                                const struct node_l1_operation *op, uint64_t *out)
 {
     uint8_t room[NODE_L1_TIMELOCK_CALL_BYTES];
@@ -229,23 +229,16 @@ enum td_error node_l1_read_due(const struct node_l1_at *at, const struct td_addr
     td_writer_init(&w, room, sizeof room);
     node_l1_put_execute(&w, op);
     const struct td_hash id = node_l1_operation_id(&w);
-    return node_l1_read_timestamp(at, timelock, &id, out);
+    return node_l1_read_timestamp(at, scheduler, &id, out);
 }
 
-enum td_error node_l1_read_timestamp(const struct node_l1_at *at, const struct td_addr *timelock,
-                                     const struct td_hash *id, uint64_t *out)
-{
-    return node_l1_view(at, timelock, abi_timelock_get_timestamp_u64(*id, out));
-}
-
-enum td_error node_l1_read_may_schedule(const struct node_l1_at *at, const struct td_addr *timelock,
+enum td_error node_l1_read_may_schedule(const struct node_l1_at *at,
+                                        const struct td_addr *scheduler,
                                         const struct td_addr *account, bool *out)
 {
-    static const char ROLE[] = "PROPOSER_ROLE";
-    struct td_hash role;
-    td_keccak256(&role, ROLE, sizeof ROLE - 1u);
     *out = false;
-    return node_l1_view(at, timelock, abi_timelock_has_role(role, *account, out));
+    return node_l1_view(at, scheduler,
+                        abi_timelock_has_role(node_l1_role("PROPOSER_ROLE"), *account, out));
 }
 
 void node_l1_put_schedule(struct td_writer *w, const struct node_l1_operation *op, uint64_t delay_s)

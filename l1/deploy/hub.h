@@ -8,6 +8,7 @@
 #include "chain/genesis/genesis.h"
 #include "l1/calls/calls.h"
 #include "l1/calls/l1.h"
+#include "l1/calls/timelock.h"
 
 /* The first entry for drafts, apart from those of releases. */
 #define NODE_L1_DRAFT_ENTRY 1000u
@@ -74,20 +75,15 @@ void node_l1_operation_set_version(struct node_l1_operation *out, const struct t
 void node_l1_operation_set_capacity(struct node_l1_operation *out, const struct node_genesis *g,
                                     uint64_t capacity);
 
-#define NODE_L1_EXECUTED 1u /* in place of an operation's time */
-
 /* An operation's id: the hash of the arguments of the `execute` or `executeBatch` in `w`. */
 struct td_hash node_l1_operation_id(const struct td_writer *w);
 
 /* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
 TD_MUST_CHECK enum td_error node_l1_read_due(const struct node_l1_at *at,
-                                             const struct td_addr *timelock,
+                                             const struct td_addr *scheduler,
                                              const struct node_l1_operation *op, uint64_t *out);
-TD_MUST_CHECK enum td_error node_l1_read_timestamp(const struct node_l1_at *at,
-                                                   const struct td_addr *timelock,
-                                                   const struct td_hash *id, uint64_t *out);
 TD_MUST_CHECK enum td_error node_l1_read_may_schedule(const struct node_l1_at *at,
-                                                      const struct td_addr *timelock,
+                                                      const struct td_addr *scheduler,
                                                       const struct td_addr *account, bool *out);
 
 /* Calldata for the timelock, NODE_L1_TIMELOCK_CALL_BYTES at most.  Anybody may execute. */

@@ -31,6 +31,14 @@ static void add_members(struct node_l1_migration *m, const struct td_addr *to,
     end_call(&w, m);
 }
 
+static void add_tee_factor(struct node_l1_migration *m, const struct node_l1_addresses *to)
+{
+    struct td_writer w;
+    begin_call(&w, m, &to->council);
+    abi_council_set_tee_factor(&w, to->tee_factor);
+    end_call(&w, m);
+}
+
 static void add_factory(struct node_l1_migration *m, const struct node_l1_addresses *to)
 {
     struct td_writer w;
@@ -50,7 +58,8 @@ static void add_upgrade(struct node_l1_migration *m, const struct td_addr *proxy
     end_call(&w, m);
 }
 
-static void add_capacity(struct node_l1_migration *m, const struct node_l1_plan_input *in)
+void node_l1_migration_add_capacity(struct node_l1_migration *m,
+                                    const struct node_l1_plan_input *in)
 {
     TD_ASSERT(m->count < NODE_L1_MIGRATION_CALLS);
     if (in->choices.capacity != 0)
@@ -105,8 +114,8 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
         add_members(out, &to->council, &in->choices.council);
     if (td_addr_eq(&hub_owner, &to->timelock)) /* else another chain's upgrade has done it */
         add_factory(out, to);
+    add_tee_factor(out, to);
     add_switch(out, to, in);
-    add_capacity(out, in);
     return TD_OK;
 }
 
@@ -148,24 +157,77 @@ enum td_error node_l1_migration_init_draft(struct node_l1_migration *out,
     return TD_OK;
 }
 
-void node_l1_migration_add_replacement(struct node_l1_migration *out,
-                                       const struct node_l1_outdated *outdated,
-                                       const struct node_l1_addresses *to,
-                                       const struct node_l1_plan_input *in)
+enum td_error node_l1_migration_add_replacement(struct node_l1_migration *m,
+                                                const struct node_l1_at *at,
+                                                const struct node_l1_outdated *outdated,
+                                                const struct node_l1_addresses *to)
 {
+    struct td_addr factor, hub_owner;
+    struct td_writer w;
+    enum td_error err = node_l1_view(at, &to->council, abi_council_tee_factor(&factor));
+    if (err == TD_OK)
+        err = node_l1_view(at, &to->message_hub, abi_message_hub_owner(&hub_owner));
+    if (err != TD_OK)
+        return err;
+    if (td_addr_is_zero(&factor)) { /* else an earlier operation has done it */
+        begin_call(&w, m, &to->council);
+        abi_council_take_over(&w);
+        end_call(&w, m);
+        add_tee_factor(m, to);
+        add_members(m, &to->previous_council, &(struct node_l1_council){.count = 0});
+    }
     for (uint32_t i = 0; i < outdated->count; i++) {
         const struct node_l1_proxy *p = &outdated->items[i];
         const struct td_addr *code = p->kind == NODE_L1_CHAIN ? &to->chain_code : &to->bridge_code;
-        struct td_writer w;
         if (p->beacon) {
-            begin_call(&w, out, &p->address);
+            begin_call(&w, m, &p->address);
             abi_factory_upgrade_to(&w, *code);
-            end_call(&w, out);
+            end_call(&w, m);
         } else {
-            add_upgrade(out, &p->address, code, td_bytes_of(NULL, 0));
+            add_upgrade(m, &p->address, code, td_bytes_of(NULL, 0));
         }
     }
-    add_capacity(out, in);
+    if (!td_addr_is_zero(&hub_owner) && td_addr_eq(&hub_owner, &to->previous_factory)) {
+        begin_call(&w, m, &hub_owner);
+        abi_factory_release_hub(&w, to->factory);
+        end_call(&w, m);
+    }
+    return TD_OK;
+}
+
+static void add_role(struct node_l1_migration *m, const struct td_addr *contract,
+                     void (*put)(struct td_writer *, struct td_hash, struct td_addr),
+                     struct node_l1_grant grant)
+{
+    struct td_writer w;
+    begin_call(&w, m, contract);
+    put(&w, grant.role, grant.account);
+    end_call(&w, m);
+}
+
+void node_l1_migration_add_roles(struct node_l1_migration *m, const struct node_l1_timelock *to,
+                                 const struct node_l1_grants *grants)
+{
+    for (uint32_t i = 0; i < grants->count; i++) {
+        add_role(m, &to->scheduler, abi_scheduler_grant_role, grants->items[i]);
+        add_role(m, &to->address, abi_timelock_revoke_role, grants->items[i]);
+    }
+    add_role(m, &to->address, abi_timelock_grant_role,
+             (struct node_l1_grant){node_l1_role("PROPOSER_ROLE"), to->scheduler});
+    add_role(m, &to->address, abi_timelock_grant_role,
+             (struct node_l1_grant){node_l1_role("CANCELLER_ROLE"), to->scheduler});
+}
+
+void node_l1_migration_add_stage2(struct node_l1_migration *m, const struct td_addr *timelock,
+                                  const struct td_addr *council, uint32_t delay_s)
+{
+    struct td_writer w;
+    begin_call(&w, m, timelock);
+    abi_timelock_update_delay(&w, td_wei_of_u64(delay_s));
+    end_call(&w, m);
+    begin_call(&w, m, council);
+    abi_council_set_strict(&w, true);
+    end_call(&w, m);
 }
 
 /* ---- the timelock */
@@ -202,7 +264,7 @@ void node_l1_migration_put_execute(struct td_writer *w, const struct node_l1_mig
 }
 
 enum td_error node_l1_migration_due(const struct node_l1_migration *m, const struct node_l1_at *at,
-                                    const struct td_addr *timelock, uint64_t *out)
+                                    const struct td_addr *scheduler, uint64_t *out)
 {
     uint8_t room[NODE_L1_MIGRATION_BYTES];
     struct td_writer w;
@@ -210,7 +272,7 @@ enum td_error node_l1_migration_due(const struct node_l1_migration *m, const str
     put_operation(&w, m, NULL);
     TD_ASSERT(w.err == TD_OK);
     const struct td_hash id = node_l1_operation_id(&w);
-    return node_l1_read_timestamp(at, timelock, &id, out);
+    return node_l1_read_timestamp(at, scheduler, &id, out);
 }
 
 /* ---- one with other choices */
@@ -222,6 +284,7 @@ struct finding {
     struct node_l1_migration seen, *found; /* `seen`: the calls of one operation so far */
     bool installs;                         /* one of them does */
     uint64_t *due_s;
+    const struct node_l1_timelock *timelock;
 };
 
 static bool installs(const struct node_l1_operation *call, const struct node_l1_addresses *to)
@@ -242,6 +305,10 @@ static enum td_error see_call(struct node_l1_search *s, const struct l1_log *log
     uint64_t due_s = 0;
     if (!abi_timelock_call_scheduled_event(&e, log))
         return TD_OK;
+    struct node_l1_scheduled is;
+    enum td_error err = node_l1_unwrap_call(f->at, f->timelock, &e, &is);
+    if (err != TD_OK || is.due_s == 0)
+        return err;
     if (td_wei_is_zero(&e.index))
         f->seen.count = 0;
     if (f->seen.count == NODE_L1_MIGRATION_CALLS || e.data.len > NODE_L1_OPERATION_BYTES)
@@ -253,7 +320,7 @@ static enum td_error see_call(struct node_l1_search *s, const struct l1_log *log
     f->installs = (f->installs && f->seen.count > 1) || installs(call, f->to);
     if (!f->installs)
         return TD_OK;
-    const enum td_error err = node_l1_migration_due(&f->seen, f->at, &f->to->timelock, &due_s);
+    err = node_l1_migration_due(&f->seen, f->at, &f->timelock->scheduler, &due_s);
     if (err == TD_OK && due_s > NODE_L1_EXECUTED) {
         *f->found = f->seen;
         *f->due_s = due_s;
@@ -264,13 +331,15 @@ static enum td_error see_call(struct node_l1_search *s, const struct l1_log *log
 
 enum td_error node_l1_migration_find(struct node_l1_migration *m, uint64_t *due_s,
                                      const struct node_l1_at *at,
-                                     const struct node_l1_addresses *to, uint64_t since)
+                                     const struct node_l1_addresses *to,
+                                     const struct node_l1_timelock *timelock, uint64_t since)
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT, NULL};
     struct finding f = {.search = {.see = see_call, .events = EVENTS, .since = since},
                         .at = at,
                         .to = to,
                         .found = m,
+                        .timelock = timelock,
                         .due_s = due_s};
     return node_l1_search_back(at, &to->timelock, &f.search);
 }

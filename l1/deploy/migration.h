@@ -4,8 +4,9 @@
  *     ─▶ give the message hub to the factory
  *     ─▶ upgrade the proxy, which moves its ether to the bridge and switches to Registry2
  *
- * From 0.2, it replaces the code behind the bridge, the chains' proxies and the factory.  Either
- * ends by declaring the capacity of one chain, if that was chosen.
+ * From 0.2, it replaces council, TEE factor and factory, and the code behind the bridge and all
+ * chains.  Either gives the timelock's roles to the scheduler, and ends with what was chosen: stage
+ * 2, and the capacity of one chain.
  *
  * It has no value, predecessor or salt, so the same choices give everybody the same operation.
  * Source: scheduleBatch of OpenZeppelin's TimelockController.  Errors of reading are those of
@@ -16,7 +17,8 @@
 #include "l1/deploy/outdated.h"
 #include "l1/deploy/plan.h"
 
-#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 4u)
+/* Three for a draft, four for council and factory, two for the scheduler, three for the choices. */
+#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 2u * NODE_L1_GRANTS_MAX + 12u)
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
 #define NODE_L1_MIGRATION_BYTES                                                                    \
@@ -43,16 +45,23 @@ TD_MUST_CHECK enum td_error node_l1_migration_init_draft(struct node_l1_migratio
                                                          const struct td_addr *verifier,
                                                          const struct node_l1_keys *keys);
 
-/* Appends to those, with the contracts of node_l1_plan_replacement at `to`. */
-void node_l1_migration_add_replacement(struct node_l1_migration *out,
-                                       const struct node_l1_outdated *outdated,
-                                       const struct node_l1_addresses *to,
-                                       const struct node_l1_plan_input *in);
+/* The following append.  With the contracts of node_l1_plan_replacement at `to`: */
+TD_MUST_CHECK enum td_error
+node_l1_migration_add_replacement(struct node_l1_migration *m, const struct node_l1_at *at,
+                                  const struct node_l1_outdated *outdated,
+                                  const struct node_l1_addresses *to);
+/* The scheduler gets the timelock's roles, and their holders the scheduler's. */
+void node_l1_migration_add_roles(struct node_l1_migration *m, const struct node_l1_timelock *to,
+                                 const struct node_l1_grants *grants);
+void node_l1_migration_add_stage2(struct node_l1_migration *m, const struct td_addr *timelock,
+                                  const struct td_addr *council, uint32_t delay_s);
+void node_l1_migration_add_capacity(struct node_l1_migration *m,
+                                    const struct node_l1_plan_input *in);
 
 /* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
 TD_MUST_CHECK enum td_error node_l1_migration_due(const struct node_l1_migration *m,
                                                   const struct node_l1_at *at,
-                                                  const struct td_addr *timelock, uint64_t *out);
+                                                  const struct td_addr *scheduler, uint64_t *out);
 
 /* Look for a scheduled operation with other choices that installs the same code, in the timelock's
  * events from block `since` on.  If there is one, *m becomes it and *due_s is its time; else both
@@ -60,6 +69,7 @@ TD_MUST_CHECK enum td_error node_l1_migration_due(const struct node_l1_migration
 TD_MUST_CHECK enum td_error node_l1_migration_find(struct node_l1_migration *m, uint64_t *due_s,
                                                    const struct node_l1_at *at,
                                                    const struct node_l1_addresses *to,
+                                                   const struct node_l1_timelock *timelock,
                                                    uint64_t since);
 
 /* Calldata for the timelock.  Anybody may execute. */

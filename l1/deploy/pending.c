@@ -2,7 +2,20 @@
 
 #include "base/core/hex.h"
 #include "l1/calls/events.h"
+#include "l1/deploy/factory.h"
 #include "l1/deploy/hub.h"
+
+static enum td_error has_known_council(const struct node_l1_at *at, const char *contracts,
+                                       const struct td_addr *chain,
+                                       const struct td_addr *implementation, bool *out)
+{
+    struct td_addr present, named;
+    enum td_error err = node_l1_view(at, chain, abi_chain_council(&present));
+    if (err == TD_OK) /* Bridge has the same function */
+        err = node_l1_view(at, implementation, abi_chain_council(&named));
+    *out = err == TD_OK && td_addr_eq(&present, &named);
+    return err != TD_OK || *out ? err : node_l1_is_next_council(at, contracts, chain, &named, out);
+}
 
 /* A release's code does whatever the contracts that it names say, so those must stay. */
 static enum td_error read_successor(const struct node_l1_at *at, const char *contracts,
@@ -18,7 +31,9 @@ static enum td_error read_successor(const struct node_l1_at *at, const char *con
     if (err == TD_OK || err == TD_E_NOTFOUND)
         err = node_l1_read_release(at, contracts, kind, implementation, out);
     if (err == TD_OK && has_bridge && node_l1_is_released(out))
-        err = node_l1_same_constants(at, kind, implementation, is_bridge ? &bridge : chain, &same);
+        err = node_l1_same_constants(at, kind, is_bridge ? &bridge : chain, implementation, &same);
+    if (err == TD_OK && has_bridge && node_l1_is_released(out) && same)
+        err = has_known_council(at, contracts, chain, implementation, &same);
     if (!same || out->release == NODE_L1_UNKNOWN_CODE) {
         out->release = NODE_L1_UNKNOWN_CODE;
         out->address = *implementation;
@@ -43,6 +58,52 @@ static enum td_error read_new_owner(const struct node_l1_at *at, const struct td
     return TD_OK;
 }
 
+static enum td_error read_registry(const struct node_l1_at *at, const struct td_addr *chain,
+                                   const struct td_addr *registry, struct node_l1_code *out)
+{
+    bool known;
+    const enum td_error err = node_l1_is_successor(at, chain, registry, &known);
+    out->address = *registry;
+    out->release = known ? NODE_L1_THIS_RELEASE : NODE_L1_UNKNOWN_CODE;
+    return err;
+}
+
+/* The owner of the message hub can enroll any contract as a chain, which can then report faults. */
+static enum td_error read_hub_owner(const struct node_l1_at *at, const char *contracts,
+                                    const struct td_addr *chain, const struct td_addr *next,
+                                    struct node_l1_code *out)
+{
+    struct td_addr timelock, owner;
+    enum td_error err = node_l1_view(at, chain, abi_chain_governor(&timelock));
+    if (err != TD_OK || td_addr_eq(next, &timelock))
+        return err;
+    err = node_l1_read_named_release(at, contracts, "ChainFactory2", next, out);
+    if (err != TD_OK || !node_l1_is_released(out))
+        return err;
+    err = node_l1_view(at, next, abi_factory_owner(&owner));
+    if (err == TD_OK && !td_addr_eq(&owner, &timelock))
+        out->release = NODE_L1_UNKNOWN_CODE;
+    return err;
+}
+
+/* Another constructor could have marked any statement as proven.  The verifier that is in use has
+ * been checked with the deployment's history. */
+static enum td_error read_verifier(const struct node_l1_at *at, const char *contracts,
+                                   const struct td_addr *chain, const struct td_addr *verifier,
+                                   struct node_l1_code *out)
+{
+    struct node_l1_program present;
+    struct td_hash key_hash;
+    enum td_error err = node_l1_read_verifier_release(at, contracts, verifier, out, &key_hash);
+    if (err != TD_OK || !node_l1_is_released(out) || out->by_deployer)
+        return err;
+    err = node_l1_read_entry(at, chain, NODE_L1_PROVEN_VERSION, &present);
+    out->address = *verifier;
+    if (err == TD_OK && !td_addr_eq(&present.verifier, verifier))
+        out->release = NODE_L1_UNKNOWN_CODE;
+    return err;
+}
+
 /* *out stays if the call installs no code. */
 static enum td_error read_installed(const struct node_l1_at *at, const char *contracts,
                                     const struct td_addr *chain,
@@ -52,21 +113,54 @@ static enum td_error read_installed(const struct node_l1_at *at, const char *con
     struct abi_proxy_admin_upgrade_and_call_args proxy;
     struct abi_factory_upgrade_to_args beacon;
     struct abi_verifier_hub_add_args entry;
-    struct td_hash key_hash;
+    struct abi_council_set_tee_factor_args tee;
+    struct abi_chain_replace_registry_args registry;
+    struct abi_factory_release_hub_args hub;
+    struct abi_message_hub_enroll_args enrolled;
+    struct abi_timelock_grant_role_args grant;
     if (abi_proxy_admin_upgrade_and_call_decode(&proxy, call->data))
         return read_successor(at, contracts, chain, &proxy.proxy, &proxy.implementation, out);
     if (abi_factory_upgrade_to_decode(&beacon, call->data))
         return read_successor(at, contracts, chain, &call->target, &beacon.new_implementation, out);
     if (abi_verifier_hub_add_decode(&entry, call->data))
-        return node_l1_read_verifier_release(at, contracts, &entry.verifier, out, &key_hash);
+        return read_verifier(at, contracts, chain, &entry.verifier, out);
+    if (abi_council_set_tee_factor_decode(&tee, call->data))
+        return node_l1_read_tee_release(at, contracts, &call->target, &tee.factor, out);
+    if (abi_chain_replace_registry_decode(&registry, call->data))
+        return read_registry(at, chain, &registry.successor, out);
+    if (abi_factory_release_hub_decode(&hub, call->data))
+        return read_hub_owner(at, contracts, chain, &hub.to, out);
     if (l1_abi_is_call(&ABI_PROXY_ADMIN_TRANSFER_OWNERSHIP, call->data))
         return read_new_owner(at, chain, call, out);
+    if (abi_timelock_grant_role_decode(&grant, call->data) && td_hash_is_zero(&grant.role))
+        *out = (struct node_l1_code){.release = NODE_L1_UNKNOWN_CODE, .address = grant.account};
+    if (abi_message_hub_enroll_decode(&enrolled, call->data))
+        *out = (struct node_l1_code){.release = NODE_L1_UNKNOWN_CODE, .address = enrolled.chain};
     /* Solidity may take an encoding that is refused here. */
     if (l1_abi_is_call(&ABI_PROXY_ADMIN_UPGRADE_AND_CALL, call->data) ||
         l1_abi_is_call(&ABI_FACTORY_UPGRADE_TO, call->data) ||
         l1_abi_is_call(&ABI_VERIFIER_HUB_ADD, call->data))
         out->release = NODE_L1_UNKNOWN_CODE;
     return TD_OK;
+}
+
+/* The scheduler's operations are not pending by then. */
+static enum td_error review_age(const struct node_l1_at *at, const struct td_addr *chain,
+                                const struct td_hash *id, char out[NODE_L1_SUSPECT_BYTES])
+{
+    char text[TD_HASH_TEXT_BYTES];
+    struct td_addr timelock;
+    uint64_t due_s = 0;
+    enum td_error err = node_l1_view(at, chain, abi_chain_governor(&timelock));
+    if (err == TD_OK)
+        err = node_l1_read_timestamp(at, &timelock, id, &due_s);
+    td_hash_print(text, id);
+    if (due_s > NODE_L1_EXECUTED && due_s < at->head.time &&
+        at->head.time - due_s >= NODE_L1_GRACE_S)
+        snprintf(out, NODE_L1_SUSPECT_BYTES,
+                 "the timelock's operation %s has been ready for seven days, and never expires",
+                 text);
+    return err;
 }
 
 enum td_error node_l1_review_call(const struct node_l1_at *at, const char *contracts,
@@ -80,14 +174,15 @@ enum td_error node_l1_review_call(const struct node_l1_at *at, const char *contr
     size_t len = 0;
     out[0] = '\0';
     if (call->data.len == 0) /* a payment */
-        return TD_OK;
+        return review_age(at, chain, &call->id, out);
     enum td_error err = l1_rpc_code(at->rpc, &call->target, &at->head, target, sizeof target, &len);
     if (err == TD_OK && len == 0)
         code.release = NODE_L1_NO_CODE;
     else if (err == TD_OK || err == TD_E_NOSPACE)
         err = read_installed(at, contracts, chain, call, &code);
     if (err != TD_OK || node_l1_is_released(&code))
-        return err;
+        return err == TD_OK && td_wei_is_zero(&call->index) ? review_age(at, chain, &call->id, out)
+                                                            : err;
     td_hash_print(id, &call->id);
     td_addr_print(address, &code.address);
     snprintf(out, NODE_L1_SUSPECT_BYTES, "the timelock's operation %s names %s, %s", id, address,
@@ -102,22 +197,19 @@ struct pending {
     const struct node_l1_at *at;
     node_l1_call_visitor visit;
     void *ctx;
+    struct node_l1_timelock timelock;
 };
 
 static enum td_error see(struct node_l1_search *s, const struct l1_log *log)
 {
     struct pending *p = (struct pending *)s;
     struct abi_timelock_call_scheduled_event call;
-    struct abi_timelock_role_granted_event grant;
-    uint64_t due_s;
-    /* Only its constructor gives the timelock a role in another's name. */
-    if (abi_timelock_role_granted_event(&grant, log) &&
-        td_addr_eq(&grant.account, &log->contract) && !td_addr_eq(&grant.sender, &log->contract))
-        s->done = true;
+    struct node_l1_scheduled is;
+    s->done = s->done || node_l1_is_first_grant(log);
     if (!abi_timelock_call_scheduled_event(&call, log))
         return TD_OK;
-    const enum td_error err = node_l1_read_timestamp(p->at, &log->contract, &call.id, &due_s);
-    return err == TD_OK && due_s > NODE_L1_EXECUTED ? p->visit(p->ctx, &call) : err;
+    const enum td_error err = node_l1_unwrap_call(p->at, &p->timelock, &call, &is);
+    return err == TD_OK && is.due_s != 0 ? p->visit(p->ctx, &call) : err;
 }
 
 enum td_error node_l1_each_pending(const struct node_l1_at *at, const struct td_addr *chain,
@@ -125,10 +217,12 @@ enum td_error node_l1_each_pending(const struct node_l1_at *at, const struct td_
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
                                                         &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
-    struct pending p = {{.see = see, .events = EVENTS, .pages = pages}, at, visit, ctx};
-    struct td_addr timelock;
-    const enum td_error err = node_l1_view(at, chain, abi_chain_governor(&timelock));
-    return err == TD_OK ? node_l1_search_back(at, &timelock, &p.search) : err;
+    struct pending p = {.search = {.see = see, .events = EVENTS, .pages = pages},
+                        .at = at,
+                        .visit = visit,
+                        .ctx = ctx};
+    const enum td_error err = node_l1_timelock_read(at, chain, &p.timelock);
+    return err == TD_OK ? node_l1_search_back(at, &p.timelock.address, &p.search) : err;
 }
 
 struct review {

@@ -1,6 +1,6 @@
-/* The timelock's pending operations that name code which nobody can review.  Operations do not
- * expire, so one that names an empty address can wait until everybody has forgotten it, get code
- * there, and run at once.  Errors as in l1/deploy/release.h. */
+/* The timelock's pending operations that name code which nobody can review.  Without the scheduler,
+ * operations do not expire, so one that names an empty address can wait until everybody has
+ * forgotten it, get code there, and run at once.  Errors as in l1/deploy/release.h. */
 #pragma once
 
 #include "l1/deploy/release.h"
@@ -8,8 +8,8 @@
 #define NODE_L1_SUSPECT_BYTES 256u
 
 /* One call of a pending operation of the timelock of `chain`.  `out` is empty unless
- * its target has no code, or it installs a Chain, a Bridge or a verifier that is no
- * release's.  Then it says so. */
+ * its target has no code, or it installs a Chain, a Bridge, a verifier, a factory, a registry or a
+ * TEE factor that is no release's, or it should have expired.  Then it says so. */
 TD_MUST_CHECK enum td_error
 node_l1_review_call(const struct node_l1_at *at, const char *contracts, const struct td_addr *chain,
                     const struct abi_timelock_call_scheduled_event *call,

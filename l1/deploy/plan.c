@@ -44,9 +44,13 @@ void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr 
         &out->rewards,      &out->l2_code,      &out->factory,      &out->test_token};
     _Static_assert(NODE_L1_LIBRARIES == 3, "each has a nonce");
     memset(out, 0, sizeof *out);
-    for (size_t i = 0; i < sizeof by_nonce / sizeof by_nonce[0] - (test_token ? 0u : 1u); i++)
+    const size_t count = sizeof by_nonce / sizeof by_nonce[0] - (test_token ? 0u : 1u);
+    for (size_t i = 0; i < count; i++)
         node_l1_created(by_nonce[i], account, i);
-    node_l1_created(&out->genesis_files, &out->council, 1);
+    node_l1_created(&out->genesis_files, account, count);
+    node_l1_created(&out->tee_factor, account, count + 1u);
+    node_l1_created(&out->scheduler, &out->council, 1);
+    out->registry_code = out->registry;
 }
 
 /* ---- contracts */
@@ -55,8 +59,8 @@ static void add_hubs(struct plan_maker *m)
 {
     static const struct td_addr ANYONE;
     plan_begin_contract(m, "Timelock", "Timelock");
-    abi_timelock_constructor(&m->w, td_wei_of_u64(m->delays.upgrade), &m->in->governor, 1, &ANYONE,
-                             1);
+    abi_timelock_constructor(&m->w, td_wei_of_u64(m->delays.upgrade), &m->p->at.scheduler, 1,
+                             &ANYONE, 1);
     (void)plan_end_creation(m, "timelock", false, PLAN_STANDS_ALONE);
     plan_begin_contract(m, "VerifierHub", "VerifierHub");
     abi_verifier_hub_constructor(&m->w, m->in->account); /* for now */
@@ -83,8 +87,10 @@ static void add_contracts(struct plan_maker *m)
     plan_add_bridge_code(m);
     plan_add_bridge(m);
     plan_add_l2_code(m);
-    plan_add_factory(m, &foreseen.registry);
+    plan_add_factory(m);
     plan_add_test_token(m);
+    plan_add_genesis_files(m);
+    plan_add_tee_factor(m);
     TD_ASSERT(m->err != TD_OK || memcmp(&foreseen, &m->p->at, sizeof foreseen) == 0);
     plan_add_verifier(m);
 }

@@ -3,7 +3,8 @@
  *     0 timelock  1 verifier hub  2 message hub  3 chain's code ─▶ 4 chain (proxy)  5 registry
  *     6 … 8 the chain's libraries  9 council  10 bridge's code ─▶ 11 bridge (proxy)  12 rewards
  *     13 the L2 bridge's code  14 chain factory
- *     perhaps a test token; checks of proofs and the verifying key's pages ─▶ verifier of proofs
+ *     perhaps a test token; genesis files; the TEE factor
+ *     checks of proofs and the verifying key's pages ─▶ verifier of proofs
  *     ─▶ the hubs know chain and verifier, the bridge knows the genesis ether, the timelock owns
  * all ─▶ perhaps the backing is paid in; the genesis file is published ─▶ and listed and the
  * genesis' validators are registered ─▶ sealed ─▶ the chain is started
@@ -31,10 +32,10 @@
 #define NODE_L1_REGISTRY_NONCE 5u
 #define NODE_L1_PROXY_ADMIN_NONCE 1u /* a proxy creates its admin */
 #define NODE_L1_PAGES_MAX 6u         /* settlement/contracts/Program.sol */
-/* Nineteen contracts and twelve calls beside pages and parts; a registration and a gift for each
+/* Twenty-one contracts and twelve calls beside pages and parts; a registration and a gift for each
  * validator, a gift for each candidate; deposits. */
 #define NODE_L1_STEPS_MAX                                                                          \
-    (31u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
+    (33u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */
@@ -50,7 +51,9 @@ struct node_l1_addresses {
     struct td_addr registry, previous_registry;
     struct td_addr council, genesis_files, bridge, bridge_code, rewards, test_token;
     struct td_addr l2_code, factory;
-    struct td_addr registry_code; /* what the factory clones; only where it was read from L1 */
+    struct td_addr scheduler, tee_factor;
+    struct td_addr previous_council, previous_factory; /* of release 0.2, once they are replaced */
+    struct td_addr registry_code;                      /* what the factory clones */
 };
 /* Those that follow from the deploying account alone: all but the verifier. */
 void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr *account,
@@ -104,6 +107,9 @@ struct node_l1_plan_input {
     const struct node_l1_registration *registrations;
     struct node_l1_candidates candidates; /* they get the gift, too */
     struct node_l1_deposits deposits;
+    /* The factory of a further chain is that of release 0.2; or the upgrade is as that one made it.
+     */
+    bool release_0_2;
 };
 
 /* Whether the chain's registry is closed: its gatekeeper appoints and evicts the members. */
@@ -175,8 +181,9 @@ TD_MUST_CHECK enum td_error node_l1_plan_upgrade(struct node_l1_plan *out,
                                                  const struct node_l1_addresses *old,
                                                  char text[NODE_L1_PLAN_TEXT_BYTES]);
 
-/* The code that replaces release 0.2's Chain and Bridge, created in the same way.  `old` has
- * timelock, hubs, council, bridge and l2_code; `in` has genesis and contracts. */
+/* What replaces the contracts of release 0.2, created in the same way.  `old` has timelock, hubs,
+ * previous_council, genesis_files, bridge, rewards and l2_code, and previous_factory unless no
+ * factory owns the hub; `in` has genesis and contracts. */
 TD_MUST_CHECK enum td_error node_l1_plan_replacement(struct node_l1_plan *out,
                                                      const struct node_l1_plan_input *in,
                                                      const struct node_l1_addresses *old,

@@ -54,7 +54,7 @@ static void add_validator(struct plan_maker *m, const struct td_secp *secp, uint
     snprintf(name, sizeof name, "validator %u", (unsigned)i);
     /* The first one fills more slots. */
     plan_end_call(m, name, call, i == 1,
-                  (struct node_l1_work){.gas = 45000, .slots = i == 0 ? 4 : 3});
+                  (struct node_l1_work){.gas = 45000, .slots = i == 0 ? 6 : 4});
 }
 
 static void add_validators(struct plan_maker *m)
@@ -142,10 +142,16 @@ static void add_factory_start(struct plan_maker *m)
                                     .data_target = g->data_target,
                                     .inbox_rate = m->in->choices.inbox_rate};
     plan_begin(m);
-    abi_factory_start(&m->w, g->chain_id, start, m->in->choices.committee.members, members);
-    plan_end_call(
-        m, "start the chain", (struct l1_call){.to = m->p->at.factory}, true,
-        (struct node_l1_work){70000 + 1500 * members, 16 + validium, validium, 61 * members});
+    const uint64_t capacity = m->in->release_0_2 ? 0 : m->in->choices.capacity;
+    if (capacity != 0)
+        abi_factory_start_with_capacity(&m->w, g->chain_id, start, m->in->choices.committee.members,
+                                        members, capacity);
+    else
+        abi_factory_start(&m->w, g->chain_id, start, m->in->choices.committee.members, members);
+    plan_end_call(m, "start the chain", (struct l1_call){.to = m->p->at.factory}, true,
+                  (struct node_l1_work){70000 + 1500 * members,
+                                        (capacity != 0 ? 17 : 16) + validium, validium,
+                                        61 * members});
 }
 
 void plan_add_chain(struct plan_maker *m)

@@ -54,7 +54,9 @@ void plan_add_registry(struct plan_maker *m)
                                                .older_set_age = m->delays.older_set,
                                                .absence_delay = m->delays.absence,
                                                .closed = node_l1_is_closed(m->in->genesis)};
-    plan_begin_contract(m, "Registry2", "Registry2");
+    /* Only Registry2 can carry the stake of release 0.1. */
+    const char *name = td_addr_is_zero(&at->previous_registry) ? "Registry3" : "Registry2";
+    plan_begin_contract(m, name, name);
     abi_registry_constructor(&m->w, config);
     at->registry = plan_end_creation(m, "registry", false, PLAN_STANDS_ALONE);
 }
@@ -65,19 +67,43 @@ void plan_add_council(struct plan_maker *m, uint32_t versions)
 {
     uint64_t listed[3] = {NODE_L1_PROVEN_VERSION, 1}, entries[3] = {NODE_L1_PROVEN_VERSION, 1};
     const struct node_l1_council *council = &m->in->choices.council;
-    const uint32_t members = versions > 0 ? council->count : 0;
-    plan_begin_contract(m, "Council", "Council");
+    struct node_l1_addresses *at = &m->p->at;
+    struct abi_council_setup setup = {.strict = false};
+    plan_begin_contract(m, "Council2", "Council2");
     TD_ASSERT(versions <= 2u);
     if (versions > 0 && m->in->draft != NULL) {
         TD_ASSERT(m->in->genesis->development);
         listed[versions] = EXEC_VERSION_MAX;
         entries[versions++] = NODE_L1_DRAFT_ENTRY;
     }
-    abi_council_constructor(&m->w, m->p->at.timelock, council->members, members,
-                            m->delays.short_freeze, m->delays.long_freeze, m->delays.cooldown,
-                            listed, versions, entries, versions);
-    m->p->at.council = plan_end_creation(m, "council", false, PLAN_STANDS_ALONE);
-    node_l1_created(&m->p->at.genesis_files, &m->p->at.council, 1);
+    if (versions > 0)
+        setup = (struct abi_council_setup){.proposer = m->in->governor,
+                                           .tee_factor = at->tee_factor,
+                                           .strict = m->in->choices.stage2,
+                                           .members = {council->members, council->count},
+                                           .versions = {listed, versions},
+                                           .entries = {entries, versions}};
+    abi_council_constructor_v2(
+        &m->w,
+        (struct abi_council_config){at->timelock, at->verifier_hub, at->message_hub,
+                                    at->genesis_files, at->previous_council, m->delays.short_freeze,
+                                    m->delays.long_freeze, m->delays.cooldown},
+        setup);
+    at->council = plan_end_creation(m, "council", false, PLAN_STANDS_ALONE);
+    node_l1_created(&at->scheduler, &at->council, 1);
+}
+
+void plan_add_genesis_files(struct plan_maker *m)
+{
+    plan_begin_contract(m, "GenesisFiles", "GenesisFiles");
+    m->p->at.genesis_files = plan_end_creation(m, "genesis files", false, PLAN_STANDS_ALONE);
+}
+
+void plan_add_tee_factor(struct plan_maker *m)
+{
+    plan_begin_contract(m, "TeeFactor2", "TeeFactor2");
+    abi_tee_constructor_v2(&m->w, m->p->at.timelock, m->p->at.council);
+    m->p->at.tee_factor = plan_end_creation(m, "TEE factor", false, PLAN_STANDS_ALONE);
 }
 
 void plan_add_bridge_code(struct plan_maker *m)
@@ -107,16 +133,22 @@ void plan_add_l2_code(struct plan_maker *m)
     m->p->at.l2_code = plan_end_creation(m, "L2 bridge's code", false, PLAN_STANDS_ALONE);
 }
 
-void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code)
+void plan_add_factory(struct plan_maker *m)
 {
     struct node_l1_addresses *at = &m->p->at;
-    plan_begin_contract(m, "ChainFactory", "ChainFactory");
+    const char *name = m->in->release_0_2 ? "ChainFactory" : "ChainFactory2";
+    plan_begin_contract(m, name, name);
     const uint32_t code_bytes = (uint32_t)m->w.len - FACTORY_CONSTRUCTOR_BYTES;
     const struct node_l1_delays *d = &m->delays;
-    abi_factory_constructor(&m->w, at->chain_code, *registry_code, at->timelock, at->message_hub,
-                            at->bridge, at->rewards,
-                            (struct abi_factory_delays){d->finality, d->forced, d->stall, d->unbond,
-                                                        d->refill, d->older_set, d->absence});
+    const struct abi_factory_delays delays = {d->finality, d->forced,    d->stall,  d->unbond,
+                                              d->refill,   d->older_set, d->absence};
+    if (m->in->release_0_2)
+        abi_factory_constructor(&m->w, at->chain_code, at->registry_code, at->timelock,
+                                at->message_hub, at->bridge, at->rewards, delays);
+    else
+        abi_factory_constructor_v2(&m->w, at->chain_code, at->registry_code, at->timelock,
+                                   at->message_hub, at->bridge, at->rewards, delays,
+                                   at->previous_factory);
     /* It needs the chain's code, for which the chain's proxy has waited. */
     at->factory = plan_end_creation(m, "chain factory", false,
                                     (struct node_l1_work){10000, 3, 1, code_bytes});
@@ -193,6 +225,24 @@ void plan_add_verifier(struct plan_maker *m)
 
 /* ---- an upgrade */
 
+static void add_council_0_2(struct plan_maker *m)
+{
+    plan_begin_contract(m, "Council", "Council");
+    abi_council_constructor(&m->w, m->p->at.timelock, NULL, 0, m->delays.short_freeze,
+                            m->delays.long_freeze, m->delays.cooldown, NULL, 0, NULL, 0);
+    m->p->at.council = plan_end_creation(m, "council", false, PLAN_STANDS_ALONE);
+}
+
+/* It serves no chain itself. */
+static void add_registry_code(struct plan_maker *m)
+{
+    plan_begin_contract(m, "Registry3", "Registry3");
+    abi_registry_constructor(&m->w, (struct abi_registry_config){.stake_unit = td_wei_of_u64(1),
+                                                                 .validators_max = 1,
+                                                                 .refill_time = 1});
+    m->p->at.registry_code = plan_end_creation(m, "registries' code", false, PLAN_STANDS_ALONE);
+}
+
 enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l1_plan_input *in,
                                    const struct node_l1_addresses *old,
                                    char text[NODE_L1_PLAN_TEXT_BYTES])
@@ -203,7 +253,14 @@ enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l
     out->at = *old;
     plan_add_verifier(&m);
     plan_add_libraries(&m);
-    plan_add_council(&m, 0);
+    if (in->release_0_2) {
+        add_council_0_2(&m);
+    } else {
+        plan_add_genesis_files(&m);
+        plan_add_council(&m, 0);
+        plan_add_tee_factor(&m);
+        add_registry_code(&m);
+    }
     plan_add_l2_code(&m);
     if (td_addr_is_zero(&old->bridge_code))
         plan_add_bridge_code(&m);
@@ -211,8 +268,7 @@ enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l
     if (td_addr_is_zero(&old->chain_code))
         plan_add_chain_code(&m);
     plan_add_registry(&m);
-    plan_add_factory(&m, td_addr_is_zero(&old->registry_code) ? &out->at.registry
-                                                              : &old->registry_code);
+    plan_add_factory(&m);
     plan_add_test_token(&m);
     return plan_finish(&m);
 }
@@ -230,8 +286,14 @@ enum td_error node_l1_plan_replacement(struct node_l1_plan *out,
     m.delays.halt = delays.halt;
     out->at = *old;
     plan_add_libraries(&m);
+    plan_add_council(&m, 0);
+    plan_add_tee_factor(&m);
     plan_add_chain_code(&m);
     plan_add_bridge_code(&m);
+    if (!td_addr_is_zero(&old->previous_factory)) {
+        add_registry_code(&m);
+        plan_add_factory(&m);
+    }
     return plan_finish(&m);
 }
 

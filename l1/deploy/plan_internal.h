@@ -45,14 +45,15 @@ void plan_add_libraries(struct plan_maker *m);
 void plan_add_chain_code(struct plan_maker *m);
 void plan_add_registry(struct plan_maker *m);
 /* With its members and the table that gives `versions` 1 and 2, or only 2, their own entries; for
- * 0, without either. */
+ * 0, without either, and without proposer and TEE factor. */
 void plan_add_council(struct plan_maker *m, uint32_t versions);
 void plan_add_bridge_code(struct plan_maker *m);
 /* Its proxy, and Rewards. */
 void plan_add_bridge(struct plan_maker *m);
 void plan_add_l2_code(struct plan_maker *m);
-/* `registry_code`: a Registry2, of which the factory's chains get clones. */
-void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code);
+void plan_add_factory(struct plan_maker *m);
+void plan_add_genesis_files(struct plan_maker *m);
+void plan_add_tee_factor(struct plan_maker *m);
 void plan_add_test_token(struct plan_maker *m);
 void plan_add_verifier(struct plan_maker *m);
 /* A TransparentUpgradeableProxy that the timelock owns. */

@@ -84,6 +84,7 @@ void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a, bool 
                 {"council", &a->council},
                 {"rewards", &a->rewards},
                 {"timelock", &a->timelock},
+                {"scheduler", &a->scheduler},
                 {"verifierHub", &a->verifier_hub},
                 {"messageHub", &a->message_hub},
                 {"testToken", &a->test_token}};
@@ -112,6 +113,8 @@ void plan_start(struct plan_maker *m, struct node_l1_plan *out, const struct nod
 {
     *m = (struct plan_maker){.p = out, .in = in, .text = text};
     node_l1_delays(&m->delays, in->genesis->development);
+    if (in->choices.stage2)
+        m->delays.upgrade = node_l1_stage2_delay(in->genesis->development);
     snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "no memory for the contracts");
     out->count = 0;
     out->by_factory = false;

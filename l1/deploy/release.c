@@ -228,6 +228,32 @@ enum td_error node_l1_is_upgrade_bridge_0_2(const struct node_l1_at *at,
     return finish(r, *out, NODE_L1_RELEASE_0_2);
 }
 
+/* Begins creation code in r->code; the constructor's arguments follow. */
+static struct td_writer begin_creation(struct reading *r, const char *source, const char *name)
+{
+    struct td_writer w;
+    td_writer_init(&w, r->code, sizeof r->code);
+    if (r->err != TD_OK || r->contracts == NULL)
+        return w;
+    if (node_l1_artifact_load(&r->artifact, r->contracts, source, name, NODE_L1_CREATION_CODE,
+                              r->out->text) == TD_OK)
+        td_put_bytes(&w, r->artifact.code, r->artifact.len);
+    else
+        r->err = TD_E_MALFORMED;
+    return w;
+}
+
+/* Whether the CREATE2 deployer puts that code at the address, as for `tandem l1 upgrade`. */
+static bool creates(const struct reading *r, const struct td_writer *w,
+                    const struct td_addr *address)
+{
+    struct td_addr created;
+    struct td_hash hash;
+    td_keccak256(&hash, w->ptr, w->len);
+    node_l1_created2(&created, &NODE_L1_CREATE2_DEPLOYER, &(struct td_hash){{0}}, &hash);
+    return r->err == TD_OK && r->contracts != NULL && td_addr_eq(&created, address);
+}
+
 enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const char *contracts,
                                             const struct td_addr *verifier,
                                             struct node_l1_code *out, struct td_hash *key_hash)
@@ -240,11 +266,14 @@ enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const c
     if (!has_code(r, *verifier, release, "ProofVerifier", "FinalVerifier"))
         return finish(r, false, release);
     const struct node_l1_filling f = r->filling;
+    struct td_addr pages[NODE_L1_PAGES_MAX];
+    size_t count = 0;
     td_keccak_init(&k);
     for (uint32_t i = 0; i < NODE_L1_PAGES_MAX; i++) {
         const struct td_addr page = l1_abi_addr_of_word(&f.immutables[FIRST_PAGE + i]);
         if (td_addr_is_zero(&page))
             continue;
+        pages[count++] = page;
         fetch(r, &page, "the verifying key");
         if (r->len == 0)
             return finish(r, false, release);
@@ -256,13 +285,80 @@ enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const c
                                   "Header", "HeaderCheck") &&
                          has_code(r, l1_abi_addr_of_word(&f.immutables[QUERY_CHECK]), release,
                                   "Query", "QueryCheck");
+    struct td_writer w = begin_creation(r, "ProofVerifier", "FinalVerifier");
+    abi_verifier_constructor(&w, l1_abi_addr_of_word(&f.immutables[HEADER_CHECK]),
+                             l1_abi_addr_of_word(&f.immutables[QUERY_CHECK]), pages, count,
+                             *key_hash);
+    out->by_deployer = creates(r, &w, verifier);
     return finish(r, matched, release);
+}
+
+enum td_error node_l1_read_named_release(const struct node_l1_at *at, const char *contracts,
+                                         const char *name, const struct td_addr *address,
+                                         struct node_l1_code *out)
+{
+    struct reading *r = begin(at, contracts, out);
+    if (r == NULL)
+        return TD_E_NOMEM;
+    return finish(r, has_code(r, *address, NODE_L1_THIS_RELEASE, name, name), NODE_L1_THIS_RELEASE);
+}
+
+enum td_error node_l1_read_tee_release(const struct node_l1_at *at, const char *contracts,
+                                       const struct td_addr *council, const struct td_addr *factor,
+                                       struct node_l1_code *out)
+{
+    struct td_addr timelock = {{0}};
+    struct reading *r = begin(at, contracts, out);
+    if (r == NULL)
+        return TD_E_NOMEM;
+    const enum td_error err = node_l1_view(at, council, abi_council_governor(&timelock));
+    r->err = err == TD_E_NOTFOUND ? TD_OK : err;
+    fetch(r, factor, "TeeFactor2");
+    struct td_writer w = begin_creation(r, "TeeFactor2", "TeeFactor2");
+    abi_tee_constructor_v2(&w, timelock, *council);
+    return finish(r, creates(r, &w, factor), NODE_L1_THIS_RELEASE);
+}
+
+static enum td_error read_next_config(const struct node_l1_at *at, const struct td_addr *chain,
+                                      struct abi_council_config *c)
+{
+    const struct {
+        const struct td_addr *contract;
+        struct l1_view view;
+    } questions[] = {{chain, abi_chain_governor(&c->governor)},
+                     {chain, abi_chain_verifier_hub(&c->verifier_hub)},
+                     {chain, abi_chain_message_hub(&c->message_hub)},
+                     {chain, abi_chain_council(&c->previous)},
+                     {&c->previous, abi_council_genesis_files(&c->genesis_files)},
+                     {&c->previous, abi_council_short_freeze(&c->short_freeze)},
+                     {&c->previous, abi_council_long_freeze(&c->long_freeze)},
+                     {&c->previous, abi_council_cooldown(&c->cooldown)}};
+    enum td_error err = TD_OK;
+    for (size_t i = 0; i < sizeof questions / sizeof questions[0] && err == TD_OK; i++)
+        err = node_l1_view(at, questions[i].contract, questions[i].view);
+    return err;
+}
+
+enum td_error node_l1_is_next_council(const struct node_l1_at *at, const char *contracts,
+                                      const struct td_addr *chain, const struct td_addr *council,
+                                      bool *out)
+{
+    struct abi_council_config config = {.cooldown = 0};
+    struct node_l1_code code;
+    struct reading *r = begin(at, contracts, &code);
+    if (r == NULL)
+        return TD_E_NOMEM;
+    r->err = read_next_config(at, chain, &config);
+    struct td_writer w = begin_creation(r, "Council2", "Council2");
+    abi_council_constructor_v2(&w, config, (struct abi_council_setup){.strict = false});
+    *out = creates(r, &w, council);
+    return finish(r, *out, NODE_L1_THIS_RELEASE);
 }
 
 enum td_error node_l1_same_constants(const struct node_l1_at *at, enum node_l1_proxied kind,
                                      const struct td_addr *a, const struct td_addr *b, bool *out)
 {
-    enum { GETTERS_MAX = 5 };
+    enum { COUNCIL = 1, GETTERS_MAX = 5 };
     static struct l1_view (*const GETTERS[][GETTERS_MAX])(struct td_addr *) = {
         [NODE_L1_CHAIN] = {abi_chain_governor, abi_chain_council, abi_chain_message_hub,
                            abi_chain_verifier_hub, abi_chain_bridge},
@@ -281,6 +377,9 @@ enum td_error node_l1_same_constants(const struct node_l1_at *at, enum node_l1_p
         if (err == TD_OK && kind == NODE_L1_CHAIN)
             err = node_l1_view(at, contract, abi_chain_delays(&of[side].delays));
     }
+    const struct td_addr council = of[1].peers[COUNCIL];
+    if (err == TD_OK && !td_addr_eq(&of[0].peers[COUNCIL], &council))
+        err = node_l1_view(at, &council, abi_council_previous(&of[1].peers[COUNCIL]));
     *out = err == TD_OK && memcmp(&of[0], &of[1], sizeof of[0]) == 0;
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }

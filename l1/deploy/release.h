@@ -22,6 +22,7 @@ struct node_l1_code {
     /* Unless it is a release's: the first contract or library that is not. */
     const char *name;
     struct td_addr address;
+    bool by_deployer; /* of a verifier: its CREATE2 address vouches for its constructor */
     char text[NODE_L1_ARTIFACT_TEXT_BYTES]; /* after TD_E_MALFORMED */
 };
 
@@ -51,7 +52,28 @@ TD_MUST_CHECK enum td_error node_l1_read_verifier_release(const struct node_l1_a
                                                           struct node_l1_code *out,
                                                           struct td_hash *key_hash);
 
-/* Whether two implementations, or proxies of them, name the same contracts and delays. */
+/* This release's runtime code of the contract NAME in NAME.sol. */
+TD_MUST_CHECK enum td_error node_l1_read_named_release(const struct node_l1_at *at,
+                                                       const char *contracts, const char *name,
+                                                       const struct td_addr *address,
+                                                       struct node_l1_code *out);
+
+/* A TEE factor for this council, at the address where `tandem l1 upgrade` creates one. */
+TD_MUST_CHECK enum td_error node_l1_read_tee_release(const struct node_l1_at *at,
+                                                     const char *contracts,
+                                                     const struct td_addr *council,
+                                                     const struct td_addr *factor,
+                                                     struct node_l1_code *out);
+
+/* Whether `council` is at the address where `tandem l1 upgrade` creates the successor of the
+ * chain's.  That address is a hash of its creation code and arguments. */
+TD_MUST_CHECK enum td_error node_l1_is_next_council(const struct node_l1_at *at,
+                                                    const char *contracts,
+                                                    const struct td_addr *chain,
+                                                    const struct td_addr *council, bool *out);
+
+/* Whether two implementations, or proxies of them, name the same contracts and delays.  The council
+ * of `b` may also be one that says it succeeds that of `a`. */
 TD_MUST_CHECK enum td_error node_l1_same_constants(const struct node_l1_at *at,
                                                    enum node_l1_proxied kind,
                                                    const struct td_addr *a, const struct td_addr *b,

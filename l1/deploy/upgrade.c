@@ -23,7 +23,7 @@
 /* For the cost of what follows the contracts: a byte of the genesis file (EIP-7623), and the
  * migration, as so many new storage slots. */
 #define FILE_BYTE_GAS 40u
-#define MIGRATION_SLOTS 50u
+#define MIGRATION_SLOTS 70u
 
 int upgrade_open_sender(struct upgrading *u)
 {
@@ -173,7 +173,8 @@ static int report(const struct upgrading *u)
         return step->text[0] == '\0'
                    ? step->code
                    : node_cli_fail(u->c->cli, u->c->err, step->code, "%s", step->text);
-    td_addr_print(to, &u->timelock);
+    /* Scripts send "calldata" to "timelock". */
+    td_addr_print(to, governor ? &u->timelock.scheduler : &u->timelock.address);
     td_addr_print(verifier, &u->verifier);
     TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, u->calldata,
                             governor ? step->call.data.len : 0) == TD_OK);

@@ -8,7 +8,8 @@
 
 #define CODE_BYTES_MAX 24576u /* EIP-170 */
 #define TEXT_BYTES 640u
-#define CALLDATA_BYTES (4u + 2u * L1_ABI_WORD + NODE_L1_PART_BYTES) /* a part is the longest */
+#define CALLDATA_BYTES NODE_L1_MIGRATION_BYTES
+_Static_assert(4u + 2u * L1_ABI_WORD + NODE_L1_PART_BYTES <= CALLDATA_BYTES, "a part fits");
 
 enum step_kind {
     STEP_UNDECIDED,
@@ -50,7 +51,10 @@ struct upgrading {
     struct td_wei unbacked; /* genesis ether that the bridge lacks */
     struct l1_txmgr txmgr;  /* closed until something may have to be sent */
     struct node_l1_at latest;
-    struct td_addr hub, timelock, verifier;
+    struct td_addr hub, verifier;
+    struct node_l1_timelock timelock;
+    struct node_l1_grants grants; /* none until they are read, or if they cannot be */
+    bool read_grants;
     struct step step;
     char said[TEXT_BYTES], tried[56];
     bool funded; /* the account was found to have enough */
@@ -65,3 +69,12 @@ int upgrade_open_sender(struct upgrading *u);
 enum td_error upgrade_has_code(struct upgrading *u, const struct td_addr *at, bool *out);
 /* Fills u->step for the block u->latest. */
 enum td_error upgrade_decide(struct upgrading *u);
+
+/* ---- upgrade_governance.c */
+
+/* What node_l1_plan_replacement needs. */
+enum td_error upgrade_read_constants(struct upgrading *u, struct node_l1_addresses *old,
+                                     struct abi_delays *delays);
+/* Appends to u->migration what governance lacks under this Council2: the scheduler's roles, and
+ * stage 2 if that was chosen.  It may make u->step a failure. */
+enum td_error upgrade_add_governance(struct upgrading *u, const struct td_addr *council);

@@ -66,9 +66,9 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
     if (code != NODE_EXIT_OK)
         return next_is_exit(u, code);
     enum td_error err =
-        node_l1_view(&u->latest, &u->timelock, abi_timelock_get_min_delay_u64(&delay_s));
+        node_l1_view(&u->latest, &u->timelock.scheduler, abi_timelock_get_min_delay_u64(&delay_s));
     if (err == TD_OK && u->txmgr.sender != NULL)
-        err = node_l1_read_may_schedule(&u->latest, &u->timelock,
+        err = node_l1_read_may_schedule(&u->latest, &u->timelock.scheduler,
                                         l1_sender_account(u->txmgr.sender), &may);
     if (err != TD_OK)
         return err;
@@ -77,7 +77,7 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
     else
         node_l1_migration_put_schedule(&u->w, &u->migration, delay_s);
     snprintf(name, sizeof name, "schedule %s", what);
-    (void)next_is_call(u, &u->timelock, name, "");
+    (void)next_is_call(u, &u->timelock.scheduler, name, "");
     return next_is(u, may ? STEP_SEND : STEP_GOVERNOR, "%s %s, with a delay of %" PRIu64 " s",
                    may ? "scheduling" : "the governor has to schedule", what, delay_s);
 }
@@ -108,7 +108,7 @@ static enum td_error next_of_operation(struct upgrading *u, const struct node_l1
         node_l1_migration_put_execute(&u->w, &u->migration);
     snprintf(name, sizeof name, "execute %s", what);
     snprintf(text, sizeof text, "executing %s", what);
-    return next_is_call(u, &u->timelock, name, text);
+    return next_is_call(u, &u->timelock.scheduler, name, text);
 }
 
 enum td_error upgrade_has_code(struct upgrading *u, const struct td_addr *at, bool *out)
@@ -141,7 +141,7 @@ static enum td_error next_is_deployment(struct upgrading *u, const struct node_l
 static enum td_error read_old(struct upgrading *u, struct node_l1_addresses *old)
 {
     *old = (struct node_l1_addresses){
-        .timelock = u->timelock, .verifier_hub = u->hub, .chain = u->c->genesis->contract};
+        .timelock = u->timelock.address, .verifier_hub = u->hub, .chain = u->c->genesis->contract};
     enum td_error err =
         node_l1_view(&u->latest, &old->chain, abi_chain_message_hub(&old->message_hub));
     if (err == TD_OK)
@@ -150,21 +150,6 @@ static enum td_error read_old(struct upgrading *u, struct node_l1_addresses *old
         err = node_l1_view(&u->latest, &old->previous_registry,
                            abi_registry_stake_unit(&u->in.stake_unit));
     return err;
-}
-
-static enum td_error read_constants(struct upgrading *u, struct node_l1_addresses *old,
-                                    struct abi_delays *delays)
-{
-    *old = (struct node_l1_addresses){
-        .timelock = u->timelock, .verifier_hub = u->hub, .chain = u->c->genesis->contract};
-    const struct l1_view views[] = {abi_chain_message_hub(&old->message_hub),
-                                    abi_chain_council(&old->council),
-                                    abi_chain_bridge(&old->bridge), abi_chain_delays(delays)};
-    enum td_error err = TD_OK;
-    for (size_t i = 0; i < sizeof views / sizeof views[0] && err == TD_OK; i++)
-        err = node_l1_view(&u->latest, &old->chain, views[i]);
-    return err == TD_OK ? node_l1_view(&u->latest, &old->bridge, abi_bridge_l2_code(&old->l2_code))
-                        : err;
 }
 
 /* A step only if it fails. */
@@ -176,7 +161,7 @@ static enum td_error make_plan(struct upgrading *u, bool replaces)
     if (u->plan.count > 0)
         node_l1_plan_free(&u->plan);
     u->replaces = replaces;
-    enum td_error err = replaces ? read_constants(u, &old, &delays) : read_old(u, &old);
+    enum td_error err = replaces ? upgrade_read_constants(u, &old, &delays) : read_old(u, &old);
     const int code = err == TD_OK ? u->c->find_contracts(u->c->ctx, contracts) : NODE_EXIT_OK;
     if (err != TD_OK || code != NODE_EXIT_OK)
         return err != TD_OK ? err : next_is_exit(u, code);
@@ -248,10 +233,14 @@ static bool declares_capacity(const struct upgrading *u)
 static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
 {
     uint64_t due_s = 0;
-    enum td_error err = node_l1_migration_due(&u->migration, &u->latest, &u->timelock, &due_s);
+    enum td_error err = upgrade_add_governance(u, &u->plan.at.council);
+    node_l1_migration_add_capacity(&u->migration, &u->in);
+    if (err == TD_OK)
+        err = node_l1_migration_due(&u->migration, &u->latest, &u->timelock.scheduler, &due_s);
     if (err == TD_OK && due_s == 0)
-        err = node_l1_migration_find(&u->migration, &due_s, &u->latest, &u->plan.at, since);
-    if (err != TD_OK)
+        err = node_l1_migration_find(&u->migration, &due_s, &u->latest, &u->plan.at, &u->timelock,
+                                     since);
+    if (!is_undecided(u, err))
         return err;
     const bool waits = due_s == 0 || due_s > u->latest.head.time;
     if (waits && !u->warned && !declares_capacity(u) &&
@@ -270,7 +259,7 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
 static enum td_error check_same_bridge(struct upgrading *u, const struct td_addr *owner)
 {
     struct td_addr bridge = u->plan.at.bridge;
-    const enum td_error err = td_addr_eq(owner, &u->timelock)
+    const enum td_error err = td_addr_eq(owner, &u->timelock.address)
                                   ? TD_OK
                                   : node_l1_view(&u->latest, owner, abi_factory_bridge(&bridge));
     if (err == TD_OK && !td_addr_eq(&bridge, &u->plan.at.bridge))
@@ -289,7 +278,7 @@ static enum td_error see_other_upgrade(void *ctx,
     struct abi_proxy_admin_transfer_ownership_args to;
     char id[TD_HASH_TEXT_BYTES];
     if (td_addr_eq(&call->target, &u->plan.at.message_hub) &&
-        td_addr_eq(&u->hub_owner, &u->timelock) &&
+        td_addr_eq(&u->hub_owner, &u->timelock.address) &&
         abi_proxy_admin_transfer_ownership_decode(&to, call->data))
         return check_same_bridge(u, &to.new_owner);
     if (!abi_proxy_admin_upgrade_and_call_decode(&is, call->data) ||
@@ -349,16 +338,20 @@ static enum td_error next_from_release_0_2(struct upgrading *u)
     err = next_of_contracts(u, true);
     if (!is_undecided(u, err))
         return err;
-    node_l1_migration_add_replacement(&u->migration, &u->outdated, &u->plan.at, &u->in);
-    return next_of_migration(u, u->outdated.first_block);
+    err = node_l1_migration_add_replacement(&u->migration, &u->latest, &u->outdated, &u->plan.at);
+    return err == TD_OK ? next_of_migration(u, u->outdated.first_block) : err;
 }
 
-static enum td_error next_of_draft(struct upgrading *u)
+/* A step, if u->migration lists a draft or governance lacks something. */
+static enum td_error next_of_rest(struct upgrading *u, const struct td_addr *council)
 {
+    const char *what = u->migration.count > 0 ? "the draft's verifier" : "the change of governance";
     uint64_t due_s;
-    const enum td_error err =
-        node_l1_migration_due(&u->migration, &u->latest, &u->timelock, &due_s);
-    return err == TD_OK ? next_of_operation(u, NULL, "the draft's verifier", due_s) : err;
+    enum td_error err = upgrade_add_governance(u, council);
+    if (!is_undecided(u, err) || u->migration.count == 0)
+        return err;
+    err = node_l1_migration_due(&u->migration, &u->latest, &u->timelock.scheduler, &due_s);
+    return err == TD_OK ? next_of_operation(u, NULL, what, due_s) : err;
 }
 
 /* A step, if a capacity is named that the chain does not have. */
@@ -378,7 +371,7 @@ static enum td_error next_of_capacity(struct upgrading *u)
                        "\nChange it: tandem gov schedule set-capacity UNITS",
                        declared);
     node_l1_operation_set_capacity(&op, u->c->genesis, u->c->choices.capacity);
-    err = node_l1_read_due(&u->latest, &u->timelock, &op, &due_s);
+    err = node_l1_read_due(&u->latest, &u->timelock.scheduler, &op, &due_s);
     return err == TD_OK ? next_of_operation(u, &op, "the capacity", due_s) : err;
 }
 
@@ -474,7 +467,7 @@ static enum td_error next_of_version_1(struct upgrading *u)
     if (err == TD_OK)
         err = read_ending(u, &op);
     if (err == TD_OK)
-        err = node_l1_read_due(&u->latest, &u->timelock, &op, &due_s);
+        err = node_l1_read_due(&u->latest, &u->timelock.scheduler, &op, &due_s);
     if (err == TD_OK && (!u->raised || due_s <= u->latest.head.time))
         err = node_l1_find_chain_behind(&u->latest, &final, chain, NODE_L1_PROVEN_VERSION, &behind);
     if (err != TD_OK)
@@ -507,7 +500,7 @@ static enum td_error next_meanwhile(struct upgrading *u)
     return err;
 }
 
-static enum td_error next_after_upgrade(struct upgrading *u)
+static enum td_error next_after_upgrade(struct upgrading *u, const struct td_addr *council)
 {
     struct node_l1_program entry;
     enum node_l1_verifier is;
@@ -532,8 +525,8 @@ static enum td_error next_after_upgrade(struct upgrading *u)
                                            &u->verifier, u->c->draft);
     if (is_undecided(u, err))
         err = next_from_release_0_2(u);
-    if (is_undecided(u, err) && u->migration.count > 0)
-        err = next_of_draft(u);
+    if (is_undecided(u, err))
+        err = next_of_rest(u, council);
     if (is_undecided(u, err))
         err = next_of_capacity(u);
     if (err == TD_OK && u->step.kind == STEP_TIMELOCK)
@@ -555,7 +548,7 @@ enum td_error upgrade_decide(struct upgrading *u)
     if (err == TD_OK)
         err = node_l1_view(&u->latest, &g->contract, abi_chain_verifier_hub(&u->hub));
     if (err == TD_OK)
-        err = node_l1_view(&u->latest, &u->hub, abi_verifier_hub_owner(&u->timelock));
+        err = node_l1_timelock_read(&u->latest, &g->contract, &u->timelock);
     if (err == TD_OK)
         err = node_l1_read_first_domain(&u->latest, &g->contract, &there);
     if (err == TD_OK)
@@ -569,5 +562,5 @@ enum td_error upgrade_decide(struct upgrading *u)
         return next_is(u, STEP_FAIL,
                        "the contract that the genesis file names serves another chain\nUse the "
                        "file that the chain was started with");
-    return upgraded ? next_after_upgrade(u) : next_from_release_0_1(u);
+    return upgraded ? next_after_upgrade(u, &council) : next_from_release_0_1(u);
 }

@@ -188,7 +188,11 @@ bool session_has_node(struct l1_session *s)
 
 bool session_need_node(struct l1_session *s)
 {
-    return session_has_node(s) || (s->code == NODE_EXIT_OK && silent(s, s->l2));
+    /* After an escape or a restart, a node closes its ports while it opens its files again. */
+    while (!session_has_node(s))
+        if (s->code != NODE_EXIT_OK || !session_retry(s, s->l2))
+            return false;
+    return true;
 }
 
 bool session_need_contract(struct l1_session *s)

@@ -102,7 +102,7 @@ static void digest_of(struct td_hash *out, const struct shell_absence *a, uint16
 {
     const struct node_genesis *g = a->s->o.genesis;
     const struct bft_chain_id id = node_genesis_id(g);
-    bft_digest_absent(out, &id, g->era.start.number, a->newest.number,
+    bft_digest_absent(out, &id, g->era.start.number, node_l1_absence_scope(&a->newest),
                       &a->newest.set.v[member].addr);
 }
 
@@ -139,7 +139,7 @@ static void gossip(struct shell_absence *a, uint32_t except, uint16_t member,
         return;
     td_writer_init(&w, frame, sizeof frame);
     td_put_u8(&w, SHELL_ABSENT_KIND);
-    td_put_u64(&w, a->newest.number);
+    td_put_u64(&w, node_l1_absence_scope(&a->newest));
     td_put_addr(&w, &a->newest.set.v[member].addr);
     td_put_sig(&w, sig);
     struct p2p_body *body = p2p_body_new(td_bytes_of(frame, w.len));
@@ -173,9 +173,10 @@ static void arrived(struct shell_absence *a, uint32_t peer, const struct td_addr
         return;
     a->recovered[peer].used++;
     const uint16_t signer = member == BFT_NO_SIGNER ? member : signer_of(a, member, sig);
-    if (signer == BFT_NO_SIGNER)
+    /* A day names no set, and an honest peer may know another one than this node. */
+    if (signer == BFT_NO_SIGNER && a->newest.dated == 0)
         p2p_penalize(s->net, peer, POINTS_BAD, bft_verdict_text(BFT_BAD_SIGNATURE));
-    else if (keep(a, member, signer, sig))
+    else if (signer != BFT_NO_SIGNER && keep(a, member, signer, sig))
         gossip(a, peer, member, sig);
 }
 
@@ -191,7 +192,7 @@ void shell_absence_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, si
     td_get_sig(&r, &sig);
     if (td_reader_finish(&r) != TD_OK)
         p2p_penalize(s->net, peer, POINTS_BAD, bft_verdict_text(BFT_MALFORMED));
-    else if (a != NULL && a->newest.set.count > 0 && set == a->newest.number)
+    else if (a != NULL && a->newest.set.count > 0 && set == node_l1_absence_scope(&a->newest))
         arrived(a, peer, &validator, &sig);
     free(frame);
 }
@@ -222,7 +223,7 @@ static void sign(struct shell_absence *a, uint16_t member, uint16_t self)
         a->asked = a->newest.set.v[member].addr;
         const struct node_signer_request request = {.kind = NODE_SIGNER_ABSENT,
                                                     .era = s->o.genesis->era.start.number,
-                                                    .set = a->newest.number,
+                                                    .set = node_l1_absence_scope(&a->newest),
                                                     .validator = a->asked};
         a->asking = shell_remote_ask(s, &request, on_signed, a);
     }

@@ -3,7 +3,8 @@
  *     absent too long, or ordered ─▶ sign ─▶ gossip ─▶ a quorum, the own one included ─▶ data/l1
  *
  * 1. Only signatures over the registry's newest set are kept: one for each pair of members, 5 MiB
- *    at most.  They are forgotten when that set changes, or when their signer stops repeating them.
+ *    at most.  They are forgotten when that set or the day changes, or when their signer stops
+ * repeating them.
  * 2. Nothing is sent before a block of protocol version 2 is final: release 0.1 takes the message
  *    for malformed.
  * 3. A node that hears from the member again stops sending and withdraws the eviction. */
@@ -11,7 +12,7 @@
 
 #include "node/shell/shell_internal.h"
 
-/* kind 1 | set 8 | validator 20 | signature 64 */
+/* kind 1 | set 8, as in bft_digest_absent | validator 20 | signature 64 */
 #define SHELL_ABSENT_KIND 35u
 #define SHELL_ABSENT_BYTES 93u
 

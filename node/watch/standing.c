@@ -11,21 +11,11 @@
 #define COMMAND_PAGES 256u
 /* So many of the newest blocks are read again, in case of a reorg. */
 #define REORG_BLOCKS 64u
-/* What getTimestamp says of an executed operation; of an unknown or cancelled one it says 0. */
-#define OPERATION_DONE 1u
 
 static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
                                                     &ABI_TIMELOCK_MIN_DELAY_CHANGE_EVENT, NULL};
 
 /* ---- the timelock */
-
-static enum td_error read_ready_time(const struct node_l1_at *at, const struct td_addr *timelock,
-                                     struct node_l1_pending *operation)
-{
-    const enum td_error err = node_l1_view_strict(
-        at, timelock, abi_timelock_get_timestamp_u64(operation->id, &operation->ready_time));
-    return err == TD_E_RANGE ? TD_OK : err; /* never */
-}
 
 /* Events are seen more than once: recent blocks are read again. */
 static enum td_error note_call(struct node_l1_pending *operation,
@@ -50,20 +40,21 @@ static enum td_error note_call(struct node_l1_pending *operation,
 }
 
 static enum td_error note_operation(struct node_l1_standing_reader *r, const struct node_l1_at *at,
-                                    const struct abi_timelock_call_scheduled_event *e)
+                                    struct abi_timelock_call_scheduled_event *e)
 {
-    struct node_l1_pending operation = {.id = e->id};
+    struct node_l1_scheduled is;
+    const enum td_error err = node_l1_unwrap_call(at, &r->timelock, e, &is);
+    if (err != TD_OK || is.due_s == 0)
+        return err;
     for (uint32_t i = 0; i < r->operation_count; i++)
         if (td_hash_eq(&r->operations[i].id, &e->id))
             return note_call(&r->operations[i], e);
-    const enum td_error err = read_ready_time(at, &r->past.contract, &operation);
-    if (err != TD_OK || operation.ready_time <= OPERATION_DONE)
-        return err;
     if (r->operation_count == NODE_L1_UPGRADES_MAX) {
         r->overflowed = true;
         return TD_OK;
     }
-    r->operations[r->operation_count] = operation;
+    r->operations[r->operation_count] =
+        (struct node_l1_pending){.id = is.id, .ready_time = is.due_s};
     return note_call(&r->operations[r->operation_count++], e);
 }
 
@@ -95,10 +86,13 @@ static enum td_error read_page(struct node_l1_standing_reader *r, const struct n
 static enum td_error drop_ended(struct node_l1_standing_reader *r, const struct node_l1_at *at)
 {
     for (uint32_t i = r->operation_count; i-- > 0;) {
-        const enum td_error err = read_ready_time(at, &r->past.contract, &r->operations[i]);
+        uint64_t time;
+        const enum td_error err =
+            node_l1_read_timestamp(at, &r->timelock.scheduler, &r->operations[i].id, &time);
         if (err != TD_OK)
             return err;
-        if (r->operations[i].ready_time > OPERATION_DONE)
+        r->operations[i].ready_time = time;
+        if (time > NODE_L1_EXECUTED)
             continue;
         r->operations[i] = r->operations[--r->operation_count];
         r->begun = r->begun && !r->overflowed; /* there is room for one that was left out */
@@ -116,12 +110,11 @@ static bool find_operations(struct node_l1_standing_reader *r, const struct node
                             const struct td_addr *chain, uint32_t pages)
 {
     const uint64_t end = at->head.number + 1u;
-    struct td_addr timelock;
     enum td_error err = drop_ended(r, at);
     if (err == TD_OK && !r->begun) {
-        if (node_l1_view(at, chain, abi_chain_governor(&timelock)) != TD_OK)
+        if (node_l1_timelock_read(at, chain, &r->timelock) != TD_OK)
             return false;
-        l1_scan_init(&r->past, at->rpc, &timelock, EVENTS);
+        l1_scan_init(&r->past, at->rpc, &r->timelock.address, EVENTS);
         r->recent = r->past.end = reorg_floor(end);
         r->overflowed = false;
         r->begun = true;
@@ -167,7 +160,7 @@ static enum td_error read_options(struct node_l1_standing_reader *r, struct node
     out->committee = c.number;
     out->committee_members = c.count;
     out->committee_quorum = c.count > 0 ? node_l1_committee_quorum(&c) : 0;
-    return node_l1_tee_required(at, &r->council, chain, &r->tee_factor, &out->tee_required);
+    return node_l1_tee_required(at, &r->council, chain, &(struct td_addr){{0}}, &out->tee_required);
 }
 
 static enum td_error read_upgraded(struct node_l1_standing_reader *r, struct node_l1_standing *out,
@@ -179,6 +172,7 @@ static enum td_error read_upgraded(struct node_l1_standing_reader *r, struct nod
     uint64_t until = 0;
     enum td_error err = TD_OK;
     if (!td_addr_eq(council, &r->council) || r->chain_id == 0) { /* 0 until the chain starts */
+        r->begun = false; /* the scheduler comes with a new council */
         err = node_l1_view(at, chain, abi_chain_bridge(&r->bridge));
         if (err == TD_OK)
             err = node_l1_view(at, chain, abi_chain_chain_id(&r->chain_id));

@@ -5,13 +5,14 @@
  * ones a few pages at a time, back to its deployment.  Errors as in l1/calls/calls.h. */
 #pragma once
 
-#include "l1/calls/calls.h"
 #include "l1/calls/l1.h"
+#include "l1/calls/timelock.h"
 #include "settlement/client/scan.h"
 
 /* Zero it first.  One for each chain and struct l1_rpc. */
 struct node_l1_standing_reader {
-    struct td_addr council, bridge, tee_factor;
+    struct td_addr council, bridge;
+    struct node_l1_timelock timelock;
     bool is_rollup; /* the mode is fixed, so a rollup is asked once */
     uint64_t chain_id;
     bool begun;          /* the members below are set */

@@ -45,7 +45,8 @@ bool watch_era_newest_set(void *ctx, struct node_l1_newest *known)
     pthread_mutex_lock(&w->mutex);
     w->era.set_wanted = true;
     const bool news =
-        newest->set.count > 0 && (known->set.count == 0 || known->number != newest->number);
+        newest->set.count > 0 &&
+        (known->set.count == 0 || known->number != newest->number || known->dated != newest->dated);
     if (news)
         *known = *newest;
     pthread_mutex_unlock(&w->mutex);

@@ -58,9 +58,11 @@ static void read_switch(struct settle *s)
     const bool due = has_attester(s) ? settle_is_stale(s, t->read_block)
                                      : t->read_block == 0 ||
                                            s->l1.head.number - t->read_block >= UNCONCERNED_BLOCKS;
-    if (!due ||
-        !settle_answered(s, node_l1_tee_required(&s->l1, &s->council, &s->config.genesis->contract,
-                                                 &t->factor, &t->required)))
+    const struct td_addr *chain = &s->config.genesis->contract;
+    struct td_addr council; /* an upgrade replaces it, and the factor with it */
+    if (!due || !settle_answered(s, node_l1_read_council(&s->l1, chain, &council)) ||
+        !settle_answered(s,
+                         node_l1_tee_required(&s->l1, &council, chain, &t->factor, &t->required)))
         return;
     t->read_block = s->l1.head.number;
     if (!t->required || !has_attester(s))

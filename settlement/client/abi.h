@@ -98,7 +98,7 @@ bool l1_abi_decode_event(const struct l1_abi_entry *event, void *out, const stru
 
 /* ---- views */
 
-#define L1_VIEW_RESULT_BYTES_MAX 16384u /* the longest, a genesis file's 256 parts, has half */
+#define L1_VIEW_RESULT_BYTES_MAX 16448u /* the longest: a registry's 256 seats */
 
 /* A call of a view function, and where its result goes.  It borrows `out` and the room. */
 struct l1_view {

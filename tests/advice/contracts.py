@@ -155,7 +155,9 @@ class Contracts(Walk):
             self.assertNotIn("without a", self.type(f"{deploy} {chosen}"))
 
     @follows("Declare it with the upgrade", "Schedule it beside the upgrade", "Change it: tandem gov",
-             "The governor declares it")
+             "The governor declares it", "Execute it before the upgrade", "one key decides after a fault, until",
+             "an upgrade has replaced this factory", "it creates registries only after", "is no successor of",
+             "A proposer runs: ", "Each validator runs: tandem validator join")
     def test_contracts_of_release_0_2(self):
         net = self.enterContext(Stored(BINARY, "rollup", self.folder))
         self.l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json"))
@@ -164,21 +166,43 @@ class Contracts(Walk):
         self.env["TANDEM_L1_ENDPOINTS"] = self.l1.url
         self.type("cp net/l1/deployer key")
         upgrade = self.quote(self.type("tandem l1 verify"), "tandem l1 upgrade") + " --sender key"
-        self.type(upgrade.replace("UNITS", "2000000"))
+        self.assertIn("one key decides after a fault, until `tandem l1 upgrade`", self.said[-1])
+        self.quote(self.type("tandem gov new-registry --sender key", 1), "tandem l1 upgrade")
+        first = upgrade.replace("UNITS", "2000000")
+        grant = calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), BOB)
+        for operation, code in ((f"call {net.contracts['timelock']} {grant}", 1), ("resume", 0)):
+            self.type(f"tandem gov schedule {operation} --sender key")
+            self.type(self.quote(self.type(first, code), "tandem gov cancel") + " --sender key")
+        self.assertNotIn("never expire", self.type(first))
         upgrade = upgrade.replace("UNITS", "3000000")
         beside = self.quote(self.type(upgrade), "tandem gov schedule", UNITS=3_000_000)
         self.l1.pass_time(100)
         self.assertEqual(self.quote(self.type(upgrade, 1).split("Change it")[1], "tandem gov", UNITS=3_000_000), beside)
         self.govern(beside)
         self.assertIn("nothing to do", self.type(upgrade))
+        self.assertNotIn("one key decides", self.type("tandem l1 verify"))
+        self.replace_registry()
+        self.home.unlink()
+        self.home.symlink_to(net.chains[1].home())
+        self.govern(self.quote(self.type("tandem l1 verify"), "tandem gov schedule set-capacity", UNITS=2_000_000))
+        self.assertNotIn("undeclared", self.type("tandem l1 verify"))
         self.home.unlink()
         self.env["TANDEM_L1_PASSWORD_FILE"] = self.write("password", "secret")
-        self.found(f"tandem genesis new --factory {net.contracts['factory']} provingCapacity=2000000")
-        self.type("tandem chain create --sender deployer.json")
-        self.govern(self.quote(self.type("tandem l1 verify"), "tandem gov schedule", UNITS=2_000_000))
-        self.assertNotIn("undeclared", self.type("tandem l1 verify"))
+        self.found(f"tandem genesis new --factory {net.contracts['factory']}")
+        create = "tandem chain create --sender deployer.json"
+        self.found("tandem genesis new --sender deployer.json " + self.quote(self.type(create, None), "--factory"))
+        self.type(create)
 
-    @follows("Deploy one that has, and name it", "Freeze it first")
+    def replace_registry(self):
+        new, = {self.quote(self.type(f"tandem {wrong} {BOB} --sender key", 1), "tandem gov new-registry")
+                for wrong in ("gov schedule replace-registry", "validator join --stake 1ether --registry")}
+        said = self.type(new + " --sender key")
+        for home in self.folder.glob("net/n[0-3]"):
+            self.type(f"{self.quote(said, 'tandem validator join', AMOUNT='1ether')} --home {home}")
+        self.govern(self.quote(said, "tandem gov schedule"))
+        self.assertNotIn("not slashable", self.type("tandem l1 verify"))
+
+    @follows("Deploy one that has, and name it", "Freeze it first", "Nine members must approve it")
     def test_a_repair(self):
         self.start_l1()
         self.found(f"tandem genesis new --sender {self.write('key', FIRST_KEY[2:])}")
@@ -190,12 +214,19 @@ class Contracts(Walk):
         self.l1.mine()
         repair = f"tandem gov repair 2 {chain} "
         repair += self.quote(self.type(repair + "--print", 1), "--verifier ADDR", ADDR=ALICE)
-        self.obey(self.type(repair + " --print", 1), "tandem council new", FILE="p.json")
-        for member, key in enumerate(COUNCIL[:9]):
-            self.type(f"tandem council sign p.json --sender {self.write(f'member{member}', key[2:])}")
-        self.type("tandem council send p.json --sender key")
-        self.govern(repair)
+        self.act(self.type(repair + " --print", 1), "freeze.json")
+        self.l1.send(chain, self.l1.address(chain, "council()"), calldata("recordFault(uint64,uint64,uint64)", 77, 2, 2))
+        said = self.type(repair + " --sender key")
+        self.act(said, "approve.json")
+        self.l1.pass_time(100)
+        self.type(self.quote(said, "tandem gov execute") + " --sender key")
         self.assertFalse(self.l1.status(chain)["frozen"])
+
+    def act(self, hint, file):
+        self.obey(hint, "tandem council new", FILE=file)
+        for member, key in enumerate(COUNCIL[:9]):
+            self.type(f"tandem council sign {file} --sender {self.write(f'member{member}', key[2:])}")
+        self.type(f"tandem council send {file} --sender key")
 
     @follows("Upgrade them: tandem l1 upgrade", "Its governor must run", "the chain's contracts are not on L1, or",
              "the chain's contracts are not on this L1", "Pay it in with --back", "whose `tandem prover keys` L1 pins",

@@ -47,6 +47,7 @@ class Network(unittest.TestCase):
         if NAME == "rollup":
             old = upgrade.implementation(net)
             upgrade.upgrade(net, *net.chains)
+            self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
             upgrade.check_forged_history(net, old)
         verifier = net.mock_verifier()
         for chain in net.chains:
@@ -57,9 +58,11 @@ class Network(unittest.TestCase):
             claim(chain)
         if NAME == "validium":
             net.l1("anvil_setCode", *verifier)
-            third = upgrade.create_chain(net)
+            third = upgrade.create_chain(net, 77)
             upgrade.upgrade(net, *reversed(net.chains))
-            self.assertIn("the creator of a factory's chain cannot", upgrade.tandem(net, "l1", "verify", *third).stdout)
+            for chain, old in ((third, True), (upgrade.create_chain(net, 78), False)):
+                said = upgrade.tandem(net, "l1", "verify", *chain).stdout
+                self.assertEqual(("capacity undeclared" in said, "not slashable" in said), (old, old))
 
     def check_files(self, chain):
         for home in chain.dir.glob("n[0-9]"):

@@ -7,7 +7,8 @@ from tests.lib.process import run
 
 CAPACITY, INBOX_RATE = 2_000_000, 15_625
 RISKS = ["Chain is that of release 0.2", "Bridge is that of release 0.2",
-         "capacity undeclared: a minority can drop final blocks"]
+         "capacity undeclared: a minority can drop final blocks", "one key decides after a fault",
+         "operations never expire"]
 IMPLEMENTATION = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc"  # ERC-1967
 
 
@@ -22,12 +23,13 @@ def risks(chain):
     return [risk for risk in RISKS if risk in said]
 
 
-def create_chain(net):
-    """One more in the factory, with a capacity that its creator cannot declare."""
-    home, file = net.folder / "third", ["--genesis", net.folder / "third.json"]
+def create_chain(net, chain_id):
+    """One more in the present factory, with a capacity."""
+    home, file = net.folder / f"chain{chain_id}", ["--genesis", net.folder / f"{chain_id}.json"]
+    factory = net.l1.address(net.l1.address(net.chain, "messageHub()"), "owner()")
     creator = ["--sender", secret(net.folder / "creator", net.keys[6][2:])]
     for words in (["genesis", "new", "--profile", "development", "profile=single", f"provingCapacity={CAPACITY}",
-                   "--chain-id", 77, "--l1", net.l1, "--factory", net.contracts["factory"], *creator],
+                   "--chain-id", chain_id, "--l1", net.l1, "--factory", factory, *creator],
                   ["init", "--validator", "--light", "--home", home, "--l1", net.l1],
                   ["genesis", "add-validator", home / "registration.json"]):
         run(net.tandem, *words, *file)
@@ -46,9 +48,11 @@ def upgrade(net, own, other):
     expect(step(other), "timelock", "the next step, from the other home")
     operation, = tandem(own, "gov", "list", "--json").json()["operations"]
     expect(sorted(call["function"].split("(")[0] for call in operation["calls"]),
-           ["setCapacity", "upgradeAndCall", "upgradeAndCall", "upgradeTo"], "its calls")
+           ["grantRole"] * 4 + ["releaseHub", "revokeRole", "revokeRole", "setCapacity", "setMembers", "setTeeFactor",
+                                "takeOver", "upgradeAndCall", "upgradeAndCall", "upgradeTo"], "its calls")
     second = tandem(other, "gov", "schedule", "set-capacity", 2 * CAPACITY, *governor).json()["id"]
     expect(risks(own), RISKS, "the risks while it waits")
+    assert f"tandem gov cancel {second[:18]}" in tandem(own, "l1", "upgrade", *governor).stderr
     net.l1.pass_time(UPGRADE_S)
     expect(step(other), "nothing", "the next step after the delay")
     tandem(other, "gov", "execute", second, *governor)

@@ -49,7 +49,7 @@ class Command(Process):
                 self.wait(0.5 if waited < 5 else 1.5)  # blocks cost anvil time
             except subprocess.TimeoutExpired:
                 self.net.l1.hurry()
-        assert self.poll() == code, self.report()
+        assert self.poll() is not None and code in (None, self.poll()), self.report()
         return self
 
     def result(self, code=0, seconds=PATIENCE_S):
@@ -261,6 +261,11 @@ class Network(contextlib.ExitStack):
     def status(self):
         return self.l1.status(self.chain)
 
+    def batch(self, number) -> list[int]:
+        """As L1 has it, in the order of abi.BATCH_FIELDS."""
+        topics = abi.topic(f"Committed(uint64,bytes32,{abi.BATCH})"), "0x" + abi.word(number).hex()
+        return abi.words(self.l1.logs(self.chain, *topics)[-1]["data"])
+
     def await_commit(self, height) -> int:
         until(f"block {height} is committed", lambda: self.status()["lastBlock"] >= height, PATIENCE_S)
         return self.status()["committed"]
@@ -314,6 +319,7 @@ class Network(contextlib.ExitStack):
     def council_sends(self, sender, *action):
         """With the signatures of nine members of the development council."""
         file = self.folder / f"{action[0]}.json"
+        file.unlink(missing_ok=True)
         sender.run("council", "new", *action, "--out", file)
         for member in range(9):
             key = abi.topic("tandem development council" + chr(member))
@@ -333,8 +339,7 @@ class Network(contextlib.ExitStack):
     def mock_prove(self, account):
         """Have the mock verifier accept all committed batches, with the account as beneficiary."""
         status = self.status()
-        batches = (self.l2("tandem_getBatch", hex(n)) for n in (max(status["proven"] - 1, 0), status["committed"] - 1))
-        parent, last = (tuple(batch[field] for field in abi.BATCH_FIELDS) for batch in batches)
+        parent, last = (tuple(self.batch(n)) for n in (max(status["proven"] - 1, 0), status["committed"] - 1))
         # Its gas depends on the block that takes it, so an estimate can fall short.
         account.send(self.l1, "--gas-limit", PROVE_GAS, self.chain, abi.calldata(
             f"proveFrom(uint64,{abi.BATCH},{abi.BATCH},address)", status["proven"], parent, last, account.address))

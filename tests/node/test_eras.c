@@ -30,7 +30,8 @@ static bool newest_set(void *ctx, struct node_l1_newest *known)
     const bool news = known->set.count == 0;
     (void)ctx;
     looks++;
-    *known = (struct node_l1_newest){SET_NUMBER, absence_ms, bed.genesis->set};
+    *known = (struct node_l1_newest){
+        .number = SET_NUMBER, .absence_ms = absence_ms, .set = bed.genesis->set};
     return news;
 }
 

@@ -1,5 +1,5 @@
 """The contracts of one chain on an anvil, deployed from forge's output with a verifier that accepts everything."""
-from tests.lib.abi import ETHER, ZERO, encode, word, words
+from tests.lib.abi import ETHER, ZERO, encode, topic, word, words
 from tests.lib.anvil import artifact
 from tests.lib.crypto import G, point_mul
 
@@ -8,7 +8,7 @@ ACCEPTS_ALL = bytes.fromhex("6760015f5260205ff35f5260086018f3")
 
 
 def call_of(contract, function, *arguments):
-    selectors = artifact("IChain4" if contract == "Chain" else contract)["methodIdentifiers"]
+    selectors = artifact({"Chain": "IChain4", "Council": "Council2"}.get(contract, contract))["methodIdentifiers"]
     selector = next(s for name, s in selectors.items() if name.split("(")[0] == function)
     return bytes.fromhex(selector) + encode(*arguments)
 
@@ -20,25 +20,31 @@ class Deployment:
         self.l1, self.keys, self.accounts = l1, keys, l1("eth_accounts")
         self.at, self.batches = {}, []
         me = self.accounts[0]
-        timelock = self.create("Timelock", DELAY_S, [me], [ZERO])
+        timelock = self.create("Timelock", DELAY_S, [], [ZERO])
         verifiers, messages = self.create("VerifierHub", me), self.create("MessageHub", me)
-        council = self.create("Council", timelock, self.accounts[5:17], FREEZE_S, 2 * FREEZE_S, 10 * FREEZE_S, [2], [2])
+        self.at["Council"] = council = self.create(
+            "Council2", (timelock, verifiers, messages, self.create("GenesisFiles"), ZERO, FREEZE_S, 2 * FREEZE_S,
+                         10 * FREEZE_S), (me, ZERO, False, self.accounts[5:17], [2], [2]))
+        self.at["Scheduler"] = l1.address(council, "scheduler()")
+        self.govern("Council", "setTeeFactor", self.create("TeeFactor2", timelock, council))
+        for role in ("PROPOSER_ROLE", "CANCELLER_ROLE"):
+            self.govern("Timelock", "grantRole", topic(role), self.at["Scheduler"])
         bridge = self.create("Bridge", messages, council, timelock, self.create("L2Code"))
         rewards = self.create("Rewards", messages, bridge, council)
         code = self.create("Chain", verifiers, messages, timelock, council, bridge, (600, 60, 300))
         self.at["Chain"] = chain = self.create("TransparentUpgradeableProxy", code, timelock,
                                                call_of("Chain", "initialize", me))
-        registry = self.create("Registry2", (chain, timelock, ZERO, ZERO, ETHER, 128, 60, 10, 60, 60, False))
+        registry = self.create("Registry3", (chain, timelock, ZERO, ZERO, ETHER, 128, 60, 10, 60, 60, False))
         self.send("VerifierHub", "add", 2, self.transact(ACCEPTS_ALL)["contractAddress"], (0,) * 9, (0,) * 9)
         self.send("VerifierHub", "transferOwnership", timelock)
         self.send("MessageHub", "enroll", CHAIN_ID, chain)
         self.send("Bridge", "declare", CHAIN_ID, 100 * ETHER, rewards)
         for key, owner, weight in ((1, 3, 1), (2, 4, 3)):
             sig = self.sign(key, {"verifyingContract": registry}, "Register", owner=("address", self.accounts[owner]))
-            self.send("Registry2", "register", self.accounts[owner], *point_mul(int(keys[key], 16), G),
+            self.send("Registry3", "register", self.accounts[owner], *point_mul(int(keys[key], 16), G),
                       "0x" + sig[:32].hex(), "0x" + sig[32:].hex(), ZERO, value=weight * ETHER)
         self.validators = sorted((1, 2), key=lambda i: int(self.accounts[i], 16))
-        self.send("Registry2", "seal", [self.accounts[i] for i in self.validators])
+        self.send("Registry3", "seal", [self.accounts[i] for i in self.validators])
         limits, rules = (0, 30_000_000, 1, 1, 1, 1, 1, ZERO), (1000, FINALITY_S, 86400, 3600, 0, 0)
         self.send("Chain", "startWith", (CHAIN_ID, 1, 7, 8, 0, limits, rules), registry, (2, 30_000))
 
@@ -61,6 +67,10 @@ class Deployment:
 
     def send(self, contract, function, *arguments, value=0):
         return self.transact(call_of(contract, function, *arguments), self.at[contract], value)
+
+    def govern(self, contract, *call):
+        """As the timelock, without its delay."""
+        self.l1.send(self.at["Timelock"], self.at[contract], "0x" + call_of(contract, *call).hex())
 
     def read(self, contract, function, *arguments):
         call = {"to": self.at[contract], "data": "0x" + call_of(contract, function, *arguments).hex()}
@@ -96,7 +106,7 @@ class Deployment:
                  last[12], self.keccak(cursor), 0, 0, requests[1], 1, 0, self.keccak(encode(0, record)), 0)
         chain, l1_id = self.at["Chain"], self.l1("eth_chainId")
         digest = self.keccak(encode(self.keccak(b"TandemBatch1"), l1_id, chain, CHAIN_ID, batch))
-        members = self.l1("eth_getCode", f"0x{self.read('Registry2', 'sets', 0)[0]:040x}", "latest")
+        members = self.l1("eth_getCode", f"0x{self.read('Registry3', 'sets', 0)[0]:040x}", "latest")
         domain = {"verifyingContract": chain, "salt": self.keccak(CHAIN_ID.to_bytes(8, "big") + word(7))}
         fields = {"epoch": ("uint64", 0), "setHash": ("bytes32", self.keccak(bytes(8) + bytes.fromhex(members[6:]))),
                   "batchHash": ("bytes32", digest)}

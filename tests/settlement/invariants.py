@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The campaign of the contracts' nine invariants, 10,000 runs each.
+"""The campaign of the contracts' eleven invariants, 10,000 runs each.
 
     invariants.py [RUNS]
 
@@ -31,8 +31,8 @@ class Invariants(unittest.TestCase):
                 counts = result["kind"]["Invariant"]
                 print(f"{name}: {counts['runs']} runs, {counts['calls']} calls, {counts['reverts']} reverts")
                 self.assertEqual((counts["runs"], counts["calls"]), (RUNS, RUNS * DEPTH), name)
-                checked |= set(re.findall(r"\d", name))
-        self.assertEqual(checked, set("123456789"))
+                checked |= set(map(int, re.findall(r"\d+", name)))
+        self.assertEqual(checked, set(range(1, 12)))
 
 
 if __name__ == "__main__":

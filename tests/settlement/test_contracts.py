@@ -24,8 +24,11 @@ GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge",
              "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor", "TeeFactor2",
-             "ChainFactory", "L2Code", "ChainExtension"]
-REPLACEABLE = ["Chain", "ChainExtension", "CommitLib", "ProofLib", "EraLib", "Bridge"]
+             "ChainFactory", "L2Code", "ChainExtension", "Council2", "Scheduler", "Registry3", "EvidenceVerifier",
+             "ChainFactory2"]
+REPLACEABLE = ["Chain", "ChainExtension", "CommitLib", "ProofLib", "EraLib", "Bridge", "Council2", "Scheduler",
+               "Registry3", "EvidenceVerifier", "ChainFactory2", "TeeFactor2"]
+CREATES = {"Chain": "ChainExtension", "Council2": "Scheduler", "Registry3": "EvidenceVerifier"}
 RELEASE = L1 / "release-0.1"
 RELEASE_0_2 = json.loads((L1 / "release-0.2/contracts.json").read_text())
 CODE_BYTES_MAX = 24576  # EIP-170
@@ -158,6 +161,9 @@ class Contracts(unittest.TestCase):
     def test_the_functions_and_other_contracts_of_release_0_2_stay(self):
         for old, new in (("Chain", "IChain4"), ("Bridge", "Bridge")):
             self.assertLessEqual(set(RELEASE_0_2["methods"][old]), set(functions(new)))
+        for old, new in (("Council", "Council2"), ("Registry2", "Registry3"), ("ChainFactory", "ChainFactory2")):
+            for signature, (_, results) in functions(old).items():
+                self.assertEqual(functions(new)[signature][1], results, signature)
         for path, digest in RELEASE_0_2["sha256"].items():
             code = bytes.fromhex(artifact(*path.split("/"))["bytecode"]["object"][2:])
             self.assertEqual(hashlib.sha256(code).hexdigest(), digest, path)
@@ -170,7 +176,8 @@ class Contracts(unittest.TestCase):
     def test_replaceable_contracts_have_room_for_a_repair(self):
         for name in REPLACEABLE:
             self.assertLessEqual(code_bytes(name, name), CODE_BYTES_MAX - 2000, name)
-        self.assertLessEqual(sum(code_bytes(name, name) for name in ("Chain", "ChainExtension")), CREATED_BYTES_MAX)
+        for pair in CREATES.items():
+            self.assertLessEqual(sum(code_bytes(name, name) for name in pair), CREATED_BYTES_MAX, pair)
 
     def test_every_contract_fits_l1(self):
         """forge's tests deploy code of any size."""

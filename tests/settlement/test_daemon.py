@@ -266,15 +266,16 @@ class Osaka(Case):
 
         def schedule(salt):
             types = "address,uint256,bytes,bytes32,bytes32"
-            self.send(calldata(f"schedule({types},uint256)", 1, 0, 6 * 32, 0, salt, DAY_S, 0), DEPLOYER, timelock)
+            self.send(calldata(f"schedule({types},uint256)", 1, 0, 6 * 32, 0, salt, DAY_S, 0), DEPLOYER, scheduler)
             return self.l1.read(timelock, f"hashOperation({types})", 1, 0, 5 * 32, 0, salt, 0)[0]
 
         timelock = self.peer("governor")
+        scheduler = self.l1.address(self.peer("council"), "scheduler()")
         self.assertEqual(standing(), {"closed": 0, "frozen": 0, "backed": 0, "complete": 1, "upgrades": 0, "call": ""})
         schedule(1)
         self.l1("anvil_mine", hex(70))
         schedule(2)
-        self.send(calldata("cancel(bytes32)", schedule(3)), DEPLOYER, timelock)
+        self.send(calldata("cancel(bytes32)", schedule(3)), DEPLOYER, scheduler)
         self.send(calldata("closeEra()"), timelock)
         self.send(calldata("faultFreeze()"), self.peer("council"))
         self.assertEqual(standing(), {"closed": 1, "frozen": 1, "backed": 0, "complete": 1, "upgrades": 2,

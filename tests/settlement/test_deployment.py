@@ -83,7 +83,7 @@ class Case(unittest.TestCase):
         """What failed, or with code 0 what deserves a look; each as "check: text"."""
         said = self.tandem("l1", "verify", "--contracts", CONTRACTS, "--json", *more, code=code)
         self.assertEqual(said["good"], code == 0)
-        self.at = said["contracts"]
+        self.at, self.stage = said["contracts"], said["checks"][-1]["text"]
         return [f"{c['check']}: {c['text']}" for c in said["checks"] if (not c["good"] if code else c["warning"])]
 
     def expect(self, findings, *patterns):
@@ -103,6 +103,7 @@ class Case(unittest.TestCase):
 
     def check_planted_faults(self):
         at, timelock = self.at, self.at["timelock"]
+        grant = calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER)
         with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 3"):
             self.l1("anvil_setCode", STRANGER, RETURNS_TRUE)
             self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 77, STRANGER,
@@ -130,7 +131,12 @@ class Case(unittest.TestCase):
         with self.planted("genesis: .* another state", "roles: 0x5[aA]5.* is not the governor",
                           options=("--governor", DEPLOYER)):
             self.l1("anvil_setStorageAt", self.chain, "0x9", "0x" + "11" * 32)
-            self.l1.send(timelock, timelock, calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER))
+            self.l1.send(timelock, at["scheduler"], grant)
+        with self.planted("code: .* Scheduler", "roles: 0x5[aA]5.* can bypass the scheduler",
+                          "history: 0x5[aA]5.* can report false faults"):
+            self.l1.send(at["factory"], at["messageHub"], calldata("enroll(uint64,address)", 9, STRANGER))
+            self.l1("anvil_setCode", at["scheduler"], self.l1("eth_getCode", at["scheduler"], "latest") + "00")
+            self.l1.send(timelock, timelock, grant)
 
     def check_sleeping_operations(self):
         factory, hub = self.at["factory"], self.at["verifierHub"]
@@ -150,18 +156,26 @@ class Case(unittest.TestCase):
                 for source, copy in ((genuine, STRANGER), ("0x" + extension, "0x" + own)):
                     code = self.l1("eth_getCode", source, "latest")
                     self.l1("anvil_setCode", copy, code.replace(timelock, governor).replace(extension, named))
-                self.l1.send(DEPLOYER, self.at["timelock"], calldata(
+                self.l1.send(DEPLOYER, self.at["scheduler"], calldata(
                     "schedule(address,uint256,bytes,bytes32,bytes32,uint256)", factory, 0,
                     bytes.fromhex(calldata("upgradeTo(address)", STRANGER)[2:]), 0, 0, DELAY_S))
-        with self.planted(unknown):
-            self.govern("schedule", "call", factory, calldata("transferOwnership(address)", STRANGER))
+        with self.planted(*[unknown] * 7):
+            verifier = self.l1.address(hub, "programOf(uint64)", 2)  # its code, from another constructor
+            self.l1("anvil_setCode", STRANGER, self.l1("eth_getCode", verifier, "latest"))
+            for call in (calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER, *[1] * 18),
+                         calldata("enroll(uint64,address)", 9, STRANGER),
+                         calldata("grantRole(bytes32,address)", 0, STRANGER)):
+                self.govern("schedule", "call", hub, call)
+            for target, name in ((factory, "transferOwnership"), (factory, "releaseHub"),
+                                 (self.chain, "replaceRegistry"), (self.at["council"], "setTeeFactor")):
+                self.govern("schedule", "call", target, calldata(f"{name}(address)", STRANGER))
 
     def check_backing(self):
         self.expect(self.verify(code=1), "backing: 100000ether of the genesis balances .* not paid in")
         self.assertIn("Unbacked", self.deposit(code=1))
         self.assertEqual(self.upgrade("--back")["next"], "activate")
         self.assertEqual(self.read(self.at["bridge"], "unbacked(uint64)", self.chain_id), 0)
-        self.expect(self.verify(), ENDING)
+        self.expect(self.verify(), *self.notices)
 
     def check_genesis_file(self):
         """It is this chain's, without the validators' hosts."""
@@ -171,10 +185,10 @@ class Case(unittest.TestCase):
         text = data[64:][:int.from_bytes(data[32:64], "big")]
         self.assertNotIn(b"127.0.0.1", text)
         (self.net / "published.json").write_bytes(text)
-        self.expect(self.verify("--genesis", self.net / "published.json"), ENDING)
+        self.expect(self.verify("--genesis", self.net / "published.json"), *self.notices)
         # Under another name it is not listed, so it is fetched from L1 and compared.
         (self.net / "renamed.json").write_text(json.dumps({**self.genesis, "name": "another"}))
-        self.expect(self.verify("--genesis", self.net / "renamed.json"), ENDING)
+        self.expect(self.verify("--genesis", self.net / "renamed.json"), *self.notices)
 
     def found(self, name, *values, ask_l1=True):
         """The genesis file of a chain with one sequencer, in the factory if there is one, and its creator's key."""
@@ -309,6 +323,7 @@ class Case(unittest.TestCase):
 
 class NewChain(Case):
     entries_with_our_checks = 2
+    notices = [ENDING]
 
     def test_verify(self):
         self.start_l1()
@@ -361,6 +376,16 @@ class NewChain(Case):
         self.expect(self.verify("--governor", STRANGER), "capacity: capacity undeclared")
         self.assertEqual(self.read(self.at["timelock"], "getMinDelay()"), 21 * 86400)
         self.assertEqual(self.read(self.at["registry"], "refillTime()"), 3 * 86400)
+        self.assertRegex(self.stage, "^no L2BEAT stage: .* version 1")
+        self.l1.send(self.at["timelock"], self.at["verifierHub"], calldata("disable(uint64)", 1))
+        self.verify()
+        self.assertRegex(self.stage, "^L2BEAT stage 1, not 2: .* under 30 days")
+        asked = self.upgrade("--governance", "stage2")
+        self.l1.send(STRANGER, asked["timelock"], asked["calldata"])
+        self.pass_time(21 * 86400)
+        self.assertEqual(self.upgrade("--governance", "stage2")["next"], "nothing")
+        self.verify()
+        self.assertEqual((self.stage, self.read(self.at["timelock"], "getMinDelay()")), ("L2BEAT stage 2", 45 * 86400))
 
     def test_a_terminal_is_asked_about_council_and_gatekeeper(self):
         self.start_l1()
@@ -383,8 +408,11 @@ class NewChain(Case):
         chain = self.found("own", "provingCapacity=2000000")
         self.assertIn("with upgrade only", self.tandem("l1", "deploy", *chain, "--capacity", 2_000_000, code=64))
         self.l1("anvil_setBalance", CREATOR, hex(2 * GENESIS_ETHER))
-        self.tandem("l1", "deploy", *chain, "--back")
+        self.assertIn("stage1 or stage2", self.tandem("l1", "deploy", *chain, "--governance", 2, code=64))
+        self.tandem("l1", "deploy", *chain, "--back", "--governance", "stage2")
         self.expect(self.verify(*chain[:2]), "roles: the registry is closed")
+        self.assertTrue(self.read(self.at["council"], "strict()"))
+        self.assertEqual(self.read(self.at["timelock"], "floor()"), 2 * DELAY_S)
         self.assertEqual([self.read(self.at["chain"], name) for name in ("provingCapacity()", "inboxRate()")],
                          [2_000_000, 15_625])
         schedule = ["gov", "schedule", "--contract", self.at["chain"], *chain[2:], "set-capacity"]
@@ -471,6 +499,7 @@ class NewChain(Case):
 
 class UpgradedChain(Case):
     entries_with_our_checks = 1
+    notices = ["code: .*not slashable; absence never expires; the quorum can be bought", ENDING]
 
     def start_old_l1(self):
         self.start_l1("--load-state", self.net / "l1/state.json")
@@ -482,6 +511,9 @@ class UpgradedChain(Case):
             self.l1("anvil_setCode", STRANGER, RETURNS_TRUE)
             self.l1.send(self.at["timelock"], self.at["verifierHub"],
                          calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER, *[1] * 18))
+        with self.planted("roles: .* has been ready for seven days, and never expires"):
+            self.govern("schedule", "resume")
+            self.pass_time(DELAY_S + 7 * 86400)
         held = self.l1.balance(self.chain)
         self.assertEqual(self.upgrade("--council", "development")["next"], "timelock")
         self.expect(self.verify(), "code: .* release 0.1", "roles: the timelock's operation")
@@ -498,6 +530,26 @@ class UpgradedChain(Case):
         self.check_genesis_file()
         self.check_factory_chain()
         self.check_planted_faults()
+        self.check_a_successor()
+
+    def check_a_successor(self):
+        old, new = self.at["registry"], self.govern("new-registry", "--json")["registry"]
+        self.assertIn(new, self.govern("new-registry"))
+        self.assertIn("no successor", self.govern("schedule", "replace-registry", old, code=1))
+        join = "validator", "join", "--stake", "1ether", "--registry"
+        self.assertIn("no successor", self.tandem(*join, STRANGER, code=1))
+        for home in range(3):
+            self.tandem(*join, new, home=home)
+        operation = self.govern("schedule", "replace-registry", new, "--json")["id"]
+        closing = self.govern("schedule", "close-era", "--json")["id"]
+        self.pass_time(DELAY_S)
+        self.assertIn("UnexecutedPredecessor", self.govern("execute", closing, code=1))
+        self.govern("cancel", closing)
+        self.govern("execute", operation)
+        self.expect(self.verify(), ENDING)
+        self.assertIn("register: done", self.tandem(*join[:-1], home=3))
+        self.assertIn("unstake: done", self.tandem("validator", "exit", "--registry", old))
+        self.assertEqual([self.read(registry, "active()") for registry in (old, new)], [3, 4])
 
     def test_version_1_ends_though_the_quorum_never_raises(self):
         self.start_old_l1()
@@ -521,6 +573,9 @@ class UpgradedChain(Case):
                                                   DELAY_S))
         said = self.tandem("l1", "upgrade", "--sender", self.net / "l1/deployer", code=1)
         self.govern("cancel", said.split(" upgrades this chain to another release")[0].split()[-1])
+        rotation = calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER)
+        self.govern("schedule", "call", timelock, rotation)
+        self.govern("cancel", self.tandem("l1", "upgrade", "--sender", self.net / "l1/deployer", code=1).split()[-1])
         self.l1.send(timelock, messages, calldata("enroll(uint64,address)", 78, old_code))
         self.upgrade()
         self.pass_time(DELAY_S)

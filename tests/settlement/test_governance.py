@@ -10,7 +10,7 @@ import sys
 import unittest
 import unittest.mock
 
-from tests.lib.abi import ETHER, word
+from tests.lib.abi import ETHER, encode
 from tests.lib.anvil import Anvil, artifact
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import ANVIL, CONTRACTS, scratch, secret
@@ -101,6 +101,40 @@ class Council(Case):
             self.assertEqual(self.d.read("Council", "frozen"), [action[0] in ("freeze-long", "renew")])
         self.assertEqual(self.d.read("Chain", "status")[:2], [1, 1])
 
+    def test_a_member_may_be_a_contract(self):
+        """It accepts signatures of 100 bytes."""
+        wallet = self.d.accounts[MEMBER + 5]
+        self.l1("anvil_setCode", wallet, "0x604435606414631626ba7e0260e01b5f5260205ff3")
+        self.l1.mine()
+        self.propose("freeze-short", members=2)
+        self.refused("does not accept", "council", "collect", self.file, f"{wallet}:0x{'ab' * 99}")
+        self.refused("at most 1,300", "council", "collect", self.file, f"{wallet}:0x{'ab' * 1301}", code=USAGE)
+        self.tandem("council", "collect", self.file, f"{wallet}:0x{'ab' * 100}", *self.wallet_signatures([9]))
+        self.tandem("council", "send", self.file, sender=STRANGER)
+        self.assertEqual(self.d.read("Council", "frozen"), [1])
+
+    def test_after_a_fault_nine_members_approve_or_schedule(self):
+        self.d.prove_batch(1, self.d.accounts[PROVER])
+        earlier = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"]
+        batch = self.d.batches[0]
+        self.d.send("Chain", "proveFault", batch, batch, (*batch[:-1], 1))
+        self.assertIn("operations need approval", self.text("council", "status").stdout)
+        self.assertIn("needs the council's approval", self.text("gov", "list").stdout)
+        self.refused("all 64 digits", "council", "new", "approve", earlier[:18], "--out", self.file, code=USAGE)
+        own = self.tandem("gov", "schedule", "set-version", 4, 2, "--print")["id"]
+        self.propose("authorize", own)
+        self.tandem("council", "send", self.file, sender=STRANGER)
+        self.tandem("gov", "schedule", "set-version", 4, 2, sender=STRANGER)
+        self.refused("ScheduledByCouncil", "gov", "cancel", own, sender=PROPOSER)
+        self.l1.pass_time(DELAY_S)
+        self.refused("NotApproved", "gov", "execute", earlier, sender=STRANGER)
+        self.propose("approve", earlier, members=8)
+        self.assertIn("protocol version 3", self.text("council", "sign", self.file, sender=MEMBER + 8).stdout)
+        self.tandem("council", "send", self.file, sender=STRANGER)
+        for operation in (earlier, own):
+            self.tandem("gov", "execute", operation, sender=STRANGER)
+        self.assertEqual([self.d.read("Council", "entryOf", version) for version in (3, 4)], [[2], [2]])
+
     def test_bad_proposals_and_signatures_change_nothing(self):
         self.refused("the actions are", "council", "new", "freeze", "--out", self.file, code=USAGE)
         self.propose("unfreeze", "--valid-for", "2m", members=1)
@@ -149,6 +183,24 @@ class Gov(Case):
         self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", again, sender=STRANGER)
 
+    def test_an_expired_operation_is_scheduled_anew(self):
+        first = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)
+        self.assertEqual(self.pending()[0]["expiresAt"], first["readyAt"] + 7 * 86400)
+        self.l1.pass_time(DELAY_S + 7 * 86400)
+        self.refused("no pending operation", "gov", "execute", first["id"], sender=STRANGER)
+        self.assertEqual(self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"], first["id"])
+        self.assertEqual([len(operation["calls"]) for operation in self.pending()], [1])
+
+    def test_a_reset_names_the_validators_and_closes_the_era(self):
+        reset, kept = ("gov", "schedule", "reset-registry", self.d.accounts[9]), self.d.accounts[2]
+        for seats, why in ((kept, "VALIDATOR:WEIGHT"), (f"{kept}:0", "VALIDATOR:WEIGHT"), ("", "none is named"),
+                           (f"{kept}:1, {kept}:2", "named twice"), ("0x12:1", "not an address")):
+            self.refused(why, *reset, seats, "--print", code=USAGE)
+        self.assertIn(f"all validators but [{kept}:2]", self.text(*reset, f"{kept}:2", sender=PROPOSER).stdout.lower())
+        self.l1.pass_time(DELAY_S)
+        self.tandem("gov", "execute", self.pending()[0]["id"], sender=STRANGER)
+        self.assertEqual((self.d.read("Registry3", "active"), self.d.read("Chain", "currentEra")[1]), ([1, 2], 1))
+
     def test_calls_are_shown_in_words_and_what_is_not_understood_as_it_is(self):
         d, members = self.d, self.d.accounts[1:13]
         stranger, version = "0x" + "11" * 20, call_of("Council", "setVersion", 9, 0)
@@ -158,9 +210,9 @@ class Gov(Case):
                 (["set-council", "\r\n".join(members)], f"replace the council by [{', '.join(members)}]"),
                 (["set-council", "none"], "replace the council by nobody"),
                 (["admit", stranger], f"(the registry)  admit: let the validator {stranger} register"),
-                (["call", stranger, call_of("Registry2", "admit", stranger, False)],
+                (["call", stranger, call_of("Registry3", "admit", stranger, False)],
                  f"take back the governor's own admission of the validator {stranger}, which is no ban"),
-                (["call", stranger, call_of("Registry2", "setGatekeeper", stranger)],
+                (["call", stranger, call_of("Registry3", "setGatekeeper", stranger)],
                  "or in a closed registry appoints and evicts them"),
                 (["call", d.at["Timelock"], call_of("Timelock", "updateDelay", 90000)], "delay to 90000 s (1 d 1 h)"),
                 (["call", stranger, version], "(another contract: check it)  setVersion: refuse proofs of protocol"),
@@ -197,7 +249,7 @@ class Gov(Case):
             self.l1.pass_time(1)
         for versions in ([5], [6, 7]):
             calls = [call_of("Council", "setVersion", version, 4) for version in versions]
-            d.send("Timelock", "scheduleBatch", [d.at["Council"]] * len(calls), [0] * len(calls), calls, 0, 99, DELAY_S)
+            d.send("Scheduler", "scheduleBatch", [d.at["Council"]] * len(calls), [0] * len(calls), calls, 0, 9, DELAY_S)
         self.l1.pass_time(DELAY_S)
         for early in (1, 5):  # the listing and the old entry's end
             self.refused("UnexecutedPredecessor", "gov", "execute", self.pending()[early]["id"], sender=STRANGER)
@@ -206,15 +258,15 @@ class Gov(Case):
         self.assertEqual([d.read("Council", "entryOf", version)[0] for version in (5, 6, 7, 9)], [4, 4, 4, 9])
         status = d.read("Chain", "status")
         self.assertEqual((status[1], status[7], d.read("Chain", "currentEra")[1]), (0, 0, 1))
-        self.assertEqual((d.read("VerifierHub", "usable", 2), d.read("Registry2", "active")), ([0], [1, 3]))
-        self.assertEqual(d.read("Registry2", "admitted", d.at["Timelock"], accounts[9]), [1])
+        self.assertEqual((d.read("VerifierHub", "usable", 2), d.read("Registry3", "active")), ([0], [1, 3]))
+        self.assertEqual(d.read("Registry3", "admitted", d.at["Timelock"], accounts[9]), [1])
         self.assertEqual(d.read("Council", "members")[2], int(accounts[1], 16))
 
     def test_no_order_of_execution_ends_a_version(self):
         d = self.d
         for contract, *call in (("Council", "setVersion", 3, 2),
                                 *(("VerifierHub", "add", n, d.at["VerifierHub"], [1] * 9, [1] * 9) for n in (5, 6))):
-            self.l1.send(d.at["Timelock"], d.at[contract], "0x" + call_of(contract, *call).hex())
+            d.govern(contract, *call)
         for version, entry in ((2, 5), (2, 6), (3, 6)):
             self.tandem("gov", "schedule", "set-version", version, entry, sender=PROPOSER)
         for entry in (2, 5, 6):
@@ -287,24 +339,24 @@ class Tee(Case):
     @unittest.skipUnless(all(map(pathlib.Path.exists, QUOTES)), "no tdx/*.dat in the folder of -Dvectors")
     def test_recorded_quotes_pass_all_checks_but_the_last(self):
         """Their report data is not ours, and nobody can change that."""
+        self.use_factor("TeeFactor")
         self.check_recorded(QUOTES[0], 1)
         warned = self.text("gov", "schedule", "tee-platform", QUOTES[1], "--print").stderr
         self.assertRegex(warned, r"(?s)no key from a quote of version 5.*tee-revoke NUMBER")
-        self.use_the_second_factor()
+        self.use_factor("TeeFactor2")
         self.check_recorded(QUOTES[1], 3)
         self.check_recorded(QUOTES[2], 5)
         self.assertEqual([kind for _, kind in self.shown()[1]], ["platform", "measurement"] * 3)
 
     def test_a_platforms_new_key_ends_its_old_one(self):
         """The software platform's id is zero."""
-        self.use_the_second_factor()
         old = call_of("TeeFactor2", "admitPlatformKey", 0, 0, 1, 2, 0, 0)
         self.govern(["call", self.tandem("gov", "tee")["teeFactor"], "0x" + old.hex()])
         self.govern(["tee-platform", "software"])
         self.assertEqual(self.shown(), (False, [(2, "platform")]))
 
-    def use_the_second_factor(self):
-        code = artifact("TeeFactor2", "TeeFactor2")["bytecode"]["object"] + word(self.d.at["Timelock"]).hex()
+    def use_factor(self, name):
+        code = artifact(name)["bytecode"]["object"] + encode(self.d.at["Timelock"], self.d.at["Council"]).hex()
         runtime = self.l1("eth_call", {"from": self.d.at["Council"], "data": code}, "latest")
         self.l1("anvil_setCode", self.tandem("gov", "tee")["teeFactor"], runtime)
         self.l1("evm_mine")

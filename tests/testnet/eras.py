@@ -17,7 +17,7 @@ import sys
 import unittest
 
 from tests.compat.stored import Stored
-from tests.lib.abi import BATCH, ETHER, calldata, topic, word, words
+from tests.lib.abi import BATCH, ETHER, calldata
 from tests.lib.anvil import NO_FOUNDRY, RETURNS_TRUE
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PROOF_S, SEAL_S, SETTLE, Network
@@ -66,15 +66,11 @@ class Case(unittest.TestCase):
     def send(self, contract, function, *values, sender=None):
         self.l1.send(sender or self.accounts[8].address, self.contracts[contract], calldata(function, *values))
 
-    def batch(self, number):
-        topics = topic(f"Committed(uint64,bytes32,{BATCH})"), "0x" + word(number).hex()
-        return words(self.l1.logs(self.contracts["chain"], *topics)[-1]["data"])
-
     def prove_committed(self):
         """Returns the last batch."""
         status = self.status()
-        parent = self.batch(status["proven"] - 1) if status["proven"] else [0] * 20
-        last = self.batch(status["committed"] - 1)
+        parent = self.net.batch(status["proven"] - 1) if status["proven"] else [0] * 20
+        last = self.net.batch(status["committed"] - 1)
         self.send("chain", f"proveFrom(uint64,{BATCH},{BATCH},address)", status["proven"], *parent, *last, 0)
         return last
 
@@ -191,7 +187,7 @@ class Halt(Case):
         self.send("chain", "escape()")
         opened, limit, _ = self.read("chain", "round()")
         number = self.status()["proven"]
-        parent = self.batch(number - 1)
+        parent = self.net.batch(number - 1)
         inputs = self.l1("web3_sha3", "0x" + b"escape".hex() + f"{opened:016x}{limit:016x}")
         first, count = parent[LAST_BLOCK] + 1, limit - parent[INBOX_TO]
         false = [number, 2, parent[2], first, first + count - 1, opened, opened, parent[INBOX_TO], limit, 0,
@@ -245,7 +241,7 @@ class Keep(Case):
         self.assertIn("nothing to endorse", self.tandem("n3", "validator", "endorse", code=1))
 
     def restart(self) -> None:
-        kept = self.batch(self.status()["committed"] - 1)
+        kept = self.net.batch(self.status()["committed"] - 1)
         files, said = self.signatures(range(1, 4), "restart", "--yes")
         self.assertIn("  0 blocks that this node holds", said)
         self.tandem("n1", "validator", "restart", "--send", *files)
@@ -275,7 +271,7 @@ class Keep(Case):
         daemon.stop()
         first, last = map(int, file.read_text().split()[:2])
         self.assertEqual(first, self.status()["proven"])
-        self.assertGreater(self.batch(last)[LAST_BLOCK], self.last + 1)
+        self.assertGreater(self.net.batch(last)[LAST_BLOCK], self.last + 1)
 
     def discard_across_midnight_and_a_seal(self) -> None:
         """The command opens its files after it has read the set."""

@@ -12,7 +12,7 @@ import tempfile
 from tests.lib.abi import calldata
 from tests.lib.anvil import build_contracts
 from tests.lib.counted import check, expect
-from tests.lib.network import ESCAPE_FINALITY_S, NODES, OVERDUE_S, PATIENCE_S, PROOF_S, PROVER, SETTLE, UPGRADE_S
+from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PATIENCE_S, PROOF_S, PROVER, SETTLE, UPGRADE_S
 from tests.lib.waiting import until
 from tests.testnet.two_chains import two_chains
 
@@ -22,6 +22,8 @@ PAYEE = "0x" + "d1" * 20
 
 
 class Rehearsal:
+    nodes = 4
+
     def __init__(self, net, other, new, proves):
         self.net, self.other, self.proves = net, other, proves
         net.tandem = new
@@ -77,7 +79,8 @@ class Rehearsal:
         expect(self.tandem(*upgrade).result()["next"], "timelock", "the next step")
         self.net.warp(UPGRADE_S)
         expect(self.tandem(*upgrade).result()["next"], "nothing", "the next step after the delay")
-        self.tandem("l1", "verify")
+        named = self.tandem("l1", "verify", "--json").result()["contracts"]
+        self.net.contracts.update({name: address.lower() for name, address in named.items()})
         check(self.tandem("l1", "status", "--json").result()["versions"] == [2, 3],
               "one operation has replaced the contracts and listed version 3")
 
@@ -95,20 +98,20 @@ class Rehearsal:
         self.wait("the target", lambda: self.protocol("nativeTarget") == CAPACITY * INTERVAL_MS // 2000)
 
     def install(self):
-        for node in range(NODES):
+        for node in range(self.nodes):
             self.stop(node)
             with open(self.net.home(node) / "tandem.toml", "a") as config:
                 config.write("\n[upgrade]\nversion = 3\nheight = 1000000\n")
             self.start(node)
-            head = self.net.height((node + 1) % NODES)
+            head = self.net.height((node + 1) % self.nodes)
             self.wait(f"n{node} is back", lambda: self.net.head(node) > head + 1)
 
     def raise_version(self):
-        for node in range(NODES):
+        for node in range(self.nodes):
             self.stop(node)
             config = self.net.home(node) / "tandem.toml"
             config.write_text(config.read_text().replace("height = 1000000", ""))
-        for node in range(NODES):
+        for node in range(self.nodes):
             self.start(node)
         self.await_raise()
         self.transfer()
@@ -126,25 +129,32 @@ class Rehearsal:
         return home
 
     def escape(self):
-        for node in range(1, NODES):
+        for node in range(1, self.nodes):
             self.stop(node)
         self.user.run("bridge", "withdraw", "1ether", "--force", "--no-wait")
         self.stop(0)
         self.net.warp(OVERDUE_S)
+        self.settle_escape(self.rebuild("escaping"))
+
+    def settle_escape(self, home):
         with self.verifier():
-            escape = self.net.start("escape", DRAFT, "--home", self.rebuild("escaping"), "--sender", self.user.file,
+            escape = self.net.start("escape", DRAFT, "--home", home, "--sender", self.user.file,
                                     *([] if self.proves else ["--no-worker"]))
             escape.says("is proven, and can be finalized at", PROOF_S)
         self.net.warp(ESCAPE_FINALITY_S)
         escape.finish()
 
-    def restart(self, version):
-        files = [self.net.dir / f"restart-{version}-{node}" for node in range(3)]
+    def signatures(self, *command):
+        """Files of the first three validators."""
+        files = [self.net.dir / f"signature-{node}" for node in range(3)]
         for node, file in enumerate(files):
-            self.tandem("validator", "restart", "--yes", "--out", file, node=node)
-        self.tandem("validator", "restart", "--send", *files)
+            self.tandem("validator", *command, "--out", file, node=node)
+        return files
+
+    def restart(self, version, files=None):
+        self.tandem("validator", "restart", "--send", *files or self.signatures("restart", "--yes"))
         era, base = self.net.l1.read(self.net.chain, "era()")[0], self.net.status()["lastBlock"]
-        for node in set(range(NODES)) - set(self.daemons):
+        for node in set(range(self.nodes)) - set(self.daemons):
             self.start(node)
         self.wait("the era", lambda: json.loads((self.net.home() / "era.json").read_text())["era"] == hex(era))
         self.wait("its blocks", lambda: self.net.head() > base + 3)
@@ -184,9 +194,14 @@ class Rehearsal:
         self.restart(3)
         self.transfer()
 
+    def run(self):
+        for stage in (self.separate_provers, self.upgrade_contracts, self.install, self.raise_version, self.prove_other,
+                      self.escape, self.raise_again, self.check_rewards, self.check_rebuild, self.restart_at_version_3):
+            stage()
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
+
+def main(kind=Rehearsal, description=__doc__):
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("old", type=pathlib.Path, help="tandem of release 0.2")
     parser.add_argument("new", type=pathlib.Path)
     parser.add_argument("--no-proof", action="store_true")
@@ -195,16 +210,14 @@ def main():
     print(f"the network and its logs are in {folder}, which stays after a failure", flush=True)
     build_contracts(options.new)
     # Release 0.2 has no --no-wait.
-    with two_chains(options.old, folder, "--prover", "cpu", "--second-profile", "single", waits=True) as chains:
+    with two_chains(options.old, folder, "-n", kind.nodes, "--prover", "cpu", "--second-profile", "single",
+                    waits=True) as chains:
         chains[0].stop("services", PROVER)
         for chain in chains:
             chain.await_contracts()
-        r = Rehearsal(*chains, options.new.resolve(), not options.no_proof)
-        for stage in (r.separate_provers, r.upgrade_contracts, r.install, r.raise_version, r.prove_other, r.escape,
-                      r.raise_again, r.check_rewards, r.check_rebuild, r.restart_at_version_3):
-            stage()
+        kind(*chains, options.new.resolve(), not options.no_proof).run()
     shutil.rmtree(folder)
-    print(f"raised to version 3{'' if options.no_proof else ', and proven'}")
+    print(f"passed, {'without' if options.no_proof else 'with'} proofs")
 
 
 if __name__ == "__main__":

@@ -156,7 +156,7 @@ contract Chain is Initializable, Inbox {
 
     function resume() external {
         if (msg.sender != governor) revert IChain.Unauthorized();
-        EraLib.resume(_state);
+        EraLib.resume(_state, _verifiers());
     }
 
     // ---- escape and eras

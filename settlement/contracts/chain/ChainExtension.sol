@@ -41,7 +41,11 @@ contract ChainExtension is ChainStorage {
         EraLib.endorse(_state, _delays().halt, hash, deadline, signers, signatures);
     }
 
-    // ---- stake in the previous registry
+    // ---- registries
+
+    function replaceRegistry(IRegistry successor) external {
+        EraLib.replaceRegistry(_state, successor);
+    }
 
     function releaseCarried(address validator) external {
         if (_state.previousRegistry == address(0)) revert IRegistry.Unknown();

@@ -82,7 +82,7 @@ contract ChainFactory is UpgradeableBeacon {
     /// tests/l1/test_l1_factory.c compares it with the executor's.
     bytes private constant EMPTY_TREE =
         hex"6b90fc6938081679066a9b8a10eb66ae7082061405035ad27526c7af4894ef6b20bc4c9f00000005";
-    uint64 private constant VERSION = 2;
+    uint64 internal constant VERSION = 2;
 
     /// EIP-2294.
     uint64 private constant CHAIN_ID_MAX = (1 << 63) - 37;
@@ -112,7 +112,7 @@ contract ChainFactory is UpgradeableBeacon {
     address public immutable rewards;
     /// The timelock, as the registries know it.
     address public immutable governor;
-    /// A Registry2, of which each chain gets a clone.
+    /// A registry, of which each chain gets a clone.
     address public immutable registryCode;
 
     FactoryDelays public delays;
@@ -206,7 +206,7 @@ contract ChainFactory is UpgradeableBeacon {
         return keccak256(bytes.concat(cursor, new bytes(48), extension));
     }
 
-    function _checkBounds(Start calldata s) private view {
+    function _checkBounds(Start calldata s) internal view {
         Limits calldata l = s.limits;
         if (l.gasLimit < GAS_LIMIT_MIN || l.gasLimit > LIMIT_MAX) revert GasLimitOutOfBounds();
         if (l.nativePerGas < NATIVE_PER_GAS_MIN || l.nativePerGas > NATIVE_PER_GAS_MAX) revert PriceOutOfBounds();

@@ -34,6 +34,7 @@ struct Signers {
 struct Range {
     uint64 end;
     uint64 time; // on the clock
+    uint64 entry; // of the verifier hub, which accepted it; 0: an earlier release did
 }
 
 /// What version 2 also keeps of a range.
@@ -112,6 +113,9 @@ struct State {
     uint64 certifiedTime; // `lastCertified` at the last drop or uncertified batch; at first the time of the start
     uint64 uncertifiedTime; // the highest `lastTime` of an endorsed or escape batch
     mapping(uint256 era => mapping(bytes32 batchHash => uint64)) endorsedUntil;
+    uint64 faultA; // with faultB, the hub's entries of the last proven fault
+    uint64 faultB;
+    mapping(address registry => uint256) replacedAt; // its successor's first set; 0: it was not replaced
 }
 
 using ChainState for State global;

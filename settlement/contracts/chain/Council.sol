@@ -10,7 +10,7 @@ import {IChain2} from "./IChain2.sol";
 import {ICouncil} from "./ICouncil.sol";
 import {TeeFactor} from "./TeeFactor.sol";
 
-/// @title The security council of a deployment, and its table of batch versions
+/// @title The security council of release 0.2, which Council2 replaces.  `tandem l1 verify` needs its code.
 /// @notice Twelve members, or none.  By themselves they can only freeze, for a limited time.
 ///
 ///     4 of 12                     freezeShort, once per cooldown

@@ -11,6 +11,7 @@ import {IChain4} from "./IChain4.sol";
 import {IChainBridge, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {ValidatorRegistry} from "./ValidatorRegistry.sol";
+import {Verifiers} from "./Verifiers.sol";
 
 /// @title Chain's logic for beginnings and ends: the start, the upgrade, capacity, escape rounds and new eras
 /// @notice A linked library: it runs in Chain's storage. IChain4 describes the functions.
@@ -108,6 +109,8 @@ library EraLib {
 
     function closeEra(State storage s, bool byGovernor) external {
         if (s.chainId == 0) revert IChain.Unauthorized();
+        // A quorum that is to be ousted could otherwise void the governor's whole operation with an escape.
+        if (s.closed() && byGovernor) return;
         if (s.closed()) revert IChain2.EraIsClosed();
         if (!byGovernor && !IChainRegistry(address(s.registry)).abandoned()) revert IChain.Unauthorized();
         // From here on a drop is final, so unproven batches get the whole delay again.
@@ -117,15 +120,29 @@ library EraLib {
     }
 
     /// Nobody could prove during the freeze, so validators get the whole overdue delay again.
-    function resume(State storage s) external {
+    function resume(State storage s, Verifiers calldata verifiers) external {
         if (s.frozenAt == 0) revert IChain.Unauthorized();
+        if (verifiers.faultStands(s)) revert IChain4.FaultStands(s.faultA, s.faultB);
         s.frozenSeconds += uint64(block.timestamp) - s.frozenAt;
         (s.frozenAt, s.overdueFrom) = (0, uint64(block.timestamp));
         s.cancelRound();
         emit IChain.Resumed();
+        verifiers.table.noteFreeze(s.chainId);
+    }
+
+    function replaceRegistry(State storage s, IRegistry successor) external {
+        if (msg.sender != IChain4(address(this)).governor()) revert IChain.Unauthorized();
+        IRegistry old = s.registry;
+        s.replacedAt[address(old)] = old.setCount();
+        s.registry = successor;
+        IChainRegistry(address(successor)).takeOver(address(old));
+        emit IChain4.RegistryReplaced(address(old), address(successor));
     }
 
     function retired(State storage s, uint256 set) external view returns (bool) {
+        // A replaced registry can go on sealing sets, whose numbers the chain may never reach.
+        uint256 end = s.replacedAt[msg.sender];
+        if (end != 0 && set > end) set = end;
         Counts memory counts = s.counts;
         // Further escape batches do not count, or one a week would lock all stake.
         if (s.closed() && counts.finalized >= (s.escapeEnd == 0 ? counts.committed : s.escapeEnd)) return true;

@@ -13,6 +13,7 @@ interface IChain4 is IChain2, IChain3 {
     /// Follows `Fault`: the entries of the verifier hub that accepted its two proofs.
     event FaultEntries(uint64 a, uint64 b);
     event Endorsed(bytes32 indexed batchHash, uint64 deadline);
+    event RegistryReplaced(address previous, address registry);
 
     /// A quarter of the capacity must buy the least inbox rate.
     error CapacityTooLow(uint256 least);
@@ -28,6 +29,8 @@ interface IChain4 is IChain2, IChain3 {
     error WouldDropBatches();
     /// The open era follows batches that are not proven yet.
     error BatchesKept();
+    /// Both of the hub's entries that accepted the contradicting proofs are still usable.
+    error FaultStands(uint64 a, uint64 b);
 
     // ---- set-up
 
@@ -76,8 +79,13 @@ interface IChain4 is IChain2, IChain3 {
 
     // ---- faults and stake
 
-    /// @notice For the governor: end a fault freeze, and any round that was open before it.
+    /// @notice For the governor: end a fault freeze, and any round that was open before it. After `proveFault`, one of
+    /// the entries in `FaultEntries` must be disabled.
     function resume() external;
+
+    /// @notice For the governor: take further sets from a Registry3 that succeeds the present registry. Stake stays
+    /// where it is, and can leave once the batches of the old sets are final.
+    function replaceRegistry(IRegistry successor) external;
 
     /// @notice `withdraw` of the previous registry, also while its founder keeps it full. Anybody may call it.
     function releaseCarried(address validator) external;

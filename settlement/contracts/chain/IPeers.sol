@@ -7,6 +7,9 @@ interface IChainCouncil {
     function entryOf(uint64 version) external view returns (uint64);
     function frozen() external view returns (bool);
     function teeFactor() external view returns (IChainTeeFactor);
+    function finality(address chain) external view returns (bool isFrozen, bool teeRequired);
+    function recordFault(uint64 chainId, uint64 a, uint64 b) external;
+    function noteFreeze(uint64 chainId) external;
 }
 
 interface IChainTeeFactor {
@@ -22,6 +25,7 @@ interface IChainBridge {
 
 interface IChainRegistry {
     function carryOver() external;
+    function takeOver(address previous) external;
     function abandoned() external view returns (bool);
     function evidenceDomain() external view returns (bytes32);
     function requireQuorum(bytes32 digest, uint256 signers, bytes calldata signatures) external view returns (uint256);

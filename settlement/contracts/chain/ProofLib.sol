@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: 10000 runs
 pragma solidity 0.8.37;
 
 import {BatchLib} from "./BatchLib.sol";
@@ -11,10 +12,6 @@ import {IChain4} from "./IChain4.sol";
 import {IChainCouncil, IChainTeeFactor} from "./IPeers.sol";
 import {MessageHub} from "./MessageHub.sol";
 import {Verifiers} from "./Verifiers.sol";
-
-interface IFinalityCouncil {
-    function finality(address chain) external view returns (bool frozen, bool teeRequired);
-}
 
 /// What finalizing needs of Chain's constants.
 struct Finality {
@@ -58,7 +55,7 @@ library ProofLib {
         if (last.number < s.counts.proven) revert IChain.AlreadyProven();
         // Otherwise proofs of empty batches could void every escape proof before it is ready.
         if (last.inboxTo < s.round.due) revert IChain2.OverdueNotConsumed(s.round.due);
-        (s.provenPoint,) = verifiers.requireProof(s, start, last, hash, beneficiary);
+        _verify(s, verifiers, start, last, hash, beneficiary);
         if (last.number >= s.counts.committed) s.restore();
         s.cancelRound();
         s.proven.waiting = s.committed.waiting = s.clock();
@@ -73,7 +70,7 @@ library ProofLib {
         Round memory round = s.round;
         _checkEscape(s, round, batch);
         bytes32 hash = BatchLib.hash(batch, s.chainId);
-        (s.provenPoint,) = verifiers.requireProof(s, s.provenPoint, batch, hash, beneficiary);
+        _verify(s, verifiers, s.provenPoint, batch, hash, beneficiary);
         delete s.round;
         s.closeEra();
         s.dropUnproven();
@@ -106,6 +103,19 @@ library ProofLib {
         ) revert IChain.BlockRange();
     }
 
+    /// Requires the proof, and writes the range that `_accept` then counts.
+    function _verify(
+        State storage s,
+        Verifiers calldata verifiers,
+        bytes32 start,
+        Batch calldata last,
+        bytes32 hash,
+        address beneficiary
+    ) private {
+        (bytes32 end, uint64 entry) = verifiers.requireProof(s, start, last, hash, beneficiary);
+        (s.provenPoint, s.range[s.ranges]) = (end, Range(last.number + 1, s.clock(), entry));
+    }
+
     /// Make `last` the last proven batch.
     function _accept(State storage s, uint64 first, Batch calldata last, bytes32 hash, address beneficiary, bool escape)
         private
@@ -113,7 +123,6 @@ library ProofLib {
         uint64 index = s.ranges++;
         uint64 end = last.number + 1;
         _setProven(s, last);
-        s.range[index] = Range(end, s.clock());
         if (last.version < ChainState.VERSION_2) {
             s.credits[index].escape = false; // a reverted escape may have had this index
             s.firstCredit = index + 1;
@@ -198,11 +207,13 @@ library ProofLib {
         address forA,
         address forB
     ) external {
-        s.requireRunning();
+        // A chain that the council or an earlier release has frozen can still record its fault.
+        if (verifiers.faultStands(s)) revert IChain.Frozen();
         bytes32 start = _pointBefore(s, a.number, parent);
         if (a.parent != s.parentOf(a.number)) revert IChain.BadParent();
         // Otherwise a flaw in the verifier of a version that the chain has left could freeze it.
         if (a.version < (a.number == 0 ? s.genesisVersion : parent.version)) revert IChain.BadVersion();
+        if (a.number < s.counts.finalized && a.version < s.provenVersion) revert IChain.BadVersion();
         if (b.number != a.number || b.parent != a.parent || b.version != a.version) revert IChain.DifferentInputs();
         if (b.inputs != a.inputs || b.imports != a.imports) revert IChain.DifferentInputs();
         (bytes32 first, bytes32 second) = (BatchLib.hash(a, s.chainId), BatchLib.hash(b, s.chainId));
@@ -210,11 +221,27 @@ library ProofLib {
         // An escape batch's `inputs` do not cover its entries, so honest proofs over invented ones differ.
         s.requireEntries(a.inboxTo, a.inboxAcc);
         s.requireEntries(b.inboxTo, b.inboxAcc);
-        (, uint64 entryA) = verifiers.requireProof(s, start, a, first, forA);
+        uint64 entryA = _acceptedBy(s, a.number, first);
+        if (entryA == 0) (, entryA) = verifiers.requireProof(s, start, a, first, forA);
         (, uint64 entryB) = verifiers.requireProof(s, start, b, second, forB);
-        s.frozenAt = uint64(block.timestamp);
+        if (s.frozenAt == 0) s.frozenAt = uint64(block.timestamp);
         emit IChain.Fault(a.number, first, second);
         emit IChain4.FaultEntries(entryA, entryB);
+        (s.faultA, s.faultB) = (entryA, entryB);
+        verifiers.table.recordFault(s.chainId, entryA, entryB);
+    }
+
+    /// The entry whose proof covers this batch, if it waits for finality; else 0. That entry may have been disabled
+    /// since, and the batch must stay open to contradiction.
+    function _acceptedBy(State storage s, uint64 number, bytes32 hash) private view returns (uint64) {
+        if (number < s.counts.finalized || number >= s.counts.proven || hash != s.hashes[number]) return 0;
+        (uint64 low, uint64 high) = (s.rangeFirst, s.ranges - 1);
+        while (low < high) {
+            uint64 middle = (low + high) / 2;
+            if (s.range[middle].end <= number) low = middle + 1;
+            else high = middle;
+        }
+        return s.range[low].entry;
     }
 
     // ---- finalizing
@@ -256,7 +283,7 @@ library ProofLib {
     /// `least` is the least time from a proof to plain `finalize`.
     function _askCouncil(IChainCouncil council, uint32 longDelay) private view returns (bool frozen, uint32 least) {
         bool required;
-        (frozen, required) = IFinalityCouncil(address(council)).finality(address(this));
+        (frozen, required) = council.finality(address(this));
         if (required) least = longDelay;
     }
 

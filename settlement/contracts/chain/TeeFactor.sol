@@ -50,8 +50,7 @@ contract TeeFactor {
     /// The admission that stands, by keccak(x, y); 0: none.
     mapping(bytes32 id => uint64) public admitted;
     mapping(address key => Key) public keys;
-    /// Whether the factor is on.
-    mapping(address chain => bool) public required;
+    mapping(address chain => bool) internal _required;
 
     event Admitted(uint64 indexed number, Admission admission);
     event Revoked(uint64 indexed number);
@@ -97,11 +96,16 @@ contract TeeFactor {
         _revoke(number);
     }
 
-    function setRequired(address chain, bool on) external {
+    function setRequired(address chain, bool on) public virtual {
         if (msg.sender != governor && (on || msg.sender != council)) revert Unauthorized();
-        required[chain] = on;
+        _required[chain] = on;
         if (on) ITeeCouncil(council).noteTeeUse();
         emit RequiredSet(chain, on);
+    }
+
+    /// @notice Whether the factor is on.
+    function required(address chain) external view virtual returns (bool) {
+        return _required[chain];
     }
 
     // ---- keys

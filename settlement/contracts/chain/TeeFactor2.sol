@@ -10,11 +10,41 @@ import {TeeFactor} from "./TeeFactor.sol";
 contract TeeFactor2 is TeeFactor {
     /// The number of a platform's latest admission, which may have ended; 0: none.
     mapping(bytes32 platformId => uint64) public lastAdmission;
+    /// The factor that this one has replaced, or 0. Flags cannot be listed, so its own count until they are set here.
+    TeeFactor public previous;
+    mapping(address chain => bool) private _flagSet;
 
     /// The platform has had another admission since this one was proposed.
     error AdmissionOutdated(uint64 last);
 
-    constructor(address governor_) TeeFactor(governor_) {}
+    constructor(address governor_, address council_) TeeFactor(governor_) {
+        council = council_;
+    }
+
+    /// @notice For the council: continue another factor, whose admissions keep their numbers.
+    /// @param previous_ 0 if there is none
+    function takeOver(TeeFactor previous_) external {
+        if (msg.sender != council || admissionCount != 0 || address(previous) != address(0)) revert Unauthorized();
+        if (address(previous_) == address(0)) return;
+        (previous, admissionCount) = (previous_, previous_.admissionCount());
+        for (uint64 number = 1; number <= admissionCount; ++number) {
+            Admission memory a;
+            (a.kind, a.tcbSvn, a.qeSvn, a.x, a.y) = previous_.admissions(number);
+            if (a.kind == Kind.Revoked) continue;
+            (admissions[number], admitted[_id(a.x, a.y)]) = (a, number);
+            emit Admitted(number, a);
+        }
+    }
+
+    function setRequired(address chain, bool on) public override {
+        super.setRequired(chain, on);
+        _flagSet[chain] = true;
+    }
+
+    /// @inheritdoc TeeFactor
+    function required(address chain) external view override returns (bool) {
+        return _required[chain] || (address(previous) != address(0) && !_flagSet[chain] && previous.required(chain));
+    }
 
     /// @notice Admit a platform's key, and end its previous one. The key changes with the microcode, and whoever
     /// broke the old microcode may have the old key.

@@ -13,12 +13,17 @@ struct Verifiers {
     IChainCouncil table;
 }
 
-using {usable, requireProof} for Verifiers global;
+using {usable, faultStands, requireProof} for Verifiers global;
 
 /// Whether batches of this version can be proven.
 function usable(Verifiers calldata v, uint64 version) view returns (bool) {
     uint64 entry = entryOf(v, version);
     return entry != 0 && v.hub.usable(entry);
+}
+
+/// Whether both entries of the chain's last fault are still usable.
+function faultStands(Verifiers calldata v, State storage s) view returns (bool) {
+    return s.faultA != 0 && v.hub.usable(s.faultA) && v.hub.usable(s.faultB);
 }
 
 /// Reverts unless a proof for this beneficiary leads from the point `start` to the end of `batch`.
@@ -42,14 +47,14 @@ function findProof(Verifiers calldata v, uint64 version, bytes32 chain, bytes32 
     returns (uint64 entry)
 {
     uint64 above = version;
-    while (entryOf(v, above) != 0) {
-        ++above;
+    for (uint64 next = entryOf(v, above); next != 0; next = entryOf(v, above)) {
+        (entry, above) = (next, above + 1);
         if (version < ChainState.VERSION_2) break;
     }
     if (above == version) revert IChain.BadVersion();
     bool asked = false;
     for (uint64 listed = above; listed > version;) {
-        entry = entryOf(v, --listed);
+        if (listed-- != above) entry = entryOf(v, listed);
         uint64 same = listed + 1;
         while (same < above && entryOf(v, same) != entry) ++same;
         // `proves` reverts for a disabled entry, which is right only if there is no other.

@@ -40,8 +40,9 @@ abstract contract ChainsWorld is BridgeWorld {
 
     function _buildFactory() internal {
         FactoryDelays memory d = FactoryDelays(12 hours, 1 days, 3 days, 21 days, 3 days, 21 days, 12 hours);
-        bytes memory arguments = abi.encode(_chainCode(GOVERNOR), registry2, GOVERNOR, messages, bridge, rewards, d);
-        factory = ChainFactory(create("ChainFactory", arguments));
+        bytes memory arguments =
+            abi.encode(_chainCode(GOVERNOR), registry2, GOVERNOR, messages, bridge, rewards, d, factory);
+        factory = ChainFactory(create(release02 ? "ChainFactory" : "ChainFactory2", arguments));
         CHEATS.prank(GOVERNOR);
         messages.transferOwnership(address(factory));
     }

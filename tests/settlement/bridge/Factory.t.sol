@@ -4,6 +4,8 @@ pragma solidity 0.8.37;
 
 import {Ownable} from "@openzeppelin/contracts/access/Ownable.sol";
 import {Admission, ChainFactory, Start} from "../../../settlement/contracts/chain/ChainFactory.sol";
+import {ChainFactory2} from "../../../settlement/contracts/chain/ChainFactory2.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IChain2} from "../../../settlement/contracts/chain/IChain2.sol";
@@ -36,6 +38,39 @@ contract FactoryTest is ChainsWorld {
         require(created.rewards() == address(rewards) && bridge.genesisEther(ID) == 0, "declared");
         require(created.rules().finalityDelay == 12 hours && created.kindsOpen(), "the timelock's rules");
         require(Registry2(payable(registry_)).unbondDelay() == 21 days, "the timelock's delays");
+    }
+
+    function test_the_creator_declares_a_capacity_within_the_same_bounds() external {
+        IChain4 created = IChain4(address(_ready()));
+        (ChainFactory2 second, Start memory s) = (ChainFactory2(address(factory)), _start());
+        CHEATS.expectRevert(ChainFactory.NotTheCreator.selector);
+        CHEATS.prank(USER);
+        second.startWithCapacity(ID, s, _rollup, 5_000_000);
+        s.state = 0;
+        CHEATS.expectPartialRevert(ChainFactory.OtherState.selector);
+        second.startWithCapacity(ID, s, _rollup, 5_000_000);
+        s.inboxRate = 1;
+        CHEATS.expectRevert(ChainFactory.InboxRateOutOfBounds.selector);
+        second.startWithCapacity(ID, s, _rollup, 5_000_000);
+        second.startWithCapacity(ID, _start(), _rollup, 5_000_000);
+        require(created.provingCapacity() == 5_000_000 && created.rules().stallDelay == 3 days, "started");
+    }
+
+    function test_the_first_factory_stays_the_only_beacon() external {
+        _useRelease02();
+        IChain4 early = IChain4(address(_ready()));
+        ChainFactory first = factory;
+        _replaceCode();
+        _govern(address(first), abi.encodeCall(first.releaseHub, (GOVERNOR)));
+        _buildFactory();
+        IChain4 late = IChain4(address(_createChain(ID + 1)));
+        address code = _chainCode(USER);
+        CHEATS.expectRevert(ChainFactory2.NotTheBeacon.selector);
+        CHEATS.prank(GOVERNOR);
+        factory.upgradeTo(code);
+        _govern(address(first), abi.encodeCall(first.upgradeTo, (code)));
+        require(early.governor() == USER && late.governor() == USER, "one call upgrades both");
+        first.start(ID, _start(), _rollup);
     }
 
     function test_the_creator_chooses_admission() external {

@@ -90,8 +90,7 @@ contract ClosedRegistryTest is System {
         _refused(50, 1, _notAppointed(1, 0));
     }
 
-    function test_an_open_registry_has_no_appointments() external {
-        CHEATS.prank(GOVERNOR);
+    function test_strangers_appoint_nobody() external {
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);
         code.appoint(USER, 1);
     }
@@ -140,11 +139,10 @@ contract ClosedRegistryTest is System {
         require(registry2.appointed(next) == 1 && registry2.bonded(sequencer), "members");
     }
 
-    function test_a_registry_neither_gains_nor_loses_a_gatekeeper() external {
+    function test_no_registry_loses_its_gatekeeper_or_gets_a_strangers() external {
         CHEATS.prank(OWNER);
         CHEATS.expectRevert(IRegistry2.BadConfig.selector);
         registry2.setGatekeeper(address(0));
-        CHEATS.prank(GOVERNOR);
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);
         code.setGatekeeper(USER);
     }

@@ -149,7 +149,7 @@ contract EscapeTest is System {
         _finalize(forged);
         CHEATS.prank(address(council));
         chain.revertTo(forged.number, parent);
-        _resume();
+        _repairAndResume();
         _forgetDropped();
         chain.escape(); // the era stays closed
         _settleEscape(_escapeBatch(), USER);

@@ -2,6 +2,7 @@
 // solc: unoptimized
 pragma solidity 0.8.37;
 
+import {Campaign} from "./Campaign.sol";
 import {CHEATS, create} from "./Cheats.sol";
 import {Walk} from "./Walk.sol";
 
@@ -30,28 +31,13 @@ contract Walks {
 }
 
 /// forge-config: default.invariant.fail-on-revert = true
-contract FinalityInvariants {
-    struct FuzzSelector {
-        address addr;
-        bytes4[] selectors;
-    }
-
+contract FinalityInvariants is Campaign {
     Walks private _walks;
 
     function setUp() external {
         _walks = new Walks();
         _walks.build();
-    }
-
-    function targetContracts() external view returns (address[] memory targets) {
-        targets = new address[](1);
-        targets[0] = address(_walks);
-    }
-
-    function targetSelectors() external view returns (FuzzSelector[] memory targets) {
-        targets = new FuzzSelector[](1);
-        targets[0] = FuzzSelector(address(_walks), new bytes4[](1));
-        targets[0].selectors[0] = Walks.step.selector;
+        target = address(_walks);
     }
 
     /// Walk.sol states them.

@@ -315,8 +315,7 @@ contract ProveTest is World {
         chain.request(1, address(0), 0, "");
         CHEATS.expectRevert(IChain.Unauthorized.selector);
         chain.resume();
-        CHEATS.prank(GOVERNOR);
-        chain.resume();
+        _repairAndResume();
         chain.prove(a);
     }
 
@@ -362,8 +361,7 @@ contract ProveTest is World {
         _tell(provenPoint, _point(batches[1]));
         chain.proveFault(batches[0], batches[1], b);
         _wait(10 * DAY);
-        CHEATS.prank(GOVERNOR);
-        chain.resume();
+        _repairAndResume();
         _refuseFinal(batches[0], IChain.DelayNotOver.selector);
         CHEATS.expectRevert(IChain.DelayNotOver.selector);
         chain.dropUnproven();

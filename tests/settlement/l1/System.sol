@@ -5,11 +5,13 @@ import {ProxyAdmin} from "@openzeppelin/contracts/proxy/transparent/ProxyAdmin.s
 import {ITransparentUpgradeableProxy} from "@openzeppelin/contracts/proxy/transparent/TransparentUpgradeableProxy.sol";
 import {BatchLib} from "../../../settlement/contracts/chain/BatchLib.sol";
 import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
+import {Council2, CouncilSetup} from "../../../settlement/contracts/chain/Council2.sol";
 import {Batch} from "../../../settlement/contracts/chain/IChain.sol";
 import {Round, Setup} from "../../../settlement/contracts/chain/IChain2.sol";
 import {RegistryConfig} from "../../../settlement/contracts/chain/IRegistry2.sol";
 import {Registry2} from "../../../settlement/contracts/chain/Registry2.sol";
 import {Rewards} from "../../../settlement/contracts/chain/Rewards.sol";
+import {Scheduler} from "../../../settlement/contracts/chain/Scheduler.sol";
 import {Timelock} from "../../../settlement/contracts/chain/Timelock.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
 import {CHEATS, Wallet, create, createFrom} from "./Cheats.sol";
@@ -17,14 +19,17 @@ import {World} from "./World.sol";
 
 /// The whole system of version 2 with the design's delays, deployed anew or upgraded from an earlier release.
 ///
-/// GOVERNOR is a Timelock whose proposer and executor is the test, and which tests may also impersonate. Four
-/// validators weigh 3 each. `registry` is `registry2` under the old type. Hub entries 1 and 2 share one verifier.
+/// GOVERNOR is a Timelock that tests may impersonate; they are also its proposer. Four validators weigh 3 each.
+/// `registry2` is a Registry3 on a new chain, and `registry` the same under the oldest type. Hub entries 1 and 2 share
+/// one verifier.
 abstract contract System is World {
     uint64 internal constant INBOX_RATE = 30_000;
     address internal constant USER = address(0xa11ce);
     bytes32 private constant ADMIN = 0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103; // ERC-1967
 
     Registry2 internal registry2;
+    /// It is a Registry3.
+    bool internal datedAbsence;
     /// Of release 0.1; zero on a new chain.
     ValidatorRegistry internal oldRegistry;
     Rewards internal rewards;
@@ -32,8 +37,6 @@ abstract contract System is World {
     uint256 internal genesisEther;
     /// Of a new chain; with members, it is a validium.
     address[] internal firstCommittee;
-    /// Chain and Bridge are deployed as release 0.2 compiled them.
-    bool private _release02;
 
     event log_string(string text);
 
@@ -53,9 +56,9 @@ abstract contract System is World {
         for (uint256 i = 0; i < 3; ++i) {
             uint256 empty = CHEATS.snapshotState();
             emit log_string(["new chain", "from release 0.1", "from release 0.2"][i]);
-            _release02 = i == 2;
+            release02 = i == 2;
             _deploy(i == 1);
-            if (_release02) {
+            if (release02) {
                 _ask(1 ether);
                 _settle(_taking(1));
                 _replaceCode();
@@ -121,18 +124,37 @@ abstract contract System is World {
 
     /// Until `_replaceCode`, deployments and `_upgrade` are those of release 0.2.
     function _useRelease02() internal {
-        _release02 = true;
+        release02 = true;
     }
 
     /// What `tandem l1 upgrade` does to release 0.2, but for the capacity.
     function _replaceCode() internal {
-        _release02 = false;
+        release02 = false;
+        address old = address(council);
+        CouncilSetup memory setup;
+        setup.proposer = address(this);
+        _buildCouncil(setup);
+        _govern(old, abi.encodeCall(Council2.setMembers, (new address[](0))));
+        _moveRoles();
         _upgradeProxy(address(bridge), _code("Bridge", abi.encode(messages, council, GOVERNOR, bridge.l2Code())), "");
         _upgradeTo(_chainCode(GOVERNOR), "");
     }
 
+    function _scheduler() internal view returns (Scheduler) {
+        return Council2(address(council)).scheduler();
+    }
+
+    function _moveRoles() private {
+        Scheduler scheduler = _scheduler();
+        for (uint256 i = 0; i < 2; ++i) {
+            bytes32 role = i == 0 ? keccak256("PROPOSER_ROLE") : keccak256("CANCELLER_ROLE");
+            _govern(GOVERNOR, abi.encodeCall(scheduler.grantRole, (role, address(scheduler))));
+            _govern(GOVERNOR, abi.encodeCall(scheduler.revokeRole, (role, address(this))));
+        }
+    }
+
     function _code(string memory name, bytes memory arguments) internal override returns (address) {
-        if (!_release02) return create(name, arguments);
+        if (!release02) return create(name, arguments);
         string memory file = CHEATS.readFile("tests/settlement/l1/release-0.2/contracts.json");
         string[3] memory libraries = [".CommitLib", ".ProofLib", ".EraLib"];
         for (uint160 i = 0; i < 3; ++i) {
@@ -151,7 +173,9 @@ abstract contract System is World {
     function _buildTimelock() private {
         address[] memory me = new address[](1);
         me[0] = address(this);
-        CHEATS.etch(GOVERNOR, bytes.concat(CHEATS.getCode("Timelock.sol:Timelock"), abi.encode(21 * DAY, me, me)));
+        CHEATS.etch(
+            GOVERNOR, bytes.concat(CHEATS.getCode("Timelock.sol:Timelock"), abi.encode(21 * DAY, me, new address[](1)))
+        );
         (bool built, bytes memory code) = GOVERNOR.call("");
         require(built, "no timelock");
         CHEATS.etch(GOVERNOR, code);
@@ -171,7 +195,9 @@ abstract contract System is World {
             DAY / 2,
             false
         );
-        registry2 = Registry2(payable(create("Registry2", abi.encode(config))));
+        datedAbsence = !release02 && address(oldRegistry) == address(0);
+        registry2 = Registry2(payable(create(datedAbsence ? "Registry3" : "Registry2", abi.encode(config))));
+        if (!release02) _moveRoles();
         rewards = Rewards(payable(create("Rewards", abi.encode(messages, bridge, council))));
         CHEATS.prank(GOVERNOR);
         verifiers.add(2, verifier, _digest(100), _digest(200));
@@ -187,7 +213,7 @@ abstract contract System is World {
         return uint256(keccak256(abi.encode("council", member)));
     }
 
-    function _councilMembers() private returns (address[] memory members) {
+    function _councilMembers() internal returns (address[] memory members) {
         members = new address[](12);
         for (uint256 i = 0; i < 12; ++i) {
             members[i] = CHEATS.createWallet(_councilKey(i)).addr;

@@ -32,8 +32,13 @@ contract TeeTest is System {
     TeeFactor internal _factor;
     address internal _key;
 
-    function setUp() external {
+    function _deployForTest() internal virtual {
+        _useRelease02();
         _deployNew();
+    }
+
+    function setUp() external {
+        _deployForTest();
         CHEATS.roll(BLOCK + 1);
         P256.setBlockhash(BLOCK, keccak256("block"));
         (_factor, _key) = (council.teeFactor(), CHEATS.createWallet(SECRET).addr);
@@ -350,11 +355,13 @@ contract TeeTest is System {
     }
 }
 
-/// The cases above and more, with the second factor's code in place of the first one's.
+/// The cases above, which run on release 0.2, and more, with the second factor.
 contract Tee2Test is TeeTest {
+    function _deployForTest() internal override {
+        _deployNew();
+    }
+
     function _admitPlatform() internal override {
-        CHEATS.prank(address(council));
-        CHEATS.etch(address(_factor), address(new TeeFactor2(GOVERNOR)).code);
         (uint256 x, uint256 y) = P256.publicKeyP256(PLATFORM);
         uint64 previous = _second().lastAdmission("platform");
         CHEATS.prank(GOVERNOR);

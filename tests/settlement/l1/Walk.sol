@@ -8,23 +8,6 @@ import {Chunk} from "../../../settlement/contracts/chain/IChain2.sol";
 import {CHEATS} from "./Cheats.sol";
 import {System} from "./System.sol";
 
-/// Takes the place of VerifierHub, whose Poseidon2 would be most of a campaign's time.
-contract QuickHub {
-    mapping(bytes32 => bool) private _told;
-
-    function tell(bytes32 chain, bytes32 from, bytes32 to) external {
-        _told[keccak256(abi.encode(chain, from, to))] = true;
-    }
-
-    function usable(uint64) external pure returns (bool) {
-        return true;
-    }
-
-    function proves(uint64, bytes32 chain, bytes32 from, bytes32 to) external view returns (bool) {
-        return _told[keccak256(abi.encode(chain, from, to))];
-    }
-}
-
 /// A random walk of one chain, with its own record of what has happened. A quarter of its commits, proofs and
 /// escapes are flawed. Its quorum signs anything and its prover proves anything, so only the contract can refuse.
 ///
@@ -85,21 +68,14 @@ contract Walk is System {
     uint256 private _frozenSeconds;
     uint256 private _councilUntil;
     uint256 private _serial;
-    bool private _quick;
 
     function build(bool upgraded) external {
         _deploy(upgraded);
-        CHEATS.etch(address(verifiers), CHEATS.getDeployedCode("Walk.sol:QuickHub"));
-        _quick = true;
+        _useQuickHub();
         (_proven, _finalized) = (uint64(batches.length), uint64(batches.length));
         for (uint64 i = 0; i <= _requests(); ++i) {
             _accumulators.push(chain.accumulator(i));
         }
-    }
-
-    function _tellFor(address beneficiary, bytes32 from, bytes32 to) internal override {
-        if (_quick) QuickHub(address(verifiers)).tell(_digestFor(beneficiary), from, to);
-        else super._tellFor(beneficiary, from, to);
     }
 
     function forgetReached() external {

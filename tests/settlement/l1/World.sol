@@ -7,13 +7,16 @@ import {Bridge} from "../../../settlement/contracts/bridge/Bridge.sol";
 import {BatchLib} from "../../../settlement/contracts/chain/BatchLib.sol";
 import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Council} from "../../../settlement/contracts/chain/Council.sol";
+import {Council2, CouncilConfig, CouncilSetup} from "../../../settlement/contracts/chain/Council2.sol";
 import {Batch, Genesis, Import, Limits, Rules} from "../../../settlement/contracts/chain/IChain.sol";
 import {Chunk, Delays} from "../../../settlement/contracts/chain/IChain2.sol";
 import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
+import {TeeFactor2} from "../../../settlement/contracts/chain/TeeFactor2.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
 import {CHEATS, Wallet, create} from "./Cheats.sol";
+import {QuickHub} from "./QuickHub.sol";
 import {ToldVerifier} from "./ToldVerifier.sol";
 
 /// A chain with validators whose keys are at hand.  What is hashed here is hashed a second time,
@@ -35,7 +38,11 @@ abstract contract World {
     VerifierHub internal verifiers;
     MessageHub internal messages;
     ToldVerifier internal verifier;
+    /// A Council2 under the old type, unless `release02`.
     Council internal council;
+    /// Deployments are those of release 0.2.
+    bool internal release02;
+    bool private _quick;
     Bridge internal bridge;
 
     /// By address, ascending, as in a set.
@@ -91,10 +98,34 @@ abstract contract World {
     function _buildCouncilAndBridge(address[] memory members) internal {
         uint64[] memory one = new uint64[](1);
         one[0] = 1;
-        council = Council(create("Council", abi.encode(GOVERNOR, members, DAY / 2, 7 * DAY, 30 * DAY, one, one)));
+        if (release02) {
+            council = Council(create("Council", abi.encode(GOVERNOR, members, DAY / 2, 7 * DAY, 30 * DAY, one, one)));
+        } else {
+            _buildCouncil(CouncilSetup(address(this), TeeFactor2(address(0)), false, members, one, one));
+        }
         address code = _code("Bridge", abi.encode(messages, council, GOVERNOR, create("L2Code", "")));
         bytes memory call = abi.encodeCall(Bridge.initialize, ());
         bridge = Bridge(payable(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call))));
+    }
+
+    /// It replaces `council`, if there is one.
+    function _buildCouncil(CouncilSetup memory setup) internal {
+        address old = address(council);
+        address files = old == address(0) ? create("GenesisFiles", "") : address(council.genesisFiles());
+        CouncilConfig memory c = CouncilConfig(GOVERNOR, verifiers, messages, files, old, 12 hours, 7 days, 30 days);
+        council = Council(create("Council2", abi.encode(c, setup)));
+        address factor = create("TeeFactor2", abi.encode(GOVERNOR, council));
+        if (old != address(0)) _govern(address(council), abi.encodeCall(Council2.takeOver, ()));
+        _govern(address(council), abi.encodeCall(Council2.setTeeFactor, (TeeFactor2(factor))));
+    }
+
+    /// A call by the timelock, without its delay.
+    function _govern(address target, bytes memory call) internal {
+        CHEATS.prank(GOVERNOR);
+        (bool done, bytes memory reason) = target.call(call);
+        assembly ("memory-safe") {
+            if iszero(done) { revert(add(reason, 32), mload(reason)) }
+        }
     }
 
     /// Of a contract that an upgrade can replace.
@@ -285,7 +316,7 @@ abstract contract World {
     }
 
     /// The first members that are more than two thirds, if all weigh the same.
-    function _quorum() internal view returns (uint256) {
+    function _quorum() internal view virtual returns (uint256) {
         return (1 << (2 * _seats().length / 3 + 1)) - 1;
     }
 
@@ -325,7 +356,21 @@ abstract contract World {
     }
 
     function _tellFor(address beneficiary, bytes32 from, bytes32 to) internal virtual {
-        verifier.tellRun(_digest(100), _digest(200), _digestFor(beneficiary), from, to);
+        if (_quick) QuickHub(address(verifiers)).tell(_digestFor(beneficiary), from, to);
+        else verifier.tellRun(_digest(100), _digest(200), _digestFor(beneficiary), from, to);
+    }
+
+    /// Entry 9 replaces that of `version`.
+    function _repairAndResume() internal {
+        _govern(address(verifiers), abi.encodeCall(verifiers.add, (9, verifier, _digest(100), _digest(200))));
+        _govern(address(council), abi.encodeCall(council.setVersion, (version, 9)));
+        _govern(address(verifiers), abi.encodeCall(verifiers.disable, (version)));
+        _govern(address(chain), abi.encodeCall(chain.resume, ()));
+    }
+
+    function _useQuickHub() internal {
+        CHEATS.etch(address(verifiers), CHEATS.getDeployedCode("QuickHub.sol:QuickHub"));
+        _quick = true;
     }
 
     function _digestFor(address beneficiary) internal view returns (bytes32) {

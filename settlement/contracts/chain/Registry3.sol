@@ -1,0 +1,687 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: 200 runs
+pragma solidity 0.8.37;
+
+import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+import {ECDSA} from "@openzeppelin/contracts/utils/cryptography/ECDSA.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {Certificates} from "./Certificates.sol";
+import {EvidenceVerifier} from "./EvidenceVerifier.sol";
+import {IChain} from "./IChain.sol";
+import {IChain2} from "./IChain2.sol";
+import {IRegistry} from "./IRegistry.sol";
+import {IRegistry2, RegistryConfig} from "./IRegistry2.sol";
+import {Sets} from "./Sets.sol";
+import {ValidatorRegistry} from "./ValidatorRegistry.sol";
+
+/// A key that the governor names, and the most that it may weigh.
+struct Seat {
+    address validator;
+    uint64 weight;
+}
+
+/// @title Validators of one chain: see IRegistry2, and the functions below where they differ
+/// @notice Not upgradeable, but the governor can give the chain a successor. No stake is carried over.
+///
+///     register ─▶ active ─ unstake, evict, reset, displaced ─▶ leaving ─ withdraw ─▶ gone
+///                    └─────────────────── slash ──────────────────┴─▶ slashed
+///
+/// 1. Its balance is the sum of all `amount`s.
+/// 2. After the start, weight joins only within the allowance, unless the governor has named the key or the registry
+///    is closed.
+/// 3. With a gatekeeper, no key grows beyond its appointment.
+contract Registry3 is IRegistry2 {
+    using Sets for bytes;
+
+    struct Set {
+        address code;
+        uint64 weight;
+        uint32 time; // 0: sealed before the start
+    }
+
+    struct Appointment {
+        uint64 weight;
+        uint64 namedUntil; // only the governor's
+    }
+
+    uint256 private constant MAX = 256;
+    uint256 private constant WEIGHT_END = 1 << 62;
+    uint256 private constant SEAL_INTERVAL = 1 hours;
+    uint256 private constant SIGNATURE = 64;
+    bytes32 private constant DOMAIN = keccak256("EIP712Domain(uint256 chainId,address verifyingContract)");
+    bytes32 private constant REGISTER = keccak256("Register(address owner)");
+    bytes32 private constant ABSENT = keccak256("Absent2(address validator,uint64 day)");
+    /// An appointment by `admit`, until the key registers.
+    uint64 private constant UNSIZED = type(uint64).max;
+
+    EvidenceVerifier public immutable evidenceVerifier = new EvidenceVerifier();
+
+    // As in RegistryConfig.
+    IChain2 public chain;
+    uint64 public validatorsMax;
+    address public governor;
+    uint64 public unbondDelay;
+    /// A Registry2 or Registry3 that this one succeeds; else 0.
+    Registry3 public previous;
+    uint64 public refillTime;
+    address public gatekeeper;
+    uint64 public olderSetAge;
+    /// Chooses the validators that a new chain starts with, and has no say afterwards.
+    address public founder;
+    uint64 public absenceDelay;
+    uint256 public stakeUnit;
+
+    /// @inheritdoc IRegistry
+    uint256 public oldestSet;
+    /// Sets below this number are the previous registry's.
+    uint64 public previousSets;
+    uint64 private _sealedIn; // number of epochs that the chain had at the last seal
+    /// Nobody was active at some time since the last seal: only the governor's choice may register.
+    bool public vacant;
+    /// As in RegistryConfig.
+    bool public closed;
+    uint64 private _weight; // of the active validators
+    uint48 private _lastLeft; // when the last one went
+    /// The allowance at `_levelAt`, in weight times `refillTime`.  Time 0 makes it full.
+    uint192 private _level;
+    uint64 private _levelAt;
+
+    Set[] private _sets;
+    mapping(address => ValidatorRegistry.Validator) private _validators;
+    /// The first set that a validator can be in.
+    mapping(address => uint256) private _firstSet;
+    address[] private _active;
+    /// Of a successor: its first validators.
+    Seat[] private _seats;
+    mapping(uint256 resets => mapping(address by => mapping(address validator => Appointment))) private _appointments;
+    uint64 private _resets;
+    /// Members of earlier sets, from before the last reset, can neither evict nor restart.
+    uint64 private _firstValidSet;
+    /// After a reset, the least weight of the next set, or one seat could seal itself alone.
+    uint128 private _sealFloor;
+
+    event Reset();
+
+    /// The key's stake in the previous registry has another owner, who would lose its uncollected rewards.
+    error OtherOwner(address owner);
+    /// The governor's seats are sealed only with more than two thirds of their weight.
+    error SeatsNotStaked(uint256 staked, uint256 needed);
+    /// The newest set is from before a reset.
+    error SetRevoked();
+
+    constructor(RegistryConfig memory c) {
+        if (c.previous != address(0)) revert BadConfig();
+        _configure(c, msg.sender);
+    }
+
+    /// @inheritdoc IRegistry2
+    function initialize(RegistryConfig memory config, address founder_) external {
+        if (config.previous != address(0)) revert BadConfig();
+        _configure(config, founder_);
+    }
+
+    function _configure(RegistryConfig memory c, address founder_) private {
+        if (stakeUnit != 0) revert Unauthorized();
+        if (c.closed && c.gatekeeper == address(0)) revert BadConfig();
+        if (c.stakeUnit == 0 || c.validatorsMax == 0 || c.validatorsMax > MAX) revert BadConfig();
+        if (c.refillTime == 0 || c.refillTime > block.timestamp) revert BadConfig();
+        (chain, governor, gatekeeper) = (IChain2(c.chain), c.governor, c.gatekeeper);
+        (previous, founder, closed) = (Registry3(c.previous), founder_, c.closed);
+        (stakeUnit, validatorsMax, unbondDelay) = (c.stakeUnit, c.validatorsMax, c.unbondDelay);
+        (refillTime, olderSetAge, absenceDelay) = (c.refillTime, c.olderSetAge, c.absenceDelay);
+    }
+
+    /// Whether the chain runs on this registry, or has done so.
+    function _started() private view returns (bool) {
+        return address(previous) == address(0) ? chain.epochs() != 0 : previousSets != 0;
+    }
+
+    // ---- joining
+
+    /// @inheritdoc IRegistry
+    function register(address owner, bytes32 x, bytes32 y, bytes32 r, bytes32 vs, address weaker) external payable {
+        address validator = address(uint160(uint256(keccak256(abi.encode(x, y)))));
+        ValidatorRegistry.Validator storage v = _validators[validator];
+        bool named = block.timestamp < namedUntil(validator);
+        if (v.state != ValidatorRegistry.State.Unknown) {
+            // An ousted quorum may have evicted the keys that a reset names. They return with the stake they have.
+            bool left = v.state == ValidatorRegistry.State.Leaving || v.state == ValidatorRegistry.State.Gone;
+            if (!left || !named || msg.sender != v.owner) revert KeyUsed();
+            (v.weight, v.leftAt, v.leftSet) = (0, 0, 0);
+        } else {
+            _firstSet[validator] = setCount();
+        }
+        // Whoever copies the signature must not choose the weight that such a key keeps.
+        if (named && _appointment(governor, validator).weight == UNSIZED && msg.sender != owner) revert Unauthorized();
+        // Whoever signs for the address has its key, so the point is on the curve.
+        (address signer,,) = ECDSA.tryRecover(registration(owner), r, vs);
+        if (signer != validator) revert BadPop();
+        address before = ownerOf(validator);
+        if (before != address(0) && before != owner) revert OtherOwner(before);
+        uint256 weight = (v.amount + msg.value) / stakeUnit;
+        if (v.amount != 0) weight = Math.min(weight, _appointment(governor, validator).weight);
+        bool full = _active.length == validatorsMax;
+        uint256 displaced = full ? _validators[weaker].weight : 0;
+        bool draws = _permit(validator, weight);
+        if (weight == 0) revert TooLittle();
+        if (full && (closed || !_isActive(weaker) || displaced >= weight)) revert Full();
+        if (draws) _draw(weight + displaced);
+        (v.owner, v.state, v.x, v.odd) = (owner, ValidatorRegistry.State.Active, x, uint256(y) & 1 != 0);
+        _size(validator, weight);
+        _add(v, weight);
+        _active.push(validator);
+        if (full) _leave(weaker);
+        emit Registered(validator, owner, x, y);
+        emit Staked(validator, msg.value);
+    }
+
+    /// @notice What a key signs to become `owner`'s validator.
+    function registration(address owner) public view returns (bytes32) {
+        bytes32 separator = keccak256(abi.encode(DOMAIN, block.chainid, address(this)));
+        return Certificates.digest(separator, keccak256(abi.encode(REGISTER, owner)));
+    }
+
+    /// @inheritdoc IRegistry
+    function stake(address validator) external payable {
+        ValidatorRegistry.Validator storage v = _validators[validator];
+        if (!_isActive(validator)) revert Unknown();
+        uint256 more = (v.amount + msg.value) / stakeUnit - v.amount / stakeUnit;
+        if (more == 0) revert TooLittle();
+        if (_permit(validator, v.weight + more)) _draw(more);
+        _add(v, more);
+        emit Staked(validator, msg.value);
+    }
+
+    /// Reverts unless the key may grow to this weight. Returns whether the growth draws on the allowance.
+    function _permit(address validator, uint256 weight) private view returns (bool) {
+        bool started = _started();
+        if (!started && address(previous) == address(0)) {
+            if (msg.sender != founder) revert Unauthorized();
+            return false;
+        }
+        Appointment memory seat = _appointment(governor, validator);
+        uint256 most = !started || block.timestamp < seat.namedUntil ? seat.weight : 0;
+        if (most != 0 && weight <= most) return false;
+        if (started && (closed || !vacant)) {
+            if (gatekeeper == address(0)) return true;
+            most = appointed(validator);
+        }
+        if (most == 0 && !closed && !_isActive(validator)) revert NotAdmitted();
+        // Without this bound a member, or a stranger's gift, could buy the quorum.
+        if (weight > most) revert NotAppointed(weight, most);
+        return !closed;
+    }
+
+    /// Take in the value sent, which adds `more` weight.
+    function _add(ValidatorRegistry.Validator storage v, uint256 more) private {
+        if (_weight + more >= WEIGHT_END) revert Churn();
+        _weight += uint64(more);
+        (v.amount, v.weight) = (uint128(v.amount + msg.value), v.weight + uint64(more));
+    }
+
+    // ---- admission
+
+    /// @notice `appoint` without a number. The key may keep the weight that it has or registers with, and grow to a
+    /// third of the weight that the others have then; with fewer than three others, to their average.
+    function admit(address validator, bool admit_) external {
+        if (closed) revert Unauthorized();
+        appoint(validator, admit_ ? UNSIZED : 0);
+        emit Admitted(validator, msg.sender, admit_);
+    }
+
+    /// @notice Allow a key to register and stake up to a weight. For the gatekeeper and the governor, and not before a
+    /// successor has taken over. A lower weight takes nothing away that the key has.
+    function appoint(address validator, uint64 weight) public {
+        if (msg.sender != governor && msg.sender != gatekeeper || _waiting()) revert Unauthorized();
+        // An empty registry has no majority to protect, and a third of nothing would refuse the governor's choice.
+        bool named = msg.sender == governor && weight != 0 && vacant;
+        Appointment storage a = _appointment(msg.sender, validator);
+        (a.weight, a.namedUntil) = (weight, named ? uint64(block.timestamp) + olderSetAge : 0);
+        if (_isActive(validator)) _size(validator, _validators[validator].weight);
+        emit Appointed(validator, weight);
+    }
+
+    /// @notice The most that a key may weigh where there is a gatekeeper.
+    function appointed(address validator) public view returns (uint256) {
+        return Math.max(_appointment(gatekeeper, validator).weight, _appointment(governor, validator).weight);
+    }
+
+    /// @notice Until when a key that the governor has named needs no allowance.
+    function namedUntil(address validator) public view returns (uint256) {
+        return _appointment(governor, validator).namedUntil;
+    }
+
+    function admitted(address by, address validator) external view returns (bool) {
+        return !closed && _appointment(by, validator).weight != 0;
+    }
+
+    /// @notice As in IRegistry2, but the governor can also give an open registry a gatekeeper.
+    function setGatekeeper(address successor) public {
+        if (msg.sender != governor && msg.sender != gatekeeper || _waiting()) revert Unauthorized();
+        if (successor == address(0)) revert BadConfig();
+        gatekeeper = successor;
+        emit GatekeeperSet(successor);
+    }
+
+    /// All of them end with a reset, and in a closed registry with the owner's role.
+    function _appointment(address by, address validator) private view returns (Appointment storage) {
+        return _appointments[_resets][closed ? gatekeeper : by][validator];
+    }
+
+    /// Gives the key's appointments by `admit` their weight.
+    function _size(address validator, uint256 weight) private {
+        if (closed) return;
+        uint256 others = _active.length - (_validators[validator].weight == 0 ? 0 : 1);
+        uint256 share = others == 0 ? 0 : (_weight - _validators[validator].weight) / (others < 3 ? others : 3);
+        for (uint256 i = 0; i < 2; ++i) {
+            Appointment storage a = _appointment(i == 0 ? gatekeeper : governor, validator);
+            if (a.weight == UNSIZED) a.weight = uint64(Math.max(share, weight));
+        }
+    }
+
+    // ---- the allowance
+
+    /// @inheritdoc IRegistry2
+    function allowance() external view returns (uint256 available, uint256 capacity) {
+        capacity = _capacity(_weight);
+        available = _levelNow(capacity) / refillTime;
+    }
+
+    function _capacity(uint256 weight) private pure returns (uint256) {
+        return weight < 3 ? 1 : weight / 3;
+    }
+
+    function _levelNow(uint256 capacity) private view returns (uint256) {
+        uint256 level = _level + capacity * (block.timestamp - _levelAt);
+        return level < capacity * refillTime ? level : capacity * refillTime;
+    }
+
+    /// Before the weight grows, so that new weight neither fills the allowance nor refills it backwards.
+    function _draw(uint256 weight) private {
+        uint256 level = _levelNow(_capacity(_weight));
+        if (weight > level / refillTime) revert AllowanceExceeded(weight, level / refillTime);
+        (_level, _levelAt) = (uint192(level - weight * refillTime), uint64(block.timestamp));
+    }
+
+    // ---- leaving
+
+    /// @inheritdoc IRegistry
+    function unstake(address validator) external {
+        if (_validators[validator].owner != msg.sender) revert Unauthorized();
+        if (!_isActive(validator)) revert Unknown();
+        _leave(validator);
+    }
+
+    /// @inheritdoc IRegistry
+    function withdraw(address validator) external {
+        ValidatorRegistry.Validator storage v = _validators[validator];
+        if (v.state != ValidatorRegistry.State.Leaving) revert Unknown();
+        uint256 amount = v.amount;
+        if (block.timestamp < uint256(v.leftAt) + unbondDelay) revert Locked();
+        if (v.leftSet > _firstSet[validator]) {
+            // Before it starts nobody signs, and it will not start with an older set than `oldestSet`.
+            if (_started() && !chain.retired(v.leftSet)) revert Locked();
+            if (v.leftSet > oldestSet) oldestSet = v.leftSet;
+        }
+        (v.state, v.amount) = (ValidatorRegistry.State.Gone, 0);
+        emit Withdrawn(validator, amount);
+        Address.sendValue(payable(v.owner), amount);
+    }
+
+    function _leave(address validator) private {
+        _remove(validator, ValidatorRegistry.State.Leaving);
+        emit Unstaked(validator);
+    }
+
+    function _remove(address validator, ValidatorRegistry.State state) private {
+        uint256 index = 0;
+        while (_active[index] != validator) ++index;
+        _removeAt(index, state);
+    }
+
+    function _removeAt(uint256 index, ValidatorRegistry.State state) private {
+        ValidatorRegistry.Validator storage v = _validators[_active[index]];
+        (v.state, v.leftAt, v.leftSet) = (state, uint64(block.timestamp), uint64(setCount()));
+        (_weight, _lastLeft) = (_weight - v.weight, uint48(block.timestamp));
+        _appointment(governor, _active[index]).namedUntil = 0;
+        _active[index] = _active[_active.length - 1];
+        _active.pop();
+        if (_active.length == 0) vacant = true;
+    }
+
+    /// @inheritdoc IRegistry2
+    function abandoned() external view returns (bool) {
+        return _active.length == 0 && block.timestamp >= uint256(_lastLeft) + unbondDelay && _started();
+    }
+
+    // ---- the governor's seats
+
+    /// @notice For the governor: unstake all validators but the named ones, without penalty, and cut those to their
+    /// seats' weights. The other seats can be taken without the allowance. All other appointments end.
+    /// @param seats_ ascending
+    function reset(address gatekeeper_, Seat[] memory seats_) external {
+        if (msg.sender != governor || !_started()) revert Unauthorized();
+        setGatekeeper(gatekeeper_);
+        (_resets, _firstValidSet) = (_resets + 1, uint64(setCount()));
+        address[] memory members = _name(seats_);
+        for (uint256 i = _active.length; i > 0; --i) {
+            if (namedUntil(_active[i - 1]) != 0) continue;
+            emit Unstaked(_active[i - 1]);
+            _removeAt(i - 1, ValidatorRegistry.State.Leaving);
+        }
+        if (_weight >= _sealFloor) _seal(members, block.timestamp);
+        emit Reset();
+    }
+
+    /// @notice Configure a clone that is to succeed `config.previous`. Until then only its seats can be staked.
+    function initializeSuccessor(RegistryConfig memory config, Seat[] memory seats_) external {
+        if (config.previous == address(0)) revert BadConfig();
+        _configure(config, address(0));
+        _name(seats_);
+        for (uint256 i = 0; i < seats_.length; ++i) {
+            _seats.push(seats_[i]);
+        }
+    }
+
+    /// @notice For the chain, in `replaceRegistry`: continue the numbers of sets with the seats that are staked.
+    function takeOver(address previous_) external {
+        if (msg.sender != address(chain) || previous_ != address(previous) || !_waiting()) revert Unauthorized();
+        previousSets = uint64(previous.setCount());
+        _seal(_name(seats()), 0);
+    }
+
+    function seats() public view returns (Seat[] memory) {
+        return _seats;
+    }
+
+    /// Whether it is a successor that has not taken over.
+    function _waiting() private view returns (bool) {
+        return address(previous) != address(0) && previousSets == 0;
+    }
+
+    /// Returns the keys that are active.
+    function _name(Seat[] memory seats_) private returns (address[] memory members) {
+        if (seats_.length == 0 || seats_.length > validatorsMax) revert NotTheSet();
+        members = new address[](seats_.length);
+        (uint256 count, uint256 total, address last) = (0, 0, address(0));
+        for (uint256 i = 0; i < seats_.length; ++i) {
+            (address validator, uint64 weight) = (seats_[i].validator, seats_[i].weight);
+            if (validator <= last || weight == 0) revert NotTheSet();
+            (last, total) = (validator, total + weight);
+            Appointment storage a = _appointment(governor, validator);
+            (a.weight, a.namedUntil) = (weight, _waiting() ? 0 : uint64(block.timestamp) + olderSetAge);
+            emit Appointed(validator, weight);
+            if (!_isActive(validator)) continue;
+            members[count++] = validator;
+            ValidatorRegistry.Validator storage v = _validators[validator];
+            if (v.weight > weight) (_weight, v.weight) = (_weight - (v.weight - weight), weight);
+        }
+        _sealFloor = uint128(Certificates.quorum(total));
+        assembly ("memory-safe") {
+            mstore(members, count)
+        }
+    }
+
+    // ---- what is known
+
+    function validatorOf(address validator) external view returns (ValidatorRegistry.Validator memory v) {
+        v = _validators[validator];
+    }
+
+    /// @notice How many are active, and what they weigh.
+    function active() external view returns (uint256 count, uint256 weight) {
+        return (_active.length, _weight);
+    }
+
+    /// @inheritdoc IRegistry2
+    function bonded(address validator) public view returns (bool) {
+        return _isActive(validator) || _validators[validator].state == ValidatorRegistry.State.Leaving;
+    }
+
+    /// @inheritdoc IRegistry2
+    function ownerOf(address validator) public view returns (address) {
+        ValidatorRegistry.Validator storage v = _validators[validator];
+        if (v.state != ValidatorRegistry.State.Unknown || address(previous) == address(0)) return v.owner;
+        return previous.ownerOf(validator);
+    }
+
+    function _isActive(address validator) private view returns (bool) {
+        return _validators[validator].state == ValidatorRegistry.State.Active;
+    }
+
+    // ---- sets
+
+    /// @inheritdoc IRegistry
+    function seal(address[] calldata members) external returns (uint256 set) {
+        bool started = _started();
+        if (!started && msg.sender != founder) revert Unauthorized();
+        if (started && chain.epochs() <= _sealedIn && block.timestamp < _sets[_sets.length - 1].time + SEAL_INTERVAL) {
+            revert TooEarly();
+        }
+        set = setCount();
+        bytes32 hash = _seal(members, started ? block.timestamp : 0);
+        if (set != _firstValidSet && hash == keccak256(_members(set - 1))) revert Unchanged();
+    }
+
+    function _seal(address[] memory members, uint256 time) private returns (bytes32 hash) {
+        if (_weight < _sealFloor) revert SeatsNotStaked(_weight, _sealFloor);
+        if (members.length == 0) revert TooFew();
+        if (members.length != _active.length) revert NotTheSet();
+        address code = _write(members);
+        hash = code.codehash;
+        emit Sealed(setCount(), code, hash);
+        _sets.push(Set(code, _weight, uint32(time)));
+        (_sealedIn, vacant, _sealFloor) = (chain.epochs(), false, 0);
+    }
+
+    /// @inheritdoc IRegistry
+    function setCount() public view returns (uint256) {
+        return previousSets + _sets.length;
+    }
+
+    /// @inheritdoc IRegistry
+    function sets(uint256 set) public view returns (address code, uint64 weight) {
+        if (set < previousSets) return previous.sets(set);
+        Set storage s = _sets[set - previousSets];
+        return (s.code, s.weight);
+    }
+
+    /// @inheritdoc IRegistry2
+    function olderSet() public view returns (uint256) {
+        (uint256 low, uint256 high) = (0, _sets.length);
+        while (low < high) {
+            uint256 middle = (low + high) / 2;
+            uint256 time = _sets[middle].time;
+            if (time == 0 || time + olderSetAge <= block.timestamp) low = middle + 1;
+            else high = middle;
+        }
+        return Math.min(Math.max(previousSets + low - 1, _firstValidSet), setCount() - 1);
+    }
+
+    function _members(uint256 set) private view returns (bytes memory) {
+        (address code,) = sets(set);
+        return code.code;
+    }
+
+    /// As many active validators as there are, ascending: all of them, once.  Their number comes
+    /// first, so the code's first byte is STOP, or for 256 of them ADD, which fails.
+    function _write(address[] memory members) private returns (address code) {
+        uint256 size = 2 + Sets.ENTRY * members.length;
+        bytes memory all = new bytes(10 + size + 32);
+        uint256 to;
+        assembly ("memory-safe") {
+            // PUSH2 size DUP1 PUSH1 10 PUSH0 CODECOPY PUSH0 RETURN, then the code.
+            mstore(add(all, 32), or(shl(232, or(0x610000, size)), shl(176, 0x80600a5f395ff3)))
+            mstore(add(all, 42), shl(240, mload(members)))
+            to := add(all, 44)
+        }
+        address last = address(0);
+        for (uint256 i = 0; i < members.length; ++i) {
+            if (!_isActive(members[i]) || members[i] <= last) revert NotTheSet();
+            last = members[i];
+            ValidatorRegistry.Validator storage v = _validators[last];
+            (bool odd, uint256 weight, bytes32 x) = (v.odd, v.weight, v.x);
+            assembly ("memory-safe") {
+                mstore(to, shl(96, last))
+                mstore8(add(to, 20), add(2, odd))
+                mstore(add(to, 21), x)
+                mstore(add(to, 53), shl(192, weight))
+                to := add(to, 61)
+            }
+        }
+        assembly ("memory-safe") {
+            code := create(0, add(all, 32), add(10, size))
+        }
+        if (code == address(0)) revert NotWritten();
+    }
+
+    // ---- what members sign
+
+    /// @notice What members sign today to evict one: Absent2(address validator,uint64 day), in days since 1970.
+    /// A signature counts on its day and the next.
+    function absence(address validator) public view returns (bytes32) {
+        return _absence(validator, 0);
+    }
+
+    function _absence(address validator, uint256 daysAgo) private view returns (bytes32) {
+        bytes32 message = keccak256(abi.encode(ABSENT, validator, block.timestamp / 1 days - daysAgo));
+        return Certificates.digest(chain.domainSeparator(), message);
+    }
+
+    /// @inheritdoc IRegistry2
+    function evict(address validator, bytes calldata signatures) external {
+        if (!_started()) revert Unauthorized();
+        if (chain.status().frozen) revert ChainFrozen();
+        uint256 newest = setCount() - 1;
+        if (!_isActive(validator)) revert NotAMember();
+        if (msg.sender != governor && !(closed && msg.sender == gatekeeper)) {
+            if (newest < _firstValidSet) revert SetRevoked();
+            if (_firstSet[validator] > newest) revert NotAMember();
+            _requireAbsence(newest, validator, signatures);
+        }
+        _leave(validator);
+        emit Evicted(validator, newest);
+    }
+
+    /// Who has nothing at risk adds no weight, but does not spoil the others' signatures.
+    function _requireAbsence(uint256 newest, address validator, bytes calldata signatures) private view {
+        bytes32[2] memory digests = [_absence(validator, 0), _absence(validator, 1)];
+        uint256 older = olderSet();
+        (bytes memory members, bytes memory elders) = (_members(newest), _members(older));
+        (uint256 weight, uint256 olderWeight, address last) = (0, 0, address(0));
+        if (signatures.length % SIGNATURE != 0) revert IChain.SigCount();
+        for (uint256 i = 0; i < signatures.length / SIGNATURE; ++i) {
+            (address signer, uint256 now_, uint256 then) = (address(0), 0, 0);
+            for (uint256 day = 0; now_ + then == 0; ++day) {
+                if (day == 2) revert NotASigner(_signer(digests[0], signatures, i));
+                signer = _signer(digests[day], signatures, i);
+                (now_, then) = (members.weightOf(signer), elders.weightOf(signer));
+            }
+            if (signer <= last) revert SignerOrder();
+            last = signer;
+            if (bonded(signer)) (weight, olderWeight) = (weight + now_, olderWeight + then);
+        }
+        if (!chain.halted()) return _require(weight, newest, 2, 3);
+        if (weight >= _above(newest, 2, 3)) return;
+        _require(weight, newest, 1, 2);
+        _require(olderWeight, older, 1, 2);
+    }
+
+    /// @inheritdoc IRegistry2
+    function requireQuorum(bytes32 digest, uint256 signers, bytes calldata signatures)
+        external
+        view
+        returns (uint256 set)
+    {
+        set = setCount() - 1;
+        if (set < _firstValidSet) revert SetRevoked();
+        bytes memory members = _members(set);
+        (uint256 weight, uint256 done) = (0, 0);
+        if (signers >> members.count() != 0) revert IChain.BitmapRange();
+        for (uint256 i = 0; signers >> i != 0; ++i) {
+            if (signers >> i & 1 == 0) continue;
+            if ((done + 1) * SIGNATURE > signatures.length) revert IChain.SigCount();
+            (address member, uint64 more) = members.member(i);
+            if (_signer(digest, signatures, done++) != member) revert IChain.BadSignature(i);
+            if (!bonded(member)) revert PaidOut(member);
+            weight += more;
+        }
+        if (done * SIGNATURE != signatures.length) revert IChain.SigCount();
+        uint256 quorum = _above(set, 2, 3);
+        if (weight < quorum) revert IChain.QuorumTooSmall(weight, quorum);
+    }
+
+    /// The least weight that is more than a fraction of a set's.
+    function _above(uint256 set, uint256 numerator, uint256 denominator) private view returns (uint256) {
+        (, uint64 total) = sets(set);
+        return numerator * total / denominator + 1;
+    }
+
+    function _require(uint256 weight, uint256 set, uint256 numerator, uint256 denominator) private view {
+        uint256 needed = _above(set, numerator, denominator);
+        if (weight < needed) revert TooFewSigners(weight, needed);
+    }
+
+    function _signer(bytes32 digest, bytes calldata signatures, uint256 index) private pure returns (address signer) {
+        bytes calldata one = signatures[index * SIGNATURE:];
+        (signer,,) = ECDSA.tryRecover(digest, bytes32(one), bytes32(one[32:]));
+    }
+
+    // ---- evidence
+
+    /// @inheritdoc IRegistry
+    /// @dev Tries each era's domain, the newest first.
+    function slash(bytes calldata evidence) external {
+        address validator = address(0);
+        for (uint64 eras = chain.era() + 1; eras > 0 && validator == address(0); --eras) {
+            validator = _culprit(eras - 1, evidence);
+        }
+        _slash(validator);
+    }
+
+    /// @inheritdoc IRegistry2
+    function slashInEra(uint64 era, bytes calldata evidence) external {
+        _slash(_culprit(era, evidence));
+    }
+
+    /// @notice As `slash`, for a key that has signed two batches of one number in one era.
+    /// @param pair as in EvidenceVerifier.ofBatches
+    function slashBatches(uint64 era, bytes calldata pair) external {
+        _slash(evidenceVerifier.ofBatches(chain, era, pair));
+    }
+
+    function _culprit(uint64 era, bytes calldata evidence) private view returns (address) {
+        return evidenceVerifier.ofMessages(chain, era, evidence);
+    }
+
+    function _slash(address validator) private {
+        if (validator == address(0)) revert NotEquivocation();
+        ValidatorRegistry.Validator storage v = _validators[validator];
+        if (v.state == ValidatorRegistry.State.Slashed) revert AlreadySlashed();
+        if (!bonded(validator)) revert Unknown();
+        if (_isActive(validator)) _remove(validator, ValidatorRegistry.State.Slashed);
+        uint256 amount = v.amount;
+        (v.state, v.amount) = (ValidatorRegistry.State.Slashed, 0);
+        emit Slashed(validator, amount, msg.sender);
+        Address.sendValue(payable(address(0)), amount - amount / 10);
+        Address.sendValue(payable(msg.sender), amount / 10);
+    }
+
+    // ---- Registry2's functions for carried stake, which programs call on any registry
+
+    /// @notice The previous registry's, which passes evidence on to that of release 0.1.
+    function evidenceDomain() external view returns (bytes32) {
+        return address(previous) == address(0) ? bytes32(0) : previous.evidenceDomain();
+    }
+
+    function carried(address validator) external pure returns (bool) {
+        validator; // its name is part of the ABI
+        return false;
+    }
+
+    function sync() external pure {}
+
+    function carryOver() external pure {
+        revert Unauthorized();
+    }
+}

@@ -1,0 +1,396 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
+pragma solidity 0.8.37;
+
+import {IAccessControl} from "@openzeppelin/contracts/access/IAccessControl.sol";
+import {TimelockController} from "@openzeppelin/contracts/governance/TimelockController.sol";
+import {Council} from "../../../settlement/contracts/chain/Council.sol";
+import {Council2} from "../../../settlement/contracts/chain/Council2.sol";
+import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
+import {IChain4} from "../../../settlement/contracts/chain/IChain4.sol";
+import {Scheduler} from "../../../settlement/contracts/chain/Scheduler.sol";
+import {TeeFactor} from "../../../settlement/contracts/chain/TeeFactor.sol";
+import {CHEATS} from "./Cheats.sol";
+import {System} from "./System.sol";
+
+/// A member that is a contract: its signature is the hash, three times.
+contract ContractMember {
+    function isValidSignature(bytes32 hash, bytes calldata signature) external pure returns (bytes4) {
+        return keccak256(signature) == keccak256(abi.encode(hash, hash, hash)) ? msg.sig : bytes4(0);
+    }
+}
+
+/// Operations expire, and after a fault the proposer does not decide alone. This contract is the proposer.
+contract SchedulerTest is System {
+    uint256 private constant DELAY = 21 days;
+    uint64 private constant NEVER = type(uint64).max;
+    TimelockController private constant TIMELOCK = TimelockController(payable(GOVERNOR));
+
+    /// The operation that `_schedule` and `_execute` are about.
+    address[] private _targets;
+    uint256[] private _values;
+    bytes[] private _payloads;
+    bytes32 private _predecessor;
+
+    function _second() private view returns (Council2) {
+        return Council2(address(council));
+    }
+
+    function _begin() private {
+        (_targets, _values, _payloads) = (new address[](0), new uint256[](0), new bytes[](0));
+    }
+
+    function _call(address target, bytes memory payload) private {
+        _targets.push(target);
+        _values.push(0);
+        _payloads.push(payload);
+    }
+
+    function _id() private view returns (bytes32) {
+        return TIMELOCK.hashOperationBatch(_targets, _values, _payloads, _predecessor, 0);
+    }
+
+    function _listing(uint64 version_) private returns (bytes32) {
+        _begin();
+        _call(address(council), abi.encodeCall(council.setVersion, (version_, 1)));
+        return _id();
+    }
+
+    function _repair() private returns (bytes32) {
+        _begin();
+        _call(address(verifiers), abi.encodeCall(verifiers.add, (9, verifier, _digest(100), _digest(200))));
+        _call(address(council), abi.encodeCall(council.setVersion, (2, 9)));
+        _call(address(verifiers), abi.encodeCall(verifiers.disable, (2)));
+        _call(address(chain), abi.encodeCall(chain.resume, ()));
+        return _id();
+    }
+
+    /// The next call, which is to the result, is `sender`'s and fails with `reason` unless that is zero.
+    function _as(address sender, bytes4 reason) private returns (Scheduler scheduler) {
+        scheduler = _scheduler();
+        if (reason != 0) CHEATS.expectPartialRevert(reason);
+        CHEATS.prank(sender);
+    }
+
+    function _scheduleAs(address sender, uint256 delay, bytes4 reason) private {
+        _as(sender, reason).scheduleBatch(_targets, _values, _payloads, _predecessor, 0, delay);
+    }
+
+    function _scheduleAndWait() private {
+        _scheduleAs(address(this), DELAY, 0);
+        _wait(DELAY);
+    }
+
+    function _execute(bytes4 reason) private {
+        _as(USER, reason).executeBatch(_targets, _values, _payloads, _predecessor, 0);
+    }
+
+    function _decide(Council2.Kind kind, uint256 members, bytes4 reason) private {
+        (bytes32 id, uint256 signers) = (_id(), (1 << members) - 1);
+        bytes memory signatures = _councilSign(members, _second().decisionDigest(kind, id, NEVER));
+        if (reason != 0) CHEATS.expectPartialRevert(reason);
+        if (kind == Council2.Kind.Approve) _second().approve(id, NEVER, signers, signatures);
+        else _second().authorize(id, NEVER, signers, signatures);
+    }
+
+    function _freezeShort(bytes4 reason) private {
+        bytes memory signatures = _councilSign(4, council.digest(Council.Kind.FreezeShort, address(0), 0, NEVER));
+        if (reason != 0) CHEATS.expectPartialRevert(reason);
+        council.freezeShort(NEVER, 0xf, signatures);
+    }
+
+    function _proveFault() private {
+        (Batch memory a, Batch memory b) = (_next(), _next());
+        b.postState = keccak256("stolen");
+        _tell(provenPoint, _point(a));
+        _tell(provenPoint, _point(b));
+        chain.proveFault(_lastProven(), a, b);
+    }
+
+    // ---- expiry
+
+    function test_an_operation_expires_after_seven_days_and_can_be_scheduled_again() external onAll {
+        bytes32 id = _listing(7);
+        _scheduleAs(USER, DELAY, IAccessControl.AccessControlUnauthorizedAccount.selector);
+        _scheduleAs(address(this), DELAY - 1, TimelockController.TimelockInsufficientDelay.selector);
+        _scheduleAndWait();
+        _scheduleAs(address(this), DELAY, Scheduler.OperationExists.selector);
+        _wait(7 days);
+        _execute(Scheduler.OperationExpired.selector);
+        _scheduleAndWait();
+        _wait(7 days - 1);
+        _execute(0);
+        require(council.entryOf(7) == 1 && _scheduler().getTimestamp(id) == 1, "done");
+        _scheduleAs(address(this), DELAY, Scheduler.OperationExists.selector);
+    }
+
+    function test_the_timelock_itself_takes_neither_proposers_nor_expired_batches() external onAll {
+        bytes32 id = _listing(7);
+        CHEATS.expectPartialRevert(IAccessControl.AccessControlUnauthorizedAccount.selector);
+        TIMELOCK.scheduleBatch(_targets, _values, _payloads, 0, 0, DELAY);
+        _scheduleAndWait();
+        _wait(7 days);
+        _call(_targets[0], _payloads[0]);
+        (_targets[0], _payloads[0]) = (address(_scheduler()), abi.encodeCall(Scheduler.check, (id)));
+        CHEATS.expectRevert(Scheduler.OperationExpired.selector);
+        TIMELOCK.executeBatch(_targets, _values, _payloads, 0, 0);
+    }
+
+    function test_a_predecessor_comes_first_and_a_single_call_takes_ether() external onAll {
+        _predecessor = TIMELOCK.hashOperation(USER, 5, "", 0, 0);
+        _scheduler().schedule(USER, 5, "", 0, 0, DELAY);
+        _listing(7);
+        _scheduleAndWait();
+        _execute(TimelockController.TimelockUnexecutedPredecessor.selector);
+        CHEATS.deal(address(this), 5);
+        _scheduler().execute{value: 5}(USER, 5, "", 0, 0);
+        _execute(0);
+        require(USER.balance == 5 && council.entryOf(7) == 1, "both");
+    }
+
+    // ---- faults
+
+    function test_resume_alone_is_refused_while_the_fault_stands() external onAll {
+        _proveFault();
+        _call(address(chain), abi.encodeCall(chain.resume, ()));
+        _scheduleAndWait();
+        _decide(Council2.Kind.Approve, 9, 0);
+        _execute(IChain4.FaultStands.selector);
+    }
+
+    function test_a_repair_needs_nine_members() external onAll {
+        _proveFault();
+        _repair();
+        _scheduleAndWait();
+        _execute(Scheduler.NotApproved.selector);
+        _decide(Council2.Kind.Approve, 8, Council2.TooFewMembers.selector);
+        bytes32 id = _id();
+        _as(address(this), Scheduler.Unauthorized.selector).approve(id);
+        _as(address(this), Scheduler.Unauthorized.selector).authorize(id);
+        _decide(Council2.Kind.Approve, 9, 0);
+        _execute(0);
+        require(_second().faultSince() == 0, "it stands");
+        _settle(_next());
+        _listing(7);
+        _scheduleAndWait();
+        _execute(0);
+    }
+
+    function test_a_fault_that_came_and_went_during_the_delay_counts() external onAll {
+        _listing(7);
+        _scheduleAndWait();
+        _decide(Council2.Kind.Approve, 9, Scheduler.NothingToApprove.selector);
+        _proveFault();
+        _govern(address(verifiers), abi.encodeCall(verifiers.disable, (2)));
+        _execute(Scheduler.NotApproved.selector);
+        _decide(Council2.Kind.Approve, 9, 0);
+        _execute(0);
+    }
+
+    function test_with_four_members_gone_a_repair_waits_180_days() external onAll {
+        _proveFault();
+        _wait(180 days - 1);
+        _listing(7);
+        _scheduleAs(address(this), DELAY, 0);
+        _wait(1);
+        _repair();
+        _scheduleAndWait();
+        _execute(0);
+        _listing(7);
+        _execute(Scheduler.NotApproved.selector);
+    }
+
+    function test_without_members_the_proposer_repairs() external onAll {
+        _govern(address(council), abi.encodeCall(council.setMembers, (new address[](0))));
+        _proveFault();
+        _repair();
+        _scheduleAndWait();
+        _execute(0);
+    }
+
+    function test_nine_members_schedule_against_the_proposer() external onAll {
+        bytes32 id = _repair();
+        _decide(Council2.Kind.Authorize, 9, Scheduler.NoFault.selector);
+        _proveFault();
+        _scheduleAs(address(this), 1000 days, 0);
+        _decide(Council2.Kind.Authorize, 8, Council2.TooFewMembers.selector);
+        _decide(Council2.Kind.Authorize, 9, 0);
+        _wait(7 days);
+        _scheduleAs(USER, DELAY, IAccessControl.AccessControlUnauthorizedAccount.selector);
+        _decide(Council2.Kind.Authorize, 9, 0);
+        _scheduleAs(USER, 1000 days, 0);
+        _scheduleAs(USER, DELAY, IAccessControl.AccessControlUnauthorizedAccount.selector);
+        (bytes32 batch,,,,,) = _scheduler().operations(id);
+        _as(address(this), Scheduler.ScheduledByCouncil.selector).cancel(id);
+        _as(address(this), Scheduler.ScheduledByCouncil.selector).cancel(batch);
+        _wait(DELAY);
+        _execute(0);
+        require(!chain.status().frozen, "frozen");
+    }
+
+    function test_the_council_cannot_postpone_an_operation() external onAll {
+        _proveFault();
+        _repair();
+        _scheduleAndWait();
+        _decide(Council2.Kind.Authorize, 9, 0);
+        _scheduleAs(USER, DELAY, 0);
+        _execute(0);
+    }
+
+    function test_the_emergency_lasts_while_a_chain_stays_frozen() external onAll {
+        _proveFault();
+        _govern(address(verifiers), abi.encodeCall(verifiers.disable, (2)));
+        _second().noteFreeze(CHAIN_ID);
+        _listing(7);
+        _scheduleAndWait();
+        _execute(Scheduler.NotApproved.selector);
+        _resume();
+        require(!_second().inEmergency(), "it goes on");
+    }
+
+    function test_an_old_fault_waives_nothing_for_a_new_one() external onAll {
+        CHEATS.prank(address(chain));
+        _second().recordFault(CHAIN_ID, 1, 1);
+        _wait(180 days);
+        _listing(7);
+        _scheduleAndWait();
+        _proveFault();
+        _execute(Scheduler.NotApproved.selector);
+        require(_second().inEmergency(), "waived");
+    }
+
+    function test_a_repaired_entry_starts_no_second_emergency() external onAll {
+        _proveFault();
+        _repairAndResume();
+        _wait(180 days);
+        CHEATS.prank(address(chain));
+        _second().recordFault(CHAIN_ID, 2, 9);
+        require(!_second().inEmergency() && _second().faultCount() == 1, "news");
+    }
+
+    function test_a_freeze_without_a_new_fault_counts_after_it_has_ended() external onAll {
+        _proveFault();
+        _repairAndResume();
+        _listing(7);
+        _scheduleAndWait();
+        CHEATS.prank(address(chain));
+        _second().recordFault(CHAIN_ID, 2, 9);
+        _second().noteFreeze(CHAIN_ID);
+        require(!_second().inEmergency(), "it goes on");
+        _execute(Scheduler.NotApproved.selector);
+    }
+
+    function test_a_chain_that_the_members_froze_before_any_fault_is_counted() external onAll {
+        bytes memory signatures = _councilSign(9, council.digest(Council.Kind.FaultFreeze, address(chain), 0, NEVER));
+        council.faultFreeze(chain, NEVER, 0x1ff, signatures);
+        _second().noteFreeze(CHAIN_ID);
+        require(_second().frozenChains() == 1 && !_second().inEmergency(), "frozen");
+        _resume();
+        require(_second().frozenChains() == 0, "resumed");
+    }
+
+    function test_a_false_escape_is_contradicted_after_its_entry_has_gone() external onAll {
+        _ask(1);
+        (Batch memory parent, bytes32 start) = (_lastProven(), provenPoint);
+        Batch memory honest = _escape();
+        Batch memory forged = _lastProven();
+        _govern(address(verifiers), abi.encodeCall(verifiers.add, (9, verifier, _digest(100), _digest(300))));
+        _govern(address(council), abi.encodeCall(council.setVersion, (2, 9)));
+        _govern(address(verifiers), abi.encodeCall(verifiers.disable, (2)));
+        honest.postState = keccak256("true");
+        CHEATS.expectRevert(IChain.BadProof.selector);
+        chain.proveFault(parent, forged, honest);
+        verifier.tellRun(_digest(100), _digest(300), _chainDigest(), start, _point(honest));
+        chain.proveFault(parent, forged, honest);
+        require(chain.status().frozen && _second().inEmergency(), "not frozen");
+        _resume();
+    }
+
+    function test_a_chain_that_was_frozen_before_the_upgrade_records_its_fault() external {
+        _useRelease02();
+        _deployNew();
+        _proveFault();
+        _replaceCode();
+        _proveFault();
+        require(_second().inEmergency(), "not recorded");
+    }
+
+    function test_a_final_batch_of_a_version_that_the_chain_has_left_is_no_fault() external {
+        _deploy(true);
+        Batch memory b = batches[0];
+        b.postState = keccak256("stolen");
+        _tell(_pointBefore(0), _point(b));
+        CHEATS.expectRevert(IChain.BadVersion.selector);
+        chain.proveFault(b, batches[0], b);
+    }
+
+    function test_only_enrolled_chains_record_faults() external onAll {
+        _second().recordFault(CHAIN_ID, 2, 2);
+        require(_second().faultCount() == 0, "a stranger's");
+        _proveFault();
+        require(_second().faultSince() == time, "the chain's");
+    }
+
+    function test_a_strict_council_acts_only_on_a_fault() external onAll {
+        _govern(address(council), abi.encodeCall(Council2.setStrict, (true)));
+        _freezeShort(Scheduler.NoFault.selector);
+        _proveFault();
+        _freezeShort(0);
+        require(council.frozen(), "not frozen");
+    }
+
+    function test_a_member_may_be_a_contract() external onAll {
+        address[] memory members = _councilMembers();
+        members[3] = address(new ContractMember());
+        _govern(address(council), abi.encodeCall(council.setMembers, (members)));
+        bytes32 hash = council.digest(Council.Kind.FreezeShort, address(0), 0, NEVER);
+        bytes memory start = abi.encodePacked(_councilSign(3, hash), uint16(96), hash, hash);
+        uint256 signers = 0xf | 8 << 128;
+        CHEATS.expectRevert(IChain.SigCount.selector);
+        council.freezeShort(NEVER, signers, start);
+        CHEATS.expectPartialRevert(IChain.BadSignature.selector);
+        council.freezeShort(NEVER, signers, bytes.concat(start, ~hash));
+        council.freezeShort(NEVER, signers, bytes.concat(start, hash));
+        require(council.frozen(), "not frozen");
+    }
+
+    // ---- the upgrade from release 0.2
+
+    function test_the_new_council_continues_the_old_one() external {
+        _useRelease02();
+        _deployNew();
+        (Council old, TeeFactor factor) = (council, council.teeFactor());
+        _govern(address(factor), abi.encodeCall(factor.admitMeasurement, ("ended")));
+        _govern(address(factor), abi.encodeCall(factor.admitMeasurement, ("standing")));
+        _govern(address(factor), abi.encodeCall(factor.revoke, (1)));
+        _govern(address(factor), abi.encodeCall(factor.setRequired, (address(chain), true)));
+        _freezeShort(0);
+        _replaceCode();
+        (bool frozen, bool required) = council.finality(address(chain));
+        require(frozen && required && old.members().length == 0 && council.entryOf(2) == 2, "copied");
+        _freezeShort(Council2.CoolingDown.selector);
+        factor = council.teeFactor();
+        require(factor != old.teeFactor() && factor.admitted(keccak256(abi.encode(bytes32("ended"), 0))) == 0, "ended");
+        require(factor.admitted(keccak256(abi.encode(bytes32("standing"), 0))) == 2, "standing");
+        _govern(address(factor), abi.encodeCall(factor.setRequired, (address(chain), false)));
+        require(!factor.required(address(chain)), "still on");
+        CHEATS.expectRevert(Council2.Unauthorized.selector);
+        CHEATS.prank(GOVERNOR);
+        _second().takeOver();
+    }
+
+    function test_operations_from_before_the_upgrade_are_executed_or_cancelled() external {
+        _useRelease02();
+        _deployNew();
+        bytes32 first = _listing(7);
+        TIMELOCK.scheduleBatch(_targets, _values, _payloads, 0, 0, DELAY);
+        bytes32 second = _listing(8);
+        TIMELOCK.scheduleBatch(_targets, _values, _payloads, 0, 0, DELAY);
+        _replaceCode();
+        _wait(DELAY);
+        _as(USER, IAccessControl.AccessControlUnauthorizedAccount.selector).cancel(first);
+        _scheduler().cancel(first);
+        _execute(0);
+        require(!TIMELOCK.isOperation(first) && TIMELOCK.isOperationDone(second), "passed through");
+    }
+}
