@@ -215,7 +215,8 @@ class Contracts(Walk):
         repair = f"tandem gov repair 2 {chain} "
         repair += self.quote(self.type(repair + "--print", 1), "--verifier ADDR", ADDR=ALICE)
         self.act(self.type(repair + " --print", 1), "freeze.json")
-        self.l1.send(chain, self.l1.address(chain, "council()"), calldata("recordFault(uint64,uint64,uint64)", 77, 2, 2))
+        council = self.l1.address(chain, "council()")
+        self.l1.send(chain, council, calldata("recordFault(uint64,uint64,uint64)", 77, 2, 2))
         said = self.type(repair + " --sender key")
         self.act(said, "approve.json")
         self.l1.pass_time(100)
