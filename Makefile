@@ -77,7 +77,7 @@ deb: payload ## the same as a Debian package, in build/deb
 	@python3 packaging/deb.py --build $(BUILD)
 
 clean: ## remove every build folder the Makefile makes
-	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-ci-asan
+	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-asan
 
 help: ## this list
 	@sed -nE 's/^##@ (.*)/\n\1/p; s/^([a-z0-9-]+):[^#]*## /  make \1\t/p' Makefile | expand -t 24 | tail -n +2
@@ -295,6 +295,17 @@ long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned an
 snapshot-join: build ## a new validator begins with a snapshot, with an L1 (6 minutes)
 	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
 	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem
+
+# Every source by the other compiler. Without nvcc: the ordinary build has it, where there is one.
+sanitize-build: deps-all
+	@CC=clang CC_LD=gold tools/configure.sh build-asan -Dwerror=$(WERROR) -Dtests=enabled -Dcuda=disabled \
+		-Doptimization=0 -Doptimize_compute=true -Ddebug=false -Dc_args=-gline-tables-only \
+		-Db_sanitize=address,undefined -Db_lundef=false -Dvectors=$(VECTORS)
+	@ninja -C build-asan -j $(JOBS)
+
+sanitize: sanitize-build ## the suites unit, shell and vectors under ASan+UBSan; ARGS="--suite NAME"
+	@python3 tools/run_tests.py --build build-asan --jobs $(JOBS) --timeout-multiplier 4 --no-suite once \
+		$(or $(ARGS),--suite unit --suite shell --suite vectors)
 
 tsan: deps ## four validators, and one sequencer with a committee, under ThreadSanitizer
 	@tools/npm.sh "L1 of the committee" . | sed '/ passed, /d' || true

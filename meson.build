@@ -35,6 +35,8 @@ endif
 
 # With sanitizers, -O2 compiles four times slower than -O0.  Only these parts repay that in the tests.
 compute_args = get_option('optimize_compute') ? ['-O2'] : []
+# The vector kernels keep ASan there.  UBSan makes their unrolled code compile for minutes; `make fuzz` has it.
+vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefined'] : [])
 
 # td_version.h: TD_VERSION and TD_COMMIT.  A simulator failure is reported as seed + commit.
 guest_manifest = files('executor/guest/released/version-2.txt')

@@ -21,13 +21,13 @@ if host_machine.cpu_family() == 'x86_64'
   foreach path, flag : {'avx2': '-mavx2', 'avx512': '-mavx512f'}
     base_host_vector += static_library('base_poseidon2_' + path,
       'host/poseidon2_vector_' + path + '.c', include_directories: root,
-      c_args: [flag, '-O3', path == 'avx512' ? base_interleave : []])
+      c_args: [flag, vector_args, path == 'avx512' ? base_interleave : []])
     base_host_vector += static_library('base_keccak_' + path, 'host/keccak_batch_vector.c',
-      include_directories: root, c_args: ['-mno-avx512f', flag, '-O3'])
+      include_directories: root, c_args: ['-mno-avx512f', flag, vector_args])
   endforeach
   foreach path, flags : {'avx2': ['-mno-avx512f', '-mavx2'], 'ifma': ['-mavx512f', '-mavx512ifma']}
     base_host_vector += static_library('base_secp_' + path, 'host/secp_lanes.c', include_directories: root,
-      c_args: flags + ['-O3'])
+      c_args: flags + vector_args)
   endforeach
 endif
 base_host_lib = static_library('base_host', base_host_src, include_directories: root,

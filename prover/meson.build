@@ -27,7 +27,7 @@ if host_machine.cpu_family() == 'x86_64'
       'avx512': ['-mavx512f']}
     prover_kernels += static_library('prover_' + path,
       prover_lanes_src + (path == 'plain' ? [] : prover_vector_src),
-      include_directories: root, c_args: [flags, '-O3'])
+      include_directories: root, c_args: [flags, vector_args])
   endforeach
 else
   prover_kernels += static_library('prover_plain', prover_lanes_src, include_directories: root)
