@@ -175,10 +175,11 @@ class Workers(unittest.TestCase):
 
     def test_too_little_memory(self):
         self.add()
-        self.worker("--prover.mem_limit=67108864", "--prover.retries=0")
+        worker = self.worker("--prover.mem_limit=67108864", "--prover.retries=0")
         until("the job fails", lambda: "failed" in self.job())
         self.assertIn("64 MiB are too little", self.job())
         self.assertIn("1 x out of memory", self.job())
+        worker.stop()  # or it would fail the job again
         self.assertEqual(self.prover("retry", 1).returncode, 0)
         self.assertIn("waiting", self.job())
 
