@@ -21,7 +21,8 @@ class Layouts(unittest.TestCase):
         stored = json.loads(lzma.decompress((FIXTURES / "release-0.2/layouts.json.xz").read_bytes()))
         for contract, old in stored.items():
             with self.subTest(contract):
-                self.assertEqual({path: now[contract].get(path) for path in old}, old)
+                # A public variable gets an underscore when its getter is written out.
+                self.assertEqual({path: now[contract].get(path) or now[contract].get("_" + path) for path in old}, old)
 
 
 if __name__ == "__main__":

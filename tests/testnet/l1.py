@@ -83,6 +83,7 @@ class Settlement(unittest.TestCase):
         said = json.loads(self.tandem("l1", "verify", "--json", "--home", self.homes[0]))
         listed = self.net.described()["contracts"]
         self.assertGreater(len(self.l1("eth_getCode", listed.pop("testToken"), "latest")), 2)
+        self.assertEqual(said["contracts"].pop("scheduler").lower(), self.l1.address(listed["council"], "scheduler()"))
         self.assertEqual((said["contracts"], [check for check in said["checks"] if check["warning"]]), (listed, []))
         self.assertEqual(self.l1.balance(listed["bridge"]), 100_000 * 10**18)
         verifier = self.status()["verifier"]
