@@ -162,9 +162,14 @@ class Contracts(Walk):
         net = self.enterContext(Stored(BINARY, "rollup", self.folder))
         self.l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json"))
         self.l1.mine()
-        self.home.symlink_to(net.home())
         self.env["TANDEM_L1_ENDPOINTS"] = self.l1.url
+        self.env["TANDEM_L1_PASSWORD_FILE"] = self.write("password", "secret")
+        new = "tandem genesis new provingCapacity=2000000 --sender key "
+        create = "tandem chain create --sender key"
         self.type("cp net/l1/deployer key")
+        self.found(f"{new} --factory {net.contracts['factory']}")
+        self.type(f"{create}; mv .tandem early; rm genesis.json")
+        self.home.symlink_to(net.home())
         upgrade = self.quote(self.type("tandem l1 verify"), "tandem l1 upgrade") + " --sender key"
         self.assertIn("one key decides after a fault, until `tandem l1 upgrade`", self.said[-1])
         self.quote(self.type("tandem gov new-registry --sender key", 1), "tandem l1 upgrade")
@@ -183,22 +188,20 @@ class Contracts(Walk):
         self.assertNotIn("one key decides", self.type("tandem l1 verify"))
         self.replace_registry()
         self.home.unlink()
-        self.home.symlink_to(net.chains[1].home())
+        self.home.symlink_to("early")
         self.govern(self.quote(self.type("tandem l1 verify"), "tandem gov schedule set-capacity", UNITS=2_000_000))
         self.assertNotIn("undeclared", self.type("tandem l1 verify"))
-        self.home.unlink()
-        self.env["TANDEM_L1_PASSWORD_FILE"] = self.write("password", "secret")
-        self.found(f"tandem genesis new --factory {net.contracts['factory']}")
-        create = "tandem chain create --sender deployer.json"
-        self.found("tandem genesis new --sender deployer.json " + self.quote(self.type(create, None), "--factory"))
+        said = self.type(f"{new} --profile development --l1 {self.l1} --factory {net.contracts['factory']}", 78)
+        self.found(new + self.quote(said, "--factory"), 78)
         self.type(create)
 
     def replace_registry(self):
         new, = {self.quote(self.type(f"tandem {wrong} {BOB} --sender key", 1), "tandem gov new-registry")
                 for wrong in ("gov schedule replace-registry", "validator join --stake 1ether --registry")}
         said = self.type(new + " --sender key")
+        join = self.quote(said, "tandem validator join", AMOUNT="1ether")
         for home in self.folder.glob("net/n[0-3]"):
-            self.type(f"{self.quote(said, 'tandem validator join', AMOUNT='1ether')} --home {home}")
+            self.type(f"unset TANDEM_L1_PASSWORD_FILE; {join} --home {home}")
         self.govern(self.quote(said, "tandem gov schedule"))
         self.assertNotIn("not slashable", self.type("tandem l1 verify"))
 
