@@ -23,9 +23,9 @@ foreach name, row : {
   'shell_remote': [[], [node_fixtures], 'shell', 240],
   'relaying': [[], [node_fixtures], 'shell', 240],
   'eras': [[], [node_fixtures, l1_era, l1_fixtures], 'shell', 240],
-  'prune': [[], [node_fixtures], 'shell', 300],
-  'snapshot': [[], [node_fixtures], 'shell', 300],
-  'snapshot_l1': [[], [node_fixtures], 'shell', 300],
+  'prune': [[], [node_fixtures], ['shell', 'long'], 300],
+  'snapshot': [[], [node_fixtures], ['shell', 'long'], 300],
+  'snapshot_l1': [[], [node_fixtures], ['shell', 'long'], 300],
   'snapshot_parts': [[], [node_fixtures], 'shell', 300],
 }
   test('node-' + name.replace('shell_sequencer', 'sequencer').replace('_', '-'),
