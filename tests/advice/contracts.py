@@ -191,7 +191,8 @@ class Contracts(Walk):
         self.home.symlink_to("early")
         self.govern(self.quote(self.type("tandem l1 verify"), "tandem gov schedule set-capacity", UNITS=2_000_000))
         self.assertNotIn("undeclared", self.type("tandem l1 verify"))
-        said = self.type(f"{new} --profile development --l1 {self.l1} --factory {net.contracts['factory']}", 78)
+        said = self.type(f"{new} --profile development --chain-id 78 --l1 {self.l1} "
+                         f"--factory {net.contracts['factory']}", 78)
         self.found(new + self.quote(said, "--factory"), 78)
         self.type(create)
 
