@@ -33,3 +33,16 @@ endif
 base_host_lib = static_library('base_host', base_host_src, include_directories: root,
   dependencies: [base_core] + base_host_deps, link_with: base_host_vector, c_args: compute_args)
 base_host = declare_dependency(link_with: base_host_lib, dependencies: [base_core] + base_host_deps)
+
+# c-kzg and blst, as their npm package builds them.  blst picks its assembly by the processor at run time.
+ckzg_dir = meson.current_build_dir() / 'ckzg'
+ckzg_fetched = run_command(find_program('python3'), files('../tools/ckzg.py'), ckzg_dir, check: false)
+if ckzg_fetched.returncode() != 0
+  error(ckzg_fetched.stderr().strip())
+endif
+ckzg_args = ['-isystem', ckzg_dir / 'c-kzg', '-isystem', ckzg_dir / 'blst/bindings']
+ckzg_lib = static_library('ckzg', ckzg_dir / 'c-kzg/ckzg.c', ckzg_dir / 'blst/src/server.c',
+  ckzg_dir / 'blst/build/assembly.S', ckzg_dir / 'trusted_setup.c',
+  c_args: ckzg_args + ['-D__BLST_PORTABLE__', '-O2', '-w', '-fno-builtin', '-fno-sanitize=all'],
+  implicit_include_directories: false, override_options: ['werror=false', 'c_std=gnu17'])
+blst = declare_dependency(link_with: ckzg_lib, compile_args: ['-isystem', ckzg_dir / 'blst/bindings'])

@@ -45,7 +45,8 @@ int prover_security(struct prover_command *c)
     } layers[] = {{PRV_SET_BASE, &riscv.machine, "segments"},
                   {PRV_SET_BASE, &circuit.machine, "leaves and joins"},
                   {PRV_SET_RECURSION, &circuit.machine, "the last proof"},
-                  {PRV_SET_FINAL, &circuit.machine, "the final proof"}};
+                  {PRV_SET_FINAL, &circuit.machine, "the final proof"},
+                  {PRV_SET_OUTER, &circuit.machine, "the proof inside a wrap"}};
     for (size_t i = 0; i < sizeof layers / sizeof layers[0]; i++) {
         const struct prv_set *set = prv_set_get(layers[i].set);
         struct prv_claims claims;
@@ -53,8 +54,12 @@ int prover_security(struct prover_command *c)
         prv_claims_of(&claims, layers[i].machine, set);
         prv_security_of(&security, &claims, set);
         print_set(c->out, set, layers[i].what, &security);
-        good = good && security.bits >= PRV_SECURITY_BITS;
+        good = good && (security.bits >= PRV_SECURITY_BITS || set->id == PRV_SET_OUTER);
     }
+    fputs("the wrap, PLONK on BLS12-381: about 115, not proven; it trusts a set-up\n"
+          "only deployments with --proofs pairing use set O and the wrap, and never for escapes or "
+          "faults\n",
+          c->out);
     td_mem_arena_free(&scratch);
     td_mem_arena_free(&arena);
     if (good)

@@ -1,14 +1,3 @@
-# c-kzg and blst, as their npm package builds them.  blst picks its assembly by the processor at run time.
-ckzg_dir = meson.current_build_dir() / 'ckzg'
-ckzg_fetched = run_command(find_program('python3'), files('../tools/ckzg.py'), ckzg_dir, check: false)
-if ckzg_fetched.returncode() != 0
-  error(ckzg_fetched.stderr().strip())
-endif
-ckzg_args = ['-isystem', ckzg_dir / 'c-kzg', '-isystem', ckzg_dir / 'blst/bindings']
-ckzg_lib = static_library('ckzg', ckzg_dir / 'c-kzg/ckzg.c', ckzg_dir / 'blst/src/server.c',
-  ckzg_dir / 'blst/build/assembly.S', ckzg_dir / 'trusted_setup.c',
-  c_args: ckzg_args + ['-D__BLST_PORTABLE__', '-O2', '-w', '-fno-builtin', '-fno-sanitize=all'],
-  implicit_include_directories: false, override_options: ['werror=false', 'c_std=gnu17'])
 l1_kzg_deps = [base_host, dependency('threads')]
 l1_kzg = declare_dependency(include_directories: root, dependencies: l1_kzg_deps,
   link_with: static_library('l1_kzg', 'client/kzg.c', c_args: ckzg_args, link_with: ckzg_lib,

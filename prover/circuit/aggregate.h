@@ -35,6 +35,7 @@ enum prv_circuit {
     PRV_CIRCUIT_JOIN = (1 << PRV_WHITELIST_DEPTH) - 1,
     PRV_CIRCUIT_LAST,
     PRV_CIRCUIT_FINAL,
+    PRV_CIRCUIT_OUTER, /* final under set O, for prover/wrap; it has final's trace */
     PRV_CIRCUIT_COUNT
 };
 
@@ -45,6 +46,7 @@ enum prv_layer {
     PRV_LAYER_SPAN /* leaves and join */,
     PRV_LAYER_LAST,
     PRV_LAYER_FINAL,
+    PRV_LAYER_OUTER,
     PRV_LAYERS
 };
 
@@ -71,7 +73,7 @@ struct prv_aggregation {
 /* Bytes of an arena. */
 #define PRV_AGGREGATION_BYTES (AIR_BUILD_BYTES + ((size_t)1 << 20)) /* under 1 MiB of it stays */
 
-/* This release's circuits: its catalogue, sets B, S and F, and the checked-in roots.  Takes
+/* This release's circuits: its catalogue, sets B, S, F and O, and the checked-in roots.  Takes
  * milliseconds.  TD_E_NOMEM.
  *
  * segment_machine  as in the parameters

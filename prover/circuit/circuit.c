@@ -123,16 +123,6 @@ uint32_t circuit_constant(struct circuit *c, struct td_kb value)
     return wire;
 }
 
-uint32_t circuit_add(struct circuit *c, uint32_t a, uint32_t b)
-{
-    return circuit_mul_add(c, a, c->one, b);
-}
-
-uint32_t circuit_sub(struct circuit *c, uint32_t a, uint32_t b)
-{
-    return circuit_sub_mul(c, a, b, c->one);
-}
-
 static struct prv_ext product_of(const struct circuit *c, uint32_t a, uint32_t b)
 {
     return c->blank || b == c->one ? c->values[a] : prv_ext_mul(c->values[a], c->values[b]);
@@ -143,11 +133,6 @@ uint32_t circuit_sub_mul(struct circuit *c, uint32_t from, uint32_t a, uint32_t 
     uint32_t rest = circuit_wire(c, prv_ext_sub(c->values[from], product_of(c, a, b)));
     circuit_relate(c, a, b, rest, from, (struct td_kb){0});
     return rest;
-}
-
-uint32_t circuit_mul(struct circuit *c, uint32_t a, uint32_t b)
-{
-    return circuit_mul_add(c, a, b, c->zero);
 }
 
 uint32_t circuit_mul_add(struct circuit *c, uint32_t a, uint32_t b, uint32_t plus)
@@ -163,21 +148,6 @@ uint32_t circuit_div(struct circuit *c, uint32_t a, uint32_t b)
     uint32_t q = circuit_wire(c, prv_ext_mul(c->values[a], inverse));
     circuit_relate(c, q, b, c->zero, a, (struct td_kb){0});
     return q;
-}
-
-uint32_t circuit_invert(struct circuit *c, uint32_t a)
-{
-    return circuit_div(c, c->one, a);
-}
-
-uint32_t circuit_add_fraction(struct circuit *c, uint32_t sum, uint32_t above, uint32_t below)
-{
-    return circuit_mul_add(c, above, circuit_invert(c, below), sum);
-}
-
-void circuit_equal(struct circuit *c, uint32_t a, uint32_t b)
-{
-    circuit_relate(c, a, c->one, c->zero, b, (struct td_kb){0});
 }
 
 void circuit_equal_if(struct circuit *c, uint32_t flag, uint32_t a, uint32_t b)
@@ -263,11 +233,6 @@ void circuit_limbs(struct circuit *c, uint32_t element, uint32_t limbs[2])
     circuit_bits(c, element, bits);
     limbs[0] = number_of(c, bits, 16);
     limbs[1] = number_of(c, bits + 16, CIRCUIT_BITS - 16);
-}
-
-uint32_t circuit_choose(struct circuit *c, uint32_t bit, uint32_t one, uint32_t zero)
-{
-    return circuit_mul_add(c, bit, circuit_sub(c, one, zero), zero);
 }
 
 void circuit_publish(struct circuit *c, const uint32_t elements[CIRCUIT_PUBLICS])

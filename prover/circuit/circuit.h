@@ -37,6 +37,9 @@ struct circuit_hash {
     uint32_t state[TD_P2_WIDTH], before[TD_P2_DIGEST];
 };
 
+/* prover/wrap/backend.h has its own of both. */
+#ifndef CIRCUIT_HASH_KIND
+#define CIRCUIT_HASH_KIND PRV_HASH_POSEIDON2
 struct circuit {
     struct prv_ext *values; /* by wire */
     uint32_t *places;       /* that have the wire */
@@ -60,6 +63,7 @@ struct circuit {
     } * constants; /* by hash; wire 0: free */
     uint32_t constant_count;
 };
+#endif
 
 /* What circuit_init and circuit_fixed take from the arena, at most. */
 size_t circuit_bytes(const uint8_t log_rows[CIRCUIT_TABLES]);

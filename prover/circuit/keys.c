@@ -109,5 +109,8 @@ const struct prv_stored_keys PRV_STORED_KEYS = {
         {UINT64_C(0x98f3e0a6945c440e), {{ /* final */
             0xa781bd9d, 0xbd387656, 0x4e8c14eb, 0x832ddf68, 0xa22ac54e,
             0xb3b78412, 0xb286e548, 0x5d84e33f, 0x00000000,}}},
+        {UINT64_C(0xd8e8c5cab2de3a15), {{ /* outer */
+            0x202679e9, 0x13f1d98b, 0x26413752, 0x2b77ff9a, 0x1b4a2e1c,
+            0x2c318ab8, 0x2aa3a822, 0x2ff5c182, 0x00005e6c,}}},
     }};
 /* clang-format on */

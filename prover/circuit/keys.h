@@ -16,6 +16,6 @@ struct prv_stored_keys {
 
 extern const struct prv_stored_keys PRV_STORED_KEYS;
 
-/* The catalogue, sets B, S and F, and the heights of each layer. */
+/* The catalogue, sets B, S, F and O, and the heights of each layer. */
 void prv_aggregation_params_init(struct prv_aggregation_params *out,
                                  const struct prv_machine *segment_machine);

@@ -264,9 +264,10 @@ static void build_final(const struct builder *b, const struct circuit_final *w)
 
 enum prv_layer circuit_layer(uint32_t circuit)
 {
-    return circuit == PRV_CIRCUIT_FINAL  ? PRV_LAYER_FINAL
-           : circuit == PRV_CIRCUIT_LAST ? PRV_LAYER_LAST
-                                         : PRV_LAYER_SPAN;
+    return circuit == PRV_CIRCUIT_OUTER   ? PRV_LAYER_OUTER
+           : circuit == PRV_CIRCUIT_FINAL ? PRV_LAYER_FINAL
+           : circuit == PRV_CIRCUIT_LAST  ? PRV_LAYER_LAST
+                                          : PRV_LAYER_SPAN;
 }
 
 void circuit_member_init(struct circuit_member *out, const struct prv_aggregation *a,
@@ -300,7 +301,7 @@ enum td_error circuit_build(struct circuit *c, const struct prv_aggregation *a, 
         witness = &zeros;
         c->blank = true;
     }
-    if (circuit == PRV_CIRCUIT_FINAL)
+    if (circuit >= PRV_CIRCUIT_FINAL)
         build_final(&b, &witness->final);
     else if (circuit == PRV_CIRCUIT_LAST)
         build_last(&b, &witness->last);

@@ -9,14 +9,15 @@ void prv_aggregation_params_init(struct prv_aggregation_params *out,
 {
     /* Relation, weighing, hash: the least that hold each circuit.  Only final's weighing is taller,
      * because a third height would cost L1 one more fold. */
-    *out = (struct prv_aggregation_params){.segment_machine = segment_machine,
-                                           .shape_count = PRV_CATALOGUE_COUNT,
-                                           .sets = {prv_set_get(PRV_SET_BASE),
-                                                    prv_set_get(PRV_SET_RECURSION),
-                                                    prv_set_get(PRV_SET_FINAL)},
-                                           .log_rows = {[PRV_LAYER_SPAN] = {19, 19, 18},
-                                                        [PRV_LAYER_LAST] = {17, 15, 16},
-                                                        [PRV_LAYER_FINAL] = {15, 14, 14}}};
+    *out = (struct prv_aggregation_params){
+        .segment_machine = segment_machine,
+        .shape_count = PRV_CATALOGUE_COUNT,
+        .sets = {prv_set_get(PRV_SET_BASE), prv_set_get(PRV_SET_RECURSION),
+                 prv_set_get(PRV_SET_FINAL), prv_set_get(PRV_SET_OUTER)},
+        .log_rows = {[PRV_LAYER_SPAN] = {19, 19, 18},
+                     [PRV_LAYER_LAST] = {17, 15, 16},
+                     [PRV_LAYER_FINAL] = {15, 14, 14}}};
+    memcpy(out->log_rows[PRV_LAYER_OUTER], out->log_rows[PRV_LAYER_FINAL], CIRCUIT_TABLES);
     for (uint32_t i = 0; i < PRV_CATALOGUE_COUNT; i++)
         memcpy(out->shapes[i], PRV_CATALOGUE[i], PRV_TABLE_COUNT);
 }

@@ -9,51 +9,12 @@ struct td_kb checker_read(struct checker *v)
     return prv_wire_kb(&v->wire);
 }
 
-uint32_t checker_read_wire(struct checker *v, uint32_t count)
-{
-    struct prv_ext value = {{{0}}};
-    for (uint32_t i = 0; i < count; i++)
-        value.c[i] = checker_read(v);
-    return circuit_wire(v->c, value);
-}
-
-/* One item: `length` elements in wires of five.  digest: what its first nine are, or 0. */
-static void say(struct checker *v, const uint32_t *wires, uint32_t length, uint32_t digest)
-{
-    uint32_t count = (length + PRV_EXT_DEGREE - 1) / PRV_EXT_DEGREE;
-    for (uint32_t done = 0; done < count; done += CIRCUIT_SEATS) {
-        uint32_t in[CIRCUIT_SEATS];
-        for (uint32_t i = 0; i < CIRCUIT_SEATS; i++)
-            in[i] = done + i < count ? wires[done + i] : v->c->zero;
-        circuit_absorb(v->c, in, v->said, v->said ? 0 : TD_P2_TRANSCRIPT, done > 0 ? 0 : length,
-                       digest);
-        v->said = true;
-    }
-    v->next = 0;
-}
-
-/* ---- drawing */
-
-static uint32_t draw(struct checker *v)
-{
-    if (v->next == TD_P2_RATE) {
-        const uint32_t state[CIRCUIT_SEATS] = {v->drawn, v->drawn + 1, v->drawn + 2};
-        circuit_absorb(v->c, state, true, 0, 0, 0);
-        v->next = 0;
-    }
-    if (v->next == 0)
-        v->drawn = circuit_drawn(v->c);
-    if (v->next % PRV_EXT_DEGREE == 0)
-        circuit_split(v->c, v->drawn + v->next / PRV_EXT_DEGREE, v->words + v->next);
-    return v->words[v->next++];
-}
-
 /* Not in F_p: what is above the first element has an inverse. */
 static uint32_t draw_ext(struct checker *v)
 {
     uint32_t parts[PRV_EXT_DEGREE], zero = v->c->zero;
     for (uint32_t i = 0; i < PRV_EXT_DEGREE; i++)
-        parts[i] = draw(v);
+        parts[i] = checker_draw(v);
     uint32_t first = parts[0];
     parts[0] = zero;
     uint32_t above = circuit_join(v->c, parts, PRV_EXT_DEGREE);
@@ -71,8 +32,8 @@ static void work(struct checker *v, uint32_t bits)
     parts[0] = circuit_base(v->c, (struct td_kb){(uint32_t)nonce & ((UINT32_C(1) << 30) - 1)});
     parts[1] = circuit_base(v->c, td_kb_of_u64(nonce >> 30));
     uint32_t item = circuit_join(v->c, parts, 2);
-    say(v, &item, 2, 0);
-    circuit_bits(v->c, draw(v), drawn);
+    checker_say(v, &item, 2);
+    circuit_bits(v->c, checker_draw(v), drawn);
     for (uint32_t i = 0; i < bits; i++)
         circuit_equal(v->c, drawn[i], v->c->zero);
 }
@@ -87,7 +48,7 @@ static void say_elements(struct checker *v, const uint32_t *elements, uint32_t l
         wires[i / PRV_EXT_DEGREE] =
             circuit_join(v->c, elements + i, left < PRV_EXT_DEGREE ? left : PRV_EXT_DEGREE);
     }
-    say(v, wires, length, 0);
+    checker_say(v, wires, length);
 }
 
 /* Up to the heights, which end it. */
@@ -126,33 +87,11 @@ static void read_header(struct checker *v)
         (void)prv_wire_u32(&v->wire);
 }
 
-static uint32_t read_root(struct checker *v)
-{
-    uint32_t wires[2], rest[TD_P2_DIGEST - PRV_EXT_DEGREE], digest = circuit_digest(v->c);
-    wires[0] = checker_read_wire(v, PRV_EXT_DEGREE);
-    for (uint32_t i = 0; i < TD_P2_DIGEST - PRV_EXT_DEGREE; i++)
-        rest[i] = circuit_base(v->c, checker_read(v));
-    wires[1] = circuit_join(v->c, rest, TD_P2_DIGEST - PRV_EXT_DEGREE);
-    say(v, wires, TD_P2_DIGEST, digest);
-    return digest;
-}
-
 static void read_exts(struct checker *v, uint32_t *out, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         out[i] = checker_read_wire(v, PRV_EXT_DEGREE);
-    say(v, out, count * PRV_EXT_DEGREE, 0);
-}
-
-/* The key's root as a digest: a row of its own, whose permutation nobody asks for, has it. */
-static uint32_t fixed_root(struct checker *v)
-{
-    const uint32_t *words = v->child->fixed_root, digest = circuit_digest(v->c);
-    uint32_t in[CIRCUIT_SEATS] = {0, 0, v->c->zero};
-    in[0] = circuit_join(v->c, words, PRV_EXT_DEGREE);
-    in[1] = circuit_join(v->c, words + PRV_EXT_DEGREE, TD_P2_DIGEST - PRV_EXT_DEGREE);
-    circuit_absorb(v->c, in, false, 0, 0, digest);
-    return digest;
+    checker_say(v, out, count * PRV_EXT_DEGREE);
 }
 
 static void read_bus(struct checker *v)
@@ -165,7 +104,7 @@ static void read_bus(struct checker *v)
         work(v, v->set->pow_bus);
         v->gamma = draw_ext(v);
         v->bus_base = draw_ext(v);
-        v->roots[PRV_BUS] = read_root(v);
+        v->roots[PRV_BUS] = checker_read_root(v);
         read_exts(v, sums, count);
     }
     count = 0;
@@ -178,12 +117,12 @@ static void read_bus(struct checker *v)
 void checker_transcript(struct checker *v)
 {
     const struct prv_set *set = v->set;
-    v->roots[PRV_FIXED] = fixed_root(v);
+    v->roots[PRV_FIXED] = checker_fixed_root(v);
     read_header(v);
-    v->roots[PRV_MAIN] = read_root(v);
+    v->roots[PRV_MAIN] = checker_read_root(v);
     read_bus(v);
     v->alpha = draw_ext(v);
-    v->roots[PRV_QUOTIENT] = read_root(v);
+    v->roots[PRV_QUOTIENT] = checker_read_root(v);
     work(v, set->pow_point);
     v->z = draw_ext(v);
     read_exts(v, v->opened, v->shape.opened);
@@ -191,12 +130,12 @@ void checker_transcript(struct checker *v)
     for (uint32_t i = 0; i < set->batches; i++)
         v->batch[i] = draw_ext(v);
     for (uint32_t r = 0; r < v->rounds.count; r++) {
-        v->round_roots[r] = read_root(v);
+        v->round_roots[r] = checker_read_root(v);
         work(v, set->pow_fold);
         v->betas[r] = draw_ext(v);
     }
     read_exts(v, v->last, 1u << PRV_LOG_FINAL);
     work(v, set->pow_query);
     for (uint32_t i = 0; i < set->queries; i++)
-        v->indices[i] = draw(v);
+        v->indices[i] = checker_draw(v);
 }

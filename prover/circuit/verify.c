@@ -196,32 +196,11 @@ static void check_constraints(struct checker *v)
 
 /* ---- all of it */
 
-static uint8_t fixed_log_rows(const struct circuit_child *child, uint32_t chip)
-{
-    return child->machine->chips[chip].fixed_count > 0 ? child->log_rows[chip] : PRV_ABSENT;
-}
-
-_Static_assert(1 + 3 * TD_P2_DIGEST + AIR_CHIPS_MAX <= CIRCUIT_SPONGE_MAX, "a key fits a sponge");
-
-void circuit_key_id(struct circuit *c, struct circuit_child *child)
-{
-    uint32_t elements[CIRCUIT_SPONGE_MAX], count = 0;
-    elements[count++] = circuit_constant(c, (struct td_kb){child->set->id});
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
-        elements[count++] = circuit_constant(c, child->machine->digest.e[i]);
-    for (uint32_t i = 0; i < child->machine->chip_count; i++)
-        elements[count++] = circuit_constant(c, (struct td_kb){fixed_log_rows(child, i)});
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++, count += 2)
-        circuit_limbs(c, child->fixed_root[i], elements + count);
-    circuit_sponge(c, TD_P2_VK, elements, count);
-    circuit_squeeze(c, child->key_id);
-}
-
 static bool set_shape(struct checker *v)
 {
     struct prv_key key = {.machine = v->machine, .set = v->set};
     for (uint32_t i = 0; i < v->machine->chip_count; i++) {
-        key.fixed_log_rows[i] = fixed_log_rows(v->child, i);
+        key.fixed_log_rows[i] = checker_fixed_log_rows(v->child, i);
         if (v->machine->chips[i].fixed_count > 0 && key.fixed_log_rows[i] == PRV_ABSENT)
             return false;
     }
@@ -235,7 +214,7 @@ void circuit_verify(struct circuit *c, const struct circuit_child *child, struct
     const struct prv_set *set = child->set;
     struct td_arena_mark mark = td_arena_mark(scratch);
     struct checker *v = TD_ARENA_NEW(scratch, struct checker, 1);
-    TD_ASSERT(set->whole && set->part_queries == 1 && !set->keccak);
+    TD_ASSERT(set->whole && set->part_queries == 1 && set->hash == CIRCUIT_HASH_KIND);
     TD_ASSERT(set->group % PRV_EXT_DEGREE == 0);
     if (v == NULL) {
         circuit_fail(c, TD_E_NOMEM);

@@ -42,12 +42,26 @@ struct checker {
     struct checker_term frame[AIR_FRAME_MAX];
 };
 
+static inline uint8_t checker_fixed_log_rows(const struct circuit_child *child, uint32_t chip)
+{
+    return child->machine->chips[chip].fixed_count > 0 ? child->log_rows[chip] : PRV_ABSENT;
+}
+
 /* The next element of the proof. */
 struct td_kb checker_read(struct checker *v);
-/* A new wire of the next `count` <= 5 elements; nothing is said of the places behind them. */
-uint32_t checker_read_wire(struct checker *v, uint32_t count);
-
 /* Header to queries: fills all of *v up to `indices`, but `powers`. */
 void checker_transcript(struct checker *v);
 /* Trees and folds at every queried position. */
 void checker_queries(struct checker *v);
+
+/* ---- what each back end supplies: sponge.c here, and prover/wrap */
+
+/* A new wire of the next `count` <= 5 elements; nothing is said of the places behind them. */
+uint32_t checker_read_wire(struct checker *v, uint32_t count);
+/* Absorbs one item: `length` elements in wires of five. */
+void checker_say(struct checker *v, const uint32_t *wires, uint32_t length);
+/* A challenge in F_p. */
+uint32_t checker_draw(struct checker *v);
+/* Digests: the proof's next root, which is absorbed, and the key's. */
+uint32_t checker_read_root(struct checker *v);
+uint32_t checker_fixed_root(struct checker *v);

@@ -22,11 +22,12 @@ static bool gather_nodes(const struct prv_prover *p, struct prv_digest *out, uin
     const struct gpu_proof *w = p->self;
     struct gpu_gather a = {.from = w->plan.nodes[tree],
                            .count = count,
-                           .width = gpu_digest_words(p->set->keccak),
+                           .width = gpu_digest_words(p->set->hash == PRV_HASH_KECCAK),
                            .pitch = 2u << log};
     if (!gather(w, out, list, a))
         return false;
-    for (size_t k = count; p->set->keccak && k-- > 0;) { /* a word shorter than their struct */
+    for (size_t k = count;
+         p->set->hash == PRV_HASH_KECCAK && k-- > 0;) { /* a word shorter than their struct */
         memmove(&out[k], (uint8_t *)out + k * TD_HASH_BYTES, TD_HASH_BYTES);
         out[k].w[PRV_DIGEST_WORDS - 1] = 0;
     }
@@ -81,8 +82,8 @@ static void hash_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t c
     for (uint32_t first = 0; first < cosets; first += step) {
         for (uint32_t done = 0; done < c->width[tree];) {
             struct gpu_slice slice = extend(p, tree, class, first, step, done);
-            gpu_hash_leaves(w->g, p->set->keccak, out + gpu_bytes(first, c->log_rows), pitch, slice,
-                            0);
+            gpu_hash_leaves(w->g, p->set->hash == PRV_HASH_KECCAK,
+                            out + gpu_bytes(first, c->log_rows), pitch, slice, 0);
             done += slice.m.width;
         }
     }
@@ -108,7 +109,7 @@ static void add_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t lo
             hash_rows(p, tree, i, level, a.pitch);
         } else {
             hash_rows(p, tree, i, a.right, a.right_pitch);
-            gpu_hash_nodes(w->g, p->set->keccak, a);
+            gpu_hash_nodes(w->g, p->set->hash == PRV_HASH_KECCAK, a);
         }
     }
 }
@@ -125,7 +126,7 @@ static bool climb(const struct prv_prover *p, uint32_t tree, uint32_t log_leaves
                               .count = 1u << log,
                               .log_run = level_log_rows(p, log)};
         a.right = a.left + gpu_bytes(1, a.log_run);
-        gpu_hash_nodes(w->g, p->set->keccak, a);
+        gpu_hash_nodes(w->g, p->set->hash == PRV_HASH_KECCAK, a);
         if (tree < PRV_TREE_COUNT)
             add_rows(p, tree, log, log_leaves);
     }
@@ -153,8 +154,8 @@ bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *ro
                               1u << p->set->log_blowup};
 
     gpu_evaluate(w->g, word, w->plan.folded[round], w->plan.twiddles, p->shape.classes[0].log_rows);
-    gpu_hash_leaves(w->g, p->set->keccak, w->plan.nodes[tree] + gpu_bytes(1, log), 2u << log,
-                    (struct gpu_slice){.m = word}, log_arity);
+    gpu_hash_leaves(w->g, p->set->hash == PRV_HASH_KECCAK, w->plan.nodes[tree] + gpu_bytes(1, log),
+                    2u << log, (struct gpu_slice){.m = word}, log_arity);
     return climb(p, tree, log, root);
 }
 

@@ -169,8 +169,9 @@ bool gpu_find_nonce(const struct prv_prover *p, uint32_t bits, uint64_t *nonce)
 {
     const struct gpu_proof *w = p->self;
     struct prv_transcript t = p->transcript;
-    struct gpu_grind a = {
-        .best = w->plan.nonce, .bits = bits, .constants = w->g->constants[t.keccak]};
+    struct gpu_grind a = {.best = w->plan.nonce,
+                          .bits = bits,
+                          .constants = w->g->constants[t.hash == PRV_HASH_KECCAK]};
     uint32_t best, log = bits < LOG_NONCES_MIN   ? LOG_NONCES_MIN
                          : bits < LOG_NONCES_MAX ? bits
                                                  : LOG_NONCES_MAX;
@@ -181,7 +182,8 @@ bool gpu_find_nonce(const struct prv_prover *p, uint32_t bits, uint64_t *nonce)
             td_kb_to_mont(td_kb_add(t.s[i], (struct td_kb){.v = i == TD_P2_RATE + 1 ? 2 : 0}));
     gpu_fill(w->g, a.best, UINT32_MAX, sizeof best);
     for (; a.first_nonce >> (bits + LOG_PATIENCE) == 0; a.first_nonce += 1u << log) {
-        GPU_RUN(w->g, t.keccak ? GPU_KECCAK_GRIND : GPU_P2_GRIND, a, .threads = 1u << log);
+        GPU_RUN(w->g, t.hash == PRV_HASH_KECCAK ? GPU_KECCAK_GRIND : GPU_P2_GRIND, a,
+                .threads = 1u << log);
         if (!gpu_download(w->g, &best, a.best, sizeof best))
             return false;
         if (best == UINT32_MAX)

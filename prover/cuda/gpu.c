@@ -244,6 +244,7 @@ enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, struct gpu_outcom
     struct td_arena_mark mark = td_arena_mark(job->arena);
     enum td_error err = TD_E_IO;
 
+    TD_ASSERT(program->key.set->hash != PRV_HASH_FR); /* it has no kernels */
     *outcome = (struct gpu_outcome){0};
     for (uint32_t i = 0; i < ATTEMPTS && err == TD_E_IO; i++) {
         err = take_turn((struct turn){g, job, outcome, PRV_STAGE_MAIN}, proof, program, trace);

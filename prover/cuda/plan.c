@@ -43,7 +43,7 @@ static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_m
 static void place_large(struct gpu_plan *out, uint64_t *next, const struct prv_set *set,
                         const struct prv_shape *shape)
 {
-    uint32_t blowup = set->log_blowup, digest = gpu_digest_words(set->keccak);
+    uint32_t blowup = set->log_blowup, digest = gpu_digest_words(set->hash == PRV_HASH_KECCAK);
     struct prv_rounds rounds;
 
     for (uint32_t i = 0; i < shape->class_count; i++) {
@@ -84,7 +84,7 @@ static uint64_t scratch_for(const struct prv_key *key, const struct prv_shape *s
         for (uint32_t k = 0; k < key->set->log_blowup && log < log_launch; k++)
             log++;
         for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
-            bool sliced = !key->set->keccak && log == shape->classes[i].log_rows;
+            bool sliced = key->set->hash != PRV_HASH_KECCAK && log == shape->classes[i].log_rows;
             bytes =
                 most(bytes, gpu_bytes(sliced ? TD_P2_RATE : shape->classes[i].width[tree], log));
         }

@@ -189,7 +189,7 @@ static void hash_run(void *ctx, size_t task)
     const size_t first = task * HASH_RUN, left = h->count - first;
     const uint32_t width = h->runs->m->width;
     const struct td_rows rows = {&h->runs->out[first * width].v, 1, width, width};
-    prv_hash_rows(h->out + first, h->c->keccak, h->c->tag, &rows,
+    prv_hash_rows(h->out + first, h->c->hash, h->c->tag, &rows,
                   (uint32_t)(left < HASH_RUN ? left : HASH_RUN));
 }
 
@@ -229,9 +229,9 @@ static bool skipped_siblings(struct prv_digest *out, const struct prv_commitment
         if (m != NULL && !hash_runs(up == 0 ? level : rows, c, m, &tops, log_run, job))
             return false;
         if (up > 0)
-            prv_hash_nodes(level, c->keccak, level, level + 1, 2, count);
+            prv_hash_nodes(level, c->hash, level, level + 1, 2, count);
         if (up > 0 && m != NULL)
-            prv_hash_nodes(level, c->keccak, level, rows, 1, count);
+            prv_hash_nodes(level, c->hash, level, rows, 1, count);
         for (size_t k = 0; k < spots->count; k++) {
             uint32_t top = prv_spots_find(&tops, spots->at[k] >> skipped);
             out[k * spots->log + up] =

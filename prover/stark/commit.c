@@ -188,7 +188,7 @@ static void hash_rows(const struct subtree *s, struct prv_digest *out, uint32_t 
 {
     struct td_rows rows = s->rows[log];
     rows.at += first;
-    prv_hash_rows(out, s->c->keccak, s->c->tag, &rows, count);
+    prv_hash_rows(out, s->c->hash, s->c->tag, &rows, count);
 }
 
 /* Nodes first .. first + count of a level, with the rows of its size; `out` may be `left`. */
@@ -197,11 +197,11 @@ static void hash_nodes(const struct subtree *s, struct prv_digest *out,
                        size_t first, uint32_t count)
 {
     struct prv_digest rows[NODE_RUN];
-    prv_hash_nodes(out, s->c->keccak, left, right, 1, count);
+    prv_hash_nodes(out, s->c->hash, left, right, 1, count);
     if (s->rows[log].width == 0)
         return;
     hash_rows(s, rows, log, first, count);
-    prv_hash_nodes(out, s->c->keccak, out, rows, 1, count);
+    prv_hash_nodes(out, s->c->hash, out, rows, 1, count);
 }
 
 /* A run of the lowest level that is kept, from its leaves. */
@@ -276,7 +276,7 @@ bool prv_commit(struct prv_commitment *c, const struct prv_job *job)
     }
     for (uint32_t size = 1u << blowup >> 1; size > 0; size /= 2) {
         const struct prv_digest *children = c->nodes + 2 * (size_t)size;
-        prv_hash_nodes(c->nodes + size, c->keccak, children, children + 1, 2, size);
+        prv_hash_nodes(c->nodes + size, c->hash, children, children + 1, 2, size);
     }
     return true;
 }

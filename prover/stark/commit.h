@@ -28,7 +28,7 @@ struct prv_matrix {
 };
 
 struct prv_commitment {
-    bool keccak;
+    enum prv_hash hash;
     enum td_p2_tag tag; /* of its rows */
     uint32_t count;
     struct prv_matrix matrices[PRV_HEIGHTS_MAX]; /* tallest first */

@@ -235,9 +235,9 @@ static bool contracts_check_all(const struct prv_key *key)
     enum { HEIGHTS = 4, GROUP = 64, BATCHES = 8, CHIPS_MAX = 32 };
     const struct prv_set *set = key->set;
     const struct air_chip *edge = key->machine->edge;
-    return set->keccak && !set->whole && set->heights == HEIGHTS && set->group == GROUP &&
-           set->batches == BATCHES && key->machine->chip_count <= CHIPS_MAX &&
-           (edge == NULL || edge->own_constraints == 0);
+    return set->hash == PRV_HASH_KECCAK && !set->whole && set->heights == HEIGHTS &&
+           set->group == GROUP && set->batches == BATCHES &&
+           key->machine->chip_count <= CHIPS_MAX && (edge == NULL || edge->own_constraints == 0);
 }
 
 static uint32_t longest_program(const struct prv_machine *machine)

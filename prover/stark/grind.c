@@ -42,6 +42,20 @@ static uint32_t search_keccak(const struct search *s, uint64_t nonce)
     return k;
 }
 
+/* A few at a time, since each costs microseconds. */
+static uint32_t search_fr(const struct search *s, uint64_t nonce)
+{
+    enum { FEW = 64 };
+    uint32_t drawn[FEW], k = 0;
+    for (; k < CHUNK; k++) {
+        if (k % FEW == 0)
+            prv_fr_try_nonces(drawn, &s->transcript->fr, nonce + k, FEW);
+        if (drawn[k % FEW] % (UINT32_C(1) << s->bits) == 0)
+            break;
+    }
+    return k;
+}
+
 /* Tasks begin in ascending order, so none before the one that finds something is left out. */
 static void search_chunk(void *ctx, size_t index)
 {
@@ -49,7 +63,9 @@ static void search_chunk(void *ctx, size_t index)
     uint64_t nonce = s->first + index * CHUNK, best = atomic_load(&s->best);
     if (best < nonce)
         return;
-    uint32_t k = s->transcript->keccak ? search_keccak(s, nonce) : search_poseidon2(s, nonce);
+    uint32_t k = s->transcript->hash == PRV_HASH_KECCAK ? search_keccak(s, nonce)
+                 : s->transcript->hash == PRV_HASH_FR   ? search_fr(s, nonce)
+                                                        : search_poseidon2(s, nonce);
     nonce += k;
     while (k < CHUNK && nonce < best && !atomic_compare_exchange_weak(&s->best, &best, nonce))
         ;

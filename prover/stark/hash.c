@@ -1,6 +1,7 @@
 #include "prover/stark/hash.h"
 
 #include "base/core/keccak.h"
+#include "prover/stark/fr_hash.h"
 #include "prover/stark/wire.h"
 
 static void of_p2(struct prv_digest *out, const struct td_p2_digest *from)
@@ -23,10 +24,14 @@ static void of_keccak(struct prv_digest *out, struct td_keccak *k)
     out->w[8] = 0;
 }
 
-void prv_hash_row(struct prv_digest *out, bool keccak, enum td_p2_tag tag, const struct td_kb *row,
-                  uint32_t count)
+void prv_hash_row(struct prv_digest *out, enum prv_hash hash, enum td_p2_tag tag,
+                  const struct td_kb *row, uint32_t count)
 {
-    if (!keccak) {
+    if (hash == PRV_HASH_FR) {
+        prv_fr_hash_rows(out, tag, &(struct td_rows){&row->v, 1, count, count}, 1);
+        return;
+    }
+    if (hash == PRV_HASH_POSEIDON2) {
         struct td_p2_digest digest;
         td_p2_hash(&digest, tag, row, count);
         of_p2(out, &digest);
@@ -43,10 +48,14 @@ void prv_hash_row(struct prv_digest *out, bool keccak, enum td_p2_tag tag, const
     of_keccak(out, &k);
 }
 
-void prv_hash_node(struct prv_digest *out, bool keccak, const struct prv_digest *l,
+void prv_hash_node(struct prv_digest *out, enum prv_hash hash, const struct prv_digest *l,
                    const struct prv_digest *r)
 {
-    if (!keccak) {
+    if (hash == PRV_HASH_FR) {
+        prv_fr_hash_nodes(out, l, r, 1, 1);
+        return;
+    }
+    if (hash == PRV_HASH_POSEIDON2) {
         struct td_p2_digest left, right;
         to_p2(&left, l);
         to_p2(&right, r);

@@ -6,9 +6,9 @@
 #include "prover/stark/hash.h"
 
 /* out[k] = the digest of row k, for k < count. */
-void prv_hash_rows(struct prv_digest *out, bool keccak, enum td_p2_tag tag,
+void prv_hash_rows(struct prv_digest *out, enum prv_hash hash, enum td_p2_tag tag,
                    const struct td_rows *rows, uint32_t count);
 
 /* out[k] = node(left[k * step], right[k * step]); `out` may be `left`. */
-void prv_hash_nodes(struct prv_digest *out, bool keccak, const struct prv_digest *left,
+void prv_hash_nodes(struct prv_digest *out, enum prv_hash hash, const struct prv_digest *left,
                     const struct prv_digest *right, uint32_t step, uint32_t count);

@@ -1,5 +1,6 @@
 #include "prover/stark/opening.h"
 
+#include "prover/stark/fr_hash.h"
 /* Shell's sort. */
 static void sort(uint32_t *at, uint32_t count)
 {
@@ -49,12 +50,16 @@ uint32_t prv_spots_find(const struct prv_spots *spots, uint32_t position)
     return low;
 }
 
-void prv_wire_digest(struct prv_wire *wire, bool keccak, struct prv_digest *out)
+void prv_wire_digest(struct prv_wire *wire, enum prv_hash hash, struct prv_digest *out)
 {
     *out = (struct prv_digest){{0}};
-    if (!keccak) {
+    if (hash != PRV_HASH_KECCAK) {
         for (unsigned i = 0; i < PRV_DIGEST_WORDS; i++)
             out->w[i] = prv_wire_kb(wire).v;
+        if (hash == PRV_HASH_FR && !prv_fr_is_digest(out)) {
+            *out = (struct prv_digest){{0}};
+            wire->failed = true;
+        }
         return;
     }
     if (wire->end - wire->at < (ptrdiff_t)TD_HASH_BYTES)
@@ -90,7 +95,7 @@ struct climber {
 
 struct way {
     struct prv_wire *wire;
-    bool keccak;
+    enum prv_hash hash;
     const struct prv_rows *rows;
     uint32_t log;
     uint32_t joins[PRV_HEIGHTS_MAX + 1]; /* levels that have rows, ascending; then NEVER */
@@ -109,13 +114,13 @@ static void way_init(struct way *w)
 }
 
 /* From position `at` of its level up by siblings that lie in the proof one after the other. */
-static inline void climb(struct prv_wire *wire, bool keccak, struct prv_digest *node, uint32_t at,
-                         uint32_t levels)
+static inline void climb(struct prv_wire *wire, enum prv_hash hash, struct prv_digest *node,
+                         uint32_t at, uint32_t levels)
 {
     for (; levels > 0; levels--, at >>= 1) {
         struct prv_digest sibling;
-        prv_wire_digest(wire, keccak, &sibling);
-        prv_hash_up(node, keccak, at, &sibling);
+        prv_wire_digest(wire, hash, &sibling);
+        prv_hash_up(node, hash, at, &sibling);
     }
 }
 
@@ -125,7 +130,7 @@ static inline void join(const struct way *w, struct climber *c, uint32_t up)
     struct prv_digest row;
     w->rows->read(w->rows->self, w->log - up, &row);
     if (!w->wire->failed)
-        prv_hash_up(&c->node, w->keccak, 0, &row);
+        prv_hash_up(&c->node, w->hash, 0, &row);
 }
 
 /* Spot k's way, over the nodes that wait for it; returns where it ends. */
@@ -141,7 +146,7 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
         uint32_t to = apart < meets ? apart : meets;
         to = *joins < to ? *joins : to;
         if (to > up)
-            climb(w->wire, w->keccak, &c->node, at, to - up);
+            climb(w->wire, w->hash, &c->node, at, to - up);
         at >>= to - up;
         up = to;
         if (up == *joins) {
@@ -152,7 +157,7 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
             continue;
         /* The one that waits is the left child. */
         c--;
-        prv_hash_up(&c->node, w->keccak, 0, &c[1].node);
+        prv_hash_up(&c->node, w->hash, 0, &c[1].node);
         at >>= 1;
         up++;
         meets = c > first ? c[-1].up : NEVER;
@@ -165,12 +170,12 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
     return c;
 }
 
-bool prv_tree_check(struct prv_wire *wire, bool keccak, const struct prv_spots *spots,
+bool prv_tree_check(struct prv_wire *wire, enum prv_hash hash, const struct prv_spots *spots,
                     const struct prv_digest *root, const struct prv_rows *rows)
 {
     /* Who waits stands lower than those before, so there are at most as many as levels. */
     struct climber waiting[PRV_LOG_DOMAIN_MAX + 1], *next = waiting;
-    struct way w = {wire, keccak, rows, spots->log, {0}};
+    struct way w = {wire, hash, rows, spots->log, {0}};
 
     way_init(&w);
     for (uint32_t k = 0; k < spots->count && !wire->failed; k++)

@@ -37,7 +37,8 @@ struct prv_rows {
 /* Levels that a spot climbs alone until its sibling lies over the next one. */
 uint32_t prv_spots_apart(const struct prv_spots *spots, uint32_t k);
 
-TD_MUST_CHECK bool prv_tree_check(struct prv_wire *wire, bool keccak, const struct prv_spots *spots,
-                                  const struct prv_digest *root, const struct prv_rows *rows);
+TD_MUST_CHECK bool prv_tree_check(struct prv_wire *wire, enum prv_hash hash,
+                                  const struct prv_spots *spots, const struct prv_digest *root,
+                                  const struct prv_rows *rows);
 
-void prv_wire_digest(struct prv_wire *wire, bool keccak, struct prv_digest *out);
+void prv_wire_digest(struct prv_wire *wire, enum prv_hash hash, struct prv_digest *out);

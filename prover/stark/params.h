@@ -11,16 +11,18 @@ enum prv_set_id {
     PRV_SET_BASE = 4,      /* B: segments, leaves and joins */
     PRV_SET_RECURSION = 5, /* S: the last proof of the aggregation */
     PRV_SET_FINAL = 3,     /* F: what L1 verifies; keccak */
+    PRV_SET_OUTER = 6,     /* O: what the wrap verifies; S with another hash */
     /* B and S of release 0.1, for verifying its proofs (prover/legacy). */
     PRV_SET_LEGACY_BASE = 1,
     PRV_SET_LEGACY_RECURSION = 2,
-    /* Quick and worthless: only where PRV_TEST_SETS is compiled in.  Twins of B, F and S. */
+    /* Quick and worthless: only where PRV_TEST_SETS is compiled in.  Twins of B, F, S and O. */
     PRV_SET_TEST = 0xFFFF,
     PRV_SET_TEST_FINAL = 0xFFFE,
     PRV_SET_TEST_RECURSION = 0xFFFD,
+    PRV_SET_TEST_OUTER = 0xFFFC,
 };
 
-#define PRV_SET_COUNT 3u /* that proofs are made with */
+#define PRV_SET_COUNT 3u /* that hash proofs are made with */
 #define PRV_QUERIES_MAX 261u
 #define PRV_PARTS_MAX PRV_QUERIES_MAX /* of a proof; L1 takes each in a transaction of its own */
 #define PRV_LOG_ROWS_MIN 6u           /* of every table */
@@ -35,10 +37,16 @@ enum prv_set_id {
 #define PRV_ABSENT 0xFFu       /* "log height" of a table that is not there */
 #define PRV_LOG_DOMAIN_MAX 24u /* rows over rate: the field's two-adicity */
 
+enum prv_hash {
+    PRV_HASH_POSEIDON2,
+    PRV_HASH_KECCAK,
+    PRV_HASH_FR, /* fr_hash.h */
+};
+
 struct prv_set {
     uint16_t id;
     const char *name;
-    bool keccak;          /* trees and transcript; otherwise Poseidon2 */
+    enum prv_hash hash;   /* of trees and transcript */
     uint8_t log_blowup;   /* -log2 of the rate */
     uint8_t log_rows_max; /* of a table */
     uint8_t heights;      /* distinct ones in a proof, at most */
@@ -69,7 +77,7 @@ static inline uint32_t prv_part_end(const struct prv_set *set, uint32_t part)
 /* NULL when there is no such set in this build. */
 const struct prv_set *prv_set_get(uint32_t id);
 
-/* The sets that proofs are made with: B, S, F for index 0 .. PRV_SET_COUNT - 1. */
+/* The sets that hash proofs are made with: B, S, F for index 0 .. PRV_SET_COUNT - 1. */
 const struct prv_set *prv_set_at(uint32_t index);
 
 /* The one of these named "B", "S" or "F"; NULL for any other name. */

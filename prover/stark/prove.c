@@ -25,7 +25,7 @@ static bool report(struct prv_prover *p, enum prv_stage stage, uint32_t part, ui
 static void put_u32(struct prv_prover *p, uint32_t v)
 {
     TD_ASSERT(p->out_end - p->out >= 4);
-    if (p->set->keccak)
+    if (p->set->hash == PRV_HASH_KECCAK)
         prv_store_be32(p->out, v);
     else
         prv_store_le32(p->out, v);
@@ -34,7 +34,7 @@ static void put_u32(struct prv_prover *p, uint32_t v)
 
 static void put_digest(struct prv_prover *p, const struct prv_digest *digest)
 {
-    if (p->set->keccak) {
+    if (p->set->hash == PRV_HASH_KECCAK) {
         TD_ASSERT(p->out_end - p->out >= (ptrdiff_t)TD_HASH_BYTES);
         memcpy(p->out, digest->w, TD_HASH_BYTES);
         p->out += TD_HASH_BYTES;
@@ -73,8 +73,8 @@ static bool say_work(struct prv_prover *p, uint32_t bits)
         return false;
     bool enough = prv_transcript_work(&p->transcript, nonce, bits);
     TD_ASSERT(enough);
-    put_u32(p, (uint32_t)(p->set->keccak ? nonce >> 32 : nonce));
-    put_u32(p, (uint32_t)(p->set->keccak ? nonce : nonce >> 32));
+    put_u32(p, (uint32_t)(p->set->hash == PRV_HASH_KECCAK ? nonce >> 32 : nonce));
+    put_u32(p, (uint32_t)(p->set->hash == PRV_HASH_KECCAK ? nonce : nonce >> 32));
     return true;
 }
 
@@ -94,8 +94,8 @@ static void say_header(struct prv_prover *p)
 
     memcpy(p->out, MAGIC, sizeof MAGIC);
     p->out += sizeof MAGIC;
-    put_u32(p, p->set->keccak ? PRV_FORMAT_VERSION << 16 | p->set->id
-                              : (uint32_t)p->set->id << 16 | PRV_FORMAT_VERSION);
+    put_u32(p, p->set->hash == PRV_HASH_KECCAK ? PRV_FORMAT_VERSION << 16 | p->set->id
+                                               : (uint32_t)p->set->id << 16 | PRV_FORMAT_VERSION);
     put_elements(p, p->program->key.id.e, TD_P2_DIGEST);
     put_u32(p, p->machine->public_count);
     put_elements(p, p->publics, p->machine->public_count);
@@ -108,7 +108,7 @@ static void say_header(struct prv_prover *p)
         item[count++].v = p->shape.log_rows[i];
         put_u32(p, p->shape.log_rows[i]);
     }
-    prv_transcript_init(&p->transcript, p->set->keccak);
+    prv_transcript_init(&p->transcript, p->set->hash);
     prv_transcript_put(&p->transcript, item, count);
 }
 

@@ -55,7 +55,7 @@ static void read_row(void *self, uint32_t log, struct prv_digest *out)
     prv_wire_kbs(&v->wire, v->row, sink->width);
     if (v->wire.failed)
         return;
-    prv_hash_row(out, v->key->set->keccak, TD_P2_ROW_LEAF, v->row, sink->width);
+    prv_hash_row(out, v->key->set->hash, TD_P2_ROW_LEAF, v->row, sink->width);
     take_down(v, sink, v->row);
 }
 
@@ -74,7 +74,7 @@ static enum prv_verdict check_tree(struct prv_verifier *v, enum prv_tree tree)
     }
     prv_spots_shift(&spots, &v->spots,
                     v->shape.classes[0].log_rows - (uint32_t)v->shape.tree_log_rows[tree]);
-    if (prv_tree_check(&v->wire, v->key->set->keccak, &spots, &v->roots[tree], &reader))
+    if (prv_tree_check(&v->wire, v->key->set->hash, &spots, &v->roots[tree], &reader))
         return PRV_VALID;
     return v->wire.failed ? PRV_BAD_WORD : PRV_BAD_TREE;
 }
@@ -163,7 +163,7 @@ static void read_leaf(void *self, uint32_t log, struct prv_digest *out)
     (void)log;
     prv_wire_kbs(&leaves->v->wire, leaf, words);
     if (!leaves->v->wire.failed)
-        prv_hash_row(out, leaves->v->key->set->keccak, TD_P2_FRI_LEAF, leaf, words);
+        prv_hash_row(out, leaves->v->key->set->hash, TD_P2_FRI_LEAF, leaf, words);
 }
 
 /* One round: word[k] at spots becomes the folded word at their leaves. */
@@ -177,7 +177,7 @@ static enum prv_verdict check_fold(struct prv_verifier *v, uint32_t r, struct pr
     struct prv_spots up;
 
     prv_spots_shift(&up, spots, round->log_arity);
-    if (!prv_tree_check(&v->wire, v->key->set->keccak, &up, &v->round_roots[r], &reader))
+    if (!prv_tree_check(&v->wire, v->key->set->hash, &up, &v->round_roots[r], &reader))
         return v->wire.failed ? PRV_BAD_WORD : PRV_BAD_TREE;
     for (uint32_t k = 0, leaf = 0; k < spots->count; k++) {
         leaf += up.at[leaf] != spots->at[k] >> round->log_arity; /* both ascend */

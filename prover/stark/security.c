@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "base/core/assert.h"
+#include "prover/bls/fr.h"
 
 #define DEGREE 3.0 /* of a constraint */
 
@@ -83,7 +84,10 @@ void prv_security_at(struct prv_security *out, const struct prv_claims *claims,
     double arity = ldexp(1, PRV_LOG_ARITY_MAX);
     out->error[PRV_ROUND_FOLD] = field - log2(r.line * domain + arity * r.constant);
     out->error[PRV_ROUND_QUERIES] = -set->queries * log2(r.agreement);
-    out->error[PRV_ROUND_HASH] = set->keccak ? 128 : TD_P2_DIGEST * log2(TD_KB_P) / 2;
+    out->error[PRV_ROUND_HASH] = set->hash == PRV_HASH_KECCAK ? 128
+                                 : set->hash == PRV_HASH_FR
+                                     ? (192 + log2((double)FR_MODULUS.w[3])) / 2
+                                     : TD_P2_DIGEST * log2(TD_KB_P) / 2;
 
     out->work[PRV_ROUND_BUSES] = set->pow_bus;
     out->work[PRV_ROUND_POINT] = set->pow_point;

@@ -12,7 +12,7 @@
 
 #include "prover/stark/machine.h"
 
-#define PRV_SECURITY_BITS 128.0 /* what every set must reach */
+#define PRV_SECURITY_BITS 128.0 /* what every set but O must reach */
 
 /* Everything a proof of the machine may contain, each table as tall as the set allows. */
 struct prv_claims {

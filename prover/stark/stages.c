@@ -15,7 +15,7 @@ static bool commitment_init(struct prv_commitment *out, const struct prv_shape *
                             const struct prv_set *set, enum prv_tree tree, bool keeps_extension,
                             const struct prv_job *job)
 {
-    *out = (struct prv_commitment){.keccak = set->keccak, .tag = TD_P2_ROW_LEAF};
+    *out = (struct prv_commitment){.hash = set->hash, .tag = TD_P2_ROW_LEAF};
     for (const struct prv_class *c = shape->classes; c < shape->classes + shape->class_count; c++) {
         if (c->width[tree] > 0 && prv_matrix_add(out, c->width[tree], c->log_rows, set->log_blowup,
                                                  keeps_extension, job) == NULL)
@@ -120,7 +120,7 @@ static bool commit_word(struct prv_prover *p, uint32_t r, struct prv_digest *roo
     const uint32_t log_rows = prv_round_log_rows(p, r), log_arity = p->rounds.at[r].log_arity;
     const struct td_kb w = prv_root_of_unity(p->rounds.at[r].log_size);
 
-    *c = (struct prv_commitment){.keccak = p->set->keccak, .tag = TD_P2_FRI_LEAF};
+    *c = (struct prv_commitment){.hash = p->set->hash, .tag = TD_P2_FRI_LEAF};
     const struct prv_matrix *m = prv_matrix_add(
         c, PRV_EXT_DEGREE << log_arity, log_rows - log_arity, p->set->log_blowup, true, p->job);
     struct td_arena_mark mark = td_arena_mark(p->job->arena);

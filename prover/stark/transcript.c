@@ -6,10 +6,11 @@
 
 #define KECCAK_WORDS 8u
 
-void prv_transcript_init(struct prv_transcript *t, bool keccak)
+void prv_transcript_init(struct prv_transcript *t, enum prv_hash hash)
 {
-    *t = (struct prv_transcript){.keccak = keccak, .next = keccak ? KECCAK_WORDS : 0};
+    *t = (struct prv_transcript){.hash = hash, .next = hash == PRV_HASH_KECCAK ? KECCAK_WORDS : 0};
     t->s[15].v = TD_P2_TRANSCRIPT;
+    t->fr.words[2] = prv_fr_capacity(TD_P2_TRANSCRIPT, 0);
 }
 
 /* state = keccak(state | bytes), and nothing drawn yet. */
@@ -29,7 +30,12 @@ static void finish(struct prv_transcript *t, struct td_keccak *k)
 void prv_transcript_put(struct prv_transcript *t, const struct td_kb *elements, uint32_t count)
 {
     TD_ASSERT(count > 0);
-    if (t->keccak) {
+    if (t->hash == PRV_HASH_FR) {
+        prv_fr_put(&t->fr, elements, count);
+        t->next = 0;
+        return;
+    }
+    if (t->hash == PRV_HASH_KECCAK) {
         struct td_keccak k;
         begin(t, &k);
         for (uint32_t i = 0; i < count; i++) {
@@ -52,11 +58,16 @@ void prv_transcript_put(struct prv_transcript *t, const struct td_kb *elements, 
 
 void prv_transcript_put_root(struct prv_transcript *t, const struct prv_digest *root)
 {
-    if (t->keccak) {
+    if (t->hash == PRV_HASH_KECCAK) {
         struct td_keccak k;
         begin(t, &k);
         td_keccak_update(&k, root->w, TD_HASH_BYTES);
         finish(t, &k);
+        return;
+    }
+    if (t->hash == PRV_HASH_FR) {
+        prv_fr_put_root(&t->fr, root);
+        t->next = 0;
         return;
     }
     struct td_kb e[PRV_DIGEST_WORDS];
@@ -79,9 +90,21 @@ static void draw_block(struct prv_transcript *t)
     t->next = 0;
 }
 
+static uint64_t draw_chunk(struct prv_transcript *t)
+{
+    if (t->next == PRV_FR_DRAWS) {
+        fr_p2_permute(PRV_PLAIN, &t->fr, 1);
+        t->next = 0;
+    }
+    t->refused |= t->fr.words[0].w[PRV_FR_DRAWS] >= FR_MODULUS.w[PRV_FR_DRAWS];
+    return t->fr.words[0].w[t->next++];
+}
+
 struct td_kb prv_transcript_draw(struct prv_transcript *t)
 {
-    if (!t->keccak) {
+    if (t->hash == PRV_HASH_FR)
+        return td_kb_of_u64(draw_chunk(t));
+    if (t->hash == PRV_HASH_POSEIDON2) {
         if (t->next == TD_P2_RATE) {
             td_poseidon2_24(t->s);
             t->next = 0;
@@ -107,7 +130,9 @@ bool prv_transcript_draw_ext(struct prv_transcript *t, struct prv_ext *out)
 uint32_t prv_transcript_draw_index(struct prv_transcript *t, uint32_t bits)
 {
     TD_ASSERT(bits <= TD_KB_TWO_ADICITY);
-    return prv_transcript_draw(t).v & ((UINT32_C(1) << bits) - 1);
+    const uint32_t drawn =
+        t->hash == PRV_HASH_FR ? (uint32_t)draw_chunk(t) : prv_transcript_draw(t).v;
+    return drawn & ((UINT32_C(1) << bits) - 1);
 }
 
 static bool work_keccak(struct prv_transcript *t, uint64_t nonce, uint32_t bits)
@@ -124,12 +149,12 @@ static bool work_keccak(struct prv_transcript *t, uint64_t nonce, uint32_t bits)
 
 bool prv_transcript_work(struct prv_transcript *t, uint64_t nonce, uint32_t bits)
 {
-    TD_ASSERT(bits <= (t->keccak ? 32 : TD_KB_TWO_ADICITY));
+    TD_ASSERT(bits <= (t->hash == PRV_HASH_KECCAK ? 32 : TD_KB_TWO_ADICITY));
     if (bits == 0)
         return true;
     if (nonce >= PRV_NONCE_END)
         return false;
-    if (t->keccak)
+    if (t->hash == PRV_HASH_KECCAK)
         return work_keccak(t, nonce, bits);
     struct td_kb e[2] = {{(uint32_t)nonce & ((UINT32_C(1) << 30) - 1)}, {(uint32_t)(nonce >> 30)}};
     prv_transcript_put(t, e, 2);

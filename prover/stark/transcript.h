@@ -12,25 +12,27 @@
  *
  * 1. What is absorbed discards the rest of what could have been drawn.
  * 2. Every item is absorbed whole by one call: where items end is part of the transcript.
- * 3. Freestanding; prover and verifier run the same code. */
+ * 3. Prover and verifier run the same code.  Set O has the items of S, in fr_hash.h's sponge. */
 #pragma once
 
 #include "base/core/types.h"
 #include "prover/field/ext.h"
-#include "prover/stark/hash.h"
+#include "prover/stark/fr_hash.h"
 
 #define PRV_NONCE_END (UINT64_C(1) << 60)
 
 struct prv_transcript {
-    bool keccak;
-    uint32_t next; /* word to draw next, of 15 or 8 */
+    enum prv_hash hash;
+    uint32_t next; /* word to draw next, of 15, 8 or 3 */
     struct td_kb s[TD_P2_WIDTH];
     struct td_hash state;
     uint32_t block; /* i of the words in `drawn` */
     uint32_t drawn[8];
+    struct fr_sponge fr;
+    bool refused; /* set O drew from a word whose top chunk is that of r: once in 2^64 */
 };
 
-void prv_transcript_init(struct prv_transcript *t, bool keccak);
+void prv_transcript_init(struct prv_transcript *t, enum prv_hash hash);
 
 /* count > 0 */
 void prv_transcript_put(struct prv_transcript *t, const struct td_kb *elements, uint32_t count);
@@ -40,7 +42,7 @@ struct td_kb prv_transcript_draw(struct prv_transcript *t);
 /* False, which an honest prover meets once in 2^124 tries, when the value lies in F_p: the proof is
  * refused then. */
 TD_MUST_CHECK bool prv_transcript_draw_ext(struct prv_transcript *t, struct prv_ext *out);
-/* The low bits of one element; bits <= 24. */
+/* The low bits of one element, in set O of one chunk; bits <= 24. */
 uint32_t prv_transcript_draw_index(struct prv_transcript *t, uint32_t bits);
 
 /* Absorb a nonce and say whether it is worth `bits` bits of work.  With bits = 0 nothing is asked,

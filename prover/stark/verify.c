@@ -19,7 +19,7 @@ const char *prv_verdict_text(enum prv_verdict verdict)
 
 static bool is_keccak(uint32_t set)
 {
-    return prv_set_get(set) != NULL && prv_set_get(set)->keccak;
+    return prv_set_get(set) != NULL && prv_set_get(set)->hash == PRV_HASH_KECCAK;
 }
 
 static bool read_magic(struct prv_wire *wire, struct td_bytes proof, uint32_t *set)
@@ -90,7 +90,7 @@ static enum prv_verdict read_header(struct prv_verifier *v, struct td_bytes proo
     }
     if (!prv_shape_init(&v->shape, v->key, log_rows))
         return PRV_BAD_HEIGHTS;
-    prv_transcript_init(&v->transcript, v->key->set->keccak);
+    prv_transcript_init(&v->transcript, v->key->set->hash);
     prv_transcript_put(&v->transcript, item, count);
     return PRV_VALID;
 }
@@ -99,7 +99,7 @@ static enum prv_verdict read_header(struct prv_verifier *v, struct td_bytes proo
 
 static void read_root(struct prv_verifier *v, struct prv_digest *root)
 {
-    prv_wire_digest(&v->wire, v->key->set->keccak, root);
+    prv_wire_digest(&v->wire, v->key->set->hash, root);
     prv_transcript_put_root(&v->transcript, root);
 }
 
@@ -190,7 +190,7 @@ static enum prv_verdict read_folds(struct prv_verifier *v)
         return PRV_BAD_WORK;
     for (uint32_t i = 0; i < set->queries; i++)
         v->indices[i] = prv_transcript_draw_index(&v->transcript, log);
-    return PRV_VALID;
+    return v->transcript.refused ? PRV_BAD_CHALLENGE : PRV_VALID;
 }
 
 /* ---- constraints at z */

@@ -17,7 +17,7 @@
  *
  * 1. Everything here runs on what a malicious prover sent: nothing aborts, nothing is read twice,
  *    and work is bounded by the set and the machine, not by the proof.
- * 2. Freestanding. */
+ * 2. It takes no memory but the scratch. */
 #pragma once
 
 #include "base/core/arena.h"

@@ -60,6 +60,8 @@ benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',
   dependencies: [prover, version_dep]), timeout: 600)
 benchmark('prover-field', executable('bench_prover_field', 'prover_field.c', 'timing.c',
   dependencies: [prover, version_dep]), timeout: 120)
+benchmark('prover-wrap', executable('bench_prover_wrap', 'prover_wrap.c', 'timing.c',
+  dependencies: [prover, version_dep]), timeout: 600)
 benchmark('prover-hashes', executable('bench_prover_hashes', 'prover_hashes.c', 'timing.c',
   dependencies: [prover, version_dep]), timeout: 120)
 

@@ -34,5 +34,6 @@ endif
 subdir('stark')
 subdir('machine')
 subdir('segment')
+subdir('wrap')
 subdir('circuit')
 subdir('cuda')

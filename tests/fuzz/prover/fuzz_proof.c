@@ -17,7 +17,7 @@ static size_t header_len;
 /* Up to the public values; heights are the input's. */
 static void write_header(uint8_t *out, const struct subject *s)
 {
-    bool big = s->program.key.set->keccak;
+    bool big = s->program.key.set->hash == PRV_HASH_KECCAK;
     uint32_t words[1 + TD_P2_DIGEST + 1 + AIR_PUBLIC_MAX], count = 0;
     uint32_t publics = s->sample.machine.public_count;
     words[count++] = big ? PRV_FORMAT_VERSION << 16 | s->program.key.set->id

@@ -1,10 +1,12 @@
 test('prover_circuit',
   executable('test_prover_circuit', 'test_circuit.c', 'test_verify.c', 'test_aggregate.c', 'test_segments.c',
-    'toy.c', '../child.c', '../mutate.c', '../run.c', rv32_random_src, dependencies: [prover_tests, executor]),
+    'toy.c', '../child.c', '../mutate.c', '../run.c', rv32_random_src, link_with: wrap_cases,
+    dependencies: [prover_tests, executor]),
   suite: ['unit', 'prover', 'long'], env: test_env, timeout: 600)
 
 circuit_keys = executable('circuit_keys', 'keygen.c', dependencies: prover, build_by_default: false)
 test('prover_circuit_keys', circuit_keys, args: 'check', suite: ['unit', 'prover'], env: test_env, timeout: 600)
 # Minutes each: write prover/circuit/keys.c; compute every root and compare.
-run_target('keys', command: [circuit_keys, 'write', meson.project_source_root() / 'prover/circuit/keys.c'])
+run_target('keys', command: [circuit_keys, 'write', meson.project_source_root() / 'prover/circuit/keys.c',
+  meson.project_source_root() / 'prover/wrap/keys.c'])
 run_target('keys-recompute', command: [circuit_keys, 'recompute'])

@@ -72,7 +72,7 @@ static void fixture_init(struct fixture *f, bool joins)
     for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT; shape++)
         memcpy(params.shapes[shape], TOY_SHAPES[shape], TOY_TABLES);
     cr_assert_eq(prv_aggregation_init_with(&f->a, &params, &f->toy.arena), TD_OK);
-    for (uint32_t circuit = 0; circuit < PRV_CIRCUIT_COUNT; circuit++) {
+    for (uint32_t circuit = 0; circuit <= PRV_CIRCUIT_FINAL; circuit++) {
         if (circuit < TOY_SHAPE_COUNT || (joins && circuit >= PRV_CIRCUIT_JOIN))
             add_circuit(f, circuit);
     }

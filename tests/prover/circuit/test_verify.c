@@ -1,4 +1,4 @@
-/* prover/circuit/verify.h: the circuit and the C verifier accept the same proofs.
+/* prover/circuit/verify.h: both back ends and the C verifier accept the same proofs.
  * Method: proofs of the toy machine, honest, changed word by word, and made by provers that cheat
  * in one step and are consistent in all others, so that exactly one check can catch each. */
 #include <criterion/criterion.h>
@@ -9,6 +9,7 @@
 #include "prover/stark/verify.h"
 #include "tests/prover/circuit/toy.h"
 #include "tests/prover/mutate.h"
+#include "tests/prover/wrap/rows.h"
 
 static const uint8_t LOG_ROWS[CIRCUIT_TABLES] = {13, 9, 11};
 
@@ -46,7 +47,7 @@ static void set_verifiers(struct fixture *f, const struct prv_set *set)
 {
     f->key = f->program.key;
     f->key.set = set;
-    for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT; shape++) {
+    for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT && set->hash != PRV_HASH_FR; shape++) {
         struct circuit c;
         build(&c, f, shape, (struct td_bytes){0});
         cr_assert(circuit_tables_new(f->fixed[shape], LOG_ROWS, PRV_FIXED, &f->toy.arena));
@@ -54,7 +55,7 @@ static void set_verifiers(struct fixture *f, const struct prv_set *set)
     }
 }
 
-static void fixture_init(struct fixture *f)
+static void fixture_init(struct fixture *f, enum prv_set_id id)
 {
     struct td_arena scratch;
     toy_init(&f->toy);
@@ -63,17 +64,24 @@ static void fixture_init(struct fixture *f)
     td_mem_arena_free(&scratch);
     for (uint32_t i = 0; i < PRV_PUBLIC_COUNT; i++)
         f->publics[i].v = i == PRV_PUBLIC_HALTED ? 0 : 100 + i;
-    toy_program(&f->program, &f->toy, prv_set_get(PRV_SET_TEST), 1);
+    toy_program(&f->program, &f->toy, prv_set_get(id), 1);
     set_verifiers(f, f->program.key.set);
 }
 
 static bool holds(struct fixture *f, uint32_t shape, struct td_bytes proof)
 {
     const struct td_arena_mark mark = td_arena_mark(&f->toy.arena);
-    struct circuit c;
-    build(&c, f, shape, proof);
+    bool good;
     f->fault.text[0] = '\0';
-    const bool good = toy_holds(&f->machine, &c, f->fixed[shape], &f->toy.arena, &f->fault);
+    if (f->key.set->hash == PRV_HASH_FR) {
+        const struct plonk_builder b =
+            rows_of_wrap(&f->key, TOY_SHAPES[shape], f->publics, proof, &f->toy.arena);
+        good = rows_broken(&b) == 0;
+    } else {
+        struct circuit c;
+        build(&c, f, shape, proof);
+        good = toy_holds(&f->machine, &c, f->fixed[shape], &f->toy.arena, &f->fault);
+    }
     td_arena_rewind(&f->toy.arena, mark);
     return good;
 }
@@ -97,11 +105,11 @@ static struct td_bytes prove(struct fixture *f, uint32_t shape, enum toy_fault f
     return toy_prove(&f->toy, &f->program, shape, f->publics, fault);
 }
 
-Test(prover_circuit_verify, accepts_each_shape_under_its_key_and_public_values)
+static void accepts_each_shape_under_its_key_and_public_values(enum prv_set_id id)
 {
     struct fixture f;
     struct prv_program other;
-    fixture_init(&f);
+    fixture_init(&f, id);
     toy_program(&other, &f.toy, f.key.set, 2);
     for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT; shape++) {
         struct td_bytes proof = prove(&f, shape, TOY_HONEST);
@@ -125,10 +133,10 @@ Test(prover_circuit_verify, accepts_each_shape_under_its_key_and_public_values)
     toy_free(&f.toy);
 }
 
-Test(prover_circuit_verify, each_check_catches_its_cheat)
+static void each_check_catches_its_cheat(enum prv_set_id id)
 {
     struct fixture f;
-    fixture_init(&f);
+    fixture_init(&f, id);
     expect_verdict(&f, 1, prove(&f, 1, TOY_BREAKS_CONSTRAINT), PRV_BAD_CONSTRAINTS);
     expect_verdict(&f, 1, prove(&f, 1, TOY_BREAKS_BALANCE), PRV_BAD_BALANCE);
 
@@ -164,13 +172,13 @@ Test(prover_circuit_verify, each_check_catches_its_cheat)
 
 /* The circuit has key, public values and heights from elsewhere, and reads no byte behind the end.
  */
-Test(prover_circuit_verify, agrees_on_changed_proofs)
+static void agrees_on_changed_proofs(enum prv_set_id id)
 {
     enum { WORDS_CHANGED = 100, MUTANTS = 40 };
     const size_t header = (size_t)4 * (2 + TD_P2_DIGEST + 1 + PRV_PUBLIC_COUNT + TOY_TABLES);
     uint32_t random = 1, refused = 0;
     struct fixture f;
-    fixture_init(&f);
+    fixture_init(&f, id);
     const struct td_bytes proof = prove(&f, 1, TOY_HONEST),
                           other = prove(&f, 1, TOY_BREAKS_BALANCE);
     const size_t room = 2 * proof.len + 1024, words = (proof.len - header) / 4;
@@ -197,5 +205,56 @@ Test(prover_circuit_verify, agrees_on_changed_proofs)
         refused += verdict != PRV_VALID;
     }
     cr_expect_gt(refused, WORDS_CHANGED + MUTANTS / 2);
+    toy_free(&f.toy);
+}
+
+Test(prover_circuit_verify, as_a_circuit)
+{
+    accepts_each_shape_under_its_key_and_public_values(PRV_SET_TEST);
+    each_check_catches_its_cheat(PRV_SET_TEST);
+    agrees_on_changed_proofs(PRV_SET_TEST);
+}
+
+Test(prover_circuit_verify, as_a_wrap)
+{
+    accepts_each_shape_under_its_key_and_public_values(PRV_SET_TEST_OUTER);
+    each_check_catches_its_cheat(PRV_SET_TEST_OUTER);
+    agrees_on_changed_proofs(PRV_SET_TEST_OUTER);
+}
+
+/* Adds to all copies of a cell; returns what their rows, and those before them, then break. */
+static uint32_t shift_cell(const struct plonk_builder *b, uint32_t first, blst_fr by)
+{
+    uint32_t at = first, broken = 0;
+    do {
+        blst_fr *value = &b->table.columns[PLONK_W0 + at % PLONK_WIRES][at / PLONK_WIRES];
+        *value = fr_add(*value, by);
+    } while ((at = b->copies[at]) != first);
+    do {
+        const uint32_t row = at / PLONK_WIRES;
+        broken = rows_broken_at(b, row) | (row > 0 ? rows_broken_at(b, row - 1) : 0);
+    } while (broken == 0 && (at = b->copies[at]) != first);
+    return broken;
+}
+
+Test(prover_circuit_verify, a_wrap_has_no_free_cell)
+{
+    struct fixture f;
+    uint32_t tried = 0;
+    fixture_init(&f, PRV_SET_TEST_OUTER);
+    const struct plonk_builder b =
+        rows_of_wrap(&f.key, TOY_SHAPES[0], f.publics, prove(&f, 0, TOY_HONEST), &f.toy.arena);
+    for (uint32_t at = 0; at < b.row * PLONK_WIRES; at++) {
+        const uint32_t wire = at % PLONK_WIRES, row = at / PLONK_WIRES;
+        const bool unused = b.copies[at] == at &&
+                            fr_eq(b.table.columns[PLONK_W0 + wire][row], FR_ZERO) &&
+                            fr_eq(b.table.columns[PLONK_Q0 + wire][row], FR_ZERO);
+        if (unused || b.copies[at] < at) /* each cycle of copies rises once */
+            continue;
+        if (shift_cell(&b, at, FR_ONE) == 0 || shift_cell(&b, at, fr_neg(FR_ONE)) != 0)
+            cr_assert_fail("wire %u of row %u", wire, row);
+        tried++;
+    }
+    cr_expect_gt(tried, b.row);
     toy_free(&f.toy);
 }

@@ -283,7 +283,7 @@ Test(gpu_plan, shapes_fit_the_limits_that_admit_them)
     }
     struct prv_aggregation_params circuits;
     prv_aggregation_params_init(&circuits, riscv);
-    for (uint32_t i = 0; i < PRV_LAYERS; i++)
+    for (uint32_t i = 0; i <= PRV_LAYER_FINAL; i++)
         expect_to_fit(circuit_machine(), circuits.sets[i], circuits.log_rows[i],
                       PRV_BUDGET_BYTES_MIN);
 }

@@ -58,7 +58,7 @@ Test(prover_contract, a_set_of_another_structure_is_refused)
 {
     const struct prv_set good = set;
     struct prv_set others[] = {good, good, good, good, good};
-    others[0].keccak = false;
+    others[0].hash = PRV_HASH_POSEIDON2;
     others[1].whole = true;
     others[2].heights--;
     others[3].group--;

@@ -17,10 +17,10 @@ static uint64_t plain_search(const struct prv_transcript *t, uint32_t bits)
     }
 }
 
-static void begin(struct prv_transcript *t, bool keccak, uint32_t said)
+static void begin(struct prv_transcript *t, enum prv_hash hash, uint32_t said)
 {
     struct td_kb item[3] = {{said}, {TD_KB_P - 1}, {7}};
-    prv_transcript_init(t, keccak);
+    prv_transcript_init(t, hash);
     prv_transcript_put(t, item, 1 + said % 3);
     for (uint32_t i = 0; i < said % 4; i++)
         (void)prv_transcript_draw(t);
@@ -30,12 +30,12 @@ Test(prover_grind, finds_the_smallest_nonce)
 {
     struct td_pool *pool = td_pool_new(3);
     cr_assert_not_null(pool);
-    for (uint32_t keccak = 0; keccak < 2; keccak++) {
+    for (enum prv_hash hash = 0; hash <= PRV_HASH_FR; hash++) {
         uint64_t furthest = 0;
         for (uint32_t said = 0; said < 100; said++) {
             struct prv_transcript t;
             uint32_t bits = said % (BITS_MAX + 1);
-            begin(&t, keccak != 0, said);
+            begin(&t, hash, said);
             uint64_t want = plain_search(&t, bits);
             cr_assert_eq(prv_grind(&t, bits, NULL), want, "%u bits", bits);
             for (uint32_t run = 0; run < (bits < 11 ? 1 : RACES); run++)

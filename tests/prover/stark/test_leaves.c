@@ -28,45 +28,45 @@ static void fill(struct td_rng *r)
     memset(want, 0xAA, sizeof want);
 }
 
-static void expect_same(const char *what, bool keccak, uint32_t width, uint32_t count)
+static void expect_same(const char *what, enum prv_hash hash, uint32_t width, uint32_t count)
 {
     cr_assert_eq(memcmp(got, want, sizeof got), 0, "%s, %s, width %u, %u of them", what,
-                 keccak ? "keccak" : "poseidon2", width, count);
+                 (const char *[]){"poseidon2", "keccak", "Fr"}[hash], width, count);
 }
 
-static void check_columns(struct td_rng *r, bool keccak, uint32_t width)
+static void check_columns(struct td_rng *r, enum prv_hash hash, uint32_t width)
 {
     struct td_kb row[WIDTH_MAX];
     fill(r);
     for (uint32_t k = 0; k < ROWS; k++) {
         for (uint32_t c = 0; c < width; c++)
             row[c].v = words[c * ROWS + k];
-        prv_hash_row(&want[k], keccak, TD_P2_ROW_LEAF, row, width);
+        prv_hash_row(&want[k], hash, TD_P2_ROW_LEAF, row, width);
     }
-    prv_hash_rows(got, keccak, TD_P2_ROW_LEAF, &(struct td_rows){words, ROWS, 1, width}, ROWS);
-    expect_same("columns", keccak, width, ROWS);
+    prv_hash_rows(got, hash, TD_P2_ROW_LEAF, &(struct td_rows){words, ROWS, 1, width}, ROWS);
+    expect_same("columns", hash, width, ROWS);
 }
 
 /* What lies behind them must stay as it was, so whole arrays are compared. */
-static void check_groups(struct td_rng *r, bool keccak, uint32_t width, uint32_t count)
+static void check_groups(struct td_rng *r, enum prv_hash hash, uint32_t width, uint32_t count)
 {
     struct td_kb group[WIDTH_MAX * ROWS];
     fill(r);
     memcpy(group, words, sizeof group);
     for (uint32_t k = 0; k < count; k++)
-        prv_hash_row(&want[k], keccak, TD_P2_FRI_LEAF, group + k * width, width);
-    prv_hash_rows(got, keccak, TD_P2_FRI_LEAF, &(struct td_rows){words, 1, width, width}, count);
-    expect_same("groups", keccak, width, count);
+        prv_hash_row(&want[k], hash, TD_P2_FRI_LEAF, group + k * width, width);
+    prv_hash_rows(got, hash, TD_P2_FRI_LEAF, &(struct td_rows){words, 1, width, width}, count);
+    expect_same("groups", hash, width, count);
 }
 
 Test(prover_leaves, rows_hash_as_one_by_one)
 {
     struct td_rng r;
     td_rng_init(&r, 1);
-    for (uint32_t keccak = 0; keccak < 2; keccak++) {
+    for (enum prv_hash hash = 0; hash <= PRV_HASH_FR; hash++) {
         for (uint32_t width = 1; width <= WIDTH_MAX; width++) {
-            check_columns(&r, keccak != 0, width);
-            check_groups(&r, keccak != 0, width, 1 + (uint32_t)td_rng_below(&r, ROWS));
+            check_columns(&r, hash, width);
+            check_groups(&r, hash, width, 1 + (uint32_t)td_rng_below(&r, ROWS));
         }
     }
 }
@@ -76,19 +76,19 @@ Test(prover_leaves, nodes_hash_as_one_by_one)
     struct td_rng r;
     struct prv_digest from[2 * NODES];
     td_rng_init(&r, 2);
-    for (uint32_t keccak = 0; keccak < 2; keccak++) {
+    for (enum prv_hash hash = 0; hash <= PRV_HASH_FR; hash++) {
         for (uint32_t count = 0; count <= NODES; count++) {
             fill(&r);
             memcpy(from, words, sizeof from);
             for (uint32_t i = 0; i < count; i++)
-                prv_hash_node(&want[i], keccak != 0, &from[2 * i], &from[2 * i + 1]);
-            prv_hash_nodes(got, keccak != 0, from, from + 1, 2, count);
-            expect_same("children", keccak != 0, 0, count);
+                prv_hash_node(&want[i], hash, &from[2 * i], &from[2 * i + 1]);
+            prv_hash_nodes(got, hash, from, from + 1, 2, count);
+            expect_same("children", hash, 0, count);
 
             for (uint32_t i = 0; i < count; i++)
-                prv_hash_node(&want[i], keccak != 0, &want[i], &from[i]);
-            prv_hash_nodes(got, keccak != 0, got, from, 1, count);
-            expect_same("rows joining nodes", keccak != 0, 0, count);
+                prv_hash_node(&want[i], hash, &want[i], &from[i]);
+            prv_hash_nodes(got, hash, got, from, 1, count);
+            expect_same("rows joining nodes", hash, 0, count);
         }
     }
 }
@@ -160,7 +160,7 @@ static bool leaf(struct prv_digest *out, const struct commitment *c, uint32_t lo
         }
     }
     if (width > 0)
-        prv_hash_row(out, c->set->keccak, TD_P2_ROW_LEAF, row, width);
+        prv_hash_row(out, c->set->hash, TD_P2_ROW_LEAF, row, width);
     return width > 0;
 }
 
@@ -173,9 +173,9 @@ static struct prv_digest node(const struct commitment *c, uint32_t log, uint32_t
     }
     out = node(c, log + 1, 2 * i);
     other = node(c, log + 1, 2 * i + 1);
-    prv_hash_node(&out, c->set->keccak, &out, &other);
+    prv_hash_node(&out, c->set->hash, &out, &other);
     if (leaf(&other, c, log, i))
-        prv_hash_node(&out, c->set->keccak, &out, &other);
+        prv_hash_node(&out, c->set->hash, &out, &other);
     return out;
 }
 

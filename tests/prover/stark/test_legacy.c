@@ -30,7 +30,7 @@ static struct file file_of(const char *name)
 /* One bit in each of these: the output, and words spread over all the rest. */
 static void expect_only_this(const struct prv_key *key, struct file proof)
 {
-    const size_t output = 48 + (key->set->keccak ? 3 : 0), len = proof.bytes.len;
+    const size_t output = 48 + (key->set->hash == PRV_HASH_KECCAK ? 3 : 0), len = proof.bytes.len;
     cr_expect_eq(prv_legacy_verify(key, proof.bytes), PRV_VALID);
     for (size_t i = 0; i <= CHANGES; i++) {
         size_t at = output + (len - 1 - output) * i * i / CHANGES / CHANGES;

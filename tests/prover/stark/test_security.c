@@ -70,8 +70,12 @@ Test(prover_security, unique_decoding_leaves_a_list_of_4_at_rate_one_half_and_of
 
 Test(prover_security, list_decoding_by_hand)
 {
-    const struct prv_set set = {
-        .log_blowup = 4, .queries = 47, .group = 64, .batches = 8, .heights = 4, .keccak = true};
+    const struct prv_set set = {.log_blowup = 4,
+                                .queries = 47,
+                                .group = 64,
+                                .batches = 8,
+                                .heights = 4,
+                                .hash = PRV_HASH_KECCAK};
     const struct prv_claims claims = {
         .rows = 1 << 18, .constraints = 512, .said = 1 << 28, .tuple = 7};
     const struct expected CASES[] = {

@@ -1,0 +1,26 @@
+/* Proofs of a small circuit, honest and not, on which all three verifiers must agree. */
+#pragma once
+
+#include "prover/plonk/prove.h"
+
+struct plonk_case {
+    char name[48];
+    bool valid;
+    struct plonk_key key;
+    struct td_p2_digest statement;
+    size_t len;
+    union {
+        struct plonk_proof proof;
+        uint8_t bytes[sizeof(struct plonk_proof) + FR_BYTES];
+    };
+};
+
+#define CASE_LOG_ROWS 6u
+
+/* The circuit has every kind of row, and holds for any statement.  All abort on a failure. */
+void case_prove(struct plonk_case *out, const struct td_p2_digest *statement,
+                const struct plonk_job *job);
+/* A proof of c->statement that any c->key of the development set-up accepts. */
+void case_forge(struct plonk_case *c);
+/* With the development set-up.  The first is honest. */
+void cases_visit(void (*visit)(const struct plonk_case *c));

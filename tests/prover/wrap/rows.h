@@ -1,0 +1,17 @@
+/* Checks a PLONK table without proving it. */
+#pragma once
+
+#include "prover/plonk/builder.h"
+#include "prover/stark/machine.h"
+
+/* Beside bit k for gate k. */
+#define ROWS_RANGE (1u << PLONK_GATES)
+
+/* The constraints that one row breaks, or any; copies hold by construction. */
+uint32_t rows_broken_at(const struct plonk_builder *b, uint32_t row);
+uint32_t rows_broken(const struct plonk_builder *b);
+
+/* The wrap of a small proof, in the arena; it is not closed. */
+struct plonk_builder rows_of_wrap(const struct prv_key *key, const uint8_t *log_rows,
+                                  const struct td_kb *publics, struct td_bytes proof,
+                                  struct td_arena *arena);
