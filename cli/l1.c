@@ -149,7 +149,10 @@ static const char OPTIONS[] =
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
-    "  --provisional     accepted for older scripts; it has no effect\n"
+    "  --proofs KIND     hash (the default); or pairing: a tenth of the gas, with a trusted "
+    "set-up\n"
+    "  --setup FILE      that set-up (prover.setup); verify needs it too\n"
+    "  --provisional     accept that no release has proven with that file\n"
     "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
     "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
@@ -223,7 +226,9 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--registry", .value = &c->registry},
         {.name = "--owner", .value = &c->owner},
         {.name = "--wait", .seen = &c->wait},
-        {.name = "--provisional", .seen = &(bool){false}},
+        {.name = "--provisional", .seen = &c->provisional},
+        {.name = "--proofs", .value = &c->choices.proofs},
+        {.name = "--setup", .value = &c->prover.setup_name},
         {.name = "--dry-run", .seen = &c->dry_run},
         {.name = "--upgrade", .seen = &c->upgrade},
     };

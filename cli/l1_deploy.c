@@ -234,10 +234,14 @@ static int deploy(struct deploying *d)
         code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
     if (code == NODE_EXIT_OK && started && d->in.deposits.count == 0) {
         say(d, "the chain is on L1 already");
+        if (d->c->choices.proofs != NULL && !d->c->upgrade)
+            say(d, "its kind of proof stays; only an upgrade changes that");
         return NODE_EXIT_OK;
     }
     if (code == NODE_EXIT_OK)
         code = open_account(d);
+    if (code == NODE_EXIT_OK)
+        code = l1_wrap_key(d->c, &d->in.choices, &d->in.wrap_key);
     if (code == NODE_EXIT_OK)
         code = d->c->by_factory ? plan_in_factory(d) : make_plan(d);
     if (code == NODE_EXIT_OK)

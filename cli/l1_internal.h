@@ -12,7 +12,8 @@ struct l1_command {
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     struct node_l1_choice_flags choices;
     const char *deposit, *deposit_for;
-    bool upgrade, wait, dry_run, no_council, open;
+    bool upgrade, wait, dry_run, no_council, open, provisional;
+    struct plonk_key wrap_key;
     bool by_factory;          /* the command is `tandem chain create` */
     const char *genesis_file; /* NULL: the home's */
     struct node_genesis genesis;
@@ -43,6 +44,10 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
 /* The folder of forge's output.  With --source they are compiled first, unless nothing changed: a
  * minute. */
 int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
+
+/* After l1_open: c->wrap_key if pairing proofs are chosen and possible; for hash proofs NULL. */
+int l1_wrap_key(struct l1_command *c, const struct node_l1_choices *choices,
+                const struct plonk_key **out);
 
 /* With the validator key of `home`. */
 int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_addr *registry,

@@ -14,6 +14,7 @@
 #include "common/json/json.h"
 #include "home/home.h"
 #include "l1/calls/calls.h"
+#include "l1/session/when.h"
 
 /* A round of `tandem settle` takes a second, and longer when L1 is slow. */
 #define RESUBMIT_SECONDS 30u
@@ -127,6 +128,10 @@ static void print(const struct l1_command *c, const struct status *s)
         node_settling_print(&s->here, out);
         fputc('\n', out);
     }
+    char when[NODE_ERA_WHEN_BYTES];
+    if (s->here.budget_until_s > s->here.time_ms / 1000)
+        fprintf(out, "budget      spent until %s\n",
+                node_era_when(when, s->here.budget_until_s, s->here.time_ms / 1000));
     if (s->here.waits[0] != '\0')
         fprintf(out, "waits       %s\n", s->here.waits);
 }

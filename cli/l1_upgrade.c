@@ -12,6 +12,7 @@ int l1_upgrade(struct l1_command *c)
 {
     struct l1_keys keys = {.encoded.len = 0};
     struct node_l1_choices choices;
+    const struct plonk_key *wrap_key = NULL;
     int code = l1_genesis(c);
     if (code == NODE_EXIT_OK && c->choices.admission != NULL && !c->upgrade)
         code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
@@ -22,6 +23,8 @@ int l1_upgrade(struct l1_command *c)
     choices.gatekeeper = (struct td_addr){{0}};
     if (code == NODE_EXIT_OK)
         code = l1_open(c);
+    if (code == NODE_EXIT_OK)
+        code = l1_wrap_key(c, &choices, &wrap_key);
     if (code == NODE_EXIT_OK)
         code = l1_keys_init(&keys, &c->prover.cli, c->prover.err);
     if (code == NODE_EXIT_OK)
@@ -35,6 +38,7 @@ int l1_upgrade(struct l1_command *c)
                                                       .draft = keys.has_draft ? &keys.draft : NULL,
                                                       .choices = choices,
                                                       .key = keys.encoded,
+                                                      .wrap_key = wrap_key,
                                                       .sender = c->sender,
                                                       .names_capacity = c->choices.capacity != NULL,
                                                       .wait = c->wait,

@@ -28,6 +28,7 @@ int l1_verify(struct l1_command *c)
                                           .contracts = contracts,
                                           .governor = c->governor != NULL ? &governor : NULL,
                                           .cli = cli,
+                                          .setup = c->prover.setup_name,
                                           .pages = PAGES};
     if (code == NODE_EXIT_OK)
         code = node_l1_verify_print(&config, cli, c->prover.out, c->prover.err);

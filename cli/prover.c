@@ -31,7 +31,9 @@ static const uint8_t SHARES[NODE_PROVER_STEPS] = {4, 22, 24, 24, 6, 8, 11, 1};
 
 static const char OPTIONS[] =
     "  --elf IMAGE    the guest program: a file, or one of Tandem's own (tandem-guest.elf)\n"
-    "  --set NAME     parameters: B (segments, leaves, joins), S (last), F (for L1)\n"
+    "  --set NAME     parameters: B (segments, leaves, joins), S (last), F (for L1), O (to wrap)\n"
+    "  --wrap         final, keys: a pairing proof\n"
+    "  --setup FILE   its set-up (prover.setup), or `development`\n"
     "  --threads N    of work (all cores)\n"
     "  --device N     prove on this GPU, whatever prover.mode and prover.devices say\n"
     "  --repeat N     bench: each proof N times more, prover.in_flight at once (GPU: 32, CPU: 0)\n"
@@ -139,16 +141,16 @@ static enum td_error on_bytes(void *self, struct td_bytes bytes, char text[NODE_
 }
 
 /* Before hours of work: is there a place for --out? */
-static int spool_open(struct running *r)
+static int spool_open(struct running *r, const char *file)
 {
     struct prover_command *c = r->c;
     char path[PATH_MAX];
     struct stat status;
     int fd = -1;
 
-    if (lstat(c->file, &status) == 0)
+    if (lstat(file, &status) == 0)
         errno = EEXIST;
-    else if (snprintf(path, sizeof path, "%s.XXXXXX", c->file) >= (int)sizeof path)
+    else if (snprintf(path, sizeof path, "%s.XXXXXX", file) >= (int)sizeof path)
         errno = ENAMETOOLONG;
     else if ((fd = mkstemp(path)) >= 0 && unlink(path) == 0)
         r->spool = fdopen(fd, "w+");
@@ -157,8 +159,16 @@ static int spool_open(struct running *r)
     int cause = errno;
     if (fd >= 0)
         close(fd);
-    return node_cli_fail(&c->cli, c->err, NODE_EXIT_CANT_CREATE, "%s: %s", c->file,
-                         strerror(cause));
+    return node_cli_fail(&c->cli, c->err, NODE_EXIT_CANT_CREATE, "%s: %s", file, strerror(cause));
+}
+
+int prover_check_new(struct prover_command *c, const char *path)
+{
+    struct running r = {.c = c};
+    const int code = spool_open(&r, path);
+    if (r.spool != NULL)
+        fclose(r.spool);
+    return code;
 }
 
 static int spool_save(const struct running *r, size_t len)
@@ -206,14 +216,14 @@ static int run(struct prover_command *c)
 {
     struct running r = {.c = c, .count = 1};
     size_t len;
-    if (c->onchain || !wants_set_b(c))
+    if (c->onchain || c->wrap || !wants_set_b(c))
         return prover_final(c);
     uint8_t *input = node_guest_input_read(c->err, "prover run", c->cli.words[0], &len);
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
     c->w.proves = true;
     c->w.device_news = c->err;
-    int code = c->file != NULL ? spool_open(&r) : NODE_EXIT_OK;
+    int code = c->file != NULL ? spool_open(&r, c->file) : NODE_EXIT_OK;
     if (code == NODE_EXIT_OK)
         code = prover_load(&c->w);
     if (code == NODE_EXIT_OK)
@@ -349,6 +359,8 @@ static int verify_legacy(struct prover_command *c, struct td_bytes proof)
 static int verify_bytes(struct prover_command *c, struct td_bytes proof)
 {
     struct prv_header header;
+    if (wrap_is_file(proof))
+        return prover_verify_wrap(c, proof);
     if (!prv_header_decode(&header, proof))
         return verify_run(c, proof);
     const struct prv_set *set = prv_set_get(header.set);
@@ -370,10 +382,18 @@ void prover_print_digest(FILE *to, const struct td_p2_digest *digest)
     fputc('\n', to);
 }
 
+static int unchecked(struct prover_command *c)
+{
+    fputs("unchecked: `tandem prover verify` says whether it is valid\n", c->out);
+    return NODE_EXIT_OK;
+}
+
 static int inspect_bytes(struct prover_command *c, struct td_bytes proof)
 {
     struct prv_header header;
     uint32_t output[RV32_OUTPUT_WORDS], segments = 0;
+    if (prover_inspect_wrap(c, proof))
+        return unchecked(c);
     if (!prv_run_inspect(&header, &segments, proof) && !prv_header_decode(&header, proof))
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "%s is no proof%s",
                              c->cli.words[0], segments > 0 ? ", or only the beginning of one" : "");
@@ -388,8 +408,7 @@ static int inspect_bytes(struct prover_command *c, struct td_bytes proof)
     }
     if (segments > 0)
         fprintf(c->out, "segments %" PRIu32 "\n", segments);
-    fputs("unchecked: `tandem prover verify` says whether it is valid\n", c->out);
-    return NODE_EXIT_OK;
+    return unchecked(c);
 }
 
 static int inspect(struct prover_command *c)
@@ -399,6 +418,8 @@ static int inspect(struct prover_command *c)
 
 static int keys(struct prover_command *c)
 {
+    if (c->wrap || c->setup_name != NULL)
+        return prover_wrap_keys(c);
     if (!wants_set_b(c) || (c->elf_path == NULL && c->set_name == NULL))
         return prover_whitelist(c);
     int code = prover_load(&c->w);
@@ -421,7 +442,10 @@ static int add(struct prover_command *c)
 
 static int work(struct prover_command *c)
 {
-    return prover_work_on_devices(&c->w);
+    char text[NODE_SETUP_TEXT_BYTES];
+    const int code = node_setup_exit(
+        &c->cli, c->err, node_setup_open(&c->setup, &c->cli, c->setup_name, text), text);
+    return code == NODE_EXIT_OK ? prover_work_on_devices(&c->w) : code;
 }
 
 static int list(struct prover_command *c)
@@ -501,6 +525,7 @@ static int configure(struct prover_command *c)
                                       .out = c->out,
                                       .elf_path = c->elf_path,
                                       .name = c->worker,
+                                      .setup = &c->setup,
                                       .has_device = c->device != NULL,
                                       .progress = {prover_progress, c},
                                       .job = on_job};
@@ -529,7 +554,7 @@ static const struct command COMMANDS[] = {
      "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--gas-rate N] [--json]",
      "prove two runs (by default blocks of 40 transfers), their leaves and a join, or one run of\n"
      "      any program; show where the time goes, and how many cores a gas rate needs"},
-    {"final", prover_final, 1, 1, "WITNESS [--out FILE]",
+    {"final", prover_final, 1, 1, "WITNESS [--out FILE] [--wrap [--setup FILE]]",
      "prove a witness for L1: its segments, their aggregation and the final proof"},
     {"batch", batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
@@ -543,10 +568,12 @@ static const struct command COMMANDS[] = {
     {"get", get, 1, 1, "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
     {"retry", retry, 1, 1, "JOB", "try a job again that failed"},
-    {"keys", keys, 0, 0, "[--elf IMAGE]",
+    {"keys", keys, 0, 0, "[--elf IMAGE | --wrap | --setup FILE]",
      "program identities, verifying keys and W, as L1 pins them; or the key of one image"},
     {"contract", prover_contract, 0, 0, "--out FILE",
      "the verifying key as the contract on L1 wants it"},
+    {"setup", prover_setup, 1, 2, "check [FILE] | make FILE",
+     "check the set-up of pairing proofs; or write the development one, for tests"},
     {"security", prover_security, 0, 0, "",
      "bits that are proven of each parameter set, round by round"},
 };
@@ -597,6 +624,8 @@ static int dispatch(struct prover_command *c, const struct command *command, int
                                           {.name = "--name", .value = &c->worker},
                                           {.name = "--lease", .value = &c->lease},
                                           {.name = "--onchain", .seen = &c->onchain},
+                                          {.name = "--wrap", .seen = &c->wrap},
+                                          {.name = "--setup", .value = &c->setup_name},
                                           {.name = "--device", .value = &c->device},
                                           {.name = "--repeat", .value = &c->repeat},
                                           {.name = "--gas-rate", .value = &c->gas_rate}};
@@ -614,8 +643,12 @@ static int dispatch(struct prover_command *c, const struct command *command, int
         code = node_cli_load(&c->cli, c->err);
     if (code == NODE_EXIT_OK && !c->cli.help && c->set_name != NULL &&
         prv_set_named(c->set_name) == NULL)
-        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--set is B, S or F, not \"%.20s\"",
-                             c->set_name);
+        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
+                             "--set is B, S, F or O, not \"%.20s\"", c->set_name);
+    if (code == NODE_EXIT_OK && !c->cli.help && c->wrap && command->run != prover_final &&
+        command->run != run && command->run != keys)
+        code =
+            node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--wrap goes with `final` and `keys`");
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = configure(c);
     if (code == NODE_EXIT_OK && !c->cli.help)

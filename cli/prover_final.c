@@ -15,7 +15,8 @@
 struct proving {
     struct prover_command *c;
     struct node_aggregator *aggregator;
-    bool ends_with_last; /* --set S */
+    char set; /* of the last STARK: 'S', 'F' or 'O' */
+    struct plonk_key wrap_key;
     struct node_proof stack[NODE_GRAPH_OPEN_MAX];
     uint32_t count;
 };
@@ -46,13 +47,20 @@ static enum td_error prove_job(void *self, uint64_t *id, const struct node_job *
     struct td_bytes children[PRV_JOIN_CHILDREN] = {{0}};
     struct node_proof proof;
     uint32_t bad_child;
-    if (kind == NODE_JOB_FINAL && p->ends_with_last)
+    if (kind == NODE_JOB_FINAL && p->set == 'S')
         return TD_OK;
     for (uint32_t i = 0; i < job->need_count; i++)
         children[i] = td_bytes_of(p->stack[needs[i]].bytes, p->stack[needs[i]].len);
-    enum td_error err = node_job_prove(
-        &proof, &bad_child, p->aggregator, job,
-        td_bytes_of(input.ptr + sizeof *job, input.len - sizeof *job), children, &watch, text);
+    const struct node_circuit_input outer = {.circuit = PRV_CIRCUIT_OUTER,
+                                             .statement = node_job_statement(job),
+                                             .children = {{.proof = children[0]}},
+                                             .child_count = 1};
+    enum td_error err =
+        kind == NODE_JOB_FINAL && p->set == 'O'
+            ? node_aggregator_prove(&proof, &bad_child, p->aggregator, &outer, &watch.step, text)
+            : node_job_prove(&proof, &bad_child, p->aggregator, job,
+                             td_bytes_of(input.ptr + sizeof *job, input.len - sizeof *job),
+                             children, &watch, text);
     if (err != TD_OK)
         return err;
     for (uint32_t i = 0; i < job->need_count; i++)
@@ -61,9 +69,9 @@ static enum td_error prove_job(void *self, uint64_t *id, const struct node_job *
     *id = p->count;
     p->stack[p->count++] = proof;
     say_done(p->c,
-             kind == NODE_JOB_FINAL  ? 3
-             : kind == NODE_JOB_LAST ? 2
-                                     : 1,
+             kind == NODE_JOB_FINAL || kind == NODE_JOB_WRAP ? 3
+             : kind == NODE_JOB_LAST                         ? 2
+                                                             : 1,
              kind == NODE_JOB_SEGMENT ? "leaf" : node_job_stage(kind), &proof);
     return TD_OK;
 }
@@ -85,6 +93,7 @@ static int prove_witness(struct proving *p, struct td_bytes witness)
     uint64_t final;
     node_graph_init(&graph, p->aggregator, (struct node_graph_sink){prove_job, p},
                     p->aggregator->prover->memory_bytes);
+    graph.wrap_key = c->wrap ? &p->wrap_key : NULL;
     c->begun_ns = prover_now_ns();
     enum td_error err = node_graph_add_run(&graph, witness, text);
     if (err == TD_OK)
@@ -102,6 +111,8 @@ static int prove_witness(struct proving *p, struct td_bytes witness)
     fputs("output    ", c->out);
     prover_print_output(c->out, proof->output);
     fputc('\n', c->out);
+    if (c->onchain && c->wrap)
+        return prover_post_wrap(c, td_bytes_of(proof->bytes, proof->len));
     return c->onchain ? prover_post(c, &p->aggregator->circuits.keys[PRV_CIRCUIT_FINAL],
                                     td_bytes_of(proof->bytes, proof->len))
                       : NODE_EXIT_OK;
@@ -109,25 +120,31 @@ static int prove_witness(struct proving *p, struct td_bytes witness)
 
 int prover_final(struct prover_command *c)
 {
-    const bool last = c->set_name != NULL && strcmp(c->set_name, "S") == 0 && !c->onchain;
+    const char *usual = c->wrap ? "O" : "F", *set = c->set_name != NULL ? c->set_name : usual;
     struct prover_programs *programs;
     size_t len;
-    if (c->elf_path != NULL || (c->set_name != NULL && !last && strcmp(c->set_name, "F") != 0))
+    if (c->elf_path != NULL || set[0] == 'B' || ((c->onchain || c->wrap) && set[0] != usual[0]))
         return node_cli_fail(
             &c->cli, c->err, NODE_EXIT_USAGE,
             "proofs for L1 are of this release's guest and circuits: no --elf, and "
-            "--set only S or F");
+            "--set only S, F or O");
     uint8_t *input = node_guest_input_read(c->err, "prover final", c->cli.words[0], &len);
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
     struct proving *p = calloc(1, sizeof *p);
     c->w.proves = true;
     c->w.device_news = c->err;
-    int code = p == NULL ? NODE_EXIT_INTERNAL : prover_programs_open(&c->w, &programs);
+    int code = p == NULL         ? NODE_EXIT_INTERNAL
+               : c->file != NULL ? prover_check_new(c, c->file)
+                                 : NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK && c->wrap)
+        code = prover_need_wrap_key(c, &p->wrap_key);
+    if (code == NODE_EXIT_OK)
+        code = prover_programs_open(&c->w, &programs);
     if (code == NODE_EXIT_OK) {
         p->c = c;
         p->aggregator = &programs->aggregator;
-        p->ends_with_last = last;
+        p->set = set[0];
         code = prove_witness(p, td_bytes_of(input, len));
         while (p->count > 0)
             node_proof_free(&p->stack[--p->count]);
@@ -158,7 +175,10 @@ int prover_whitelist(struct prover_command *c)
         return code;
     const struct node_aggregator *a = &programs->aggregator;
     const struct prv_key *keys = &a->circuits.keys[PRV_CIRCUIT_JOIN];
-    const uint32_t named = c->set_name == NULL ? 0 : strcmp(c->set_name, "S") == 0 ? 1 : 2;
+    const uint32_t named = c->set_name == NULL     ? 0
+                           : c->set_name[0] == 'S' ? 1
+                           : c->set_name[0] == 'O' ? 3
+                                                   : 2;
     if (named == 0) {
         print_key(c->out, "exec, B", &a->prover->key.key, &a->program);
         for (uint32_t i = 0; i < sizeof ROLES / sizeof ROLES[0]; i++)

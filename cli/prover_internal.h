@@ -2,6 +2,7 @@
 #pragma once
 
 #include "home/options.h"
+#include "services/worker/setup.h"
 #include "services/worker/worker.h"
 
 struct prover_command {
@@ -9,7 +10,9 @@ struct prover_command {
     FILE *out, *err;
     const char *elf_path, *set_name, *file, *threads, *repeat, *gas_rate;
     const char *l1, *verifier, *sender;
-    bool onchain;
+    bool onchain, wrap;
+    const char *setup_name;
+    struct node_setup setup; /* zeroed until a command opens it */
     struct td_addr verifier_address;
     const char *worker, *lease, *device;
     struct td_log log;
@@ -40,3 +43,17 @@ int prover_verifier(struct prover_command *c, struct td_addr *out);
 /* Verify a proof of set F and send it to the contract of --verifier. */
 int prover_post(struct prover_command *c, const struct prv_key *key, struct td_bytes proof);
 int prover_contract(struct prover_command *c);
+/* Before long work: can this new file be made?  An exit code. */
+int prover_check_new(struct prover_command *c, const char *path);
+
+/* ---- prover_wrap.c; exit codes */
+
+/* Opens c->setup. */
+int prover_need_wrap_key(struct prover_command *c, struct plonk_key *out);
+int prover_wrap_keys(struct prover_command *c);
+int prover_setup(struct prover_command *c);
+int prover_verify_wrap(struct prover_command *c, struct td_bytes proof);
+/* Asks the contract of --verifier about a valid wrap. */
+int prover_post_wrap(struct prover_command *c, struct td_bytes proof);
+/* False, without output, if it is no wrap. */
+bool prover_inspect_wrap(struct prover_command *c, struct td_bytes proof);

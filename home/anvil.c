@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <jansson.h>
-#include <pwd.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -45,19 +44,11 @@ static bool read_version(char out[VERSION_BYTES])
 /* NULL, or why there is no cache. */
 static const char *locate(struct cache *c)
 {
-    const char *base = getenv("XDG_CACHE_HOME"), *below = "";
+    char name[sizeof c->version + 6];
     if (!read_version(c->version))
         return "share/tandem/anvil/package.json is missing or damaged: install Tandem again";
-    if (base == NULL || base[0] != '/') {
-        base = getenv("HOME");
-        below = "/.cache";
-    }
-    if (base == NULL || base[0] != '/') {
-        const struct passwd *user = getpwuid(geteuid());
-        base = user != NULL ? user->pw_dir : NULL;
-    }
-    if (base == NULL || (size_t)snprintf(c->folder, sizeof c->folder, "%s%s/tandem/anvil-%s", base,
-                                         below, c->version) >= sizeof c->folder)
+    snprintf(name, sizeof name, "anvil-%s", c->version);
+    if (!node_cache_path(c->folder, sizeof c->folder, name))
         return "there is no folder to keep anvil in: set XDG_CACHE_HOME";
     return NULL;
 }

@@ -1,6 +1,8 @@
 #define _POSIX_C_SOURCE 200809L
 #include "home/assets.h"
 
+#include <pwd.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -69,4 +71,18 @@ const char *node_asset_resolve(char buffer[NODE_PATH_BYTES], enum node_asset kin
     snprintf(name, sizeof name, "%s%s", word, suffix);
     return node_asset_find(buffer, kind, word) || node_asset_find(buffer, kind, name) ? buffer
                                                                                       : word;
+}
+
+bool node_cache_path(char *out, size_t cap, const char *name)
+{
+    const char *base = getenv("XDG_CACHE_HOME"), *below = "";
+    if (base == NULL || base[0] != '/') {
+        base = getenv("HOME");
+        below = "/.cache";
+    }
+    if (base == NULL || base[0] != '/') {
+        const struct passwd *user = getpwuid(geteuid());
+        base = user != NULL ? user->pw_dir : NULL;
+    }
+    return base != NULL && (size_t)snprintf(out, cap, "%s%s/tandem/%s", base, below, name) < cap;
 }

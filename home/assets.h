@@ -34,3 +34,6 @@ bool node_asset_find(char out[NODE_PATH_BYTES], enum node_asset kind, const char
  * that name, with or without `suffix`, if there is one.  Returns `word` or `buffer`. */
 const char *node_asset_resolve(char buffer[NODE_PATH_BYTES], enum node_asset kind, const char *word,
                                const char *suffix);
+
+/* `name` in the user's cache, XDG_CACHE_HOME/tandem, which need not exist.  False without one. */
+bool node_cache_path(char *out, size_t cap, const char *name);

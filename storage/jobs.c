@@ -257,6 +257,10 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
             SQL_WITH(SQL_HASH(key), SQL_NUMBER(kind), SQL_NUMBER(now_ms), SQL_HASH(&hash)));
     if (found != 0) {
         insert_needs(&call, found, needs, count);
+        /* Release 0.2 knows no capabilities, but leaves a job alone that needs itself. */
+        if (kind >> STORE_JOB_CAPABILITY_SHIFT != 0)
+            store_call_run(&call, "INSERT INTO needs VALUES ($1, $2, $1)",
+                           SQL_WITH(SQL_NUMBER(found), SQL_NUMBER(count)));
         store_call_notify(&call);
         err = store_call_end(&call);
     } else {
@@ -317,6 +321,11 @@ static void end_leases(struct store_call *call, uint32_t failures_max, uint64_t 
     }
 }
 
+void store_jobs_offer(struct store_jobs *jobs, uint32_t capabilities)
+{
+    jobs->capabilities = capabilities;
+}
+
 enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker, uint64_t now_ms,
                                uint64_t lease_ms, uint32_t failures_max, struct store_job *out,
                                struct store_error *error)
@@ -332,9 +341,10 @@ enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker, uint
         &call,
         "SELECT id FROM jobs WHERE " SQL_JOB_READY
         " AND (SELECT coalesce(sum(count), 0) FROM failures f"
-        " WHERE f.job = jobs.id AND f.worker = $2) < $3"
+        " WHERE f.job = jobs.id AND f.worker = $2) < $3 AND (kind & $4) = 0"
         " ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
-        SQL_WITH(SQL_NUMBER(now_ms), SQL_TEXT(name), SQL_NUMBER(STORE_JOB_WORKER_FAILURES)));
+        SQL_WITH(SQL_NUMBER(now_ms), SQL_TEXT(name), SQL_NUMBER(STORE_JOB_WORKER_FAILURES),
+                 SQL_NUMBER(~jobs->capabilities & UINT32_MAX << STORE_JOB_CAPABILITY_SHIFT)));
     if (id != 0) {
         *out = read_job(&call, id);
         out->state = STORE_JOB_LEASED;
@@ -436,7 +446,8 @@ enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store
 {
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
     const struct store_value *job = SQL_WITH(SQL_NUMBER(id));
-    uint64_t parent = store_call_number(&call, "SELECT job FROM needs WHERE child = $1", job);
+    uint64_t parent =
+        store_call_number(&call, "SELECT job FROM needs WHERE child = $1 AND job > $1", job);
     if (parent != 0)
         store_call_fail(&call, TD_E_EXISTS, "job %" PRIu64 " needs job %" PRIu64, parent, id);
     uint64_t removed = store_call_number(&call, "DELETE FROM jobs WHERE id = $1 RETURNING id", job);
@@ -472,9 +483,9 @@ enum td_error store_jobs_needs(struct store_jobs *jobs, uint64_t id, uint64_t *o
                                size_t *count, struct store_error *error)
 {
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
-    *count =
-        store_call_numbers(&call, "SELECT child FROM needs WHERE job = $1 ORDER BY place LIMIT $2",
-                           SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(cap)), out, cap);
+    *count = store_call_numbers(
+        &call, "SELECT child FROM needs WHERE job = $1 AND child < job ORDER BY place LIMIT $2",
+        SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(cap)), out, cap);
     return store_call_end(&call);
 }
 
@@ -504,7 +515,8 @@ enum td_error store_jobs_list_needs(struct store_jobs *jobs, uint64_t first, uin
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
     *count = store_call_rows(
         &call,
-        "SELECT job, child FROM needs WHERE job BETWEEN $1 AND $2 ORDER BY job, place LIMIT $3",
+        "SELECT job, child FROM needs WHERE job BETWEEN $1 AND $2 AND child < job"
+        " ORDER BY job, place LIMIT $3",
         SQL_WITH(SQL_NUMBER(first), SQL_NUMBER(last), SQL_NUMBER(cap)), take_need, out, cap);
     return store_call_end(&call);
 }

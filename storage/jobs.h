@@ -22,7 +22,9 @@
  * share one; for many, see store_jobs_connect.
  * 9. TD_E_BUSY, from any call: the store cannot be had just now.  The handle stays good and
  * connects again by itself.  The call may or may not have taken effect, and is safe to repeat.
- * 10. A handle serves one thread at a time. */
+ * 10. A handle serves one thread at a time.
+ * 11. The bits of a kind from STORE_JOB_CAPABILITY_SHIFT on are capabilities.  Only a handle that
+ * offers them all gets the job, and no worker of release 0.2 does. */
 #pragma once
 
 #include <stdbool.h>
@@ -37,6 +39,7 @@
 #define STORE_JOB_TEXT_BYTES 160u        /* of a worker's name, of a reason; NUL included */
 #define STORE_JOB_BYTES_MAX (512u << 20) /* an input: a witness of some hundred blocks */
 #define STORE_JOB_WORKER_FAILURES 2u
+#define STORE_JOB_CAPABILITY_SHIFT 24u
 #define STORE_JOB_PAUSE_MS UINT64_C(2000)       /* after the first failure; doubles with each */
 #define STORE_JOB_PAUSE_MAX_MS UINT64_C(600000) /* and stays there */
 
@@ -133,6 +136,9 @@ TD_MUST_CHECK enum td_error store_jobs_add_after(struct store_jobs *jobs, const 
 /* Up to cap ids of what the job needs. */
 TD_MUST_CHECK enum td_error store_jobs_needs(struct store_jobs *jobs, uint64_t id, uint64_t *out,
                                              size_t cap, size_t *count, struct store_error *error);
+
+/* For this handle's leases; at first it offers none. */
+void store_jobs_offer(struct store_jobs *jobs, uint32_t capabilities);
 
 /* Take the oldest job that waits, needs nothing unfinished, and may be this worker's.  Leases that
  * ran out before now_ms end first: a failure each, and the failures_max-th is the job's end.

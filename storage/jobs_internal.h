@@ -73,6 +73,7 @@ struct store_jobs {
     struct td_clock clock;
     bool away;        /* the driver could not connect, and the clock was not read since */
     uint64_t back_ms; /* the store's time when that ended last */
+    uint32_t capabilities;
 };
 
 /* One call of the public interface.  After its first error every statement does nothing and finds
@@ -123,7 +124,7 @@ void store_job_text(char out[STORE_JOB_TEXT_BYTES], struct td_bytes text);
 /* Condition on a row of `jobs`: some worker could have it at time $1. */
 #define SQL_JOB_READY                                                                              \
     "state = 0 AND ready <= $1 AND NOT EXISTS (SELECT 1 FROM needs n"                              \
-    " JOIN jobs c ON c.id = n.child WHERE n.job = jobs.id AND c.state <> 2)"
+    " JOIN jobs c ON c.id = n.child WHERE n.job = jobs.id AND c.id < n.job AND c.state <> 2)"
 
 /* ---- jobs_fleet.c; times are the store's */
 

@@ -202,6 +202,7 @@ static bool read_state(struct testnet *t, const json_t *root)
         return false;
     t->draft = json_is_true(json_object_get(root, "draft"));
     t->validium = json_is_true(json_object_get(root, "validium"));
+    t->pairing = json_is_true(json_object_get(root, "pairing"));
     t->faults = json_is_true(json_object_get(root, "faults"));
     t->validators = (uint32_t)validators;
     if (json_is_true(json_object_get(root, "single")))
@@ -299,6 +300,8 @@ int testnet_save(const struct testnet *t)
     fputc(']', f);
     if (t->draft)
         fputs(",\"draft\":true", f);
+    if (t->pairing)
+        fputs(",\"pairing\":true", f);
     if (t->validium)
         fputs(",\"validium\":true", f);
     if (t->profile == NODE_PROFILE_SINGLE)

@@ -75,7 +75,8 @@ struct testnet {
     struct td_addr deployer; /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     bool validium;
-    bool draft; /* it raises to the draft of the next protocol version */
+    bool pairing; /* it is deployed with pairing proofs */
+    bool draft;   /* it raises to the draft of the next protocol version */
     bool two_chains;
     struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
     enum testnet_profile_id l1_profile;

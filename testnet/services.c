@@ -279,7 +279,7 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
 {
     char root[NODE_PATH_BYTES], forge[NODE_PATH_BYTES], key[NODE_PATH_BYTES];
     char(*homes)[NODE_PATH_BYTES] = calloc(testnet_keyed(t), sizeof *homes);
-    char *argv[21u + TESTNET_NODES_MAX] = {"tandem", "l1",        "deploy",      "--sender",
+    char *argv[22u + TESTNET_NODES_MAX] = {"tandem", "l1",        "deploy",      "--sender",
                                            key,      "--fund",    GIFT,          "--home",
                                            homes[0], "--council", "development", "--test-token"};
     size_t n = 12;
@@ -297,6 +297,8 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
         argv[n++] = "--data=validium";
         argv[n++] = "--committee=development";
     }
+    if (t->pairing && !t->upgrades)
+        argv[n++] = "--proofs=pairing";
     if (t->upgrades) /* the deployer is the governor */
         argv[n++] = "--upgrade";
     for (uint32_t i = 0; i < testnet_keyed(t); i++) {

@@ -66,7 +66,7 @@ struct up {
     struct testnet net;
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *data, *memory, *profile, *chain_profile, *ordering, *protocol;
+        *data, *memory, *profile, *chain_profile, *ordering, *protocol, *proofs;
     struct testnet_chain_options chains;
     bool detach, no_wait, fresh, existing, faults;
     int signals; /* signalfd */
@@ -197,6 +197,7 @@ static int settle(struct up *u)
                              old.dir);
     u->net.draft = old.draft;
     u->net.validium = old.validium;
+    u->net.pairing = old.pairing;
     u->net.two_chains = old.two_chains;
     u->net.first_deployer = old.first_deployer;
     u->net.profile = old.profile;
@@ -661,6 +662,20 @@ static void stop_all(struct up *u)
         fprintf(u->out, "stopped\n");
 }
 
+static int choose_proofs(struct up *u)
+{
+    const bool pairing = strcmp(u->proofs, "pairing") == 0;
+    if (pairing ? !u->net.has_l1 : strcmp(u->proofs, "hash") != 0)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
+                             "--proofs: hash, or with an L1 pairing");
+    if (u->existing && pairing != u->net.pairing)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
+                             "%s was made with the other kind of proof\nStart anew: --fresh",
+                             u->net.dir);
+    u->net.pairing = pairing;
+    return NODE_EXIT_OK;
+}
+
 static int run(struct up *u)
 {
     struct testnet_live live;
@@ -674,6 +689,8 @@ static int run(struct up *u)
                                        u->existing);
     if (code == NODE_EXIT_OK)
         code = testnet_committee_choose(&u->net, &u->cli, u->err, u->data, u->existing);
+    if (code == NODE_EXIT_OK && u->proofs != NULL)
+        code = choose_proofs(u);
     if (code == NODE_EXIT_OK)
         code = testnet_chains_choose(&u->net, &u->cli, u->err, &u->chains, u->existing);
     if (code == NODE_EXIT_OK)
@@ -736,6 +753,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--l1-profile", .value = &u->profile},
         {.name = "--l1-key", .value = &u->net.l1_key},
         {.name = "--data", .value = &u->data},
+        {.name = "--proofs", .value = &u->proofs},
         {.name = "--prover", .value = &u->prover},
         {.name = "--prover-memory", .value = &u->memory},
         {.name = "--queue", .value = &u->net.queue},
@@ -775,6 +793,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "Hardhat\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --data MODE          rollup, or validium with a committee of four\n"
+            "  --proofs KIND        hash, or pairing with the development set-up\n"
             "  --protocol VERSION   2, or 3: a draft, which a later build may refuse to open\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"

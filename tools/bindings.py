@@ -26,7 +26,7 @@ CONTRACTS = {
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
     "ProxyAdmin": "ProxyAdmin", "Registry3": "Registry", "Rewards": "Rewards", "TeeFactor2": "Tee",
     "TestToken": "TestToken", "Timelock": "Timelock", "TransparentUpgradeableProxy": "Proxy",
-    "VerifierHub": "VerifierHub",
+    "VerifierHub": "VerifierHub", "DevelopmentWrapVerifier": "Wrap",
 }
 # Only the events of these count. Linked libraries emit them, so the contracts' own ABIs lack them.
 EVENTS = {"IChain4": "Chain"}

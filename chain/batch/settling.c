@@ -53,6 +53,9 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     *out = (struct node_settling){.proves = false};
     snprintf(out->data_fallback, sizeof out->data_fallback, "%s", fallback == NULL ? "" : fallback);
     (void)number(&out->data_fallbacks, root, "dataFallbacks");
+    (void)number(&out->wrap_fallbacks, root, "wrapFallbacks");
+    (void)number(&out->budget_overruns, root, "budgetOverruns");
+    (void)number(&out->budget_until_s, root, "budgetUntil");
     snprintf(out->waits, sizeof out->waits, "%s", waits == NULL ? "" : waits);
     (void)number(&out->proof_block, blocks, "proof");
     (void)number(&out->safe_block, blocks, "safe");

@@ -11,6 +11,7 @@
  *      "transactions":[{"name":"commit 2, try 1","state":"sent","hash":"0x…"},…],      not final
  *      "client":{…},                                                          node/watch/page.h
  *      "dataFallback":"why a validium's data goes to L1, or empty","dataFallbacks":0,   batches
+ *      "wrapFallbacks":0,"budgetOverruns":0,"budgetUntil":0,
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -51,6 +52,8 @@ struct node_settling {
     char waits[240];
     char data_fallback[240];
     uint64_t data_fallbacks;
+    uint64_t wrap_fallbacks, budget_overruns;
+    uint64_t budget_until_s; /* L1's time at which the daily budget has covered all fees */
 };
 
 /* TD_E_NOTFOUND: it has not run there.  TD_E_MALFORMED. */

@@ -16,6 +16,7 @@
 #include "home/descriptors.h"
 #include "home/image.h"
 #include "services/worker/prover_device.h"
+#include "services/worker/setup.h"
 
 /* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
 #define CLOCK_LEAST_MS UINT64_C(1767225600000)
@@ -104,6 +105,18 @@ static void check_image(struct doctor *d)
     free(image);
 }
 
+static void check_setup(struct doctor *d)
+{
+    char text[NODE_SETUP_TEXT_BYTES];
+    struct node_setup setup;
+    if (node_setup_open(&setup, &d->cli, NULL, text) != TD_OK)
+        doctor_say(d, "set-up", DOCTOR_FAIL, "%s", text);
+    else if (setup.ceremony != PLONK_UNKNOWN_CEREMONY)
+        doctor_say(d, "set-up", DOCTOR_PASS, "%s",
+                   setup.ceremony == PLONK_MIDNIGHT ? "Midnight's ceremony"
+                                                    : "for development chains only");
+}
+
 static void check_prover(struct doctor *d)
 {
     char text[560];
@@ -121,4 +134,5 @@ void doctor_check_machine(struct doctor *d)
     check_disk(d);
     check_image(d);
     check_prover(d);
+    check_setup(d);
 }

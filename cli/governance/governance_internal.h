@@ -135,7 +135,7 @@ bool gov_show_successor(struct l1_session *s, const struct td_addr *registry);
 
 /* ---- schedule.c */
 
-#define GOV_CALLS_MAX 40u
+#define GOV_CALLS_MAX 48u
 
 /* As the timelock's calldata, it must fit that of struct l1_session. */
 struct gov_operation {

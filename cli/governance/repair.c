@@ -7,18 +7,21 @@
 #include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
 #include "home/image.h"
+#include "l1/calls/wrap.h"
 #include "l1/deploy/pending.h"
 
 /* A chain takes 1,000 bytes of the timelock's calldata, and a version 230. */
 #define CHAINS_MAX 12u
 #define VERSIONS_MAX 14u
-_Static_assert(2u + VERSIONS_MAX + 2u * CHAINS_MAX <= GOV_CALLS_MAX, "all calls fit");
+#define TWINS_MAX 8u
+_Static_assert(2u + TWINS_MAX + VERSIONS_MAX + 2u * CHAINS_MAX <= GOV_CALLS_MAX, "all calls fit");
 
 struct repair {
     struct gov_operation op;
     struct node_l1_at at;
     struct td_addr hub, council;
     uint64_t flawed;
+    bool wrap_only;     /* the flaw is in that entry's wraps, and its hash proofs stay */
     struct td_writer w; /* to `data`, the calls one after the other */
     size_t used;
     struct td_hash id, conflict;
@@ -39,6 +42,46 @@ static bool answered(struct l1_session *s, enum td_error err)
     return err == TD_OK || session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
 }
 
+/* Whether two entries take the same hash proofs.  *wraps: whether `a` takes wraps. */
+static bool are_twins(struct l1_session *s, const struct repair *r, const struct node_l1_program *a,
+                      const struct node_l1_program *b, bool *out, bool *wraps)
+{
+    struct node_l1_wrap of_a, of_b;
+    if (!answered(s, node_l1_read_wrap(&r->at, &a->verifier, &of_a)) ||
+        !answered(s, node_l1_read_wrap(&r->at, &b->verifier, &of_b)))
+        return false;
+    *wraps = of_a.present;
+    *out = td_addr_eq(&of_a.hash_verifier, &of_b.hash_verifier) &&
+           td_p2_digest_eq(&a->whitelist, &b->whitelist) &&
+           td_p2_digest_eq(&a->exec_key, &b->exec_key);
+    return true;
+}
+
+/* Changes between hash and pairing proofs leave entries with the flaw behind, below `entry`. */
+static bool disable_twins(struct l1_session *s, struct repair *r,
+                          const struct node_l1_program *flawed, uint64_t entry,
+                          const uint64_t listed[VERSIONS_MAX])
+{
+    struct node_l1_program other;
+    for (uint32_t count = 0; --entry >= NODE_L1_PROVEN_VERSION && count < TWINS_MAX;) {
+        bool twin, wraps;
+        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &other)) ||
+            !are_twins(s, r, flawed, &other, &twin, &wraps))
+            return false;
+        if (td_addr_is_zero(&other.verifier))
+            break;
+        for (size_t i = 0; i < VERSIONS_MAX; i++)
+            twin = twin && listed[i] != entry;
+        if (!twin || other.disabled ||
+            (r->wrap_only && !td_addr_eq(&other.verifier, &flawed->verifier)))
+            continue;
+        abi_verifier_hub_disable(&r->w, entry);
+        end_call(r, &r->hub);
+        count++;
+    }
+    return true;
+}
+
 /* This program's keys, in the first free entry behind the flawed one. */
 static bool add_entry(struct l1_session *s, struct repair *r, const struct node_l1_program *flawed,
                       uint64_t *entry)
@@ -56,9 +99,10 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "the verifier does not have this program's verifying key\nDeploy one "
                             "that has, and name it with --verifier ADDR");
-    if (td_addr_eq(&next.verifier, &flawed->verifier) &&
-        td_p2_digest_eq(&next.whitelist, &flawed->whitelist) &&
-        td_p2_digest_eq(&next.exec_key, &flawed->exec_key))
+    bool wraps;
+    if (!are_twins(s, r, flawed, &next, &r->wrap_only, &wraps))
+        return false;
+    if (r->wrap_only && (!wraps || td_addr_eq(&next.verifier, &flawed->verifier)))
         return session_fail(
             s, NODE_EXIT_CHECK_FAILED,
             "the new entry would equal the flawed one\nRun the release that repairs the flaw");
@@ -75,7 +119,7 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
 
 static bool replace_entry(struct l1_session *s, struct repair *r)
 {
-    uint64_t room[VERSIONS_MAX], entry = 0, listed, newest = 0;
+    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0}, newest = 0;
     struct abi_uint64_list versions;
     struct node_l1_program flawed;
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
@@ -86,9 +130,9 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
         !gov_call(s, &r->council, abi_council_versions(&versions, L1_ABI_ROOM(room))))
         return false;
     for (size_t i = 0; i < versions.count; i++) {
-        if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed)))
+        if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed[i])))
             return false;
-        if (listed != r->flawed)
+        if (listed[i] != r->flawed)
             continue;
         newest = versions.items[i] > newest ? versions.items[i] : newest;
         abi_council_set_version(&r->w, versions.items[i], entry);
@@ -108,7 +152,7 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
         abi_verifier_hub_disable(&r->w, r->flawed);
         end_call(r, &r->hub);
     }
-    return true;
+    return disable_twins(s, r, &flawed, entry, listed);
 }
 
 /* A draft's entry also proves released versions, with much the same code. */

@@ -33,6 +33,7 @@ struct node_l1_verify {
     const struct l1_keys *keys;
     const struct node_cli *cli;     /* for its options */
     const char *contracts;          /* folder of this release's artifacts */
+    const char *setup;              /* of wraps; NULL: prover.setup */
     const struct td_addr *governor; /* the only proposer that is expected; NULL: any */
     uint32_t pages;                 /* of events that the search for the deployment may read */
     /* A line for each finding of a check; if it has none, one that says what passed. */

@@ -238,15 +238,6 @@ static void hash_keys(struct td_hash *out, const struct node_l1_keys *keys)
     td_keccak256(out, bytes, w.len);
 }
 
-static bool read_key_hash(struct verifying *v, const struct td_addr *verifier, struct td_hash *out)
-{
-    struct node_l1_code code = {.release = NODE_L1_UNKNOWN_CODE};
-    if (v->err == TD_OK)
-        note_reading(
-            v, node_l1_read_verifier_release(&v->at, v->c->contracts, verifier, &code, out), &code);
-    return node_l1_is_released(&code);
-}
-
 /* Which one an entry with the keys `there` is for, and on a second line what to do. */
 static const char *other_program(const struct node_l1_keys *there, const struct node_l1_keys *own)
 {
@@ -281,7 +272,7 @@ static bool is_own_draft(const struct verifying *v, const struct td_hash *there)
     return td_hash_eq(there, &own);
 }
 
-static enum origin judge(struct verifying *v, uint32_t index)
+static enum origin judge(struct verifying *v, uint32_t index, bool listed)
 {
     const uint64_t entry = v->entries[index];
     struct node_l1_program p = {.disabled = true};
@@ -293,7 +284,13 @@ static enum origin judge(struct verifying *v, uint32_t index)
     if (p.disabled || td_addr_is_zero(&p.verifier))
         return ABSENT;
     struct node_l1_keys keys = {.whitelist = p.whitelist, .program = p.exec_key};
-    if (!read_key_hash(v, &p.verifier, &keys.key_hash)) {
+    struct node_l1_code code = {.release = NODE_L1_UNKNOWN_CODE};
+    if (v->err == TD_OK)
+        note_reading(v,
+                     node_l1_read_verifier_release(&v->at, v->c->contracts, &p.verifier, &code,
+                                                   &keys.key_hash),
+                     &code);
+    if (!node_l1_is_released(&code)) {
         verify_say(v, NODE_L1_FAILED,
                    "entry %" PRIu64 " of the hub is %s, which is not this release's verifier and "
                    "may accept anything",
@@ -301,6 +298,9 @@ static enum origin judge(struct verifying *v, uint32_t index)
         return FOREIGN;
     }
     v->verifiers[index] = p.verifier;
+    v->hash_verifiers[index] = code.hash_verifier;
+    if (code.wrap.present)
+        verify_check_wrap(v, entry, &code, listed);
     hash_keys(&there, &keys);
     hash_keys(&own, &v->c->keys->pinned);
     if (td_hash_eq(&there, &own))
@@ -387,8 +387,12 @@ void verify_check_verifiers(struct verifying *v)
         verify_view(v, &v->is.council, abi_council_entry_of(versions[i], &entries[i]));
         verify_note_entry(v, entries[i]);
     }
-    for (uint32_t i = 0; i < v->entry_count; i++)
-        origins[i] = judge(v, i);
+    for (uint32_t i = 0; i < v->entry_count; i++) {
+        bool named = false;
+        for (uint64_t k = 0; k < count; k++)
+            named |= entries[k] == v->entries[i];
+        origins[i] = judge(v, i, named);
+    }
     for (uint64_t i = 0; v->upgraded && i < count; i++)
         check_version(v, origins, versions[i], entries[i]);
     check_draft_listed(v);

@@ -362,7 +362,7 @@ static void check_creations(struct origins *o)
     want(o, &v->is.bridge, PROXY, PROXY);
     want(o, &v->is.rewards, "Rewards", "Rewards");
     for (uint32_t i = 0; i < v->entry_count; i++)
-        want(o, &v->verifiers[i], "ProofVerifier", "FinalVerifier");
+        want(o, &v->hash_verifiers[i], "ProofVerifier", "FinalVerifier");
     /* From both ends, since an interrupted deployment has a gap between them. */
     const uint64_t blocks = v->verifier_block - v->first_block + 1u;
     for (uint64_t i = 0; i < blocks && o->open > 0; i++) {

@@ -34,6 +34,7 @@ struct verifying {
     uint32_t entry_count;
     uint64_t entries[VERIFY_ENTRIES_MAX];
     struct td_addr verifiers[VERIFY_ENTRIES_MAX];
+    struct td_addr hash_verifiers[VERIFY_ENTRIES_MAX]; /* the same, or what stands behind them */
     /* History: the blocks that created the timelock and first added a verifier. */
     bool has_history;
     uint64_t first_block, verifier_block;
@@ -84,6 +85,9 @@ bool verify_is_old_chain(struct verifying *v, const struct td_addr *code);
 void verify_note_entry(struct verifying *v, uint64_t entry);
 void verify_check_code(struct verifying *v);
 void verify_check_verifiers(struct verifying *v);
+/* `listed`: some version names the entry. */
+void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1_code *code,
+                       bool listed);
 
 /* ---- verify_factory.c.  Each adds to the check under way, if the deployment has a factory. */
 

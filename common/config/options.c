@@ -143,6 +143,11 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(PROVER_MAX_LAG_UNITS, "prover", "max_lag_units", "432000000000", 0, INT64_C(1) << 53,
             "unproven native units at which transactions wait; on a chain with a proving capacity, "
             "a value other than the default can only lower the bound; 0: no limit of its own"),
+    TEXT(PROVER_SETUP, "prover", "setup", "", "set-up file for pairing proofs"),
+    BOOLEAN(PROVER_WRAP, "prover", "wrap", "true",
+            "a worker makes pairing proofs, if it has their set-up"),
+    DURATION(PROVER_WRAP_WAIT, "prover", "wrap_wait", "5m", SECOND, HOUR,
+             "until a hash proof replaces a pairing proof that no worker begins"),
 
     TEXTS(L1_ENDPOINTS, "l1", "endpoints", "", "JSON-RPC URLs of L1; all of them are asked"),
     INTEGER(L1_QUORUM, "l1", "quorum", "0", 0, 16, "endpoints that must agree; 0: more than half"),
@@ -152,6 +157,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
          "most paid per gas; new transactions wait above half of it"),
     GWEI(L1_MIN_TIP, "l1", "min_tip_gwei", "0.1", 0, 1000000 * WEI_PER_GWEI,
          "least priority fee per gas; more is paid when recent blocks took more"),
+    GWEI(L1_DAILY_BUDGET, "l1", "daily_budget_gwei", "0", 0, 9000000000 * WEI_PER_GWEI,
+         "fees that `tandem settle` spends in a day, unless L1's deadlines demand more; 0: no "
+         "limit"),
     DURATION(L1_RESUBMIT_AFTER, "l1", "resubmit_after", "36s", SECOND, HOUR,
              "until a transaction that no block takes is sent again, or its fee raised"),
     INTEGER(L1_MAX_LAG_BLOCKS, "l1", "max_lag_blocks", "10800", 0, 100000000,

@@ -255,6 +255,8 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
         fprintf(c->out, "proving capacity: %" PRIu64 " units a second\n", choices->capacity);
     if (choices->stage2)
         fputs("a strict council: it cannot stop a flaw without two contradicting proofs\n", c->out);
+    if (choices->proofs == NODE_L1_PAIRING)
+        fputs("pairing proofs of certified batches; escapes and faults take hash proofs\n", c->out);
     if (choices->committee.count > 0)
         fprintf(c->out, "a validium: its data stays with a committee of %u\n",
                 (unsigned)choices->committee.count);

@@ -60,6 +60,13 @@ uint32_t node_l1_stage2_delay(bool development)
     return development ? 2u * MINUTE_S : 45u * DAY_S;
 }
 
+uint32_t node_l1_proof_pause(bool development)
+{
+    struct node_l1_delays delays;
+    node_l1_delays(&delays, development);
+    return delays.halt * 11u / 24u;
+}
+
 static void print_delay(FILE *out, const char *before, uint32_t seconds)
 {
     if (seconds % DAY_S == 0)
@@ -255,6 +262,12 @@ int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli
     out->stage2 = flags->governance != NULL && strcmp(flags->governance, "stage2") == 0;
     if (flags->governance != NULL && !out->stage2 && strcmp(flags->governance, "stage1") != 0)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--governance: stage1 or stage2");
+    if (flags->proofs != NULL)
+        out->proofs = strcmp(flags->proofs, "pairing") == 0 ? NODE_L1_PAIRING : NODE_L1_HASH;
+    if (flags->proofs != NULL && out->proofs == NODE_L1_HASH && strcmp(flags->proofs, "hash") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--proofs: hash or pairing");
+    if (out->proofs == NODE_L1_PAIRING && out->stage2)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, NODE_L1_STRICT_RULE);
     if (!node_l1_genesis_ether(&ether, g))
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "the genesis balances add up to more than 2^256 wei");

@@ -32,6 +32,8 @@ void node_l1_delays(struct node_l1_delays *out, bool development);
 /* The timelock's under `--governance stage2`.  After an overdue request, a day of proving and an
  * escape's finality it leaves 33 days to exit. */
 uint32_t node_l1_stage2_delay(bool development);
+/* Seconds that a batch may wait for its proof to be begun: an hour less than all provers wait. */
+uint32_t node_l1_proof_pause(bool development);
 /* All of them for people, on lines that begin with two spaces. */
 void node_l1_delays_print(FILE *out, const struct node_l1_delays *delays);
 
@@ -55,6 +57,10 @@ struct node_l1_council {
 void node_l1_dev_council_key(uint8_t secret[32], uint32_t index);
 void node_l1_dev_council(struct node_l1_council *out);
 
+enum node_l1_proof_kind { NODE_L1_PROOFS_KEPT, NODE_L1_HASH, NODE_L1_PAIRING };
+#define NODE_L1_STRICT_RULE                                                                        \
+    "pairing proofs do not go with --governance stage2, whose council could not stop a forged one"
+
 /* What the operator chooses for a deployment or an upgrade. */
 struct node_l1_choices {
     struct node_l1_council council;
@@ -62,6 +68,7 @@ struct node_l1_choices {
     struct td_addr gatekeeper;          /* admits validators; zero: joining is open */
     uint64_t capacity;                  /* native units a second; 0: none is declared */
     uint64_t inbox_rate;
+    enum node_l1_proof_kind proofs;
     bool stage2;     /* the longer delay, and a strict council */
     bool back;       /* pay the genesis balances into the bridge */
     bool test_token; /* deploy one, held by the ten development accounts */
@@ -75,6 +82,7 @@ struct node_l1_choice_flags {
     const char *capacity;   /* a number */
     bool back, test_token;
     const char *governance; /* "stage1" or "stage2" */
+    const char *proofs;     /* "hash" or "pairing" */
     const char *data;       /* "rollup" or "validium" */
     const char *committee;  /* "development", or addresses with commas between */
 };

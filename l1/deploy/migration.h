@@ -18,7 +18,7 @@
 #include "l1/deploy/plan.h"
 
 /* Three for a draft, four for council and factory, two for the scheduler, three for the choices. */
-#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 2u * NODE_L1_GRANTS_MAX + 12u)
+#define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 2u * NODE_L1_GRANTS_MAX + 20u)
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
 #define NODE_L1_MIGRATION_BYTES                                                                    \

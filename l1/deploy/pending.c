@@ -2,6 +2,7 @@
 
 #include "base/core/hex.h"
 #include "l1/calls/events.h"
+#include "l1/calls/wrap.h"
 #include "l1/deploy/factory.h"
 #include "l1/deploy/hub.h"
 
@@ -86,6 +87,17 @@ static enum td_error read_hub_owner(const struct node_l1_at *at, const char *con
     return err;
 }
 
+/* Like the other keys of an entry, the wrap's is left to `tandem l1 verify`. */
+static enum td_error read_wrap_hub(const struct node_l1_at *at, const struct td_addr *chain,
+                                   struct node_l1_code *out)
+{
+    struct td_addr hub;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_message_hub(&hub));
+    if (err == TD_OK && !td_addr_eq(&hub, &out->wrap.message_hub))
+        out->release = NODE_L1_UNKNOWN_CODE;
+    return err;
+}
+
 /* Another constructor could have marked any statement as proven.  The verifier that is in use has
  * been checked with the deployment's history. */
 static enum td_error read_verifier(const struct node_l1_at *at, const char *contracts,
@@ -93,13 +105,20 @@ static enum td_error read_verifier(const struct node_l1_at *at, const char *cont
                                    struct node_l1_code *out)
 {
     struct node_l1_program present;
+    struct node_l1_wrap used;
     struct td_hash key_hash;
     enum td_error err = node_l1_read_verifier_release(at, contracts, verifier, out, &key_hash);
+    if (err == TD_OK && node_l1_is_released(out) && out->wrap.present) {
+        out->address = *verifier;
+        err = read_wrap_hub(at, chain, out);
+    }
     if (err != TD_OK || !node_l1_is_released(out) || out->by_deployer)
         return err;
     err = node_l1_read_entry(at, chain, NODE_L1_PROVEN_VERSION, &present);
     out->address = *verifier;
-    if (err == TD_OK && !td_addr_eq(&present.verifier, verifier))
+    if (err == TD_OK)
+        err = node_l1_read_wrap(at, &present.verifier, &used);
+    if (err == TD_OK && !td_addr_eq(&used.hash_verifier, &out->hash_verifier))
         out->release = NODE_L1_UNKNOWN_CODE;
     return err;
 }

@@ -32,10 +32,10 @@
 #define NODE_L1_REGISTRY_NONCE 5u
 #define NODE_L1_PROXY_ADMIN_NONCE 1u /* a proxy creates its admin */
 #define NODE_L1_PAGES_MAX 6u         /* settlement/contracts/Program.sol */
-/* Twenty-one contracts and twelve calls beside pages and parts; a registration and a gift for each
- * validator, a gift for each candidate; deposits. */
+/* Twenty-three contracts and twelve calls beside pages and parts; a registration and a gift for
+ * each validator, a gift for each candidate; deposits. */
 #define NODE_L1_STEPS_MAX                                                                          \
-    (33u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
+    (35u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */
@@ -100,6 +100,7 @@ struct node_l1_plan_input {
     struct td_wei gift;                      /* for each registration's owner, to pay for L1 with */
     const char *contracts;                   /* folder that forge filled: NAME.sol/NAME.json */
     struct td_bytes key;                     /* as prv_contract_encode has it */
+    const struct plonk_key *wrap_key;        /* NULL: hash proofs alone */
     struct td_p2_digest list, blocks;        /* W and the program, as the hub pins them */
     const struct td_p2_digest *draft; /* the program to list for the draft version; NULL: none */
     /* [genesis->validator_count], in its set's order; NULL: no validator is registered, and the
@@ -189,6 +190,13 @@ TD_MUST_CHECK enum td_error node_l1_plan_replacement(struct node_l1_plan *out,
                                                      const struct node_l1_addresses *old,
                                                      struct abi_delays delays,
                                                      char text[NODE_L1_PLAN_TEXT_BYTES]);
+
+/* A verifier of wraps in front of old->verifier, created in the same way.  `old` has the hubs, too.
+ */
+TD_MUST_CHECK enum td_error node_l1_plan_wrap(struct node_l1_plan *out,
+                                              const struct node_l1_plan_input *in,
+                                              const struct node_l1_addresses *old,
+                                              char text[NODE_L1_PLAN_TEXT_BYTES]);
 
 void node_l1_plan_free(struct node_l1_plan *p);
 

@@ -3,12 +3,14 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
+#include "l1/calls/wrap.h"
 #include "l1/deploy/hub.h"
 #include "l1/deploy/plan_internal.h"
 
 /* settlement/contracts/Program.sol: of the verifying key. */
 #define PAGE_BYTES 24575u
 #define FACTORY_CONSTRUCTOR_BYTES 900u /* about, for its price */
+#define WRAP_CONSTRUCTOR_BYTES 1400u
 #define TOKEN_HOLDERS 10u
 
 /* ---- the chain */
@@ -169,21 +171,17 @@ void plan_add_test_token(struct plan_maker *m)
 /* ---- the verifier */
 
 /* The key as code that never runs: STOP, then its bytes. */
-static struct td_addr add_page(struct plan_maker *m, uint32_t page, size_t page_bytes)
+static struct td_addr add_page(struct plan_maker *m, const char *name, const void *bytes,
+                               size_t len)
 {
     static const uint8_t COPY[] = {0x80, 0x60, 0x0a, 0x5f, 0x39, 0x5f, 0xf3, 0x00};
-    const struct td_bytes key = m->in->key;
-    const size_t from = (size_t)page * page_bytes;
-    const size_t len = key.len - from < page_bytes ? key.len - from : page_bytes;
-    char name[32];
-    snprintf(name, sizeof name, "key page %u", (unsigned)page);
     plan_begin_creation(m);
     /* PUSH2 length, DUP1, PUSH1 10, PUSH0, CODECOPY, PUSH0, RETURN. */
     td_put_u8(&m->w, 0x61);
     td_put_u8(&m->w, (uint8_t)((len + 1u) >> 8));
     td_put_u8(&m->w, (uint8_t)(len + 1u));
     td_put_bytes(&m->w, COPY, sizeof COPY);
-    td_put_bytes(&m->w, key.ptr + from, len);
+    td_put_bytes(&m->w, bytes, len);
     return plan_end_creation(m, name, false, PLAN_STANDS_ALONE);
 }
 
@@ -193,6 +191,19 @@ static uint32_t page_count(size_t key_bytes, size_t check_bytes)
     const size_t most = check_bytes < PAGE_BYTES ? check_bytes : PAGE_BYTES;
     const size_t pages = (key_bytes + most - 1u) / most;
     return pages < NODE_L1_PAGES_MAX ? (uint32_t)pages : NODE_L1_PAGES_MAX;
+}
+
+static void add_wrap_verifier(struct plan_maker *m)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    const struct plonk_key *key = m->in->wrap_key;
+    TD_ASSERT(m->in->genesis->development || plonk_ceremony_of(key->tau) == PLONK_MIDNIGHT);
+    const struct td_addr page = add_page(m, "wrap key page", key, sizeof *key);
+    plan_begin_contract(m, "WrapVerifier", node_l1_wrap_contract(plonk_ceremony_of(key->tau)));
+    const uint32_t code_bytes = (uint32_t)m->w.len - WRAP_CONSTRUCTOR_BYTES;
+    abi_wrap_constructor(&m->w, at->verifier, at->message_hub, at->verifier_hub, page);
+    at->verifier =
+        plan_end_creation(m, "wrap verifier", true, (struct node_l1_work){15000, 0, 1, code_bytes});
 }
 
 void plan_add_verifier(struct plan_maker *m)
@@ -214,13 +225,19 @@ void plan_add_verifier(struct plan_maker *m)
         return;
     const uint32_t count =
         page_count(key.len, header_bytes > query_bytes ? header_bytes : query_bytes);
-    for (uint32_t i = 0; i < count; i++)
-        pages[i] = add_page(m, i, (key.len + count - 1u) / count);
+    for (uint32_t i = 0; i < count; i++) {
+        const size_t most = (key.len + count - 1u) / count, left = key.len - i * most;
+        char name[32];
+        snprintf(name, sizeof name, "key page %u", (unsigned)i);
+        pages[i] = add_page(m, name, key.ptr + i * most, left < most ? left : most);
+    }
     td_keccak256(&digest, key.ptr, key.len);
     plan_begin_contract(m, "ProofVerifier", "FinalVerifier");
     abi_verifier_constructor(&m->w, header, query, pages, count, digest);
     m->p->at.verifier =
         plan_end_creation(m, "proof verifier", true, (struct node_l1_work){25000, 0, 1, 4818});
+    if (m->in->wrap_key != NULL)
+        add_wrap_verifier(m);
 }
 
 /* ---- an upgrade */
@@ -294,6 +311,18 @@ enum td_error node_l1_plan_replacement(struct node_l1_plan *out,
         add_registry_code(&m);
         plan_add_factory(&m);
     }
+    return plan_finish(&m);
+}
+
+enum td_error node_l1_plan_wrap(struct node_l1_plan *out, const struct node_l1_plan_input *in,
+                                const struct node_l1_addresses *old,
+                                char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    struct plan_maker m;
+    plan_start(&m, out, in, text);
+    m.by_deployer = true;
+    out->at = *old;
+    add_wrap_verifier(&m);
     return plan_finish(&m);
 }
 

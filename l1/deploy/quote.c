@@ -10,6 +10,7 @@
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
+#include "l1/deploy/idle_cost.h"
 #include "l1/session/funds.h"
 #include "l1/session/waiting.h"
 
@@ -295,6 +296,16 @@ static void print_owners(const struct quote *q, FILE *out)
               out);
 }
 
+static void print_idle_cost(const struct quote *q, FILE *out, bool pairing)
+{
+    const struct node_l1_idle_cost gas = node_l1_idle_cost(q->in->genesis, pairing);
+    fprintf(out,
+            "idle day   ~%.0f M gas (%.3fether) with %s proofs; ~%.0f M (%.3fether) on a budget\n",
+            (double)gas.usual / 1e6, (double)gas.usual * (double)q->price / 1e18,
+            pairing ? "pairing" : "hash", (double)gas.least / 1e6,
+            (double)gas.least * (double)q->price / 1e18);
+}
+
 static void print_cost(const struct quote *q, FILE *out)
 {
     char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES], shortfall[L1_SHORTFALL_BYTES];
@@ -309,6 +320,8 @@ static void print_cost(const struct quote *q, FILE *out)
     if (is_short(q))
         fprintf(out, "%s, with what pools demand in advance.\n",
                 l1_shortfall_text(shortfall, &q->account, q->balance, q->needed));
+    print_idle_cost(q, out, false);
+    print_idle_cost(q, out, true);
     const uint64_t most_gwei = USUAL_FEE_CAP_GWEI / l1_gas_limit(q->most_gas + 1u);
     if (q->price / GWEI >= most_gwei)
         fprintf(out,
@@ -347,6 +360,12 @@ static json_t *json_wei(struct td_wei wei)
     return json_string(text);
 }
 
+static json_t *json_idle_cost(const struct quote *q, bool pairing)
+{
+    const struct node_l1_idle_cost gas = node_l1_idle_cost(q->in->genesis, pairing);
+    return json_pack("{s:I,s:I}", "usual", (json_int_t)gas.usual, "least", (json_int_t)gas.least);
+}
+
 static int print_json(const struct quote *q, FILE *out)
 {
     const struct bft_set *set = &q->in->genesis->set;
@@ -372,6 +391,9 @@ static int print_json(const struct quote *q, FILE *out)
         "balance", json_wei(q->balance));
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
+    json_object_set_new(root, "idleDayGas",
+                        json_pack("{s:o,s:o}", "hash", json_idle_cost(q, false), "pairing",
+                                  json_idle_cost(q, true)));
     json_dumpf(root, out, JSON_COMPACT);
     fputc('\n', out);
     json_decref(root);

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "l1/calls/wrap.h"
 #include "l1/deploy/plan.h"
 #include "settlement/client/inspect.h"
 
@@ -63,6 +64,8 @@ static const char BRIDGE_CONSTRUCTOR[] =
 
 /* FinalVerifier's immutable variables, in their order. */
 enum { KEY_HASH, HEADER_CHECK, QUERY_CHECK, FIRST_PAGE };
+/* WrapVerifier's. */
+enum { HASH_VERIFIER, MESSAGE_HUB, VERIFIER_HUB, WRAP_PAGE, WRAP_KEY_HASH, WRAP_ROWS, WRAP_ROOT };
 
 /* The first error stays in `err`, and nothing matches from then on. */
 struct reading {
@@ -254,6 +257,46 @@ static bool creates(const struct reading *r, const struct td_writer *w,
     return r->err == TD_OK && r->contracts != NULL && td_addr_eq(&created, address);
 }
 
+/* Whether the fetched code is a verifier of wraps, with what its own constructor derives. */
+static bool is_wrap_verifier(struct reading *r, enum plonk_ceremony ceremony)
+{
+    struct node_l1_code *out = r->out;
+    out->name = node_l1_wrap_contract(ceremony);
+    if (!matches(r, NODE_L1_THIS_RELEASE, "WrapVerifier"))
+        return false;
+    const struct td_hash *is = r->filling.immutables,
+                         rows = l1_abi_word_of_u64(1u << WRAP_LOG_ROWS);
+    const struct td_addr page = l1_abi_addr_of_word(&is[WRAP_PAGE]);
+    const struct plonk_key *key = (const void *)(r->code + 1);
+    const blst_fr own = fr_root_of_unity(WRAP_LOG_ROWS);
+    blst_fr root;
+    fetch(r, &page, "the wrap's key");
+    if (r->len != 1 + sizeof *key || r->code[0] != 0)
+        return false;
+    plonk_key_hash(&out->wrap.key_hash, key);
+    out->hash_verifier = l1_abi_addr_of_word(&is[HASH_VERIFIER]);
+    out->wrap.message_hub = l1_abi_addr_of_word(&is[MESSAGE_HUB]);
+    out->wrap.verifier_hub = l1_abi_addr_of_word(&is[VERIFIER_HUB]);
+    out->wrap.development = ceremony == PLONK_DEVELOPMENT;
+    return plonk_ceremony_of(key->tau) == ceremony &&
+           td_hash_eq(&out->wrap.key_hash, &is[WRAP_KEY_HASH]) &&
+           td_hash_eq(&rows, &is[WRAP_ROWS]) && fr_decode(&root, is[WRAP_ROOT].b) &&
+           memcmp(&root, &own, sizeof own) == 0;
+}
+
+static bool has_hash_verifier(struct reading *r, const struct td_addr *verifier)
+{
+    r->out->hash_verifier = *verifier;
+    if (has_code(r, *verifier, NODE_L1_THIS_RELEASE, "ProofVerifier", "FinalVerifier"))
+        return true;
+    r->out->wrap.present =
+        is_wrap_verifier(r, PLONK_MIDNIGHT) ||
+        (td_addr_eq(&r->out->address, verifier) && is_wrap_verifier(r, PLONK_DEVELOPMENT));
+    r->out->name = "FinalVerifier";
+    return r->out->wrap.present && has_code(r, r->out->hash_verifier, NODE_L1_THIS_RELEASE,
+                                            "ProofVerifier", "FinalVerifier");
+}
+
 enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const char *contracts,
                                             const struct td_addr *verifier,
                                             struct node_l1_code *out, struct td_hash *key_hash)
@@ -263,7 +306,7 @@ enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const c
     struct td_keccak k;
     if (r == NULL)
         return TD_E_NOMEM;
-    if (!has_code(r, *verifier, release, "ProofVerifier", "FinalVerifier"))
+    if (!has_hash_verifier(r, verifier))
         return finish(r, false, release);
     const struct node_l1_filling f = r->filling;
     struct td_addr pages[NODE_L1_PAGES_MAX];
@@ -289,7 +332,7 @@ enum td_error node_l1_read_verifier_release(const struct node_l1_at *at, const c
     abi_verifier_constructor(&w, l1_abi_addr_of_word(&f.immutables[HEADER_CHECK]),
                              l1_abi_addr_of_word(&f.immutables[QUERY_CHECK]), pages, count,
                              *key_hash);
-    out->by_deployer = creates(r, &w, verifier);
+    out->by_deployer = creates(r, &w, &out->hash_verifier);
     return finish(r, matched, release);
 }
 

@@ -23,6 +23,13 @@ struct node_l1_code {
     const char *name;
     struct td_addr address;
     bool by_deployer; /* of a verifier: its CREATE2 address vouches for its constructor */
+    /* Of a verifier.  One of wraps has no storage, so only the one behind it can have a history. */
+    struct td_addr hash_verifier;
+    struct {
+        bool present, development;
+        struct td_addr message_hub, verifier_hub;
+        struct td_hash key_hash;
+    } wrap;
     char text[NODE_L1_ARTIFACT_TEXT_BYTES]; /* after TD_E_MALFORMED */
 };
 
@@ -44,8 +51,8 @@ TD_MUST_CHECK enum td_error node_l1_is_upgrade_bridge_0_2(const struct node_l1_a
                                                           const struct td_addr *implementation,
                                                           bool *out);
 
-/* A FinalVerifier with the true checks, whose pages hold the key that it names, *key_hash.  What
- * the contract says of itself proves nothing. */
+/* A FinalVerifier with the true checks, whose pages hold the key that it names, *key_hash; or a
+ * verifier of wraps in front of one.  What the contract says of itself proves nothing. */
 TD_MUST_CHECK enum td_error node_l1_read_verifier_release(const struct node_l1_at *at,
                                                           const char *contracts,
                                                           const struct td_addr *verifier,

@@ -218,6 +218,7 @@ int node_l1_upgrade(const struct node_l1_upgrade *config)
     u->in = (struct node_l1_plan_input){.genesis = config->genesis,
                                         .choices = config->choices,
                                         .key = config->key,
+                                        .wrap_key = config->wrap_key,
                                         .list = config->keys->whitelist,
                                         .blocks = config->keys->program};
     int code = node_l1_genesis_file_init(&u->file, config->genesis) == TD_OK
@@ -230,6 +231,7 @@ int node_l1_upgrade(const struct node_l1_upgrade *config)
     node_l1_genesis_file_free(&u->file);
     if (u->plan.count > 0)
         node_l1_plan_free(&u->plan);
+    node_l1_plan_free(&u->wrap_plan);
     free(u);
     return code;
 }

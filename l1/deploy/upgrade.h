@@ -24,8 +24,9 @@ struct node_l1_upgrade {
     const struct node_l1_keys *keys;
     const struct node_l1_keys *draft; /* to list for the draft version; NULL: none */
     struct node_l1_choices choices;
-    struct td_bytes key; /* the verifying key, as prv_contract_encode has it */
-    const char *sender;  /* as `file` of node_l1_secret */
+    struct td_bytes key;              /* the verifying key, as prv_contract_encode has it */
+    const struct plonk_key *wrap_key; /* if pairing proofs are chosen */
+    const char *sender;               /* as `file` of node_l1_secret */
     bool names_capacity; /* choices.capacity is the operator's, not the genesis file's */
     bool wait;           /* also for the timelock and for finality */
     /* Fills the folder of the compiled contracts, if they are needed; an exit code. */

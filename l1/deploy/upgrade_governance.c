@@ -115,7 +115,9 @@ enum td_error upgrade_add_governance(struct upgrading *u, const struct td_addr *
     struct node_l1_timelock next = u->timelock;
     const bool lacks_roles = !node_l1_has_scheduler(&u->timelock);
     bool strict = true;
-    enum td_error err = node_l1_view(&u->latest, council, abi_council_scheduler(&next.scheduler));
+    enum td_error err = upgrade_add_proofs(u, council);
+    if (err == TD_OK)
+        err = node_l1_view(&u->latest, council, abi_council_scheduler(&next.scheduler));
     if (err == TD_E_NOTFOUND) /* the chain has code of its own, with the old council */
         return TD_OK;
     if (err == TD_OK && lacks_roles && !u->read_grants)

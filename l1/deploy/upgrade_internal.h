@@ -42,6 +42,11 @@ struct upgrading {
     FILE *progress;
     struct node_l1_plan plan; /* empty until the new contracts are needed */
     struct node_l1_plan_input in;
+    char contracts[NODE_PATH_BYTES]; /* empty until wrap_plan needs them */
+    struct node_l1_plan wrap_plan;
+    /* By version: its entry, and what replaces that for another kind of proof (zero: nothing). */
+    uint64_t listed[EXEC_VERSION_MAX + 1];
+    struct node_l1_program relisted[EXEC_VERSION_MAX + 1];
     struct node_l1_genesis_file file;
     struct node_l1_migration migration;
     struct node_l1_outdated outdated;
@@ -69,6 +74,15 @@ int upgrade_open_sender(struct upgrading *u);
 enum td_error upgrade_has_code(struct upgrading *u, const struct td_addr *at, bool *out);
 /* Fills u->step for the block u->latest. */
 enum td_error upgrade_decide(struct upgrading *u);
+/* A step, unless all contracts of the plan are on L1. */
+enum td_error upgrade_next_of_plan(struct upgrading *u, const struct node_l1_plan *plan);
+
+/* ---- upgrade_proofs.c */
+
+/* A step, unless the chosen kind of proof has its verifiers.  Fills u->relisted. */
+enum td_error upgrade_next_of_proofs(struct upgrading *u, const struct td_addr *council);
+/* Appends the calls that list them to u->migration. */
+enum td_error upgrade_add_proofs(struct upgrading *u, const struct td_addr *council);
 
 /* ---- upgrade_governance.c */
 

@@ -177,18 +177,23 @@ static enum td_error make_plan(struct upgrading *u, bool replaces)
     return TD_OK;
 }
 
-/* A step, unless all new contracts are on L1. */
-static enum td_error next_of_contracts(struct upgrading *u, bool replaces)
+enum td_error upgrade_next_of_plan(struct upgrading *u, const struct node_l1_plan *plan)
 {
-    enum td_error err =
-        u->plan.count > 0 && u->replaces == replaces ? TD_OK : make_plan(u, replaces);
-    for (uint32_t i = 0; i < u->plan.count && err == TD_OK; i++) {
+    enum td_error err = TD_OK;
+    for (uint32_t i = 0; i < plan->count && err == TD_OK; i++) {
         bool there;
-        err = upgrade_has_code(u, &u->plan.steps[i].created, &there);
+        err = upgrade_has_code(u, &plan->steps[i].created, &there);
         if (err == TD_OK && !there)
-            return next_is_deployment(u, &u->plan.steps[i]);
+            return next_is_deployment(u, &plan->steps[i]);
     }
     return err;
+}
+
+static enum td_error next_of_contracts(struct upgrading *u, bool replaces)
+{
+    const enum td_error err =
+        u->plan.count > 0 && u->replaces == replaces ? TD_OK : make_plan(u, replaces);
+    return err == TD_OK ? upgrade_next_of_plan(u, &u->plan) : err;
 }
 
 /* A step, unless the file is on L1.  *since: then the block of its first part. */
@@ -345,7 +350,10 @@ static enum td_error next_from_release_0_2(struct upgrading *u)
 /* A step, if u->migration lists a draft or governance lacks something. */
 static enum td_error next_of_rest(struct upgrading *u, const struct td_addr *council)
 {
-    const char *what = u->migration.count > 0 ? "the draft's verifier" : "the change of governance";
+    const char *what = u->migration.count > 0 ? "the draft's verifier"
+                       : td_addr_is_zero(&u->relisted[NODE_L1_PROVEN_VERSION].verifier)
+                           ? "the change of governance"
+                           : "the change of proofs";
     uint64_t due_s;
     enum td_error err = upgrade_add_governance(u, council);
     if (!is_undecided(u, err) || u->migration.count == 0)
@@ -521,6 +529,8 @@ static enum td_error next_after_upgrade(struct upgrading *u, const struct td_add
                   "another and name it in the version table: see docs/use/governance.md");
     err = next_of_backing(u);
     if (is_undecided(u, err))
+        err = upgrade_next_of_proofs(u, council);
+    if (is_undecided(u, err))
         err = node_l1_migration_init_draft(&u->migration, &u->latest, &u->c->genesis->contract,
                                            &u->verifier, u->c->draft);
     if (is_undecided(u, err))
@@ -541,6 +551,7 @@ enum td_error upgrade_decide(struct upgrading *u)
     struct td_hash there, domain;
     struct td_addr council;
     u->step = UNDECIDED;
+    memset(u->relisted, 0, sizeof u->relisted);
     td_writer_init(&u->w, u->calldata, sizeof u->calldata);
     enum td_error err = node_l1_read_status(&u->latest, &g->contract, &status);
     if (err == TD_E_NOTFOUND || (err == TD_OK && status.epochs == 0))

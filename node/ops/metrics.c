@@ -337,6 +337,12 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
         s->data_fallback[0] != '\0');
     one(t, "da_fallback_batches_total", "counter", "Batches that this node sent there.",
         s->data_fallbacks);
+    one(t, "wrap_fallbacks_total", "counter", "Pairing proofs that a hash proof replaced.",
+        s->wrap_fallbacks);
+    one(t, "l1_budget_overruns_total", "counter", "Deadlines that the daily budget yielded to.",
+        s->budget_overruns);
+    one(t, "l1_budget_until_seconds", "gauge", "Unix time up to which that budget is spent.",
+        s->budget_until_s);
     one(t, "committed_height", "gauge", "Newest block that L1 has under a quorum's signatures.",
         s->committed);
     one(t, "safe_height", "gauge", "Newest block that L1 has accepted by quorum and proof.",

@@ -116,7 +116,8 @@ struct node_ops_settling {
     int64_t seconds_left;             /* -1: not known yet */
     char data_fallback[240];          /* why a validium's data goes to L1; empty: it does not */
     uint64_t data_fallbacks;          /* batches that went there */
-    char waits[240];                  /* why nothing goes on; empty: it does */
+    uint64_t wrap_fallbacks, budget_overruns, budget_until_s;
+    char waits[240]; /* why nothing goes on; empty: it does */
 };
 
 /* Whether this node votes for transactions, by the bound on unproven work.  [P-7.7] */

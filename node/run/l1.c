@@ -46,6 +46,9 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
     snprintf(to->waits, sizeof to->waits, "%s", s->waits);
     snprintf(to->data_fallback, sizeof to->data_fallback, "%s", s->data_fallback);
     to->data_fallbacks = s->data_fallbacks;
+    to->wrap_fallbacks = s->wrap_fallbacks;
+    to->budget_overruns = s->budget_overruns;
+    to->budget_until_s = s->budget_until_s;
     copy_list(to->stages, json_object_get(json_object_get(status, "proving"), "stages"));
     copy_list(to->transactions, json_object_get(status, "transactions"));
     node_l1_page_decode(&r->l1_page, json_object_get(status, "client"), now);

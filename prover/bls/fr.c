@@ -76,7 +76,7 @@ void fr_encode(uint8_t out[FR_BYTES], blst_fr a)
     blst_bendian_from_scalar(out, &scalar);
 }
 
-blst_fr fr_pow(blst_fr a, uint64_t exponent)
+blst_fr fr_power(blst_fr a, uint64_t exponent)
 {
     blst_fr out = FR_ONE;
     for (; exponent > 0; exponent /= 2, a = fr_mul(a, a)) {

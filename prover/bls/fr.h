@@ -67,7 +67,7 @@ uint32_t fr_bit_length(blst_fr a);
 bool fr_decode(blst_fr *out, const uint8_t bytes[FR_BYTES]);
 void fr_encode(uint8_t out[FR_BYTES], blst_fr a);
 
-blst_fr fr_pow(blst_fr a, uint64_t exponent);
+blst_fr fr_power(blst_fr a, uint64_t exponent);
 /* 2^exponent, for an exponent below 256. */
 blst_fr fr_pow2(uint32_t exponent);
 /* 0 for 0. */

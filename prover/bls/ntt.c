@@ -36,8 +36,8 @@ static void transform_columns(void *ctx, size_t index, void *scratch)
     pass.scratch = scratch;
     if (c->scaled) {
         for (size_t i = 0; i < BLS_LANES_MAX; i++) {
-            scales[i] = fr_mul(c->scale, fr_pow(c->shift, first + i));
-            ratios[i] = fr_pow(c->root, first + i);
+            scales[i] = fr_mul(c->scale, fr_power(c->shift, first + i));
+            ratios[i] = fr_power(c->root, first + i);
         }
         pass.scales = scales;
         pass.ratios = ratios;
@@ -56,12 +56,12 @@ static bool transform(blst_fr *out, const blst_fr *in, uint32_t log, struct colu
     c.kernels = fr_kernels_of(work->path);
     c.pass = (struct fr_pass){in, out, width, 1, height, log_height, .twiddles = twiddles};
     c.scaled = true;
-    set_twiddles(twiddles, log_height, fr_pow(c.root, width), fr_pow(c.shift, width));
+    set_twiddles(twiddles, log_height, fr_power(c.root, width), fr_power(c.shift, width));
     if (!bls_work_run(work, transform_columns, &c, width / BLS_LANES_MAX, height * FR_PASS_BYTES))
         return false;
     c.pass = (struct fr_pass){out, out, height, height, 1, log_width, .twiddles = twiddles};
     c.scaled = false;
-    set_twiddles(twiddles, log_width, fr_pow(c.root, height), FR_ONE);
+    set_twiddles(twiddles, log_width, fr_power(c.root, height), FR_ONE);
     return bls_work_run(work, transform_columns, &c, height / BLS_LANES_MAX, width * FR_PASS_BYTES);
 }
 

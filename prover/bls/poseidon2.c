@@ -58,7 +58,7 @@ static void generate(void)
         round_constants[i] = grain_element(&g);
         round_limbs[i] = fr_limbs_of(round_constants[i]);
     }
-    round_limbs[FR_P2_CONSTANTS] = fr_limbs_of(fr_pow(fr_pow2(LIMB_BITS), LIMBS));
+    round_limbs[FR_P2_CONSTANTS] = fr_limbs_of(fr_power(fr_pow2(LIMB_BITS), LIMBS));
 }
 
 const blst_fr *fr_p2_constants(void)

@@ -306,7 +306,7 @@ static void fill_copies(const struct plonk_builder *b)
     const uint32_t rows = UINT32_C(1) << b->table.log_rows;
     blst_fr *powers = b->table.columns[PLONK_PRODUCT], shifts[PLONK_WIRES];
     for (uint32_t i = 0; i < PLONK_WIRES; i++)
-        shifts[i] = fr_pow(fr_of_u64(FR_GENERATOR), i);
+        shifts[i] = fr_power(fr_of_u64(FR_GENERATOR), i);
     powers[0] = FR_ONE;
     for (uint32_t row = 1; row < rows; row++)
         blst_fr_mul(&powers[row], &powers[row - 1], &root);

@@ -131,7 +131,7 @@ static void set_increments(void *ctx, size_t task)
     blst_fr *ratios = p->coefficients[PLONK_PRODUCT] + first;
     blst_fr *terms = p->coefficients[PLONK_SUM] + first;
     blst_fr below[2 * RUN_MAX], scratch[2 * RUN_MAX];
-    struct plonk_frame f = {.x = fr_pow(p->root, first)};
+    struct plonk_frame f = {.x = fr_power(p->root, first)};
     for (size_t i = 0; i < p->run; i++, f.x = fr_mul(f.x, p->root)) {
         plonk_table_row(&f, p->table, first + i);
         plonk_copy_ratio(&ratios[i], &below[2 * i], &f, &p->c);
@@ -159,7 +159,7 @@ static void accumulate(void *ctx, size_t is_sum)
 
 static blst_fr shift_of(size_t coset)
 {
-    return fr_pow(fr_of_u64(FR_GENERATOR), coset + 1);
+    return fr_power(fr_of_u64(FR_GENERATOR), coset + 1);
 }
 
 static void set_quotient_values(void *ctx, size_t task)
@@ -167,7 +167,7 @@ static void set_quotient_values(void *ctx, size_t task)
     const struct prover *p = ctx;
     struct plonk_frame f = p->frame;
     blst_fr constraints[PLONK_CONSTRAINTS];
-    f.x = fr_mul(p->shift, fr_pow(p->root, task * p->run));
+    f.x = fr_mul(p->shift, fr_power(p->root, task * p->run));
     for (size_t i = task * p->run; i < (task + 1) * p->run; i++) {
         plonk_table_row(&f, p->table, i);
         for (size_t k = 0; k < PLONK_PUBLICS; k++)
@@ -182,10 +182,10 @@ static void set_quotient_values(void *ctx, size_t task)
  * others. */
 static void set_basis(blst_fr out[PARTS], size_t coset, size_t rows)
 {
-    const blst_fr own = fr_pow(shift_of(coset), rows);
+    const blst_fr own = fr_power(shift_of(coset), rows);
     out[0] = fr_inv(fr_sub(own, FR_ONE));
     for (size_t k = 1; k < PARTS; k++) {
-        const blst_fr other = fr_pow(shift_of((coset + k) % PARTS), rows);
+        const blst_fr other = fr_power(shift_of((coset + k) % PARTS), rows);
         const blst_fr scale = fr_inv(fr_sub(own, other));
         out[k] = FR_ZERO;
         for (size_t i = k + 1; i-- > 0;)
@@ -200,7 +200,7 @@ static void separate_parts(void *ctx, size_t task)
     blst_fr ratios[PARTS], powers[PARTS], sums[PARTS], term;
     for (size_t k = 0; k < PARTS; k++) {
         ratios[k] = fr_inv(shift_of(k));
-        powers[k] = fr_pow(ratios[k], task * p->run);
+        powers[k] = fr_power(ratios[k], task * p->run);
     }
     for (size_t i = task * p->run; i < (task + 1) * p->run; i++) {
         for (size_t k = 0; k < PARTS; k++) {
@@ -258,7 +258,7 @@ static void evaluate(void *ctx, size_t index)
 static void combine(void *ctx, size_t task)
 {
     const struct prover *p = ctx;
-    const blst_fr power = fr_pow(p->c.z, p->rows);
+    const blst_fr power = fr_power(p->c.z, p->rows);
     blst_fr row[POLYNOMIALS], shifted[PLONK_SHIFTED];
     for (size_t i = task * p->run; i < (task + 1) * p->run; i++) {
         for (size_t k = 0; k < POLYNOMIALS; k++)

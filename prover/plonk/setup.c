@@ -85,7 +85,7 @@ static void write_powers(void *ctx, size_t task)
 {
     const struct writing *w = ctx;
     const blst_fr tau = plonk_development_tau();
-    blst_fr power = fr_pow(tau, task * RUN);
+    blst_fr power = fr_power(tau, task * RUN);
     blst_p1 points[RUN] = {0};
     blst_p1_affine affine[RUN];
     for (size_t k = 0; k < RUN; k++, power = fr_mul(power, tau)) {
@@ -188,7 +188,7 @@ struct checking {
 static void check_powers(void *ctx, size_t task)
 {
     struct checking *c = ctx;
-    blst_fr weight = fr_pow(c->ratio, task * RUN);
+    blst_fr weight = fr_power(c->ratio, task * RUN);
     for (size_t i = task * RUN; i < (task + 1) * RUN; i++, weight = fr_mul(weight, c->ratio)) {
         c->weights[i] = weight;
         if (!blst_p1_affine_in_g1(&c->powers[i]))

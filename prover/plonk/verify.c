@@ -47,7 +47,7 @@ bool plonk_claims_of(struct plonk_claims *out, const struct plonk_key *key,
     struct plonk_frame f;
 
     plonk_challenges_of(&c, key, statement, proof);
-    const blst_fr root = fr_root_of_unity(log), power = fr_pow(c.z, UINT64_C(1) << log);
+    const blst_fr root = fr_root_of_unity(log), power = fr_power(c.z, UINT64_C(1) << log);
     const blst_fr vanishing = fr_sub(power, FR_ONE);
     *out = (struct plonk_claims){.points = {c.z, fr_mul(c.z, root)}, .u = c.u};
     const bool good = decode(&f, commitments, key, statement, proof) && log != 0 &&
@@ -56,7 +56,7 @@ bool plonk_claims_of(struct plonk_claims *out, const struct plonk_key *key,
                       plonk_point_decode(&out->openings[1], proof->openings[1]);
     f.x = c.z;
     for (size_t i = 0; i < PLONK_PUBLICS; i++) {
-        const blst_fr row = fr_pow(root, i);
+        const blst_fr row = fr_power(root, i);
         f.lagrange[i] =
             fr_mul(fr_mul(row, vanishing), fr_inv(fr_mul(fr_pow2(log), fr_sub(c.z, row))));
     }
@@ -64,7 +64,7 @@ bool plonk_claims_of(struct plonk_claims *out, const struct plonk_key *key,
     const blst_fr quotient =
         fr_mul(fr_evaluate(constraints, PLONK_CONSTRAINTS, c.alpha), fr_inv(vanishing));
     const blst_fr value = fr_add(fr_evaluate(f.here, PLONK_COLUMNS, c.v),
-                                 fr_mul(quotient, fr_pow(c.v, PLONK_COLUMNS)));
+                                 fr_mul(quotient, fr_power(c.v, PLONK_COLUMNS)));
 
     for (size_t i = 0; i < PLONK_COLUMNS + PLONK_QUOTIENT_PARTS; i++) {
         plonk_point_add(&out->commitments[0], &commitments[i], weight);

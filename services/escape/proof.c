@@ -198,7 +198,7 @@ static enum td_error take(struct node_escape_proof *p, const struct store_job *j
     if (job->kind != NODE_JOB_FINAL || !node_job_decode(&claim, &rest, a, job->kind, input))
         return fail(p, TD_E_NOTFOUND, "job store", "it has another job under that number");
     /* A bad proof is thrown away, and its job waits again. */
-    if (prover_take(&proof, &p->worker, p->jobs, p->job, a, &claim, arena, p->text) != TD_OK)
+    if (prover_take(&proof, &p->worker, p->jobs, p->job, a, &claim, rest, arena, p->text) != TD_OK)
         return TD_E_BUSY;
     if (prover_cut(&p->worker, out, &a->circuits.keys[PRV_CIRCUIT_FINAL], verifier, proof) !=
         NODE_EXIT_OK)

@@ -142,9 +142,11 @@ static void act(struct settle *s, enum settle_whose committed)
             settle_drop(s);
         return;
     }
+    settle_budget_step(s);
     if (s->era.closed == 0) {
         settle_open_epoch(s);
-        settle_commit(s);
+        if (s->now.committed < s->budget.commit_end)
+            settle_commit(s);
     }
     if (settle_is_upgraded(s) && committed == SETTLE_OURS)
         settle_backfill(s);
@@ -249,6 +251,9 @@ static int read_options(struct settle *s)
                            "empty for the account of l1.keystore");
     if (node_da_collector_new(&s->validium.collector, s->config.options) != TD_OK)
         return prover_fail(&s->c, NODE_EXIT_CONFIG, NODE_DA_MEMBERS_RULE);
+    s->budget.daily_gwei =
+        ((uint64_t)node_config_number(s->config.options, NODE_OPT_L1_DAILY_BUDGET) + 999999999) /
+        1000000000;
     settle_attest_open(s);
     const enum td_error err = settle_fetch_new(s, &fetch, s->l1.rpc);
     node_l1_fetch_free(fetch);

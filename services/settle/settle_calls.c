@@ -167,25 +167,32 @@ void settle_open_epoch(struct settle *s)
 }
 
 /* Who has a proof sends it, without waiting for a turn. */
-void settle_prove_batch(struct settle *s, const struct settle_graph *proof)
+void settle_prove_batch(struct settle *s, struct settle_offer *o)
 {
-    struct node_archive_batch parent;
-    struct settle_offer o;
-    if (!settle_offer_init(&o, s, NODE_L1_PROVE, proof->last))
+    const struct settle_graph *proof = &s->proving.current;
+    const struct settle_wrap *w = &s->proving.wrap;
+    const bool plain =
+        proof->first == s->now.proven && td_addr_is_zero(&proof->beneficiary) && !w->in_hand;
+    struct node_archive_batch before, *parent = plain || proof->first == 0 ? NULL : &before;
+    if (!settle_offer_init(o, s, NODE_L1_PROVE, proof->last))
         return;
-    if (proof->first == s->now.proven && td_addr_is_zero(&proof->beneficiary)) {
-        abi_chain_prove(&o.data, node_l1_batch_to_abi(&o.batch));
-    } else if (proof->first == 0) {
-        node_l1_put_prove_from(&o.data, NULL, &o.batch, &proof->beneficiary);
-    } else if (node_archive_batch(s->config.archive, proof->first - 1u, &parent) == TD_OK) {
-        node_l1_put_prove_from(&o.data, &parent, &o.batch, &proof->beneficiary);
-    } else {
-        settle_wait(s, "%s: batch %" PRIu64 ", which the proof follows, is not here", o.name,
+    if (parent != NULL &&
+        node_archive_batch(s->config.archive, proof->first - 1u, parent) != TD_OK) {
+        settle_wait(s, "%s: batch %" PRIu64 ", which the proof follows, is not here", o->name,
                     proof->first - 1u);
         return;
     }
-    if (settle_reserve_for_proof(s, &o.call) && settle_goes_through(s, &o, "NotCommitted"))
-        settle_put(s, &o);
+    if (w->in_hand) {
+        o->call.to = w->verifier;
+        node_l1_put_prove_wrapped(&o->data, s->config.genesis->chain_id, parent, &o->batch,
+                                  &proof->beneficiary, td_bytes_of(&w->file, sizeof w->file));
+    } else if (plain) {
+        abi_chain_prove(&o->data, node_l1_batch_to_abi(&o->batch));
+    } else {
+        node_l1_put_prove_from(&o->data, parent, &o->batch, &proof->beneficiary);
+    }
+    if (settle_reserve_for_proof(s, &o->call) && settle_goes_through(s, o, "NotCommitted"))
+        settle_put(s, o);
 }
 
 static bool can_finalize(struct settle *s, struct settle_offer *o,

@@ -47,37 +47,75 @@ bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct no
 }
 
 /* Without an answer the rotation holds, until the batch is late. */
-static bool is_proof_urgent(struct settle *s)
+static const char *read_urgency(struct settle *s)
 {
     const struct node_genesis *g = s->config.genesis;
     struct node_l1_delays delays;
     uint64_t overdue_at = 0, capacity = g->proving_capacity;
     if (node_l1_read_capacity(&s->l1, &g->contract, &capacity) != TD_OK)
-        return false;
+        return NULL;
     node_l1_delays(&delays, g->development);
     const uint64_t bound = node_capacity_bound(
         capacity, (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_MAX_LAG_UNITS));
     if (bound > 0 && settle_plan_units(s, s->now.proven, UINT64_MAX) >= bound / 2u)
-        return true;
+        return "unproven work is at half its bound";
     /* A quarter of the delay has passed: a day in production. */
     return node_l1_view(&s->l1, &g->contract, abi_chain_overdue_at(&overdue_at)) == TD_OK &&
-           overdue_at != 0 && s->l1.head.time + (uint64_t)delays.overdue / 4u * 3u >= overdue_at;
+                   overdue_at != 0 &&
+                   s->l1.head.time + (uint64_t)delays.overdue / 4u * 3u >= overdue_at
+               ? "a request from L1 would become overdue"
+               : NULL;
+}
+
+static const char *urgency_of(struct settle *s)
+{
+    struct settle_deadlines *d = &s->deadlines;
+    if (settle_is_stale(s, d->read_block) || d->proven != s->now.proven) {
+        d->proven = s->now.proven;
+        d->read_block = s->l1.head.number;
+        d->urgency = read_urgency(s);
+    }
+    return d->urgency;
 }
 
 bool settle_is_my_proof(struct settle *s, struct node_turn *turn,
                         const struct node_archive_batch *b)
 {
-    struct settle_deadlines *d = &s->deadlines;
     uint32_t place;
     if (!find_place(s, b, &place))
         return false;
-    if (node_turn_is_mine(turn, b->closed.number, place,
-                          settle_option_ms(s, NODE_OPT_PROVER_TAKEOVER_AFTER), settle_now_ms()) ||
-        s->l1.head.time >= b->closed.last_time + 2u * late_s(s))
-        return true;
-    if (settle_is_stale(s, d->read_block)) {
-        d->read_block = s->l1.head.number;
-        d->proof_urgent = is_proof_urgent(s);
-    }
-    return d->proof_urgent;
+    return node_turn_is_mine(turn, b->closed.number, place,
+                             settle_option_ms(s, NODE_OPT_PROVER_TAKEOVER_AFTER),
+                             settle_now_ms()) ||
+           s->l1.head.time >= b->closed.last_time + 2u * late_s(s) || urgency_of(s) != NULL;
+}
+
+static const char *deadline_of(const struct settle *s, uint64_t batch, uint64_t pause_s,
+                               enum node_option max_lag)
+{
+    const uint64_t blocks = (uint64_t)node_config_number(s->config.options, max_lag);
+    struct node_archive_batch b;
+    if (node_archive_batch(s->config.archive, batch, &b) != TD_OK)
+        return NULL;
+    if (s->l1.head.time >= b.closed.last_time + pause_s)
+        return "a batch has waited as long as it may";
+    return blocks != 0 && s->told.last_block.closed >= b.closed.first_block + blocks / 2u
+               ? "the node would stop taking transactions (max_lag_blocks)"
+               : NULL;
+}
+
+/* An hour before the batch is late, which leaves time for taking turns. */
+const char *settle_commit_deadline(struct settle *s)
+{
+    return deadline_of(s, s->now.committed, late_s(s) * 5u / 6u, NODE_OPT_L1_MAX_LAG_BLOCKS);
+}
+
+const char *settle_proof_deadline(struct settle *s)
+{
+    if (s->round.due > 0 || s->era.closed != 0)
+        return "an escape round is open, or the era is closed";
+    const char *why =
+        deadline_of(s, s->now.proven, node_l1_proof_pause(s->config.genesis->development),
+                    NODE_OPT_PROVER_MAX_LAG_BLOCKS);
+    return why != NULL ? why : urgency_of(s);
 }

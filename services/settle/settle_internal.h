@@ -13,6 +13,8 @@
  *     settle_rewards.c   cursors of finalized proofs, for Rewards
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
+ *     settle_wrap.c    pairing proofs, and falling back to a hash proof
+ *     settle_budget.c  pauses that keep fees within a daily budget
  *     settle_evict.c   evictions that the node has collected
  *     settle_escape.c  checking escape batches
  *     settle_status.c  status.json (chain/batch/settling.h) */
@@ -26,6 +28,7 @@
 #include "common/codes.h"
 #include "l1/calls/calls.h"
 #include "l1/calls/stake.h"
+#include "l1/calls/wrap.h"
 #include "l1/data/chunks.h"
 #include "l1/data/fetch.h"
 #include "l1/rebuild/keeper.h"
@@ -34,6 +37,7 @@
 #include "services/da/collect.h"
 #include "services/settle/settle.h"
 #include "services/settle/turn.h"
+#include "services/worker/job.h"
 #include "services/worker/prover_outlook.h"
 #include "services/worker/prover_programs.h"
 #include "settlement/client/checkpoints.h"
@@ -54,6 +58,8 @@ struct settle_planning {
     bool wanted;  /* graph.first and .last are chosen; outlives the process */
     bool running; /* the thread has the members below, up to `ended` */
     struct settle_graph graph;
+    bool wraps;
+    struct plonk_key wrap_key;
     uint64_t era;        /* L1's */
     uint64_t last_batch; /* before graph.last where witnesses are missing */
     struct td_hash last_hash;
@@ -62,6 +68,16 @@ struct settle_planning {
     pthread_t thread;
     atomic_bool ended, stop;
     _Atomic uint64_t segments; /* so far */
+};
+
+struct settle_wrap {
+    struct node_l1_wrap there; /* of this one: */
+    struct td_addr verifier;
+    struct node_turn wait; /* for a worker */
+    bool in_hand;          /* `file` is the current proof, verified */
+    struct wrap_file file;
+    char refusal[L1_REVERT_TEXT_BYTES]; /* why L1 does not take it; or empty */
+    uint64_t fallbacks;                 /* since the start */
 };
 
 /* The three graphs outlive the process, in DIR/proving. */
@@ -76,12 +92,18 @@ struct settle_proving {
     char trouble[SETTLE_TEXT_BYTES]; /* and why */
     struct node_turn turn, undone;
     struct prover_outlook outlook;
-    struct l1_proof proof;        /* zeroed until the job is done */
+    struct l1_proof proof; /* zeroed until the job is done */
+    struct settle_wrap wrap;
     struct node_l1_program entry; /* of the verifier hub */
     struct td_hash entry_at;      /* the block where that was read */
     uint32_t entry_version;       /* and for which protocol version */
     bool keys_checked;            /* by settle_prover_unlisted */
 };
+
+static inline bool settle_has_proof(const struct settle_proving *p)
+{
+    return p->proof.bytes != NULL || p->wrap.in_hand;
+}
 
 /* Whether the batches that L1 has are this chain's. */
 enum settle_whose { SETTLE_UNKNOWN, SETTLE_OURS, SETTLE_FOREIGN };
@@ -184,9 +206,17 @@ struct settle_rewards {
 };
 
 struct settle_deadlines {
-    bool took_over;    /* this node commits until batches are no longer late */
-    bool proof_urgent; /* as of this block: */
-    uint64_t read_block;
+    bool took_over;      /* this node commits until batches are no longer late */
+    const char *urgency; /* why a proof cannot wait, or NULL; as of: */
+    uint64_t read_block, proven;
+};
+
+struct settle_budget {
+    uint64_t daily_gwei;            /* 0: no limit */
+    uint64_t counted_gwei;          /* of the sender's fees */
+    uint64_t commit_end, prove_end; /* batches below these may be committed, and proven */
+    uint64_t overruns;              /* since the start */
+    struct node_turn commits;       /* that an urgent proof waits for */
 };
 
 struct settle {
@@ -203,6 +233,7 @@ struct settle {
     struct node_turn turns[NODE_L1_CALLS];
     struct settle_view view;
     struct settle_deadlines deadlines;
+    struct settle_budget budget;
     struct node_l1_keeper *keeper;
     struct settle_trial trials[SETTLE_TRIALS];
     uint32_t trial_next; /* to be replaced */
@@ -279,6 +310,30 @@ bool settle_is_my_turn(struct settle *s, struct node_turn *turn,
 bool settle_is_my_proof(struct settle *s, struct node_turn *turn,
                         const struct node_archive_batch *b);
 
+/* Why the oldest batch that lacks a commit, or a proof, can wait no longer; NULL: it can. */
+const char *settle_commit_deadline(struct settle *s);
+const char *settle_proof_deadline(struct settle *s);
+
+/* ---- settle_budget.c */
+
+/* Updates s->budget, once in a round. */
+void settle_budget_step(struct settle *s);
+/* Whether a proof may be begun. */
+bool settle_budget_proves(struct settle *s);
+
+/* ---- settle_wrap.c */
+
+/* *out is NULL if the verifier takes no wraps, and lives until the next call.  False: L1 does not
+ * answer. */
+bool settle_wrap_key(struct settle *s, const struct td_addr *verifier,
+                     const struct plonk_key **out);
+/* For a current proof that ends in this wrap job.  If that will not serve, a final job takes its
+ * place in s->proving.current.  Errors are the store's. */
+TD_MUST_CHECK enum td_error settle_wrap_tend(struct settle *s, const struct node_job *claim,
+                                             struct store_error *error);
+/* Send the wrap in hand. */
+void settle_wrap_post(struct settle *s, const struct td_addr *verifier);
+
 /* ---- settle_calls.c */
 
 /* struct l1_sender_config's. */
@@ -321,7 +376,7 @@ TD_MUST_CHECK enum td_error settle_fetch_new(const struct settle *s, struct node
 
 /* Each puts its call on the way if L1 would take it and it is this node's turn. */
 void settle_open_epoch(struct settle *s);
-void settle_prove_batch(struct settle *s, const struct settle_graph *proof);
+void settle_prove_batch(struct settle *s, struct settle_offer *o); /* by the proof in hand */
 void settle_finalize(struct settle *s);
 void settle_drop(struct settle *s);
 void settle_seal(struct settle *s);

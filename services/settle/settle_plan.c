@@ -26,8 +26,13 @@ uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last
  * round is open, L1 takes only a proof that consumes what was overdue. */
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 {
+    /* Under a budget, proofs are as few as L1's delays allow: six hours of work in production. */
+    const bool saves = s->budget.daily_gwei != 0;
+    const uint64_t units_max =
+        s->proving.range_units * (saves && !s->config.genesis->development ? 18 : 1);
     const uint64_t blocks_max =
-        (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
+        saves ? UINT64_MAX
+              : (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
     uint64_t units = from->native_used;
     const uint32_t newest = node_image_version(s->config.options);
@@ -43,7 +48,7 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
            next.closed.version <= newest &&
            (last.closed.version == 1 || last.closed.inbox_to < s->round.due ||
             (next.closed.last_block - from->closed.first_block < blocks_max &&
-             units + next.native_used <= s->proving.range_units))) {
+             units + next.native_used <= units_max))) {
         units += next.native_used;
         last = next;
     }
@@ -175,6 +180,7 @@ static void *plan(void *self)
     if (!p->store_failed) {
         prover_adding_init(&adding, &s->c, s->programs, jobs);
         adding.stop = &p->stop;
+        adding.graph.wrap_key = p->wraps ? &p->wrap_key : NULL;
         if (add_runs(s, &adding) == TD_OK &&
             node_graph_finish(&adding.graph, &final, p->text) == TD_OK) {
             p->graph.job = final;

@@ -160,7 +160,7 @@ static int open_store(struct settle *s)
 struct last_job {
     struct store_job job;
     struct td_bytes input; /* in `room` */
-    uint64_t room[sizeof(struct node_job) / 8 + 16];
+    uint64_t room[sizeof(struct node_wrap_job) / 8 + 16];
 };
 
 /* TD_E_NOTFOUND also where it is a proof of something else: a store that was replaced or restored
@@ -172,7 +172,7 @@ static enum td_error find_last(struct settle *s, struct last_job *out,
     struct td_hash hash;
     td_arena_init(&arena, out->room, sizeof out->room);
     enum td_error err = store_jobs_get(s->jobs, graph->job, &out->job, error);
-    if (err == TD_OK && out->job.input_bytes > sizeof(struct node_job))
+    if (err == TD_OK && out->job.input_bytes > sizeof(struct node_wrap_job))
         return TD_E_NOTFOUND;
     if (err == TD_OK)
         err = store_jobs_input(s->jobs, graph->job, &arena, &out->input, error);
@@ -265,7 +265,7 @@ static bool may_prove(struct settle *s, struct node_turn *turn, const struct nod
 static void begin(struct settle *s)
 {
     struct node_archive_batch b;
-    if (s->now.committed > s->now.proven && !pauses(s) &&
+    if (s->now.committed > s->now.proven && settle_budget_proves(s) && !pauses(s) &&
         node_archive_batch(s->config.archive, s->now.proven, &b) == TD_OK &&
         may_prove(s, &s->proving.turn, &b))
         remember(s);
@@ -278,7 +278,8 @@ static void begin_next(struct settle *s)
     struct settle_proving *p = &s->proving;
     struct node_turn at_once = {.due = false};
     struct node_archive_batch b;
-    if (p->next_tried || s->hurry || s->now.committed <= p->current.last + 1 ||
+    if (p->next_tried || s->hurry || s->budget.daily_gwei != 0 ||
+        s->now.committed <= p->current.last + 1 ||
         node_archive_batch(s->config.archive, p->current.last + 1, &b) != TD_OK ||
         s->now.last_block + 1 < b.closed.first_block + blocks_of_a_proof(s) ||
         !may_prove(s, &at_once, &b))
@@ -319,6 +320,17 @@ static bool drop(struct settle *s, struct settle_graph *graph)
     return err != TD_E_BUSY;
 }
 
+/* After the current graph has changed. */
+static void forget_proof(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    l1_proof_free(&p->proof);
+    p->wrap.in_hand = false;
+    p->wrap.refusal[0] = '\0';
+    prover_outlook_free(&p->outlook);
+    remember(s);
+}
+
 /* The proof in hand has served, or never will.  The next one takes its place if it leads on from
  * where L1 stands; kept otherwise, its jobs would be worked on before those that come first. */
 static void retire(struct settle *s)
@@ -345,9 +357,7 @@ static void retire(struct settle *s)
     p->current = p->next;
     p->next.job = 0;
     p->next_tried = false;
-    l1_proof_free(&p->proof);
-    prover_outlook_free(&p->outlook);
-    remember(s);
+    forget_proof(s);
 }
 
 /* Both are in the order of ids. */
@@ -387,7 +397,8 @@ static enum td_error tend_job(struct settle *s, const struct prover_line *line, 
         return TD_OK;
     if (line->need_count < prover_batch_need_count(job))
         return TD_E_NOTFOUND;
-    if (job->state == STORE_JOB_WAITING && (job->failures == 0 || line->open_needs > 0))
+    if (node_job_kind_of(job->kind) == NODE_JOB_WRAP ||
+        (job->state == STORE_JOB_WAITING && (job->failures == 0 || line->open_needs > 0)))
         return TD_OK;
     settle_wait(s, "job %" PRIu64 " will be tried again; `tandem prover list` says why", job->id);
     if (!s->hurry && now < since + AGAIN_MS)
@@ -415,7 +426,8 @@ static enum td_error tend_graph(struct settle *s, struct store_error *error)
 static bool is_ours(const struct settle *s, struct node_job *claim, const struct last_job *last)
 {
     struct td_bytes rest;
-    return last->job.kind == NODE_JOB_FINAL &&
+    return (last->job.kind == NODE_JOB_FINAL ||
+            node_job_kind_of(last->job.kind) == NODE_JOB_WRAP) &&
            node_job_decode(claim, &rest, &s->programs->aggregator, last->job.kind, last->input);
 }
 
@@ -432,10 +444,17 @@ void settle_tend_jobs(struct settle *s)
     enum td_error err = find_last(s, &last, &p->current, &error);
     if (err == TD_OK) /* no worker takes jobs of an earlier release */
         err = is_ours(s, &claim, &last) ? tend_graph(s, &error) : TD_E_NOTFOUND;
+    struct settle_graph before = p->current;
+    if (err == TD_OK && last.job.kind != NODE_JOB_FINAL)
+        err = settle_wrap_tend(s, &claim, &error);
+    if (p->current.job != before.job) {
+        forget_proof(s);
+        (void)drop(s, &before);
+    }
     bool lost = err == TD_E_NOTFOUND || err == TD_E_CORRUPT;
     if (err != TD_OK && !lost)
         leave_store(s, error.text);
-    if (lost && p->proof.bytes == NULL) {
+    if (lost && (!settle_has_proof(p) || p->wrap.refusal[0] != '\0')) {
         pause_for(s, "job store",
                   "jobs are gone, damaged or of another release, and will be made anew");
         retire(s);
@@ -459,12 +478,20 @@ static void take(struct settle *s, const struct last_job *last, struct td_arena 
         retire(s);
         return;
     }
-    if (prover_take(&proof, &s->c, s->jobs, last->job.id, a, &claim, arena, text) != TD_OK)
+    const struct td_bytes key =
+        td_bytes_of(last->input.ptr + sizeof claim, last->input.len - sizeof claim);
+    if (prover_take(&proof, &s->c, s->jobs, last->job.id, a, &claim, key, arena, text) != TD_OK) {
         settle_wait(s, "%.200s", text);
-    else if (prover_cut(&s->c, &p->proof, &a->circuits.keys[PRV_CIRCUIT_FINAL], &verifier, proof) ==
-                 NODE_EXIT_OK &&
-             node_archive_put_proof(s->config.archive, p->current.first, p->current.last, proof) !=
-                 TD_OK)
+        return;
+    }
+    p->wrap.in_hand = last->job.kind != NODE_JOB_FINAL;
+    if (p->wrap.in_hand)
+        memcpy(&p->wrap.file, proof.ptr, sizeof p->wrap.file);
+    else if (prover_cut(&s->c, &p->proof, &a->circuits.keys[PRV_CIRCUIT_FINAL], &verifier, proof) !=
+             NODE_EXIT_OK)
+        return;
+    if (node_archive_put_proof(s->config.archive, p->current.first, p->current.last, proof) !=
+        TD_OK)
         settle_wait(s, "the proof cannot be kept in %.150s", s->config.archive);
 }
 
@@ -484,9 +511,14 @@ static void take_if_done(struct settle *s)
 static void post(struct settle *s)
 {
     struct td_addr verifier;
+    struct settle_offer o;
     bool proven;
     if (!find_verifier(s, &s->proving.current, &verifier))
         return;
+    if (s->proving.wrap.in_hand) {
+        settle_wrap_post(s, &verifier);
+        return;
+    }
     if (!td_addr_eq(&verifier, &s->proving.proof.verifier)) { /* the table names a repaired one */
         l1_proof_free(&s->proving.proof);
         return;
@@ -496,7 +528,7 @@ static void post(struct settle *s)
     if (err != TD_OK && err != TD_E_BUSY && err != TD_E_NOTFOUND)
         settle_wait(s, "%.200s", l1_sender_why(s->txmgr.sender));
     else if (settle_answered(s, err) && proven)
-        settle_prove_batch(s, &s->proving.current);
+        settle_prove_batch(s, &o);
 }
 
 /* A new era has taken its last batch away. */
@@ -522,6 +554,23 @@ static bool is_obsolete(struct settle *s)
     return !leads_on(s, &p->current);
 }
 
+/* False: L1 did not answer.  A range that L1 would not take now gets a hash proof. */
+static bool choose_wrap(struct settle *s)
+{
+    struct settle_planning *planning = &s->proving.planning;
+    const struct plonk_key *key = NULL;
+    struct node_archive_batch last;
+    if (node_archive_batch(s->config.archive, planning->graph.last, &last) == TD_OK &&
+        (!read_entry(s, last.closed.version) ||
+         (node_l1_program_usable(&s->proving.entry) &&
+          !settle_wrap_key(s, &s->proving.entry.verifier, &key))))
+        return false;
+    planning->wraps = key != NULL;
+    if (key != NULL)
+        planning->wrap_key = *key;
+    return true;
+}
+
 /* A planned graph is the next one.  One that fails behind a current proof is left to `begin`; one
  * that the store refused is planned again, since some of its jobs may be there. */
 static void plan(struct settle *s)
@@ -529,7 +578,7 @@ static void plan(struct settle *s)
     struct settle_proving *p = &s->proving;
     struct settle_planning *planning = &p->planning;
     char batch[32];
-    if ((!planning->running && pauses(s)) || !settle_plan_step(s))
+    if ((!planning->running && (pauses(s) || !choose_wrap(s))) || !settle_plan_step(s))
         return;
     planning->wanted = planning->graph.job == 0 && planning->store_failed;
     p->next = planning->graph;
@@ -596,7 +645,7 @@ void settle_prove(struct settle *s)
         plan(s);
     if (s->jobs != NULL && p->current.job == 0 && p->next.job != 0)
         promote(s);
-    if (s->jobs != NULL && p->current.job != 0 && p->proof.bytes == NULL)
+    if (s->jobs != NULL && p->current.job != 0 && !settle_has_proof(p))
         take_if_done(s);
     if (p->current.job == 0 || !leads_on(s, &p->current))
         return;
@@ -605,7 +654,7 @@ void settle_prove(struct settle *s)
             lengthen(s);
         return;
     }
-    if (p->proof.bytes != NULL && s->now.frozen == 0)
+    if (settle_has_proof(p) && s->now.frozen == 0)
         post(s);
     if (s->jobs != NULL && p->next.job == 0 && !p->planning.wanted)
         begin_next(s);

@@ -59,7 +59,7 @@ static struct tally count_kind(const struct settle_proving *p, enum node_job_kin
 static json_t *stages(const struct settle_proving *p)
 {
     static const enum node_job_kind KINDS[] = {NODE_JOB_SEGMENT, NODE_JOB_JOIN, NODE_JOB_LAST,
-                                               NODE_JOB_FINAL};
+                                               NODE_JOB_FINAL, NODE_JOB_WRAP};
     json_t *list = json_array();
     for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++) {
         const struct tally t = count_kind(p, KINDS[i]);
@@ -83,7 +83,7 @@ static json_t *progress(const struct settle_proving *p, const struct settle_grap
 
 static json_t *proving(const struct settle_proving *p)
 {
-    const char *stage = p->proof.bytes != NULL ? NODE_SETTLING_SENDING : NODE_SETTLING_NO_WORKER;
+    const char *stage = settle_has_proof(p) ? NODE_SETTLING_SENDING : NODE_SETTLING_NO_WORKER;
     const uint64_t now = prover_now_ms();
     double spent = 0, left = p->outlook.seconds_left;
     if (p->current.job == 0 && p->planning.running)
@@ -155,7 +155,7 @@ static void look_here(struct settle *s)
     for (; node_archive_batch(s->config.archive, t->batches.closed, &b) == TD_OK;
          t->batches.closed++)
         t->last_block.closed = b.closed.last_block;
-    bool in_hand = s->proving.proof.bytes != NULL &&
+    bool in_hand = settle_has_proof(&s->proving) &&
                    node_archive_batch(s->config.archive, s->proving.current.last, &b) == TD_OK;
     t->proof_block = in_hand ? b.closed.last_block : t->last_block.proven;
 }
@@ -206,6 +206,9 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "client", node_l1_page_encode(s->txmgr.sender, s->l1.rpc));
     json_object_set_new(root, "dataFallback", text_of(s->validium.fallback));
     json_object_set_new(root, "dataFallbacks", json_integer((json_int_t)s->validium.fallbacks));
+    json_object_set_new(root, "wrapFallbacks", json_integer((json_int_t)s->proving.wrap.fallbacks));
+    json_object_set_new(root, "budgetOverruns", json_integer((json_int_t)s->budget.overruns));
+    json_object_set_new(root, "budgetUntil", json_integer((json_int_t)t->budget_until_s));
     json_object_set_new(root, "waits", text_of(s->waits));
     if (is_news(s, root))
         write_file(s, root);

@@ -161,7 +161,7 @@ static enum td_error fill(struct tracing *t, const struct prv_job *job)
                               job->pool);
     if (in->circuit == PRV_CIRCUIT_LAST)
         return prv_last_trace(&t->made, circuits, &in->statement, child, job->arena, job->pool);
-    if (in->circuit != PRV_CIRCUIT_FINAL)
+    if (in->circuit < PRV_CIRCUIT_FINAL)
         return prv_leaf_trace(&t->made, circuits, in->circuit, &t->a->prover->key.key, &in->leaf,
                               child, job->arena, job->pool);
     exec_statement_digest(&digest, &in->statement);
@@ -201,6 +201,7 @@ enum td_error node_aggregator_prove(struct node_proof *out, uint32_t *bad_child,
     const struct node_task task = {.program = &c->program,
                                    .trace = trace,
                                    .self = &t,
+                                   .cpu_only = in->circuit == PRV_CIRCUIT_OUTER,
                                    .beside_bytes = a->prover->keep.peak + c->memory.used};
     err = node_prover_prove_task(out, a->prover, &task, watch, text);
     *bad_child = t.made.bad_child;

@@ -23,6 +23,7 @@ struct node_aggregator {
     const struct node_prover *prover; /* borrowed: of the guest whose segments are aggregated */
     struct prv_aggregation circuits;  /* their keys, and W */
     struct td_p2_digest program;      /* the guest, as statements and L1 name it */
+    const struct node_setup *setup;   /* borrowed, for wraps; NULL after init */
     struct td_arena keep;
     pthread_mutex_t lock; /* of what follows */
     struct node_commitment commitments[PRV_CIRCUIT_COUNT];

@@ -5,6 +5,7 @@
 
 #include "base/core/assert.h"
 #include "services/worker/claim.h"
+#include "services/worker/wrapper.h"
 
 #define KEYS_AT 5u /* word of a witness, its length counted: W, then the program */
 
@@ -168,11 +169,23 @@ enum td_error node_graph_add_run(struct node_graph *g, struct td_bytes witness,
 static enum td_error add_closing(struct node_graph *g, enum node_job_kind kind, uint64_t *id,
                                  char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct node_job job = job_of(&g->statement, kind, 1);
+    struct node_wrap_job in = {.job = job_of(&g->statement, kind, 1)};
     const uint64_t need = *id;
-    job.before = g->statement.before;
-    job.after = g->statement.after;
-    return g->sink.add(g->sink.self, id, &job, td_bytes_of(&job, sizeof job), &need, text);
+    size_t len = sizeof in.job;
+    in.job.before = g->statement.before;
+    in.job.after = g->statement.after;
+    if (kind == NODE_JOB_WRAP) {
+        in.key = *g->wrap_key;
+        in.job.kind |= node_wrap_capability(plonk_ceremony_of(in.key.tau));
+        len = sizeof in;
+    }
+    return g->sink.add(g->sink.self, id, &in.job, td_bytes_of(&in, len), &need, text);
+}
+
+enum td_error node_graph_add_final(struct node_graph *g, uint64_t *id,
+                                   char text[NODE_PROVER_TEXT_BYTES])
+{
+    return add_closing(g, g->wrap_key != NULL ? NODE_JOB_WRAP : NODE_JOB_FINAL, id, text);
 }
 
 enum td_error node_graph_finish(struct node_graph *g, uint64_t *final,
@@ -185,5 +198,5 @@ enum td_error node_graph_finish(struct node_graph *g, uint64_t *final,
     *final = g->open[0].id;
     if (err == TD_OK)
         err = add_closing(g, NODE_JOB_LAST, final, text);
-    return err == TD_OK ? add_closing(g, NODE_JOB_FINAL, final, text) : err;
+    return err == TD_OK ? node_graph_add_final(g, final, text) : err;
 }

@@ -38,7 +38,8 @@ struct node_graph {
     const struct node_aggregator *aggregator;
     struct node_graph_sink sink;
     uint64_t budget_bytes;
-    struct exec_statement statement; /* of all runs so far */
+    const struct plonk_key *wrap_key; /* borrowed; NULL after init, or a wrap takes final's place */
+    struct exec_statement statement;  /* of all runs so far */
     uint64_t runs, segments;
     struct node_subtree open[NODE_GRAPH_OPEN_MAX];
     uint32_t open_count;
@@ -64,3 +65,6 @@ TD_MUST_CHECK enum td_error node_graph_add_run(struct node_graph *g, struct td_b
 /* Hand over the remaining joins, last and final, whose id is *final.  After a run at least. */
 TD_MUST_CHECK enum td_error node_graph_finish(struct node_graph *g, uint64_t *final,
                                               char text[NODE_PROVER_TEXT_BYTES]);
+/* Only the final job of g->statement.  *id is that of last before the call. */
+TD_MUST_CHECK enum td_error node_graph_add_final(struct node_graph *g, uint64_t *id,
+                                                 char text[NODE_PROVER_TEXT_BYTES]);

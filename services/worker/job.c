@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "services/worker/wrapper.h"
+
 _Static_assert(sizeof(struct node_job) == sizeof(uint32_t) * (7 * TD_P2_DIGEST + 3 * 8 + 4),
                "words, no padding");
 
@@ -17,6 +19,8 @@ const char *node_job_stage(enum node_job_kind kind)
         return "last join";
     case NODE_JOB_FINAL:
         return "for L1";
+    case NODE_JOB_WRAP:
+        return "wrap";
     }
     return "?";
 }
@@ -50,6 +54,8 @@ bool node_job_decode(struct node_job *out, struct td_bytes *segment,
     case NODE_JOB_LAST:
     case NODE_JOB_FINAL:
         return out->need_count == 1 && segment->len == 0;
+    case NODE_JOB_WRAP:
+        return out->need_count == 1 && input.len == sizeof(struct node_wrap_job);
     case NODE_JOB_RUN:
         break;
     }
@@ -64,6 +70,7 @@ static uint32_t circuit_of(const struct node_job *job)
     return kind == NODE_JOB_SEGMENT ? job->shape
            : kind == NODE_JOB_JOIN  ? PRV_CIRCUIT_JOIN
            : kind == NODE_JOB_LAST  ? PRV_CIRCUIT_LAST
+           : kind == NODE_JOB_WRAP  ? PRV_CIRCUIT_OUTER
                                     : PRV_CIRCUIT_FINAL;
 }
 
@@ -73,25 +80,27 @@ static struct prv_span span_of(const struct node_job *job, uint32_t from, uint32
                              job->ends[to]};
 }
 
-static struct exec_statement statement_of(const struct node_job *job)
+struct exec_statement node_job_statement(const struct node_job *job)
 {
     return (struct exec_statement){job->whitelist, job->program, job->chain, job->before,
                                    job->after};
 }
 
 enum prv_verdict node_job_verify(const struct node_aggregator *a, const struct node_job *job,
-                                 struct td_bytes proof)
+                                 struct td_bytes segment, struct td_bytes proof)
 {
     const uint32_t circuit = circuit_of(job);
     struct td_p2_digest claim;
     if (circuit >= PRV_CIRCUIT_LAST) {
-        const struct exec_statement statement = statement_of(job);
+        const struct exec_statement statement = node_job_statement(job);
         exec_statement_digest(&claim, &statement);
     } else {
         const struct prv_span span =
             span_of(job, 0, circuit == PRV_CIRCUIT_JOIN ? job->need_count : 1);
         prv_span_digest(&claim, &span);
     }
+    if (circuit == PRV_CIRCUIT_OUTER)
+        return wrap_verify((const struct plonk_key *)segment.ptr, &claim, proof);
     return node_proof_verify(&a->circuits.keys[circuit], claim.e, proof);
 }
 
@@ -144,12 +153,17 @@ enum td_error node_job_prove(struct node_proof *out, uint32_t *bad_child, struct
                              const struct td_bytes *children, const struct node_job_watch *watch,
                              char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct node_circuit_input in = {
-        .circuit = circuit_of(job), .statement = statement_of(job), .child_count = job->need_count};
+    struct node_circuit_input in = {.circuit = circuit_of(job),
+                                    .statement = node_job_statement(job),
+                                    .child_count = job->need_count};
     *out = (struct node_proof){0};
     if (node_job_kind_of(job->kind) == NODE_JOB_SEGMENT)
         return prove_segment(out, a, job, segment, watch, text);
     for (uint32_t i = 0; i < job->need_count; i++)
         in.children[i] = (struct prv_span_proof){span_of(job, i, i + 1), children[i]};
+    *bad_child = 0;
+    if (in.circuit == PRV_CIRCUIT_OUTER)
+        return node_wrap_prove(out, a, (const struct plonk_key *)segment.ptr, &in, &watch->step,
+                               text);
     return node_aggregator_prove(out, bad_child, a, &in, &watch->step, text);
 }

@@ -5,12 +5,14 @@
  *     join      a join circuit                       2 to 4 segments or joins, in order
  *     last      the last circuit                     a segment or a join
  *     final     the final circuit                    last
+ *     wrap      the same at set O, and its wrap      last
  *
  * A job's input is a struct node_job, as little-endian words; a segment's is followed by the
- * segment (prover/segment/encoding.h).  So a job's claim is known without its proof, and a proof
- * from anybody's worker can be checked against it. */
+ * segment (prover/segment/encoding.h), a wrap's by its key.  So a job's claim is known without its
+ * proof, and a proof from anybody's worker can be checked against it. */
 #pragma once
 
+#include "prover/wrap/wrap.h"
 #include "services/worker/aggregator.h"
 
 /* In the job store as numbers: never change one. */
@@ -20,6 +22,7 @@ enum node_job_kind {
     NODE_JOB_LAST = 3,
     NODE_JOB_FINAL = 4,
     NODE_JOB_SEGMENT = 5,
+    NODE_JOB_WRAP = 6,
 };
 
 /* The store's `kind` has the kind in its low byte, and above it a segment's padded cells in
@@ -31,7 +34,7 @@ static inline enum node_job_kind node_job_kind_of(uint32_t stored)
     return (enum node_job_kind)(stored & ((1u << NODE_JOB_KIND_BITS) - 1));
 }
 
-/* The stage that status and lists name: "execution", "join", "last join", "for L1". */
+/* The stage that status and lists name: "execution", "join", "last join", "for L1", "wrap". */
 const char *node_job_stage(enum node_job_kind kind);
 
 struct node_job {
@@ -45,6 +48,14 @@ struct node_job {
     uint32_t shape, first; /* of a segment: in the catalogue; 1 if its run begins with it */
 };
 
+struct node_wrap_job {
+    struct node_job job;
+    struct plonk_key key;
+};
+
+/* Of last, final and wrap. */
+struct exec_statement node_job_statement(const struct node_job *job);
+
 /* False when the input is no job of this kind for a's guest and circuits.
  *
  * segment  what follows the struct, within `input` */
@@ -54,7 +65,8 @@ TD_MUST_CHECK bool node_job_decode(struct node_job *out, struct td_bytes *segmen
 
 /* Does the proof show what this job claims? */
 TD_MUST_CHECK enum prv_verdict node_job_verify(const struct node_aggregator *a,
-                                               const struct node_job *job, struct td_bytes proof);
+                                               const struct node_job *job, struct td_bytes segment,
+                                               struct td_bytes proof);
 
 struct node_job_watch {
     struct node_prover_watch step;

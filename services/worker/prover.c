@@ -206,7 +206,11 @@ static enum td_error prove(struct run *r, const struct node_prover *p, const str
     if (!enter(r, NODE_PROVER_EXECUTE, 0, 1))
         return TD_E_CANCELLED;
     enum td_error err = task->trace(task->self, &trace, &job, r->gpu != NULL, text);
-    if (err != TD_OK)
+    if (err == TD_OK && task->program == NULL) {
+        r->out->peak_bytes = arena->peak;
+        enter(r, NODE_PROVER_VERIFY, 1, 1);
+    }
+    if (err != TD_OK || task->program == NULL)
         return err;
     measure(r->out, task->program->key.machine, &trace);
     err = r->gpu != NULL ? prove_on_gpu(r, p, task->program, &trace, &job, &proof)
@@ -269,7 +273,10 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
                                      const struct node_prover_watch *watch,
                                      char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct run r = {.watch = watch, .out = out, .clock = td_clock_system(), .gpu = p->gpu};
+    struct run r = {.watch = watch,
+                    .out = out,
+                    .clock = td_clock_system(),
+                    .gpu = task->cpu_only ? NULL : p->gpu};
     enum td_error err = TD_OK;
 
     *out = (struct node_proof){0};

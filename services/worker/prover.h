@@ -106,13 +106,15 @@ struct node_trace {
 };
 
 struct node_task {
-    const struct prv_program *program; /* read after `trace`, which may commit to it */
+    /* Read after `trace`, which may commit to it.  NULL: `trace` is all the work. */
+    const struct prv_program *program;
     /* Fill *out, which is zero, with columns in job->arena; the proof spends them.  Called again
      * when a GPU leaves the proof to the CPU.  An error other than TD_E_NOMEM comes with `text`. */
     enum td_error (*trace)(void *self, struct node_trace *out, const struct prv_job *job,
                            bool for_gpu, char text[NODE_PROVER_TEXT_BYTES]);
     void *self;
     uint64_t beside_bytes; /* of memory_bytes, what the caller holds outside the arena */
+    bool cpu_only;
 };
 
 /* Trace, prove and verify, with p's threads, memory and GPU.  The trace's errors; TD_E_NOMEM,

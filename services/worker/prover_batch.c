@@ -61,7 +61,9 @@ void prover_adding_init(struct prover_adding *out, struct node_worker *c,
 uint32_t prover_batch_need_count(const struct store_job *job)
 {
     enum node_job_kind kind = node_job_kind_of(job->kind);
-    return kind == NODE_JOB_JOIN ? 2 : kind == NODE_JOB_LAST || kind == NODE_JOB_FINAL;
+    return kind == NODE_JOB_JOIN
+               ? 2
+               : kind == NODE_JOB_LAST || kind == NODE_JOB_FINAL || kind == NODE_JOB_WRAP;
 }
 
 /* ---- `tandem prover batch` */

@@ -27,6 +27,7 @@ int prover_programs_open(struct node_worker *c, struct prover_programs **out)
     if (code == NODE_EXIT_OK &&
         node_aggregator_init(&p->aggregator, shared ? &c->prover : &p->guest) != TD_OK)
         code = prover_fail(c, NODE_EXIT_INTERNAL, "no memory for the circuits");
+    p->aggregator.setup = c->config.setup;
     if (code == NODE_EXIT_OK)
         *out = p;
     else

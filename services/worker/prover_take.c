@@ -77,12 +77,13 @@ static enum td_error judge(struct node_worker *c, struct store_jobs *jobs,
 
 enum td_error prover_take(struct td_bytes *proof, struct node_worker *c, struct store_jobs *jobs,
                           uint64_t id, const struct node_aggregator *a,
-                          const struct node_job *claim, struct td_arena *arena,
-                          char text[NODE_PROVER_TEXT_BYTES])
+                          const struct node_job *claim, struct td_bytes segment,
+                          struct td_arena *arena, char text[NODE_PROVER_TEXT_BYTES])
 {
     struct store_job job;
     enum td_error err = prover_fetch(proof, &job, c, jobs, id, arena, text);
-    return err == TD_OK ? judge(c, jobs, &job, node_job_verify(a, claim, *proof), text) : err;
+    return err == TD_OK ? judge(c, jobs, &job, node_job_verify(a, claim, segment, *proof), text)
+                        : err;
 }
 
 /* ---- `tandem prover get` */
@@ -132,7 +133,7 @@ static int verify_batch_job(struct getting *g)
         return code;
     if (!node_job_decode(&claim, &segment, &g->programs->aggregator, g->job.kind, g->input))
         return other_program(g);
-    g->verdict = node_job_verify(&g->programs->aggregator, &claim, g->proof);
+    g->verdict = node_job_verify(&g->programs->aggregator, &claim, segment, g->proof);
     return NODE_EXIT_OK;
 }
 

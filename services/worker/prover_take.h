@@ -26,8 +26,8 @@ TD_MUST_CHECK enum td_error prover_reject(struct node_worker *c, struct store_jo
 TD_MUST_CHECK enum td_error prover_take(struct td_bytes *proof, struct node_worker *c,
                                         struct store_jobs *jobs, uint64_t id,
                                         const struct node_aggregator *a,
-                                        const struct node_job *claim, struct td_arena *arena,
-                                        char text[NODE_PROVER_TEXT_BYTES]);
+                                        const struct node_job *claim, struct td_bytes segment,
+                                        struct td_arena *arena, char text[NODE_PROVER_TEXT_BYTES]);
 
 /* So many failures end a job. */
 uint32_t prover_failures_max(const struct node_worker *c);

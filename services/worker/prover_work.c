@@ -24,6 +24,7 @@
 #include "services/worker/prover_device.h"
 #include "services/worker/prover_outlook.h"
 #include "services/worker/prover_take.h"
+#include "services/worker/wrapper.h"
 #include "storage/jobs_fleet.h"
 
 #define LEASE_SECONDS 60u   /* so long a killed worker's job waits for the next */
@@ -405,6 +406,18 @@ static void *work(void *self)
     return NULL;
 }
 
+static uint32_t capabilities_of(const struct node_worker *c)
+{
+    const struct node_setup *setup = c->config.setup;
+    if (node_config_number(c->config.options, NODE_OPT_PROVER_WRAP) == 0 ||
+        !node_wrap_fits(&c->prover))
+        return 0;
+    return node_wrap_capability(PLONK_DEVELOPMENT) |
+           (setup != NULL && setup->ceremony == PLONK_MIDNIGHT
+                ? node_wrap_capability(PLONK_MIDNIGHT)
+                : 0);
+}
+
 /* Name, device and connections; an exit code. */
 static int equip(struct worker *w)
 {
@@ -423,6 +436,8 @@ static int equip(struct worker *w)
         w->device.memory_bytes = w->index == 0 ? c->gpu.port.arena_bytes : 0;
     }
     int code = prover_store_open(c, true, &w->jobs);
+    if (code == NODE_EXIT_OK)
+        store_jobs_offer(w->jobs, capabilities_of(c));
     return code == NODE_EXIT_OK ? prover_store_open(c, false, &w->heartbeats) : code;
 }
 

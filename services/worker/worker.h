@@ -27,12 +27,13 @@ struct node_worker_config {
     FILE *err;
     const char *command; /* begins the lines on err: "prover work" */
 
-    FILE *out;            /* results, a line each; NULL: none */
-    const char *elf_path; /* NULL: this release's guest */
-    const char *name;     /* in the job store; NULL: host and process */
-    uint32_t threads;     /* 0: one for each core */
-    uint32_t lease_s;     /* 0: 60 */
-    bool has_device;      /* `device` overrides prover.mode and prover.devices */
+    FILE *out;                      /* results, a line each; NULL: none */
+    const char *elf_path;           /* NULL: this release's guest */
+    const char *name;               /* in the job store; NULL: host and process */
+    const struct node_setup *setup; /* of wraps; NULL: none */
+    uint32_t threads;               /* 0: one for each core */
+    uint32_t lease_s;               /* 0: 60 */
+    bool has_device;                /* `device` overrides prover.mode and prover.devices */
     uint32_t device;
     /* Progress of a proof, while one at a time is made.  `job` is called with its id before it, and
      * with 0 after it.  Both take progress.self. */

@@ -512,7 +512,18 @@ void l1_logs_free(struct l1_logs *l)
     *l = (struct l1_logs){.bytes = NULL};
 }
 
-_Static_assert(sizeof(struct l1_receipt) == 3 * 8 + 32 + 24, "compared as bytes");
+_Static_assert(sizeof(struct l1_receipt) == 4 * 8 + 32 + 24, "compared as bytes");
+
+/* 0 where the receipt lacks these members.  The cap keeps sums from overflowing. */
+static uint64_t gwei_of(const json_t *receipt, const char *gas_name, const char *price_name)
+{
+    uint64_t gas, price;
+    if (!number(&gas, json_object_get(receipt, gas_name)) ||
+        !number(&price, json_object_get(receipt, price_name)) || gas == 0)
+        return 0;
+    const double gwei = (double)gas * (double)price / 1e9;
+    return (uint64_t)(gwei < 1e13 ? gwei : 1e13) + 1u;
+}
 
 static bool read_receipt(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
@@ -523,6 +534,8 @@ static bool read_receipt(struct l1_buffer *out, const json_t *result, const json
         return false;
     if (json_is_null(result))
         return put(out, NULL, 0);
+    v.fees_gwei = gwei_of(result, "gasUsed", "effectiveGasPrice") +
+                  gwei_of(result, "blobGasUsed", "blobGasPrice");
     return number(&v.block, json_object_get(result, "blockNumber")) &&
            number(&v.gas_used, json_object_get(result, "gasUsed")) &&
            number(&v.success, json_object_get(result, "status")) &&

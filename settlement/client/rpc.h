@@ -163,6 +163,7 @@ void l1_logs_free(struct l1_logs *l);
 
 struct l1_receipt {
     uint64_t block, gas_used, success; /* 0 or 1 */
+    uint64_t fees_gwei;                /* with blobs, rounded up */
     struct td_hash block_hash;
     struct td_addr created; /* of a creation */
 };

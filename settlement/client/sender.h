@@ -172,6 +172,7 @@ struct l1_sender_state {
     bool blobs_too_dear;             /* more than half of max_fee */
     struct l1_outbox_counts counts;
     uint64_t finished[L1_OUTCOMES]; /* since opening, by outcome */
+    uint64_t fees_gwei;             /* that those have cost */
     uint64_t next_nonce;            /* that an intent would get */
     bool awaits_prices;             /* fee history has not been read yet, and is asked for again */
     bool behind;                    /* another program's transaction must go first ... */

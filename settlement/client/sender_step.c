@@ -491,6 +491,7 @@ static enum td_error finish(struct l1_sender *s, const struct l1_outbox_action *
         in.tx = s->receipt_tx;
         in.block = s->receipt.block;
         in.gas = s->receipt.gas_used;
+        s->state.fees_gwei += s->receipt.fees_gwei;
     }
     forget_refused(s, a->intent);
     s->state.finished[a->outcome]++;

@@ -14,7 +14,7 @@ static blst_fr sample(size_t i)
 {
     const blst_fr least = {{1}};
     const blst_fr extremes[] = {FR_ZERO, FR_ONE, fr_neg(FR_ONE), fr_neg(least), fr_pow2(254)};
-    return i % 3 == 0 ? extremes[i % 5] : fr_pow(fr_p2_constants()[0], i);
+    return i % 3 == 0 ? extremes[i % 5] : fr_power(fr_p2_constants()[0], i);
 }
 
 Test(prover_bls, poseidon2_has_the_published_answer_on_every_path)
@@ -46,7 +46,7 @@ Test(prover_bls, transforms_evaluate_and_interpolate)
             const size_t count = (size_t)1 << log;
             cr_assert(fr_ntt_forward(values, polynomial, log, shift, &work));
             for (size_t k = 0; k < count; k += count / 32 - 1) {
-                const blst_fr x = fr_mul(shift, fr_pow(fr_root_of_unity(log), k));
+                const blst_fr x = fr_mul(shift, fr_power(fr_root_of_unity(log), k));
                 cr_assert(fr_eq(values[k], fr_evaluate(polynomial, count, x)));
             }
             cr_assert(fr_ntt_forward(values, polynomial, log, FR_ONE, &work));

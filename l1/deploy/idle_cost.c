@@ -1,0 +1,40 @@
+#include "l1/deploy/idle_cost.h"
+
+#include "l1/deploy/governance.h"
+
+#define DAY_MS UINT64_C(86400000)
+#define IDLE_WAIT_MS 1000u /* mempool.idle_wait's default */
+
+/* Gas of whole transactions, as `make wrap-job` prints it. */
+#define COMMIT_GAS 150000u
+#define SIGNATURE_GAS 5300u
+#define EPOCH_GAS 106000u
+#define FINALIZE_BATCH_GAS 15000u
+#define AFTER_PROOF_GAS 150000u /* the rest of finalizing, and the rewards */
+#define HASH_PROOF_GAS 10640000u
+#define WRAP_GAS 920000u
+
+static uint64_t least_of(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+struct node_l1_idle_cost node_l1_idle_cost(const struct node_genesis *g, bool pairing)
+{
+    const uint64_t block_ms =
+        g->block_interval_ms != 0 ? g->block_interval_ms : least_of(IDLE_WAIT_MS, g->delta_ms);
+    const uint64_t blocks = least_of(g->batch_blocks_max, (g->batch_ms_max - 1) / block_ms + 1);
+    const double epochs = (double)DAY_MS / (double)(block_ms * g->epoch_length);
+    /* An epoch's end ends a batch. */
+    const uint64_t in_epoch = (g->epoch_length - 1) / blocks + 1,
+                   signers = 2u * g->set.count / 3 + 1;
+    const double batches = epochs * (double)in_epoch;
+    const double demanded = 86400.0 / node_l1_proof_pause(g->development);
+    const double proof = (pairing ? WRAP_GAS : HASH_PROOF_GAS) + AFTER_PROOF_GAS;
+    const double rest =
+        epochs * EPOCH_GAS +
+        batches * (double)(COMMIT_GAS + SIGNATURE_GAS * signers + FINALIZE_BATCH_GAS);
+    return (struct node_l1_idle_cost){
+        (uint64_t)(rest + proof * batches),
+        (uint64_t)(rest + proof * (demanded < batches ? demanded : batches))};
+}
