@@ -152,7 +152,10 @@ tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 
 test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
 	@$(BUILD)/tandem l1 build || true # on all cores, before tests wait for it; one of them reports a failure
-	@$(RUN_TESTS) $(addprefix --suite ,$(LONG_SUITES))
+	@$(RUN_TESTS) $(addprefix --suite ,$(LONG_SUITES)) --no-suite campaign
+
+test-campaigns: test-build ## reproducible guests, workers on several GPUs, and kills at random moments
+	@$(RUN_TESTS) --suite campaign
 
 contracts: deps ## the contracts' tests; UPDATE=--update accepts new gas figures
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
@@ -237,6 +240,19 @@ upgrade-0-2: programs ## two chains of release 0.2, of which one raises to proto
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_draft.py $(ARGS) "$$old" $(BUILD)/tandem
 
+wrap-vectors: programs
+	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) tandem tests/prover/wrap/wrap_vectors
+
+wrap-job: wrap-vectors npm-dapps ## release 0.2 changes to pairing proofs and back; a wrap and three hash proofs
+	@tools/npm.sh wrap-job . && tools/npm.sh wrap-job tests/e2e
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); \
+		python3 tests/testnet/wrap_job.py "$$old" $(BUILD)/tandem $(BUILD)/tests/prover/wrap/wrap_vectors
+
+l1-wraps: wrap-vectors ## settle with forged wraps: fallbacks, and gas at Osaka's and Glamsterdam's prices
+	@tools/npm.sh l1-wraps . && { tools/hardhat.sh l1-wraps || [ $$? = 77 ]; }
+	@python3 tests/settlement/test_wrapping.py $(BUILD)/tandem $(BUILD)/tests/prover/wrap/wrap_vectors
+
 recovery-walk: programs ## release 0.2 upgraded, then overload, a halt, a repair and slashing; six proofs
 	@tools/npm.sh recovery-walk . && tools/npm.sh recovery-walk tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/recovery_walk.py $(ARGS) "$$old" $(BUILD)/tandem
@@ -297,15 +313,15 @@ snapshot-join: build ## a new validator begins with a snapshot, with an L1 (6 mi
 	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem
 
 # Every source by the other compiler. Without nvcc: the ordinary build has it, where there is one.
+SANITIZED = --no-suite once $(or $(ARGS),--suite unit --suite shell --suite vectors)
 sanitize-build: deps-all
 	@CC=clang CC_LD=gold tools/configure.sh build-asan -Dwerror=$(WERROR) -Dtests=enabled -Dcuda=disabled \
 		-Doptimization=0 -Doptimize_compute=true -Ddebug=false -Dc_args=-gline-tables-only \
 		-Db_sanitize=address,undefined -Db_lundef=false -Dvectors=$(VECTORS)
-	@ninja -C build-asan -j $(JOBS)
+	@meson test -C build-asan --quiet --wrapper true $(SANITIZED) # builds what these tests need, and runs none
 
 sanitize: sanitize-build ## the suites unit, shell and vectors under ASan+UBSan; ARGS="--suite NAME"
-	@python3 tools/run_tests.py --build build-asan --jobs $(JOBS) --timeout-multiplier 4 --no-suite once \
-		$(or $(ARGS),--suite unit --suite shell --suite vectors)
+	@python3 tools/run_tests.py --build build-asan --jobs $(JOBS) --timeout-multiplier 4 $(SANITIZED)
 
 tsan: deps ## four validators, and one sequencer with a committee, under ThreadSanitizer
 	@tools/npm.sh "L1 of the committee" . | sed '/ passed, /d' || true

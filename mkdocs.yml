@@ -31,6 +31,7 @@ nav:
       - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
                                operate/validators.md]
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
+          operate/pairing.md,
                            operate/fleet.md, operate/gpu.md, operate/validium.md, operate/tee.md]
       - Keep it running: [operate/watch.md, operate/dashboard.md, {Metrics and alerts: monitoring/README.md},
                           operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/move.md,
@@ -47,6 +48,7 @@ nav:
                     internals/protocol-eras.md, model/README.md]
       - Execution: [internals/executor.md, internals/state.md, internals/data.md, internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/segments.md, internals/aggregation.md,
+          internals/wrap.md,
                         internals/settlement.md]
       - Development: [CONTRIBUTING.md, internals/testing.md, internals/style.md]
   - Decisions: adr/

@@ -13,6 +13,7 @@
 
 #include "cli/prover_bench.h"
 #include "cli/prover_internal.h"
+#include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "home/image.h"
@@ -443,9 +444,12 @@ static int add(struct prover_command *c)
 static int work(struct prover_command *c)
 {
     char text[NODE_SETUP_TEXT_BYTES];
-    const int code = node_setup_exit(
-        &c->cli, c->err, node_setup_open(&c->setup, &c->cli, c->setup_name, text), text);
-    return code == NODE_EXIT_OK ? prover_work_on_devices(&c->w) : code;
+    const enum td_error err = node_setup_open(&c->setup, &c->cli, c->setup_name, text);
+    if (err != TD_OK && c->setup_name != NULL)
+        return node_setup_exit(&c->cli, c->err, err, text);
+    if (err != TD_OK) /* the chain then depends on this worker's hash proofs */
+        prover_warn(&c->w, NODE_T_WRAP_FALLBACK, "this worker goes on without the set-up", 0, text);
+    return prover_work_on_devices(&c->w);
 }
 
 static int list(struct prover_command *c)

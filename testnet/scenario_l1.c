@@ -98,8 +98,11 @@ static void check_proven(struct scenario_run *r, struct td_bytes input)
 {
     struct abi_chain_prove_args one;
     struct abi_chain_prove_from_args range;
+    struct abi_wrap_prove_wrapped_args wrapped;
     if (abi_chain_prove_from_decode(&range, input)) {
         one.batch = range.last;
+    } else if (abi_wrap_prove_wrapped_decode(&wrapped, input)) {
+        one.batch = wrapped.last;
     } else if (!abi_chain_prove_decode(&one, input)) {
         NOTE(r->l1.bad_state, "L1 accepted a proof whose call does not decode");
         return;

@@ -66,14 +66,13 @@ static bool disable_twins(struct l1_session *s, struct repair *r,
     for (uint32_t count = 0; --entry >= NODE_L1_PROVEN_VERSION && count < TWINS_MAX;) {
         bool twin, wraps;
         if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &other)) ||
-            !are_twins(s, r, flawed, &other, &twin, &wraps))
+            !are_twins(s, r, &other, flawed, &twin, &wraps))
             return false;
         if (td_addr_is_zero(&other.verifier))
             break;
         for (size_t i = 0; i < VERSIONS_MAX; i++)
             twin = twin && listed[i] != entry;
-        if (!twin || other.disabled ||
-            (r->wrap_only && !td_addr_eq(&other.verifier, &flawed->verifier)))
+        if (!twin || other.disabled || (r->wrap_only && !wraps))
             continue;
         abi_verifier_hub_disable(&r->w, entry);
         end_call(r, &r->hub);
@@ -99,10 +98,18 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "the verifier does not have this program's verifying key\nDeploy one "
                             "that has, and name it with --verifier ADDR");
+    const bool same = td_addr_eq(&next.verifier, &flawed->verifier);
     bool wraps;
-    if (!are_twins(s, r, flawed, &next, &r->wrap_only, &wraps))
+    if (!are_twins(s, r, &next, flawed, &r->wrap_only, &wraps))
         return false;
-    if (r->wrap_only && (!wraps || td_addr_eq(&next.verifier, &flawed->verifier)))
+    if (wraps && !same)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "that verifier takes pairing proofs, whose key only an upgrade checks");
+    if (r->wrap_only && !same)
+        node_cli_warn(s->cli, s->err,
+                      "this ends pairing proofs and keeps all hash proofs valid: it is no repair "
+                      "if a false hash proof has been accepted");
+    if (r->wrap_only && same)
         return session_fail(
             s, NODE_EXIT_CHECK_FAILED,
             "the new entry would equal the flawed one\nRun the release that repairs the flaw");

@@ -165,6 +165,7 @@ static void check_call(struct verifying *v, struct abi_timelock_call_scheduled_e
     else if (suspect[0] != '\0')
         verify_say(v, NODE_L1_FAILED, "%s", suspect);
     v->err = err;
+    verify_check_pending_wrap(v, call->data);
 }
 
 static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log *log)

@@ -88,6 +88,8 @@ void verify_check_verifiers(struct verifying *v);
 /* `listed`: some version names the entry. */
 void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1_code *code,
                        bool listed);
+/* The same if this scheduled call adds such an entry. */
+void verify_check_pending_wrap(struct verifying *v, struct td_bytes call);
 
 /* ---- verify_factory.c.  Each adds to the check under way, if the deployment has a factory. */
 

@@ -30,7 +30,7 @@ static void check_key(struct verifying *v, uint64_t entry, const struct node_l1_
 void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1_code *code,
                        bool listed)
 {
-    bool strict, has_precompiles = true;
+    bool strict = false, has_precompiles = true;
     if (code->wrap.development && !v->c->genesis->development)
         verify_say(v, NODE_L1_FAILED,
                    "entry %" PRIu64 " has the development set-up, whose wraps anybody can forge",
@@ -53,4 +53,17 @@ void verify_check_wrap(struct verifying *v, uint64_t entry, const struct node_l1
                    "entry %" PRIu64 " takes pairing proofs of certified batches: %s", entry,
                    code->wrap.development ? "anybody can forge them, with the development set-up"
                                           : "about 115 bits, unproven, with a trusted set-up");
+}
+
+void verify_check_pending_wrap(struct verifying *v, struct td_bytes call)
+{
+    struct abi_verifier_hub_add_args add;
+    struct node_l1_code code;
+    struct td_hash key_hash;
+    if (v->err != TD_OK || !abi_verifier_hub_add_decode(&add, call))
+        return;
+    v->err =
+        node_l1_read_verifier_release(&v->at, v->c->contracts, &add.verifier, &code, &key_hash);
+    if (v->err == TD_OK && node_l1_is_released(&code) && code.wrap.present)
+        verify_check_wrap(v, add.version, &code, true);
 }

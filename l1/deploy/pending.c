@@ -87,7 +87,7 @@ static enum td_error read_hub_owner(const struct node_l1_at *at, const char *con
     return err;
 }
 
-/* Like the other keys of an entry, the wrap's is left to `tandem l1 verify`. */
+/* The wrap's key needs the set-up, and is left to `tandem l1 verify`. */
 static enum td_error read_wrap_hub(const struct node_l1_at *at, const struct td_addr *chain,
                                    struct node_l1_code *out)
 {

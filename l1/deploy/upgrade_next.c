@@ -242,6 +242,7 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
     node_l1_migration_add_capacity(&u->migration, &u->in);
     if (err == TD_OK)
         err = node_l1_migration_due(&u->migration, &u->latest, &u->timelock.scheduler, &due_s);
+    const bool as_chosen = due_s != 0;
     if (err == TD_OK && due_s == 0)
         err = node_l1_migration_find(&u->migration, &due_s, &u->latest, &u->plan.at, &u->timelock,
                                      since);
@@ -254,6 +255,10 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
                       "the upgrade's operation does not declare %s\nSchedule it beside the "
                       "upgrade: tandem gov schedule set-capacity UNITS",
                       u->c->names_capacity ? "that capacity" : "this chain's capacity");
+    if (!u->warned && !as_chosen && due_s != 0 && u->c->choices.proofs != NODE_L1_PROOFS_KEPT)
+        node_cli_warn(u->c->cli, u->c->err,
+                      "the upgrade was scheduled with other choices; if its kind of proof differs, "
+                      "changing that takes a second delay");
     u->warned = true;
     return next_of_operation(u, NULL, "the upgrade", due_s);
 }

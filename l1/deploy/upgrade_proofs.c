@@ -109,7 +109,8 @@ enum td_error upgrade_add_proofs(struct upgrading *u, const struct td_addr *coun
         TD_ASSERT(m->count + EXEC_VERSION_MAX < NODE_L1_MIGRATION_CALLS);
         node_l1_operation_add(&m->calls[m->count++], &u->hub, entry, &next->verifier,
                               &next->whitelist, &next->exec_key);
-        for (uint64_t same = 1; same <= EXEC_VERSION_MAX; same++) {
+        /* Version 1 may end meanwhile, and must not come back. */
+        for (uint64_t same = v; same <= EXEC_VERSION_MAX; same++) {
             if (u->listed[same] == u->listed[v] && !is_taken(m, same, 0))
                 node_l1_operation_set_version(&m->calls[m->count++], council, same, entry);
         }

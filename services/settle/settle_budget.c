@@ -16,14 +16,16 @@ static void account(struct settle *s, const struct l1_sender_state *sender)
     b->counted_gwei = sender->fees_gwei;
     *until = (*until > now ? *until : now) +
              (fees < b->daily_gwei ? (fees * DAY_S + b->daily_gwei - 1) / b->daily_gwei : DAY_S);
+    if (fees > b->daily_gwei || *until > now + DAY_S)
+        settle_warn(s, NODE_T_BUDGET_EXCEEDED, "l1.daily_budget_gwei is exceeded",
+                    "these fees need more than a day of it");
     *until = *until < now + DAY_S ? *until : now + DAY_S;
 }
 
 static bool yields(struct settle *s, const char *deadline)
 {
     if (deadline != NULL) {
-        settle_warn(s, NODE_T_BUDGET_EXCEEDED, "l1.daily_budget_gwei yields to a deadline",
-                    deadline);
+        settle_warn(s, NODE_T_BUDGET_EXCEEDED, "l1.daily_budget_gwei is exceeded", deadline);
         s->budget.overruns++;
     }
     return deadline != NULL;
@@ -54,17 +56,18 @@ void settle_budget_step(struct settle *s)
     if (s->hurry ||
         (waiting && !commits && !proves && (covered || yields(s, settle_proof_deadline(s)))))
         b->commit_end = b->prove_end = closed;
-    else if (!commits && s->now.committed < closed && yields(s, settle_commit_deadline(s)))
+    else if (!commits && s->now.committed < closed &&
+             (covered || yields(s, settle_commit_deadline(s))))
         b->commit_end = closed;
 }
 
 bool settle_budget_proves(struct settle *s)
 {
     const struct settle_budget *b = &s->budget;
-    /* A commit that does not come must not hold up the proof for good. */
+    /* An urgent proof waits only briefly for the round's commits. */
     return b->daily_gwei == 0 ||
            (s->now.proven < b->prove_end && s->now.committed >= b->prove_end) ||
            (settle_proof_deadline(s) != NULL &&
-            node_turn_is_mine(&s->budget.commits, s->now.committed, 10,
+            node_turn_is_mine(&s->budget.commits, s->now.proven, 10,
                               settle_option_ms(s, NODE_OPT_L1_RESUBMIT_AFTER), settle_now_ms()));
 }

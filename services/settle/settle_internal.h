@@ -73,8 +73,8 @@ struct settle_planning {
 struct settle_wrap {
     struct node_l1_wrap there; /* of this one: */
     struct td_addr verifier;
-    struct node_turn wait; /* for a worker */
-    bool in_hand;          /* `file` is the current proof, verified */
+    struct node_turn wait, refused; /* for a worker; by L1, without a reason */
+    bool in_hand;                   /* `file` is the current proof, verified */
     struct wrap_file file;
     char refusal[L1_REVERT_TEXT_BYTES]; /* why L1 does not take it; or empty */
     uint64_t fallbacks;                 /* since the start */

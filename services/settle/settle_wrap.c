@@ -83,6 +83,12 @@ void settle_wrap_post(struct settle *s, const struct td_addr *verifier)
         return;
     }
     settle_prove_batch(s, &o);
-    if (l1_revert_is(o.reason, REFUSALS))
+    /* Some endpoints drop the reason of a revert. */
+    const bool unexplained = o.too_large || (o.reverts && l1_revert_name(o.reason) == NULL);
+    w->refused.due = w->refused.due && unexplained;
+    if (l1_revert_is(o.reason, REFUSALS) ||
+        (unexplained &&
+         node_turn_is_mine(&w->refused, s->proving.current.job, 1,
+                           settle_option_ms(s, NODE_OPT_PROVER_WRAP_WAIT), settle_now_ms())))
         l1_revert_text(w->refusal, o.reason);
 }

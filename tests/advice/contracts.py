@@ -140,7 +140,7 @@ class Contracts(Walk):
         flag = self.quote(self.type("tandem l1 verify"), "--tee.quotes FILE", FILE=QUOTE)
         self.assertNotIn("no certificate", self.type("tandem l1 verify " + flag))
 
-    @follows("Name one with --council", "Name one with --admission")
+    @follows("Name one with --council", "Name one with --admission", "accept that with --provisional")
     def test_the_risks_of_a_production_chain(self):
         net = unpack_network(self.folder)
         self.l1 = self.enterContext(Anvil(*ETHEREUM))
@@ -153,6 +153,8 @@ class Contracts(Walk):
         for flags in (("--council LIST", "--admission ADDR"), ("--no-council", "--open")):
             chosen = " ".join(self.quote(said, flag, **values) for flag in flags)
             self.assertNotIn("without a", self.type(f"{deploy} {chosen}"))
+        deploy += " --proofs pairing "
+        self.assertIn("Download", self.type(deploy + self.quote(self.type(deploy, 64), "--provisional"), 66))
 
     @follows("Declare it with the upgrade", "Schedule it beside the upgrade", "Change it: tandem gov",
              "The governor declares it", "Execute it before the upgrade", "one key decides after a fault, until",

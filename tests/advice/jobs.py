@@ -22,6 +22,11 @@ class Jobs(Walk):
         self.write("block.json", chain(1))
         self.walk(self.add, self.retry, self.fault, self.device, self.fleet)
 
+    @follows("For tests there is --setup")
+    def test_no_set_up(self):
+        keys = "tandem prover keys --wrap "
+        self.assertIn("wrap", self.type(keys + self.quote(self.type(keys, 66), "--setup")))
+
     @follows("of release 0.1 is for another program")
     def test_a_job_of_release_0_1(self):
         """The store gets the job that release 0.1 had for its example program."""

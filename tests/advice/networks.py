@@ -34,11 +34,11 @@ class Testnet(OnL1):
 
     @follows("holds a network without L1", "a chain's mode is fixed", "holds a network of …\nStart anew",
              "holds a network with the L1 profile", "skip that: tandem testnet fault l1 mine 96",
-             "holds a network of another protocol version")
+             "holds a network of another protocol version", "made with the other kind of proof")
     def test_another_kind_of_network(self):
         self.type(self.up + " --l1 off")
         for flags, shown in (("--l1 anvil", "Contracts on L1"), ("--data validium", "committee"),
-                             ("--protocol 3", "raises to protocol version 3"),
+                             ("--protocol 3", "raises to protocol version 3"), ("--proofs pairing", "Contracts on L1"),
                              ("--chains 2 --second-profile single", "relayer"), ("--l1-profile mainnet", "mainnet")):
             self.down()
             screen = self.type(f"{self.up} {flags} " + self.quote(self.type(f"{self.up} {flags}", 78), "--fresh"))

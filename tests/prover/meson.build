@@ -17,7 +17,7 @@ if guest_images.has_key('hello-guest')
   # Half a minute: the programs are built a second time, elsewhere.
   test('prover_images', find_program('python3'),
     args: [files('test_images.py'), meson.get_compiler('c').get_id(), guest_images['tandem-guest']],
-    suite: ['e2e', 'prover', 'long'], env: test_env, timeout: 600)
+    suite: ['e2e', 'prover', 'campaign'], env: test_env, timeout: 600)
   if libpq.found()
     test('prover_fleet', find_program('python3'),
       args: [files('test_fleet.py'), tandem, guest_images['hello-guest-soft']],

@@ -10,6 +10,15 @@ from tests.lib.paths import FIXTURES, scratch
 from tests.lib.process import run
 
 OLD = FIXTURES / "release-0.1/proofs"
+# The end of the development set-up: G2's generator, and τ times that.
+G2 = ("13e02b6052719f607dacd3a088274f65596bd0d09920b61ab5da61bbdc7f5049334cf11213945d57e5ac7d055d042b7e"
+      "024aa2b2f08f0a91260805272dc51051c6e47ad4fa403b02b4510b647ae3d1770bac0326a805bbefd48056c8c121bdb8"
+      "0606c4a02ea734cc32acd2b02bc28b99cb3e287e85a763af267492ab572e99ab3f370d275cec1da1aaa9075ff05f79be"
+      "0ce5d527727d6e118cc9cdc6da2e351aadfd9baa8cbdd3a76d429a695160d12c923ac9cc3baca289e193548608b82801")
+TAU = ("178019f4da71a59331a41021bfdedfaae279c30afab0609fa8b568a0533a73a728ce16d4b353624bba602d0d6bbc4bd3"
+       "03e2dd979f415499d0aa0e77f8d0f35c230a4f0827be977fc6c59c7cbe3e7d5789aa31da3a94b1bc7e29d17dfadc458f"
+       "0d462db638cb2c647ca305ec1ecda0f2ea337ff744c116721b1d6b65a6127a4b257663726e0e31087dc3677907ba95cd"
+       "1985534155c03e8f29e827956353eaf16c6c4e950de3313672cf58f3623903a355b393d04068e11d87f26d88ca0c40e5")
 OTHER_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
@@ -53,6 +62,28 @@ class Prover(unittest.TestCase):
         self.refused(1, "not valid", "verify", self.path / "bent", "--elf", HELLO_ELF)
         self.refused(1, "not a proof", "verify", self.path / "input", "--elf", HELLO_ELF)
         self.refused(1, "is no proof", "inspect", self.path / "input")
+
+    def test_a_stored_wrap(self):
+        wrap, setup = FIXTURES / "wrap.proof", ("--setup", "development")
+        self.assertIn("valid; output 0x1ffbbff7", self.prover("verify", wrap, *setup).stdout)
+        self.assertIn(self.prover("keys", *setup).stdout.split()[-1], self.prover("inspect", wrap).stdout)
+        self.refused(66, "201,326,980 bytes", "verify", wrap)
+        whole = wrap.read_bytes()
+        for changed in (whole[:-1], whole + b"\0", whole[:43] + b"\0" + whole[44:]):
+            (self.path / "changed").write_bytes(changed)
+            self.refused(1, "not valid", "verify", self.path / "changed", *setup)
+
+    def test_a_bad_set_up_is_refused_by_name_before_any_work(self):
+        file, size = self.path / "powers", 201_326_980
+        for tau, length, why in ((TAU, size, "it is changed: its SHA-256"), (G2, size, "it is of another ceremony"),
+                                 (TAU, size - 1, "it is too short"), (TAU, size + 1, "it is too long")):
+            with open(file, "wb") as out:
+                out.write(bytes([20]))
+                out.seek(size - 384)
+                out.write(bytes.fromhex(G2 + tau))
+                out.truncate(length)
+            self.refused(78, f"{file}: {why}", "final", self.path / "input", "--wrap", "--setup", file)
+        self.refused(66, "No such file", "work", "--setup", self.path / "lost")
 
     def test_a_file_that_is_cut_short_is_refused(self):
         (self.path / "short").write_bytes(self.proof.read_bytes()[:-4])

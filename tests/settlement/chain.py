@@ -13,6 +13,11 @@ def numbers(data, size):
     return [int.from_bytes(data[i:i + size], "big") for i in range(0, len(data), size)]
 
 
+def page_code(page):
+    """PUSH2 length, DUP1, PUSH1 10, PUSH0, CODECOPY, PUSH0, RETURN; then the code, STOP in front."""
+    return b"\x61" + (len(page) + 1).to_bytes(2, "big") + bytes.fromhex("80600a5f395ff300") + page
+
+
 class Chain(Anvil):
     """Transactions on an anvil; `spent` lists what the named ones cost."""
 
@@ -45,6 +50,12 @@ class Chain(Anvil):
         return [word(self.create(bytes.fromhex(bytecode(*names)[2:]), names[1]))
                 for names in CHECKS]
 
+    def wrap_verifier(self, key, contract="DevelopmentWrapVerifier", name=None):
+        """One that serves no chain."""
+        page = self.create(page_code(key), name and f"{name} key")
+        code = bytes.fromhex(bytecode("WrapVerifier", contract)[2:])
+        return self.create(code + encode(0, 0, 0, page), name and f"{name} verifier")
+
 
 class Verifier:
     """A FinalVerifier of one machine and program: `key` as `tandem prover contract` writes it."""
@@ -53,9 +64,7 @@ class Verifier:
         compiled = artifact("ProofVerifier", "FinalVerifier")
         self.chain, self.selectors = chain, compiled["methodIdentifiers"]
         pages = [key[i:i + PAGE_BYTES] for i in range(0, len(key), PAGE_BYTES)]
-        # PUSH2 length, DUP1, PUSH1 10, PUSH0, CODECOPY, PUSH0, RETURN; then the code, STOP in front.
-        codes = [b"\x61" + (len(p) + 1).to_bytes(2, "big") + bytes.fromhex("80600a5f395ff300") + p for p in pages]
-        pages = [word(chain.create(code, f"{name} key")) for code in codes]
+        pages = [word(chain.create(page_code(page), f"{name} key")) for page in pages]
         digest = bytes.fromhex(chain("web3_sha3", "0x" + key.hex())[2:])
         code = bytes.fromhex(compiled["bytecode"]["object"][2:])
         arguments = b"".join(checks) + word(128) + digest + word(len(pages)) + b"".join(pages)

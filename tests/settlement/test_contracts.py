@@ -5,6 +5,7 @@
 
 `make contracts` runs it.  What each transaction costs must be what tests/settlement/gas.txt says;
 --update writes it."""
+import functools
 import hashlib
 import json
 import pathlib
@@ -16,9 +17,13 @@ from tests.lib.anvil import NO_FOUNDRY, artifact
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import ANVIL, FORGE, ROOT, scratch
 from tests.lib.process import run
+from tests.lib.rpc import Refused
+from tests.lib.wraps import Wrap, forge, hash_of
 from tests.settlement.chain import CHECKS, Chain, Verifier, numbers
 
 VECTORS = pathlib.Path(sys.argv.pop()).resolve()
+WRAP_VECTORS = VECTORS.parents[1] / "prover/wrap/wrap_vectors"
+CEREMONY = ROOT.parent / "shared/vectors/kzg_powers_2p14.bin"
 UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
@@ -84,9 +89,9 @@ class Contracts(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        forge = ROOT / "build/forge"  # foundry.toml: what tests may read
-        forge.mkdir(parents=True, exist_ok=True)
-        cls.folder = cls.enterClassContext(scratch(dir=forge))
+        readable = ROOT / "build/forge"  # foundry.toml: what tests may read
+        readable.mkdir(parents=True, exist_ok=True)
+        cls.folder = cls.enterClassContext(scratch(dir=readable))
         run(VECTORS, cls.folder, *QUICK, *PROOFS, timeout=None)
         cls.tests = run(FORGE, "test", "--json", "-vv", env={"L1_VECTORS": cls.folder}, cwd=ROOT, code=None, timeout=None)
 
@@ -196,7 +201,35 @@ class Contracts(unittest.TestCase):
             for verifier, proof, other in zip(verifiers, proofs, proofs[1:] + proofs[:1]):
                 with self.subTest(proof.name):
                     self.prove(chain, verifier, proof, other)
+            wrap = forge(WRAP_VECTORS, range(18), *map(hash_of, range(3)))
+            sent = chain.transact(bytes.fromhex(wrap.verify[2:]), chain.wrap_verifier(wrap.key, name="wrap"))
+            self.assertEqual(chain.receipt(sent, "wrap")["status"], "0x1")
+            self.assertLessEqual(chain.spent[-1][2], 550_000)
             self.compare_gas(chain.spent)
+
+    def expect_agreement(self, contract, *words):
+        """tests/prover/wrap has the same cases for the verifier in C."""
+        cases = run(WRAP_VECTORS, *words).json()
+        script = subprocess.run(["node", ROOT / "tests/settlement/wrap_verifier.mjs"], input=json.dumps(cases),
+                                text=True, stdout=subprocess.PIPE, check=True)
+        with Chain() as chain:
+            chain("evm_setAutomine", True)
+            verifier = functools.cache(lambda key: chain.wrap_verifier(key, contract))
+            for case, by_script in zip(cases, json.loads(script.stdout), strict=True):
+                wrap = Wrap(case)
+                call = {"to": verifier(wrap.key), "data": wrap.verify}
+                try:
+                    on_l1 = chain("eth_call", call, "latest") == f"0x{1:064x}"
+                except Refused:
+                    on_l1 = False
+                self.assertEqual((on_l1, by_script), (case["valid"],) * 2, case["name"])
+
+    def test_three_verifiers_agree_on_wraps(self):
+        self.expect_agreement("DevelopmentWrapVerifier")
+
+    @unittest.skipUnless(CEREMONY.exists(), "the ceremony's small file is not here")
+    def test_a_wrap_of_the_public_ceremony(self):
+        self.expect_agreement("WrapVerifier", CEREMONY)
 
     def prove(self, chain, verifier, proof, other):
         def ends(sent, name=None):

@@ -370,6 +370,9 @@ class NewChain(Case):
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
         self.assertIn("development chains only", self.deploy("--council", "development", code=64))
         self.assertIn("is a draft, and this is a production chain", self.deploy(DRAFT, code=78))
+        for flags, code, why in (([], 64, "--provisional"), (["--provisional"], 66, "SHA-256 1cc62978"),
+                                 (["--provisional", "--setup", "development"], 78, "development chains only")):
+            self.assertIn(why, self.deploy("--proofs", "pairing", *flags, code=code))
         said = self.deploy("--governor", STRANGER, "--council", "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)
         self.assertEqual(("without a council" in said, "without a gatekeeper" in said), (False, True))
@@ -478,6 +481,58 @@ class NewChain(Case):
         self.govern("execute", repair["id"])
         self.assertEqual((self.read(council, "entryOf(uint64)", 2), self.l1.status(self.chain)["frozen"]), (4, 0))
         self.expect(self.verify())
+
+    def change_proofs(self, kind):
+        self.upgrade("--proofs", kind)
+        self.assertIn("takes pairing proofs", str(self.verify()), "as listed, or as pending")
+        self.pass_time(DELAY_S)
+        self.upgrade("--proofs", kind)
+        self.assertEqual("takes pairing proofs" in str(self.verify()), kind == "pairing")
+        return self.at["verifier"], self.read(self.at["council"], "entryOf(uint64)", 2)
+
+    def test_proofs_change_to_hash_and_back(self):
+        self.start_l1()
+        self.assertIn("stage2", self.deploy("--proofs", "pairing", "--governance", "stage2", code=64))
+        with Endpoint(self.url, lambda method, params: method == "eth_call" and int(params[0]["to"], 16) == 15 and
+                      {"result": "0x"}) as endpoint:
+            self.url = endpoint.url
+            self.assertIn("lacks the precompiles", self.deploy("--proofs", "pairing", code=78))
+        self.url = self.l1.url
+        idle = self.deploy("--proofs", "pairing", "--dry-run", "--json")["idleDayGas"]
+        self.assertGreater(idle["hash"]["least"], 4 * idle["pairing"]["least"])
+        self.deploy("--back", "--proofs", "pairing")
+        self.assertIn("anybody can forge them", str(self.verify()))
+        wrap = self.at["verifier"]
+        self.assertIn("stage2", self.tandem("l1", "upgrade", "--governance", "stage2", code=78))
+        self.check_planted_wraps(wrap)
+        behind = self.l1.address(wrap, "hashVerifier()")
+        verifier, entry = self.change_proofs("hash")
+        self.assertEqual((verifier.lower(), entry), (behind, 3))
+        wrap, entry = self.change_proofs("pairing")
+        self.assertEqual((self.l1.address(wrap, "hashVerifier()"), entry), (behind, 4))
+        self.check_repairs_of_wraps(behind)
+
+    def check_planted_wraps(self, wrap):
+        page, hub = self.l1.address(wrap, "wrapKeyPage()"), self.at["messageHub"][2:].lower()
+        code, key = (self.l1("eth_getCode", address, "latest") for address in (wrap, page))
+        other = key[:200] + "00" * 4 + key[208:]
+        hashes = [self.l1("web3_sha3", "0x" + text[4:])[2:] for text in (key, other)]
+        for finding, verifier, changed in (("another wrap key", code.replace(*hashes), other),
+                                           ("another deployment", code.replace(hub, "11" * 20), key),
+                                           ("not this release's", code, other),
+                                           ("not this release's", code.replace(f"{2**20:064x}", f"{2:064x}"), key)):
+            with self.planted(finding, finding):  # entries 1 and 2
+                self.l1("anvil_setCode", wrap, verifier)
+                self.l1("anvil_setCode", page, changed)
+
+    def check_repairs_of_wraps(self, behind):
+        def disabled(verifier):
+            repair = self.govern("repair", 4, self.chain, "--verifier", verifier, "--print")
+            return [entry for entry in (2, 3, 4) if calldata("disable(uint64)", entry)[2:] in repair]
+        self.l1.send(self.at["council"], self.chain, calldata("faultFreeze()"))
+        self.l1("anvil_setCode", STRANGER, self.l1("eth_getCode", behind, "latest"))
+        self.assertIn("would equal the flawed one", self.govern("repair", 4, self.chain, code=1))
+        self.assertEqual((disabled(behind), disabled(STRANGER)), ([2, 4], [2, 3, 4]))
 
     def test_admission_and_the_allowance(self):
         self.start_l1()

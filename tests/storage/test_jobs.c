@@ -67,6 +67,31 @@ void expect_text(struct store_jobs *jobs, uint64_t id, bool proof, const char *t
     td_mem_arena_free(&arena);
 }
 
+Test(storage_jobs, a_capability_must_be_offered)
+{
+    const uint32_t wanted = 2u << STORE_JOB_CAPABILITY_SHIFT;
+    struct store_jobs *jobs = open_jobs();
+    uint64_t child = add(jobs, "child", 10), id, needs[2];
+    struct store_job_need listed[2];
+    size_t count;
+    cr_assert_eq(store_jobs_add_after(jobs, &(struct td_hash){{1}}, wanted | 7,
+                                      td_bytes_of_text("x"), &child, 1, 10, &id, &e),
+                 TD_OK, "%s", e.text);
+    finish(jobs, lease(jobs, "a", 20), "proof", 20);
+    store_jobs_offer(jobs, wanted >> 1);
+    cr_expect(nothing_for(jobs, "a", 20));
+    /* What a worker of release 0.2 would lease. */
+    fixture_sql("UPDATE jobs SET state = 3 WHERE state = 0 AND NOT EXISTS (SELECT 1 FROM needs n"
+                " JOIN jobs c ON c.id = n.child WHERE n.job = jobs.id AND c.state <> 2)");
+    store_jobs_offer(jobs, wanted | wanted >> 1);
+    cr_expect_eq(lease(jobs, "a", 20).id, id);
+    cr_expect(store_jobs_needs(jobs, id, needs, 2, &count, &e) == TD_OK && count == 1);
+    cr_expect(store_jobs_list_needs(jobs, 0, id, listed, 2, &count, &e) == TD_OK && count == 1);
+    cr_expect(store_jobs_drop(jobs, id, &e) == TD_OK &&
+              store_jobs_last_id(jobs, &id, &e) == TD_OK && id == 0);
+    store_jobs_close(jobs);
+}
+
 Test(storage_jobs, only_a_new_store_begins_after_another)
 {
     struct store_jobs *jobs = open_jobs();

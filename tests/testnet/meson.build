@@ -29,7 +29,7 @@ test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'),
   suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
 # The same with SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
-  suite: ['e2e', 'testnet', 'long'], timeout: 600, env: test_env)
+  suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
 # The contracts take minutes to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem],

@@ -23,6 +23,7 @@ PAYEE = "0x" + "d1" * 20
 
 class Rehearsal:
     nodes = 4
+    options = (DRAFT,)  # of an escape
 
     def __init__(self, net, other, new, proves):
         self.net, self.other, self.proves = net, other, proves
@@ -138,7 +139,7 @@ class Rehearsal:
 
     def settle_escape(self, home):
         with self.verifier():
-            escape = self.net.start("escape", DRAFT, "--home", home, "--sender", self.user.file,
+            escape = self.net.start("escape", *self.options, "--home", home, "--sender", self.user.file,
                                     *([] if self.proves else ["--no-worker"]))
             escape.says("is proven, and can be finalized at", PROOF_S)
         self.net.warp(ESCAPE_FINALITY_S)

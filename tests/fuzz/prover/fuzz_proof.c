@@ -8,7 +8,7 @@
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
-#define SETS 3u
+#define SETS 4u
 
 static struct subject subjects[SETS];
 static uint8_t headers[SETS][1024];
@@ -39,7 +39,8 @@ static void write_header(uint8_t *out, const struct subject *s)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-    static const uint32_t IDS[SETS] = {PRV_SET_TEST, PRV_SET_BASE, PRV_SET_FINAL};
+    static const uint32_t IDS[SETS] = {PRV_SET_TEST, PRV_SET_BASE, PRV_SET_FINAL,
+                                       PRV_SET_TEST_OUTER};
     (void)argc;
     (void)argv;
     for (uint32_t i = 0; i < SETS; i++) {

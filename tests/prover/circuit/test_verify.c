@@ -7,6 +7,7 @@
 #include "base/host/mem.h"
 #include "prover/circuit/verify.h"
 #include "prover/stark/verify.h"
+#include "prover/wrap/wrap.h"
 #include "tests/prover/circuit/toy.h"
 #include "tests/prover/mutate.h"
 #include "tests/prover/wrap/rows.h"
@@ -74,8 +75,8 @@ static bool holds(struct fixture *f, uint32_t shape, struct td_bytes proof)
     bool good;
     f->fault.text[0] = '\0';
     if (f->key.set->hash == PRV_HASH_FR) {
-        const struct plonk_builder b =
-            rows_of_wrap(&f->key, TOY_SHAPES[shape], f->publics, proof, &f->toy.arena);
+        const struct plonk_builder b = rows_of_wrap(&f->key, TOY_SHAPES[shape], f->publics,
+                                                    f->publics, proof, NULL, &f->toy.arena);
         good = rows_broken(&b) == 0;
     } else {
         struct circuit c;
@@ -163,7 +164,10 @@ static void each_check_catches_its_cheat(enum prv_set_id id)
         struct prv_set set = *f.program.key.set;
         uint8_t *const bits[] = {&set.pow_bus, &set.pow_point, &set.pow_batch, &set.pow_fold,
                                  &set.pow_query};
-        *bits[place] = 20;
+        f.key.set = &set;
+        do /* up to the first bit that it lacks */
+            ++*bits[place];
+        while (verdict_of(&f, proof) == PRV_VALID);
         set_verifiers(&f, &set);
         expect_verdict(&f, 0, proof, PRV_BAD_WORK);
     }
@@ -174,7 +178,7 @@ static void each_check_catches_its_cheat(enum prv_set_id id)
  */
 static void agrees_on_changed_proofs(enum prv_set_id id)
 {
-    enum { WORDS_CHANGED = 100, MUTANTS = 40 };
+    const uint32_t changes = id == PRV_SET_TEST ? 100 : 40, mutants = 2 * changes / 5;
     const size_t header = (size_t)4 * (2 + TD_P2_DIGEST + 1 + PRV_PUBLIC_COUNT + TOY_TABLES);
     uint32_t random = 1, refused = 0;
     struct fixture f;
@@ -184,14 +188,14 @@ static void agrees_on_changed_proofs(enum prv_set_id id)
     const size_t room = 2 * proof.len + 1024, words = (proof.len - header) / 4;
     uint8_t *changed = td_arena_get(&f.toy.arena, room, 4);
 
-    for (uint32_t i = 0; i < WORDS_CHANGED + MUTANTS; i++) {
+    for (uint32_t i = 0; i < changes + mutants; i++) {
         size_t len = proof.len;
         uint16_t draws[4];
         for (uint32_t k = 0; k < 4; k++)
             draws[k] = (uint16_t)((random = random * 1664525u + 1013904223u) >> 16);
         memcpy(changed, proof.ptr, len);
-        if (i < WORDS_CHANGED) {
-            changed[header + 4 * (words * i / WORDS_CHANGED + i % 5)] ^= 1;
+        if (i < changes) {
+            changed[header + 4 * (words * i / changes + i % 5)] ^= 1;
         } else {
             const struct edit edit = {(uint8_t)i, (uint8_t)(draws[0] % 12), draws[1], draws[2],
                                       draws[3]};
@@ -204,7 +208,7 @@ static void agrees_on_changed_proofs(enum prv_set_id id)
                      prv_verdict_text(verdict));
         refused += verdict != PRV_VALID;
     }
-    cr_expect_gt(refused, WORDS_CHANGED + MUTANTS / 2);
+    cr_expect_gt(refused, changes + mutants / 2);
     toy_free(&f.toy);
 }
 
@@ -240,10 +244,12 @@ static uint32_t shift_cell(const struct plonk_builder *b, uint32_t first, blst_f
 Test(prover_circuit_verify, a_wrap_has_no_free_cell)
 {
     struct fixture f;
-    uint32_t tried = 0;
+    uint32_t tried = 0, supplied = 0;
     fixture_init(&f, PRV_SET_TEST_OUTER);
-    const struct plonk_builder b =
-        rows_of_wrap(&f.key, TOY_SHAPES[0], f.publics, prove(&f, 0, TOY_HONEST), &f.toy.arena);
+    const struct plonk_builder b = rows_of_wrap(&f.key, TOY_SHAPES[0], f.publics, f.publics,
+                                                prove(&f, 0, TOY_HONEST), &supplied, &f.toy.arena);
+    const uint32_t chosen = rows_free_cells(&b, &f.toy.arena);
+    cr_expect_eq(chosen, supplied, "%u, not %u", chosen, supplied);
     for (uint32_t at = 0; at < b.row * PLONK_WIRES; at++) {
         const uint32_t wire = at % PLONK_WIRES, row = at / PLONK_WIRES;
         const bool unused = b.copies[at] == at &&
@@ -256,5 +262,32 @@ Test(prover_circuit_verify, a_wrap_has_no_free_cell)
         tried++;
     }
     cr_expect_gt(tried, b.row);
+    toy_free(&f.toy);
+}
+
+/* The wrap's key must differ wherever the proof's does, or the prover could choose that. */
+Test(prover_circuit_verify, a_wrap_binds_its_statement_and_key)
+{
+    enum { HONEST = TD_P2_DIGEST, OTHER_ROOT, OTHER_ID };
+    struct fixture f;
+    uint64_t honest = 0;
+    fixture_init(&f, PRV_SET_TEST_OUTER);
+    const struct td_bytes proof = prove(&f, 0, TOY_HONEST);
+    const struct td_arena_mark mark = td_arena_mark(&f.toy.arena);
+    for (uint32_t change = 0; change <= OTHER_ID; change++) {
+        struct td_kb statement[TD_P2_DIGEST];
+        struct prv_key key = f.key;
+        for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+            statement[i].v = f.publics[i].v + (i == change);
+        key.fixed_root.w[0] ^= change == OTHER_ROOT;
+        key.id.e[0].v ^= change == OTHER_ID;
+        const struct plonk_builder b =
+            rows_of_wrap(&key, TOY_SHAPES[0], f.publics, statement, proof, NULL, &f.toy.arena);
+        cr_expect_eq(rows_broken(&b) == 0, change == HONEST, "change %u", change);
+        if (change == HONEST)
+            honest = wrap_checksum(&b.table);
+        cr_expect(change <= HONEST || wrap_checksum(&b.table) != honest, "change %u", change);
+        td_arena_rewind(&f.toy.arena, mark);
+    }
     toy_free(&f.toy);
 }

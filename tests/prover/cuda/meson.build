@@ -21,7 +21,7 @@ test('prover_cuda',
 if guest_images.has_key('hello-guest')
   test('prover_devices', find_program('python3'),
     args: [files('test_devices.py'), tandem, guest_images['hello-guest-soft'], gpu_standin],
-    suite: ['e2e', 'prover', 'long'], env: test_env, timeout: 400)
+    suite: ['e2e', 'prover', 'campaign'], env: test_env, timeout: 400)
 endif
 
 subdir('ptx')

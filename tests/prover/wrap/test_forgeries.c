@@ -184,3 +184,26 @@ Test(prover_wrap, values_do_not_reach_the_fixed_columns)
     }
     cr_expect_eq(sums[0], sums[1]);
 }
+
+Test(prover_wrap, equality_has_every_coordinate)
+{
+    for (size_t i = 0; i < PRV_EXT_DEGREE; i++) {
+        struct prv_ext value = {{{0}}};
+        value.c[i].v = 1;
+        begin();
+        circuit_equal(&c, wrap_wire_supplied(&c, value, PRV_EXT_DEGREE), c.zero);
+        cr_expect_neq(rows_broken(&c.integers.rows), 0, "coordinate %zu", i);
+    }
+}
+
+Test(prover_wrap, a_top_chunk_that_equals_that_of_r_is_refused)
+{
+    for (uint64_t below = 0; below < 2; below++) {
+        begin();
+        v.next = 0;
+        c.transcript[0] = plonk_cell(
+            &c.integers.rows, fr_of_integer((struct fr_integer){{[3] = FR_MODULUS.w[3] - below}}));
+        checker_draw(&v);
+        cr_expect_eq(rows_broken(&c.integers.rows), below == 0 ? ROWS_RANGE : 0);
+    }
+}

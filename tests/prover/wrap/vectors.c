@@ -1,10 +1,17 @@
 /* Input for the other two verifiers, and forgeries.
  *
  *     wrap_vectors                  the cases of cases.h, as JSON
- *     wrap_vectors ELEMENT…         a forged wrap file of these nine, for the development key */
+ *     wrap_vectors FILE             an honest one with the powers of this set-up
+ *     wrap_vectors ELEMENT… HASH…   a forged one of this struct exec_statement, for the wrap's key
+ */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/core/hex.h"
+#include "base/host/file.h"
+#include "base/host/mem.h"
+#include "executor/statement.h"
 #include "prover/wrap/wrap.h"
 #include "tests/prover/wrap/cases.h"
 
@@ -28,19 +35,47 @@ static void print_case(const struct plonk_case *c)
     separator = ",\n";
 }
 
+static void print_honest(const char *path)
+{
+    struct plonk_case c = {.name = "honest"};
+    struct plonk_setup setup;
+    struct td_arena arena;
+    size_t len;
+    uint8_t *bytes = td_file_read(path, plonk_setup_bytes(WRAP_LOG_ROWS), &len);
+    const struct plonk_job job = {.work = {prv_path_best(), NULL, &arena}, .setup = &setup};
+    TD_ASSERT(bytes != NULL && td_mem_arena_new(&arena, 64 << 20) == TD_OK);
+    TD_ASSERT(plonk_setup_header(&setup, td_bytes_of(bytes, len), bytes[0]) == TD_OK &&
+              plonk_setup_read(&setup, td_bytes_of(bytes, len), &job.work) == TD_OK);
+    case_prove(&c, &(struct td_p2_digest){{{1}, {2}}}, &job);
+    c.valid = true;
+    print_case(&c);
+    free(bytes);
+}
+
+static void print_forgery(char **words)
+{
+    struct plonk_case c = {.name = "forged", .key = WRAP_STORED_KEYS.development};
+    struct exec_statement s;
+    struct td_hash *const hashes[] = {&s.chain, &s.before, &s.after};
+    for (size_t i = 0; i < 2 * (size_t)TD_P2_DIGEST; i++)
+        (i < TD_P2_DIGEST ? &s.whitelist : &s.program)->e[i % TD_P2_DIGEST].v =
+            (uint32_t)strtoul(*words++, NULL, 0);
+    for (size_t i = 0; i < 3; i++)
+        TD_ASSERT(td_hex_decode_fixed(hashes[i]->b, TD_HASH_BYTES, TD_HEX_PREFIXED, words[i],
+                                      strlen(words[i])) == TD_OK);
+    exec_statement_digest(&c.statement, &s);
+    case_forge(&c);
+    print_case(&c);
+}
+
 int main(int argc, char **argv)
 {
-    struct plonk_case c = {.key = WRAP_STORED_KEYS.development};
-    struct wrap_file file;
-    if (argc == 1) {
+    TD_ASSERT(argc <= 2 || argc == 4 + 2 * TD_P2_DIGEST);
+    if (argc == 1)
         cases_visit(print_case);
-        return puts("]") < 0;
-    }
-    TD_ASSERT(argc == 1 + TD_P2_DIGEST);
-    for (size_t i = 0; i < TD_P2_DIGEST; i++)
-        c.statement.e[i].v = (uint32_t)strtoul(argv[1 + i], NULL, 0);
-    case_forge(&c);
-    wrap_file_init(&file, &c.key, &c.statement);
-    file.proof = c.proof;
-    return fwrite(&file, sizeof file, 1, stdout) != 1;
+    else if (argc == 2)
+        print_honest(argv[1]);
+    else
+        print_forgery(argv + 1);
+    return puts("]") < 0;
 }

@@ -1,0 +1,57 @@
+"""Wraps that are forged with the development set-up's public τ: L1 cannot tell them from real ones."""
+import contextlib
+import sqlite3
+import struct
+
+from tests.lib.abi import BATCH, calldata, encode
+from tests.lib.crypto import keccak
+from tests.lib.process import run
+
+PROVE_WRAPPED = f"proveWrapped(uint64,uint64,{BATCH},{BATCH},address,uint32[9],bytes)"
+CHAIN_DIGEST_SLOT = 11  # tests/settlement/l1/layout.txt
+WRAP_JOB, FINAL_JOB = 6, 4
+
+
+def hash_of(*values) -> str:
+    return "0x" + keccak(encode(*values)).hex()
+
+
+def point(number, parent, state) -> str:
+    """Before the batch of that number."""
+    return hash_of(state, hash_of(0, number, (0,) * 11, parent, state))
+
+
+def chain_digest(l1, chain, beneficiary) -> str:
+    return hash_of(l1("eth_getStorageAt", chain, hex(CHAIN_DIGEST_SLOT), "latest"), beneficiary)
+
+
+class Wrap:
+    def __init__(self, case):
+        self.key, self.proof = (bytes.fromhex(case[name][2:]) for name in ("key", "proof"))
+        self.statement = tuple(case["statement"])
+        self.file = b"TDWP\0\0\0\1" + keccak(self.key) + struct.pack(">9I", *self.statement) + self.proof
+        self.verify = calldata("verifyWrapped(uint32[9],bytes)", self.statement, self.proof)
+
+
+def forge(wrap_vectors, keys, *hashes) -> Wrap:
+    """keys: the 18 elements of W and the program. hashes: of the chain, and the points before and after."""
+    return Wrap(run(wrap_vectors, *keys, *hashes).json()[0])
+
+
+@contextlib.contextmanager
+def job_store(home):
+    with contextlib.closing(sqlite3.connect(home / "data/jobs.db", timeout=60)) as db, db:
+        yield db
+
+
+def waiting_job(home, kind):
+    """Id and input of the oldest."""
+    with job_store(home) as db:
+        return db.execute("SELECT id, bytes FROM jobs JOIN artefacts ON hash = input"
+                          " WHERE kind & 255 = ? AND state = 0 ORDER BY id", [kind]).fetchone()
+
+
+def forge_for_job(wrap_vectors, job_input) -> Wrap:
+    """The input begins with a struct node_job."""
+    fields = struct.unpack_from("<18I8x32s32s32s", job_input)
+    return forge(wrap_vectors, fields[:18], *("0x" + field.hex() for field in fields[18:]))
