@@ -240,6 +240,9 @@ upgrade-0-2: programs ## two chains of release 0.2, of which one raises to proto
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_draft.py $(ARGS) "$$old" $(BUILD)/tandem
 
+native-walk: programs npm-dapps ## native programs beside their Solidity twins, finalized on L1; ARGS=--no-proof
+	@python3 tests/testnet/native_walk.py $(ARGS) $(BUILD)/tandem
+
 wrap-vectors: programs
 	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tandem tests/prover/wrap/wrap_vectors

@@ -23,7 +23,7 @@ nav:
   - Home: index.md
   - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
   - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md,
-          use/other-rollups.md]
+          use/programs.md, use/other-rollups.md]
   - Operate:
       - operate/operations.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,
@@ -31,8 +31,7 @@ nav:
       - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
                                operate/validators.md]
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
-          operate/pairing.md,
-                           operate/fleet.md, operate/gpu.md, operate/validium.md, operate/tee.md]
+                           operate/pairing.md, operate/fleet.md, operate/gpu.md, operate/validium.md, operate/tee.md]
       - Keep it running: [operate/watch.md, operate/dashboard.md, {Metrics and alerts: monitoring/README.md},
                           operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/move.md,
                           operate/upgrade.md, operate/troubleshooting.md]
@@ -46,9 +45,9 @@ nav:
       - internals/architecture.md
       - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-versions.md,
                     internals/protocol-eras.md, model/README.md]
-      - Execution: [internals/executor.md, internals/state.md, internals/data.md, internals/version-1.md]
+      - Execution: [internals/executor.md, internals/state.md, internals/data.md, internals/programs.md,
+                    internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/segments.md, internals/aggregation.md,
-          internals/wrap.md,
-                        internals/settlement.md]
+                        internals/wrap.md, internals/settlement.md]
       - Development: [CONTRIBUTING.md, internals/testing.md, internals/style.md]
   - Decisions: adr/

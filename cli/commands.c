@@ -9,6 +9,7 @@
 #include "cli/devtools/exec.h"
 #include "cli/devtools/guest.h"
 #include "cli/devtools/ordering.h"
+#include "cli/devtools/program.h"
 #include "cli/doctor/doctor.h"
 #include "cli/escape.h"
 #include "cli/genesis.h"
@@ -64,6 +65,7 @@ static const struct {
     {USE, "bridge", "deposit, withdraw, claim, refund and transfer assets", node_bridge_cli_run},
     {USE, "force", "send a transaction through L1, past the validators", node_force_run},
     {USE, "escape", "settle waiting requests without any validator", node_escape_command},
+    {USE, "program", "start, pack and try a native program in C or Rust", node_program_run},
     {OPERATE, "config", "check and show the options, or print their defaults", node_config_run},
     {OPERATE, "keys", "create, list, import and export keys", node_keys_run},
     {OPERATE, "validator", "join or leave the validator set; slash, evict, restart",

@@ -448,7 +448,7 @@ static int work(struct prover_command *c)
     if (err != TD_OK && c->setup_name != NULL)
         return node_setup_exit(&c->cli, c->err, err, text);
     if (err != TD_OK) /* the chain then depends on this worker's hash proofs */
-        prover_warn(&c->w, NODE_T_WRAP_FALLBACK, "this worker goes on without the set-up", 0, text);
+        prover_warn(&c->w, NODE_T_NO_SETUP, "this worker goes on without the set-up", 0, text);
     return prover_work_on_devices(&c->w);
 }
 

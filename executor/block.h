@@ -67,7 +67,7 @@ struct exec_ports {
 size_t exec_block_vm_bytes(const struct exec_chain *chain);
 /* In version 2: exec_evm_arena_bytes of EXEC_TX_GAS_MAX and a transaction's decoded lists.
  * Natively prepared code is twice as long. */
-#define EXEC_GUEST_FRAME_MIB 234u
+#define EXEC_GUEST_FRAME_MIB 252u
 #define EXEC_BLOCK_FRAME_BYTES ((size_t)(EXEC_GUEST_FRAME_MIB + (__STDC_HOSTED__ ? 49u : 0u)) << 20)
 /* What the memory meter reaches at most: threshold, cap, and one entry's steps before and beyond.
  */

@@ -108,7 +108,8 @@ struct exec_call_result {
     uint64_t gas_limit;          /* that it ran with */
     bool capped;                 /* it would have had more but for gas_cap */
     enum exec_missing missing;   /* what it asked for and this EVM lacks */
-    struct exec_state *state;    /* as the call left it */
+    struct exec_halt halt;
+    struct exec_state *state; /* as the call left it */
 };
 
 /* Of `tx`: sender (zero: nobody in particular), to or is_create, gas_limit, fee_cap, tip_cap,

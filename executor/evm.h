@@ -39,6 +39,12 @@ enum exec_status {
     EXEC_STATE_FULL,     /* of a whole transaction: it would add a leaf to a full state tree */
     EXEC_NO_CODE,        /* of a refundable deposit with data: its target has no code */
     EXEC_BAD_ENTRY,      /* of an inbox entry: its data or sender is not what its kind wants */
+    /* of a native program */
+    EXEC_FAULT_HEADER,
+    EXEC_FAULT_PC,
+    EXEC_FAULT_INSTRUCTION,
+    EXEC_FAULT_ACCESS,
+    EXEC_FAULT_HOST_CALL,
 };
 
 const char *exec_status_text(enum exec_status s);
@@ -65,16 +71,26 @@ struct exec_message {
     struct td_bytes input; /* calldata, or init code */
 };
 
+/* Where a native program came to an exceptional halt. */
+struct exec_halt {
+    bool in_program;
+    uint32_t pc;
+};
+
 struct exec_outcome {
     enum exec_status status;
     int64_t gas_left;
     struct td_bytes output; /* in the vm's arena, where it stays until the caller rewinds that;
                              * empty for a successful creation */
     struct td_addr created; /* of a successful creation */
+#if __STDC_HOSTED__
+    struct exec_halt halt;
+#endif
 };
 
-/* Called before each instruction and at each frame's edges.  Exists natively only: the guest is
- * compiled without EXEC_TRACE and the untraced interpreter is a separate instantiation. */
+/* Called before each opcode, a program's host calls included, and at each frame's edges.  Exists
+ * natively only: the guest is compiled without EXEC_TRACE and the untraced interpreter is a
+ * separate instantiation. */
 struct exec_trace_step {
     uint32_t pc, depth;
     uint8_t opcode;
@@ -82,6 +98,7 @@ struct exec_trace_step {
     const struct exec_u256 *stack_top; /* stack_top[-i] is the i-th from the top */
     uint32_t stack_count;
     struct td_bytes memory, return_data;
+    uint32_t memory_base; /* the address of its first byte */
     struct td_addr to;
     int64_t refund;
 };
@@ -120,6 +137,7 @@ struct exec_vm {
     bool (*cancelled)(void *self);
     void *cancelled_self;
     enum exec_missing missing; /* the last that a run asked for */
+    struct exec_halt halt;     /* of the frame that ended last */
 #endif
 };
 

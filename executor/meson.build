@@ -4,6 +4,7 @@
 executor_src = []
 executor_native_src = []
 subdir('evm')
+subdir('program')
 subdir('state')
 subdir('tx')
 subdir('crypto')
@@ -17,7 +18,8 @@ subdir('call')
 # stored in four pieces and loaded in two waits for all four to retire.  -fno-gcse is what gcc's manual
 # advises for computed gotos.
 executor_scalar = ['executor/evm/interpreter.c', 'executor/evm/interpreter_v2.c', 'executor/evm/interpreter_traced.c',
-  'executor/evm/operations.c', 'executor/evm/operations_state.c', 'executor/state/slot.c']
+  'executor/evm/operations.c', 'executor/evm/operations_state.c', 'executor/state/slot.c',
+  'executor/program/threaded.c']
 executor_scalar_args = []
 if host_machine.cpu_family() == 'x86_64'
   executor_scalar_args = meson.get_compiler('c').get_supported_arguments('-mgeneral-regs-only',

@@ -163,6 +163,10 @@ uint64_t exec_tx_floor_gas(const struct exec_tx *tx); /* EIP-7623 */
 
 /* Rules that need no state. */
 enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_block_env *block);
+/* The same without the caps on gas and data.  With EXEC_VERSION_MAX, all passes that any version
+ * takes. */
+enum exec_tx_verdict exec_tx_check_uncapped(const struct exec_tx *tx, uint64_t chain_id,
+                                            uint32_t version);
 
 /* For whoever takes transactions in: could any block of this version execute the decoded `tx`?
  * exec_tx_check, and the bounds on its size and gas limit; the verdict's text names the bound. What

@@ -21,6 +21,7 @@ static const struct {
     [NODE_ASSET_CONTRACTS] = {{true, "/share/tandem/contracts"}, {false, "/forge/out"}, {0}},
     [NODE_ASSET_SCENARIO] = {{true, "/share/tandem/scenarios"}, {true, "/testnet/scenarios"}, {0}},
     [NODE_ASSET_ANVIL_PIN] = {{true, "/share/tandem/anvil"}, {0}, {0}},
+    [NODE_ASSET_SDK] = {{true, "/share/tandem/sdk"}, {true, "/sdk"}, {0}},
     [NODE_ASSET_PREDEPLOYS] = {{true, "/share/tandem"}, {false, ""}, {0}},
 };
 

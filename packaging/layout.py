@@ -98,6 +98,7 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path, manual: path
         "share/tandem": copies(build, "predeploys.json"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
+        "share/tandem/sdk": copies(ROOT / "sdk", "**/*"),
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
         "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),
         "share/doc/tandem/docs": copies(ROOT / "docs", "images/*.svg", "images/*.png") | copies(manual, "reference/*"),

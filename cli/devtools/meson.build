@@ -1,8 +1,8 @@
 # Commands for developers: `tandem exec`, `tandem guest`, `tandem bench`.
-cli_devtools_deps = [node_shell]
+cli_devtools_deps = [node_rpc, node_shell]
 cli_devtools_lib = static_library('cli_devtools',
   'blockcheck.c', 'blockfile.c', 'exec.c', 'exec_block.c', 'exec_block_print.c', 'exec_statetest.c', 'guest.c',
   'ordering.c', 'ordering_client.c', 'ordering_node.c', 'ordering_pool.c', 'sample.c', 'statetest.c', 'trace.c',
-  'world.c',
+  'world.c', 'program.c', 'program_pack.c', 'program_try.c',
   include_directories: root, dependencies: cli_devtools_deps, c_args: fuzz_quiet_args)
 cli_devtools = declare_dependency(link_with: cli_devtools_lib, dependencies: cli_devtools_deps)

@@ -76,7 +76,11 @@ static bool disable_twins(struct l1_session *s, struct repair *r,
             continue;
         abi_verifier_hub_disable(&r->w, entry);
         end_call(r, &r->hub);
-        count++;
+        if (++count == TWINS_MAX)
+            node_cli_warn(s->cli, s->err,
+                          "unlisted entries below %" PRIu64
+                          " may have the flaw too, and stay enabled",
+                          entry);
     }
     return true;
 }

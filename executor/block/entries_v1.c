@@ -32,7 +32,7 @@ _Static_assert(FRAME_BYTES *EXEC_NATIVE_MEMORY_WORD > WORD_BYTES * EXEC_NATIVE_C
 
 size_t exec_block_vm_bytes(const struct exec_chain *chain)
 {
-    size_t by_gas = exec_evm_arena_bytes(chain->gas_limit);
+    size_t by_gas = exec_evm_arena_bytes(chain->gas_limit) - EXEC_PROGRAM_ARENA_BYTES;
     uint64_t native = chain->prices.tx_native_max;
     if (native == 0)
         return by_gas;

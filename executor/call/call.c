@@ -92,8 +92,8 @@ static struct exec_state *make_state(const struct exec_call_at *at,
 static enum exec_tx_verdict check(const struct exec_tx *tx, const struct exec_block_env *env,
                                   bool metered)
 {
-    const struct exec_block_env uncapped = {.chain_id = env->chain_id};
-    return exec_tx_check(tx, metered ? env : &uncapped);
+    return metered ? exec_tx_check(tx, env)
+                   : exec_tx_check_uncapped(tx, env->chain_id, exec_env_version(env));
 }
 
 static enum td_error call(const struct exec_call_at *at, const struct exec_tx *tx, bool metered,
@@ -133,6 +133,7 @@ static enum td_error call(const struct exec_call_at *at, const struct exec_tx *t
     if (out->verdict == EXEC_TX_OK)
         out->verdict = exec_tx_call(&vm, &t, metered, &out->receipt);
     out->missing = vm.missing;
+    out->halt = vm.halt;
     price(out, &env.prices);
     return out->receipt.err != TD_OK ? out->receipt.err : exec_state_error(out->state);
 }

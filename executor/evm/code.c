@@ -11,6 +11,24 @@ size_t exec_code_prepared_bytes(size_t len)
     return (1u + EXEC_FUSED) * (len + EXEC_CODE_PADDING) + len / 8u + 1u;
 }
 
+static bool prepare_program(struct exec_code *out, struct td_arena *arena, struct td_bytes code)
+{
+    /* By its text, for which init code pays 200 gas a byte, and not by the calldata behind it. */
+    struct exec_program_header h;
+    const size_t text = EXEC_FUSED && exec_program_header_decode(&h, code) != 0 ? h.text_bytes : 0;
+    uint8_t *ops = td_arena_get_zeroed(arena, 2u * text + 16u, 8);
+    if (ops == NULL)
+        return false;
+    ops[0] = OP_INVALID;
+    out->ops = ops;
+#if EXEC_FUSED
+    out->jumpdests = NULL;
+#endif
+    out->bytes = code.ptr;
+    out->len = (uint32_t)code.len;
+    return true;
+}
+
 #if EXEC_FUSED
 
 /* A PUSH's data may run past the end of the code; the loop's condition is all that takes. */
@@ -27,6 +45,8 @@ static void analyse(uint8_t *jumpdests, const uint8_t *code, size_t len)
 
 bool exec_code_prepare(struct exec_code *out, struct td_arena *arena, struct td_bytes code)
 {
+    if (exec_program_has_prefix(code))
+        return prepare_program(out, arena, code);
     size_t padded = (code.len + EXEC_CODE_PADDING + 3u) & ~(size_t)3;
     size_t map = code.len / 8u + 1u;
     uint8_t *bytes = td_arena_get(arena, padded, 8);
@@ -121,6 +141,8 @@ tail:
 
 bool exec_code_prepare(struct exec_code *out, struct td_arena *arena, struct td_bytes code)
 {
+    if (exec_program_has_prefix(code))
+        return prepare_program(out, arena, code);
     uint8_t *ops = td_arena_get_zeroed(arena, (code.len + EXEC_CODE_PADDING + 3u) & ~(size_t)3, 8);
     if (ops == NULL)
         return false;
@@ -187,7 +209,7 @@ struct exec_code *exec_code_cache_put(struct exec_code_cache *c, const struct td
         return NULL;
     struct exec_code *e = &c->codes[c->count];
     e->hash = *hash;
-    e->run = 0;
+    e->run = e->paid = 0;
     if (!exec_code_prepare(e, c->arena, code) ||
         !exec_index_add(&c->index, c->arena, spread(hash), c->count))
         return NULL;

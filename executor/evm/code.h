@@ -10,6 +10,11 @@
  *     ops:        code with zeros for each PUSH's data | 33 zero bytes; every 0x5b in it may be
  *                 jumped to.  A PUSH whose data is cut off stands there as INVALID.
  *
+ * Of a native program:
+ *     bytes:      the code itself, borrowed
+ *     ops:        INVALID, for versions without programs; natively, from byte 8 on, its decoded
+ * text
+ *
  * 1. The cache is keyed by code hash and lives for one block: what it holds has been asked from the
  *    state in this block, so that the witness contains it.
  * 2. Nothing is ever evicted: whether a code was run before in this transaction decides a native
@@ -19,6 +24,7 @@
 #include "base/core/arena.h"
 #include "base/core/types.h"
 #include "executor/evm/fused.h"
+#include "executor/program/format.h"
 #include "executor/state/index.h"
 
 #define EXEC_CODE_PADDING 33u
@@ -34,7 +40,8 @@ struct exec_code {
     const uint8_t *jumpdests;
 #endif
     uint32_t len;
-    uint64_t run; /* the last one that ran it */
+    uint64_t run;  /* the last one that ran it */
+    uint64_t paid; /* the last one that paid for its length */
 };
 
 struct exec_code_cache {
@@ -44,6 +51,12 @@ struct exec_code_cache {
     struct exec_index index; /* by hash */
     uint64_t run;            /* counts runs */
 };
+
+static inline bool exec_initcode_fits(struct td_bytes code, uint32_t upgrades)
+{
+    return code.len <= EXEC_INITCODE_BYTES_MAX ||
+           (code.len <= EXEC_PROGRAM_INITCODE_BYTES_MAX && exec_is_program(code, upgrades));
+}
 
 /* Bytes that exec_code_prepare takes from an arena for `len` bytes of code, alignment aside. */
 size_t exec_code_prepared_bytes(size_t len);

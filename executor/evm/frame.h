@@ -51,6 +51,7 @@ struct exec_run {
     struct exec_vm *vm;
     struct exec_message pending; /* of the CALL or CREATE the top frame stopped at */
     struct td_arena_mark start;
+    uint32_t pages; /* that live frames of programs hold */
 };
 
 struct exec_frame {
@@ -62,6 +63,7 @@ struct exec_frame {
     struct exec_mark mark; /* of the state, before value moved */
     struct td_arena_mark arena_mark;
     /* code */
+    struct exec_program *program; /* NULL for the EVM's */
     const uint8_t *code;
     const uint8_t *ops;
 #if EXEC_FUSED
@@ -168,6 +170,11 @@ enum exec_status exec_op_create(struct exec_frame *f, struct exec_u256 *sp,
                                 enum exec_message_kind kind);
 enum exec_status exec_op_selfdestruct(struct exec_frame *f, struct exec_u256 *sp);
 
+/* Pays `units` for reading a code of more than EXEC_CODE_BYTES_MAX.  Once in a run, and first, its
+ * length costs gas: that bounds the memory meter by gas.  It may put the code into the cache. */
+enum exec_status exec_pay_for_long_code(struct exec_vm *vm, const struct td_addr *a, int64_t *gas,
+                                        int64_t units);
+
 /* ---- the interpreter, for each protocol version and with a tracer (interpreter*.c): run until the
  * frame stops (status set) or yields. */
 void exec_interpret(struct exec_frame *f);
@@ -175,6 +182,20 @@ void exec_interpret_v2(struct exec_frame *f);
 #if __STDC_HOSTED__
 void exec_interpret_traced(struct exec_frame *f);
 #endif
+
+static inline void exec_interpret_any(struct exec_frame *f)
+{
+#if __STDC_HOSTED__
+    if (f->vm->tracer != NULL) {
+        exec_interpret_traced(f);
+        return;
+    }
+#endif
+    if (f->upgrades > 0)
+        exec_interpret_v2(f);
+    else
+        exec_interpret(f);
+}
 
 /* ---- addresses on the stack: the low 20 bytes of a word */
 

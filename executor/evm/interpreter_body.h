@@ -375,7 +375,12 @@ static void trace(const struct exec_frame *f, const uint8_t *ip, const struct ex
         .to = f->msg.to,
         .refund = exec_state_refund(f->vm->state),
     };
-    if (t->step != NULL)
+    if (f->program != NULL) {
+        step.pc = f->program->machine.pc;
+        step.memory.len = f->memory_cap;
+        step.memory_base = EXEC_PROGRAM_MEMORY;
+    }
+    if (t->step != NULL && (f->program == NULL || ip == f->code)) /* not the end of its stub */
         t->step(t->self, &step);
 }
 #endif

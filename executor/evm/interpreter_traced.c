@@ -1,8 +1,8 @@
 /* The interpreter that reports each step; hosted builds only, so that the guest stays without. */
 #if __STDC_HOSTED__
 
-#include "executor/evm/frame.h"
 #include "executor/evm/u256_inline.h"
+#include "executor/program/frame.h"
 
 #define EXEC_TRACE
 #define INTERPRET exec_interpret_traced

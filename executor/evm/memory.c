@@ -1,4 +1,4 @@
-#include "executor/evm/frame.h"
+#include "executor/program/frame.h"
 
 #define CAP_START 1024u
 
@@ -66,6 +66,10 @@ enum exec_status exec_memory_need_more(struct exec_frame *f, const struct exec_u
         return EXEC_SUCCESS;
     uint64_t from = exec_u256_u64_or_max(offset);
     uint64_t bytes = exec_u256_u64_or_max(len);
+    if (f->program != NULL) {
+        *count = (size_t)bytes;
+        return exec_program_range(f, from, bytes, at);
+    }
     if (from > UINT32_MAX || bytes > UINT32_MAX)
         return EXEC_OUT_OF_GAS;
     if (from + bytes > f->memory_len) {

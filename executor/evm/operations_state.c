@@ -1,6 +1,7 @@
 /* Opcodes on accounts, storage and other contracts. */
 #include "executor/evm/frame.h"
 #include "executor/evm/u256_inline.h"
+#include "executor/program/costs.h"
 
 #define CHARGE(f, gas, native)                                                                     \
     do {                                                                                           \
@@ -66,6 +67,35 @@ enum exec_status exec_op_extcodehash(struct exec_frame *f, struct exec_u256 *sp)
     return EXEC_SUCCESS;
 }
 
+enum exec_status exec_pay_for_long_code(struct exec_vm *vm, const struct td_addr *a, int64_t *gas,
+                                        int64_t units)
+{
+    const struct exec_account *account = exec_state_get(vm->state, a);
+    struct exec_code_cache *codes = vm->codes;
+    struct exec_code *known =
+        codes != NULL ? exec_code_cache_find(codes, &account->code_hash) : NULL;
+    const bool due = exec_env_version(vm->block) >= EXEC_PROGRAM_VERSION &&
+                     (known == NULL || known->paid != codes->run);
+    if (due)
+        *gas -=
+            (account->code_bytes - EXEC_CODE_BYTES_MAX - 1u) / EXEC_LONG_CODE_BYTES_PER_GAS + 1u;
+    if (*gas < 0)
+        return EXEC_OUT_OF_GAS;
+    vm->native_left -= units;
+    if (vm->native_left < 0)
+        return EXEC_OUT_OF_NATIVE;
+    if (!due || codes == NULL)
+        return EXEC_SUCCESS;
+    if (known == NULL)
+        known = exec_code_cache_put(codes, &account->code_hash, exec_state_code(vm->state, a));
+    if (known == NULL) {
+        vm->err = TD_E_NOSPACE;
+        return EXEC_ERROR;
+    }
+    known->paid = codes->run;
+    return EXEC_SUCCESS;
+}
+
 enum exec_status exec_op_extcodecopy(struct exec_frame *f, struct exec_u256 *sp)
 {
     struct td_addr a;
@@ -74,8 +104,12 @@ enum exec_status exec_op_extcodecopy(struct exec_frame *f, struct exec_u256 *sp)
     struct td_bytes code = {.ptr = NULL, .len = 0};
     if (!exec_u256_is_zero(&sp[-3])) {
         uint32_t bytes = exec_state_get(f->vm->state, &a)->code_bytes;
-        CHARGE(f, 0,
-               EXEC_NATIVE_IN(f, CODE) + (int64_t)exec_words(bytes) * EXEC_NATIVE_IN(f, CODE_WORD));
+        const int64_t units =
+            EXEC_NATIVE_IN(f, CODE) + (int64_t)exec_words(bytes) * EXEC_NATIVE_IN(f, CODE_WORD);
+        if (bytes > EXEC_CODE_BYTES_MAX)
+            TRY(exec_pay_for_long_code(f->vm, &a, &f->gas, units));
+        else
+            CHARGE(f, 0, units);
         code = exec_state_code(f->vm->state, &a);
         TRY(exec_memory_status(f->vm));
     }
@@ -289,7 +323,7 @@ enum exec_status exec_op_create(struct exec_frame *f, struct exec_u256 *sp,
     if (f->msg.is_static)
         return EXEC_STATIC_WRITE;
     TRY(exec_memory_need(f, &sp[-1], &sp[-2], &at, &len));
-    if (len > EXEC_INITCODE_BYTES_MAX)
+    if (!exec_initcode_fits(td_bytes_of(f->memory + at, len), f->upgrades))
         return EXEC_INITCODE_SIZE; /* EIP-3860 */
     int64_t words = (int64_t)exec_words(len);
     int64_t per_word = EXEC_INITCODE_WORD + (kind == EXEC_CREATE2 ? EXEC_KECCAK_WORD : 0);

@@ -3,6 +3,7 @@
 #include "executor/evm/frame.h"
 #include "executor/evm/u256_inline.h"
 #include "executor/precompiles.h"
+#include "executor/program/frame.h"
 #include "executor/system.h"
 
 #define OPCODE_CLZ 0x1eu /* EIP-7939 */
@@ -30,6 +31,11 @@ static const char *const STATUS_TEXT[] = {
     [EXEC_STATE_FULL] = "state tree is full: no new account or storage slot",
     [EXEC_NO_CODE] = "the deposit has data, but its target has no code",
     [EXEC_BAD_ENTRY] = "the inbox entry is malformed",
+    [EXEC_FAULT_HEADER] = "program fault: invalid header",
+    [EXEC_FAULT_PC] = "program fault: pc outside the text or misaligned",
+    [EXEC_FAULT_INSTRUCTION] = "program fault: illegal instruction",
+    [EXEC_FAULT_ACCESS] = "program fault: address outside the memory or misaligned",
+    [EXEC_FAULT_HOST_CALL] = "program fault: invalid host call",
 };
 
 const char *exec_status_text(enum exec_status s)
@@ -69,7 +75,7 @@ size_t exec_evm_arena_bytes(uint64_t gas_limit)
                      exec_code_prepared_bytes(EXEC_INITCODE_BYTES_MAX) + 128u;
     uint64_t memory = 2u * 32u * memory_words(gas_limit / frames) + 1024u;
     uint64_t output = 32u * memory_words(gas_limit);
-    uint64_t total = frames * (frame + memory) + output;
+    uint64_t total = frames * (frame + memory) + output + EXEC_PROGRAM_ARENA_BYTES;
     return total > SIZE_MAX ? SIZE_MAX : (size_t)total;
 }
 
@@ -167,32 +173,25 @@ static enum exec_status may_start(struct exec_vm *vm, const struct exec_message 
 
 static void interpret(struct exec_frame *f)
 {
-#if __STDC_HOSTED__
-    if (f->vm->tracer != NULL) {
-        exec_interpret_traced(f);
-        return;
-    }
-#endif
-    if (f->upgrades > 0)
-        exec_interpret_v2(f);
+    if (f->program != NULL)
+        exec_program_run(f);
     else
-        exec_interpret(f);
+        exec_interpret_any(f);
 }
 
 /* Native cost of code the first time a run reaches it; later calls find it prepared. */
-static bool charge_code(struct exec_vm *vm, size_t len)
+static int64_t code_units(const struct exec_vm *vm, size_t len)
 {
-    vm->native_left -= EXEC_NATIVE_IN(vm->block, CODE) +
-                       (int64_t)exec_words(len) * (EXEC_NATIVE_IN(vm->block, CODE_WORD) +
-                                                   EXEC_NATIVE_IN(vm->block, ANALYSE_WORD));
-    return vm->native_left >= 0;
+    return EXEC_NATIVE_IN(vm->block, CODE) +
+           (int64_t)exec_words(len) *
+               (EXEC_NATIVE_IN(vm->block, CODE_WORD) + EXEC_NATIVE_IN(vm->block, ANALYSE_WORD));
 }
 
 /* The code msg runs, made ready.  *found is false when there is none.  EIP-7702: of a delegating
  * account it is the code of the account it names, followed once; a precompile has no code of its
  * own there. */
 static enum exec_status load_code(struct exec_run *run, const struct exec_message *msg,
-                                  struct exec_code *out, bool *found)
+                                  struct exec_code *out, bool *found, int64_t *gas)
 {
     struct exec_vm *vm = run->vm;
     struct exec_state *state = vm->state;
@@ -223,8 +222,15 @@ static enum exec_status load_code(struct exec_run *run, const struct exec_messag
         *out = *known;
         return EXEC_SUCCESS;
     }
-    if (!charge_code(vm, account->code_bytes))
+    const int64_t units = code_units(vm, account->code_bytes);
+    if (account->code_bytes > EXEC_CODE_BYTES_MAX) {
+        const enum exec_status status = exec_pay_for_long_code(vm, &at, gas, units);
+        if (status != EXEC_SUCCESS)
+            return status;
+        known = vm->codes != NULL ? exec_code_cache_find(vm->codes, &hash) : NULL;
+    } else if ((vm->native_left -= units) < 0) {
         return EXEC_OUT_OF_NATIVE;
+    }
     if (known == NULL && vm->codes != NULL)
         known = exec_code_cache_put(vm->codes, &hash, exec_state_code(state, &at));
     if (known != NULL) {
@@ -259,6 +265,7 @@ static struct exec_frame *open_frame(struct exec_run *run, struct exec_frame *pa
     f->msg = *msg;
     f->mark = mark;
     f->arena_mark = arena_mark;
+    f->program = NULL;
     f->code = code->bytes;
     f->ops = code->ops;
 #if EXEC_FUSED
@@ -269,7 +276,6 @@ static struct exec_frame *open_frame(struct exec_run *run, struct exec_frame *pa
     f->stack = stack;
     f->sp = stack;
     f->stack_items = f->upgrades > 0 ? EXEC_STACK_STEP : EXEC_STACK_ITEMS;
-    f->gas = msg->gas;
     f->memory = memory;
     f->memory_len = 0;
     f->memory_cap = 0;
@@ -374,6 +380,48 @@ static bool run_builtin(struct exec_vm *vm, const struct exec_message *msg,
     return true;
 }
 
+static enum exec_status store_code(struct exec_frame *f, struct td_bytes code)
+{
+    int64_t words = (int64_t)exec_words(code.len);
+    int64_t native = 0;
+    if (code.len > 0)
+        native = EXEC_NATIVE_IN(f, CODE) + EXEC_NATIVE_IN(f, KECCAK_BLOCK) +
+                 words * EXEC_NATIVE_IN(f, DEPOSIT_WORD);
+    if (!exec_charge(f, (int64_t)code.len * EXEC_DEPOSIT_BYTE, native))
+        return exec_charge_status(f);
+    if (code.len > 0)
+        exec_state_set_code(f->vm->state, &f->msg.to, code);
+    return EXEC_SUCCESS;
+}
+
+/* The program in front of the init code becomes the account's code, and the rest its calldata. */
+static enum exec_status create_program(struct exec_frame *f, struct exec_code *init)
+{
+    struct exec_program_header header;
+    const size_t len = exec_program_header_decode(&header, td_bytes_of(init->bytes, init->len));
+    if (len == 0 || len > EXEC_PROGRAM_BYTES_MAX)
+        return len == 0 ? EXEC_FAULT_HEADER : EXEC_CODE_SIZE;
+    const enum exec_status status = store_code(f, td_bytes_of(init->bytes, len));
+    if (status != EXEC_SUCCESS)
+        return status;
+    f->msg.input = td_bytes_of(init->bytes + len, init->len - len);
+    /* The state's copy is aligned. */
+    const struct td_bytes stored = exec_state_code(f->vm->state, &f->msg.to);
+    if (exec_state_error(f->vm->state) != TD_OK || stored.len != len)
+        return EXEC_ERROR;
+    init->bytes = stored.ptr;
+    init->len = (uint32_t)len;
+    return EXEC_SUCCESS;
+}
+
+static enum exec_status open_program(struct exec_frame *f, struct exec_code *code)
+{
+    enum exec_status status = is_creation(&f->msg) ? create_program(f, code) : EXEC_SUCCESS;
+    if (status == EXEC_SUCCESS)
+        status = exec_memory_status(f->vm);
+    return status == EXEC_SUCCESS ? exec_program_open(f, code, is_creation(&f->msg)) : status;
+}
+
 /* Begin `msg`.  Returns its frame, or NULL with *out filled when it is over already. */
 static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
                                 struct exec_message *msg, struct exec_outcome *out)
@@ -384,6 +432,7 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
     struct exec_code code; /* set before a frame is opened */
     struct exec_frame *f = NULL;
     bool found = true;
+    int64_t gas = msg->gas;
     enum exec_status status = may_start(vm, msg);
 
     if (status == EXEC_SUCCESS && is_creation(msg))
@@ -407,7 +456,7 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
                 exec_state_revert(state, mark);
             return NULL;
         }
-        status = load_code(run, msg, &code, &found);
+        status = load_code(run, msg, &code, &found, &gas);
     }
     if (status == EXEC_SUCCESS && !found) {
 #if __STDC_HOSTED__
@@ -420,11 +469,15 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
     }
     if (status == EXEC_SUCCESS)
         f = open_frame(run, parent, msg, &code, mark, arena_mark);
-    if (f == NULL) {
-        fail(out, status == EXEC_SUCCESS ? EXEC_ERROR : status);
-        exec_state_revert(state, mark);
-    }
-    return f;
+    if (f != NULL)
+        f->gas = gas;
+    if (f != NULL && exec_is_program(td_bytes_of(code.bytes, code.len), f->upgrades))
+        status = open_program(f, &code);
+    if (f != NULL && status == EXEC_SUCCESS)
+        return f;
+    fail(out, status == EXEC_SUCCESS ? EXEC_ERROR : status);
+    exec_state_revert(state, mark);
+    return NULL;
 }
 
 /* ---- ending a frame */
@@ -433,28 +486,19 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
 static enum exec_status deposit(struct exec_frame *f)
 {
     struct td_bytes code = f->output;
-    int64_t words = (int64_t)exec_words(code.len);
     if (code.len > EXEC_CODE_BYTES_MAX)
         return EXEC_CODE_SIZE;
-    if (code.len > 0 && code.ptr[0] == 0xef)
-        return EXEC_CODE_PREFIX;
-    int64_t native = 0;
-    if (code.len > 0)
-        native = EXEC_NATIVE_IN(f, CODE) + EXEC_NATIVE_IN(f, KECCAK_BLOCK) +
-                 words * EXEC_NATIVE_IN(f, DEPOSIT_WORD);
-    if (!exec_charge(f, (int64_t)code.len * EXEC_DEPOSIT_BYTE, native))
-        return exec_charge_status(f);
-    if (code.len > 0)
-        exec_state_set_code(f->vm->state, &f->msg.to, code);
-    return EXEC_SUCCESS;
+    return code.len > 0 && code.ptr[0] == 0xef ? EXEC_CODE_PREFIX : store_code(f, code);
 }
 
 static void finish(struct exec_frame *f, struct exec_outcome *out)
 {
     struct exec_state *state = f->vm->state;
     bool creation = is_creation(&f->msg);
+    if (f->program != NULL)
+        f->run->pages -= f->program->machine.memory_bytes / EXEC_PROGRAM_PAGE_BYTES;
     if (f->status == EXEC_SUCCESS && creation) {
-        f->status = deposit(f);
+        f->status = f->program != NULL ? EXEC_SUCCESS : deposit(f);
         f->output = (struct td_bytes){.ptr = NULL, .len = 0};
     }
     if (exec_memory_status(f->vm) != EXEC_SUCCESS && f->status != EXEC_ERROR)
@@ -466,6 +510,11 @@ static void finish(struct exec_frame *f, struct exec_outcome *out)
         f->vm->missing = EXEC_MISSING_CLZ;
 #endif
     *out = (struct exec_outcome){.status = f->status};
+#if __STDC_HOSTED__
+    if (f->program != NULL && f->status != EXEC_SUCCESS && f->status != EXEC_REVERT)
+        out->halt = (struct exec_halt){true, f->program->machine.pc};
+    f->vm->halt = out->halt;
+#endif
     if (f->status == EXEC_SUCCESS || f->status == EXEC_REVERT) {
         out->gas_left = f->gas;
         out->output = f->output;
@@ -549,11 +598,12 @@ void exec_evm_run(struct exec_vm *vm, const struct exec_message *msg, struct exe
     struct exec_run run; /* pending is written before it is read, and it is large */
     struct exec_message top = *msg;
     run.vm = vm;
+    run.pages = 0;
     run.start = td_arena_mark(vm->arena);
     if (vm->codes != NULL)
         vm->codes->run++;
     *out = (struct exec_outcome){.status = EXEC_SUCCESS};
-    if (is_creation(&top) && top.input.len > EXEC_INITCODE_BYTES_MAX) {
+    if (is_creation(&top) && !exec_initcode_fits(top.input, vm->block->upgrades)) {
         fail(out, EXEC_INITCODE_SIZE);
         return;
     }

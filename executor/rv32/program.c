@@ -106,7 +106,7 @@ static enum rv32_load add_segment(struct rv32_program *p, const uint8_t *header)
         return RV32_LOADED;
     if (p->segment_count == RV32_SEGMENTS_MAX)
         return RV32_LOAD_COUNT;
-    enum rv32_load verdict = check_place(p, &s);
+    enum rv32_load verdict = p->bss_end != 0 ? check_place(p, &s) : RV32_LOADED;
     if (verdict == RV32_LOADED)
         verdict = check_overlap(p, &s);
     if (verdict == RV32_LOADED)
@@ -149,16 +149,26 @@ static enum rv32_load read_headers(struct rv32_program *p, uint32_t *at)
     return RV32_LOADED;
 }
 
-enum rv32_load rv32_program_decode(struct rv32_program *out, struct td_bytes elf)
+static enum rv32_load decode(struct rv32_program *out, struct td_bytes elf, bool is_guest)
 {
     uint32_t at;
-    *out = (struct rv32_program){.elf = elf, .bss_end = RV32_RAM_BASE};
+    *out = (struct rv32_program){.elf = elf, .bss_end = is_guest ? RV32_RAM_BASE : 0};
     enum rv32_load verdict = check_identity(elf, &at);
     if (verdict == RV32_LOADED)
         verdict = read_headers(out, &at);
     if (verdict != RV32_LOADED)
         *out = (struct rv32_program){.fault_offset = at};
     return verdict;
+}
+
+enum rv32_load rv32_program_decode(struct rv32_program *out, struct td_bytes elf)
+{
+    return decode(out, elf, true);
+}
+
+enum rv32_load rv32_elf_decode(struct rv32_program *out, struct td_bytes elf)
+{
+    return decode(out, elf, false);
 }
 
 const char *rv32_load_text(enum rv32_load verdict)

@@ -68,6 +68,8 @@ struct rv32_program {
 /* Read and check a file.  Borrows elf.ptr[0 .. elf.len).  On refusal *out is zero but for
  * fault_offset.  Cost: linear in the number of program headers (at most 64). */
 TD_MUST_CHECK enum rv32_load rv32_program_decode(struct rv32_program *out, struct td_bytes elf);
+/* The same for any memory map: segments may lie anywhere, and image_bytes and bss_end are 0. */
+TD_MUST_CHECK enum rv32_load rv32_elf_decode(struct rv32_program *out, struct td_bytes elf);
 
 /* Text for people; static storage, never NULL. */
 const char *rv32_load_text(enum rv32_load verdict);

@@ -61,6 +61,18 @@ static bool read_symbol(struct rv32_symbol *out, const struct tables *t, uint32_
     return true;
 }
 
+bool rv32_symbol_at(struct rv32_sized_symbol *out, const struct rv32_program *p, uint32_t index)
+{
+    struct tables t;
+    if (!find_tables(&t, p->elf) || index >= t.symbol_count)
+        return false;
+    const uint8_t *s = t.symbols + (size_t)index * ELF_SYMBOL_BYTES;
+    *out = (struct rv32_sized_symbol){elf_u32(s + 4), elf_u32(s + 8),
+                                      elf_u32(s) < t.name_bytes ? (const char *)t.names + elf_u32(s)
+                                                                : "?"};
+    return true;
+}
+
 size_t rv32_symbols_count_max(const struct rv32_program *p)
 {
     struct tables t;

@@ -13,6 +13,14 @@ struct rv32_symbol {
     const char *name; /* in the ELF file, NUL-terminated there */
 };
 
+struct rv32_sized_symbol {
+    uint32_t address, bytes;
+    const char *name;
+};
+
+/* Entry `index` of the symbol table, of any kind; false behind the last. */
+bool rv32_symbol_at(struct rv32_sized_symbol *out, const struct rv32_program *p, uint32_t index);
+
 /* Number of entries rv32_symbols_decode may fill for this program. */
 size_t rv32_symbols_count_max(const struct rv32_program *p);
 

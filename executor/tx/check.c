@@ -2,8 +2,6 @@
 #include "executor/block/costs.h"
 #include "executor/tx/tx_internal.h"
 
-#define INITCODE_BYTES_MAX 49152u /* EIP-3860 */
-
 static const char *const TEXT[EXEC_TX_COUNT] = {
     [EXEC_TX_OK] = "ok",
     [EXEC_TX_MALFORMED] = "malformed transaction",
@@ -116,7 +114,8 @@ uint64_t exec_tx_floor_gas(const struct exec_tx *tx)
     return floor;
 }
 
-enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_block_env *block)
+static enum exec_tx_verdict check(const struct exec_tx *tx, const struct exec_block_env *block,
+                                  bool capped)
 {
     uint64_t intrinsic, floor;
     if (tx->has_chain_id && tx->chain_id != block->chain_id)
@@ -129,16 +128,28 @@ enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_b
         return EXEC_TX_NONCE_MAX;
     if (exec_u256_cmp(&tx->tip_cap, &tx->fee_cap) > 0)
         return EXEC_TX_TIP_ABOVE_FEE_CAP;
-    if (tx->is_create && tx->data.len > INITCODE_BYTES_MAX)
+    if (tx->is_create && !exec_initcode_fits(tx->data, block->upgrades))
         return EXEC_TX_INITCODE_SIZE;
-    if (block->upgrades > 0 && tx->data.len > TD_TX_DATA_BYTES_MAX)
+    if (capped && tx->data.len > TD_TX_DATA_BYTES_MAX)
         return EXEC_TX_DATA_SIZE;
-    if (block->upgrades > 0 && tx->gas_limit > EXEC_TX_GAS_MAX)
+    if (capped && tx->gas_limit > EXEC_TX_GAS_MAX)
         return EXEC_TX_GAS_CAP;
     exec_tx_gas(tx, &intrinsic, &floor);
     if (tx->gas_limit < intrinsic || tx->gas_limit < floor)
         return EXEC_TX_INTRINSIC_GAS;
     return EXEC_TX_OK;
+}
+
+enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_block_env *block)
+{
+    return check(tx, block, block->upgrades > 0);
+}
+
+enum exec_tx_verdict exec_tx_check_uncapped(const struct exec_tx *tx, uint64_t chain_id,
+                                            uint32_t version)
+{
+    return check(tx, &(struct exec_block_env){.chain_id = chain_id, .upgrades = version - 1u},
+                 false);
 }
 
 enum exec_tx_verdict exec_tx_admit(const struct exec_chain *chain, uint32_t version,

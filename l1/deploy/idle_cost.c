@@ -5,14 +5,14 @@
 #define DAY_MS UINT64_C(86400000)
 #define IDLE_WAIT_MS 1000u /* mempool.idle_wait's default */
 
-/* Gas of whole transactions, as `make wrap-job` prints it. */
+/* Gas of whole transactions on a local network, rounded. */
 #define COMMIT_GAS 150000u
 #define SIGNATURE_GAS 5300u
-#define EPOCH_GAS 106000u
+#define EPOCH_GAS 112000u
 #define FINALIZE_BATCH_GAS 15000u
-#define AFTER_PROOF_GAS 150000u /* the rest of finalizing, and the rewards */
+#define AFTER_PROOF_GAS 170000u /* the rest of finalizing, and the rewards */
 #define HASH_PROOF_GAS 10640000u
-#define WRAP_GAS 920000u
+#define WRAP_GAS 890000u
 
 static uint64_t least_of(uint64_t a, uint64_t b)
 {

@@ -372,6 +372,7 @@ static enum node_mempool_verdict within_caps(const struct node_mempool_options *
                                              const struct exec_tx *tx, struct td_bytes raw)
 {
     if (raw.len > exec_tx_bytes_max(o->version) || tx->data.len > TD_TX_DATA_BYTES_MAX ||
+        (tx->is_create && !exec_initcode_fits(tx->data, o->version - 1u)) ||
         (o->payload_bytes != 0 && raw.len + 4 > o->payload_bytes))
         return NODE_MEMPOOL_SIZE;
     if (o->version == 1)

@@ -25,6 +25,7 @@ struct node_call_frame {
     uint64_t gas, gas_used;
     enum exec_status status;
     struct td_bytes input, output;
+    struct exec_halt halt;
     struct call_log *logs, *last_log;
     uint32_t calls;     /* children so far */
     uint32_t log_index; /* where it began */
@@ -134,6 +135,7 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
     if (t->full || f == NULL || (t->only_top && msg->depth > 0))
         return;
     f->status = out->status;
+    f->halt = out->halt;
     f->gas_used = f->gas - (uint64_t)out->gas_left;
     if (out->status == EXEC_SUCCESS && f->creation)
         f->output = copy(t, exec_state_code(*t->state, &out->created));
@@ -174,12 +176,13 @@ static void log_step(struct node_call_trace *t, const struct exec_trace_step *s)
                            .data = td_bytes_of((uint8_t *)(l + 1), bytes)};
     for (uint32_t i = 0; i < topics; i++)
         l->topics[i] = s->stack_top[-2 - (int)i];
-    if (exec_u256_is_u64(offset) && offset->w[0] < s->memory.len) /* what is beyond it is zero */
-        have = s->memory.len - (size_t)offset->w[0];
+    const uint64_t from = offset->w[0] - s->memory_base;
+    if (exec_u256_is_u64(offset) && from < s->memory.len) /* what is beyond it is zero */
+        have = s->memory.len - (size_t)from;
     if (have > bytes)
         have = bytes;
     if (have > 0)
-        memcpy(l + 1, s->memory.ptr + offset->w[0], have);
+        memcpy(l + 1, s->memory.ptr + from, have);
     if (f->last_log == NULL)
         f->logs = l;
     else
@@ -229,9 +232,9 @@ static void put_hex(struct node_text *out, const char *name, const void *data, s
 
 static void put_failure(struct node_text *out, const struct node_call_frame *f)
 {
-    char reason[NODE_RPC_REASON_BYTES] = "";
+    char reason[NODE_RPC_REASON_BYTES] = "", status[NODE_RPC_STATUS_BYTES];
     node_text_key(out, "error");
-    node_text_cstring(out, exec_status_text(f->status));
+    node_text_cstring(out, node_rpc_status_text(status, f->status, f->halt));
     if (f->status != EXEC_REVERT || f->output.len == 0)
         return;
     put_hex(out, "output", f->output.ptr, f->output.len);

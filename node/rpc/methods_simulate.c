@@ -92,17 +92,17 @@ static bool read_call(struct simulation *s, struct exec_tx *tx, const json_t *v,
 /* What exec_tx_call does not look at. */
 static enum exec_tx_verdict validate(struct simulation *s, const struct exec_tx *tx)
 {
-    const struct exec_block_env uncapped = {.chain_id = tx->chain_id};
+    const uint32_t version = exec_env_version(&s->evm.env);
     struct exec_tx any_nonce = *tx;
     any_nonce.nonce = 0;
     if (!s->validation)
-        return exec_tx_check(&any_nonce, &uncapped);
+        return exec_tx_check_uncapped(&any_nonce, tx->chain_id, version);
     const uint64_t nonce = exec_state_get(s->evm.state, &tx->sender)->nonce;
     if (tx->nonce != nonce)
         return tx->nonce < nonce ? EXEC_TX_NONCE_TOO_LOW : EXEC_TX_NONCE_TOO_HIGH;
     if (nonce != UINT64_MAX && exec_u256_cmp(&tx->fee_cap, &s->evm.env.base_fee) < 0)
         return EXEC_TX_FEE_CAP_TOO_LOW;
-    return exec_tx_check(tx, &uncapped);
+    return exec_tx_check_uncapped(tx, tx->chain_id, version);
 }
 
 static bool run_call(struct simulation *s, struct block *b, uint32_t i, const json_t *v)

@@ -79,16 +79,27 @@ const char *node_rpc_missing_text(enum exec_missing missing)
     return "";
 }
 
+const char *node_rpc_status_text(char out[NODE_RPC_STATUS_BYTES], enum exec_status status,
+                                 struct exec_halt halt)
+{
+    if (!halt.in_program || status < EXEC_FAULT_PC) /* clients match the other texts */
+        return exec_status_text(status);
+    snprintf(out, NODE_RPC_STATUS_BYTES, "%s, at pc 0x%08" PRIx32, exec_status_text(status),
+             halt.pc);
+    return out;
+}
+
 void node_rpc_run_text(char out[NODE_RPC_RUN_TEXT_BYTES], const struct exec_call_result *run)
 {
-    char reason[NODE_RPC_REASON_BYTES] = "", cap[80] = "";
+    char reason[NODE_RPC_REASON_BYTES] = "", cap[80] = "", status[NODE_RPC_STATUS_BYTES];
     if (run->capped && exec_call_exhausted(run))
         snprintf(cap, sizeof cap,
                  " (used %" PRIu64 " of the %" PRIu64 " gas that rpc.gas_cap allows)",
                  run->receipt.gas_used, run->gas_limit);
     if (run->receipt.status == EXEC_REVERT)
         node_rpc_revert_reason(reason, run->receipt.output);
-    snprintf(out, NODE_RPC_RUN_TEXT_BYTES, "%s%s%s%s%s", exec_status_text(run->receipt.status),
+    snprintf(out, NODE_RPC_RUN_TEXT_BYTES, "%s%s%s%s%s",
+             node_rpc_status_text(status, run->receipt.status, run->halt),
              reason[0] == '\0' ? "" : ": ", reason, cap, node_rpc_missing_text(run->missing));
 }
 

@@ -21,3 +21,8 @@ void node_rpc_fail_capped(struct node_rpc_call *c, const struct exec_call_result
 void node_rpc_run_text(char out[NODE_RPC_RUN_TEXT_BYTES], const struct exec_call_result *run);
 /* Its last part, to be appended; "" where the run lacked nothing. */
 const char *node_rpc_missing_text(enum exec_missing missing);
+
+#define NODE_RPC_STATUS_BYTES 80u
+/* exec_status_text, with the pc of a program's fault.  Returns `out` or a static text. */
+const char *node_rpc_status_text(char out[NODE_RPC_STATUS_BYTES], enum exec_status status,
+                                 struct exec_halt halt);

@@ -46,12 +46,11 @@ void run_mempool_save(struct run *r)
 static bool resubmit(struct run *r, struct td_arena *arena, struct td_bytes raw)
 {
     const struct exec_chain *params = &r->o.genesis->params;
-    const struct exec_block_env env = {.chain_id = params->chain_id,
-                                       .gas_limit = params->gas_limit};
     const struct exec_recoverer by = node_chain_recoverer(node_shell_chain(r->shell));
     struct exec_tx tx;
     if (exec_tx_decode(&tx, arena, raw, params->chain_id) != EXEC_TX_OK ||
-        exec_tx_check(&tx, &env) != EXEC_TX_OK || exec_tx_recover_by(&tx, &by) != EXEC_TX_OK)
+        exec_tx_check_uncapped(&tx, params->chain_id, EXEC_VERSION_MAX) != EXEC_TX_OK ||
+        exec_tx_recover_by(&tx, &by) != EXEC_TX_OK)
         return false;
     const enum node_mempool_verdict v = node_shell_submit(r->shell, &tx, raw);
     return v == NODE_MEMPOOL_OK || v == NODE_MEMPOOL_QUEUED;

@@ -51,9 +51,8 @@ static bool well_formed(const struct node_shell *s, struct td_arena *arena, stru
         t->tx.gas_limit > params->gas_limit)
         return false;
     t->tx.hash = t->hash;
-    /* By what all versions share.  A version's caps are the pool's: the peer may be at another. */
-    struct exec_block_env env = {.chain_id = params->chain_id, .gas_limit = params->gas_limit};
-    return exec_tx_check(&t->tx, &env) == EXEC_TX_OK;
+    /* A version's caps are the pool's: the peer may be at another. */
+    return exec_tx_check_uncapped(&t->tx, params->chain_id, EXEC_VERSION_MAX) == EXEC_TX_OK;
 }
 
 /* Transactions of any frames whose senders are recovered together. */

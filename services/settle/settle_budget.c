@@ -17,7 +17,7 @@ static void account(struct settle *s, const struct l1_sender_state *sender)
     *until = (*until > now ? *until : now) +
              (fees < b->daily_gwei ? (fees * DAY_S + b->daily_gwei - 1) / b->daily_gwei : DAY_S);
     if (fees > b->daily_gwei || *until > now + DAY_S)
-        settle_warn(s, NODE_T_BUDGET_EXCEEDED, "l1.daily_budget_gwei is exceeded",
+        settle_warn(s, NODE_T_BUDGET_TOO_SMALL, "l1.daily_budget_gwei is too small",
                     "these fees need more than a day of it");
     *until = *until < now + DAY_S ? *until : now + DAY_S;
 }

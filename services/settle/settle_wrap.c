@@ -84,8 +84,8 @@ void settle_wrap_post(struct settle *s, const struct td_addr *verifier)
     }
     settle_prove_batch(s, &o);
     /* Some endpoints drop the reason of a revert. */
-    const bool unexplained = o.too_large || (o.reverts && l1_revert_name(o.reason) == NULL);
-    w->refused.due = w->refused.due && unexplained;
+    const bool unexplained =
+        o.too_large || o.not_understood || (o.reverts && l1_revert_name(o.reason) == NULL);
     if (l1_revert_is(o.reason, REFUSALS) ||
         (unexplained &&
          node_turn_is_mine(&w->refused, s->proving.current.job, 1,

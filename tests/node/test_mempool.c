@@ -61,6 +61,18 @@ Test(mempool, fee_cap_below_the_minimum_is_refused)
     cr_assert_eq(add(1, 0, 7, 0), NODE_MEMPOOL_OK);
 }
 
+Test(mempool, a_large_program_waits_for_version_3)
+{
+    static const uint8_t CODE[EXEC_INITCODE_BYTES_MAX + 1] = {0xef, 0x52, 1};
+    struct exec_tx tx = pool_tx(1, 1, 0, 100, 10);
+    tx.is_create = true;
+    tx.data = td_bytes_of(CODE, sizeof CODE);
+    for (uint32_t version = 2; version <= 3; version++) {
+        node_mempool_upgrade(pool, version);
+        cr_expect_eq(give(&tx, 1), version == 3 ? NODE_MEMPOOL_OK : NODE_MEMPOOL_SIZE);
+    }
+}
+
 Test(mempool, gas_above_the_block_is_refused)
 {
     struct exec_tx tx = pool_tx(1, 1, 0, 100, 10);

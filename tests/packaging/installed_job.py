@@ -2,7 +2,7 @@
 """The main job of an installed Tandem, with no checkout in reach: a local network takes a transfer to "on L1".
 
 package  in a clean Debian 12 root from debootstrap, by the Dockerfile's commands, as the package's user. Needs root.
-source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved.
+source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved. Pairing proofs.
 
 Usage: installed_job.py PACKAGE.deb [package|source]"""
 import os
@@ -37,9 +37,9 @@ class InstalledJob(unittest.TestCase):
     def setUp(self):
         self.dir = self.enterContext(scratch(prefix="tandem-installed-"))
 
-    def main_job(self, tandem, cwd, **environment):
+    def main_job(self, tandem, cwd, *options, **environment):
         port, began = free_base(), time.monotonic()
-        up = Process(*tandem, "testnet", "up", "--base-port", port, cwd=cwd, env=environment)
+        up = Process(*tandem, "testnet", "up", "--base-port", port, *options, cwd=cwd, env=environment)
 
         def shown(pattern):
             text = up.text()
@@ -98,7 +98,7 @@ class InstalledJob(unittest.TestCase):
         (self.dir / "first").rename(self.dir / "prefix")
         home.mkdir()
         (home / "tandem").symlink_to(self.dir / "prefix/bin/tandem")
-        self.main_job([home / "tandem"], home, XDG_CACHE_HOME=home / ".cache")
+        self.main_job([home / "tandem"], home, "--proofs", "pairing", XDG_CACHE_HOME=home / ".cache")
 
 
 if __name__ == "__main__":

@@ -127,6 +127,11 @@ class Moved(unittest.TestCase):
     def test_contracts_are_the_installed_ones_even_inside_a_checkout(self):
         self.assertIn(f"{self.prefix}/share/tandem/contracts", self.tandem("l1", "build", cwd=ROOT).stdout)
 
+    def test_a_program_is_started_from_the_installed_files(self):
+        folder = self.enterContext(scratch()) / "counter"
+        self.tandem("program", "new", folder, "--rust")
+        self.assertLessEqual({"Makefile", "main.rs", "program.ld"}, {path.name for path in folder.iterdir()})
+
     def test_scenarios_are_found_by_name(self):
         (self.prefix / "share/tandem/scenarios/broken.toml").write_text("[")
         self.assertIn(f"{self.prefix}/share/tandem/scenarios/broken.toml:1:",

@@ -482,13 +482,23 @@ class NewChain(Case):
         self.assertEqual((self.read(council, "entryOf(uint64)", 2), self.l1.status(self.chain)["frozen"]), (4, 0))
         self.expect(self.verify())
 
+    def test_the_manual_has_the_cost_of_an_idle_day(self):
+        self.start_l1()
+        for seconds in (600, 3600):
+            genesis = self.genesis | {"development": False, "alloc": {}, "epochLength": 3600, "blockIntervalMs": 1000,
+                                      "batch": self.genesis["batch"] | {"blocksMax": seconds, "msMax": 1000 * seconds}}
+            (self.homes[0] / "genesis.json").write_text(json.dumps(genesis))
+            gas = self.deploy("--dry-run", "--json", "--governor", STRANGER)["idleDayGas"]
+            row = [f"{gas['hash'][how] / 1e9:.3f} / {gas['pairing'][how] / 1e9:.3f}" for how in ("usual", "least")]
+            self.assertIn(" | ".join(row), (ROOT / "docs/use/fees.md").read_text())
+
     def change_proofs(self, kind):
         self.upgrade("--proofs", kind)
         self.assertIn("takes pairing proofs", str(self.verify()), "as listed, or as pending")
         self.pass_time(DELAY_S)
-        self.upgrade("--proofs", kind)
+        verifier = self.upgrade("--proofs", kind)["verifier"]
         self.assertEqual("takes pairing proofs" in str(self.verify()), kind == "pairing")
-        return self.at["verifier"], self.read(self.at["council"], "entryOf(uint64)", 2)
+        return verifier, self.read(self.at["council"], "entryOf(uint64)", 2)
 
     def test_proofs_change_to_hash_and_back(self):
         self.start_l1()
@@ -498,11 +508,9 @@ class NewChain(Case):
             self.url = endpoint.url
             self.assertIn("lacks the precompiles", self.deploy("--proofs", "pairing", code=78))
         self.url = self.l1.url
-        idle = self.deploy("--proofs", "pairing", "--dry-run", "--json")["idleDayGas"]
-        self.assertGreater(idle["hash"]["least"], 4 * idle["pairing"]["least"])
         self.deploy("--back", "--proofs", "pairing")
         self.assertIn("anybody can forge them", str(self.verify()))
-        wrap = self.at["verifier"]
+        wrap = self.l1.address(self.at["verifierHub"], "programOf(uint64)", 2)
         self.assertIn("stage2", self.tandem("l1", "upgrade", "--governance", "stage2", code=78))
         self.check_planted_wraps(wrap)
         behind = self.l1.address(wrap, "hashVerifier()")

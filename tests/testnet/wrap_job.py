@@ -28,7 +28,9 @@ class WrapJob(Rehearsal):
         upgrade = "l1", "upgrade", "--proofs", kind, "--sender", self.net.dir / "l1/deployer", "--json"
         expect(self.tandem(*upgrade).result()["next"], "timelock", "the next step")
         self.net.warp(UPGRADE_S)
-        expect(self.tandem(*upgrade).result()["next"], "nothing", "the next step after the delay")
+        done = self.tandem(*upgrade).result()
+        expect(done["next"], "nothing", "the next step after the delay")
+        self.net.contracts["verifier"] = done["verifier"].lower()
         verified = self.tandem("l1", "verify", "--json").result()
         self.net.contracts.update({name: address.lower() for name, address in verified["contracts"].items()})
         check(("takes pairing proofs" in str(verified)) == (kind == "pairing"), f"L1 lists {kind} proofs")

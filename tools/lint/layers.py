@@ -24,6 +24,7 @@ LIBRARY_UNITS = {*MAY, "executor/shared"} - {"sim"}
 MAY.update({layer: LIBRARY_UNITS | set(LAYERS[:row + 1]) for row, layer in enumerate(LAYERS)})
 MAY["common"] -= {"settlement"}  # which takes its HTTP client from there
 MAY["testnet"] = {"base/core", "base/host", "executor", "testnet", *LAYERS}
+MAY["sdk"] = {"sdk"}
 # The one file that links the local network and the simulator, and the headers by which it does.
 MAIN = "cli/main.c"
 MAIN_MAY = {"testnet/testnet.h", "sim/sim.h"}

@@ -247,6 +247,8 @@ static struct cost run_once(const struct cost_row *row, uint32_t n, const char *
     struct td_bytes program = text != NULL ? cost_code(text) : cost_code("STOP");
     struct chain *c = begin(row, program);
     struct cost out = {0};
+    if (row->with & COST_DRAFT)
+        c->version = EXEC_VERSION_MAX;
     chain_run_begin(c);
     for (uint32_t i = 0; i < (row->blocks != 0 ? n : 1u); i++) {
         if (row->fill != NULL)

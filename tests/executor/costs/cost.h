@@ -26,6 +26,7 @@ enum cost_with {
     COST_DEEP = 64,         /* scattered over a deep tree */
     COST_ANY_RECEIPT = 128, /* the transaction may fail, or be skipped */
     COST_EXCESS = 256,      /* both excesses move a base fee of 128 bits */
+    COST_DRAFT = 512,       /* in the newest protocol version */
 };
 #define COST_AT_PROGRAM UINT64_C(0xc0de)
 #define COST_AT_EOA UINT64_C(0xa00000)
@@ -90,4 +91,4 @@ struct cost_table {
     uint32_t count;
 };
 struct cost_table cost_call_rows(void), cost_precompile_rows(void), cost_tx_rows(void),
-    cost_block_rows(void);
+    cost_block_rows(void), cost_program_rows(void);

@@ -1,9 +1,9 @@
 # What operations cost the proof machine against what they are charged; needs the guest image.
 native_costs_doc = files('prices.md')
 if guest_images.has_key('tandem-guest')
-  costs = declare_dependency(dependencies: [chain_fixture, prover], link_with: [evm_world,
+  costs = declare_dependency(dependencies: [chain_fixture, prover], link_with: [evm_world, program_assembler,
     static_library('costs', 'cost.c', 'rows_ops.c', 'rows_calls.c', 'rows_precompiles.c',
-      'rows_txs.c', 'rows_blocks.c', dependencies: [chain_fixture, prover])])
+      'rows_txs.c', 'rows_blocks.c', 'rows_programs.c', dependencies: [chain_fixture, prover])])
   native_costs = executable('test_native_costs', 'test_native_costs.c',
     dependencies: costs)
   test('executor_native_costs', native_costs,
@@ -13,5 +13,6 @@ endif
 test('executor_native_costs_doc', find_program('python3'),
   args: [files('doc.py'), 'check', native_costs_doc,
     files('../../../executor/rv32/units.h', '../../../executor/evm/native_costs.h',
-      '../../../executor/evm/native_costs_v2.h', '../../../executor/tx/tx_internal.h', '../../../executor/block/costs.h')],
+      '../../../executor/evm/native_costs_v2.h', '../../../executor/tx/tx_internal.h', '../../../executor/block/costs.h',
+      '../../../executor/program/costs.h')],
   suite: ['unit', 'executor'], timeout: 60)

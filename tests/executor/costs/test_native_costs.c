@@ -60,8 +60,8 @@ int main(int argc, char **argv)
     char *doc = argc > 3 && strcmp(argv[2], "--doc") == 0 ? read_all(argv[3]) : NULL;
     uint32_t passed = 0, failed = 0;
     cost_open(argv[1]);
-    const struct cost_table tables[] = {cost_op_rows(), cost_call_rows(), cost_precompile_rows(),
-                                        cost_tx_rows(), cost_block_rows()};
+    const struct cost_table tables[] = {cost_op_rows(), cost_call_rows(),  cost_precompile_rows(),
+                                        cost_tx_rows(), cost_block_rows(), cost_program_rows()};
     for (uint32_t t = 0; t < sizeof tables / sizeof tables[0]; t++) {
         if (print)
             printf("\n### %s\n\n| operation | price | measured | price / measured |\n"

@@ -1,0 +1,176 @@
+#include "executor/program/frame.h"
+
+#include "base/core/assert.h"
+#include "executor/program/costs.h"
+
+#define SLICE_MAX (UINT32_C(1) << 20)
+/* Undefined in every interpreter, so it stops the stub without a charge. */
+#define STUB_END 0xfeu
+
+enum exec_status exec_program_open(struct exec_frame *f, const struct exec_code *code,
+                                   bool constructs)
+{
+    struct exec_program_header h;
+    if (exec_program_header_decode(&h, td_bytes_of(code->bytes, code->len)) != code->len)
+        return EXEC_FAULT_HEADER;
+    const int64_t pages = h.pages, words = (int64_t)exec_words(h.data_bytes);
+    const int64_t gas = pages * EXEC_GAS_PAGE + words * EXEC_COPY_WORD;
+    if (gas > f->gas) /* as in the EVM, memory that is never made takes no units */
+        return EXEC_OUT_OF_GAS;
+    /* If only this call failed, a caller could hold pages to make a victim's inner call fail. */
+    if (!exec_charge(f, gas,
+                     pages * EXEC_NATIVE_PAGE + words * EXEC_NATIVE_V2_COPY_WORD +
+                         (int64_t)(h.text_bytes / 4u) * EXEC_NATIVE_TEXT_WORD) ||
+        f->run->pages + h.pages > EXEC_PROGRAM_LIVE_PAGES_MAX)
+        return EXEC_OUT_OF_NATIVE;
+    const uint32_t bytes = h.pages * EXEC_PROGRAM_PAGE_BYTES;
+    struct exec_program *p = td_arena_get_zeroed(f->vm->arena, sizeof *p, 16);
+    uint8_t *memory = td_arena_get_zeroed(f->vm->arena, bytes, 32);
+    if (p == NULL || memory == NULL) {
+        f->vm->err = TD_E_NOSPACE;
+        return EXEC_ERROR;
+    }
+    struct exec_machine *m = &p->machine;
+    m->x[EXEC_REG_A0] = constructs;
+    m->pc = EXEC_PROGRAM_TEXT;
+    m->text = code->bytes + sizeof h;
+    m->text_bytes = h.text_bytes;
+    f->memory = m->memory = memory;
+    f->memory_cap = m->memory_bytes = bytes;
+    memcpy(memory + (h.data_address - EXEC_PROGRAM_MEMORY), m->text + h.text_bytes, h.data_bytes);
+#if __STDC_HOSTED__
+    p->decoded = (struct rv32_insn *)(uintptr_t)code->ops + 1;
+#endif
+    p->stub[1] = STUB_END;
+    f->code = f->ops = p->stub;
+    f->code_len = sizeof p->stub;
+    f->program = p;
+    f->run->pages += h.pages;
+    return EXEC_SUCCESS;
+}
+
+enum exec_status exec_program_range(const struct exec_frame *f, uint64_t address, uint64_t len,
+                                    size_t *at)
+{
+    if (address < EXEC_PROGRAM_MEMORY || len > f->memory_cap ||
+        address - EXEC_PROGRAM_MEMORY > f->memory_cap - len)
+        return EXEC_FAULT_ACCESS;
+    *at = (size_t)(address - EXEC_PROGRAM_MEMORY);
+    return EXEC_SUCCESS;
+}
+
+/* ---- host calls */
+
+/* All opcodes but those on the stack, the pc, single words of memory, its size and the own code. */
+#define WITHIN(code, first, last) ((code) >= EXEC_OP_##first && (code) <= EXEC_OP_##last)
+#define HOST_CALL(code, name, in, out, gas, native)                                                \
+    {!(WITHIN(code, CODESIZE, CODECOPY) || WITHIN(code, POP, MSTORE8) ||                           \
+       WITHIN(code, JUMP, MSIZE) || (code) == EXEC_OP_JUMPDEST || WITHIN(code, PUSH0, SWAP16)),    \
+     in, out},
+#define NO_HOST_CALL(code) {false, 0, 0},
+
+static const struct {
+    bool allowed;
+    uint8_t in, out;
+} HOST_CALLS[256] = {EXEC_OPCODES(HOST_CALL, NO_HOST_CALL)};
+
+/* The functions below return whether the program goes on. */
+static bool halt(struct exec_frame *f, enum exec_status status)
+{
+    f->status = status;
+    return false;
+}
+
+static bool end_host_call(struct exec_frame *f)
+{
+    if (f->program->result != NULL)
+        __builtin_memcpy(__builtin_assume_aligned(f->program->result, 4), f->sp, sizeof *f->sp);
+    f->program->machine.pc += 4u;
+    f->yielded = false;
+    return true;
+}
+
+static bool call_host(struct exec_frame *f)
+{
+    struct exec_program *p = f->program;
+    const uint32_t opcode = p->machine.x[EXEC_REG_A7], address = p->machine.x[EXEC_REG_A0];
+    size_t at = 0;
+    if (opcode > UINT8_MAX || !HOST_CALLS[opcode].allowed)
+        return halt(f, EXEC_FAULT_HOST_CALL);
+    const size_t in = HOST_CALLS[opcode].in, out = HOST_CALLS[opcode].out,
+                 words = in > 0 ? in : out;
+    if (words > 0 &&
+        (address % 4u != 0 || exec_program_range(f, address, 32u * words, &at) != EXEC_SUCCESS))
+        return halt(f, EXEC_FAULT_ACCESS);
+    f->sp = f->stack + in;
+    for (size_t i = 0; i < in; i++)
+        __builtin_memcpy(f->sp - i, __builtin_assume_aligned(f->memory + at + 32u * i, 4),
+                         sizeof *f->sp);
+    p->result = out > 0 ? f->memory + at : NULL;
+    p->stub[0] = (uint8_t)opcode;
+    f->pc = 0;
+    exec_interpret_any(f);
+    return !f->yielded && f->status == EXEC_BAD_OPCODE && end_host_call(f);
+}
+
+/* ---- instructions */
+
+static bool step(struct exec_frame *f)
+{
+    struct exec_machine *m = &f->program->machine;
+    uint32_t one = 1;
+    if (!exec_charge(f, EXEC_GAS_INSTRUCTION, EXEC_NATIVE_INSTRUCTION))
+        return halt(f, exec_charge_status(f));
+    const enum exec_slice_end end = exec_slice_portable(m, &one);
+    if (end == EXEC_SLICE_LIMIT)
+        return true;
+    if (end != EXEC_SLICE_DIVISION && end != EXEC_SLICE_HOST_CALL)
+        return halt(f, end == EXEC_SLICE_BAD_PC       ? EXEC_FAULT_PC
+                       : end == EXEC_SLICE_BAD_ACCESS ? EXEC_FAULT_ACCESS
+                                                      : EXEC_FAULT_INSTRUCTION);
+    if (!exec_charge(f, EXEC_GAS_SLOW_INSTRUCTION - EXEC_GAS_INSTRUCTION,
+                     EXEC_NATIVE_SLOW_INSTRUCTION - EXEC_NATIVE_INSTRUCTION))
+        return halt(f, exec_charge_status(f));
+    if (end == EXEC_SLICE_HOST_CALL)
+        return call_host(f);
+    exec_machine_divide(m);
+    return true;
+}
+
+/* Up to `most` instructions.  A meter is negative after a callee has run out of both at once. */
+static inline uint32_t affordable(uint32_t most, int64_t meter, uint32_t price)
+{
+    return meter >= (int64_t)most * price ? most : meter < 0 ? 0 : (uint32_t)meter / price;
+}
+
+/* As many steps as need no decision.  Where it ends changes no result. */
+static bool slice(struct exec_frame *f)
+{
+    struct exec_program *p = f->program;
+    struct exec_vm *vm = f->vm;
+    const uint32_t limit = affordable(affordable(SLICE_MAX, f->gas, EXEC_GAS_INSTRUCTION),
+                                      vm->native_left, EXEC_NATIVE_INSTRUCTION);
+    uint32_t left = limit;
+#if __STDC_HOSTED__
+    if (p->unchecked >= SLICE_MAX && vm->cancelled != NULL && vm->cancelled(vm->cancelled_self)) {
+        vm->err = TD_E_CANCELLED;
+        return halt(f, EXEC_ERROR);
+    }
+    exec_slice_threaded(&p->machine, p->decoded, &left);
+    p->unchecked = p->unchecked % SLICE_MAX + limit - left + 1u;
+#else
+    exec_slice_portable(&p->machine, &left);
+#endif
+    TD_ASSERT(left <= limit);
+    exec_charge(f, (int64_t)(limit - left) * EXEC_GAS_INSTRUCTION,
+                (int64_t)(limit - left) * EXEC_NATIVE_INSTRUCTION);
+    return true;
+}
+
+void exec_program_run(struct exec_frame *f)
+{
+    if (f->yielded)
+        end_host_call(f);
+    while (slice(f) && step(f))
+        continue;
+}

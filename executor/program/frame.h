@@ -1,0 +1,28 @@
+/* A frame whose code is a native program.  For executor/evm.
+ *
+ *     arena:  ... frame | stack | struct exec_program | pages | return data
+ *
+ * The EVM's interpreter performs its host calls, on a stub of two bytes as the frame's code. */
+#pragma once
+
+#include "executor/evm/frame.h"
+#include "executor/program/machine.h"
+
+struct exec_program {
+    struct exec_machine machine;
+    uint8_t *result; /* of the host call under way; NULL: it has none */
+    uint8_t stub[2];
+#if __STDC_HOSTED__
+    struct rv32_insn *decoded;
+    uint32_t unchecked; /* instructions since the last look for cancellation */
+#endif
+};
+
+/* Pays for and loads the program of a frame that has just been opened, and sets f->program. */
+enum exec_status exec_program_open(struct exec_frame *f, const struct exec_code *code,
+                                   bool constructs);
+/* Until the frame stops (status set) or yields. */
+void exec_program_run(struct exec_frame *f);
+/* *at is the offset of a range in f->memory.  EXEC_FAULT_ACCESS unless it lies there. */
+enum exec_status exec_program_range(const struct exec_frame *f, uint64_t address, uint64_t len,
+                                    size_t *at);

@@ -1,0 +1,87 @@
+//! Host calls, ABI words and storage slots for a native program of Tandem. A panic reverts.
+
+/// A word of the EVM, lowest limb first.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[repr(C)]
+pub struct U256(pub [u32; 8]);
+
+impl From<usize> for U256 {
+    fn from(n: usize) -> Self {
+        Self([n as u32, 0, 0, 0, 0, 0, 0, 0])
+    }
+}
+
+impl U256 {
+    pub fn to_be_bytes(self) -> [u8; 32] {
+        core::array::from_fn(|i| self.0[7 - i / 4].to_be_bytes()[i % 4])
+    }
+}
+
+#[derive(Clone, Copy)]
+#[rustfmt::skip]
+pub enum Op {
+    STOP = 0x00, ADD, MUL, SUB, DIV, SDIV, MOD, SMOD, ADDMOD, MULMOD, EXP, SIGNEXTEND, LT = 0x10,
+    GT, SLT, SGT, EQ, ISZERO, AND, OR, XOR, NOT, BYTE, SHL, SHR, SAR, CLZ, KECCAK256 = 0x20,
+    ADDRESS = 0x30, BALANCE, ORIGIN, CALLER, CALLVALUE, CALLDATALOAD, CALLDATASIZE, CALLDATACOPY,
+    GASPRICE = 0x3a, EXTCODESIZE, EXTCODECOPY, RETURNDATASIZE, RETURNDATACOPY, EXTCODEHASH,
+    BLOCKHASH, COINBASE, TIMESTAMP, NUMBER, PREVRANDAO, GASLIMIT, CHAINID, SELFBALANCE, BASEFEE,
+    BLOBHASH, BLOBBASEFEE, SLOAD = 0x54, SSTORE, GAS = 0x5a, TLOAD = 0x5c, TSTORE, MCOPY,
+    LOG0 = 0xa0, LOG1, LOG2, LOG3, LOG4, CREATE = 0xf0, CALL, CALLCODE, RETURN, DELEGATECALL,
+    CREATE2, STATICCALL = 0xfa, REVERT = 0xfd, SELFDESTRUCT = 0xff,
+}
+
+/// An opcode with its operands in the order of Yul. Offsets into memory are addresses.
+///
+/// # Safety
+/// A range that the opcode writes to must be valid for writes.
+#[inline(always)]
+pub unsafe fn evm_unchecked<const N: usize>(op: Op, operands: [U256; N]) -> U256 {
+    #[repr(C)]
+    struct Words<const N: usize>([U256; N], U256); // the result needs a place
+    let mut words = Words(operands, U256::from(0));
+    let first = &mut words as *mut Words<N> as *mut U256;
+    core::arch::asm!("ecall", in("a0") first, in("a7") op as u32, options(nostack));
+    *first
+}
+
+/// The same for opcodes that write no memory. Copies and calls panic.
+#[inline(always)]
+pub fn evm<const N: usize>(op: Op, operands: [U256; N]) -> U256 {
+    use Op::*;
+    let copies = matches!(op, CALLDATACOPY | EXTCODECOPY | RETURNDATACOPY | MCOPY);
+    assert!(!copies && !matches!(op, CALL | CALLCODE | DELEGATECALL | STATICCALL));
+    unsafe { evm_unchecked(op, operands) }
+}
+
+/// The operands for a value's bytes.
+pub fn range<T: ?Sized>(value: &T) -> [U256; 2] {
+    let address = value as *const T as *const u8 as usize;
+    [address.into(), core::mem::size_of_val(value).into()]
+}
+
+pub fn selector() -> u32 {
+    evm(Op::CALLDATALOAD, [0.into()]).0[7]
+}
+
+pub fn argument(index: usize) -> U256 {
+    assert!(evm(Op::CALLDATASIZE, []).0[0] as usize >= 36 + 32 * index);
+    evm(Op::CALLDATALOAD, [(4 + 32 * index).into()])
+}
+
+/// Where Solidity's mapping at `slot` keeps the value of `key`.
+pub fn mapping_slot(slot: U256, key: U256) -> U256 {
+    evm(Op::KECCAK256, range(&[key, slot].map(U256::to_be_bytes)))
+}
+
+pub fn abi_return(word: U256) -> ! {
+    loop {
+        evm(Op::RETURN, range(&word.to_be_bytes()));
+    }
+}
+
+#[panic_handler]
+fn panic(_: &core::panic::PanicInfo) -> ! {
+    loop {
+        evm(Op::REVERT, range(&()));
+    }
+}

@@ -1,0 +1,132 @@
+/* Random programs are created and called in blocks, which the guest must state alike.  Their
+ * registers reach the storage, and their gas and units the fees.
+ *
+ *     test_guest_programs GUEST.elf BLOCKS */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tests/executor/block/guest.h"
+#include "tests/executor/evm/world.h"
+#include "tests/executor/program/assemble.h"
+
+#define FACTORY 0xfac7u
+#define BODY 40u
+/* Creates its calldata from an odd address, and calls that twice, first with its value as the gas.
+ */
+#define FACTORY_CODE                                                                               \
+    "CALLDATASIZE 0 1 CALLDATACOPY CALLDATASIZE 1 0 CREATE 0 0 0 0 0 DUP6 CALLVALUE CALL POP 0 0 " \
+    "0 0 0 DUP6 90000 CALL @ok JUMPI STOP ok: 0 0 LOG0"
+
+static struct td_rng rng;
+
+static struct td_bytes random_program(void)
+{
+    static const uint32_t END[] = {HOST(KECCAK256, 11), HOST(SSTORE, 10), HOST(STOP, 0)};
+    uint32_t text[128] = {NO_CONSTRUCTOR, LUI(T0, EXEC_PROGRAM_MEMORY)}, count = 3;
+    uint64_t data[13] = {[11] = WORD_AT(0), 320};
+    for (size_t i = 0; i < 8; i++)
+        data[i] = td_rng_u64(&rng) % 64 + (td_rng_u64(&rng) % 2 ? EXEC_PROGRAM_MEMORY : 0);
+    while (count < BODY) {
+        const uint64_t r = td_rng_u64(&rng);
+        const uint32_t call[] = {HOST_NUMBER(r & 256 ? r % 0x5f : r % 16 | 0xf0, 0)};
+        if (r >> 58 == 0) {
+            memcpy(text + count, call, sizeof call);
+            count += 4;
+        }
+        text[count++] = random_instruction(&rng);
+    }
+    for (uint32_t i = 0; i < 8; i++)
+        text[count++] = SW(6 + i, T0, 256 + 4 * i);
+    memcpy(text + count, END, sizeof END);
+    return assemble(1, text, sizeof(uint32_t) * count + sizeof END, data, 13);
+}
+
+static void send(struct chain *c, uint32_t key, const struct td_addr *to, struct td_bytes data)
+{
+    struct exec_tx tx = chain_tx(c, key, chain_nonce(c, key));
+    tx.is_create = to == NULL;
+    tx.to = to != NULL ? *to : (struct td_addr){{0}};
+    tx.data = data;
+    tx.gas_limit = data.len > EXEC_CODE_BYTES_MAX ? EXEC_TX_GAS_MAX : 500000;
+    tx.value = exec_u256_of(150 + td_rng_u64(&rng) % 150);
+    chain_sign(c, &tx, key);
+    chain_add(c, &tx);
+}
+
+static bool guest_agrees(const struct guest *g, struct chain *c)
+{
+    size_t count;
+    const uint32_t *words = chain_run_words(c, &count);
+    const struct exec_statement want = chain_run_statement(c);
+    const struct guest_outcome got = guest_run(g, words, count, false);
+    chain_run_begin(c);
+    return guest_states(&got, &want);
+}
+
+static bool random_programs_agree(const struct guest *g, struct chain *c, size_t blocks)
+{
+    const struct td_addr factory = world_addr(FACTORY);
+    size_t completed = 0;
+    bool same = true;
+    for (size_t i = 0; i < blocks && same; i++) {
+        for (uint32_t key = 0; key < CHAIN_KEYS; key++)
+            send(c, key, &factory, random_program());
+        chain_block(c, false);
+        for (uint32_t key = 0; key < CHAIN_KEYS; key++)
+            completed += c->l.result.txs[key].receipt.log_count > 0;
+        same = guest_agrees(g, c);
+    }
+    printf("%zu of %zu programs ran to their end\n", completed, blocks * CHAIN_KEYS);
+    return same && completed > 2 * blocks && completed < 7 * blocks;
+}
+
+/* The largest code and memory.  Its constructor faults unless it has an argument. */
+static bool an_old_program_agrees(const struct guest *g, struct chain *c)
+{
+    struct td_bytes init =
+        assemble(256, TEXT(HOST(CALLDATASIZE, 0), LW(A0, A0, 0), ADDI(A7, A0, -1), ECALL), NULL, 0);
+    const struct td_bytes one = td_bytes_of("1", 1);
+    header_of(init)->data_bytes = EXEC_PROGRAM_BYTES_MAX - (uint32_t)init.len;
+    send(c, 0, NULL, td_bytes_of(init.ptr, EXEC_PROGRAM_BYTES_MAX + 1));
+    chain_block(c, true);
+    const struct td_addr program = c->l.result.txs[0].receipt.created;
+    bool good = c->l.result.txs[0].receipt.success && guest_agrees(g, c);
+    /* After a failed creation of the same code, the block has it from there. */
+    send(c, 0, NULL, td_bytes_of(init.ptr, EXEC_PROGRAM_BYTES_MAX));
+    send(c, 1, &program, one);
+    chain_block(c, true);
+    good = good && c->l.result.txs[0].receipt.status == EXEC_FAULT_HOST_CALL &&
+           c->l.result.txs[1].receipt.success && guest_agrees(g, c);
+    const struct exec_inbox_op forced = {.to = program, .gas_limit = 500000, .data = one};
+    chain_escape(c, &(struct exec_round){.time = c->l.cursor.ts_ms / 1000 + 1, .limit = 1},
+                 &forced);
+    return good && c->l.result.txs[0].receipt.success &&
+           c->l.result.txs[0].receipt.gas_used > 40000 && guest_agrees(g, c);
+}
+
+int main(int argc, char **argv)
+{
+    const struct td_addr factory = world_addr(FACTORY);
+    struct guest g;
+    if (argc != 3)
+        return 64;
+    struct world *assembler = world_new();
+    struct chain *c = chain_new_v2();
+    guest_load(&g, argv[1]);
+    td_rng_init(&rng, 3);
+    c->l.slopes = false; /* the image has chips */
+    for (uint32_t key = 0; key < CHAIN_KEYS; key++)
+        chain_put(c, &c->addr[key], 1000, (struct td_bytes){0});
+    chain_put(c, &factory, 0, world_code(assembler, FACTORY_CODE));
+    chain_genesis(c);
+    chain_block(c, true);
+    c->version = 3;
+    chain_run_begin(c);
+    int passed = random_programs_agree(&g, c, strtoul(argv[2], NULL, 10));
+    passed += an_old_program_agrees(&g, c);
+    printf("%d passed, %d failed, 0 skipped\n", passed, 2 - passed);
+    chain_free(c);
+    world_free(assembler);
+    guest_free(&g);
+    return passed != 2;
+}

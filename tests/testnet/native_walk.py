@@ -1,0 +1,150 @@
+#!/usr/bin/env python3
+"""The examples of sdk/ beside their Solidity twins on a local network, and finalized on its L1."""
+import argparse
+import json
+import os
+import random
+import re
+import shutil
+import struct
+
+from tests.lib.abi import address_of, calldata, word, words
+from tests.lib.anvil import compile_contract
+from tests.lib.counted import check, expect
+from tests.lib.network import PATIENCE_S, PROOF_S, PROVER, Network
+from tests.lib.paths import CAST, ROOT, WALLETS
+from tests.lib.process import run
+from tests.lib.waiting import until
+
+PACKAGES = WALLETS / "dapps/node_modules"
+LIBRARY = PACKAGES / "ed25519-supercop/vendor/ed25519/src"
+EXAMPLES = ROOT / "sdk/examples"
+# RFC 8032, section 7.1, test 2: key, both halves of the signature, message.
+SIGNED = (0x3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c,
+          0x92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da,
+          0x085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00, b"\x72")
+VERIFY, CHECK = "verify(bytes32,bytes32,bytes32,bytes)", "check(address,bytes32,bytes32,bytes32,bytes)"
+ORDERS, PAYEE = 200, "0x" + "d1" * 20
+
+
+class Walk:
+    def __init__(self, net):
+        self.net, self.figures = net, []
+        library = [*LIBRARY.glob("*.h"), *(LIBRARY / f"{name}.c" for name in ("fe", "ge", "sc", "sha512", "verify"))]
+        self.code = {"token": self.build("token"), "book": self.build("book", "HEAP=8192"),
+                     "signature": self.build("signature", "STACK=8192", "HEAP=4096", files=library)}
+        for name, source in (("Token",) * 2, ("Book",) * 2, ("Signature",) * 2, ("Notary", "Signature")):
+            self.code[name] = compile_contract(EXAMPLES / f"{source}.sol", name)
+
+    user = property(lambda self: self.net.accounts[3])
+
+    def build(self, name, *settings, files=()):
+        folder = self.net.folder / name
+        run(self.net.tandem, "program", "new", folder)
+        shutil.copy(EXAMPLES / f"{name}.c", folder / "main.c")
+        for file in files:
+            shutil.copy(file, folder)
+        run("make", "-C", folder, f"TANDEM={self.net.tandem}", *settings)
+        return (folder / "program.hex").read_text().strip()
+
+    def twins(self, name, *arguments):
+        return [self.user.create(self.net.l2, self.code[kind], *arguments) for kind in (name, name.title())]
+
+    def send(self, to, *call, gas=()):
+        return self.user.send(self.net.l2, *gas, to, calldata(*call))
+
+    def compare(self, what, receipts, count=1):
+        native, solidity = (int(receipt["gasUsed"], 16) // count for receipt in receipts)
+        self.figures.append(f"{what} {native:,} / {solidity:,}")
+
+    def trace(self, receipt):
+        return self.net.l2("debug_traceTransaction", receipt["transactionHash"],
+                           {"tracer": "callTracer", "tracerConfig": {"withLog": True}})
+
+    def token(self):
+        l2, tokens = self.net.l2, self.twins("token", 1000)
+        receipts = [self.send(token, "transfer(address,uint256)", PAYEE, 60) for token in tokens]
+        logs = [[(log["topics"], log["data"]) for log in told["logs"]] for told in (*receipts, self.trace(receipts[0]))]
+        check(logs[0] == logs[1] == logs[2] != [], "a token in C logs what its twin does, also in a trace")
+        self.compare("a transfer", receipts)
+        self.user.run("force", "--to", tokens[0], "--data", calldata("transfer(address,uint256)", PAYEE, 5))
+        check(l2.read(tokens[0], "balanceOf(address)", PAYEE) == [65], "a forced call reaches it")
+
+    def book(self):
+        l2, me, draw = self.net.l2, self.user.address, random.Random(1)
+        preset = json.loads((PACKAGES / "@openzeppelin/contracts/build/contracts/ERC20PresetFixedSupply.json").read_text())
+        token = self.user.create(l2, preset["bytecode"], b"T", b"T", 10**9, me)
+        books, traders = self.twins("book", token, token), [me, address_of(7), address_of(8)]
+        orders = b"".join(word(draw.randrange(2) << 224 | draw.randrange(95, 105) << 192 | draw.randrange(1, 9) << 160 |
+                               int(draw.choice(traders), 16)) for _ in range(ORDERS))
+        for book in books:
+            self.send(token, "approve(address,uint256)", book, 10**9)
+            for asset, trader in zip((0, 1, 1), traders):
+                self.send(book, "deposit(uint256,uint64,address)", asset, 10**6, trader)
+        self.compare("an order", [self.send(book, "submit(bytes)", orders) for book in books], ORDERS)
+        native, solidity = ([l2.read(book, "balanceOf(address,uint256)", trader, asset)[0] for trader in traders
+                             for asset in (0, 1)] for book in books)
+        self.send(books[0], "withdraw(uint256,uint64)", 1, native[1])
+        check(native == solidity and l2.balance(books[0], token=token) == 3 * 10**6 - native[1] < 3 * 10**6,
+              "the order book matches as its twin does, and pays out OpenZeppelin's token")
+
+    def fault(self):
+        l2 = self.net.l2
+        self.notary = self.user.create(l2, self.code["Notary"])
+        # One page, and `lw a0, 0(zero)` outside the constructor.
+        faulty = self.user.create(l2, "0xef5201000c000000000000000000010001000000630405007300000003250000")
+        receipt = self.send(self.notary, CHECK, faulty, *SIGNED, gas=("--gas-limit", 400_000))
+        said = self.trace(receipt)["calls"][0]["error"], l2.reply("eth_call", {"to": faulty}, "latest")["error"]["message"]
+        check(words(receipt["logs"][0]["data"]) == [0, 0] and all("at pc 0x01000008" in text for text in said),
+              "a program faults, its caller goes on, and trace and error have the pc")
+
+    def largest(self):
+        code = struct.pack("<6I", 0x152ef, 4, 65512, 0x10000, 16, 0x73).ljust(65536, b"\0")
+        call = {"from": self.user.address, "data": "0x" + code.hex()}
+        check(int(self.net.l2("eth_estimateGas", call), 16) <= 2**24, "a program of 64 KiB fits a transaction")
+
+    def tutorial(self):
+        page = re.findall(r"```sh\n(.*?)```", (ROOT / "docs/use/programs.md").read_text(), re.S)
+        environment = {"PATH": f"{self.net.tandem.parent}:{os.path.dirname(CAST)}:{os.environ['PATH']}",
+                       "ETH_RPC_URL": self.net.l2.url, "KEY": self.user.key}
+        said = run("sh", "-ec", "".join(page), cwd=self.net.folder, env=environment).stdout
+        check(said.splitlines()[-1] == "1", "the manual's commands deploy and call the counter")
+
+    def signature(self, sends):
+        verifiers = self.twins("signature")
+        for verifier in verifiers:
+            expect([self.net.l2.read(verifier, VERIFY, *SIGNED[:3], text) for text in (SIGNED[3], b"x")], [[1], [0]],
+                   "a signature and a forgery")
+        if sends:
+            receipts = [self.send(self.notary, CHECK, verifier, *SIGNED, gas=("--gas-limit", 2**24))
+                        for verifier in verifiers]
+            check(words(receipts[0]["logs"][0]["data"]) == [1, 1], "Solidity verifies Ed25519 by a C library")
+            self.compare("Ed25519", receipts)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("tandem")
+    parser.add_argument("--no-proof", action="store_true")
+    parser.add_argument("--quick", action="store_true", help="Ed25519, which is most of the proof, only in eth_call")
+    options = parser.parse_args()
+    with Network(options.tandem) as net:
+        walk = Walk(net)
+        net.up_with_l1("--protocol", 3, "--prover", "cpu", waits=True)
+        net.stop("services", PROVER)
+        net.await_contracts()
+        until("version 3", lambda: net.l2("tandem_getProtocol")["protocolVersion"] == "0x3", PATIENCE_S)
+        for stage in (walk.tutorial, walk.largest, walk.token, walk.book, walk.fault):
+            stage()
+        walk.signature(not options.quick)
+        if not options.no_proof:
+            batches = net.await_commit(net.height())
+            for node in range(4):
+                net.stop("processes", node)
+            worker = net.start("prover", "work", "--home", net.home())
+            worker.until("finality", lambda: net.status()["finalized"] >= batches, 2 * PROOF_S, 1)
+    print(f"passed, {'without' if options.no_proof else 'with'} proofs; gas, native / Solidity: {', '.join(walk.figures)}")
+
+
+if __name__ == "__main__":
+    main()
