@@ -102,7 +102,9 @@ static void add_entry(struct plan_maker *m, const char *name, uint64_t entry,
 {
     const struct node_l1_addresses *at = &m->p->at;
     struct node_l1_operation op;
-    node_l1_operation_add(&op, &at->verifier_hub, entry, &at->verifier, &m->in->list, program);
+    /* Version 1 takes no wraps, since a change of proofs leaves its entry alone. */
+    node_l1_operation_add(&op, &at->verifier_hub, entry,
+                          entry == 1 ? &m->hash_verifier : &at->verifier, &m->in->list, program);
     plan_begin(m);
     td_put_bytes(&m->w, op.data, op.len);
     plan_end_call(m, name, (struct l1_call){.to = at->verifier_hub}, true,

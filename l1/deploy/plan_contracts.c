@@ -234,7 +234,7 @@ void plan_add_verifier(struct plan_maker *m)
     td_keccak256(&digest, key.ptr, key.len);
     plan_begin_contract(m, "ProofVerifier", "FinalVerifier");
     abi_verifier_constructor(&m->w, header, query, pages, count, digest);
-    m->p->at.verifier =
+    m->p->at.verifier = m->hash_verifier =
         plan_end_creation(m, "proof verifier", true, (struct node_l1_work){25000, 0, 1, 4818});
     if (m->in->wrap_key != NULL)
         add_wrap_verifier(m);

@@ -13,9 +13,10 @@ struct plan_maker {
     struct node_l1_delays delays;
     char *text;
     enum td_error err;
-    bool by_deployer;          /* contracts are created through NODE_L1_CREATE2_DEPLOYER */
-    struct td_arena_mark mark; /* before it, */
-    struct td_writer w;        /* the call being written */
+    struct td_addr hash_verifier; /* after plan_add_verifier */
+    bool by_deployer;             /* contracts are created through NODE_L1_CREATE2_DEPLOYER */
+    struct td_arena_mark mark;    /* before it, */
+    struct td_writer w;           /* the call being written */
     struct node_l1_artifact *artifact;
 };
 

@@ -529,7 +529,7 @@ class NewChain(Case):
                                            ("another deployment", code.replace(hub, "11" * 20), key),
                                            ("not this release's", code, other),
                                            ("not this release's", code.replace(f"{2**20:064x}", f"{2:064x}"), key)):
-            with self.planted(finding, finding):  # entries 1 and 2
+            with self.planted(finding):
                 self.l1("anvil_setCode", wrap, verifier)
                 self.l1("anvil_setCode", page, changed)
 

@@ -117,6 +117,8 @@ def _library_fault(unit, path, header):
 
 
 def _include_fault(path, unit, kind, quoted, angled, computed):
+    if (unit, quoted) == ("sdk", "tandem.h"):  # users get both files in one folder
+        return None
     if kind != "include":
         return f"#{kind} is not used here"
     if computed is not None:
