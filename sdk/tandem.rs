@@ -40,7 +40,12 @@ pub unsafe fn evm_unchecked<const N: usize>(op: Op, operands: [U256; N]) -> U256
     struct Words<const N: usize>([U256; N], U256); // the result needs a place
     let mut words = Words(operands, U256::from(0));
     let first = &mut words as *mut Words<N> as *mut U256;
+    #[cfg(target_arch = "riscv32")]
     core::arch::asm!("ecall", in("a0") first, in("a7") op as u32, options(nostack));
+    // Editors and linters check the code for the host.
+    if cfg!(not(target_arch = "riscv32")) {
+        panic!("no host call {}", op as u32);
+    }
     *first
 }
 

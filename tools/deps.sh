@@ -62,6 +62,8 @@ nginx-light|has_command nginx || [ -x /usr/sbin/nginx ]
 flake8|has_command flake8
 gcovr|has_command gcovr
 mypy|has_command mypy
+rust-clippy|has_command /usr/bin/clippy-driver
+rustc|has_command /usr/bin/rustc
 shellcheck|has_command shellcheck
 qemu-user|has_command qemu-riscv32'
 

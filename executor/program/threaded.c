@@ -59,7 +59,7 @@ static void decode(struct rv32_insn *out, const struct exec_machine *m, uint32_t
 #define ACCESS(name, type, statement)                                                              \
     op_RV32_##name:                                                                                \
     {                                                                                              \
-        typedef type __attribute__((may_alias)) cell_t;                                            \
+        typedef __typeof__(type) __attribute__((may_alias)) cell_t;                                \
         at = A + IMM - EXEC_PROGRAM_MEMORY;                                                        \
         STOP_IF(at >= bytes || at % sizeof(cell_t) != 0);                                          \
         cell_t *cell = (void *)(memory + at);                                                      \

@@ -2,7 +2,8 @@
 """The main job of an installed Tandem, with no checkout in reach: a local network takes a transfer to "on L1".
 
 package  in a clean Debian 12 root from debootstrap, by the Dockerfile's commands, as the package's user. Needs root.
-source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved. Pairing proofs.
+source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved.
+         Its network has pairing proofs.
 
 Usage: installed_job.py PACKAGE.deb [package|source]"""
 import os

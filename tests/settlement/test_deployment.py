@@ -538,6 +538,7 @@ class NewChain(Case):
             repair = self.govern("repair", 4, self.chain, "--verifier", verifier, "--print")
             return [entry for entry in (2, 3, 4) if calldata("disable(uint64)", entry)[2:] in repair]
         self.l1.send(self.at["council"], self.chain, calldata("faultFreeze()"))
+        self.govern("cancel", self.govern("list", "--json")["operations"][0]["id"])  # the end of version 1
         self.l1("anvil_setCode", STRANGER, self.l1("eth_getCode", behind, "latest"))
         self.assertIn("would equal the flawed one", self.govern("repair", 4, self.chain, code=1))
         self.assertEqual((disabled(behind), disabled(STRANGER)), ([2, 4], [2, 3, 4]))

@@ -18,6 +18,7 @@ from tests.lib.waiting import until
 
 PACKAGES = WALLETS / "dapps/node_modules"
 LIBRARY = PACKAGES / "ed25519-supercop/vendor/ed25519/src"
+PRESET = PACKAGES / "@openzeppelin/contracts/build/contracts/ERC20PresetFixedSupply.json"
 EXAMPLES = ROOT / "sdk/examples"
 # RFC 8032, section 7.1, test 2: key, both halves of the signature, message.
 SIGNED = (0x3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c,
@@ -72,7 +73,7 @@ class Walk:
 
     def book(self):
         l2, me, draw = self.net.l2, self.user.address, random.Random(1)
-        preset = json.loads((PACKAGES / "@openzeppelin/contracts/build/contracts/ERC20PresetFixedSupply.json").read_text())
+        preset = json.loads(PRESET.read_text())
         token = self.user.create(l2, preset["bytecode"], b"T", b"T", 10**9, me)
         books, traders = self.twins("book", token, token), [me, address_of(7), address_of(8)]
         orders = b"".join(word(draw.randrange(2) << 224 | draw.randrange(95, 105) << 192 | draw.randrange(1, 9) << 160 |
@@ -94,7 +95,7 @@ class Walk:
         # One page, and `lw a0, 0(zero)` outside the constructor.
         faulty = self.user.create(l2, "0xef5201000c000000000000000000010001000000630405007300000003250000")
         receipt = self.send(self.notary, CHECK, faulty, *SIGNED, gas=("--gas-limit", 400_000))
-        said = self.trace(receipt)["calls"][0]["error"], l2.reply("eth_call", {"to": faulty}, "latest")["error"]["message"]
+        said = self.trace(receipt)["calls"][0]["error"], l2.reply("eth_call", {"to": faulty})["error"]["message"]
         check(words(receipt["logs"][0]["data"]) == [0, 0] and all("at pc 0x01000008" in text for text in said),
               "a program faults, its caller goes on, and trace and error have the pc")
 
@@ -143,7 +144,7 @@ def main():
                 net.stop("processes", node)
             worker = net.start("prover", "work", "--home", net.home())
             worker.until("finality", lambda: net.status()["finalized"] >= batches, 2 * PROOF_S, 1)
-    print(f"passed, {'without' if options.no_proof else 'with'} proofs; gas, native / Solidity: {', '.join(walk.figures)}")
+    print(f"passed, {'without' if options.no_proof else 'with'} proofs; gas, C / Solidity: {', '.join(walk.figures)}")
 
 
 if __name__ == "__main__":

@@ -51,7 +51,7 @@ class WrapJob(Rehearsal):
         batches = net.status()["committed"]
         daemon = net.start("settle", *home, *daemon_options)
         worker = net.start("prover", "work", *home, *worker_options)
-        daemon.until("the proof is on L1", lambda: worker.check_alive() or net.status()["proven"] >= batches, PROOF_S, 1)
+        daemon.until("the proof", lambda: worker.check_alive() or net.status()["proven"] >= batches, PROOF_S, 1)
         worker.stop()
         net.await_finality(batches)
         daemon.stop()

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Linters and the type checker over the files that release 0.1 did not have: clang-tidy for C, flake8 and mypy for
-Python, ESLint for JavaScript, ShellCheck for shell scripts, `forge fmt` for Solidity.
+Python, ESLint for JavaScript, ShellCheck for shell scripts, `forge fmt` for Solidity, Clippy for Rust.
 Tests are linted but need no type annotations.
 
 Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N]"""
@@ -66,6 +66,12 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         # The path-sensitive analyzer takes ten times as long, and is left to `make tidy`.
         "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*", "--header-filter=.",
                         f"--line-filter={own_lines}", name] for name in c_files if root / name in built],
+        "clang-tidy-sdk": [["clang-tidy", "--quiet", "--checks=-clang-analyzer-*", "--header-filter=sdk", name, "--",
+                            "--target=riscv32", "-ffreestanding", "-Isdk"]
+                           for name in c_files if name.startswith("sdk/")],
+        # Debian's, whatever toolchain rustup has chosen.
+        "clippy": [["/usr/bin/clippy-driver", "--sysroot=/usr", "--edition=2021", "--crate-type=lib", "--emit=metadata",
+                    "-Dwarnings", f"--out-dir={build}", name] for name in files if name.endswith("/main.rs")],
         "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
         "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names]
                  for names in typed.values()],
