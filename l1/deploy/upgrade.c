@@ -79,6 +79,7 @@ static int send_step(struct upgrading *u)
         memcpy(u->tried, name, sizeof u->tried);
         u->stuck_s = 0;
         const enum td_error err = l1_sender_try(u->txmgr.sender, name, &u->step.call);
+        u->resumed = err == TD_E_EXISTS;
         if (err != TD_OK && err != TD_E_EXISTS)
             return node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_IO, "%s",
                                  l1_sender_why(u->txmgr.sender));
@@ -92,6 +93,9 @@ static int send_step(struct upgrading *u)
                                            : NULL;
     if (failure != NULL && !failure->by_contract && ++u->reverts < L1_TRIES_MAX)
         u->tried[0] = '\0'; /* the next try gets more gas */
+    /* An earlier run's transaction has no effect by now: its operation was cancelled, say. */
+    if (code == NODE_EXIT_OK && u->resumed && now.block <= u->latest.head.number)
+        u->tried[0] = '\0';
     return code == NODE_EXIT_OK && out_of_patience(u)
                ? node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_CHECK_FAILED,
                                "%s: L1 took the transaction without that effect\n%s", name,

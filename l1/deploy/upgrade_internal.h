@@ -7,6 +7,7 @@
 #include "l1/session/txmgr.h"
 
 #define CODE_BYTES_MAX 24576u /* EIP-170 */
+#define PENDING_PAGES 256u
 #define TEXT_BYTES 640u
 #define CALLDATA_BYTES NODE_L1_MIGRATION_BYTES
 _Static_assert(4u + 2u * L1_ABI_WORD + NODE_L1_PART_BYTES <= CALLDATA_BYTES, "a part fits");
@@ -36,7 +37,7 @@ struct step {
 
 struct upgrading {
     struct td_addr hub_owner; /* of the message hub */
-    bool checked_pending;
+    bool checked_pending, checked_proofs;
     bool ending_waits; /* that of version 1, for another chain's upgrade */
     const struct node_l1_upgrade *c;
     FILE *progress;
@@ -62,7 +63,8 @@ struct upgrading {
     bool read_grants;
     struct step step;
     char said[TEXT_BYTES], tried[56];
-    bool funded; /* the account was found to have enough */
+    bool resumed; /* `tried` was open from an earlier run */
+    bool funded;  /* the account was found to have enough */
     uint32_t reverts;
     uint64_t stuck_s; /* since when L1 is silent or does not show a step's effect; 0: it is not */
     uint8_t calldata[CALLDATA_BYTES], code[CODE_BYTES_MAX];
@@ -79,6 +81,9 @@ enum td_error upgrade_next_of_plan(struct upgrading *u, const struct node_l1_pla
 
 /* ---- upgrade_proofs.c */
 
+/* For a chain of release 0.1, once u->plan is on L1.  Without a choice of proofs, u->verifier
+ * becomes the one that another chain's upgrade has listed.  It may make u->step a failure. */
+enum td_error upgrade_choose_verifier(struct upgrading *u);
 /* A step, unless the chosen kind of proof has its verifiers.  Fills u->relisted. */
 enum td_error upgrade_next_of_proofs(struct upgrading *u, const struct td_addr *council);
 /* Appends the calls that list them to u->migration. */

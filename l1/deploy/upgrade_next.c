@@ -263,8 +263,6 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
     return next_of_operation(u, NULL, "the upgrade", due_s);
 }
 
-#define PENDING_PAGES 256u
-
 /* `owner`: that of the message hub, now or after a pending operation. */
 static enum td_error check_same_bridge(struct upgrading *u, const struct td_addr *owner)
 {
@@ -330,7 +328,11 @@ static enum td_error next_from_release_0_1(struct upgrading *u)
     if (is_undecided(u, err))
         err = next_of_genesis_file(u, &since);
     if (is_undecided(u, err))
-        err = node_l1_migration_init(&u->migration, &u->latest, &u->plan.at, &u->in);
+        err = upgrade_choose_verifier(u);
+    struct node_l1_addresses to = u->plan.at;
+    to.verifier = u->verifier;
+    if (is_undecided(u, err))
+        err = node_l1_migration_init(&u->migration, &u->latest, &to, &u->in);
     return is_undecided(u, err) ? next_of_migration(u, since) : err;
 }
 

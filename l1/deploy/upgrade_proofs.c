@@ -3,8 +3,10 @@
  * would then have the id of an earlier one. */
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "common/exit_codes.h"
 #include "l1/calls/wrap.h"
+#include "l1/deploy/pending.h"
 #include "l1/deploy/upgrade_internal.h"
 
 static enum td_error fail(struct upgrading *u, int code, const char *text)
@@ -62,14 +64,87 @@ static enum td_error next_of_version(struct upgrading *u, uint64_t version, bool
     return err;
 }
 
+static enum td_error see_contrary_call(void *ctx,
+                                       const struct abi_timelock_call_scheduled_event *call)
+{
+    struct upgrading *u = ctx;
+    struct abi_verifier_hub_add_args add;
+    struct abi_council_set_strict_args set;
+    struct node_l1_wrap wrap = {0};
+    char id[TD_HASH_TEXT_BYTES], text[TEXT_BYTES];
+    const bool wraps = u->c->choices.proofs == NODE_L1_PAIRING;
+    enum td_error err = TD_OK;
+    if (!wraps && abi_verifier_hub_add_decode(&add, call->data))
+        err = node_l1_read_wrap(&u->latest, &add.verifier, &wrap);
+    if (err != TD_OK ||
+        !(wraps ? abi_council_set_strict_decode(&set, call->data) && set.strict : wrap.present))
+        return err;
+    td_hash_print(id, &call->id);
+    snprintf(text, sizeof text,
+             "a pending operation brings %s, which contradicts this choice\nCancel it first: "
+             "tandem gov cancel %.18s",
+             wraps ? "stage 2" : "pairing proofs", id);
+    return fail(u, NODE_EXIT_CONFIG, text);
+}
+
+static bool has_choice(const struct upgrading *u)
+{
+    return u->c->choices.proofs != NODE_L1_PROOFS_KEPT || u->c->choices.stage2;
+}
+
+/* Anybody can execute an operation, so one that contradicts the choice is a failing step. */
+static void check_pending(struct upgrading *u)
+{
+    if (!has_choice(u) || u->checked_proofs)
+        return;
+    if (node_l1_each_pending(&u->latest, &u->c->genesis->contract, PENDING_PAGES, see_contrary_call,
+                             u) != TD_OK)
+        node_cli_warn(u->c->cli, u->c->err,
+                      "not all pending operations were checked for another kind of proof");
+    u->checked_proofs = u->step.kind != STEP_FAIL;
+}
+
+/* Whether the council is strict, or is chosen to be. */
+static enum td_error read_strict(struct upgrading *u, const struct td_addr *council, bool *out)
+{
+    const enum td_error err = node_l1_view(&u->latest, council, abi_council_strict(out));
+    *out = u->c->choices.stage2 || (err == TD_OK && *out);
+    return err == TD_E_NOTFOUND ? TD_OK : err; /* release 0.2's */
+}
+
+enum td_error upgrade_choose_verifier(struct upgrading *u)
+{
+    const struct td_addr *council = &u->plan.at.council;
+    struct node_l1_program entry;
+    struct node_l1_wrap wrap;
+    enum node_l1_verifier is = NODE_L1_VERIFIER_MISSING;
+    uint64_t listed = 0;
+    bool strict;
+    enum td_error err = read_strict(u, council, &strict);
+    if (err == TD_OK && u->c->choices.proofs == NODE_L1_PROOFS_KEPT)
+        err = node_l1_view(&u->latest, council,
+                           abi_council_entry_of(NODE_L1_PROVEN_VERSION, &listed));
+    if (err == TD_OK)
+        err = node_l1_read_hub_entry(&u->latest, &u->hub, listed, &entry);
+    if (err == TD_OK && listed != 0)
+        err = node_l1_judge_entry(&u->latest, &entry, u->c->keys, &is);
+    if (err == TD_OK && is == NODE_L1_VERIFIER_USABLE)
+        u->verifier = entry.verifier;
+    if (err == TD_OK)
+        err = node_l1_read_wrap(&u->latest, &u->verifier, &wrap);
+    if (err != TD_OK)
+        return err;
+    check_pending(u);
+    return wrap.present && strict ? fail(u, NODE_EXIT_CONFIG, NODE_L1_STRICT_RULE) : TD_OK;
+}
+
 enum td_error upgrade_next_of_proofs(struct upgrading *u, const struct td_addr *council)
 {
-    bool strict = false;
-    if (u->c->choices.proofs == NODE_L1_PROOFS_KEPT && !u->c->choices.stage2)
+    bool strict;
+    if (!has_choice(u))
         return TD_OK;
-    enum td_error err = node_l1_view(&u->latest, council, abi_council_strict(&strict));
-    strict = u->c->choices.stage2 || (err == TD_OK && strict);
-    err = err == TD_E_NOTFOUND ? TD_OK : err; /* release 0.2's */
+    check_pending(u);
+    enum td_error err = read_strict(u, council, &strict);
     for (uint64_t v = 1; v <= EXEC_VERSION_MAX && err == TD_OK && u->step.kind == STEP_UNDECIDED;
          v++) {
         err = node_l1_view(&u->latest, council, abi_council_entry_of(v, &u->listed[v]));

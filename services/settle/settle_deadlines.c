@@ -104,10 +104,15 @@ static const char *deadline_of(const struct settle *s, uint64_t batch, uint64_t 
                : NULL;
 }
 
-/* An hour before the batch is late, which leaves time for taking turns. */
+/* An hour before the batch is late, which leaves time for taking turns.  An urgent proof may need
+ * a batch that is not committed yet. */
 const char *settle_commit_deadline(struct settle *s)
 {
-    return deadline_of(s, s->now.committed, late_s(s) * 5u / 6u, NODE_OPT_L1_MAX_LAG_BLOCKS);
+    if (s->round.due > 0)
+        return "an escape round is open";
+    const char *why =
+        deadline_of(s, s->now.committed, late_s(s) * 5u / 6u, NODE_OPT_L1_MAX_LAG_BLOCKS);
+    return why != NULL ? why : urgency_of(s);
 }
 
 const char *settle_proof_deadline(struct settle *s)

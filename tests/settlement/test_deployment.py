@@ -516,6 +516,10 @@ class NewChain(Case):
         behind = self.l1.address(wrap, "hashVerifier()")
         verifier, entry = self.change_proofs("hash")
         self.assertEqual((verifier.lower(), entry), (behind, 3))
+        pairing, stage2 = ("--proofs", "pairing"), ("--governance", "stage2")
+        for pending, chosen in ((pairing, ("--proofs", "hash")), (pairing, stage2), (stage2, pairing)):
+            self.upgrade(*pending)
+            self.govern("cancel", self.tandem("l1", "upgrade", *chosen, code=78).split("tandem gov cancel")[1].strip())
         wrap, entry = self.change_proofs("pairing")
         self.assertEqual((self.l1.address(wrap, "hashVerifier()"), entry), (behind, 4))
         self.check_repairs_of_wraps(behind)
@@ -645,6 +649,22 @@ class UpgradedChain(Case):
         self.pass_time(DELAY_S)
         self.assertEqual(self.upgrade()["next"], "activate")
         self.assertEqual(self.govern("list", "--json")["operations"], [], "version 1 would end under the other chain")
+
+    def test_the_upgrade_keeps_the_proofs_that_another_chains_upgrade_chose(self):
+        self.start_old_l1()
+        wrap = self.upgrade("--proofs", "pairing")["verifier"]
+        timelock = self.l1.address(self.chain, "governor()")
+        self.govern("cancel", self.govern("list", "--json")["operations"][0]["id"])
+        events = self.l1.logs(timelock, topic("CallScheduled(bytes32,uint256,address,uint256,bytes,bytes32,uint256)"))
+        for event in events[:3]:  # the verifier and its listing, which all chains share
+            data = bytes.fromhex(event["data"][2:])
+            target = "0x" + data[12:32].hex()
+            self.l1.send(timelock, target, "0x" + data[192:192 + int.from_bytes(data[160:192])].hex())
+        self.assertIn("stage2", self.tandem("l1", "upgrade", "--governance", "stage2", code=78))
+        self.upgrade()
+        self.pass_time(DELAY_S)
+        done = self.upgrade()
+        self.assertEqual((done["next"], done["verifier"]), ("activate", wrap))
 
     def test_a_deployment_gets_no_second_bridge(self):
         self.start_old_l1()

@@ -12,7 +12,7 @@ from tests.lib.abi import calldata, topic
 from tests.lib.counted import run_counted
 from tests.lib.crypto import keccak
 from tests.lib.endpoint import Endpoint, error
-from tests.lib.network import PATIENCE_S, PROVER, SETTLE, Network
+from tests.lib.network import OVERDUE_S, PATIENCE_S, PROVER, SETTLE, Network
 from tests.lib.paths import ROOT
 from tests.lib.waiting import until
 
@@ -98,6 +98,12 @@ class Wrapping(unittest.TestCase):
         daemon.says("T4006.*as long as it may", PATIENCE_S)
         batches = until("a proof", lambda: (net.settling()["proving"] or {}).get("batches"), PATIENCE_S)
         self.assertGreaterEqual(batches[1] + 1, waiting, "one proof has them all")
+        net.accounts[8].run("bridge", "withdraw", "1ether", "--force", "--no-wait")
+        daemon.stop()
+        net.warp(OVERDUE_S)
+        net.accounts[8].send(net.l1, net.chain, calldata("escape()"))
+        daemon = net.start("settle", "--home", net.home(), budget)
+        daemon.says("T4006.*an escape round is open[^,]", PATIENCE_S)  # for a commit, while its proof is unfinished
 
     @unittest.skipUnless((ROOT / "tests/hardhat/node_modules/hardhat").exists(), "no Hardhat (make npm-hardhat)")
     def test_gas_at_the_prices_of_glamsterdam(self):
