@@ -234,6 +234,9 @@ Test(program, a_constructor_gets_its_arguments_and_can_be_entered_again)
     cr_expect(slot_0(out.created) == 7 && out.output.len == 0 &&
               td_bytes_eq(exec_state_code(w->state, &out.created), init));
     const struct td_addr address = out.created;
+    init = assemble(1, TEXT(NO_CONSTRUCTOR, 0), DATA(0));
+    cr_expect(create(init, 2).status == EXEC_SUCCESS &&
+              run(init, MUCH).status == EXEC_FAULT_INSTRUCTION);
 
     init = assemble(1, TEXT(HOST(CALLDATASIZE, 1), HOST(REVERT, 0)), DATA(WORD_AT(0), 0));
     init.len += 5;

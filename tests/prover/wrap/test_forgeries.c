@@ -134,6 +134,8 @@ Test(prover_wrap, a_draw_of_x_plus_r_breaks_a_range)
     }
     const struct outcome o = run(cheat, NONE);
     cr_expect(o.broken == ROWS_RANGE && o.position != honest.position);
+    /* With a slack that is in range. */
+    cr_expect_eq(run(cheat, (struct cheat){WRAP_SLACK, 0, {cheat.deltas[3]}}).broken, GATE);
 }
 
 Test(prover_wrap, a_side_of_2_breaks_a_gate)
