@@ -94,7 +94,8 @@ static int send_step(struct upgrading *u)
     if (failure != NULL && !failure->by_contract && ++u->reverts < L1_TRIES_MAX)
         u->tried[0] = '\0'; /* the next try gets more gas */
     /* An earlier run's transaction has no effect by now: its operation was cancelled, say. */
-    if (code == NODE_EXIT_OK && u->resumed && now.block <= u->latest.head.number)
+    if (code == NODE_EXIT_OK && u->resumed && now.outcome != L1_UNKNOWN &&
+        now.block <= u->latest.head.number)
         u->tried[0] = '\0';
     return code == NODE_EXIT_OK && out_of_patience(u)
                ? node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_CHECK_FAILED,
