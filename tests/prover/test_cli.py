@@ -146,7 +146,7 @@ class Prover(unittest.TestCase):
         self.assertEqual(bare.returncode, 64)
         self.assertIn("a subcommand is missing", bare.stderr)
         self.refused(64, "INPUT", "run")
-        self.refused(64, "--set is B, S or F", "run", self.path / "input", "--elf", HELLO_ELF, "--set", "X")
+        self.refused(64, "--set is B, S, F or O", "run", self.path / "input", "--elf", HELLO_ELF, "--set", "X")
         self.refused(66, "cannot open", "run", self.path / "nothing", "--elf", HELLO_ELF)
         self.refused(78, "not an ELF file", "run", self.path / "input", "--elf", self.path / "input")
         self.refused(64, "usage: tandem prover batch WITNESS", "batch")

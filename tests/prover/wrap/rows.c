@@ -49,9 +49,8 @@ uint32_t rows_free_cells(const struct plonk_builder *b, struct td_arena *arena)
 {
     const size_t positions = (size_t)PLONK_WIRES << b->table.log_rows;
     bool *known = memset(td_arena_get(arena, positions, 1), 0, positions);
-    uint32_t chosen = 0;
+    uint32_t chosen = 0, linear = 0;
     for (uint32_t row = 0, at = 0; row < b->row; row++, at += PLONK_WIRES) {
-        uint32_t linear = 0;
         if (is_set(b, PLONK_FULL, row) || is_set(b, PLONK_PARTIAL, row)) {
             for (uint32_t i = 0; i < FR_P2_WIDTH; i++) {
                 chosen += learn(b, known, at + i);
@@ -70,7 +69,15 @@ uint32_t rows_free_cells(const struct plonk_builder *b, struct td_arena *arena)
             linear += is_set(b, i < PLONK_WIRES ? PLONK_Q0 + i : PLONK_QN, row)
                           ? learn(b, known, at + i)
                           : 0;
-        chosen += linear - (linear > 0);
+        /* Rows that share a partial sum are one equation, whose result may stand in the first. */
+        const bool continues = is_set(b, PLONK_QN, row) && is_set(b, PLONK_ARITHMETIC, row + 1) &&
+                               is_set(b, PLONK_Q0, row + 1) &&
+                               b->copies[at + PLONK_WIRES] == at + PLONK_WIRES;
+        linear -= linear > 0;
+        if (!continues) {
+            chosen += linear;
+            linear = 0;
+        }
     }
     return chosen;
 }
