@@ -13,7 +13,7 @@
  * Of a native program:
  *     bytes:      the code itself, borrowed
  *     ops:        INVALID, for versions without programs; natively, from byte 8 on, its decoded
- * text
+ *                 text
  *
  * 1. The cache is keyed by code hash and lives for one block: what it holds has been asked from the
  *    state in this block, so that the witness contains it.
