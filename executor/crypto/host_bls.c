@@ -199,6 +199,54 @@ bool exec_host_bls_map(uint8_t *out, const uint8_t *in, uint32_t degree)
 
 /* ---- e(commitment + z proof - y G1, -G2) e(proof, tau G2) = 1 */
 
+#define CURVE_X UINT64_C(0xd201000000010000)
+#define LINES 68u /* of a Miller loop: 63 tangents, and a chord for each lower bit set in x */
+
+/* Of -G2 and tau G2; constant once main begins. */
+static blst_fp6 kzg_lines[2][LINES];
+
+__attribute__((constructor)) static void make_kzg_lines(void)
+{
+    blst_p2_affine tau;
+    for (uint32_t i = 0; i < 2; i++) {
+        blst_fp_from_uint32(&tau.x.fp[i], EXEC_KZG_TAU.x.c[i].w);
+        blst_fp_from_uint32(&tau.y.fp[i], EXEC_KZG_TAU.y.c[i].w);
+    }
+    blst_precompute_lines(kzg_lines[0], &BLS12_381_NEG_G2);
+    blst_precompute_lines(kzg_lines[1], &tau);
+}
+
+/* blst's lines leave out the factors -2 x and 2 y of the point. */
+static void multiply_line(blst_fp12 *product, blst_fp6 line, const union affine *p)
+{
+    if (is_infinity(p, 1))
+        return;
+    for (uint32_t i = 0; i < 2; i++) {
+        blst_fp factor, *coefficient = line.fp2[1u + i].fp;
+        blst_fp_add(&factor, &p->part[i], &p->part[i]);
+        blst_fp_cneg(&factor, &factor, i == 0);
+        blst_fp_mul(&coefficient[0], &coefficient[0], &factor);
+        blst_fp_mul(&coefficient[1], &coefficient[1], &factor);
+    }
+    blst_fp12_mul_by_xy00z0(product, product, &line);
+}
+
+/* Both loops share their squarings.  The sign of x would only invert the product. */
+static bool kzg_pairings_cancel(const union affine p[2])
+{
+    blst_fp12 product = *blst_fp12_one();
+    uint64_t line = 0;
+    for (uint32_t bit = 63; bit-- > 0;) {
+        blst_fp12_sqr(&product, &product);
+        for (const uint64_t last = line + (CURVE_X >> bit & 1u); line <= last; line++) {
+            multiply_line(&product, kzg_lines[0][line], &p[0]);
+            multiply_line(&product, kzg_lines[1][line], &p[1]);
+        }
+    }
+    TD_ASSERT(line == LINES);
+    return ends_as_one(&product);
+}
+
 static bool decompress(union affine *out, const uint8_t in[NUMBER_BYTES])
 {
     return blst_p1_uncompress(&out->g1, in) == BLST_SUCCESS && is_member(out, 1);
@@ -208,10 +256,9 @@ bool exec_host_kzg_evaluate(uint8_t out[EXEC_KZG_OUTPUT_BYTES],
                             const uint8_t in[EXEC_KZG_INPUT_BYTES])
 {
     enum { AT_Z = 32, AT_Y = 64, AT_COMMITMENT = 96, AT_PROOF = 144 };
-    union affine p[3] = {[2].g1 = BLS12_381_NEG_G1}, q[2] = {[0].g2 = BLS12_381_NEG_G2};
+    union affine p[3] = {[2].g1 = BLS12_381_NEG_G1};
     union point sum;
     blst_scalar zy[2];
-    blst_fp12 product = *blst_fp12_one();
     uint8_t hash[EXEC_SHA256_BYTES];
     exec_host_sha256(hash, in + AT_COMMITMENT, NUMBER_BYTES);
     hash[0] = 1; /* its version */
@@ -225,12 +272,7 @@ bool exec_host_kzg_evaluate(uint8_t out[EXEC_KZG_OUTPUT_BYTES],
     const size_t skip = is_infinity(&p[1], 1);
     add_multiples(&sum, p + 1 + skip, zy + skip, 2u - skip, 1);
     blst_p1_to_affine(&p[0].g1, &sum.g1);
-    for (uint32_t i = 0; i < 2; i++) {
-        blst_fp_from_uint32(&q[1].g2.x.fp[i], EXEC_KZG_TAU.x.c[i].w);
-        blst_fp_from_uint32(&q[1].g2.y.fp[i], EXEC_KZG_TAU.y.c[i].w);
-    }
-    multiply_loops(&product, p, q, 2);
-    if (!ends_as_one(&product))
+    if (!kzg_pairings_cancel(p))
         return false;
     exec_number_encode(out, &(struct exec_number){{4096}}, 8); /* the elements of a blob */
     exec_number_encode(out + EXEC_BLS_SCALAR_BYTES, &EXEC_BLS12_381_ORDER, 8);

@@ -11,6 +11,7 @@
 #define OSAKA_GAS_MIN 500u    /* EIP-7883 */
 #define OSAKA_BYTES_MAX 1024u /* EIP-7823 */
 #define HEAD_BYTES 32u
+#define SHORT_LIMBS 7u /* products up to this length are unrolled */
 #define WINDOW_MAX 5u
 #define WINDOW_ENTRIES_MAX ((1u << (WINDOW_MAX - 1u)) + 1u)
 
@@ -65,7 +66,7 @@ static uint8_t number_byte(const struct number *v, uint64_t index)
     return index < v->have ? v->ptr[index] : 0;
 }
 
-static uint64_t size_decode(struct td_bytes input, uint64_t offset)
+static inline uint64_t size_decode(struct td_bytes input, uint64_t offset)
 {
     struct number v = number_at(input, offset, 32);
     uint64_t size = 0;
@@ -80,7 +81,7 @@ static uint64_t size_decode(struct td_bytes input, uint64_t offset)
     return size;
 }
 
-static struct operands operands_decode(struct td_bytes input)
+static inline __attribute__((always_inline)) struct operands operands_decode(struct td_bytes input)
 {
     uint64_t base = size_decode(input, 0);
     uint64_t exponent = size_decode(input, 32);
@@ -194,6 +195,21 @@ static exec_limb sub_limbs(exec_limb *out, const exec_limb *a, const exec_limb *
     return borrow;
 }
 
+/* t += a * x over n limbs; returns the limb above them. */
+static inline __attribute__((always_inline)) exec_limb mac_limbs(exec_limb *t, const exec_limb *a,
+                                                                 exec_limb x, size_t n)
+{
+    exec_limb carry = 0;
+    size_t i = 0;
+#if EXEC_X86
+    for (const size_t end = exec_x86_has_mulx() ? n - n % 4u : 0; i < end; i += 4)
+        carry = exec_x86_mac(t + i, a + i, x, carry);
+#endif
+    for (; i < n; i++)
+        t[i] = exec_limb_mac(t[i], a[i], x, &carry);
+    return carry;
+}
+
 /* out = (high * 2^(limbs) + t) mod m, for a value below 2 * m. */
 static void reduce_once(const struct ring *r, exec_limb *out, const exec_limb *t, exec_limb high)
 {
@@ -202,41 +218,12 @@ static void reduce_once(const struct ring *r, exec_limb *out, const exec_limb *t
         memcpy(out, t, r->n * sizeof *out);
 }
 
-/* a * b / 2^(limb bits * n) mod m: multiplication and reduction row by row.  a < m, b < 2^(...). */
-static void mont_mul(const struct ring *r, exec_limb *out, const exec_limb *a, const exec_limb *b)
-{
-    size_t n = r->n;
-    const exec_limb *m = r->m;
-    exec_limb *t = r->t;
-    exec_limb high = 0;
-    memset(t, 0, n * sizeof *t);
-    for (size_t i = 0; i < n; i++) {
-        exec_limb carry_a = 0;
-        exec_limb carry_m = 0;
-        exec_limb low = exec_limb_mac(t[0], a[0], b[i], &carry_a);
-        exec_limb u = low * r->m0_inv;
-        (void)exec_limb_mac(low, u, m[0], &carry_m);
-        for (size_t j = 1; j < n; j++) {
-            exec_limb s = exec_limb_mac(t[j], a[j], b[i], &carry_a);
-            t[j - 1] = exec_limb_mac(s, u, m[j], &carry_m);
-        }
-        exec_limb2 sum = (exec_limb2)carry_a + carry_m + high;
-        t[n - 1] = (exec_limb)sum;
-        high = (exec_limb)(sum >> EXEC_LIMB_BITS);
-    }
-    reduce_once(r, out, t, high);
-}
-
 /* t[0 .. 2n) = a^2: the products above the diagonal once, doubled, plus the squares on it. */
 static void square_limbs(exec_limb *t, const exec_limb *a, size_t n)
 {
     memset(t, 0, 2 * n * sizeof *t);
-    for (size_t i = 0; i + 1 < n; i++) {
-        exec_limb carry = 0;
-        for (size_t j = i + 1; j < n; j++)
-            t[i + j] = exec_limb_mac(t[i + j], a[i], a[j], &carry);
-        t[i + n] = carry;
-    }
+    for (size_t i = 0; i + 1 < n; i++)
+        t[i + n] = mac_limbs(t + 2 * i + 1, a + i + 1, a[i], n - i - 1);
     exec_limb shifted = 0; /* the bit that doubling moves across */
     exec_limb carry = 0;
     for (size_t i = 0; i < n; i++) {
@@ -251,33 +238,59 @@ static void square_limbs(exec_limb *t, const exec_limb *a, size_t n)
     }
 }
 
+/* out = t / 2^(limb bits * n) mod m, for the 2 n limbs of the scratch. */
+static void mont_finish(const struct ring *r, exec_limb *out)
+{
+    const size_t n = r->n;
+    exec_limb *t = r->t, high = 0;
+    for (size_t i = 0; i < n; i++, t++)
+        t[n] = exec_limb_adc(t[n], mac_limbs(t, r->m, t[0] * r->m0_inv, n), &high);
+    reduce_once(r, out, t, high);
+}
+
+/* a * b / 2^(limb bits * n) mod m.  a < m, b < 2^(...). */
+static void mont_mul(const struct ring *r, exec_limb *out, const exec_limb *a, const exec_limb *b)
+{
+    const size_t n = r->n;
+    memset(r->t, 0, n * sizeof *r->t);
+    for (size_t i = 0; i < n; i++)
+        r->t[i + n] = mac_limbs(r->t + i, a, b[i], n);
+    mont_finish(r, out);
+}
+
 static void mont_square(const struct ring *r, exec_limb *out, const exec_limb *a)
 {
-    size_t n = r->n;
-    const exec_limb *m = r->m;
-    exec_limb *t = r->t;
-    exec_limb high = 0;
-    square_limbs(t, a, n);
-    for (size_t i = 0; i < n; i++) {
-        exec_limb carry = 0;
-        exec_limb *row = t + i;
-        exec_limb u = row[0] * r->m0_inv;
-        for (size_t j = 0; j < n; j++)
-            row[j] = exec_limb_mac(row[j], u, m[j], &carry);
-        row[n] = exec_limb_adc(row[n], carry, &high);
-    }
-    reduce_once(r, out, t + n, high);
+    square_limbs(r->t, a, r->n);
+    mont_finish(r, out);
 }
+
+#if EXEC_LIMB_BITS == 64
+
+/* mont_mul, unrolled for each length up to SHORT_LIMBS. */
+__attribute__((flatten)) static void mont_mul_short(const struct ring *r, exec_limb *out,
+                                                    const exec_limb *a, const exec_limb *b)
+{
+    exec_limb t[2u * SHORT_LIMBS];
+#define IF_LIMBS(count)                                                                            \
+    if (r->n == (count))                                                                           \
+    mont_mul(&(struct ring){count, r->m, r->m0_inv, t}, out, a, b)
+    IF_LIMBS(1);
+    IF_LIMBS(2);
+    IF_LIMBS(3);
+    IF_LIMBS(4);
+    IF_LIMBS(5);
+    IF_LIMBS(6);
+    IF_LIMBS(7);
+}
+
+#endif
 
 /* The low n limbs of a * b.  out is neither a nor b. */
 static void mul_low(exec_limb *out, const exec_limb *a, const exec_limb *b, size_t n)
 {
     memset(out, 0, n * sizeof *out);
-    for (size_t i = 0; i < n; i++) {
-        exec_limb carry = 0;
-        for (size_t j = 0; i + j < n; j++)
-            out[i + j] = exec_limb_mac(out[i + j], a[j], b[i], &carry);
-    }
+    for (size_t i = 0; i < n; i++)
+        (void)mac_limbs(out + i, a, b[i], n - i);
 }
 
 /* ---- rings; out may be a or b */
@@ -290,6 +303,10 @@ static void ring_mul(const struct ring *r, exec_limb *out, const exec_limb *a, c
 #if EXEC_X86
     } else if (r->n == 4 && exec_x86_has_mulx()) {
         exec_x86_mul(out, a, b, r->m, r->m0_inv, true);
+#endif
+#if EXEC_LIMB_BITS == 64
+    } else if (r->n <= SHORT_LIMBS) {
+        mont_mul_short(r, out, a, b);
 #endif
     } else if (a == b) {
         mont_square(r, out, a);
@@ -434,6 +451,33 @@ static unsigned window_of(uint64_t bits)
     return w;
 }
 
+#if EXEC_LIMB_BITS == 64
+
+static inline exec_limb limb_mul(const struct ring *r, exec_limb a, exec_limb b)
+{
+    if (r->m == NULL)
+        return a * b;
+    const exec_limb2 t = (exec_limb2)a * b;
+    const exec_limb high = (exec_limb)(t >> 64), u = (exec_limb)t * (0u - r->m0_inv),
+                    less = (exec_limb)((exec_limb2)u * *r->m >> 64);
+    return high - less + (high < less ? *r->m : 0);
+}
+
+/* base^e in a ring of one limb.  From the lowest bit up, squares and products overlap in time. */
+static exec_limb limb_pow(const struct ring *r, exec_limb base, const struct number *e,
+                          uint64_t bits)
+{
+    const exec_limb one = r->m == NULL ? 1u : (0u - *r->m) % *r->m;
+    exec_limb acc = one;
+    for (uint64_t i = 0; i < bits; i++) {
+        acc = limb_mul(r, acc, one + (base - one) * exponent_bit(e, i));
+        base = limb_mul(r, base, base);
+    }
+    return acc;
+}
+
+#endif
+
 /* acc = base^e in the ring; acc comes in as 1.  False: the table of odd powers does not fit. */
 static bool ring_pow(const struct ring *r, struct td_arena *arena, exec_limb *acc,
                      const exec_limb *base, const struct number *e)
@@ -442,6 +486,12 @@ static bool ring_pow(const struct ring *r, struct td_arena *arena, exec_limb *ac
     uint64_t bits = head_bit_length(e, e->len);
     if (bits == 0)
         return true;
+#if EXEC_LIMB_BITS == 64
+    if (n == 1) {
+        *acc = limb_pow(r, *base, e, bits);
+        return true;
+    }
+#endif
     unsigned window = window_of(bits);
     size_t count = (size_t)1 << (window - 1);
     struct td_arena_mark mark = td_arena_mark(arena);
@@ -488,25 +538,28 @@ static bool pow_odd(struct td_arena *arena, exec_limb *out, const exec_limb *m, 
                     const struct operands *in)
 {
     struct ring r = {.n = n, .m = m, .m0_inv = (exec_limb)(0u - limb_inverse(m[0]))};
-    r.t = TD_ARENA_NEW(arena, exec_limb, 2 * n + 2);
-    exec_limb *square = TD_ARENA_NEW(arena, exec_limb, n);
-    exec_limb *base = TD_ARENA_NEW(arena, exec_limb, n);
-    exec_limb *chunk = TD_ARENA_NEW(arena, exec_limb, n);
-    if (r.t == NULL || square == NULL || base == NULL || chunk == NULL)
+    r.t = TD_ARENA_NEW(arena, exec_limb, 5 * n + 2);
+    if (r.t == NULL)
         return false;
+    exec_limb *square = r.t + 2 * n + 2, *base = square + n;
 #if EXEC_LIMB_BITS == 64
     if (in->exponent.len == 0) /* only then ring_pow reads its 1 */
         mont_by_division(&r, out, &(struct number){(const uint8_t[]){1}, 1, 1}, square);
     mont_by_division(&r, base, &in->base, square);
 #else
     mont_constants(&r, out, square);
-    mont_reduce(&r, base, &in->base, square, chunk);
+    mont_reduce(&r, base, &in->base, square, base + n);
 #endif
     if (!ring_pow(&r, arena, out, base, &in->exponent))
         return false;
-    memset(chunk, 0, n * sizeof *chunk);
-    chunk[0] = 1;
-    mont_mul(&r, out, out, chunk);
+    if (n <= SHORT_LIMBS) {
+        static const exec_limb ONE[SHORT_LIMBS] = {1};
+        ring_mul(&r, out, out, ONE);
+        return true;
+    }
+    memcpy(r.t, out, n * sizeof *out);
+    memset(r.t + n, 0, n * sizeof *out);
+    mont_finish(&r, out);
     return true;
 }
 
@@ -551,12 +604,10 @@ static bool join_binary(struct td_arena *arena, exec_limb *out, const exec_limb 
     struct ring r = {.n = (size_t)(bits / EXEC_LIMB_BITS) + (odd_bits != 0), .m = NULL};
     exec_limb top_mask =
         (exec_limb)(odd_bits == 0 ? ~(exec_limb)0 : ((exec_limb)1 << odd_bits) - 1u);
-    r.t = TD_ARENA_NEW(arena, exec_limb, r.n);
-    exec_limb *r2 = TD_ARENA_NEW(arena, exec_limb, r.n);
-    exec_limb *inverse = TD_ARENA_NEW(arena, exec_limb, r.n);
-    exec_limb *h = TD_ARENA_NEW(arena, exec_limb, r.n);
-    if (r.t == NULL || r2 == NULL || inverse == NULL || h == NULL)
+    r.t = TD_ARENA_NEW(arena, exec_limb, 4 * r.n);
+    if (r.t == NULL)
         return false;
+    exec_limb *r2 = r.t + r.n, *inverse = r2 + r.n, *h = inverse + r.n;
     if (!pow_binary(arena, r2, &r, in))
         return false;
     inverse_binary(&r, inverse, q, h);

@@ -104,6 +104,23 @@ EXEC_X86_INLINE void exec_x86_mul(uint64_t *out, const uint64_t *a, const uint64
     exec_x86_reduce(out, t, m);
 }
 
+/* t += a x + carry over four limbs of any value; returns the fifth. */
+EXEC_X86_INLINE uint64_t exec_x86_mac(uint64_t *t, const uint64_t *a, uint64_t x, uint64_t carry)
+{
+    struct exec_x86_sum s;
+    uint64_t lo;
+    __asm__("mulx (%[a]), %[t0], %[t1]; mulx 8(%[a]), %[lo], %[t2]; add %[c], %[t0];"
+            "adc %[lo], %[t1]; mulx 16(%[a]), %[lo], %[t3]; adc %[lo], %[t2];"
+            "mulx 24(%[a]), %[lo], %[t4]; adc %[lo], %[t3]; adc $0, %[t4]"
+            : [t0] "=&r"(s.l0), [t1] "=&r"(s.l1), [t2] "=&r"(s.l2), [t3] "=&r"(s.l3),
+              [t4] "=&r"(s.l4), [lo] "=&r"(lo)
+            : EXEC_X86_READS(a), "d"(x), [c] "r"(carry)
+            : "cc");
+    __asm__(EXEC_X86_CHAIN("add", "adc") : EXEC_X86_LIMBS(s) : EXEC_X86_READS(t) : "cc");
+    t[0] = s.l0, t[1] = s.l1, t[2] = s.l2, t[3] = s.l3;
+    return s.l4;
+}
+
 #else
 #define EXEC_X86 0
 #endif
