@@ -38,6 +38,9 @@ struct node_recovered {
     struct td_secp_signed *items;
     struct td_secp_signer *signers;
     uint32_t ask_count;
+    uint32_t ask_next; /* the first that the block has not passed */
+    uint32_t ask_done; /* where the last batch of recoveries ended */
+    uint32_t unused;   /* recovered, and then passed */
 };
 
 struct node_paranoid;
@@ -141,7 +144,7 @@ bool node_past_slot_at(struct exec_u256 *out, const struct node_past *p, uint64_
 bool node_key_cache_init(struct node_key_cache *k);
 void node_key_cache_free(struct node_key_cache *k);
 
-/* Find the keys that `entries` are signed with; what is left out is recovered when asked for.
+/* List the signatures of `entries`, so that they are recovered in batches as the block asks.
  * TD_E_NOMEM, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_chain_recover(struct node_chain *c, const struct td_bytes *entries,
                                                uint32_t count);

@@ -4,10 +4,8 @@
 
 #include "base/core/assert.h"
 #include "chain/blocks/chain_internal.h"
+#include "chain/blocks/recover.h"
 
-/* A sender each, and as many authorizations again: what is beyond is recovered when the block asks,
- * and the block asks only for what its native units pay for. */
-#define RECOVER_MAX (2u * TD_TXS_PER_BLOCK_MAX)
 /* Of one transaction, which has up to 5,000. */
 #define SIGNATURES 1024u
 
@@ -179,7 +177,7 @@ void node_recovered_free(struct node_recovered *r)
     *r = (struct node_recovered){.keys = NULL};
 }
 
-static enum td_error add(struct node_chain *c, struct td_bytes entry)
+static enum td_error add(struct node_chain *c, struct td_bytes entry, uint32_t room)
 {
     struct node_recovered *r = &c->recovered;
     struct td_arena *work = &c->ledger.work;
@@ -190,7 +188,7 @@ static enum td_error add(struct node_chain *c, struct td_bytes entry)
     if (exec_tx_decode_hashed(&tx, work, entry, c->ledger.params.chain_id) != EXEC_TX_OK)
         return TD_OK;
     node_state_expect(c->state, &tx.to);
-    uint32_t most = RECOVER_MAX - r->count < SIGNATURES ? RECOVER_MAX - r->count : SIGNATURES;
+    uint32_t most = room < SIGNATURES ? room : SIGNATURES;
     uint32_t count = exec_tx_signatures(found, most, &tx);
     if (count > most)
         count = most;
@@ -213,18 +211,35 @@ enum td_error node_chain_recover(struct node_chain *c, const struct td_bytes *en
 {
     struct node_recovered *r = &c->recovered;
     enum td_error err = TD_OK;
-    r->count = r->next = r->ask_count = 0;
-    for (uint32_t i = 0; i < count && err == TD_OK; i++) {
+    r->count = r->next = r->ask_count = r->ask_next = r->ask_done = r->unused = 0;
+    const uint32_t most = node_recover_list_max(c->ledger.params.gas_limit);
+    for (uint32_t i = 0; i < count && i < most && r->count < most && err == TD_OK; i++) {
         td_arena_reset(&c->ledger.work);
-        if (entries[i].len > 0 && entries[i].ptr[0] != EXEC_TX_DEPOSIT)
-            err = add(c, entries[i]);
+        if (entries[i].len > 0 && entries[i].len <= TD_TX_BYTES_MAX_V2 &&
+            entries[i].ptr[0] != EXEC_TX_DEPOSIT)
+            err = add(c, entries[i], most - r->count);
     }
-    if (err != TD_OK || r->ask_count == 0)
-        return err;
-    (void)td_secp_recover_many(c->ledger.secp, c->pool, r->signers, r->items, r->ask_count);
-    for (uint32_t i = 0; i < r->ask_count; i++)
-        answer(&r->keys[r->asked[i]], &r->signers[i]);
-    return TD_OK;
+    return err;
+}
+
+/* Only execution shows which signatures count, so batches shrink by those that did not. */
+static void recover_listed(struct node_chain *c, uint32_t key_index)
+{
+    struct node_recovered *r = &c->recovered;
+    for (; r->ask_next < r->ask_count && r->asked[r->ask_next] < key_index; r->ask_next++)
+        r->unused += r->ask_next < r->ask_done;
+    if (r->ask_next == r->ask_count || r->asked[r->ask_next] != key_index)
+        return; /* it was remembered */
+    const uint32_t at = r->ask_next++;
+    if (at >= r->ask_done) {
+        const uint32_t threads = 1u + (c->pool != NULL ? (uint32_t)td_pool_threads(c->pool) : 0u);
+        TD_ASSERT(r->unused < threads * NODE_RECOVER_BATCH);
+        const uint32_t end = at + threads * NODE_RECOVER_BATCH - r->unused;
+        r->ask_done = end < r->ask_count ? end : r->ask_count;
+        (void)td_secp_recover_many(c->ledger.secp, r->ask_done - at > 1 ? c->pool : NULL,
+                                   r->signers + at, r->items + at, r->ask_done - at);
+    }
+    answer(&r->keys[key_index], &r->signers[at]);
 }
 
 /* The block asks in the order of the list and leaves some out: the search goes on where it was.
@@ -240,6 +255,7 @@ bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *
         if (!same_question(&list->keys[i], &key))
             continue;
         list->next = i + 1u;
+        recover_listed(c, i);
         memcpy(out_xy, list->keys[i].xy, sizeof list->keys[i].xy);
         return list->keys[i].found;
     }

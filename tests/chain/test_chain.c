@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "chain/blocks/chain_internal.h"
+#include "chain/blocks/recover.h"
 #include "tests/chain/chain_bed.h"
 
 #define CACHE_BYTES 4096u
@@ -507,6 +508,31 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
     bed_block(&bed, false);
     execute(&e);
     cr_expect_eq(bed.chain->recovered.ask_count, 1, "a new one");
+    node_executed_free(&e);
+    bed_free(&bed);
+}
+
+Test(chain, at_most_one_batch_of_signatures_is_recovered_in_vain)
+{
+    enum { GROUP = 10, GROUPS = NODE_RECOVER_BATCH / 2u };
+    struct node_executed e;
+    uint32_t found = 0;
+    begin(CACHE_BYTES);
+    for (uint32_t i = 0; i < GROUP * GROUPS; i++) {
+        if (i % GROUP == 0)
+            bed_transfer(&bed, i / GROUP % 2u, &TARGET, 5);
+        else /* refused before its signature */
+            bed_send(&bed, 2, &(struct exec_tx){.nonce = i, .gas_limit = 1});
+    }
+    struct node_recovered *r = &bed.chain->recovered;
+    cr_assert_eq(node_chain_recover(bed.chain, bed.entries, bed.count), TD_OK);
+    memset(r->signers, 0, r->cap * sizeof *r->signers);
+    bed_block(&bed, false);
+    execute(&e);
+    for (uint32_t i = 0; i < r->ask_count; i++)
+        found += r->signers[i].found;
+    cr_expect_eq(bed.chain->ledger.result.tx_count, (uint32_t)GROUPS);
+    cr_expect(found > GROUPS && found < GROUPS + NODE_RECOVER_BATCH, "%u", found);
     node_executed_free(&e);
     bed_free(&bed);
 }
