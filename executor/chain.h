@@ -17,7 +17,7 @@
 /* A later version is a draft, for development chains only.  EXEC_DRAFT grows with every change of
  * a draft's results (docs/adr/0062-draft-versions.md). */
 #define EXEC_VERSION_RELEASED 2u
-#define EXEC_DRAFT 5u
+#define EXEC_DRAFT 6u
 
 /* Constants of the chain: genesis fixes them and configHash binds them. */
 struct exec_chain {

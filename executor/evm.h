@@ -108,6 +108,9 @@ struct exec_tracer {
     void (*step)(void *self, const struct exec_trace_step *step);
     void (*enter)(void *self, const struct exec_message *msg);
     void (*leave)(void *self, const struct exec_message *msg, const struct exec_outcome *out);
+    /* SELFDESTRUCT in the frame of `msg` is paid for, and about to move `balance`. */
+    void (*destroy)(void *self, const struct exec_message *msg, const struct td_addr *heir,
+                    const struct exec_u256 *balance);
 };
 
 /* What Ethereum has and protocol version 1 lacks. */
@@ -129,7 +132,9 @@ struct exec_vm {
     uint32_t blob_hash_count;
     int64_t native_left; /* INT64_MAX: unmetered, though counted */
     int32_t
-        instructions_left; /* for native programs; a run sets it, and ends when it is negative */
+        instructions_left;    /* for native programs; a run sets it, and ends when it is negative */
+    int32_t evaluations_left; /* likewise, for the KZG precompile */
+    uint64_t time_units;      /* runs add to it (executor/limits.h) */
     /* Of the block (executor/evm/code.h), or NULL: then code is prepared, and its native cost
      * charged, at each call instead of once a run.  A chain always sets it. */
     struct exec_code_cache *codes;

@@ -32,6 +32,12 @@ static inline uint32_t exec_entry_native_max(uint32_t version)
 
 /* Of native programs, whose units do not bound the node's time (ADR 66). */
 #define EXEC_ENTRY_INSTRUCTIONS_MAX (1 << 24)
+/* Likewise, of KZG point evaluations (ADR 72).  Version 2's cap on units allows 178. */
+#define EXEC_ENTRY_EVALUATIONS_MAX 180
+/* Time units of version 3: they count toward the threshold, and cost no gas.  They bring ecrecover,
+ * KZG and BLS12-381 to so many units a gas, and are added for a skipped transaction's signature. */
+#define EXEC_TIME_UNITS_PER_GAS 32u
+#define EXEC_TIME_UNITS_SKIPPED 100000u
 #define EXEC_NATIVE_THRESHOLD_MIN (UINT64_C(1) << 26)
 
 #define EXEC_ENTRY_MEMORY_MAX (UINT64_C(64) << 20)

@@ -11,6 +11,8 @@
 #include "base/core/arena.h"
 #include "base/core/types.h"
 
+#define EXEC_PRECOMPILE_ECRECOVER 0x01u
+#define EXEC_PRECOMPILE_KZG 0x0au  /* those of BLS12-381 follow */
 #define EXEC_PRECOMPILE_P256 0x12u /* the index of 0x100; every other index is its address */
 
 /* Indices from 1 to this one run. */

@@ -180,7 +180,8 @@ enum exec_cap {
     EXEC_CAP_GAS,
     EXEC_CAP_NATIVE,
     EXEC_CAP_MEMORY,
-    EXEC_CAP_INSTRUCTIONS
+    EXEC_CAP_INSTRUCTIONS,
+    EXEC_CAP_EVALUATIONS
 };
 
 /* "exceeds the cap of ..."; static storage. */

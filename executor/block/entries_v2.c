@@ -35,13 +35,25 @@ _Static_assert(EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH +
 
 static enum exec_tx_verdict threshold_reached(const struct run *r)
 {
-    if (r->out->native_used >= exec_native_threshold(r->cursor))
+    if (r->out->native_used + r->out->time_units >= exec_native_threshold(r->cursor))
         return EXEC_TX_BLOCK_NATIVE;
     if (exec_state_memory(r->out->state) >= EXEC_MEMORY_THRESHOLD)
         return EXEC_TX_BLOCK_MEMORY;
     if (r->batch->messages.count >= EXEC_MESSAGES_THRESHOLD)
         return EXEC_TX_BLOCK_MESSAGES;
     return EXEC_TX_OK;
+}
+
+/* No entry takes more of the threshold than its gas limit buys: due envelopes rely on that. */
+static void count_time(struct run *r, uint64_t gas_limit, uint64_t native_used)
+{
+    uint64_t units = r->vm.time_units, bought;
+    if (!__builtin_mul_overflow(gas_limit, r->out->env.prices.native_per_gas, &bought) &&
+        native_used + units > bought)
+        units = bought > native_used ? bought - native_used : 0;
+    r->out->time_units += units;
+    r->time_charged += units;
+    r->vm.time_units = 0;
 }
 
 /* Apply a transaction for whose preparation `counted` units are in native_used already: its receipt
@@ -58,6 +70,8 @@ static enum exec_tx_verdict apply(struct run *r, const struct exec_tx *tx, uint6
         r->gas_paid += tx->type == EXEC_TX_DEPOSIT ? 0 : x->receipt.gas_used;
         if (x->receipt.rebated)
             r->gas_rebated += x->receipt.gas_used;
+        if (r->vm.time_units > 0)
+            count_time(r, tx->gas_limit, x->receipt.native_used);
     }
     return v;
 }
@@ -78,6 +92,8 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
         v = exec_tx_check(&tx, &o->env);
     if (v == EXEC_TX_OK && tx.gas_limit > r->gas_left)
         v = EXEC_TX_BLOCK_GAS;
+    const uint32_t if_skipped =
+        v == EXEC_TX_OK && r->header.version >= 3 ? EXEC_TIME_UNITS_SKIPPED : 0u;
     if (v == EXEC_TX_OK) {
         o->native_used += EXEC_NATIVE_V2_SENDER;
         exec_state_memory_add(o->state, MEMORY_SIGNATURE);
@@ -87,15 +103,19 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
         v = exec_tx_validate(&r->vm, &tx, r->gas_left, UINT64_MAX);
     if (v != EXEC_TX_OK) {
         o->native_used += exec_native_lists(bytes);
+        o->time_units += if_skipped;
         return v;
     }
     o->native_used += (uint64_t)tx.auth_count * EXEC_NATIVE_V2_RECOVER;
     exec_state_memory_add(o->state, (uint64_t)tx.auth_count * MEMORY_SIGNATURE);
     exec_tx_recover_authorities(&tx, r->ports->recoverer);
-    return apply(r, &tx,
-                 exec_native_hashing(bytes.len) + exec_native_decoding(bytes.len) +
-                     exec_native_signatures(&tx),
-                 x);
+    v = apply(r, &tx,
+              exec_native_hashing(bytes.len) + exec_native_decoding(bytes.len) +
+                  exec_native_signatures(&tx),
+              x);
+    if (v != EXEC_TX_OK)
+        o->time_units += if_skipped;
+    return v;
 }
 
 /* The last leaves are the blocks' own. */
@@ -236,7 +256,7 @@ void exec_block_v2_begin(struct run *r, bool within)
     o->native_used = o->native_charged + (count > 0 ? EXEC_NATIVE_SHARED : 0u);
     o->pubdata_bytes = EXEC_PUBDATA_V2_BLOCK_BYTES +
                        (r->header.end_batch ? exec_cursor_bytes(r->header.version) : 0u);
-    r->gas_paid = r->gas_rebated = 0;
+    r->gas_paid = r->gas_rebated = r->time_charged = o->time_units = 0;
     r->controls = (struct exec_controls){.closed = false};
     for (uint32_t i = 0; i < count; i++)
         exec_state_memory_add(o->state, MEMORY_ENTRY + r->block->payload[i].len);
@@ -304,6 +324,10 @@ void exec_block_v2_end(struct run *r)
     struct exec_u256 fees = exec_u256_of(r->gas_paid);
     o->native_used += reads;
     o->native_charged += EXEC_NATIVE_SHARED + reads;
+    /* Ordinary use leaves the base fee alone, but filling blocks with time units raises it. */
+    const uint64_t allowance = exec_native_threshold(r->cursor) / 4u;
+    if (r->time_charged > allowance)
+        o->native_charged += r->time_charged - allowance;
     exec_u256_mul(&fees, &fees, &r->cursor->base_fee);
     if (r->gas_rebated > 0) { /* L1 pays out `burned`, so it has only what senders lost */
         struct exec_u256 rebates = exec_u256_of(r->gas_rebated);

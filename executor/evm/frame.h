@@ -202,7 +202,7 @@ void exec_interpret_traced(struct exec_frame *f);
 static inline void exec_interpret_any(struct exec_frame *f)
 {
 #if __STDC_HOSTED__
-    if (f->vm->tracer != NULL) {
+    if (f->vm->tracer != NULL && f->vm->tracer->step != NULL) {
         exec_interpret_traced(f);
         return;
     }

@@ -215,6 +215,11 @@ enum exec_status exec_op_selfdestruct(struct exec_frame *f, struct exec_u256 *sp
     bool rich = !exec_u256_is_zero(&exec_state_get(state, &f->msg.to)->balance);
     if (rich && exec_state_is_empty(state, &heir))
         CHARGE(f, EXEC_NEW_ACCOUNT, 0);
+#if __STDC_HOSTED__
+    const struct exec_tracer *tracer = f->vm->tracer;
+    if (tracer != NULL && tracer->destroy != NULL)
+        tracer->destroy(tracer->self, &f->msg, &heir, &exec_state_get(state, &f->msg.to)->balance);
+#endif
     exec_state_destroy(state, &f->msg.to, &heir);
     return EXEC_SUCCESS;
 }

@@ -338,13 +338,30 @@ static enum exec_status transfer(struct exec_state *state, const struct exec_mes
     return EXEC_SUCCESS;
 }
 
+/* Counts the node's time for a precompile that charged `gas` and `units`.  False: past the cap. */
+static bool count_time(struct exec_vm *vm, uint32_t index, uint64_t gas, uint64_t units)
+{
+    const bool slow = index == EXEC_PRECOMPILE_ECRECOVER ||
+                      (index >= EXEC_PRECOMPILE_KZG && index < EXEC_PRECOMPILE_P256);
+    if (!slow || gas == 0 || exec_env_version(vm->block) < 3)
+        return true;
+    if (gas * EXEC_TIME_UNITS_PER_GAS > units)
+        vm->time_units += gas * EXEC_TIME_UNITS_PER_GAS - units;
+    return index != EXEC_PRECOMPILE_KZG || --vm->evaluations_left >= 0;
+}
+
 static void run_precompile(struct exec_vm *vm, const struct exec_message *msg, uint32_t index,
                            struct exec_outcome *out)
 {
     int64_t gas = msg->gas;
     struct td_bytes output = {.ptr = NULL, .len = 0};
-    switch (exec_precompile_run(index, vm->block->upgrades, msg->input, &gas, &vm->native_left,
-                                vm->arena, &output)) {
+    const int64_t units = vm->native_left;
+    enum exec_pre_result result = exec_precompile_run(index, vm->block->upgrades, msg->input, &gas,
+                                                      &vm->native_left, vm->arena, &output);
+    if (result != EXEC_PRE_MEMORY &&
+        !count_time(vm, index, (uint64_t)(msg->gas - gas), (uint64_t)(units - vm->native_left)))
+        result = EXEC_PRE_NATIVE;
+    switch (result) {
     case EXEC_PRE_OK:
         *out = (struct exec_outcome){.status = EXEC_SUCCESS, .gas_left = gas, .output = output};
         return;
@@ -612,6 +629,7 @@ void exec_evm_run(struct exec_vm *vm, const struct exec_message *msg, struct exe
     run.vm = vm;
     run.pages = 0;
     vm->instructions_left = vm->native_left > UINT32_MAX ? INT32_MAX : EXEC_ENTRY_INSTRUCTIONS_MAX;
+    vm->evaluations_left = vm->native_left > UINT32_MAX ? INT32_MAX : EXEC_ENTRY_EVALUATIONS_MAX;
     run.start = td_arena_mark(vm->arena);
     if (vm->codes != NULL)
         vm->codes->run++;

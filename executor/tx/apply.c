@@ -20,6 +20,10 @@ _Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_DECODE + EXEC_NATIVE_V2_SEN
                        EXEC_NATIVE_V2_APPLY + EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=
                    UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
                "a transfer");
+_Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_DECODE + EXEC_NATIVE_V2_SENDER +
+                       EXEC_TIME_UNITS_SKIPPED + EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=
+                   UNITS_FOR(GAS_TX, 0u),
+               "a skipped transfer");
 _Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_INBOX + EXEC_NATIVE_V2_APPLY +
                        (EXEC_INBOX_HEADER_BYTES + EXEC_INBOX_SPEND_PREFIX_BYTES) * BYTE_UNITS <=
                    UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
@@ -319,6 +323,8 @@ static bool settle(const struct exec_vm *vm, const struct exec_tx *tx, const str
     if (out->status == EXEC_OUT_OF_NATIVE) {
         if (vm->instructions_left < 0)
             out->cap = EXEC_CAP_INSTRUCTIONS;
+        else if (vm->evaluations_left < 0)
+            out->cap = EXEC_CAP_EVALUATIONS;
         else if (b->upgrades > 0 && m->native == exec_entry_native_max(exec_env_version(b)))
             out->cap = EXEC_CAP_NATIVE;
         return false;
@@ -360,7 +366,7 @@ static void execute(struct exec_vm *vm, const struct exec_tx *tx, const struct b
     struct exec_mark mark = exec_state_mark(s);
     struct exec_outcome done = {.status = EXEC_SUCCESS};
     vm->native_left = own > (uint64_t)limit ? 0 : limit - (int64_t)own;
-    vm->instructions_left = 0;
+    vm->instructions_left = vm->evaluations_left = 0;
     if (!covered) {
         done.status = EXEC_OUT_OF_GAS; /* a deposit or a call: nobody checked */
     } else if (own > (uint64_t)limit) {

@@ -50,6 +50,8 @@ const char *exec_cap_text(enum exec_cap cap, uint32_t version)
                              : "exceeds the cap of 536870912 native units per transaction";
     case EXEC_CAP_INSTRUCTIONS:
         return "exceeds the cap of 16777216 instructions of native programs per transaction";
+    case EXEC_CAP_EVALUATIONS:
+        return "exceeds the cap of 180 KZG point evaluations per transaction";
     case EXEC_CAP_MEMORY:
         return "exceeds the cap of 64 MiB of prover memory per transaction";
     }

@@ -244,6 +244,91 @@ Test(gas_v2, an_rsa_4096_check_pays_only_the_evms_gas)
     }
 }
 
+/* As many calls as the transaction's value.  Inputs of zeros are charged in full. */
+#define CALLS(gas, address, bytes)                                                                 \
+    "CALLVALUE l: 0 0 " #bytes " 0 " #address " " #gas " STATICCALL POP 1 SWAP1 SUB DUP1 @l JUMPI"
+
+static void send_calls(uint32_t key, uint64_t to, uint64_t count, uint64_t gas)
+{
+    struct exec_tx tx = bed_tx(key, to, gas);
+    tx.value = exec_u256_of(count);
+    bed_add(&tx, key);
+}
+
+Test(gas_v2, version_3_caps_point_evaluations_above_what_version_2_allows)
+{
+    char text[16];
+    bed_contract(0x300, CALLS(50000, 10, 192));
+    chain_genesis(bed);
+    for (uint32_t i = 0; i < 3; i++) {
+        const enum exec_cap want[] = {EXEC_CAP_NATIVE, EXEC_CAP_NONE, EXEC_CAP_EVALUATIONS};
+        bed->version = i == 0 ? 2 : 3;
+        send_calls(0, 0x300, EXEC_ENTRY_EVALUATIONS_MAX + i / 2u, CAP);
+        bed_block(true);
+        cr_expect_eq(bed_receipt(0)->cap, want[i], "case %u", i);
+        cr_expect_eq(bed_receipt(0)->success, i == 1);
+    }
+    (void)snprintf(text, sizeof text, " %d ", EXEC_ENTRY_EVALUATIONS_MAX);
+    cr_expect_not_null(strstr(exec_cap_text(EXEC_CAP_EVALUATIONS, 3), text));
+}
+
+Test(gas_v2, time_units_fill_a_block_and_cost_no_gas)
+{
+    const struct exec_result *r = &bed->l.result;
+    struct exec_receipt receipts[2];
+    bed_contract(0x300, CALLS(3000, 1, 128));
+    chain_genesis(bed);
+    for (uint32_t i = 0; i < 2; i++) {
+        bed->version = 2u + i;
+        send_calls(0, 0x300, 1700, CAP);
+        bed_send(1, 0x51, 21000);
+        bed_block(true);
+        receipts[i] = *bed_receipt(0);
+        cr_expect(bed_result(1)->verdict == (i == 0 ? EXEC_TX_OK : EXEC_TX_BLOCK_NATIVE));
+        cr_expect_eq(bed->l.cursor.native_excess > 0, i == 1, "a full block raises the fee");
+    }
+    cr_expect_eq(receipts[0].gas_used, receipts[1].gas_used);
+    cr_expect_eq(receipts[0].native_used, receipts[1].native_used);
+    send_calls(0, 0x300, 300, CAP);
+    send_calls(2, 0x300, 100, CAP);
+    bed_block(false);
+    cr_expect_eq(r->time_units, UINT64_C(400) * (96000u - 20500u));
+    cr_expect_lt(r->native_charged, r->native_used + 20000u, "ordinary use does not");
+}
+
+Test(gas_v2, time_units_stay_within_what_the_gas_limit_buys)
+{
+    bed_contract(0x300, CALLS(12000, 12, 160));
+    prices(EXEC_NATIVE_PER_GAS_MIN, 16);
+    chain_genesis(bed);
+    bed->version = 3;
+    send_calls(0, 0x300, 20, 300000);
+    bed_block(false);
+    cr_expect(bed_receipt(0)->success);
+    cr_expect_eq(bed_receipt(0)->native_used + bed->l.result.time_units,
+                 UINT64_C(300000) * EXEC_NATIVE_PER_GAS_MIN);
+}
+
+Test(gas_v2, a_skipped_signature_takes_time_units)
+{
+    chain_genesis(bed);
+    for (bed->version = 2; bed->version <= 3; bed->version++) {
+        struct exec_authorization authorization;
+        bed_authorize(&authorization, 3, world_addr(0x300));
+        struct exec_tx tx = bed_tx(LAST_KEY, 0x51, 90000); /* which it cannot pay */
+        bed_add(&tx, LAST_KEY);
+        tx.type = 4;
+        tx.auth = &authorization;
+        tx.auth_count = 1;
+        bed_add(&tx, LAST_KEY);
+        bed_send(0, 0x51, 21000);
+        bed_send(1, 0x51, 20999); /* refused before its signature */
+        bed_block(true);
+        cr_expect_eq(bed->l.result.time_units,
+                     bed->version == 2 ? 0u : 2u * EXEC_TIME_UNITS_SKIPPED);
+    }
+}
+
 static enum exec_tx_verdict admit(struct exec_tx *tx, uint32_t version)
 {
     struct exec_tx decoded;

@@ -9,8 +9,8 @@ if guest_images.has_key('tandem-guest')
   test('executor_native_costs', native_costs,
     args: [guest_images['tandem-guest'], '--doc', native_costs_doc],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
-  benchmark('slowest-block', executable('bench_slowest_block', 'slowest_block.c', '../../bench/timing.c',
-    dependencies: [costs, version_dep]), timeout: 600)
+  executable('bench_slowest_block', 'slowest_block.c', '../../bench/timing.c',
+    dependencies: [costs, version_dep, meson.get_compiler('c').find_library('m')])
 endif
 test('executor_native_costs_doc', find_program('python3'),
   args: [files('doc.py'), 'check', native_costs_doc,

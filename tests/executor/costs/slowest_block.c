@@ -2,19 +2,24 @@
  *
  *     bench_slowest_block [WORD]    only the loops with WORD in their name
  *
- * Each loop of the price list, and a grid of operands and sizes, runs in a small block.  The
- * slowest of each kind then fills a block: one transaction up to the threshold, and one with its
- * whole cap. Times are this thread's CPU time with the state in memory, the least of some runs. */
+ * A block has three parts, which a leader chooses independently: entries up to the threshold, one
+ * entry with its whole cap, and the rest of the payload.  Each loop of the price list, and a grid
+ * of operands and sizes, runs in a small block.  The slowest of each kind then fill the first two
+ * parts.  The result is the sum of the slowest parts.
+ *
+ * Times are this thread's CPU time with the state in memory, the least of some runs. */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "chain/blocks/recover.h"
 #include "tests/bench/timing.h"
 #include "tests/executor/costs/ops.h"
 
 #define BLOCK_GAS 30000000u
 #define PROBE_GAS 600000u
+#define TRANSFER_GAS 21000u
 #define THRESHOLD (2u * EXEC_NATIVE_TARGET_DEFAULT)
-#define SKIPPED_UNITS 26000u /* above those of a transfer with a wrong nonce */
 #define LOOPS_MAX 1024u
 #define FINALISTS 8u
 #define KIND_CHARS 8u /* of a name */
@@ -22,15 +27,19 @@
 /* Memory from 0 to `end` becomes hashes. */
 #define NOISE(end) "0 n: 32 DUP2 KECCAK256 DUP2 32 ADD MSTORE 32 ADD DUP1 " #end " GT @n JUMPI POP "
 
+enum part { FIRST, LAST };
+
 struct loop {
     struct cost_row row;
     char name[96], setup[1024], body[1024];
     bool as_init_code; /* which is never fused */
-    double units_per_gas, seconds;
+    double units_per_gas, seconds_per_gas, estimate;
 };
 
 static struct loop loops[LOOPS_MAX];
 static size_t loop_count;
+static double transfer_units;                 /* a gas */
+static double skipped_units, skipped_seconds; /* of a transfer with a wrong nonce */
 
 static struct loop *add_loop(void)
 {
@@ -118,14 +127,14 @@ static void add_inputs(void)
 
 /* ---- blocks */
 
-/* Its counter starts at the call's value.  A body that does not read it is unrolled. */
+/* A body that does not read the counter is unrolled. */
 static struct td_bytes program_of(const struct loop *l)
 {
     char text[8192];
     const char *again =
         strchr(l->body, ':') != NULL || strstr(l->body, "DUP") != NULL ? "" : l->body;
-    FORMAT(text, "%s CALLVALUE loop: 1 ADD %s %s %s %s 30000 GAS GT @loop JUMPI", l->setup, l->body,
-           again, again, again);
+    FORMAT(text, "%s 0 loop: 1 ADD %s %s %s %s 30000 GAS GT @loop JUMPI", l->setup, l->body, again,
+           again, again);
     return cost_code(text);
 }
 
@@ -145,11 +154,10 @@ static struct chain *chain_of(const struct loop *l, uint64_t gas)
     return c;
 }
 
-static void send_loop(struct chain *c, const struct loop *l, uint64_t gas, uint64_t gas_before)
+static void send_loop(struct chain *c, const struct loop *l, uint64_t gas)
 {
-    struct exec_tx tx = chain_tx(c, 0, gas_before > 0);
+    struct exec_tx tx = chain_tx(c, 0, 0);
     tx.gas_limit = gas;
-    tx.value = exec_u256_of(cold_keys(l, gas_before));
     tx.is_create = l->as_init_code;
     if (tx.is_create)
         tx.data = program_of(l);
@@ -171,59 +179,142 @@ static double seconds_of(struct chain *c, unsigned runs)
     return (double)least / 1e9;
 }
 
-static uint64_t first_gas(const struct loop *l)
+static uint64_t units_of(const struct chain *c)
+{
+    return c->l.result.native_used + c->l.result.time_units;
+}
+
+static uint64_t gas_of(const struct loop *l, enum part part)
 {
     const uint64_t gas = (uint64_t)(0.99 * THRESHOLD / l->units_per_gas);
+    if (part == LAST)
+        return EXEC_TX_GAS_MAX;
     return gas < BLOCK_GAS - EXEC_TX_GAS_MAX ? gas : BLOCK_GAS - EXEC_TX_GAS_MAX;
 }
 
 static void probe(struct loop *l)
 {
     struct chain *c = chain_of(l, PROBE_GAS);
-    send_loop(c, l, PROBE_GAS, 0);
-    double seconds = seconds_of(c, 2);
-    l->units_per_gas = (double)c->l.result.native_used / PROBE_GAS;
-    seconds *= (double)(first_gas(l) + EXEC_TX_GAS_MAX) / PROBE_GAS;
-    if (l->seconds == 0 || seconds < l->seconds)
-        l->seconds = seconds;
+    send_loop(c, l, PROBE_GAS);
+    const double seconds = seconds_of(c, 2) / PROBE_GAS;
+    l->units_per_gas = (double)units_of(c) / PROBE_GAS;
+    if (l->seconds_per_gas == 0 || seconds < l->seconds_per_gas)
+        l->seconds_per_gas = seconds;
     chain_free(c);
 }
 
-/* Also with as many signatures as the threshold has room for, which take no gas if skipped. */
-static void fill(const struct loop *l)
+/* To new accounts.  After a gap in the nonces they are skipped, and take no gas. */
+static void send_transfers(struct chain *c, uint64_t nonce, uint64_t count)
 {
-    struct chain *c = chain_of(l, BLOCK_GAS);
-    const struct exec_result *r = &c->l.result;
-    uint64_t gas = first_gas(l);
-    for (;; gas = gas * (THRESHOLD - THRESHOLD / 100u) / r->native_used) {
-        send_loop(c, l, gas, 0);
-        (void)seconds_of(c, 1);
-        if (r->native_used < THRESHOLD)
-            break;
-        node_ledger_clear(&c->l);
-    }
-    const uint64_t signatures = (THRESHOLD - r->native_used) / SKIPPED_UNITS;
-    send_loop(c, l, EXEC_TX_GAS_MAX, gas);
-    const double seconds = seconds_of(c, 3);
-    printf("| %s | %.1f | %.0f | %.2f |", l->name, (double)r->gas_used / 1e6,
-           (double)r->native_used / 1e6, seconds);
-    node_ledger_clear(&c->l);
-    send_loop(c, l, gas, 0);
-    for (uint64_t i = 0; i < signatures; i++) {
-        struct exec_tx tx = chain_tx(c, 1, 1u + i);
+    for (uint64_t i = 0; i < count; i++) {
+        struct exec_tx tx = chain_tx(c, 1, nonce + i);
+        tx.to = world_addr(COST_AT_ABSENT + i);
+        tx.value = exec_u256_of(1);
+        tx.gas_limit = TRANSFER_GAS;
         cost_send(c, &tx, 1);
     }
-    send_loop(c, l, EXEC_TX_GAS_MAX, gas);
-    printf(" %.2f |\n", seconds_of(c, 2));
-    TD_ASSERT(r->tx_count == 2);
+}
+
+/* Prints the payload's row, and frees the chain. */
+static double measure(struct chain *c, const char *part, const char *name)
+{
+    const double seconds = seconds_of(c, 3);
+    printf("| %s | %s | %.1f | %.0f | %.3f |\n", part, name, (double)c->l.result.gas_used / 1e6,
+           (double)units_of(c) / 1e6, seconds);
     (void)fflush(stdout);
     chain_free(c);
+    return seconds;
+}
+
+/* Skipped transactions take the units that the payload leaves. */
+static double measure_first(struct chain *c, const char *name)
+{
+    (void)seconds_of(c, 1);
+    if (units_of(c) < THRESHOLD)
+        send_transfers(c, TD_TXS_PER_BLOCK_MAX,
+                       (uint64_t)((double)(THRESHOLD - units_of(c)) / skipped_units));
+    return measure(c, "to the threshold", name);
+}
+
+static double measure_loop(const struct loop *l, enum part part)
+{
+    uint64_t gas = gas_of(l, part);
+    struct chain *c = chain_of(l, EXEC_TX_GAS_MAX);
+    send_loop(c, l, gas);
+    if (part == LAST)
+        return measure(c, "last entry", l->name);
+    (void)seconds_of(c, 1);
+    /* Transfers take the gas that is left: they are the slowest for their units. */
+    const double loop_units = (double)units_of(c) / (double)gas, room = BLOCK_GAS - EXEC_TX_GAS_MAX;
+    if (loop_units * room > THRESHOLD)
+        gas = (uint64_t)((THRESHOLD - room * transfer_units) / (loop_units - transfer_units));
+    node_ledger_clear(&c->l);
+    send_transfers(c, 0, ((uint64_t)room - gas) / TRANSFER_GAS);
+    send_loop(c, l, gas);
+    return measure_first(c, l->name);
+}
+
+static double measure_transfers(void)
+{
+    struct chain *c = chain_of(&loops[0], 0);
+    send_transfers(c, 1, 1000);
+    skipped_seconds = seconds_of(c, 3) / 1000;
+    skipped_units = (double)units_of(c) / 1000;
+    const double skipped = measure_first(c, "skipped transfers");
+    c = chain_of(&loops[0], 0);
+    send_transfers(c, 0, (BLOCK_GAS - EXEC_TX_GAS_MAX) / TRANSFER_GAS);
+    (void)seconds_of(c, 1);
+    transfer_units = (double)units_of(c) / (double)c->l.result.gas_used;
+    return fmax(skipped, measure_first(c, "transfers"));
+}
+
+/* A node hashes all entries, decodes those that it lists, and may recover one batch of signatures
+ * in vain.  Here the executor does that work, on entries that it skips. */
+static double measure_rest(void)
+{
+    struct chain *c = chain_of(&loops[0], 0);
+    struct exec_tx tx = chain_tx(c, 0, 0);
+    const uint32_t listed = node_recover_list_max(BLOCK_GAS);
+    static const uint8_t ZEROS[600]; /* with which the payload has 2 MiB */
+    tx.data = td_bytes_of(ZEROS, sizeof ZEROS);
+    tx.gas_limit = 0;
+    chain_sign(c, &tx, 0);
+    const struct td_bytes entry = chain_tx_bytes(c, &tx);
+    send_transfers(c, 1, NODE_RECOVER_BATCH);
+    for (uint32_t i = NODE_RECOVER_BATCH; i < TD_TXS_PER_BLOCK_MAX; i++)
+        chain_add_bytes(c, i < listed ? entry : td_bytes_of(ZEROS, 1));
+    return measure(c, "rest", "a full payload");
 }
 
 static int slower_first(const void *a, const void *b)
 {
     const struct loop *x = a, *y = b;
-    return (x->seconds < y->seconds) - (x->seconds > y->seconds);
+    return (x->estimate < y->estimate) - (x->estimate > y->estimate);
+}
+
+static double slowest_loop(enum part part)
+{
+    double slowest = 0;
+    for (struct loop *l = loops; l < loops + loop_count; l++) {
+        if (l->seconds_per_gas == 0)
+            continue;
+        const double gas = (double)gas_of(l, part);
+        l->estimate = gas * l->seconds_per_gas;
+        if (part == FIRST)
+            l->estimate += (THRESHOLD - gas * l->units_per_gas) / skipped_units * skipped_seconds;
+    }
+    qsort(loops, loop_count, sizeof *loops, slower_first);
+    for (size_t i = 0, shown = 0; i < loop_count && loops[i].estimate > 0 && shown < FINALISTS;
+         i++) {
+        size_t first = 0;
+        while (strncmp(loops[first].name, loops[i].name, KIND_CHARS) != 0)
+            first++;
+        if (first == i) {
+            slowest = fmax(slowest, measure_loop(&loops[i], part));
+            shown++;
+        }
+    }
+    return slowest;
 }
 
 int main(int argc, char **argv)
@@ -239,20 +330,13 @@ int main(int argc, char **argv)
         for (size_t i = 0; i < loop_count; i++)
             if (argc < 2 || strstr(loops[i].name, argv[1]) != NULL)
                 probe(&loops[i]);
-    qsort(loops, loop_count, sizeof *loops, slower_first);
-    printf("| of %zu loops | M gas | M units | seconds | with skipped transactions |\n| --- | --: "
-           "| --: | --: | --: |\n",
+    printf("| part | of %zu loops | M gas | M units | seconds |\n| --- | --- | --: | --: | --: |\n",
            loop_count);
-    for (size_t i = 0, shown = 0; i < loop_count && loops[i].seconds > 0 && shown < FINALISTS;
-         i++) {
-        size_t first = 0;
-        while (strncmp(loops[first].name, loops[i].name, KIND_CHARS) != 0)
-            first++;
-        if (first == i) {
-            fill(&loops[i]);
-            shown++;
-        }
-    }
+    double seconds = measure_transfers();
+    seconds = fmax(seconds, slowest_loop(FIRST));
+    seconds += slowest_loop(LAST);
+    seconds += measure_rest();
+    printf("| block | the slowest of each part | | | %.3f |\n", seconds);
     cost_op_rows_free();
     cost_close();
     return 0;
