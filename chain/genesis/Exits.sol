@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-// The predeploys that give other rollups' ether withdrawals a meaning (docs/use/other-rollups.md). A genesis file is
-// written without a compiler, so exit_code.h holds their runtime code; tests/testnet/bridge.py compares the two.
+// The predeploys that give other rollups' withdrawals and fees a meaning (docs/use/other-rollups.md). A genesis file
+// is written without a compiler, so exit_code.h holds their runtime code; tests/testnet/bridge.py compares the two.
 
 /// The system contract at 0x8001 (executor/system.h).
 interface ISystemBridge {
@@ -100,5 +100,28 @@ contract ArbSys is Exit {
 contract BaseToken is Exit {
     function withdraw(address to) external payable {
         _withdraw(to);
+    }
+}
+
+/// The OP Stack's GasPriceOracle, whose answers clients add to gas times its price. Here gas pays for L1's data too.
+contract GasPriceOracle {
+    fallback() external {
+        revert("gas covers L1: see @tandem/viem");
+    }
+
+    function getL1Fee(bytes calldata) external pure returns (uint256) {
+        return 0;
+    }
+
+    function getL1FeeUpperBound(uint256) external pure returns (uint256) {
+        return 0;
+    }
+
+    function getL1GasUsed(bytes calldata) external pure returns (uint256) {
+        return 0;
+    }
+
+    function getOperatorFee(uint256) external pure returns (uint256) {
+        return 0;
     }
 }

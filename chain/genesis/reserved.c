@@ -23,6 +23,7 @@ static const struct node_reserved TABLE[] = {
     {OP "0006", "the OP Stack's WETH", NODE_RESERVED_FOREIGN, REVERT},
     {OP "0007", "the OP Stack's messenger", NODE_RESERVED_FOREIGN, REVERT},
     {OP "0024", "the OP Stack's ether bridge between chains", NODE_RESERVED_FOREIGN, REVERT},
+    {OP "000f", "the OP Stack's gas price oracle", NODE_RESERVED_KEEPS, GAS_PRICE_ORACLE_CODE},
     {OP "0", "a predeploy of the OP Stack", NODE_RESERVED_FOREIGN, NULL},
     {"deaddeaddeaddeaddeaddeaddeaddeaddead000", "a system address of the OP Stack",
      NODE_RESERVED_FOREIGN, NULL},

@@ -7,7 +7,7 @@
 
 enum node_reserved_kind {
     NODE_RESERVED_SYSTEM,  /* 0x..8001 to 0x..8003, which refuse what they cannot use */
-    NODE_RESERVED_KEEPS,   /* a precompile or EIP-2935's contract, which keep any value */
+    NODE_RESERVED_KEEPS,   /* a precompile or a contract that only answers: none pays out */
     NODE_RESERVED_TOOL,    /* a contract without an owner, which anybody can deploy there */
     NODE_RESERVED_FOREIGN, /* another rollup's contract; a new chain has at most code that reverts
                             */
@@ -27,7 +27,7 @@ const struct node_reserved *node_reserved_of(const struct td_addr *addr);
 
 #define NODE_PREDEPLOY_REVERT_BYTES 3u /* the code that only reverts */
 #define NODE_PREDEPLOYS_MAX 20u
-#define NODE_PREDEPLOYS_CODE_BYTES 4096u
+#define NODE_PREDEPLOYS_CODE_BYTES 8192u
 
 struct node_predeploys {
     uint8_t code[NODE_PREDEPLOYS_CODE_BYTES];

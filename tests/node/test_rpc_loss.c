@@ -10,6 +10,7 @@
 /* Addresses and words are hex without leading zeros. */
 #define PASSER "4200000000000000000000000000000000000016"
 #define STANDARD "4200000000000000000000000000000000000010"
+#define ORACLE "420000000000000000000000000000000000000f"
 #define OP_ETHER "deaddeaddeaddeaddeaddeaddeaddeaddead0000"
 #define SENDER "7e5f4552091a69125d5dfcb7b8c2659029395bdf" /* account 0 */
 #define FRIEND "f100000000000000000000000000000000000001"
@@ -437,4 +438,34 @@ Test(old_chain, an_estimate_sees_what_contracts_pay)
         cr_expect(r->expected == NULL ? answer[0] == '"' : strstr(answer, r->expected) != NULL,
                   "%zu: %s", i, answer);
     }
+}
+
+/* ---- the gas price oracle */
+
+static const struct row FEES[] = {
+    {ORACLE, 0, "getL1Fee(bytes)", {"20", "1", "0"}, NULL},
+    {ORACLE, 0, "getL1GasUsed(bytes)", {"20", "0"}, NULL},
+    {ORACLE, 0, "getL1FeeUpperBound(uint256)", {"100"}, NULL},
+    {ORACLE, 0, "getOperatorFee(uint256)", {"5208"}, NULL},
+};
+
+Test(new_chain, the_oracle_adds_no_fee_and_takes_no_value)
+{
+    static const struct row LOST[] = {
+        {ORACLE, 7, NULL, {NULL}, "gas price oracle"},
+        {TOKEN, 0, TRANSFER, {ORACLE, "7"}, "gas price oracle"},
+    };
+    const struct row other = {.to = ORACLE, .function = "l1BaseFee()"};
+    for (size_t i = 0; i < COUNT(FEES); i++)
+        cr_expect_str_eq(simulate("eth_call", &FEES[i], ""),
+                         "\"0x0000000000000000000000000000000000000000000000000000000000000000\"");
+    EXPECT_IN(simulate("eth_call", &other, ""), "@tandem/viem");
+    expect_verdicts(LOST, COUNT(LOST));
+}
+
+Test(old_chain, a_missing_oracle_is_explained)
+{
+    EXPECT_IN(simulate("eth_call", &FEES[0], ""), "@tandem/viem");
+    cr_expect_str_eq(simulate("eth_call", &FEES[0], "\"0x" ORACLE "\":{\"code\":\"0x00\"}"),
+                     "\"0x\"");
 }

@@ -182,7 +182,7 @@ class Bridge(unittest.TestCase):
     def test_the_predeploys_have_the_code_of_their_source(self):
         compile_contract("chain/genesis/Exits.sol", "ArbSys")
         for name, number in {"MessagePasser": OP + 0x16, "StandardBridge": OP + 0x10, "ArbSys": 0x64,
-                             "BaseToken": 0x800a}.items():
+                             "BaseToken": 0x800a, "GasPriceOracle": OP + 0x0f}.items():
             self.assertEqual(self.net.l2("eth_getCode", address_of(number), "latest"),
                              artifact("Exits", name)["deployedBytecode"]["object"], name)
 
