@@ -32,8 +32,8 @@ static int read_tools(struct testnet_predeploys *out, const struct node_cli *cli
     if (!node_asset_find(path, NODE_ASSET_PREDEPLOYS, "predeploys.json")) {
         node_cli_warn(
             cli, err,
-            "%s is missing, so this network has no CREATE2 deployer and no Multicall3; %s", path,
-            remedy);
+            "%s is missing, so this network has no CREATE2 deployer, CreateX or Multicall3; %s",
+            path, remedy);
         return NODE_EXIT_OK;
     }
     json_t *root = node_json_load_file(path, JSON_REJECT_DUPLICATES, NULL);

@@ -1,6 +1,6 @@
-/* Contracts that tools expect at fixed addresses: the CREATE2 deployer and Multicall3.  Their code
- * is in predeploys.json, {"0xADDRESS": "0xCODE", ..}, which tools/predeploys.py makes at build
- * time.  The predeploys of every new chain follow them. */
+/* Contracts that tools expect at fixed addresses: the CREATE2 deployer, CreateX and Multicall3.
+ * Their code is in predeploys.json, {"0xADDRESS": "0xCODE", ..}, which tools/predeploys.py makes
+ * at build time.  The predeploys of every new chain follow them. */
 #pragma once
 
 #include "chain/genesis/reserved.h"

@@ -1,7 +1,8 @@
 // viem as an application uses it.
 import assert from "node:assert/strict";
 import {
-  concat, createPublicClient, createWalletClient, defineChain, getCreate2Address, http as overHttp, pad, parseEther, webSocket,
+  concat, createPublicClient, createWalletClient, defineChain, getCreate2Address, http as overHttp, keccak256, pad, parseEther,
+  webSocket,
 } from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 import { CHAIN_ID, KEYS, compile, steps } from "./common.mjs";
@@ -100,6 +101,10 @@ export async function withViem(http, ws) {
       const contracts = [address, getCreate2Address({ from, salt, bytecode: init })].map((at) => ({ address: at, abi, functionName: "value" }));
       const multicallAddress = "0xcA11bde05977b3631167028862bE2a173976CA11";
       assert.deepEqual(await reader.multicall({ contracts, multicallAddress, allowFailure: false }), [11n, 42n]);
+    }],
+    ["CreateX has the code that it has on Ethereum", async () => {
+      const code = await reader.getCode({ address: "0xba5Ed099633D3B313e4D5F7bdc1305d3c28ba5Ed" });
+      assert.equal(keccak256(code), "0xbd8a7ea8cfca7b4e5f5041d7d4b17bc317c5ce42cfbc42066a00cf26b43eb53f");
     }],
     ["sends ether and sees it", async () => {
       const to = "0x00000000000000000000000000000000000fee1e";
