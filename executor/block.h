@@ -54,6 +54,7 @@ struct exec_ports {
      * answers for those slots of the ring. */
     const struct td_p2_digest *hashes;
     uint32_t hash_count;
+    struct exec_run_codes *codes; /* of the reader's run (evm/run_codes.h), or NULL */
 #if __STDC_HOSTED__
     const struct exec_recent *recent; /* asked in the reader's place, unless NULL */
     /* Who follows payload entry `index`, which runs next; the port, or its answer, NULL: nobody.

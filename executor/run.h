@@ -33,7 +33,8 @@
  * 1. Nothing here is trusted: cursor and batch are bound by the statement, blocks by their hashes,
  *    state by the witness's proof, keys by exec_secp_verify_hinted.  Hint 0 makes the guest recover
  *    the key itself, which is how an invalid signature is proven invalid.
- * 2. Trailing words and hints nobody asked for are refused: one run, one encoding.
+ * 2. Trailing words and hints nobody asked for are refused.  Only the further copies of a code
+ *    that several blocks read may hold anything (evm/run_codes.h).
  * 3. A fault means there is nothing to prove: the caller stops without output. */
 #pragma once
 
@@ -60,8 +61,8 @@ struct exec_run_start {
 TD_MUST_CHECK enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words,
                                                const uint32_t *words, size_t word_count);
 
-/* Verify and execute; fill the statement.  Borrows words (word aligned).  memory is reset before
- * each block.  TD_E_CORRUPT, TD_E_NOSPACE, or as exec_block. */
+/* Verify and execute; fill the statement.  Borrows words (word aligned).  memory is reset
+ * first.  TD_E_CORRUPT, TD_E_NOSPACE, or as exec_block. */
 TD_MUST_CHECK enum td_error exec_run(struct exec_statement *out, const uint32_t *words,
                                      size_t word_count, struct td_arena *memory);
 

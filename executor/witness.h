@@ -121,6 +121,9 @@ struct exec_witness {
     uint32_t count[EXEC_WITNESS_SECTIONS];
     bool is_off;              /* it is a second witness */
     struct exec_witness *off; /* its second one, or NULL */
+    /* NULL once open.  Set before the first read, it answers for the codes that it has, whose
+     * copies here are then neither read nor checked. */
+    struct exec_run_codes *shared;
     /* next entries to be asked for */
     uint32_t account_next, slot_next, code_next, code_word_next;
     enum exec_witness_fault fault;

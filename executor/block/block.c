@@ -409,6 +409,7 @@ static enum td_error begin_vm(struct run *r)
         return TD_E_NOSPACE;
     td_arena_init(&r->vm_arena, memory, bytes);
     exec_code_cache_init(&r->codes, r->arena);
+    r->codes.shared = r->ports->codes;
     r->vm = (struct exec_vm){
         .state = r->out->state, .block = &r->out->env, .arena = &r->vm_arena, .codes = &r->codes};
     return TD_OK;

@@ -1,5 +1,6 @@
 #include "executor/evm/code.h"
 
+#include "executor/evm/run_codes.h"
 #include "executor/evm/u256_inline.h"
 
 #define OP_JUMPDEST 0x5bu
@@ -217,6 +218,23 @@ static bool grow(struct exec_code_cache *c)
     return true;
 }
 
+/* Natively an analysis is cheap, and points to counters of its block. */
+static bool prepare_shared(struct exec_code *out, struct exec_run_codes *shared,
+                           struct td_bytes code)
+{
+    struct exec_run_code *known = EXEC_FUSED ? NULL : exec_run_codes_find(shared, &out->hash);
+    /* Code that this block has made is not checked against the entry. */
+    if (known == NULL || known->bytes.ptr != code.ptr)
+        return false;
+    TD_ASSERT(known->bytes.len == code.len);
+    if (known->ops == NULL && exec_code_prepare(out, &shared->arena, code))
+        known->ops = out->ops;
+    out->ops = known->ops;
+    out->bytes = code.ptr;
+    out->len = (uint32_t)code.len;
+    return out->ops != NULL;
+}
+
 struct exec_code *exec_code_cache_put(struct exec_code_cache *c, const struct td_hash *hash,
                                       struct td_bytes code)
 {
@@ -225,7 +243,7 @@ struct exec_code *exec_code_cache_put(struct exec_code_cache *c, const struct td
     struct exec_code *e = &c->codes[c->count];
     e->hash = *hash;
     e->run = e->paid = 0;
-    if (!exec_code_prepare(e, c->arena, code) ||
+    if (!(prepare_shared(e, c->shared, code) || exec_code_prepare(e, c->arena, code)) ||
         !exec_index_add(&c->index, c->arena, spread(hash), c->count))
         return NULL;
 #if EXEC_FUSED

@@ -54,8 +54,9 @@ struct exec_code_cache {
     struct td_arena *arena;  /* borrowed for the block; not the vm's */
     struct exec_code *codes; /* [count] */
     uint32_t count, cap;
-    struct exec_index index; /* by hash */
-    uint64_t run;            /* counts runs */
+    struct exec_index index;       /* by hash */
+    uint64_t run;                  /* counts runs */
+    struct exec_run_codes *shared; /* with the blocks that are proven together, or NULL */
 #if EXEC_FUSED
     struct exec_fused *fused; /* NULL until some code is hot */
 #endif

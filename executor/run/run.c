@@ -2,6 +2,7 @@
 
 #include "base/core/limits.h"
 #include "executor/crypto/secp.h"
+#include "executor/evm/run_codes.h"
 #include "executor/run/words.h"
 
 _Static_assert(sizeof(struct exec_secp_hint) % 4u == 0, "a hint is whole words");
@@ -299,12 +300,12 @@ static enum td_error run_block(struct guest *g, struct exec_ports *ports,
     if (words == NULL || count < EXEC_WITNESS_HEADER_WORDS || words[2] > count)
         return TD_E_CORRUPT;
     struct words parts = {.at = words + words[2], .end = words + count};
-    td_arena_reset(g->memory);
     enum td_error err = exec_witness_open(&g->witness, words, words[2]);
     if (err == TD_OK)
         err = read_block(g, &block);
     if (err != TD_OK)
         return err;
+    g->witness.shared = ports->codes;
     const struct exec_reader reader = exec_witness_reader(&g->witness);
     if (!read_parts(g, &parts, &start->cursor, &block, ports))
         return TD_E_CORRUPT;
@@ -335,8 +336,15 @@ static enum td_error run_blocks(struct exec_run_start *start, struct words *w, u
         .kzg = &kzg,
         .hashes = &NO_HASHES};
     enum td_error err = TD_OK;
-    for (uint32_t i = 0; i < blocks && err == TD_OK; i++)
+    td_arena_reset(memory);
+    /* Version 1 has no memory meter, so its blocks may need all the room. */
+    if (blocks > 1 && start->cursor.upgrades > 0)
+        ports.codes = exec_run_codes_new(memory);
+    const struct td_arena_mark kept = td_arena_mark(memory);
+    for (uint32_t i = 0; i < blocks && err == TD_OK; i++) {
+        td_arena_rewind(memory, kept);
         err = run_block(&g, &ports, start, w);
+    }
     return err;
 }
 

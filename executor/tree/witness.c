@@ -1,5 +1,6 @@
 #include "executor/witness.h"
 
+#include "executor/evm/run_codes.h"
 #include "executor/tree/plan.h"
 #include "executor/tree/tree_internal.h"
 
@@ -80,6 +81,7 @@ enum td_error exec_witness_open(struct exec_witness *w, const uint32_t *words, s
     w->words = words;
     w->is_off = false;
     w->off = NULL;
+    w->shared = NULL;
     w->account_next = w->slot_next = w->code_next = w->code_word_next = 0;
     w->fault = EXEC_WITNESS_FINE;
     w->tree_verdict = EXEC_TREE_OK;
@@ -195,6 +197,8 @@ static enum td_error next_code(struct exec_witness *w, const struct td_hash *cod
         return fail(w, EXEC_WITNESS_CODE_ABSENT, i);
     uint32_t bytes = w->codes[i].bytes;
     *out = td_bytes_of(w->code_words + w->code_word_next, bytes);
+    if (!copy)
+        *out = exec_run_codes_intern(w->shared, code_hash, *out);
     w->code_word_next += (bytes + 3u) / 4u;
     w->code_next++;
     return TD_OK;
@@ -245,7 +249,15 @@ static enum td_error check_codes(struct exec_witness *w)
         if (c->account >= w->count[EXEC_WITNESS_ACCOUNTS])
             return fail(w, EXEC_WITNESS_CODE_DIGEST, i);
         const struct exec_witness_account *a = &w->accounts[c->account];
-        exec_code_digest(&digest, code);
+        struct td_hash hash;
+        memcpy(hash.b, c->hash, sizeof hash.b);
+        const struct exec_run_code *known = exec_run_codes_find(w->shared, &hash);
+        if (known == NULL)
+            exec_code_digest(&digest, code);
+        else if (known->bytes.len == c->bytes)
+            digest = known->digest;
+        else
+            return fail(w, EXEC_WITNESS_CODE_DIGEST, i);
         if (c->bytes != a->code_bytes || !same_words8(c->hash, a->code_hash) ||
             !digest_eq(&digest, &a->code_digest))
             return fail(w, EXEC_WITNESS_CODE_DIGEST, i);

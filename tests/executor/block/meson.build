@@ -29,6 +29,12 @@ if guest_images.has_key('tandem-guest')
   test('executor_guest_volition', volition, suite: ['unit', 'executor', 'once'], timeout: 120,
     env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])
 
+  run_codes = executable('test_executor_run_codes', 'test_run_codes.c', 'bed_v2.c', link_with: evm_world,
+    dependencies: [guest_fixture, criterion])
+  test('executor_run_codes', run_codes, suite: ['unit', 'executor'], env: test_env, timeout: 120)
+  test('executor_guest_run_codes', run_codes, suite: ['unit', 'executor', 'once'], timeout: 120,
+    env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])
+
   # Each meter's worst case, in blocks of 2 M gas; `ninja worst-cases` has 100 M.
   guest_meters = executable('test_guest_meters', 'test_guest_meters.c', link_with: evm_world,
     dependencies: guest_fixture)
