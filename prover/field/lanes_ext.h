@@ -17,16 +17,10 @@ struct wide {
     vec even, odd; /* 64-bit lanes */
 };
 
+/* For x < 2^33 p.  Only the upper word changes, so a minimum of words does it. */
 LANE_INLINE vec v_fold_64(vec x)
 {
-    vec less = v_sub_64(x, v_set_64(WIDE_FOLD));
-#if LANES == 16
-    return _mm512_min_epu64(x, less);
-#else
-    /* x < 2^33 p, so `less` has its top bit exactly where nothing was to be taken away. */
-    return _mm256_castpd_si256(_mm256_blendv_pd(_mm256_castsi256_pd(less), _mm256_castsi256_pd(x),
-                                                _mm256_castsi256_pd(less)));
-#endif
+    return v_min(x, v_sub_raw(x, v_set_64(WIDE_FOLD)));
 }
 
 LANE_INLINE struct wide w_mul(vec a, vec b)

@@ -20,14 +20,57 @@ LANE_INLINE vec difference(vec a, vec b)
     return v_sub_raw(v_add_raw(a, v_set(TD_KB_P)), b);
 }
 
+#if LANES == 8
+/* Shoup's product with a known factor takes four multiplications, where Montgomery's takes six. */
+struct twiddle {
+    vec plain, ratio, ratio_odd; /* w and floor(w 2^32 / p) */
+};
+
+LANE_INLINE vec low_product(vec a, vec b)
+{
+    __asm__("" : "+x"(b)); /* or a constant factor becomes shifts and sums */
+    return _mm256_mullo_epi32(a, b);
+}
+
+/* From the Montgomery form m of w, which is not 0: w 2^32 = ratio p + m. */
+LANE_INLINE struct twiddle twiddle_of(vec m)
+{
+    const vec p = v_set(TD_KB_P), ratio = low_product(m, v_set(TD_KB_MONT_NEG_INV));
+    const vec below = v_highs(v_mul_64(ratio, p), v_mul_64(v_high(ratio), p));
+    return (struct twiddle){v_add_raw(below, v_set(1)), ratio, v_high(ratio)};
+}
+
+/* a w, for any words a.  The quotient is at most 1 short. */
+LANE_INLINE vec twiddled(vec a, struct twiddle w)
+{
+    const vec quotient = v_highs(v_mul_64(a, w.ratio), v_mul_64(v_high(a), w.ratio_odd));
+    const vec t = v_sub_raw(low_product(a, w.plain), low_product(quotient, v_set(TD_KB_P)));
+    return v_min(t, v_sub_raw(t, v_set(TD_KB_P)));
+}
+#else
+struct twiddle {
+    vec even, odd;
+};
+
+LANE_INLINE struct twiddle twiddle_of(vec m)
+{
+    return (struct twiddle){m, v_high(m)};
+}
+
+LANE_INLINE vec twiddled(vec a, struct twiddle w)
+{
+    return v_reduce(v_mul_64(a, w.even), v_mul_64(v_high(a), w.odd));
+}
+#endif
+
 /* ---- layers between vectors: row i of a matrix is the vector at x + i pitch, and so are twiddles
  */
 
 static inline void one_forward(uint32_t *x, size_t rows, size_t pitch, const uint32_t *table)
 {
-    vec w = v_load(table + pitch);
+    const struct twiddle w = twiddle_of(v_load(table + pitch));
     for (uint32_t *at = x; at < x + rows * pitch; at += 2 * pitch) {
-        vec a = v_load(at), b = v_mul(v_load(at + pitch), w);
+        vec a = v_load(at), b = twiddled(v_load(at + pitch), w);
         v_store(at, v_add(a, b));
         v_store(at + pitch, v_sub(a, b));
     }
@@ -40,12 +83,13 @@ static inline void two_forward(uint32_t *x, size_t rows, size_t pitch, size_t m,
     size_t far = m * pitch;
     for (size_t k = 0; k < m; k++) {
         const uint32_t *w = table + k * pitch;
-        vec w1 = v_load(w + far), w2 = v_load(w + 2 * far), w3 = v_load(w + 3 * far);
+        const struct twiddle w1 = twiddle_of(v_load(w + far)), w2 = twiddle_of(v_load(w + 2 * far)),
+                             w3 = twiddle_of(v_load(w + 3 * far));
         for (uint32_t *at = x + k * pitch; at < x + rows * pitch; at += 4 * far) {
-            vec a = v_load(at), b = v_mul(v_load(at + far), w1);
-            vec c = v_load(at + 2 * far), d = v_mul(v_load(at + 3 * far), w1);
+            vec a = v_load(at), b = twiddled(v_load(at + far), w1);
+            vec c = v_load(at + 2 * far), d = twiddled(v_load(at + 3 * far), w1);
             vec low = v_add(a, b), high = v_sub(a, b);
-            vec low_2 = v_mul(v_add_raw(c, d), w2), high_2 = v_mul(difference(c, d), w3);
+            vec low_2 = twiddled(v_add_raw(c, d), w2), high_2 = twiddled(difference(c, d), w3);
             v_store(at, v_add(low, low_2));
             v_store(at + far, v_add(high, high_2));
             v_store(at + 2 * far, v_sub(low, low_2));
@@ -67,11 +111,11 @@ LANE_INLINE void between_forward(uint32_t *x, size_t rows, size_t pitch, const u
 
 static inline void one_inverse(uint32_t *x, size_t rows, size_t pitch, const uint32_t *table)
 {
-    vec w = v_load(table + pitch);
+    const struct twiddle w = twiddle_of(v_load(table + pitch));
     for (uint32_t *at = x; at < x + rows * pitch; at += 2 * pitch) {
         vec a = v_load(at), b = v_load(at + pitch);
         v_store(at, v_add(a, b));
-        v_store(at + pitch, v_mul(difference(a, b), w));
+        v_store(at + pitch, twiddled(difference(a, b), w));
     }
 }
 
@@ -81,16 +125,17 @@ static inline void two_inverse(uint32_t *x, size_t rows, size_t pitch, size_t m,
     size_t far = m * pitch;
     for (size_t k = 0; k < m; k++) {
         const uint32_t *w = table + k * pitch;
-        vec w1 = v_load(w + far), w2 = v_load(w + 2 * far), w3 = v_load(w + 3 * far);
+        const struct twiddle w1 = twiddle_of(v_load(w + far)), w2 = twiddle_of(v_load(w + 2 * far)),
+                             w3 = twiddle_of(v_load(w + 3 * far));
         for (uint32_t *at = x + k * pitch; at < x + rows * pitch; at += 4 * far) {
             vec a = v_load(at), b = v_load(at + far);
             vec c = v_load(at + 2 * far), d = v_load(at + 3 * far);
             vec low = v_add(a, c), high = v_add(b, d);
-            vec low_2 = v_mul(difference(a, c), w2), high_2 = v_mul(difference(b, d), w3);
+            vec low_2 = twiddled(difference(a, c), w2), high_2 = twiddled(difference(b, d), w3);
             v_store(at, v_add(low, high));
-            v_store(at + far, v_mul(difference(low, high), w1));
+            v_store(at + far, twiddled(difference(low, high), w1));
             v_store(at + 2 * far, v_add(low_2, high_2));
-            v_store(at + 3 * far, v_mul(difference(low_2, high_2), w1));
+            v_store(at + 3 * far, twiddled(difference(low_2, high_2), w1));
         }
     }
 }
@@ -139,7 +184,14 @@ LANE_INLINE void transpose(vec x[LANES])
 #endif
 }
 
-static void inside_forward(uint32_t *to, const uint32_t *from, const uint32_t *table)
+/* The table's first words, each in all lanes; `first` takes the place that is unused. */
+static void spread_twiddles(struct twiddle w[LANES], const uint32_t *table, uint32_t first)
+{
+    for (unsigned i = 0; i < LANES; i++)
+        w[i] = twiddle_of(v_set(i == 0 ? first : table[i]));
+}
+
+static void inside_forward(uint32_t *to, const uint32_t *from, const struct twiddle *w)
 {
     vec x[LANES];
 #pragma GCC unroll 16
@@ -151,7 +203,7 @@ static void inside_forward(uint32_t *to, const uint32_t *from, const uint32_t *t
 #pragma GCC unroll 8
         for (unsigned i = 0; i < LANES / 2; i++) {
             unsigned k = i % m, at = 2 * (i - k) + k;
-            vec a = x[at], b = v_scale(x[at + m], v_set(table[m + k]));
+            vec a = x[at], b = twiddled(x[at + m], w[m + k]);
             x[at] = v_add(a, b);
             x[at + m] = v_sub(a, b);
         }
@@ -162,7 +214,8 @@ static void inside_forward(uint32_t *to, const uint32_t *from, const uint32_t *t
         v_store(to + i * LANES, x[i]);
 }
 
-static void inside_inverse(uint32_t *x_io, const uint32_t *table, vec share)
+/* w[0] scales the results. */
+static void inside_inverse(uint32_t *x_io, const struct twiddle *w)
 {
     vec x[LANES];
 #pragma GCC unroll 16
@@ -176,13 +229,13 @@ static void inside_inverse(uint32_t *x_io, const uint32_t *table, vec share)
             unsigned k = i % m, at = 2 * (i - k) + k;
             vec a = x[at], b = x[at + m];
             x[at] = v_add(a, b);
-            x[at + m] = v_scale(difference(a, b), v_set(table[m + k]));
+            x[at + m] = twiddled(difference(a, b), w[m + k]);
         }
     }
     transpose(x);
 #pragma GCC unroll 16
     for (unsigned i = 0; i < LANES; i++)
-        v_store(x_io + i * LANES, v_scale(x[i], share));
+        v_store(x_io + i * LANES, twiddled(x[i], w[0]));
 }
 
 /* ---- strips */
@@ -231,9 +284,11 @@ void LANE_NAME(prv_ntt_forward)(uint32_t *to, const uint32_t *from, uint32_t log
                                 const uint32_t *table)
 {
     size_t size = (size_t)1 << log, block = (size_t)1 << prv_ntt_log_block(log);
+    struct twiddle w[LANES];
+    spread_twiddles(w, table, 1);
     for (size_t at = 0; at < size; at += block) {
         for (size_t i = at; i < at + block; i += (size_t)LANES * LANES)
-            inside_forward(to + i, from + i, table);
+            inside_forward(to + i, from + i, w);
         between_forward(to + at, block / LANES, LANES, table);
     }
     if (block < size)
@@ -244,7 +299,8 @@ void LANE_NAME(prv_ntt_inverse)(uint32_t *to, const uint32_t *from, uint32_t log
                                 const uint32_t *table)
 {
     size_t size = (size_t)1 << log, block = (size_t)1 << prv_ntt_log_block(log);
-    vec share = v_set(td_kb_to_mont(td_kb_inv((struct td_kb){.v = (uint32_t)size})));
+    struct twiddle w[LANES];
+    spread_twiddles(w, table, td_kb_to_mont(td_kb_inv((struct td_kb){.v = (uint32_t)size})));
     if (block < size)
         strips(to, from, size / block, block, table + block, true);
     else if (to != from)
@@ -252,6 +308,6 @@ void LANE_NAME(prv_ntt_inverse)(uint32_t *to, const uint32_t *from, uint32_t log
     for (size_t at = 0; at < size; at += block) {
         between_inverse(to + at, block / LANES, LANES, table);
         for (size_t i = at; i < at + block; i += (size_t)LANES * LANES)
-            inside_inverse(to + i, table, share);
+            inside_inverse(to + i, w);
     }
 }

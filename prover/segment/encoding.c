@@ -14,6 +14,7 @@ struct header {
 };
 
 _Static_assert(sizeof(struct header) == 68, "a new version of the format");
+_Static_assert(PRV_TABLE_COUNT == 149, "a new version of the format with free heights");
 _Static_assert(sizeof(struct prv_line) == 20 && sizeof(struct td_p2_digest) == 36, "no padding");
 
 static const char MAGIC[4] = {'T', 'D', 'S', 'G'};
