@@ -19,7 +19,7 @@ from tests.lib.wallet import Key, cast
 
 NODES = 4  # by default
 PATIENCE_S = 600  # for anything but a proof: the contracts may have to be compiled first
-PROOF_S = 3600
+PROOF_S = 3 * 3600
 SAY_S = 30
 # Places in testnet.json's "services" (testnet/network.h): SETTLE is node 0's, MEMBER the first of a committee's four.
 DEPLOY, PROVER, SETTLE = 1, 2, 5
@@ -273,10 +273,10 @@ class Network(contextlib.ExitStack):
     def await_finality(self, batches):
         until(f"{batches} batches are final", lambda: self.status()["finalized"] >= batches, PATIENCE_S)
 
-    def settling(self):
-        """What n0's `tandem settle` says of itself; nothing before its first round."""
+    def settling(self, home=None):
+        """What a home's `tandem settle`, by default n0's, says of itself; nothing before its first round."""
         with contextlib.suppress(FileNotFoundError):
-            return json.loads((self.home() / "data/l1/status.json").read_text())
+            return json.loads(((home or self.home()) / "data/l1/status.json").read_text())
         return {}
 
     def reached(self, stage) -> int:

@@ -6,8 +6,9 @@ prover runs in between. L1's clock is moved instead of waiting for delays. After
 what this script has counted going in and out. Each command's output stays in FOLDER/logs.
 
 Usage: exit_walk.py [--no-proof] TANDEM FOLDER
---no-proof, or --mock-verifier, is for debugging, and shows nothing about proofs: the walk's own anvil gets a verifier
-that accepts everything."""
+--no-proof, or --mock-verifier, is for debugging. Each proof is only planned, which runs the guest, and then the walk's
+own anvil gets a verifier that accepts everything."""
+import contextlib
 import itertools
 import pathlib
 import shutil
@@ -41,6 +42,8 @@ def ether(wei):
 
 
 class Walk:
+    guest: tuple[str, ...] = ()  # options that select the image for proving
+
     def __init__(self, net, code):
         self.net, self.code, self.began, self.stages = net, code, time.monotonic(), 0
         self.maker, self.owner, self.censored, self.prover, self.staker = net.accounts[1:6]
@@ -81,17 +84,32 @@ class Walk:
 
     # ---- proofs
 
+    @contextlib.contextmanager
+    def mocked(self):
+        verifier, code = self.net.mock_verifier()
+        yield
+        self.net.l1("anvil_setCode", verifier, code)
+
     def prove(self, home, height):
         """Prove and finalize all blocks up to `height` with one proof, by a daemon and a worker beside that node."""
-        net = self.net
+        net, options = self.net, ("--home", home, "--prover.mode", "cpu", *self.guest)
         batches = net.await_commit(height)
+        daemon = net.start("settle", *options, "--prover.takeover_after", "0s", "--prover.batch_blocks", 100_000,
+                           "--l1.beneficiary", self.prover.address)
+
+        def planned():
+            proof = net.settling(home).get("proving")
+            return proof and proof["stages"] and proof["segments"]["total"] and proof
+        proof = daemon.until("the proof is planned", planned, PATIENCE_S, 1)
+        print("# a proof of batches {} to {} has {total} segments".format(*proof["batches"], **proof["segments"]),
+              flush=True)
         if MOCK:
-            net.mock_prove(self.prover)
+            daemon.stop()
+            with self.mocked():
+                net.mock_prove(self.prover)
+            net.await_commit(net.status()["lastBlock"] + 1)  # as after a real proof, some batch is left unproven
         else:
-            daemon = net.start("settle", "--home", home, "--prover.mode", "cpu", "--prover.takeover_after", "0s",
-                               "--l1.beneficiary", self.prover.address)
-            worker = net.start("prover", "work", "--home", home, "--prover.mode", "cpu")
-            net.await_proof(batches, daemon, worker)
+            net.await_proof(batches, daemon, net.start("prover", "work", *options))
         net.warp(FINALITY_S)
         net.await_finality(batches)
 
@@ -105,7 +123,6 @@ class Walk:
         net.run("l1", "verify", "--home", net.home(1))
         if MOCK:
             print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
-            net.mock_verifier()
         self.count(ZERO, net.l1.read(net.bridge, "genesisEther(uint64)", net.chain_id)[0])
         self.maker.send(net.l1, self.alice.address, "--value", 20 * ETHER)
 
@@ -241,8 +258,11 @@ class Walk:
             alice.run("bridge", "withdraw", *words, "--force", "--no-wait")
         proven = net.status()["proven"]
         net.warp(OVERDUE_S)
-        escape = net.start("escape", "--home", alice.home, "--sender", alice.file, *(["--no-worker"] if MOCK else []))
-        escape.says("is proven, and can be finalized", PROOF_S)
+        escape = net.start("escape", "--home", alice.home, "--sender", alice.file, *self.guest,
+                           *(["--no-worker"] if MOCK else []))
+        escape.says("jobs are proven", PATIENCE_S)
+        with self.mocked() if MOCK else contextlib.nullcontext():
+            escape.says("is proven, and can be finalized", PROOF_S)
         net.warp(ESCAPE_FINALITY_S)
         escape.finish()
         expect(net.status()["finalized"], proven + 1, "finalized batches")

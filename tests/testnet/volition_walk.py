@@ -25,6 +25,8 @@ MISSING = "the off-chain storage is missing"
 
 
 class Walk(exit_walk.Walk):
+    guest = ("--upgrade.version=3",)
+
     def viem(self, action: str) -> Any:
         return run("node", WALLETS / "dapps/volition.mjs", action, self.net.l2, self.maker.key, self.token,
                    timeout=PATIENCE_S).json()
@@ -173,7 +175,7 @@ class Walk(exit_walk.Walk):
         shutil.rmtree(home / "data/l1")
         for file in home.glob("data/chain.db*"):
             file.unlink()
-        net.warp(OVERDUE_S * 2 // 3)  # halted, but nothing is overdue
+        net.warp(OVERDUE_S * 2 // 3)  # the chain counts as halted
         unproven = "--batches", net.status()["committed"]
         assert MISSING in self.rebuild(home, *unproven)
         refusal = net.run("validator", "restart", "--yes", "--home", home, code=1).text()
