@@ -15,8 +15,8 @@
  * A blob holds the evaluations of p (EIP-4844).  z is fixed only after both hashes are, so a blob
  * that opens to y at z holds the chunk.
  *
- * From version 3 on, a batch that changes the off-chain tree has a second stream, which is cut and
- * hashed in the same way, into daOff:
+ * From version 3 on, frames omit a diff's first and last byte, and a batch that changes the
+ * off-chain tree has a second stream, which is cut and hashed in the same way, into daOff:
  *
  *     a frame without messages for each block that changes it | 0 | exec_tree_head_encode */
 #pragma once
@@ -69,7 +69,7 @@ void exec_chunk_record_add(struct td_hash *da_on, const struct exec_chunk_record
 
 /* One block's part, as views. */
 struct exec_frame_view {
-    struct td_bytes diff; /* as exec_diff_apply takes it, also where it was left out */
+    struct td_bytes diff; /* as exec_diff_apply takes it; from version 3 on, as published */
     uint32_t message_count;
     struct td_bytes messages; /* for exec_data_message */
 };

@@ -22,7 +22,7 @@ void exec_data_frame(struct td_reader *r, uint32_t version, struct exec_frame_vi
 {
     const uint32_t head = get_length(r, version);
     const uint32_t diff_bytes = version < 2 ? head : head / 2u;
-    out->diff = diff_bytes > 0 ? td_get_view(r, diff_bytes) : exec_diff_nothing();
+    out->diff = diff_bytes > 0 || version >= 3 ? td_get_view(r, diff_bytes) : exec_diff_nothing();
     out->message_count = version < 2 || head % 2u == 1u ? get_length(r, version) : 0;
     struct td_reader ahead = *r;
     struct exec_l1_message message;

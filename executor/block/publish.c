@@ -32,12 +32,13 @@ static void put_messages(struct td_writer *w, const struct run *r)
     }
 }
 
-static void put_diff(struct td_writer *w, struct td_bytes diff, bool messages)
+static void put_diff(struct td_writer *w, uint32_t version, struct td_bytes diff, bool messages)
 {
-    const uint32_t len = diff.len > EXEC_DIFF_NOTHING_BYTES ? (uint32_t)diff.len : 0;
+    const uint32_t trim = version >= 3; /* the first and the last byte never vary */
+    const uint32_t len = diff.len > EXEC_DIFF_NOTHING_BYTES ? (uint32_t)diff.len - 2u * trim : 0;
     exec_put_varint(w, 2u * len + (messages ? 1u : 0u));
     if (len > 0)
-        td_put_bytes(w, diff.ptr, len);
+        td_put_bytes(w, diff.ptr + trim, len);
 }
 
 static bool begin_writer(struct td_writer *w, struct td_arena *arena, size_t bytes)
@@ -52,7 +53,7 @@ static void put_off_chain(struct td_writer *w, const struct run *r, struct td_by
 {
     const struct exec_stream *s = &r->batch->off;
     if (r->header.version < 3 || diff.len > EXEC_DIFF_NOTHING_BYTES)
-        put_diff(w, diff, false);
+        put_diff(w, r->header.version, diff, false);
     if (r->header.version < 3 || !r->header.end_batch ||
         (w->len == 0 && s->chunk_bytes == 0 && td_hash_is_zero(&s->records)))
         return;
@@ -71,7 +72,7 @@ enum td_error exec_block_v2_frame(struct run *r, const struct exec_published *di
         return TD_E_NOSPACE;
     if (r->header.number == r->batch->first_block)
         td_put_u8(&r->data, (uint8_t)r->header.version);
-    put_diff(&r->data, diff->on, messages > 0);
+    put_diff(&r->data, r->header.version, diff->on, messages > 0);
     if (messages > 0) {
         exec_put_varint(&r->data, messages);
         put_messages(&r->data, r);

@@ -79,14 +79,29 @@ static enum td_error check_frames(struct work *w)
 
 /* ---- diffs */
 
-static enum td_error stage(struct rebuild *r, struct node_state_delta **delta, uint64_t height,
-                           struct td_bytes diff)
+/* Puts back the two bytes that a frame omits from version 3 on. */
+static bool complete_diff(struct td_bytes *diff, struct td_arena *arena)
+{
+    uint8_t *whole = td_arena_get(arena, diff->len + 2u, 8);
+    if (whole == NULL)
+        return false;
+    whole[0] = EXEC_DIFF_VERSION;
+    memcpy(whole + 1, diff->ptr, diff->len);
+    whole[diff->len + 1u] = 0;
+    *diff = td_bytes_of(whole, diff->len + 2u);
+    return true;
+}
+
+static enum td_error stage(struct rebuild *r, struct node_state_delta **delta, uint32_t version,
+                           uint64_t height, struct td_bytes diff)
 {
     static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
     const struct exec_tree_store store = node_state_tree(r->state);
     const struct exec_diff_base base = node_state_diff_base(r->state);
     struct exec_diff_applied applied;
     td_arena_reset(&r->arena);
+    if (version >= 3 && !complete_diff(&diff, &r->arena))
+        return TD_E_NOMEM;
     enum td_error err =
         exec_diff_apply(&applied, &r->at.tree, diff, &store, &base, &HASHER, &r->arena);
     if (err == TD_OK)
@@ -105,7 +120,7 @@ static enum td_error apply_diff(struct rebuild *r, const struct node_closed *bat
     struct node_state_delta *delta = NULL;
     enum td_error err = node_state_begin(r->state);
     if (err == TD_OK)
-        err = stage(r, &delta, height, diff);
+        err = stage(r, &delta, batch->version, height, diff);
     node_state_end(r->state);
     if (err == TD_E_IO || err == TD_E_NOMEM)
         return rebuild_fail_database(r, err, td_error_text(err));
@@ -132,7 +147,7 @@ enum td_error rebuild_block_diff(struct rebuild *r, const struct node_archive_ba
     if (height <= r->at.height)
         return TD_OK;
     enum td_error err = rebuild_commit_due(r) ? commit_part(r, batch) : TD_OK;
-    if (err == TD_OK && diff.len > EXEC_DIFF_NOTHING_BYTES)
+    if (err == TD_OK && diff.len > (batch->closed.version < 3 ? EXEC_DIFF_NOTHING_BYTES : 0u))
         err = apply_diff(r, &batch->closed, height, diff);
     if (err == TD_OK)
         r->at.height = height;

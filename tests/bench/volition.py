@@ -15,7 +15,6 @@ from tests.lib.process import run
 Calls = list[tuple[str, str, int]]
 FACTORY, OPENING, FLOOR = address_of(0x8004), "0x7d01", hex(10**9)
 HOLDERS, STRANGERS = ([address_of(first + i) for i in range(100)] for first in (0x17000, 0x18000))
-DIFF_BYTES = 3  # begin and end a block's diff, however many transactions it has
 # Init code: an ERC-1167 clone, and a contract that adds one to each of its slots 1 to 100.
 CLONE = "0x3d602d80600a3d3981f3363d3d373d3d3d363d73{}5af43d82803e903d91602b57fd5bf3"
 GAME = "0x60128060095f395ff3" "60645b805460010181556001900380600257"
@@ -49,7 +48,7 @@ class Market(Chain):
         return twin
 
     def cost(self, calls: Calls) -> tuple[int, int]:
-        """The wei that leave the sender, and the bytes that L1 gets beyond the block's own."""
+        """The wei that leave the sender, and the bytes that L1 gets beyond an empty block's."""
         def after(last: Calls) -> tuple[int, int]:
             out = self.execute("cost", last)
             assert int(out.block["baseFee"], 16) == int(FLOOR, 16), "the setup has raised the base fee"
@@ -58,7 +57,7 @@ class Market(Chain):
             mine = next(account for address, account in post.items() if address.lower() == ME.address.lower())
             return int(mine["balance"], 16), len(out.block["dataOn"]) // 2
         (before, empty), (balance, published) = after([]), after(calls)
-        return before - balance, published - empty - DIFF_BYTES
+        return before - balance, published - empty
 
     def node_instructions(self, calls: Calls) -> int:
         def count(last: Calls) -> int:
