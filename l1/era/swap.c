@@ -12,6 +12,7 @@
 
 #include "base/host/file.h"
 #include "base/host/mem.h"
+#include "executor/control.h"
 #include "l1/era/home.h"
 
 #define ARENA_BYTES ((size_t)8 << 20) /* a payload, and small rows */
@@ -104,6 +105,23 @@ static enum td_error put_mark(struct swap *s, struct node_era_database *d)
 
 /* ---- what is dropped */
 
+/* Without what was sent encrypted: in the public pool it could be front-run.  Errors stay in `out`.
+ */
+static void put_public_entries(FILE *out, struct td_bytes payload)
+{
+    struct exec_controls controls = {.closed = false};
+    struct td_reader r;
+    for (td_reader_init(&r, payload.ptr, payload.len); r.err == TD_OK && td_reader_left(&r) > 0;) {
+        const size_t start = r.pos;
+        const struct td_bytes entry = td_get_view(&r, td_get_u32(&r));
+        if (controls.plaintext_count > 0)
+            controls.plaintext_count--;
+        else if (entry.len > 0 && entry.ptr[0] != EXEC_TX_DEPOSIT &&
+                 !exec_controls_take(&controls, entry))
+            (void)fwrite(payload.ptr + start, 1, r.pos - start, out);
+    }
+}
+
 /* Payloads are framed entries, so one after the other they are one list. */
 static enum td_error keep_payloads(struct swap *s)
 {
@@ -115,7 +133,7 @@ static enum td_error keep_payloads(struct swap *s)
         td_arena_reset(&s->arena);
         if (store_chain_block(s->old.reader, height, &s->arena, &b) == TD_OK &&
             store_chain_payload(s->old.reader, &b.payload_root, &s->arena, &payload) == TD_OK)
-            (void)fwrite(payload.ptr, 1, payload.len, out); /* ferror tells */
+            put_public_entries(out, payload);
     }
     const bool written = out != NULL && !ferror(out);
     if (out == NULL || fclose(out) != 0 || !written)

@@ -43,6 +43,7 @@ struct shell_opening {
     uint64_t round;        /* of the executed block */
     struct td_hash wanted; /* a block whose payload they wait for */
     int64_t send_ns;
+    bool sent; /* this block's shares have left, so holding them back would protect nothing */
     struct bft_bitmap suspects; /* members, in this epoch */
     struct kept {
         uint64_t height;
@@ -174,15 +175,16 @@ void shell_opening_frame(struct node_shell *s, uint32_t peer, struct td_bytes fr
 /* [P-20.4] */
 void shell_opening_peer_up(struct node_shell *s, uint32_t peer)
 {
-    const struct shell_opening *o = s->opening;
+    struct shell_opening *o = s->opening;
 #ifdef TD_BYZ
     if (byz_withholds_shares())
         return;
 #endif
     if (!bft_opening_releases(&o->rules, s->final) || o->work->own == NULL || !s->peers[peer].up ||
         !shell_is_validator(s, &s->peers[peer].addr) ||
-        !bft_release_is_timely(&s->config, o->work->origin_ts_ms, shell_time_ms(s)))
+        !(o->sent || bft_release_is_timely(&s->config, o->work->origin_ts_ms, shell_time_ms(s))))
         return;
+    o->sent = true;
     struct p2p_body *body = p2p_body_new(node_blob_view(o->work->own));
     if (body != NULL)
         shell_frame_send(s, peer, P2P_CONSENSUS, BFT_SHARES_KIND, body);
@@ -364,6 +366,7 @@ void shell_opening_executed(struct node_shell *s, const struct bft_header *h,
     o->round = h->round;
     o->due_count = 0;
     o->send_ns = 0;
+    o->sent = false;
     if (!o->busy)
         drop_work(o);
     if (bft_epoch_ends(bft_epochs_of(&s->config), h->height))

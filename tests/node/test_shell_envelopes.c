@@ -17,7 +17,7 @@ static struct envelope_key keys[5];
 static const struct envelope_key *key_of[4];
 static struct node_payer *payer;
 static bool misnames_list; /* the payer, after each block */
-static _Atomic uint64_t skipped_ns;
+static _Atomic uint64_t skipped_ns, skipped_wall_ms;
 
 static struct node_shell *node(uint32_t i)
 {
@@ -28,6 +28,11 @@ static uint64_t mono_ns(void *ctx)
 {
     (void)ctx;
     return shell_bed_now_ns() + skipped_ns;
+}
+
+static uint64_t wall_ms(void *ctx)
+{
+    return td_clock_system().wall_ms(ctx) + skipped_wall_ms;
 }
 
 static void on_block(void *ctx, uint64_t height)
@@ -44,6 +49,7 @@ static void tune(struct node_shell_options *o)
 {
     o->envelope_key = key_of[(struct shell_bed_node *)o->ctx - bed.node];
     o->clock.mono_ns = mono_ns;
+    o->clock.wall_ms = wall_ms;
     o->on_block = on_block;
 }
 
@@ -265,6 +271,21 @@ Test(shell_envelopes, only_the_due_plaintexts_follow_also_after_a_restart_and_ov
     UNTIL(node(0)->executed > height);
     cr_expect(nonce_of(1) == 1 && nonce_of(2) == 1 && nonce_of(0) == 3);
     cr_expect(status(0).opened == 2 && status(0).voided == 1 && status(0).lapsed == 0);
+}
+
+Test(shell_envelopes, shares_that_have_left_are_sent_again_however_old_the_origin_is)
+{
+    stall();
+    whisper(2);
+    UNTIL(vote_on("2ab") == BFT_CONSENT_GIVEN); /* node 1 has sent its shares */
+    node_payer_free(payer);
+    payer = NULL;
+    skipped_wall_ms = UINT64_C(13000000);
+    start(0, &keys[0]);
+    UNTIL(status(0).due == 3);
+    whisper(2);
+    UNTIL(vote_on("2ab") == BFT_CONSENT_GIVEN);
+    cr_expect_eq(status(0).lapsed, 0);
 }
 
 Test(shell_envelopes, without_shares_they_lapse_and_are_refused_until_the_next_epoch)
