@@ -229,8 +229,8 @@ static int run(struct starting *s, bool settles, FILE *err)
     const struct node_l1_watch_config *watch = watch_l1(s);
     /* Beside a validator, `tandem settle` keeps that data.  The watcher reports bad endpoints. */
     if (watch != NULL && !settles && !s->has_key && s->run.remote == NULL &&
-        node_l1_keeper_new(&s->keeper, &s->genesis, &s->cli.config, s->archive, &s->log) ==
-            TD_E_NOMEM)
+        node_l1_keeper_new(&s->keeper, &s->genesis, &s->cli.config, s->database, s->archive,
+                           &s->log) == TD_E_NOMEM)
         return node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "out of memory or threads");
     return node_run_eras(&s->run, &s->genesis, &s->cli, watch, err);
 }

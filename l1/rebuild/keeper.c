@@ -8,7 +8,9 @@
 
 #include "base/core/assert.h"
 #include "chain/batch/mark.h"
+#include "chain/blocks/chunks.h"
 #include "common/codes.h"
+#include "l1/calls/committee.h"
 #include "l1/calls/eras.h"
 #include "l1/data/fetch.h"
 #include "l1/session/client.h"
@@ -24,7 +26,8 @@
 struct node_l1_keeper {
     struct node_l1_fetch_config l1; /* its rpc is owned */
     const struct td_log *log;
-    bool development;
+    const struct node_genesis *genesis;
+    const char *database;
     pthread_t thread;
 
     /* The thread's alone. */
@@ -32,7 +35,7 @@ struct node_l1_keeper {
     uint64_t first;      /* earlier batches are finalized, and need nothing */
     struct td_hash kept; /* nor do this batch and its ancestors; zero: none */
     char path[4096];     /* where `first` is stored */
-    uint8_t chunk[L1_CHUNK_BYTES];
+    uint8_t chunk[NODE_CHUNK_HEAD_BYTES + L1_CHUNK_BYTES + 64u]; /* also as a database row */
 
     pthread_mutex_t mutex; /* of what follows */
     pthread_cond_t wake;
@@ -91,7 +94,7 @@ static const char *store(struct node_l1_keeper *k, const struct node_l1_fetched 
  * ancestors.  Returns how many batches from the chain's first on need nothing any more. */
 static uint64_t keep_unknown(struct node_l1_keeper *k, uint64_t count, struct td_hash hash)
 {
-    const uint64_t patience_s = k->development ? DEVELOPMENT_S : PATIENCE_S;
+    const uint64_t patience_s = k->genesis->development ? DEVELOPMENT_S : PATIENCE_S;
     const struct td_hash kept = k->kept;
     struct td_hash newest_done = hash;
     uint64_t done = count;
@@ -139,6 +142,64 @@ static void advance(struct node_l1_keeper *k, uint64_t first)
     (void)node_mark_write(k->path, &k->l1.contract, &k->first, 1);
 }
 
+/* False: the database has not passed the batch.  It is opened anew each time, because an era cannot
+ * replace it meanwhile. */
+static bool find_chunks(struct node_l1_keeper *k, bool *all, const struct node_l1_fetched *batch)
+{
+    struct store_chain_reader *r;
+    struct store_error error;
+    uint64_t final, executed;
+    if (store_chain_reader_open(&r, k->database, &k->genesis->genesis_hash, &error) != TD_OK)
+        return false;
+    const bool passed = store_chain_heights(r, &final, &executed) == TD_OK &&
+                        executed >= batch->batch.closed.last_block;
+    *all = passed;
+    for (uint32_t i = 0; *all && i < batch->record_count; i++) {
+        struct exec_chunk chunk;
+        struct td_arena arena;
+        td_arena_init(&arena, k->chunk, sizeof k->chunk);
+        *all = node_chunk_load(r, &batch->records[i].hash, &arena, &chunk) == TD_OK;
+    }
+    store_chain_reader_close(r);
+    return passed;
+}
+
+/* True: the home has it now, or the batch has none. */
+static bool keep_second_stream(struct node_l1_keeper *k, uint64_t number)
+{
+    struct node_l1_fetched batch;
+    bool all = false;
+    const bool read = node_l1_fetch_commit(k->fetch, number, &batch) == TD_OK;
+    node_l1_fetched_select_off(&batch);
+    const bool passed = read && (batch.record_count == 0 || find_chunks(k, &all, &batch));
+    const char *why = !read            ? node_l1_fetch_why(k->fetch)
+                      : passed && !all ? store(k, &batch)
+                                       : NULL;
+    node_l1_fetched_free(&batch);
+    if (why != NULL && set_fetch(k, k->fetch))
+        warn(k, number, why);
+    return passed && why == NULL;
+}
+
+/* Oldest first, and for one period at most: slow members must not keep blobs from being saved. */
+static void keep_second_streams(struct node_l1_keeper *k, const struct node_l1_at *at,
+                                const struct abi_status *status)
+{
+    struct node_l1_committee committee;
+    char path[sizeof k->path];
+    const time_t end = time(NULL) + PERIOD_S;
+    uint64_t next = 0;
+    if (k->database == NULL || node_config_count(k->l1.options, NODE_OPT_DA_MEMBERS) == 0 ||
+        node_l1_volition_read(at, &k->l1.contract, &committee) != TD_OK || committee.count == 0)
+        return;
+    (void)snprintf(path, sizeof path, "%.4000s/kept-off-chain", k->l1.archive);
+    (void)node_mark_read(path, &k->l1.contract, &next, 1);
+    while (next < status->committed && time(NULL) < end && keep_second_stream(k, next))
+        next++;
+    next = next < status->finalized ? next : status->finalized;
+    (void)node_mark_write(path, &k->l1.contract, &next, 1);
+}
+
 /* The watcher and the daemon report an L1 that does not answer. */
 static void look(struct node_l1_keeper *k)
 {
@@ -152,7 +213,7 @@ static void look(struct node_l1_keeper *k)
     if (!k->begun)
         advance(k, status.finalized);
     k->l1.head = at.head;
-    if (status.committed <= k->first ||
+    if (status.committed == 0 ||
         node_l1_read_batch_hash(&at, &k->l1.contract, status.committed - 1u, &hash) != TD_OK ||
         td_hash_is_zero(&hash))
         return;
@@ -164,6 +225,7 @@ static void look(struct node_l1_keeper *k)
     const uint64_t first = done < status.finalized ? done : status.finalized;
     if (first > k->first)
         advance(k, first);
+    keep_second_streams(k, &at, &status);
     (void)set_fetch(k, NULL);
     node_l1_fetch_free(fetch);
 }
@@ -173,7 +235,7 @@ static bool rest(struct node_l1_keeper *k)
 {
     struct timespec until;
     clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += k->development ? DEVELOPMENT_S : PERIOD_S;
+    until.tv_sec += k->genesis->development ? DEVELOPMENT_S : PERIOD_S;
     pthread_mutex_lock(&k->mutex);
     while (!k->stop && pthread_cond_timedwait(&k->wake, &k->mutex, &until) != ETIMEDOUT)
         ;
@@ -199,8 +261,8 @@ static void release(struct node_l1_keeper *k)
 }
 
 enum td_error node_l1_keeper_new(struct node_l1_keeper **out, const struct node_genesis *genesis,
-                                 const struct node_config *options, const char *archive,
-                                 const struct td_log *log)
+                                 const struct node_config *options, const char *database,
+                                 const char *archive, const struct td_log *log)
 {
     struct node_l1_keeper *k = malloc(sizeof *k);
     pthread_condattr_t monotonic;
@@ -208,10 +270,13 @@ enum td_error node_l1_keeper_new(struct node_l1_keeper **out, const struct node_
     *out = NULL;
     if (k == NULL)
         return TD_E_NOMEM;
-    *k = (struct node_l1_keeper){
-        .l1 = {.contract = genesis->contract, .options = options, .archive = archive},
-        .log = log,
-        .development = genesis->development};
+    *k = (struct node_l1_keeper){.l1 = {.contract = genesis->contract,
+                                        .options = options,
+                                        .archive = archive,
+                                        .off_wait_ns = PERIOD_S * UINT64_C(1000000000)},
+                                 .log = log,
+                                 .genesis = genesis,
+                                 .database = database};
     (void)snprintf(k->path, sizeof k->path, "%.4000s/kept", archive);
     k->begun = node_mark_read(k->path, &genesis->contract, &k->first, 1);
     pthread_mutex_init(&k->mutex, NULL);

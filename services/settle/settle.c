@@ -272,8 +272,8 @@ static int begin(struct settle *s)
         return code;
     if (node_archive_open(s->config.archive) != TD_OK)
         return prover_fail(&s->c, NODE_EXIT_CANT_CREATE, "%s cannot be made", s->config.archive);
-    if (node_l1_keeper_new(&s->keeper, s->config.genesis, s->config.options, s->config.archive,
-                           s->config.log) != TD_OK)
+    if (node_l1_keeper_new(&s->keeper, s->config.genesis, s->config.options, s->config.database,
+                           s->config.archive, s->config.log) != TD_OK)
         return prover_fail(&s->c, NODE_EXIT_INTERNAL, "out of memory or threads");
     settle_path(path, s, NODE_SETTLING_FILE);
     if (node_settling_read(&s->told, path) != TD_OK)
