@@ -16,6 +16,7 @@
 #include "cli/found/init.h"
 #include "common/exit_codes.h"
 #include "l1/deploy/genesis_file.h"
+#include "l1/era/copy.h"
 #include "l1/rebuild/snapshot.h"
 #include "l1/session/client.h"
 
@@ -231,17 +232,31 @@ static void search_former(const struct node_rebuild_options *options,
         if (store_chain_reader_open(&only.chunks, found.gl_pathv[i],
                                     &options->genesis->genesis_hash, &error) != TD_OK)
             continue;
-        if (node_rebuild(&only, &added) == TD_OK) {
-            result->lacks_off_tree = false;
-            result->at.height = added.at.height;
-        }
+        result->lacks_off_tree = node_rebuild(&only, &added) != TD_OK;
         store_chain_reader_close(only.chunks);
     }
     globfree(&found);
 }
 
+/* Whether the database has all wanted batches, as L1 has them.  *at is then where it stands. */
+static bool is_up_to_date(const struct context *c, struct node_rebuild_progress *at)
+{
+    const struct node_era_copy home = {
+        .genesis = &c->genesis, .l1 = c->at, .source = c->database, .batches = c->batches};
+    struct node_era_fork fork;
+    struct node_era_tip tip;
+    struct store_error error;
+    if (node_era_fork_find(&fork, &home, &error) != TD_OK || fork.batches < c->batches ||
+        fork.needs_closing || node_era_tip_read(&tip, &c->genesis, c->database, &error) != TD_OK)
+        return false;
+    at->batches = tip.batches;
+    at->height = tip.cursor.number;
+    at->leaves = tip.cursor.leaf_count;
+    return true;
+}
+
 /* A node may have gone on without the off-chain tree; `state` says where it stands.  False unless
- * it has got the tree now. */
+ * it has got the tree now, and lacks nothing else. */
 static bool add_off_tree(const struct context *c, const struct node_rebuild_options *options,
                          struct node_rebuild_result *state)
 {
@@ -262,7 +277,7 @@ static bool add_off_tree(const struct context *c, const struct node_rebuild_opti
                       "--replace for the state that L1 has",
                       state->why);
     state->at = added.at;
-    return !added.lacks_off_tree;
+    return !added.lacks_off_tree && is_up_to_date(c, &state->at);
 }
 
 static int fill_database(struct context *c, struct node_rebuild_progress *out)
@@ -274,8 +289,13 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
         .archive = c->archive,
         .cache_bytes = (size_t)node_config_number(&cli->config, NODE_OPT_STORAGE_CACHE_BYTES),
         .batches = c->batches,
-        .l1 = {c->at.rpc, c->genesis.contract, c->at.head, c->nodes, c->node_count, &cli->config,
-               c->archive},
+        .l1 = {.rpc = c->at.rpc,
+               .contract = c->genesis.contract,
+               .head = c->at.head,
+               .nodes = c->nodes,
+               .node_count = c->node_count,
+               .options = &cli->config,
+               .archive = c->archive},
         .progress = tell,
         .ctx = c};
     struct node_rebuild_result result = {.why = ""};

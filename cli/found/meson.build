@@ -1,5 +1,5 @@
 # Founding a chain and making a home for it.
-cli_found_deps = [l1_deploy, l1_rebuild]
+cli_found_deps = [l1_deploy, l1_era]
 cli_found_lib = static_library('cli_found',
   'check.c', 'draft.c', 'draft_new.c', 'from_l1.c', 'init.c', 'init_genesis.c', 'init_keys.c', 'registration.c',
   'settings.c',

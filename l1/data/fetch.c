@@ -8,6 +8,7 @@
 
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "base/host/clock.h"
 #include "l1/data/chunks.h"
 #include "l1/data/fetch_internal.h"
 #include "settlement/client/any_method.h"
@@ -354,13 +355,34 @@ static bool is_silent(const struct l1_rpc *node)
     return cause == L1_CAUSE_BUSY || cause == L1_CAUSE_UNREACHABLE || cause == L1_CAUSE_BEHIND;
 }
 
-static bool ask_nodes(struct node_l1_fetch *f, struct wanted_chunk *c)
+static uint64_t now_ns(void)
 {
-    for (uint32_t i = 0; i < f->node_count && !c->found; i++) {
+    const struct td_clock clock = td_clock_system();
+    return td_clock_mono_ns(&clock);
+}
+
+static bool may_ask(const struct node_l1_fetch *f, const struct node_l1_fetched *batch)
+{
+    return !batch->off_chain || f->off_left_ns > 0;
+}
+
+static void count_wait(struct node_l1_fetch *f, const struct node_l1_fetched *batch,
+                       uint64_t began_ns)
+{
+    const uint64_t waited = batch->off_chain ? now_ns() - began_ns : 0;
+    f->off_left_ns -= waited < f->off_left_ns ? waited : f->off_left_ns;
+}
+
+static bool ask_nodes(struct node_l1_fetch *f, const struct node_l1_fetched *batch,
+                      struct wanted_chunk *c)
+{
+    for (uint32_t i = 0; i < f->node_count && !c->found && may_ask(f, batch); i++) {
+        const uint64_t began = now_ns();
         c->found = l1_rpc_bytes_by_hash(f->nodes[i], "tandem_getChunk", &c->record->hash, c->out,
                                         c->record->length) == TD_OK &&
                    is_complete(c);
         c->silent = is_silent(f->nodes[i]) ? f->nodes[i] : c->silent;
+        count_wait(f, batch, began);
     }
     return c->found;
 }
@@ -427,6 +449,8 @@ static enum td_error no_member_has(struct node_l1_fetch *f, const struct node_l1
                                    const struct l1_rpc *silent)
 {
     const char *whose = batch->off_chain ? "volition" : "validium's";
+    if (!may_ask(f, batch))
+        return fetch_fail(f, TD_E_BUSY, "the volition committee is too slow");
     if (silent != NULL)
         return fetch_fail(f, TD_E_BUSY,
                           "the data of batch %" PRIu64
@@ -479,7 +503,7 @@ enum td_error node_l1_fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
         return TD_OK;
     enum td_error err =
         batch->attested ? TD_OK : search_week(f, &record->hash, batch->l1_block, visit_chunk, &c);
-    if (c.found || ask_nodes(f, &c))
+    if (c.found || ask_nodes(f, batch, &c))
         return TD_OK;
     if (batch->attested)
         return no_member_has(f, batch, c.silent);
@@ -499,9 +523,12 @@ enum td_error node_l1_fetch_chunk(struct node_l1_fetch *f, uint8_t *out,
 static enum td_error fetch_records(struct node_l1_fetch *f, struct node_l1_fetched *to)
 {
     const struct l1_rpc *silent = NULL;
-    for (uint32_t i = 0; to->record_count == 0 && i < f->node_count; i++)
+    for (uint32_t i = 0; to->record_count == 0 && i < f->node_count && may_ask(f, to); i++) {
+        const uint64_t began = now_ns();
         if (!ask_for_records(f->nodes[i], to) && is_silent(f->nodes[i]))
             silent = f->nodes[i];
+        count_wait(f, to, began);
+    }
     return to->record_count > 0 ? TD_OK : no_member_has(f, to, silent);
 }
 
@@ -675,6 +702,7 @@ enum td_error node_l1_fetch_new(struct node_l1_fetch **out,
     f->contract = config->contract;
     f->head = config->head;
     f->archive = config->archive;
+    f->off_left_ns = config->off_wait_ns > 0 ? config->off_wait_ns : UINT64_MAX;
     l1_scan_init(&f->commits, f->rpc, &f->contract, COMMITS);
     f->commits.end = f->head.number + 1u;
     l1_scan_init(&f->published, f->rpc, &f->contract, PUBLISHED);

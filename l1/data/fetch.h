@@ -32,6 +32,9 @@ struct node_l1_fetch_config {
     const struct node_config *options; /* l1.beacon, and da.members for after the nodes */
     const char
         *archive; /* borrowed; its chunks are taken before any source is asked.  May be NULL. */
+    /* After nodes and members have taken so long over second streams, in all, they are not asked
+     * for those any more.  0: no limit. */
+    uint64_t off_wait_ns;
 };
 
 /* node_l1_fetched_free releases it, after any result. */

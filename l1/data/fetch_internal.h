@@ -12,7 +12,8 @@ struct node_l1_fetch {
     struct l1_blobs *blobs;
     struct l1_rpc *nodes[L1_ENDPOINTS_MAX + NODE_L1_MEMBER_URLS_MAX];
     uint32_t node_count;
-    bool no_anvil; /* the endpoints lack its method for blobs */
+    uint64_t off_left_ns; /* of off_wait_ns */
+    bool no_anvil;        /* the endpoints lack its method for blobs */
 
     struct l1_scan commits, published;
     uint64_t *commit_blocks; /* [batch_count] by number; 0: not found yet; NULL before the first */

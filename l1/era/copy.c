@@ -137,13 +137,17 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
                .contract = c->genesis->contract,
                .head = c->l1.head,
                .options = c->config,
-               .archive = c->kept},
+               .archive = c->kept,
+               .off_wait_ns = OFF_WAIT_NS},
         .chunks = own,
         .without_off_chain = c->without_off_chain,
-        .off_wait_ns = OFF_WAIT_NS,
         .progress = goes_on,
         .ctx = (void *)(uintptr_t)c};
     err = node_rebuild(&options, &result);
+    /* A node that has the tree asks only for commits that the first pass needed too, and should not
+     * lose it over one failed request.  Any other node may need logs that L1 no longer serves. */
+    if (result.l1_unanswered && own != NULL && !node_chain_lacks_off_tree(own))
+        err = TD_E_BUSY;
     store_chain_reader_close(own);
     if (err == TD_OK && result.lacks_off_tree)
         td_log_put(c->log, &(struct td_log_event){
@@ -154,7 +158,7 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
                                .hint = "see docs/operate/volition.md",
                                .fields = (struct td_log_field[]){TD_LOG_STR("why", result.why)},
                                .field_count = 1});
-    if (result.unanswered || (err == TD_E_IO && l1_rpc_cause(c->l1.rpc) != L1_CAUSE_NONE))
+    if (err == TD_E_IO && (result.unanswered || l1_rpc_cause(c->l1.rpc) != L1_CAUSE_NONE))
         err = TD_E_BUSY;
     return err == TD_OK ? TD_OK : node_era_fail(error, err, "%s", result.why);
 }

@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/host/clock.h"
 #include "chain/blocks/record.h"
 #include "chain/state/build.h"
 #include "l1/rebuild/rebuild_internal.h"
@@ -64,18 +63,11 @@ static enum td_error apply_stream(struct rebuild *r, const struct node_l1_fetche
     return rebuild_put_chunks(r, f);
 }
 
-/* A failure sets lacks_off_tree. */
 static enum td_error fetch_stream(struct rebuild *r, struct node_l1_fetched *f)
 {
-    const struct td_clock clock = td_clock_system();
-    const uint64_t began = td_clock_mono_ns(&clock), limit = r->options->off_wait_ns;
-    r->out->lacks_off_tree = true;
-    if (limit != 0 && r->off_waited_ns >= limit)
-        return rebuild_fail(r, TD_E_NOTFOUND, "its sources are too slow");
     node_l1_fetched_select_off(f);
     const enum td_error err = r->source.data(r->source.self, f);
-    r->off_waited_ns += td_clock_mono_ns(&clock) - began;
-    r->out->lacks_off_tree = err != TD_OK;
+    r->off_unavailable = err != TD_OK;
     return err == TD_OK ? TD_OK : rebuild_fail_source(r, err, f->batch.closed.number);
 }
 
@@ -105,7 +97,8 @@ static enum td_error follow(struct rebuild *r, const struct exec_tree_head *goal
     enum td_error err = TD_OK;
     while (err == TD_OK && (goal == NULL || !exec_tree_head_eq(&r->at.tree, goal))) {
         struct node_l1_fetched batch;
-        if (r->at.batch >= r->options->batches)
+        r->off_unavailable = r->at.batch >= r->options->batches;
+        if (r->off_unavailable)
             return goal == NULL
                        ? TD_OK
                        : rebuild_fail(r, TD_E_NOTFOUND,
@@ -113,6 +106,8 @@ static enum td_error follow(struct rebuild *r, const struct exec_tree_head *goal
                                       " batches on L1 do not lead to the database's off-chain tree",
                                       r->at.batch);
         err = rebuild_next_commit(r, &batch);
+        r->off_unavailable = err != TD_OK;
+        r->out->l1_unanswered = err == TD_E_IO || err == TD_E_LIMIT;
         if (err == TD_OK)
             err = take_batch(r, &batch);
         node_l1_fetched_free(&batch);
@@ -182,8 +177,8 @@ static enum td_error reach(struct rebuild *r, const struct exec_cursor *cursor)
     enum td_error err = r->at.tree.leaf_count == 1u ? clear(r) : TD_OK;
     if (err == TD_OK && load == NULL)
         err = follow(r, &cursor->off_tree);
-    if (r->out->lacks_off_tree && other_has(r, &cursor->off_tree)) {
-        r->out->lacks_off_tree = r->out->unanswered = false;
+    if (r->off_unavailable && other_has(r, &cursor->off_tree)) {
+        r->out->l1_unanswered = r->out->unanswered = false;
         load = copy_other;
         stand_at_genesis(r);
         err = clear(r);

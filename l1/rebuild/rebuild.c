@@ -221,11 +221,8 @@ static enum td_error run(struct rebuild *r)
         return err;
     close_both(r);
     err = rebuild_off_tree(r);
-    r->out->lacks_off_tree |= err == TD_E_NOTFOUND || err == TD_E_CORRUPT;
-    if (!r->out->lacks_off_tree)
-        return err;
-    r->out->unanswered = false;
-    return TD_OK;
+    r->out->lacks_off_tree = err != TD_OK;
+    return err == TD_E_CANCELLED ? err : TD_OK;
 }
 
 enum td_error node_rebuild(const struct node_rebuild_options *options,

@@ -9,7 +9,7 @@
  *    messages, and the blocks of escape batches.  Of the other blocks L1 knows nothing: the last
  * one is bare and has a stand-in header (node_block.stand_in).  The archive has each batch's file.
  * 3. Memory: the state's cache, one batch's data and 64 MiB of rows.
- * 4. The off-chain tree follows in a second pass, and the rebuild succeeds without its data. */
+ * 4. The off-chain tree follows in a second pass, and the rebuild succeeds even if that fails. */
 #pragma once
 
 #include "chain/genesis/genesis.h"
@@ -65,7 +65,6 @@ struct node_rebuild_options {
      * and TD_E_EXISTS if it has it.  One without, a committee member's, follows all batches. */
     bool only_off_chain;
     bool without_off_chain; /* no second pass */
-    uint64_t off_wait_ns;   /* that the second pass may wait for data, in all; 0: no limit */
     /* Called after each commit to the database; false stops with TD_E_CANCELLED.  May be NULL. */
     bool (*progress)(void *ctx, const struct node_rebuild_progress *p);
     void *ctx;
@@ -78,6 +77,7 @@ struct node_rebuild_result {
     bool unanswered;     /* with TD_E_IO: L1 or a source of data was busy or away */
     bool went_on;        /* with TD_E_EXISTS: the database is within a batch, or has more of them */
     bool lacks_off_tree; /* with TD_OK; `why` says why */
+    bool l1_unanswered;  /* with that: L1 was busy or away, and no data is known to be missing */
 };
 
 /* TD_E_EXISTS: the database has other blocks than L1's, or more, and is left as it is.  TD_E_BUSY:

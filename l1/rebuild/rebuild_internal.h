@@ -25,8 +25,8 @@ struct rebuild {
     struct store_chain *writer;
     struct store_chain_reader *reader;
     struct rebuild_position at;
-    bool off; /* in the second pass, `at` and `state` are of the off-chain tree */
-    uint64_t off_waited_ns;
+    bool off;             /* in the second pass, `at` and `state` are of the off-chain tree */
+    bool off_unavailable; /* it has stopped between two commits, for lack of a batch or its data */
     /* At most one is open: diffs go to the state, escape blocks to the chain. */
     struct node_state *state;
     struct node_chain *chain;

@@ -4,6 +4,10 @@ foreach unit : ['bridge_amount', 'commands', 'db', 'exec', 'exec_block', 'guard_
       c_args: '-DTD_CASES="' + meson.current_source_dir() + '"'),
     suite: ['unit', 'cli'], timeout: 60, env: test_env)
 endforeach
+test('cli-rebuild',
+  executable('test_cli_rebuild', 'test_rebuild.c', '../l1/rebuild_server.c', '../services/rpc_stub.c',
+    dependencies: [cli, l1_fixtures, criterion, version_dep]),
+  suite: ['unit', 'cli'], timeout: 120, env: test_env)
 
 # The binary as a shell sees it.  manual.py, which needs network namespaces, is `make found-job`.
 foreach unit : ['binary', 'doctor', 'genesis', 'init', 'operations', 'secrets']

@@ -410,36 +410,6 @@ Test(rebuild, a_false_second_stream_costs_only_the_off_chain_tree)
     rebuild_all();
 }
 
-Test(rebuild, an_escape_asks_for_no_off_chain_data_and_an_era_not_for_long)
-{
-    write_off_chain();
-    struct node_rebuild_options options = rebuild_bed_options(bed);
-    options.without_off_chain = true;
-    cr_assert_eq(node_rebuild(&options, &result), TD_OK, "%s", result.why);
-    options.without_off_chain = false;
-    options.off_wait_ns = 1;
-    cr_expect(node_rebuild(&options, &result) == TD_OK && strstr(result.why, "too slow") != NULL);
-    rebuild_all();
-}
-
-static enum td_error busy_at_batch_2(void *self, uint64_t number, struct node_l1_fetched *out)
-{
-    return number == 2 ? TD_E_BUSY : bed->source.commit(self, number, out);
-}
-
-Test(rebuild, a_busy_l1_is_not_taken_for_withheld_data)
-{
-    write_off_chain();
-    bed->withheld = 2;
-    expect_no_off_tree("batch 2");
-    close_home();
-    struct node_rebuild_options options = rebuild_bed_options(bed);
-    struct node_rebuild_source busy = bed->source;
-    busy.commit = busy_at_batch_2;
-    options.source = &busy;
-    cr_expect(node_rebuild(&options, &result) == TD_E_IO && result.unanswered);
-}
-
 Test(rebuild, a_former_database_gives_its_off_chain_tree_without_the_chunks)
 {
     char former[sizeof bed->database + 8u];
@@ -452,8 +422,11 @@ Test(rebuild, a_former_database_gives_its_off_chain_tree_without_the_chunks)
     cr_assert_eq(
         store_chain_reader_open(&options.chunks, former, &bed->genesis.genesis_hash, &error),
         TD_OK);
-    bed->withheld = 2;
-    cr_expect(node_rebuild(&options, &result) == TD_OK && !result.lacks_off_tree, "%s", result.why);
+    options.without_off_chain = true;
+    cr_assert_eq(node_rebuild(&options, &result), TD_OK, "%s", result.why);
+    options.only_off_chain = true;
+    options.batches = 3; /* which do not lead to it */
+    cr_expect_eq(node_rebuild(&options, &result), TD_OK, "%s", result.why);
     store_chain_reader_close(options.chunks);
     expect_same();
 }

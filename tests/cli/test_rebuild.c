@@ -1,0 +1,259 @@
+/* `tandem rebuild`, a new era and the keeper on a chain with off-chain storage, over JSON-RPC. */
+#define _POSIX_C_SOURCE 200809L
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/host/file.h"
+#include "base/host/folder.h"
+#include "cli/rebuild.h"
+#include "common/exit_codes.h"
+#include "l1/era/home.h"
+#include "l1/era/swap.h"
+#include "l1/rebuild/keeper.h"
+#include "tests/l1/rebuild_server.h"
+
+#define BATCHES 4u
+#define MISSING "the off-chain storage is missing"
+
+static struct rebuild_bed *bed;
+static struct rebuild_server server;
+static struct node_cli cli;
+static struct td_log silent = {.level = TD_LOG_ERROR};
+static struct node_l1_at l1;
+static char said[4096];
+
+/* All batches but the last change the off-chain tree.  The bed's folder is the home. */
+static void begin(void)
+{
+    static const struct node_cli_spec SPEC = {.command = "rebuild"};
+    char path[sizeof bed->database], why[160];
+    size_t len;
+    genesis_version = 2;
+    bed = rebuild_bed_new(1u << 12, "/tmp");
+    const struct td_addr writer = rebuild_bed_off_writer(bed);
+    for (uint64_t i = 1; i <= BATCHES; i++) {
+        if (i < BATCHES)
+            rebuild_bed_write(bed, &writer, (uint64_t[]){9, 5u * i, 1, 300, 1000u * i});
+        rebuild_bed_block(bed, true);
+    }
+    (void)snprintf(bed->database, sizeof bed->database, "%s/data/chain.db", bed->folder);
+    (void)snprintf(bed->archive, sizeof bed->archive, "%s/data/l1", bed->folder);
+    (void)snprintf(path, sizeof path, "%s/genesis.json", bed->folder);
+    char *text = genesis_text(&bed->genesis, &len);
+    const struct td_bytes genesis = td_bytes_of(text, len);
+    cr_assert(td_folder_make(bed->archive, NULL) == 0 &&
+              td_file_replace(path, 0644, &genesis, 1) == 0);
+    free(text);
+    rebuild_server_start(&server, bed);
+    char *url = server.stub.url;
+    char *words[] = {"rebuild", "--home", bed->folder, "--l1.endpoints", url, "--da.members", url};
+    cr_assert_eq(node_cli_parse(&cli, &SPEC, stdout, stderr, sizeof words / sizeof *words, words),
+                 NODE_EXIT_OK);
+    cr_assert_eq(node_cli_load(&cli, stderr), NODE_EXIT_OK);
+    const struct l1_rpc_config config = {
+        .urls = &(const char *){url}, .count = 1, .timeout_ms = 60000};
+    cr_assert(l1_rpc_new(&l1.rpc, &config, why) == TD_OK &&
+              l1_rpc_head(l1.rpc, L1_LATEST, &l1.head) == TD_OK);
+}
+
+static void end(void)
+{
+    l1_rpc_free(l1.rpc);
+    node_cli_free(&cli);
+    rpc_stub_stop(&server.stub);
+    rebuild_bed_free(bed);
+}
+
+TestSuite(off_chain, .init = begin, .fini = end, .timeout = 50);
+
+static bool has_tree(void)
+{
+    struct node_era_tip tip;
+    struct store_error error;
+    cr_assert_eq(node_era_tip_read(&tip, &bed->genesis, bed->database, &error), TD_OK);
+    return !tip.lacks_off_tree;
+}
+
+/* As from a snapshot: with the state, and without the chunks that made it. */
+static void make_database(uint64_t batches, bool tree)
+{
+    struct node_rebuild_options options = rebuild_bed_options(bed);
+    struct node_rebuild_result result;
+    options.batches = batches;
+    options.without_chunks = true;
+    options.without_off_chain = !tree;
+    cr_assert_eq(node_rebuild(&options, &result), TD_OK, "%s", result.why);
+    cr_assert_eq(has_tree(), tree);
+}
+
+/* An era's first block, which L1 does not have. */
+static void add_own_block(const struct td_bytes *entries, uint32_t count)
+{
+    const struct node_chain_options options = {.genesis = &bed->genesis};
+    struct node_era_database d;
+    struct store_error error;
+    struct node_executed x;
+    struct td_hash hashes[8];
+    uint8_t bytes[64];
+    const struct td_bytes payload = td_bytes_of(bytes, node_payload_bytes(entries, count));
+    cr_assert_eq(node_era_database_open(&d, bed->database, &options, &error), TD_OK);
+    const struct exec_cursor *at = node_chain_cursor(d.chain);
+    struct bft_header h = {.epoch = 1,
+                           .era_start = true,
+                           .height = at->number + 1u,
+                           .upgrades = 2,
+                           .origin.deposit_count = at->inbox_index,
+                           .prev_hash = at->block_hash,
+                           .ts_ms = at->ts_ms + 1u,
+                           .tx_count = count,
+                           .payload_bytes = (uint32_t)payload.len};
+    for (uint32_t i = 0; i < count; i++)
+        td_keccak256(&hashes[i], entries[i].ptr, entries[i].len);
+    bft_payload_root(&h.payload_root, hashes, hashes, count);
+    node_payload_encode(bytes, entries, count);
+    cr_assert_eq(store_chain_begin(d.writer), TD_OK);
+    cr_assert_eq(node_chain_execute(d.chain, &h, payload, NULL, &x), TD_OK, "%s",
+                 node_chain_why(d.chain));
+    node_era_database_put(&d, &h, &(struct bft_chain_state){.origin_ts = h.ts_ms}, payload, &x);
+    cr_assert_eq(store_chain_commit(d.writer, &error), TD_OK);
+    node_era_database_close(&d);
+}
+
+static void expect_rebuild(char *batches, int code, const char *part)
+{
+    char *words[] = {"rebuild",       "--from-l1", "--home",        bed->folder, "--l1",
+                     server.stub.url, "--from",    server.stub.url, "--batches", batches};
+    FILE *out = fmemopen(said, sizeof said, "w");
+    const int got = node_rebuild_run(out, out, sizeof words / sizeof *words, words);
+    (void)fclose(out);
+    cr_expect(got == code && strstr(said, part) != NULL, "exit %d: %s", got, said);
+}
+
+static void expect_era(uint64_t batches, enum td_error want)
+{
+    struct store_error error = {.text = ""};
+    const struct node_era_copy copy = {.genesis = &bed->genesis,
+                                       .config = &cli.config,
+                                       .log = &silent,
+                                       .l1 = l1,
+                                       .source = bed->database,
+                                       .archive = bed->archive,
+                                       .kept = bed->archive,
+                                       .batches = batches};
+    l1_rpc_wake(l1.rpc);
+    cr_assert_eq(node_era_swap(&copy, &(struct node_era_mark){.era = 1}, &error), want, "%s",
+                 error.text);
+}
+
+Test(off_chain, logs_that_only_the_tree_needs_stop_neither_a_rebuild_nor_an_era)
+{
+    make_database(2, false);
+    server.reads_left[0] = 0;
+    expect_rebuild("3", NODE_EXIT_OK, MISSING);
+    expect_era(BATCHES, TD_OK);
+    cr_expect_not(has_tree());
+}
+
+Test(off_chain, a_failed_request_to_l1_does_not_cost_a_node_its_tree)
+{
+    make_database(2, true);
+    server.reads_left[2] = 1;
+    expect_era(BATCHES, TD_E_BUSY);
+    server.reads_left[2] = 1;
+    expect_era(BATCHES, TD_OK);
+    cr_expect(has_tree());
+}
+
+Test(off_chain, an_era_that_drops_no_change_keeps_the_tree_without_any_source)
+{
+    make_database(BATCHES, true);
+    server.reads_left[0] = 1; /* for the first pass */
+    bed->withheld = 0;
+    expect_era(3, TD_OK);
+    cr_expect(has_tree());
+}
+
+Test(off_chain, a_tree_that_an_era_cannot_continue_is_set_aside_and_found_again)
+{
+    struct store_error error;
+    make_database(2, true);
+    bed->withheld = 2;
+    expect_era(BATCHES, TD_OK);
+    cr_expect_not(has_tree());
+    cr_assert_eq(store_chain_remove(bed->database, &error), TD_OK);
+    bed->withheld = 0;
+    expect_rebuild("2", NODE_EXIT_OK, "after 2 batches");
+    cr_expect(has_tree() && strstr(said, MISSING) == NULL);
+}
+
+Test(off_chain, a_node_that_went_on_gets_the_tree_and_is_done_only_with_all_of_l1s_batches)
+{
+    for (uint64_t batches = 3; batches <= BATCHES; batches++) {
+        struct store_error error;
+        cr_assert_eq(store_chain_remove(bed->database, &error), TD_OK);
+        make_database(batches, false);
+        add_own_block(NULL, 0);
+        bed->withheld = 1;
+        expect_rebuild("4", NODE_EXIT_CANT_CREATE, MISSING);
+        bed->withheld = UINT64_MAX;
+        if (batches < BATCHES)
+            expect_rebuild("4", NODE_EXIT_CANT_CREATE, "only the off-chain storage was added");
+        else
+            expect_rebuild("4", NODE_EXIT_OK, "after 4 batches, at block 6");
+        cr_expect(has_tree());
+    }
+}
+
+Test(off_chain, the_wait_for_members_ends_within_a_batch_and_spares_the_first_stream)
+{
+    struct node_rebuild_options options = rebuild_bed_options(bed);
+    struct node_rebuild_result result;
+    options.source = NULL;
+    options.l1 = (struct node_l1_fetch_config){.rpc = l1.rpc,
+                                               .contract = bed->genesis.contract,
+                                               .head = l1.head,
+                                               .nodes = &(const char *){server.stub.url},
+                                               .node_count = 1,
+                                               .options = &cli.config,
+                                               .off_wait_ns = 1};
+    bed->withheld = 0;
+    cr_assert_eq(node_rebuild(&options, &result), TD_OK, "%s", result.why);
+    cr_expect(server.refused == 1u && strstr(result.why, "too slow") != NULL, "%s", result.why);
+}
+
+Test(off_chain, a_node_from_a_snapshot_fetches_what_it_needs_to_take_the_tree_back)
+{
+    struct node_l1_keeper *keeper;
+    uint8_t *chunk;
+    size_t len;
+    make_database(BATCHES, true);
+    cr_assert_eq(node_l1_keeper_new(&keeper, &bed->genesis, &cli.config, bed->database,
+                                    bed->archive, &silent),
+                 TD_OK);
+    while (node_archive_chunk(bed->archive, &bed->seconds[2].records[0].hash, &chunk, &len) !=
+           TD_OK)
+        (void)nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+    free(chunk);
+    node_l1_keeper_free(keeper);
+    bed->withheld = 0;
+    expect_era(2, TD_OK);
+    cr_expect(has_tree());
+}
+
+Test(era, returns_no_decrypted_transaction_to_the_pool, .init = begin, .fini = end)
+{
+    const struct td_bytes entries[] = {td_bytes_of("\x7d\x03\x02", 3), td_bytes_of("a", 1),
+                                       td_bytes_of("b", 1), td_bytes_of("x", 1)};
+    char path[sizeof bed->database + sizeof NODE_ERA_RETURNING];
+    size_t len;
+    make_database(BATCHES, true);
+    add_own_block(entries, 4);
+    expect_era(BATCHES, TD_OK);
+    (void)snprintf(path, sizeof path, "%s" NODE_ERA_RETURNING, bed->database);
+    uint8_t *returned = td_file_read(path, 64, &len);
+    cr_expect(returned != NULL &&
+              td_bytes_eq(td_bytes_of(returned, len), td_bytes_of("\0\0\0\1x", 5)));
+    free(returned);
+}
