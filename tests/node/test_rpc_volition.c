@@ -73,6 +73,40 @@ Test(rpc_volition, a_call_says_that_it_met_closed_storage)
                   i % 2u ? CALLER : counter, counter + 2);
 }
 
+static void block_after_a_request(void)
+{
+    struct node_executed x;
+    bed_block(&w.bed, false);
+    w.bed.header.origin.deposit_count = 1;
+    bft_header_hash(&w.bed.hash, &w.bed.header);
+    cr_assert_eq(bed_execute(&w.bed, &x), TD_OK);
+    bed_commit(&w.bed, &x);
+    node_rpc_block(w.rpc, w.heads.latest = x.height);
+    node_executed_free(&x);
+}
+
+Test(rpc_volition, only_the_receipt_shows_the_rebate)
+{
+    const struct exec_chain *params = &w.bed.genesis->params;
+    const struct exec_u256 price =
+        exec_u256_of(UINT64_C(0x80000000) * params->prices.gas_per_pubdata_byte / 2u);
+    const struct td_addr to = off_counter();
+    uint8_t data[32];
+    exec_u256_to_be(data, &price);
+    const struct exec_inbox_op floor = {.kind = EXEC_INBOX_FEE_FLOOR,
+                                        .sender = params->contract,
+                                        .data = td_bytes_of(data, sizeof data)};
+    cr_assert_eq(node_ledger_add_inbox(&w.bed.wallet, &floor), TD_OK);
+    bed_entry(&w.bed, w.bed.wallet.payload[0]);
+    block_after_a_request();
+    counted = bed_call(&w.bed, 0, &to, td_bytes_of(NULL, 0)); /* with a tip of 1 wei */
+    block_after_a_request();
+    EXPECT_IN("\"effectiveGasPrice\":\"0x10000001\"", "eth_getTransactionReceipt", "\"%s\"",
+              rpc_hex(counted.b, sizeof counted.b));
+    EXPECT_IN("\"baseFeePerGas\":[\"0x80000000\"", "eth_feeHistory", "\"0x1\",\"latest\",[]");
+    EXPECT_IN("\"reward\":[[\"0x1\"]]", "eth_feeHistory", "\"0x1\",\"latest\",[50]");
+}
+
 /* Wallets hold money at these addresses. */
 Test(rpc_volition, twins_keep_their_addresses)
 {

@@ -183,6 +183,15 @@ class Gov(Case):
         self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", again, sender=STRANGER)
 
+    def test_a_rollup_gets_its_first_volition_committee(self):
+        appoint, members = ("gov", "schedule", "set-volition-committee"), self.d.accounts[1:4]
+        operation = self.tandem(*appoint, ",".join(members), sender=PROPOSER)["id"]
+        self.l1.pass_time(DELAY_S)
+        self.tandem("gov", "execute", operation, sender=STRANGER)
+        number, _, _, *appointed = self.l1.read(self.d.at["Chain"], "volitionCommittee()")
+        self.assertEqual((number, appointed), (1, sorted(int(member, 16) for member in members)))
+        self.refused("is a rollup", "gov", "schedule", "set-committee", members[0], sender=PROPOSER)
+
     def test_an_expired_operation_is_scheduled_anew(self):
         first = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)
         self.assertEqual(self.pending()[0]["expiresAt"], first["readyAt"] + 7 * 86400)

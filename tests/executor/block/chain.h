@@ -38,6 +38,8 @@ void chain_genesis_any(struct chain *c);
  * blocks do to that tree is forgotten: the chain is good for one block, or for blocks that write no
  * leaf that a later one reads.  One chain at a time. */
 void chain_scatter(struct chain *c, uint32_t leaf_count);
+/* Instead of that, the off-chain tree, after a batch that has read it. */
+void chain_scatter_off(struct chain *c, uint32_t leaf_count);
 
 /* ---- payload of the next block; bytes live as long as the chain */
 

@@ -23,8 +23,8 @@ if guest_images.has_key('tandem-guest')
   guest_fixture = declare_dependency(dependencies: [chain_fixture, rv32],
     link_with: static_library('guest_fixture', 'guest.c', dependencies: [chain_fixture, rv32]))
 
-  volition = executable('test_executor_volition', 'test_volition.c', 'bed_v2.c', link_with: evm_world,
-    dependencies: [guest_fixture, criterion])
+  volition = executable('test_executor_volition', 'test_volition.c', 'bed_v2.c', '../program/assemble.c',
+    link_with: evm_world, dependencies: [guest_fixture, criterion])
   test('executor_volition', volition, suite: ['unit', 'executor'], env: test_env, timeout: 120)
   test('executor_guest_volition', volition, suite: ['unit', 'executor', 'once'], timeout: 120,
     env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])

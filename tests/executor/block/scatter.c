@@ -125,16 +125,17 @@ static void climb(uint32_t at)
 /* What a block does to the tree is forgotten. */
 static const struct exec_tree_store STORE = {NULL, port_find, port_leaf, port_nodes};
 
-void chain_scatter(struct chain *c, uint32_t leaf_count)
+/* Returns the root. */
+static struct td_p2_digest scatter(struct exec_tree_memory *tree, uint32_t leaf_count)
 {
-    uint32_t count = c->l.tree.leaf_count;
+    uint32_t count = tree->leaf_count;
     uint32_t *order = malloc(count * sizeof *order);
     free(deep.place);
     free(deep.order);
     deep.order = order;
     deep.leaf_count = leaf_count;
-    deep.memory = &c->l.tree;
-    deep.plain = exec_tree_memory_store(&c->l.tree);
+    deep.memory = tree;
+    deep.plain = exec_tree_memory_store(tree);
     deep.place = malloc(count * sizeof *deep.place);
     TD_ASSERT(order != NULL && deep.place != NULL);
     for (uint32_t i = 0; i < count; i++) {
@@ -154,14 +155,26 @@ void chain_scatter(struct chain *c, uint32_t leaf_count)
     level_take(l, count + 1u);
     for (uint32_t i = 0; i < count; i++) {
         l->index[i] = deep.place[order[i]];
-        exec_tree_leaf_hash(&l->digest[i], &c->l.tree.leaves[order[i]]);
+        exec_tree_leaf_hash(&l->digest[i], &tree->leaves[order[i]]);
     }
     l->index[count] = deep.leaf_count;
     l->digest[count] = *exec_tree_empty(0);
     l->count = count + 1u;
     for (uint32_t at = 0; at < EXEC_TREE_DEPTH; at++)
         climb(at);
-    c->l.cursor.tree_root = deep.level[EXEC_TREE_DEPTH].digest[0];
+    return deep.level[EXEC_TREE_DEPTH].digest[0];
+}
+
+void chain_scatter_off(struct chain *c, uint32_t leaf_count)
+{
+    c->l.cursor.off_tree = (struct exec_tree_head){scatter(&c->l.off_tree, leaf_count), leaf_count};
+    exec_batch_init(&c->l.batch, &c->l.cursor);
+    c->l.off_store = &STORE;
+}
+
+void chain_scatter(struct chain *c, uint32_t leaf_count)
+{
+    c->l.cursor.tree_root = scatter(&c->l.tree, leaf_count);
     c->l.cursor.leaf_count = deep.leaf_count;
     exec_batch_init(&c->l.batch, &c->l.cursor);
     c->l.store = &STORE;

@@ -8,6 +8,7 @@
 #include "executor/volition.h"
 #include "tests/executor/block/bed_v2.h"
 #include "tests/executor/block/guest.h"
+#include "tests/executor/program/assemble.h"
 
 #define FLOOR UINT64_C(80000)
 #define FACTORY 0x8004u
@@ -234,6 +235,31 @@ Test(closed, only_the_frame_fails_and_inbox_entries_precede_the_opening)
     cr_expect_eq(chain_slot(bed, &writer, 1).w[0], 2u);
 }
 
+Test(closed, a_native_program_halts_like_bytecode_until_the_opening)
+{
+    const struct td_bytes programs[] = {
+        assemble(1, TEXT(NO_CONSTRUCTOR, HOST(SLOAD, 0), HOST(STOP, 0)), DATA(1)),
+        assemble(1, TEXT(NO_CONSTRUCTOR, HOST(SSTORE, 0), HOST(STOP, 0)), DATA(1, 7))};
+    struct td_addr at[2];
+    for (uint32_t i = 0; i < 2; i++) {
+        uint8_t data[512] = {0};
+        struct exec_tx tx = bed_tx(5, FACTORY, GAS);
+        memcpy(data + 32, programs[i].ptr, programs[i].len);
+        tx.data = td_bytes_of(data, 32u + programs[i].len);
+        at[i] = exec_off_factory_creates(tx.data);
+        bed_add(&tx, 5);
+        send_order(0, at[i], (struct order){.count = 0});
+        send_order(0, world_addr(CALLER), (struct order){.target = at[i]});
+        bed_block(false);
+        cr_expect(bed_receipt(1)->status == EXEC_STORAGE_CLOSED && bed_receipt(1)->gas_used == GAS);
+        cr_expect(bed_receipt(2)->success && bed_slot(CALLER, 0) == 1u);
+    }
+    add_opening();
+    send_order(0, at[1], (struct order){.count = 0});
+    cr_expect_eq(price_paid(1), FLOOR / 8u + 1u);
+    cr_expect(chain_slot(bed, &at[1], 1).w[0] == 7u && cursor->off_tree.leaf_count == 2u);
+}
+
 Test(closed, a_wrong_control_entry_opens_nothing)
 {
     bed_inbox((struct exec_inbox_op){.kind = EXEC_INBOX_RAW, .data = td_bytes_of("\x7d\x01", 2)});
@@ -370,6 +396,16 @@ Test(volition, the_second_stream_is_cut_into_chunks_and_ends_with_the_tree)
     (void)exec_tree_head_encode(end + 1, &cursor->off_tree);
     cr_expect(len > EXEC_CHUNK_BYTES && cut == len && td_hash_eq(&da_off, &result->da_off));
     cr_expect_arr_eq(stream + len - sizeof end, end, sizeof end);
+}
+
+Test(volition, a_block_that_changes_100_slots_publishes_at_most_10_bytes)
+{
+    struct exec_tx tx = tx_of(0, writer, (struct order){.count = 100, .value = 5});
+    bed_block(false);
+    tx.tip_cap = exec_u256_of(0);
+    bed_add(&tx, 0);
+    bed_block(false);
+    cr_expect(cursor->off_tree.leaf_count == 101u && result->data_on.len <= 10u);
 }
 
 Test(volition, the_digest_of_an_open_batch_binds_the_second_stream)

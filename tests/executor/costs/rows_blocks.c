@@ -1,6 +1,7 @@
 /* Inbox entries, and blocks themselves. */
 #include "base/core/assert.h"
 #include "executor/control.h"
+#include "tests/chain/off_chain.h"
 #include "tests/executor/costs/cost.h"
 
 static uint8_t full[64u << 10];
@@ -191,6 +192,45 @@ static void genesis_warm(struct chain *c, const struct cost_row *row)
                         "COINBASE BALANCE POP 1 NUMBER SUB BLOCKHASH POP STOP"));
 }
 
+/* What a block pays only once is measured as a block with it (n = 2) against one without. */
+static void raises(struct chain *c, uint32_t n)
+{
+    c->version = 1u + n;
+}
+
+/* Init code that goes on only with the gas of n = 2. */
+#define IF_SECOND "600000 GAS GT @w JUMPI STOP w: "
+
+static void create_off_chain(struct chain *c, uint32_t n, const char *init, uint32_t sender)
+{
+    const struct td_bytes code = cost_code(init);
+    struct exec_tx tx = chain_tx(c, 0, 0);
+    memset(full, 0, TD_HASH_BYTES);
+    memcpy(full + TD_HASH_BYTES, code.ptr, code.len);
+    tx.to = EXEC_OFF_FACTORY_ADDRESS;
+    tx.gas_limit = UINT64_C(500000) * n;
+    tx.data = td_bytes_of(full, TD_HASH_BYTES + code.len);
+    cost_send(c, &tx, sender);
+}
+
+static void use_deep_off_tree(struct chain *c, uint32_t n, const char *init)
+{
+    chain_add_bytes(c, OFF_CHAIN_OPENING);
+    create_off_chain(c, 1, "0 SLOAD", 0);
+    chain_block(c, true);
+    chain_scatter_off(c, UINT32_C(0xBFFFFFFF)); /* a new leaf has siblings on nearly all levels */
+    chain_run_begin(c);
+    create_off_chain(c, n, init, 1);
+}
+static void off_read(struct chain *c, uint32_t n)
+{
+    use_deep_off_tree(c, n, IF_SECOND "1 SLOAD");
+}
+static void off_write(struct chain *c, uint32_t n)
+{
+    use_deep_off_tree(c, n, IF_SECOND "ADDRESS NOT 1 SSTORE");
+}
+
 #define FILLED (COST_EOA | COST_FILL | COST_DEEP)
 
 static const struct cost_row ROWS[] = {
@@ -233,6 +273,9 @@ static const struct cost_row ROWS[] = {
      .with = COST_FILL | COST_DRAFT | COST_ANY_RECEIPT,
      .fill = envelope_key,
      .blocks = 1},
+    {.name = "block, raises to version 3", .n = 1, .with = FILLED, .fill = raises},
+    {.name = "block, its first off-chain read", .n = 1, .with = COST_DRAFT, .fill = off_read},
+    {.name = "block, its first off-chain write", .n = 1, .with = COST_DRAFT, .fill = off_write},
     {.name = "block, a batch", .n = 4, .with = COST_FILL, .fill = nothing, .blocks = 2},
     {.name = "block, a transaction that reads what is warm",
      .n = 4,
