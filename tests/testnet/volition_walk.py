@@ -11,6 +11,7 @@ from tests.lib.counted import expect
 from tests.lib.network import OVERDUE_S, PATIENCE_S, Network
 from tests.lib.paths import WALLETS
 from tests.lib.process import run
+from tests.lib.waiting import until
 from tests.lib.wallet import cast
 from tests.testnet import exit_walk
 from tests.testnet.exit_walk import FRIEND, MOCK
@@ -97,11 +98,18 @@ class Walk(exit_walk.Walk):
         net = self.net
         net.await_l1("the fee floor rises", lambda: int(net.l2.block()["baseFeePerGas"], 16) > GWEI)
         stop_members(net, (2, 3))  # for the next stage
-        fees = []
-        for share, figures in zip((1, 8), self.viem("pay")):
-            paid, gas, price, base_fee = map(int, figures)
-            expect((paid, price), (gas * price, -(-base_fee // share)), "fee and price")
-            fees.append(paid // GWEI)
+
+        def at_the_floor() -> list[int] | None:
+            """Each commit may lower the floor, and the base fee takes some blocks to follow."""
+            fees = []
+            for share, figures in zip((1, 8), self.viem("pay")):
+                paid, gas, price, base_fee = map(int, figures)
+                expect(paid, gas * price, "the fee")
+                if price != -(-base_fee // share):
+                    return None
+                fees.append(paid // GWEI)
+            return fees
+        fees = until("the twin's gas costs an eighth", at_the_floor, 120, 20)
         self.set_byte_price(self.usual_price)
         self.passed("sending the token cost {:,} gwei, and sending its twin {:,}".format(*fees))
 
