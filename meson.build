@@ -98,11 +98,14 @@ tandem = executable('tandem', 'cli/main.c', dependencies: [cli, testnet, sim])
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,
   c_args: '-DTD_BYZ=1', dependencies: [cli, testnet])
+# The sandbox of JavaScript tracers, also found beside `tandem`.  Its limits leave no room for a sanitizer.
+tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('duktape'),
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 # What `tandem guest` and `tandem prover` take by default.
 guest_default = custom_target('top-tandem-guest.elf', input: guest_used, output: 'tandem-guest.elf',
   build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 # `make testnet` builds these alone.
-programs = [tandem, tandem_byz, guest_default]
+programs = [tandem, tandem_byz, tandem_js, guest_default]
 if guest_images.has_key('tandem-guest')
   programs += custom_target('top-tandem-guest-draft.elf', input: guest_images['tandem-guest'],
     output: 'tandem-guest-draft.elf', build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])

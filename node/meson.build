@@ -2,7 +2,7 @@
 
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
-  'mempool', 'shards',
+  'js', 'mempool', 'shards',
   'ops', 'signer', 'rpc',
   'shell', 'watch',
   'payer',

@@ -9,7 +9,7 @@ import reference
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 HERE = ROOT / "packaging"
-PROGRAMS = ("tandem", "tandem-byz")
+PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 # For trying the prover out; built only where there is a cross compiler.
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
 CONTRACTS = ROOT / "build/forge/out"  # foundry.toml names it, whatever the build folder is

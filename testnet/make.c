@@ -293,7 +293,8 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     fprintf(f,
             "]\n\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"
             "ws = \"127.0.0.1:%u\"\nnamespaces = [\"eth\", \"net\", \"web3\", \"tandem\", "
-            "\"txpool\", \"debug\"]\nrate_per_ip = 0\n%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n\n"
+            "\"txpool\", \"debug\", \"trace\"]\njs_tracers = true\nrate_per_ip = 0\n"
+            "%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n\n"
             "[storage]\nmin_free_bytes = %u\n\n[prover]\nmode = \"%s\"\n",
             (unsigned)testnet_http_port(t, node), (unsigned)testnet_ws_port(t, node),
             node == 0 && testnet_has_payer(t) ? PAYER_OPTIONS : "",

@@ -39,6 +39,8 @@ libjansson-dev|has_library jansson
 libssl-dev|has_library libcrypto
 libsqlite3-dev|has_library sqlite3
 libpq-dev|has_library libpq
+duktape-dev|has_library duktape
+node-big-integer|[ -f /usr/share/nodejs/big-integer/BigInteger.js ]
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal

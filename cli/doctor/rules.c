@@ -109,8 +109,8 @@ static void check_namespaces(struct rules *r)
         const char *name = node_config_item(r->c, NODE_OPT_RPC_NAMESPACES, i)->text;
         if (!node_rpc_has_namespace(name))
             refuse(r, NODE_OPT_RPC_NAMESPACES,
-                   "there is no namespace \"%.60s\"; there are eth, net, web3, tandem, txpool and "
-                   "debug",
+                   "there is no namespace \"%.60s\"; there are eth, net, web3, tandem, txpool, "
+                   "debug and trace",
                    name);
     }
 }

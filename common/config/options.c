@@ -73,8 +73,10 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     SOCKET(RPC_HTTP, "rpc", "http", "127.0.0.1:8645", "JSON-RPC over HTTP"),
     SOCKET(RPC_WS, "rpc", "ws", "127.0.0.1:8646", "JSON-RPC over WebSocket"),
     TEXTS(RPC_NAMESPACES, "rpc", "namespaces", "eth,net,web3,tandem",
-          "methods served; also txpool (this node's mempool) and debug (a trace takes as long as "
-          "its block took)"),
+          "methods served; also txpool (this node's mempool), debug and trace (a trace takes as "
+          "long as its block took)"),
+    BOOLEAN(RPC_JS_TRACERS, "rpc", "js_tracers", "false",
+            "let debug methods run callers' JavaScript, each in a sandbox of up to 256 MiB"),
     BYTES(RPC_MAX_BODY_BYTES, "rpc", "max_body_bytes", "2097152", 1024, GIB,
           "size of one request or batch"),
     INTEGER(RPC_MAX_CONNS, "rpc", "max_conns", "1024", 1, 1000000,

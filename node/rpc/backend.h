@@ -61,6 +61,7 @@ struct node_rpc_backend {
     const char *archive;            /* chain/batch/archive.h; NULL: none */
     const struct node_shell_l1 *l1; /* [loop], but for op_deposit, contracts; or NULL */
     const struct td_secp *secp;
+    const char *js_program; /* path of tandem-js; NULL: JavaScript tracers are off */
     struct td_clock clock;
     uint64_t sync_timeout_ms; /* of eth_sendRawTransactionSync, unless the call has one; 0: 20 s */
     uint64_t gas_cap;         /* of a call or simulated transaction; 0: NODE_RPC_GAS_CAP_DEFAULT */

@@ -1,45 +1,28 @@
 #include "node/rpc/call_trace.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "executor/evm/opcodes.h"
 #include "node/rpc/revert.h"
+#include "node/rpc/trace_map.h"
 
 /* Names, addresses and figures of a frame or a log; what has a length comes on top. */
 #define FRAME_CHARS 512u
 
-struct call_log {
-    struct call_log *next;
+struct node_call_log {
+    struct node_call_log *next;
     struct td_addr addr;
     uint32_t index, position, topic_count;
     struct exec_u256 topics[4];
     struct td_bytes data;
 };
 
-struct node_call_frame {
-    struct node_call_frame *parent, *first, *last, *next;
-    const char *type;
-    struct td_addr from, to;
-    bool has_value, creation;
-    struct exec_u256 value;
-    uint64_t gas, gas_used;
-    enum exec_status status;
-    struct td_bytes input, output;
-    struct exec_halt halt;
-    struct call_log *logs, *last_log;
-    uint32_t calls;     /* children so far */
-    uint32_t log_index; /* where it began */
-    /* Its last instruction was SELFDESTRUCT: a call of its own if the frame succeeds. */
-    bool destroys;
-    struct td_addr heir;
-    struct exec_u256 estate;
-};
-
 /* ---- memory */
 
 static void *take(struct node_call_trace *t, size_t bytes, size_t chars)
 {
-    void *p = t->full || chars > t->left ? NULL : td_arena_get_zeroed(t->arena, bytes, 8);
+    void *p = t->full || chars > t->left ? NULL : td_arena_get_zeroed(t->run->arena, bytes, 8);
     t->full |= p == NULL;
     t->left -= p == NULL ? 0 : chars;
     return p;
@@ -71,29 +54,40 @@ static struct node_call_frame *add(struct node_call_trace *t)
     else
         parent->last->next = f;
     parent->last = f;
+    f->depth = parent->depth + 1u;
     parent->calls++;
     return f;
 }
 
 /* ---- frames */
 
-static const char *type_of(enum exec_message_kind kind)
+void node_call_frame_describe(struct node_call_frame *f, const struct exec_message *msg)
 {
-    switch (kind) {
-    case EXEC_CALL:
-        return "CALL";
-    case EXEC_CALLCODE:
-        return "CALLCODE";
-    case EXEC_DELEGATECALL:
-        return "DELEGATECALL";
-    case EXEC_STATICCALL:
-        return "STATICCALL";
-    case EXEC_CREATE:
-        return "CREATE";
-    case EXEC_CREATE2:
-        return "CREATE2";
-    }
-    return "";
+    static const uint8_t OPCODES[] = {[EXEC_CALL] = EXEC_OP_CALL,
+                                      [EXEC_CALLCODE] = EXEC_OP_CALLCODE,
+                                      [EXEC_DELEGATECALL] = EXEC_OP_DELEGATECALL,
+                                      [EXEC_STATICCALL] = EXEC_OP_STATICCALL,
+                                      [EXEC_CREATE] = EXEC_OP_CREATE,
+                                      [EXEC_CREATE2] = EXEC_OP_CREATE2};
+    f->opcode = OPCODES[msg->kind];
+    f->type = node_opcode_name(f->opcode);
+    f->creation = msg->kind == EXEC_CREATE || msg->kind == EXEC_CREATE2;
+    /* Who calls: for borrowed code that is the account that borrows it. */
+    f->from = msg->kind == EXEC_DELEGATECALL ? msg->to : msg->sender;
+    f->to = msg->code_addr;
+    f->has_value = msg->kind != EXEC_STATICCALL;
+    f->value = msg->value;
+    f->gas = (uint64_t)msg->gas;
+    f->input = msg->input;
+}
+
+const struct node_call_frame *node_call_frame_next(const struct node_call_frame *f)
+{
+    if (f->first != NULL)
+        return f->first;
+    while (f->next == NULL && f->parent != NULL)
+        f = f->parent;
+    return f->next;
 }
 
 static void enter(void *self, const struct exec_message *msg)
@@ -104,28 +98,24 @@ static void enter(void *self, const struct exec_message *msg)
     struct node_call_frame *f = add(t);
     if (f == NULL)
         return;
-    f->type = type_of(msg->kind);
-    f->creation = msg->kind == EXEC_CREATE || msg->kind == EXEC_CREATE2;
-    /* Who calls: for borrowed code that is the account that borrows it. */
-    f->from = msg->kind == EXEC_DELEGATECALL ? msg->to : msg->sender;
-    f->to = msg->code_addr;
-    f->has_value = msg->kind != EXEC_STATICCALL;
-    f->value = msg->value;
-    f->gas = (uint64_t)msg->gas;
+    node_call_frame_describe(f, msg);
     f->input = copy(t, msg->input);
     t->at = f;
 }
 
-static void destroy(struct node_call_trace *t, const struct node_call_frame *f)
+static void destroy(void *self, const struct exec_message *msg, const struct td_addr *heir,
+                    const struct exec_u256 *balance)
 {
-    struct node_call_frame *d = add(t);
+    struct node_call_trace *t = self;
+    struct node_call_frame *d = t->only_top ? NULL : add(t);
     if (d == NULL)
         return;
-    d->type = "SELFDESTRUCT";
-    d->from = f->to;
-    d->to = f->heir;
+    d->opcode = EXEC_OP_SELFDESTRUCT;
+    d->type = node_opcode_name(d->opcode);
+    d->from = msg->to;
+    d->to = *heir;
     d->has_value = true;
-    d->value = f->estate;
+    d->value = *balance;
 }
 
 static void leave(void *self, const struct exec_message *msg, const struct exec_outcome *out)
@@ -138,13 +128,11 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
     f->halt = out->halt;
     f->gas_used = f->gas - (uint64_t)out->gas_left;
     if (out->status == EXEC_SUCCESS && f->creation)
-        f->output = copy(t, exec_state_code(*t->state, &out->created));
+        f->output = copy(t, exec_state_code(*t->run->state, &out->created));
     else
         f->output = copy(t, out->output);
     if (out->status != EXEC_SUCCESS)
         t->log_index = f->log_index; /* they are taken back */
-    else if (f->destroys && !t->only_top)
-        destroy(t, f);
     t->at = f->parent;
 }
 
@@ -152,37 +140,33 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
 
 /* LOG0 .. LOG4: offset, length, topics.  One that fails ends its frame, whose logs are not shown.
  */
-static void log_step(struct node_call_trace *t, const struct exec_trace_step *s)
+static void log_step(void *self, const struct exec_trace_step *s)
 {
-    uint32_t topics = s->opcode - 0xa0u;
-    if (s->stack_count < 2u + topics)
+    struct node_call_trace *t = self;
+    const uint32_t topics = s->opcode - 0xa0u;
+    if (topics > 4u || !node_step_has_operands(s))
         return;
-    const struct exec_u256 *offset = &s->stack_top[0], *len = &s->stack_top[-1];
+    const struct node_step_range range = node_step_reads(s);
+    const size_t bytes = range.len;
     /* 8 gas a byte: one that is longer fails. */
-    if (!exec_u256_is_u64(len) || len->w[0] > (uint64_t)s->gas / 8u)
+    if (bytes > (uint64_t)s->gas / 8u)
         return;
-    size_t bytes = (size_t)len->w[0], have = 0;
     t->log_index++;
-    if (!t->with_log || (t->only_top && s->depth > 0))
+    if (t->only_top && s->depth > 0)
         return;
-    struct call_log *l = take(t, sizeof *l + bytes, FRAME_CHARS + 2u * bytes);
+    struct node_call_log *l = take(t, sizeof *l + bytes, FRAME_CHARS + 2u * bytes);
     if (l == NULL)
         return;
     struct node_call_frame *f = t->at;
-    *l = (struct call_log){.addr = s->to,
-                           .index = t->log_index - 1u,
-                           .position = f->calls,
-                           .topic_count = topics,
-                           .data = td_bytes_of((uint8_t *)(l + 1), bytes)};
+    *l = (struct node_call_log){.addr = s->to,
+                                .index = t->log_index - 1u,
+                                .position = f->calls,
+                                .topic_count = topics,
+                                .data = td_bytes_of((uint8_t *)(l + 1), bytes)};
     for (uint32_t i = 0; i < topics; i++)
         l->topics[i] = s->stack_top[-2 - (int)i];
-    const uint64_t from = offset->w[0] - s->memory_base;
-    if (exec_u256_is_u64(offset) && from < s->memory.len) /* what is beyond it is zero */
-        have = s->memory.len - (size_t)from;
-    if (have > bytes)
-        have = bytes;
-    if (have > 0)
-        memcpy(l + 1, s->memory.ptr + from, have);
+    const struct td_bytes data = node_step_memory(s, range);
+    memcpy(l + 1, data.ptr, data.len);
     if (f->last_log == NULL)
         f->logs = l;
     else
@@ -190,45 +174,62 @@ static void log_step(struct node_call_trace *t, const struct exec_trace_step *s)
     f->last_log = l;
 }
 
-static void step(void *self, const struct exec_trace_step *s)
+/* ---- the tree */
+
+struct exec_tracer node_call_trace_begin(void *self, const struct node_trace_run *run)
 {
     struct node_call_trace *t = self;
-    if (t->full || t->at == NULL)
-        return;
-    if (s->opcode >= 0xa0u && s->opcode <= 0xa4u)
-        log_step(t, s);
-    if (s->opcode != 0xffu || s->stack_count == 0 || (t->only_top && s->depth > 0))
-        return;
-    uint8_t word[32];
-    struct node_call_frame *f = t->at;
-    exec_u256_to_be(word, s->stack_top);
-    memcpy(f->heir.b, word + 12, TD_ADDR_BYTES);
-    f->estate = exec_state_get(*t->state, &s->to)->balance;
-    f->destroys = true;
+    t->run = run;
+    t->left = run->out->max - run->out->len;
+    t->log_index = run->receipt == NULL ? 0 : run->receipt->first_log;
+    t->top = t->at = NULL;
+    return (struct exec_tracer){.self = t,
+                                .step = t->with_log ? log_step : NULL,
+                                .enter = enter,
+                                .leave = leave,
+                                .destroy = destroy};
 }
 
-struct exec_tracer node_call_trace_init(struct node_call_trace *t, struct exec_state *const *state,
-                                        uint32_t first_log)
+struct node_call_frame *node_call_trace_finish(struct node_call_trace *t)
 {
-    t->state = state;
-    t->log_index = first_log;
-    t->top = t->at = NULL;
-    return (struct exec_tracer){.self = t, .step = step, .enter = enter, .leave = leave};
+    const struct node_trace_run *run = t->run;
+    const struct exec_tx *tx = run->tx;
+    if (t->top == NULL)
+        enter(t, &(struct exec_message){.kind = tx->is_create ? EXEC_CREATE : EXEC_CALL,
+                                        .sender = tx->sender,
+                                        .code_addr = tx->is_create ? run->created : tx->to,
+                                        .value = tx->value,
+                                        .input = tx->data});
+    if (t->full || t->top == NULL) {
+        run->out->failed = true;
+        node_trace_answer(run->c, run->out);
+        return NULL;
+    }
+    /* The run may have gone well and the transaction not: its bytes were not covered. */
+    if (run->status != EXEC_SUCCESS && t->top->status == EXEC_SUCCESS) {
+        t->top->status = run->status;
+        t->top->output = td_bytes_of(NULL, 0);
+    }
+    return t->top;
+}
+
+static void end_silently(void *self, const struct node_trace_run *run)
+{
+    (void)run;
+    (void)node_call_trace_finish(self);
+}
+
+const struct node_call_frame *node_rpc_call_tree(struct node_rpc_call *c,
+                                                 const struct node_block *block,
+                                                 const struct node_receipt *receipt)
+{
+    struct node_call_trace t = {0};
+    struct node_text none = node_trace_text(c);
+    const struct node_tracer tracer = {&t, &none, node_call_trace_begin, end_silently};
+    return node_rpc_trace_block(c, block, receipt, tracer, NODE_RPC_CALL_NS) ? t.top : NULL;
 }
 
 /* ---- JSON */
-
-static void put_quantity(struct node_text *out, const char *name, uint64_t v)
-{
-    node_text_key(out, name);
-    node_text_quantity(out, v);
-}
-
-static void put_hex(struct node_text *out, const char *name, const void *data, size_t len)
-{
-    node_text_key(out, name);
-    node_text_hex(out, data, len);
-}
 
 static void put_failure(struct node_text *out, const struct node_call_frame *f)
 {
@@ -237,7 +238,7 @@ static void put_failure(struct node_text *out, const struct node_call_frame *f)
     node_text_cstring(out, node_rpc_status_text(status, f->status, f->halt));
     if (f->status != EXEC_REVERT || f->output.len == 0)
         return;
-    put_hex(out, "output", f->output.ptr, f->output.len);
+    node_text_put_hex(out, "output", f->output.ptr, f->output.len);
     node_rpc_revert_reason(reason, f->output);
     if (reason[0] != '\0') {
         node_text_key(out, "revertReason");
@@ -251,11 +252,11 @@ static void put_logs(struct node_text *out, const struct node_call_frame *f)
         return;
     node_text_key(out, "logs");
     node_text_open(out, '[');
-    for (const struct call_log *l = f->logs; l != NULL; l = l->next) {
+    for (const struct node_call_log *l = f->logs; l != NULL; l = l->next) {
         node_text_item(out);
         node_text_open(out, '{');
-        put_quantity(out, "index", l->index);
-        put_hex(out, "address", l->addr.b, TD_ADDR_BYTES);
+        node_text_put_quantity(out, "index", l->index);
+        node_text_put_hex(out, "address", l->addr.b, TD_ADDR_BYTES);
         node_text_key(out, "topics");
         node_text_open(out, '[');
         for (uint32_t i = 0; i < l->topic_count; i++) {
@@ -263,8 +264,8 @@ static void put_logs(struct node_text *out, const struct node_call_frame *f)
             node_text_word(out, &l->topics[i]);
         }
         node_text_close(out, ']');
-        put_hex(out, "data", l->data.ptr, l->data.len);
-        put_quantity(out, "position", l->position);
+        node_text_put_hex(out, "data", l->data.ptr, l->data.len);
+        node_text_put_quantity(out, "position", l->position);
         node_text_close(out, '}');
     }
     node_text_close(out, ']');
@@ -277,12 +278,12 @@ static void put_frame(struct node_text *out, const struct node_call_frame *f, bo
     node_text_open(out, '{');
     node_text_key(out, "type");
     node_text_cstring(out, f->type);
-    put_hex(out, "from", f->from.b, TD_ADDR_BYTES);
+    node_text_put_hex(out, "from", f->from.b, TD_ADDR_BYTES);
     if (!f->creation || !failed)
-        put_hex(out, "to", f->to.b, TD_ADDR_BYTES);
-    put_quantity(out, "gas", f->gas);
-    put_quantity(out, "gasUsed", f->gas_used);
-    put_hex(out, "input", f->input.ptr, f->input.len);
+        node_text_put_hex(out, "to", f->to.b, TD_ADDR_BYTES);
+    node_text_put_quantity(out, "gas", f->gas);
+    node_text_put_quantity(out, "gasUsed", f->gas_used);
+    node_text_put_hex(out, "input", f->input.ptr, f->input.len);
     if (f->has_value) {
         node_text_key(out, "value");
         node_text_u256(out, &f->value);
@@ -290,20 +291,22 @@ static void put_frame(struct node_text *out, const struct node_call_frame *f, bo
     if (failed)
         put_failure(out, f);
     else if (f->output.len > 0)
-        put_hex(out, "output", f->output.ptr, f->output.len);
+        node_text_put_hex(out, "output", f->output.ptr, f->output.len);
     if (!failed && !reverted)
         put_logs(out, f);
 }
 
 /* Depth first, without recursion: peers choose how deep. */
-static void put_tree(struct node_text *out, const struct node_call_frame *top)
+static void put_tree(struct node_text *out, const struct node_call_trace *t)
 {
-    const struct node_call_frame *f = top;
+    const struct node_call_frame *top = t->top, *f = top;
     uint32_t failed = 0; /* frames open that failed */
     for (;;) {
         if (f != top)
             node_text_item(out);
         put_frame(out, f, failed > 0);
+        if (t->put_extra != NULL)
+            t->put_extra(out, f);
         if (f->first != NULL) {
             node_text_key(out, "calls");
             node_text_open(out, '[');
@@ -324,27 +327,42 @@ static void put_tree(struct node_text *out, const struct node_call_frame *top)
     }
 }
 
-void node_call_trace_put(struct node_text *out, struct node_call_trace *t,
-                         const struct node_call_total *total)
+void node_call_trace_end(void *self, const struct node_trace_run *run)
 {
-    struct node_call_frame none = {.status = EXEC_SUCCESS}, *top = t->top;
-    const struct exec_tx *tx = total->tx;
-    if (top == NULL) {
-        none = (struct node_call_frame){.type = tx->is_create ? "CREATE" : "CALL",
-                                        .from = tx->sender,
-                                        .to = tx->is_create ? total->created : tx->to,
-                                        .creation = tx->is_create,
-                                        .has_value = true,
-                                        .value = tx->value,
-                                        .input = tx->data};
-        top = &none;
+    struct node_call_frame *top = node_call_trace_finish(self);
+    if (top == NULL)
+        return;
+    top->gas = run->gas;
+    top->gas_used = run->gas_used;
+    put_tree(run->out, self);
+}
+
+/* By selector, in the key's first word, and length of the arguments, in its second. */
+struct selector {
+    struct node_trace_entry entry;
+    uint64_t count;
+};
+
+void node_call_trace_end_selectors(void *self, const struct node_trace_run *run)
+{
+    struct node_trace_map map = {0};
+    for (const struct node_call_frame *f = node_call_trace_finish(self); f != NULL;
+         f = node_call_frame_next(f)) {
+        struct exec_u256 key;
+        bool fresh;
+        if (f->creation || f->input.len < 4u || exec_precompile_index(&f->to, run->upgrades) != 0)
+            continue;
+        exec_u256_from_be(&key, f->input.ptr, 4);
+        key.w[1] = f->input.len - 4u;
+        struct selector *s = node_trace_map_get(&map, run->c, &key, sizeof *s, &fresh);
+        if (s != NULL)
+            s->count++;
     }
-    top->gas = total->gas;
-    top->gas_used = total->gas_used;
-    /* The run may have gone well and the transaction not: its bytes were not covered. */
-    if (!total->success && top->status == EXEC_SUCCESS) {
-        top->status = (enum exec_status)total->status;
-        top->output = td_bytes_of(NULL, 0);
+    node_text_open(run->out, '{');
+    for (const struct node_trace_entry *e = map.first; e != NULL; e = e->next) {
+        char name[48];
+        snprintf(name, sizeof name, "0x%08" PRIx64 "-%" PRIu64, e->key.w[0], e->key.w[1]);
+        node_trace_put_number(run->out, name, ((const struct selector *)e)->count);
     }
-    put_tree(out, top);
+    node_text_close(run->out, '}');
 }

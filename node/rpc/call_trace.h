@@ -1,4 +1,4 @@
-/* go-ethereum's callTracer: the tree of calls of one run.
+/* The tree of calls of one run, and go-ethereum's callTracer and 4byteTracer, which show it.
  *
  *     tracer: enter, step, leave ─▶ frames in an arena ─▶ put: JSON
  *
@@ -7,33 +7,56 @@
  * balance or depth opens no frame, so it is not in the tree. */
 #pragma once
 
-#include "executor/evm.h"
-#include "node/rpc/text.h"
+#include "node/rpc/trace_opcode.h"
 
-struct node_call_frame;
+struct node_call_log;
+
+/* A call, a creation or a SELFDESTRUCT. */
+struct node_call_frame {
+    struct node_call_frame *parent, *first, *last, *next;
+    uint32_t depth;
+    uint8_t opcode;   /* EXEC_OP_CALL and its like */
+    const char *type; /* its name */
+    struct td_addr from, to;
+    bool has_value, creation;
+    struct exec_u256 value;
+    uint64_t gas, gas_used; /* the EVM's: at the top without intrinsic gas and refund */
+    enum exec_status status;
+    struct td_bytes input, output; /* a creation's output is the code */
+    struct exec_halt halt;
+    struct node_call_log *logs, *last_log;
+    uint32_t calls;     /* children so far */
+    uint32_t log_index; /* where it began */
+    void *extra;        /* for the tracer that sets put_extra */
+};
 
 struct node_call_trace {
+    /* Options. */
     bool only_top, with_log;
-    struct td_arena *arena; /* frames and copies of what they were given */
-    size_t left;            /* characters the answer may still have; then `full` */
+    /* Or NULL.  Writes further members of a frame. */
+    void (*put_extra)(struct node_text *out, const struct node_call_frame *f);
+    /* Of the run. */
+    const struct node_trace_run *run;
+    size_t left; /* characters the answer may still have; then `full` */
     bool full;
-    struct exec_state *const *state; /* of the run, there once it began */
     struct node_call_frame *top, *at;
     uint32_t log_index; /* of the next log in its block */
 };
 
-/* What the transaction itself says of its run. */
-struct node_call_total {
-    const struct exec_tx *tx; /* sender filled */
-    uint64_t gas, gas_used;
-    bool success;
-    uint32_t status;        /* enum exec_status */
-    struct td_addr created; /* or zero */
-};
+/* Fills what `msg` says of its frame; the input is borrowed. */
+void node_call_frame_describe(struct node_call_frame *f, const struct exec_message *msg);
+/* The frame that began next, or NULL. */
+const struct node_call_frame *node_call_frame_next(const struct node_call_frame *f);
 
-/* The tracer borrows *t, which keeps its options: only_top, with_log, arena, left. */
-struct exec_tracer node_call_trace_init(struct node_call_trace *t, struct exec_state *const *state,
-                                        uint32_t first_log);
-/* After the run; where nothing ran at all there is only the top.  Not when t->full. */
-void node_call_trace_put(struct node_text *out, struct node_call_trace *t,
-                         const struct node_call_total *total);
+/* A node_tracer's `begin`; self is a node_call_trace with its options filled. */
+struct exec_tracer node_call_trace_begin(void *self, const struct node_trace_run *run);
+/* The tree after the run; where nothing ran there is only the top.  NULL: answered. */
+struct node_call_frame *node_call_trace_finish(struct node_call_trace *t);
+/* The `end` of callTracer, and that of 4byteTracer. */
+void node_call_trace_end(void *self, const struct node_trace_run *run);
+void node_call_trace_end_selectors(void *self, const struct node_trace_run *run);
+
+/* The tree of one transaction, in the worker's arena; `block` with payload.  NULL: answered. */
+const struct node_call_frame *node_rpc_call_tree(struct node_rpc_call *c,
+                                                 const struct node_block *block,
+                                                 const struct node_receipt *receipt);

@@ -1,37 +1,31 @@
 /* Traces: transactions and blocks run again, and calls, with somebody watching. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/rpc/call_trace.h"
-#include "node/rpc/format.h"
+#include "node/rpc/erc7562_trace.h"
+#include "node/rpc/flat_trace.h"
+#include "node/rpc/js_trace.h"
 #include "node/rpc/prestate_trace.h"
-#include "node/rpc/recover.h"
-#include "node/rpc/replay.h"
-#include "node/rpc/revert.h"
-#include "node/rpc/stage.h"
 #include "node/rpc/step_trace.h"
 
 /* ---- options: the last argument of all */
-
-enum tracer { STEPS, CALLS, PRESTATE };
 
 /* `reexec` bounds the blocks that are run to get a state back, and none are. */
 #define OPTIONS                                                                                    \
     "tracer tracerConfig timeout reexec limit enableMemory disableMemory enableReturnData "        \
     "disableReturnData disableStack disableStorage"
 #define CALL_OPTIONS OPTIONS " stateOverrides blockOverrides txIndex"
-/* Of both tracers, since clients keep one configuration for all. */
+/* Of all tracers, since clients keep one configuration for all. */
 #define TRACER_OPTIONS                                                                             \
     "onlyTopCall withLog diffMode disableCode disableStorage includeEmpty disableStack "           \
-    "disableMemory timeout"
+    "disableMemory timeout convertParityErrors includePrecompiles ignoredOpcodes "                 \
+    "stackTopItemsSize"
 
 struct config {
-    enum tracer tracer;
+    struct node_tracer tracer;
     uint64_t timeout_ns; /* of each transaction */
-    struct node_prestate_options prestate;
-    bool only_top, with_log;
-    struct node_step_options steps;
+    struct node_text result;
+    struct node_js_trace *script; /* or NULL */
 };
 
 /* Go's form: "300ms", "1.5s", "1m30s".  Negative: it is none. */
@@ -78,11 +72,12 @@ static bool enabled(struct node_rpc_call *c, size_t i, const json_t *o, const ch
     return node_rpc_flag(c, i, o, enable);
 }
 
-static void read_steps(struct node_rpc_call *c, size_t i, const json_t *o, struct config *out)
+static void read_steps(void *self, struct node_rpc_call *c, size_t i, const json_t *o)
 {
+    struct node_step_trace *out = self;
     const json_t *limit = node_rpc_member(o, "limit");
     double steps = json_number_value(limit); /* numbers of a call are read as reals */
-    out->steps = (struct node_step_options){
+    out->options = (struct node_step_options){
         .memory = enabled(c, i, o, "enableMemory", "disableMemory"),
         .no_stack = node_rpc_flag(c, i, o, "disableStack"),
         .no_storage = node_rpc_flag(c, i, o, "disableStorage"),
@@ -92,214 +87,204 @@ static void read_steps(struct node_rpc_call *c, size_t i, const json_t *o, struc
     if (!json_is_number(limit) || !(steps >= 0 && steps <= 1e15))
         node_rpc_bad(c, (struct node_rpc_place){i, "limit"}, "want a number of instructions");
     else
-        out->steps.limit = (uint64_t)steps;
+        out->options.limit = (uint64_t)steps;
+}
+
+static void read_calls(void *self, struct node_rpc_call *c, size_t i, const json_t *own)
+{
+    struct node_call_trace *t = self;
+    t->only_top = node_rpc_flag(c, i, own, "onlyTopCall");
+    t->with_log = node_rpc_flag(c, i, own, "withLog");
+}
+
+static void read_flat(void *self, struct node_rpc_call *c, size_t i, const json_t *own)
+{
+    struct node_flat_trace *t = self;
+    t->parity_errors = node_rpc_flag(c, i, own, "convertParityErrors");
+    t->with_precompiles = node_rpc_flag(c, i, own, "includePrecompiles");
+}
+
+static void read_prestate(void *self, struct node_rpc_call *c, size_t i, const json_t *own)
+{
+    struct node_prestate_trace *t = self;
+    t->options =
+        (struct node_prestate_options){.diff = node_rpc_flag(c, i, own, "diffMode"),
+                                       .no_code = node_rpc_flag(c, i, own, "disableCode"),
+                                       .no_storage = node_rpc_flag(c, i, own, "disableStorage"),
+                                       .with_empty = node_rpc_flag(c, i, own, "includeEmpty")};
+    if (t->options.diff && t->options.with_empty)
+        node_rpc_fail(c, NODE_RPC_SERVER, "cannot use diffMode with includeEmpty");
+}
+
+/* ---- muxTracer; without parts it is noopTracer */
+
+struct mux {
+    struct node_trace_fan fan;
+    const char *names[NODE_TRACE_FAN_MAX];
+    struct node_tracer parts[NODE_TRACE_FAN_MAX];
+};
+
+static struct exec_tracer mux_begin(void *self, const struct node_trace_run *run)
+{
+    struct mux *m = self;
+    for (uint32_t i = 0; i < m->fan.count; i++)
+        m->fan.hooks[i] = m->parts[i].begin(m->parts[i].self, run);
+    return node_trace_fan_hooks(&m->fan);
+}
+
+static void mux_end(void *self, const struct node_trace_run *run)
+{
+    const struct mux *m = self;
+    node_text_open(run->out, '{');
+    for (uint32_t i = 0; i < m->fan.count && !run->c->done; i++) {
+        node_text_item(run->out);
+        node_text_cstring(run->out, m->names[i]); /* a script needs escaping */
+        node_text_raw(run->out, ":");
+        m->parts[i].end(m->parts[i].self, run);
+    }
+    node_text_close(run->out, '}');
+}
+
+/* ---- tracers by name */
+
+struct kind {
+    const char *name;
+    size_t bytes;
+    void (*read)(void *self, struct node_rpc_call *c, size_t i, const json_t *own); /* or NULL */
+    struct exec_tracer (*begin)(void *self, const struct node_trace_run *run);
+    void (*end)(void *self, const struct node_trace_run *run);
+};
+
+static const struct kind STEPS = {"", sizeof(struct node_step_trace), read_steps,
+                                  node_step_trace_begin, node_step_trace_end};
+static const struct kind MUX = {"muxTracer", sizeof(struct mux), NULL, mux_begin, mux_end};
+static const struct kind NAMED[] = {
+    {"callTracer", sizeof(struct node_call_trace), read_calls, node_call_trace_begin,
+     node_call_trace_end},
+    {"flatCallTracer", sizeof(struct node_flat_trace), read_flat, node_call_trace_begin,
+     node_flat_trace_end},
+    {"prestateTracer", sizeof(struct node_prestate_trace), read_prestate, node_prestate_trace_begin,
+     node_prestate_trace_end},
+    {"erc7562Tracer", sizeof(struct node_erc7562_trace), node_erc7562_trace_read,
+     node_erc7562_trace_begin, node_erc7562_trace_end},
+    {"4byteTracer", sizeof(struct node_call_trace), NULL, node_call_trace_begin,
+     node_call_trace_end_selectors},
+    {"noopTracer", sizeof(struct mux), NULL, mux_begin, mux_end},
+};
+
+static struct node_tracer make(struct node_rpc_call *c, size_t i, const struct kind *kind,
+                               const json_t *own)
+{
+    void *self = node_trace_alloc(c, kind->bytes);
+    if (self != NULL && kind->read != NULL)
+        kind->read(self, c, i, own);
+    return (struct node_tracer){.self = self, .begin = kind->begin, .end = kind->end};
+}
+
+static struct node_tracer read_tracer(struct node_rpc_call *c, size_t i, const char *name,
+                                      const json_t *own, struct config *config)
+{
+    const struct node_rpc_place at = {i, "tracer"};
+    for (size_t k = 0; k < sizeof NAMED / sizeof NAMED[0]; k++) {
+        if (strcmp(name, NAMED[k].name) != 0)
+            continue;
+        read_timeout(c, i, node_rpc_member(own, "timeout"), config);
+        (void)node_rpc_known(c, (struct node_rpc_place){i, "tracerConfig"}, own, TRACER_OPTIONS);
+        return make(c, i, &NAMED[k], own);
+    }
+    if (strchr(name, '{') == NULL)
+        node_rpc_bad(c, at,
+                     "want callTracer, flatCallTracer, prestateTracer, erc7562Tracer, 4byteTracer, "
+                     "noopTracer, a JavaScript object, a muxTracer of these, or none for every "
+                     "instruction");
+    else if (config->script != NULL)
+        node_rpc_bad(c, at, "want at most one JavaScript tracer");
+    else
+        config->script = node_js_trace_new(c, name, own);
+    return (struct node_tracer){
+        .self = config->script, .begin = node_js_trace_begin, .end = node_js_trace_end};
+}
+
+static void read_mux(struct node_rpc_call *c, size_t i, const json_t *own, struct config *out)
+{
+    const char *name;
+    json_t *options;
+    if ((own != NULL && !json_is_object(own)) || json_object_size(own) > NODE_TRACE_FAN_MAX)
+        node_rpc_bad(c, (struct node_rpc_place){i, "tracerConfig"},
+                     "want an object of at most 8 tracers");
+    out->tracer = make(c, i, &MUX, NULL);
+    struct mux *m = out->tracer.self;
+    if (c->done || m == NULL)
+        return;
+    json_object_foreach((json_t *)(uintptr_t)own, name, options)
+    {
+        m->names[m->fan.count] = name;
+        m->parts[m->fan.count++] =
+            read_tracer(c, i, name, json_is_null(options) ? NULL : options, out);
+    }
 }
 
 static bool read_config(struct node_rpc_call *c, size_t i, const char *names, struct config *out)
 {
     const json_t *o = node_rpc_param(c, i), *tracer = node_rpc_member(o, "tracer"),
                  *own = node_rpc_member(o, "tracerConfig");
-    *out = (struct config){.tracer = STEPS, .timeout_ns = NODE_RPC_CALL_NS};
+    *out = (struct config){.timeout_ns = NODE_RPC_CALL_NS, .result = node_trace_text(c)};
     if (!node_rpc_known(c, (struct node_rpc_place){.argument = i}, o, names))
         return false;
     const char *name = json_is_string(tracer) ? json_string_value(tracer) : "";
     if (tracer == NULL) {
-        read_steps(c, i, o, out);
-    } else if (strcmp(name, "callTracer") == 0) {
-        out->tracer = CALLS;
-        out->only_top = node_rpc_flag(c, i, own, "onlyTopCall");
-        out->with_log = node_rpc_flag(c, i, own, "withLog");
-    } else if (strcmp(name, "prestateTracer") == 0) {
-        out->tracer = PRESTATE;
-        out->prestate =
-            (struct node_prestate_options){.diff = node_rpc_flag(c, i, own, "diffMode"),
-                                           .no_code = node_rpc_flag(c, i, own, "disableCode"),
-                                           .no_storage = node_rpc_flag(c, i, own, "disableStorage"),
-                                           .with_empty = node_rpc_flag(c, i, own, "includeEmpty")};
-        if (out->prestate.diff && out->prestate.with_empty)
-            node_rpc_fail(c, NODE_RPC_SERVER, "cannot use diffMode with includeEmpty");
+        out->tracer = make(c, i, &STEPS, o);
+        read_timeout(c, i, node_rpc_member(own, "timeout"), out);
+        (void)node_rpc_known(c, (struct node_rpc_place){i, "tracerConfig"}, own, "timeout");
+    } else if (strcmp(name, MUX.name) == 0) {
+        read_mux(c, i, own, out);
     } else {
-        node_rpc_bad(c, (struct node_rpc_place){i, "tracer"},
-                     "want callTracer, prestateTracer, or none for every instruction");
+        out->tracer = read_tracer(c, i, name, own, out);
     }
-    read_timeout(c, i, node_rpc_member(own, "timeout"), out);
+    out->tracer.out = &out->result;
     read_timeout(c, i, node_rpc_member(o, "timeout"), out);
-    return node_rpc_known(c, (struct node_rpc_place){i, "tracerConfig"}, own,
-                          tracer == NULL ? "timeout" : TRACER_OPTIONS);
+    return !c->done;
 }
 
-/* ---- time */
-
-/* The state before `block`, with the time of any call unless the options ask for more. */
-static void state_before(struct node_rpc_state *out, struct node_rpc_call *c,
-                         const struct node_block *block, const struct config *config)
+/* Once a tracer has begun. */
+static void answer(struct node_rpc_call *c, struct config *config)
 {
-    node_rpc_state_init(out, &c->rpc->backend, &c->worker->state_arena, block->header.height - 1u);
-    if (config->timeout_ns > NODE_RPC_CALL_NS)
-        out->deadline_ns += config->timeout_ns - NODE_RPC_CALL_NS;
-}
-
-static uint64_t deadline_of(const struct node_rpc_state *s, const struct config *config)
-{
-    return td_clock_mono_ns(&s->clock) + config->timeout_ns;
-}
-
-/* ---- one run, watched: by one of the three, which writes into `out` */
-
-struct watch {
-    struct node_text *out;
-    struct td_arena *arena;
-    struct config config;
-    struct exec_tracer tracer;
-    struct node_call_trace calls;
-    struct node_step_trace steps;
-    struct node_prestate_trace prestate;
-    struct exec_reader before; /* the state that the block or call starts from */
-    struct td_addr coinbase;
-};
-
-static const struct exec_tracer *watch_begin(struct watch *w, struct exec_state *const *state,
-                                             const struct exec_tx *tx, uint32_t first_log)
-{
-    if (w->config.tracer == PRESTATE) {
-        w->prestate = (struct node_prestate_trace){
-            .options = w->config.prestate, .arena = w->arena, .reader = &w->before};
-        w->tracer = node_prestate_trace_init(&w->prestate, state, tx, &w->coinbase);
-        return &w->tracer;
-    }
-    if (w->config.tracer == CALLS) {
-        w->calls = (struct node_call_trace){.only_top = w->config.only_top,
-                                            .with_log = w->config.with_log,
-                                            .arena = w->arena,
-                                            .left = w->out->max - w->out->len};
-        w->tracer = node_call_trace_init(&w->calls, state, first_log);
-        return &w->tracer;
-    }
-    node_text_open(w->out, '{');
-    node_text_key(w->out, "structLogs");
-    w->steps.options = w->config.steps;
-    w->steps.out = w->out;
-    w->steps.arena = w->arena;
-    w->tracer = node_step_trace_init(&w->steps, state);
-    return &w->tracer;
-}
-
-static enum td_error watch_end(struct watch *w, const struct node_call_total *total)
-{
-    struct node_text *out = w->out;
-    if (w->config.tracer == PRESTATE) {
-        node_prestate_trace_put(out, &w->prestate);
-    } else if (w->config.tracer == CALLS) {
-        out->failed |= w->calls.full;
-        if (!out->failed)
-            node_call_trace_put(out, &w->calls, total);
-    } else {
-        node_step_trace_end(&w->steps);
-        node_text_key(out, "gas");
-        node_text_decimal(out, total->gas_used);
-        node_text_key(out, "failed");
-        node_text_bool(out, !total->success);
-        node_text_key(out, "returnValue");
-        node_text_hex(out, w->steps.output.ptr, w->steps.output.len);
-        node_text_close(out, '}');
-    }
-    return w->prestate.err;
+    if (config->script != NULL)
+        node_js_trace_stop(config->script);
+    node_trace_answer(c, &config->result);
 }
 
 /* ---- transactions of a block */
 
-struct block_watch {
-    struct watch watch;
-    const struct node_rpc_backend *backend;
-    struct node_rpc_state before;
-    uint64_t deadline_ns;      /* of the whole block */
-    struct exec_tx tx;         /* of `now` */
-    struct td_arena_mark mark; /* before it */
-    const struct node_block *block;
-    const struct node_receipt *only; /* or NULL: all of the block */
-    const struct node_receipt *now;  /* being run */
-    enum td_error err;
-};
-
-/* Write what the transaction that ended came to. */
-static void end_tx(struct block_watch *b)
+static struct exec_tracer item_begin(void *self, const struct node_trace_run *run)
 {
-    const struct node_receipt *r = b->now;
-    b->now = NULL;
-    if (r == NULL || b->err != TD_OK)
-        return;
-    const struct node_call_total total = {.tx = &b->tx,
-                                          .gas = b->tx.gas_limit,
-                                          .gas_used = r->gas_used,
-                                          .success = r->success,
-                                          .status = r->status,
-                                          .created = r->created};
-    b->err = node_rpc_state_late(&b->before) ? TD_E_CANCELLED : watch_end(&b->watch, &total);
-    b->before.deadline_ns = b->deadline_ns;
-    td_arena_rewind(b->watch.arena, b->mark);
-    if (b->only == NULL)
-        node_text_close(b->watch.out, '}');
+    const struct node_tracer *t = self;
+    node_text_item(run->out);
+    node_text_open(run->out, '{');
+    node_text_put_hex(run->out, "txHash", run->receipt->hash.b, TD_HASH_BYTES);
+    node_text_key(run->out, "result");
+    return t->begin(t->self, run);
 }
 
-static const struct exec_tracer *next(void *self, uint32_t index, struct exec_state *const *state)
+static void item_end(void *self, const struct node_trace_run *run)
 {
-    struct block_watch *b = self;
-    struct node_text *out = b->watch.out;
-    const struct node_receipt *r = b->only;
-    end_tx(b);
-    for (uint32_t i = 0; r == NULL && i < b->block->receipt_count; i++)
-        if (b->block->receipts[i].payload_index == index)
-            r = &b->block->receipts[i];
-    if (r == NULL || r->payload_index != index || out->failed || b->err != TD_OK)
-        return NULL;
-    b->mark = td_arena_mark(b->watch.arena);
-    b->err = node_rpc_block_tx(&b->tx, b->backend->genesis, b->block, r, b->watch.arena);
-    if (b->err != TD_OK)
-        return NULL;
-    if (b->watch.config.tracer == PRESTATE)
-        node_rpc_recover_authorities(&b->tx, b->backend->secp);
-    if (b->only == NULL) {
-        node_text_item(out);
-        node_text_open(out, '{');
-        node_text_key(out, "txHash");
-        node_text_hex(out, r->hash.b, TD_HASH_BYTES);
-        node_text_key(out, "result");
-    }
-    b->now = r;
-    const uint64_t deadline_ns = deadline_of(&b->before, &b->watch.config);
-    if (deadline_ns < b->deadline_ns)
-        b->before.deadline_ns = deadline_ns;
-    return watch_begin(&b->watch, state, &b->tx, r->first_log);
+    const struct node_tracer *t = self;
+    t->end(t->self, run);
+    node_text_close(run->out, '}');
 }
 
 static void trace(struct node_rpc_call *c, const struct node_block *block,
-                  const struct node_receipt *only, const struct config *config)
+                  const struct node_receipt *only, struct config *config)
 {
-    struct block_watch *b = TD_ARENA_NEW(&c->worker->arena, struct block_watch, 1);
-    if (b == NULL) {
-        node_rpc_fail_error(c, TD_E_NOSPACE, "trace");
-        return;
-    }
-    *b = (struct block_watch){
-        .watch = {.out = &c->out, .arena = &c->worker->arena, .config = *config},
-        .backend = &c->rpc->backend,
-        .block = block,
-        .only = only};
-    const struct node_rpc_watcher watcher = {.self = b, .before = &b->before, .next = next};
-    state_before(&b->before, c, block, config);
-    b->deadline_ns = b->before.deadline_ns;
-    b->watch.before = node_rpc_state_reader(&b->before);
-    b->watch.coinbase = b->backend->genesis->params.fee_vault;
+    const struct node_tracer items = {&config->tracer, &config->result, item_begin, item_end};
     if (only == NULL)
-        node_text_open(&c->out, '[');
-    if (!node_rpc_replay(c, block, &watcher))
-        return;
+        node_text_open(&config->result, '[');
+    if (block->header.height > 0) /* indexers begin with genesis, which has no transactions */
+        (void)node_rpc_trace_block(c, block, only, only == NULL ? items : config->tracer,
+                                   config->timeout_ns);
     if (only == NULL)
-        node_text_close(&c->out, ']');
-    if (b->err == TD_E_CANCELLED)
-        node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
-    node_rpc_fail_error(c, b->err, "trace");
-    node_rpc_answer(c);
+        node_text_close(&config->result, ']');
+    answer(c, config);
 }
 
 static void trace_transaction(struct node_rpc_call *c)
@@ -328,8 +313,6 @@ static void trace_block(struct node_rpc_call *c, const struct node_rpc_block_ref
         ref->pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, ref, true, true, &block);
     if (err == TD_E_NOTFOUND)
         node_rpc_fail(c, NODE_RPC_SERVER, "block not found");
-    else if (err == TD_OK && block.header.height == 0)
-        node_rpc_fail(c, NODE_RPC_SERVER, "genesis is not traceable");
     else if (err == TD_OK)
         trace(c, &block, NULL, &config);
 }
@@ -350,118 +333,6 @@ static void trace_block_by_hash(struct node_rpc_call *c)
 
 /* ---- calls */
 
-static void run_call(struct node_rpc_call *c, struct node_rpc_stage *stage, struct watch *w)
-{
-    struct exec_call_result result = {.state = NULL};
-    const struct exec_tx *tx = &stage->tx;
-    struct exec_overlay overlay;
-    node_rpc_fail_stage(c, exec_overlay_init(&overlay, &stage->reader, stage->at.overrides,
-                                             stage->at.override_count, w->arena));
-    if (c->done)
-        return;
-    w->before = exec_overlay_reader(&overlay);
-    w->coinbase = stage->env.coinbase;
-    stage->state.deadline_ns = deadline_of(&stage->state, &w->config);
-    node_rpc_stage_watch(stage, watch_begin(w, &result.state, tx, 0));
-    const enum td_error err = exec_call(&stage->at, tx, &result);
-    if (node_rpc_state_late(&stage->state))
-        node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
-    node_rpc_fail_stage(c, err);
-    if (result.verdict != EXEC_TX_OK)
-        node_rpc_fail(c, NODE_RPC_SERVER, "%s", exec_tx_verdict_text(result.verdict));
-    node_rpc_fail_capped(c, &result, tx->gas_limit);
-    if (c->done)
-        return;
-    const struct node_call_total total = {.tx = tx,
-                                          .gas = result.gas_limit,
-                                          .gas_used = result.receipt.gas_used,
-                                          .success = result.receipt.success,
-                                          .status = result.receipt.status,
-                                          .created = result.receipt.created};
-    node_rpc_fail_error(c, watch_end(w, &total), "trace");
-    node_rpc_answer(c);
-}
-
-/* ---- txIndex: a call that reads the state of a block while that runs again */
-
-struct midway {
-    struct node_rpc_call *c;
-    struct node_rpc_stage *stage;
-    struct watch *watch;
-    uint32_t payload_index; /* of the entry that the call precedes */
-    struct node_rpc_state before;
-    struct exec_state *state;
-};
-
-static enum td_error midway_account(void *self, const struct td_addr *addr,
-                                    struct exec_account *out)
-{
-    const struct midway *m = self;
-    *out = *exec_state_get(m->state, addr);
-    return exec_state_error(m->state);
-}
-
-static enum td_error midway_slot(void *self, const struct td_addr *addr,
-                                 const struct exec_u256 *slot, struct exec_u256 *out)
-{
-    const struct midway *m = self;
-    exec_state_peek(m->state, addr, slot, out);
-    return exec_state_error(m->state);
-}
-
-static enum td_error midway_code(void *self, const struct td_hash *hash, struct td_bytes *out)
-{
-    struct midway *m = self;
-    for (uint32_t i = 0; i < exec_state_code_count(m->state); i++) {
-        const struct exec_state_code *known = exec_state_code_at(m->state, i);
-        *out = known->bytes;
-        if (out->len > 0 && td_hash_eq(&known->hash, hash))
-            return TD_OK;
-    }
-    const struct exec_reader before = node_rpc_state_reader(&m->before);
-    return before.code(before.self, hash, out);
-}
-
-/* The call's reads count against the block's meters, but what follows the answer is not used. */
-static const struct exec_tracer *midway_next(void *self, uint32_t index,
-                                             struct exec_state *const *state)
-{
-    struct midway *m = self;
-    if (index < m->payload_index || m->c->done)
-        return NULL;
-    m->state = *state;
-    m->stage->reader = (struct exec_reader){
-        .self = m, .account = midway_account, .slot = midway_slot, .code = midway_code};
-    m->before.deadline_ns = deadline_of(&m->before, &m->watch->config);
-    run_call(m->c, m->stage, m->watch);
-    m->before.deadline_ns = 0; /* ends the block at its next read */
-    return NULL;
-}
-
-static void run_midway(struct node_rpc_call *c, struct node_rpc_stage *stage, struct watch *w,
-                       const json_t *v)
-{
-    const struct node_rpc_place at = {2, "txIndex"};
-    struct midway m = {.c = c, .stage = stage, .watch = w};
-    const struct node_rpc_watcher watcher = {.self = &m, .before = &m.before, .next = midway_next};
-    struct node_block block;
-    uint64_t index;
-    if (stage->pending || stage->state.number == 0)
-        node_rpc_bad(c, at, "the genesis block and the pending one have no transactions");
-    if (!node_rpc_read_u64(c, at, v, &index) ||
-        node_rpc_load(c, stage->state.number, true, true, &block) != TD_OK)
-        return;
-    if (index > 0 && index >= block.receipt_count) {
-        node_rpc_fail(c, NODE_RPC_SERVER,
-                      "transaction index %" PRIu64 " out of range: the block has %u transactions",
-                      index, block.receipt_count);
-        return;
-    }
-    m.payload_index = block.receipt_count == 0 ? 0 : block.receipts[index].payload_index;
-    state_before(&m.before, c, &block, &w->config);
-    (void)node_rpc_replay(c, &block, &watcher);
-}
-
 static void trace_call(struct node_rpc_call *c)
 {
     struct node_rpc_stage stage;
@@ -472,16 +343,16 @@ static void trace_call(struct node_rpc_call *c)
                              (struct node_rpc_value){2, node_rpc_member(o, "stateOverrides")},
                              (struct node_rpc_value){2, node_rpc_member(o, "blockOverrides")}))
         return;
-    struct watch *w = TD_ARENA_NEW(&c->worker->arena, struct watch, 1);
-    if (w == NULL) {
-        node_rpc_fail_error(c, TD_E_NOSPACE, "trace");
-        return;
-    }
-    *w = (struct watch){.out = &c->out, .arena = &c->worker->arena, .config = config};
+    const struct node_rpc_place at = {2, "txIndex"};
+    uint64_t position;
+    stage.state.deadline_ns = td_clock_mono_ns(&stage.state.clock) + config.timeout_ns;
     if (index == NULL)
-        run_call(c, &stage, w);
-    else
-        run_midway(c, &stage, w, index);
+        (void)node_rpc_trace_call(c, &stage, config.tracer);
+    else if (stage.pending || stage.state.number == 0)
+        node_rpc_bad(c, at, "the genesis block and the pending one have no transactions");
+    else if (node_rpc_read_u64(c, at, index, &position))
+        node_rpc_trace_midway(c, &stage, config.tracer, config.timeout_ns, position);
+    answer(c, &config);
 }
 
 const struct node_rpc_method NODE_RPC_DEBUG[] = {

@@ -1,88 +1,31 @@
 #include "node/rpc/prestate_trace.h"
 
-#include <string.h>
+#include "node/rpc/trace_opcode.h"
 
-#include "base/core/assert.h"
-#include "base/core/hex.h"
-
-enum opcode {
-    OP_BALANCE = 0x31,
-    OP_EXTCODESIZE = 0x3b,
-    OP_EXTCODECOPY = 0x3c,
-    OP_EXTCODEHASH = 0x3f,
-    OP_SLOAD = 0x54,
-    OP_SSTORE = 0x55,
-    OP_CALL = 0xf1,
-    OP_CALLCODE = 0xf2,
-    OP_DELEGATECALL = 0xf4,
-    OP_STATICCALL = 0xfa,
-    OP_SELFDESTRUCT = 0xff,
-};
-
-/* An account or a slot: a node of a digital search tree, whose depth the key's bits bound whatever
- * keys a contract chooses, and of a list that starts at the tree's root. */
+/* An account or a slot. */
 struct node_prestate_entry {
-    struct node_prestate_entry *child[2], *next;
-    struct exec_u256 key;
-    struct exec_u256 value;                   /* of a slot */
-    struct exec_account account;              /* the rest: of an account */
-    struct node_prestate_entry *slots, *last; /* its own tree */
+    struct node_trace_entry entry;
+    struct exec_u256 value;      /* of a slot */
+    struct exec_account account; /* the rest: of an account */
+    struct node_trace_map slots;
     bool created;
 };
 
-static void note(struct node_prestate_trace *t, enum td_error err)
+static const struct node_prestate_entry *first(const struct node_trace_map *map)
 {
-    if (t->err == TD_OK)
-        t->err = err;
+    return (const struct node_prestate_entry *)map->first;
 }
 
-/* The entry of `key`, *fresh if it was added; NULL without memory. */
-static struct node_prestate_entry *find(struct node_prestate_trace *t,
-                                        struct node_prestate_entry **root,
-                                        struct node_prestate_entry **last,
-                                        const struct exec_u256 *key, bool *fresh)
+static const struct node_prestate_entry *next(const struct node_prestate_entry *e)
 {
-    struct node_prestate_entry **at = root;
-    for (uint32_t bit = 0; *at != NULL && !exec_u256_eq(&(*at)->key, key); bit++)
-        at = &(*at)->child[key->w[bit / 64u] >> bit % 64u & 1u];
-    *fresh = false;
-    if (*at != NULL)
-        return *at;
-    *at = TD_ARENA_NEW(t->arena, struct node_prestate_entry, 1);
-    if (*at == NULL) {
-        note(t, TD_E_NOSPACE);
-        return NULL;
-    }
-    (*at)->key = *key;
-    if (*last != NULL)
-        (*last)->next = *at;
-    *last = *at;
-    *fresh = true;
-    return *at;
+    return (const struct node_prestate_entry *)e->entry.next;
 }
 
 static struct td_addr addr_of(const struct exec_u256 *word)
 {
-    uint8_t bytes[32];
     struct td_addr addr;
-    exec_u256_to_be(bytes, word);
-    memcpy(addr.b, bytes + sizeof bytes - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    exec_addr_of_word(&addr, word);
     return addr;
-}
-
-/* Not through exec_state_code, which would charge the run's memory meter. */
-static struct td_bytes code_of(struct node_prestate_trace *t, const struct exec_account *account)
-{
-    struct td_bytes code = td_bytes_of(NULL, 0);
-    if (account->code_bytes == 0)
-        return code;
-    for (uint32_t i = 0; *t->state != NULL && i < exec_state_code_count(*t->state); i++) {
-        const struct exec_state_code *known = exec_state_code_at(*t->state, i);
-        if (known->bytes.len > 0 && td_hash_eq(&known->hash, &account->code_hash))
-            return known->bytes;
-    }
-    note(t, t->reader->code(t->reader->self, &account->code_hash, &code));
-    return code;
 }
 
 /* ---- recording */
@@ -93,11 +36,13 @@ static struct node_prestate_entry *record_account(struct node_prestate_trace *t,
     struct exec_u256 key;
     bool fresh;
     exec_u256_from_be(&key, addr->b, TD_ADDR_BYTES);
-    struct node_prestate_entry *e = find(t, &t->accounts, &t->last, &key, &fresh);
-    if (fresh && *t->state != NULL)
-        e->account = *exec_state_get(*t->state, addr);
+    struct node_prestate_entry *e =
+        node_trace_map_get(&t->accounts, t->run->c, &key, sizeof *e, &fresh);
+    if (fresh && *t->run->state != NULL)
+        e->account = *exec_state_get(*t->run->state, addr);
     else if (fresh)
-        note(t, t->reader->account(t->reader->self, addr, &e->account));
+        node_rpc_fail_error(
+            t->run->c, t->run->before.account(t->run->before.self, addr, &e->account), "trace");
     return e;
 }
 
@@ -109,8 +54,9 @@ static void record_callee(struct node_prestate_trace *t, const struct td_addr *a
     if (e == NULL)
         return;
     const struct exec_account *now =
-        *t->state != NULL ? exec_state_get(*t->state, addr) : &e->account;
-    if (now->code_bytes == EXEC_DELEGATION_BYTES && exec_code_delegation(&target, code_of(t, now)))
+        *t->run->state != NULL ? exec_state_get(*t->run->state, addr) : &e->account;
+    if (now->code_bytes == EXEC_DELEGATION_BYTES &&
+        exec_code_delegation(&target, node_trace_code(t->run, now)))
         (void)record_account(t, &target);
 }
 
@@ -121,28 +67,25 @@ static void record_slot(struct node_prestate_trace *t, const struct td_addr *add
     bool fresh;
     if (owner == NULL || t->options.no_storage)
         return;
-    struct node_prestate_entry *e = find(t, &owner->slots, &owner->last, slot, &fresh);
+    struct node_prestate_entry *e =
+        node_trace_map_get(&owner->slots, t->run->c, slot, sizeof *e, &fresh);
     if (fresh)
-        exec_state_peek(*t->state, addr, slot, &e->value);
+        exec_state_peek(*t->run->state, addr, slot, &e->value);
 }
 
 static void step(void *self, const struct exec_trace_step *s)
 {
     struct node_prestate_trace *t = self;
     const uint8_t op = s->opcode;
-    if (s->stack_count == 0)
-        return;
-    if (op == OP_SLOAD || op == OP_SSTORE) {
+    struct td_addr addr;
+    if ((op == EXEC_OP_SLOAD || op == EXEC_OP_SSTORE) && s->stack_count > 0)
         record_slot(t, &s->to, s->stack_top);
-    } else if (op == OP_BALANCE || op == OP_EXTCODESIZE || op == OP_EXTCODECOPY ||
-               op == OP_EXTCODEHASH || op == OP_SELFDESTRUCT) {
-        const struct td_addr addr = addr_of(s->stack_top);
-        (void)record_account(t, &addr);
-    } else if (s->stack_count > 1u && (op == OP_CALL || op == OP_CALLCODE ||
-                                       op == OP_DELEGATECALL || op == OP_STATICCALL)) {
-        const struct td_addr addr = addr_of(&s->stack_top[-1]);
+    if (!node_step_account(s, &addr))
+        return;
+    if (node_opcode_is_call(op))
         record_callee(t, &addr);
-    }
+    else
+        (void)record_account(t, &addr);
 }
 
 /* A creation's address is known only here, and its account is still untouched. */
@@ -158,15 +101,14 @@ static void enter(void *self, const struct exec_message *msg)
     }
 }
 
-struct exec_tracer node_prestate_trace_init(struct node_prestate_trace *t,
-                                            struct exec_state *const *state,
-                                            const struct exec_tx *tx,
-                                            const struct td_addr *coinbase)
+struct exec_tracer node_prestate_trace_begin(void *self, const struct node_trace_run *run)
 {
-    t->state = state;
-    t->accounts = t->last = NULL;
+    struct node_prestate_trace *t = self;
+    const struct exec_tx *tx = run->tx;
+    t->run = run;
+    t->accounts = (struct node_trace_map){0};
     (void)record_account(t, &tx->sender);
-    (void)record_account(t, coinbase);
+    (void)record_account(t, &run->coinbase);
     if (!tx->is_create)
         record_callee(t, &tx->to);
     for (uint32_t i = 0; i < tx->auth_count; i++)
@@ -182,29 +124,23 @@ static bool is_empty(const struct exec_account *a)
     return a->nonce == 0 && a->code_bytes == 0 && exec_u256_is_zero(&a->balance);
 }
 
-static void put_hex_key(struct node_text *out, const uint8_t *bytes, size_t len)
-{
-    char text[2u * 32u + 3u];
-    TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, bytes, len) == TD_OK);
-    node_text_key(out, text);
-}
-
 static struct exec_u256 slot_now(const struct node_prestate_trace *t, const struct td_addr *addr,
                                  const struct node_prestate_entry *slot)
 {
     struct exec_u256 now;
-    exec_state_peek(*t->state, addr, &slot->key, &now);
+    exec_state_peek(*t->run->state, addr, &slot->entry.key, &now);
     return now;
 }
 
 static bool is_modified(const struct node_prestate_trace *t, const struct td_addr *addr,
                         const struct node_prestate_entry *e)
 {
-    const struct exec_account *now = exec_state_get(*t->state, addr);
+    const struct exec_account *now = exec_state_get(*t->run->state, addr);
     bool modified = now->nonce != e->account.nonce ||
                     !exec_u256_eq(&now->balance, &e->account.balance) ||
                     !td_hash_eq(&now->code_hash, &e->account.code_hash);
-    for (const struct node_prestate_entry *s = e->slots; s != NULL && !modified; s = s->next) {
+    for (const struct node_prestate_entry *s = first(&e->slots); s != NULL && !modified;
+         s = next(s)) {
         const struct exec_u256 value = slot_now(t, addr, s);
         modified = !exec_u256_eq(&value, &s->value);
     }
@@ -216,9 +152,8 @@ static void put_storage(struct node_text *out, const struct node_prestate_trace 
                         const struct td_addr *addr, const struct node_prestate_entry *e, bool post)
 {
     bool open = false;
-    for (const struct node_prestate_entry *s = e->slots; s != NULL; s = s->next) {
+    for (const struct node_prestate_entry *s = first(&e->slots); s != NULL; s = next(s)) {
         const struct exec_u256 now = slot_now(t, addr, s), *shown = post ? &now : &s->value;
-        uint8_t key[32];
         if (t->options.diff && (exec_u256_eq(&now, &s->value) || exec_u256_is_zero(shown)))
             continue;
         if (!open) {
@@ -226,8 +161,7 @@ static void put_storage(struct node_text *out, const struct node_prestate_trace 
             node_text_open(out, '{');
         }
         open = true;
-        exec_u256_to_be(key, &s->key);
-        put_hex_key(out, key, sizeof key);
+        node_trace_put_key(out, &s->entry.key, 32);
         node_text_word(out, shown);
     }
     if (open)
@@ -251,7 +185,7 @@ static void put_members(struct node_text *out, struct node_prestate_trace *t,
     node_text_key(out, "codeHash");
     node_text_hex(out, a->code_hash.b, TD_HASH_BYTES);
     if (!t->options.no_code) {
-        const struct td_bytes code = code_of(t, a);
+        const struct td_bytes code = node_trace_code(t->run, a);
         node_text_key(out, "code");
         node_text_hex(out, code.ptr, code.len);
     }
@@ -260,15 +194,15 @@ static void put_members(struct node_text *out, struct node_prestate_trace *t,
 static void put_accounts(struct node_text *out, struct node_prestate_trace *t, bool post)
 {
     node_text_open(out, '{');
-    for (const struct node_prestate_entry *e = t->accounts; e != NULL && !out->failed;
-         e = e->next) {
-        const struct td_addr addr = addr_of(&e->key);
-        const struct exec_account *now = exec_state_get(*t->state, &addr);
+    for (const struct node_prestate_entry *e = first(&t->accounts); e != NULL && !out->failed;
+         e = next(e)) {
+        const struct td_addr addr = addr_of(&e->entry.key);
+        const struct exec_account *now = exec_state_get(*t->run->state, &addr);
         const bool absent =
             post ? e->created && is_empty(now) : is_empty(&e->account) && !t->options.with_empty;
         if (absent || (t->options.diff && !is_modified(t, &addr, e)))
             continue;
-        put_hex_key(out, addr.b, TD_ADDR_BYTES);
+        node_trace_put_key(out, &e->entry.key, TD_ADDR_BYTES);
         node_text_open(out, '{');
         put_members(out, t, post ? now : &e->account, post ? &e->account : NULL);
         put_storage(out, t, &addr, e, post);
@@ -277,8 +211,10 @@ static void put_accounts(struct node_text *out, struct node_prestate_trace *t, b
     node_text_close(out, '}');
 }
 
-void node_prestate_trace_put(struct node_text *out, struct node_prestate_trace *t)
+void node_prestate_trace_end(void *self, const struct node_trace_run *run)
 {
+    struct node_prestate_trace *t = self;
+    struct node_text *out = run->out;
     if (!t->options.diff) {
         put_accounts(out, t, false);
         return;
@@ -288,5 +224,81 @@ void node_prestate_trace_put(struct node_text *out, struct node_prestate_trace *
     put_accounts(out, t, true);
     node_text_key(out, "pre");
     put_accounts(out, t, false);
+    node_text_close(out, '}');
+}
+
+/* ---- Parity's stateDiff */
+
+enum form { QUANTITY, WORD, BYTES };
+
+/* A value before and after; `exists` is its account's. */
+struct change {
+    bool exists[2];
+    enum form form;
+    struct exec_u256 number[2];
+    struct td_bytes bytes[2];
+};
+
+static void put_side(struct node_text *out, const char *name, const struct change *c, size_t side)
+{
+    node_text_key(out, name);
+    if (c->form == QUANTITY)
+        node_text_u256(out, &c->number[side]);
+    else if (c->form == WORD)
+        node_text_word(out, &c->number[side]);
+    else
+        node_text_hex(out, c->bytes[side].ptr, c->bytes[side].len);
+}
+
+static void put_change(struct node_text *out, struct change *c, enum form form,
+                       struct exec_u256 from, struct exec_u256 to)
+{
+    c->form = form;
+    c->number[0] = from;
+    c->number[1] = to;
+    if (c->exists[0] != c->exists[1]) {
+        node_text_open(out, '{');
+        put_side(out, c->exists[1] ? "+" : "-", c, c->exists[1]);
+        node_text_close(out, '}');
+    } else if (exec_u256_eq(&from, &to)) {
+        node_text_cstring(out, "=");
+    } else {
+        node_text_raw(out, "{\"*\":{");
+        put_side(out, "from", c, 0);
+        put_side(out, "to", c, 1);
+        node_text_raw(out, "}}");
+    }
+}
+
+void node_prestate_trace_put_state_diff(struct node_text *out, const struct node_prestate_trace *t)
+{
+    node_text_open(out, '{');
+    for (const struct node_prestate_entry *e = first(&t->accounts); e != NULL; e = next(e)) {
+        const struct td_addr addr = addr_of(&e->entry.key);
+        const struct exec_account *was = &e->account, *now = exec_state_get(*t->run->state, &addr);
+        if (!is_modified(t, &addr, e))
+            continue;
+        struct change c = {.exists = {!is_empty(was), !is_empty(now)},
+                           .bytes = {node_trace_code(t->run, was), node_trace_code(t->run, now)}};
+        struct exec_u256 hashes[2];
+        exec_u256_from_be(&hashes[0], was->code_hash.b, TD_HASH_BYTES);
+        exec_u256_from_be(&hashes[1], now->code_hash.b, TD_HASH_BYTES);
+        node_trace_put_key(out, &e->entry.key, TD_ADDR_BYTES);
+        node_text_raw(out, "{\"balance\":");
+        put_change(out, &c, QUANTITY, was->balance, now->balance);
+        node_text_key(out, "code");
+        put_change(out, &c, BYTES, hashes[0], hashes[1]);
+        node_text_key(out, "nonce");
+        put_change(out, &c, QUANTITY, exec_u256_of(was->nonce), exec_u256_of(now->nonce));
+        node_text_raw(out, ",\"storage\":{");
+        for (const struct node_prestate_entry *s = first(&e->slots); s != NULL; s = next(s)) {
+            const struct exec_u256 value = slot_now(t, &addr, s);
+            if (exec_u256_eq(&value, &s->value))
+                continue;
+            node_trace_put_key(out, &s->entry.key, 32);
+            put_change(out, &c, WORD, s->value, value);
+        }
+        node_text_raw(out, "}}");
+    }
     node_text_close(out, '}');
 }

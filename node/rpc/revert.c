@@ -82,6 +82,8 @@ const char *node_rpc_missing_text(enum exec_missing missing)
 const char *node_rpc_status_text(char out[NODE_RPC_STATUS_BYTES], enum exec_status status,
                                  struct exec_halt halt)
 {
+    if (status == EXEC_STACK_OVERFLOW) /* without the figure, graph-node retries for ever */
+        return "stack limit reached 1024 (1023)";
     if (!halt.in_program || status < EXEC_FAULT_PC) /* clients match the other texts */
         return exec_status_text(status);
     snprintf(out, NODE_RPC_STATUS_BYTES, "%s, at pc 0x%08" PRIx32, exec_status_text(status),

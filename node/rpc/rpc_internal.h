@@ -241,6 +241,7 @@ struct store_chain_reader *node_rpc_reader(struct node_rpc_worker *w, enum td_er
 
 /* ---- tables of methods, each ended by a NULL name */
 
+extern const struct node_rpc_method NODE_RPC_TRACE[];
 extern const struct node_rpc_method NODE_RPC_CHAIN[], NODE_RPC_STATE[], NODE_RPC_TX[],
     NODE_RPC_CALLS[], NODE_RPC_FILTER[], NODE_RPC_TXPOOL[], NODE_RPC_TANDEM[], NODE_RPC_NODE[],
     NODE_RPC_FEES[], NODE_RPC_DEBUG[], NODE_RPC_PROTOCOL[], NODE_RPC_RAW[], NODE_RPC_CONFIG[],

@@ -76,10 +76,19 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
         w->leave(w->self, msg, out);
 }
 
+static void destroy(void *self, const struct exec_message *msg, const struct td_addr *heir,
+                    const struct exec_u256 *balance)
+{
+    const struct exec_tracer *w = ((const struct node_rpc_stage *)self)->watcher;
+    if (w != NULL && w->destroy != NULL)
+        w->destroy(w->self, msg, heir, balance);
+}
+
 void node_rpc_stage_watch(struct node_rpc_stage *s, const struct exec_tracer *watcher)
 {
     s->watcher = watcher;
-    s->redirector = (struct exec_tracer){.self = s, .step = step, .enter = enter, .leave = leave};
+    s->redirector = (struct exec_tracer){
+        .self = s, .step = step, .enter = enter, .leave = leave, .destroy = destroy};
     s->at.tracer = s->precompiles.any ? &s->redirector : watcher;
 }
 
@@ -108,11 +117,19 @@ bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
                          struct node_rpc_value state_overrides,
                          struct node_rpc_value block_overrides)
 {
+    return node_rpc_read_tx(c, 0, node_rpc_param(c, 0), &out->tx) &&
+           node_rpc_stage_init_at(out, c, 1, state_overrides, block_overrides);
+}
+
+bool node_rpc_stage_init_at(struct node_rpc_stage *out, struct node_rpc_call *c,
+                            size_t block_argument, struct node_rpc_value state_overrides,
+                            struct node_rpc_value block_overrides)
+{
     struct node_rpc_worker *w = c->worker;
     struct node_rpc_block_ref ref;
     uint64_t number;
-    if (!node_rpc_read_tx(c, 0, node_rpc_param(c, 0), &out->tx) ||
-        !node_rpc_param_state_block(c, 1, &ref) || !node_rpc_state_number(c, &ref, &number) ||
+    if (!node_rpc_param_state_block(c, block_argument, &ref) ||
+        !node_rpc_state_number(c, &ref, &number) ||
         !node_rpc_read_overrides(c, state_overrides.argument, state_overrides.v, &out->overrides))
         return false;
     out->pending = ref.pending;

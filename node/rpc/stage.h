@@ -30,6 +30,10 @@ struct node_rpc_value {
 bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
                          struct node_rpc_value state_overrides,
                          struct node_rpc_value block_overrides);
+/* The same with the block in another argument; the caller fills out->tx. */
+bool node_rpc_stage_init_at(struct node_rpc_stage *out, struct node_rpc_call *c,
+                            size_t block_argument, struct node_rpc_value state_overrides,
+                            struct node_rpc_value block_overrides);
 /* Let `watcher`, which is borrowed, follow the runs. */
 void node_rpc_stage_watch(struct node_rpc_stage *s, const struct exec_tracer *watcher);
 /* Answer what exec_call and its like could not do; TD_OK does nothing. */

@@ -3,14 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "executor/evm/frame.h"
-#include "executor/evm/opcodes.h"
-
-#define NAMED(code, name, in, out, gas, native) [code] = #name,
-#define UNNAMED(code)
-static const char *const NAMES[256] = {EXEC_OPCODES(NAMED, UNNAMED)};
-#undef NAMED
-#undef UNNAMED
+#include "node/rpc/trace_map.h"
+#include "node/rpc/trace_opcode.h"
 
 _Static_assert(sizeof((struct node_step_trace *)0)->open / sizeof(struct node_step_open) ==
                    EXEC_CALL_DEPTH_MAX + 1u,
@@ -120,31 +114,18 @@ static void put_storage(struct node_step_trace *t, const struct exec_trace_step 
     node_text_key(t->out, "storage");
     node_text_open(t->out, '{');
     for (const struct node_step_slot *x = t->slots; x != NULL && !t->out->failed; x = x->next) {
-        uint8_t bytes[32];
-        char key[2u * sizeof bytes + 3u];
         if (!td_addr_eq(&x->addr, &s->to))
             continue;
-        exec_u256_to_be(bytes, &x->slot);
-        strcpy(key, "0x");
-        for (size_t i = 0; i < sizeof bytes; i++)
-            snprintf(key + 2u + 2u * i, 3, "%02x", bytes[i]);
-        node_text_key(t->out, key);
+        node_trace_put_key(t->out, &x->slot, 32);
         node_text_word(t->out, &x->value);
     }
     node_text_close(t->out, '}');
-}
-
-static void put_number(struct node_text *out, const char *name, uint64_t v)
-{
-    node_text_key(out, name);
-    node_text_decimal(out, v);
 }
 
 static void step(void *self, const struct exec_trace_step *s)
 {
     struct node_step_trace *t = self;
     struct node_text *out = t->out;
-    const char *name = NAMES[s->opcode];
     struct node_step_open *o = &t->open[s->depth];
     put_cost(t, s->depth, o->gas - s->gas);
     if (out->failed || (t->options.limit != 0 && t->count >= t->options.limit))
@@ -152,16 +133,16 @@ static void step(void *self, const struct exec_trace_step *s)
     t->count++;
     node_text_item(out);
     node_text_open(out, '{');
-    put_number(out, "pc", s->pc);
+    node_trace_put_number(out, "pc", s->pc);
     node_text_key(out, "op");
-    node_text_cstring(out, name == NULL ? "INVALID" : name);
-    put_number(out, "gas", (uint64_t)s->gas);
+    node_text_cstring(out, node_opcode_name(s->opcode));
+    node_trace_put_number(out, "gas", (uint64_t)s->gas);
     node_text_key(out, "gasCost");
     *o = (struct node_step_open){.cost_at = out->len, .gas = s->gas};
     node_text_put(out, "                   0", COST_CHARS);
-    put_number(out, "depth", s->depth + 1u);
+    node_trace_put_number(out, "depth", s->depth + 1u);
     if (s->refund > 0)
-        put_number(out, "refund", (uint64_t)s->refund);
+        node_trace_put_number(out, "refund", (uint64_t)s->refund);
     if (!t->options.no_stack)
         put_stack(out, s);
     if (t->options.memory)
@@ -175,18 +156,27 @@ static void step(void *self, const struct exec_trace_step *s)
     node_text_close(out, '}');
 }
 
-struct exec_tracer node_step_trace_init(struct node_step_trace *t, struct exec_state *const *state)
+struct exec_tracer node_step_trace_begin(void *self, const struct node_trace_run *run)
 {
-    t->state = state;
+    struct node_step_trace *t = self;
+    t->out = run->out;
+    t->arena = run->arena;
+    t->state = run->state;
     t->count = 0;
     t->slots = NULL;
     t->output = td_bytes_of(NULL, 0);
     memset(t->open, 0, sizeof t->open);
-    node_text_open(t->out, '[');
+    node_text_raw(t->out, "{\"structLogs\":[");
     return (struct exec_tracer){.self = t, .step = step, .leave = leave};
 }
 
-void node_step_trace_end(struct node_step_trace *t)
+void node_step_trace_end(void *self, const struct node_trace_run *run)
 {
+    const struct node_step_trace *t = self;
     node_text_close(t->out, ']');
+    node_trace_put_number(t->out, "gas", run->gas_used);
+    node_text_key(t->out, "failed");
+    node_text_bool(t->out, run->status != EXEC_SUCCESS);
+    node_text_put_hex(t->out, "returnValue", t->output.ptr, t->output.len);
+    node_text_close(t->out, '}');
 }

@@ -8,8 +8,7 @@
  */
 #pragma once
 
-#include "executor/evm.h"
-#include "node/rpc/text.h"
+#include "node/rpc/trace_run.h"
 
 struct node_step_options {
     bool memory, no_stack, no_storage, return_data;
@@ -35,8 +34,6 @@ struct node_step_trace {
     struct node_step_open open[1025]; /* by depth; EXEC_CALL_DEPTH_MAX and the top */
 };
 
-/* Begins the array of instructions on `out`; the tracer borrows *t, which keeps its options, out
- * and arena. */
-struct exec_tracer node_step_trace_init(struct node_step_trace *t, struct exec_state *const *state);
-/* Ends the array. */
-void node_step_trace_end(struct node_step_trace *t);
+/* A node_tracer; self is a node_step_trace with its options filled. */
+struct exec_tracer node_step_trace_begin(void *self, const struct node_trace_run *run);
+void node_step_trace_end(void *self, const struct node_trace_run *run);

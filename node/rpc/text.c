@@ -1,7 +1,5 @@
 #include "node/rpc/text.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,6 +81,8 @@ void node_text_key(struct node_text *t, const char *name)
 
 /* ---- values */
 
+static const char DIGITS[] = "0123456789abcdef";
+
 static void put_piece(void *text, const char *bytes, size_t len)
 {
     node_text_put(text, bytes, len);
@@ -102,7 +102,6 @@ void node_text_cstring(struct node_text *t, const char *string)
 
 void node_text_hex(struct node_text *t, const void *data, size_t len)
 {
-    static const char DIGITS[] = "0123456789abcdef";
     const uint8_t *in = data;
     char *at = len > SIZE_MAX / 4u ? NULL : room(t, 2u * len + 4u);
     if (at == NULL) {
@@ -119,24 +118,30 @@ void node_text_hex(struct node_text *t, const void *data, size_t len)
     *at = '"';
 }
 
+/* Traces have numbers by the million, for which snprintf is too slow. */
+static inline void put_digits(struct node_text *t, uint64_t v, uint32_t base, size_t least)
+{
+    char digits[20];
+    size_t len = 0;
+    for (; v != 0 || len < least; v /= base)
+        digits[sizeof digits - ++len] = DIGITS[v % base];
+    node_text_put(t, digits + sizeof digits - len, len);
+}
+
 void node_text_quantity(struct node_text *t, uint64_t v)
 {
-    char digits[24];
-    int len = snprintf(digits, sizeof digits, "\"0x%" PRIx64 "\"", v);
-    node_text_put(t, digits, (size_t)len);
+    const struct exec_u256 wide = exec_u256_of(v);
+    node_text_u256(t, &wide);
 }
 
 void node_text_u256(struct node_text *t, const struct exec_u256 *v)
 {
-    char digits[72];
-    int at = 0;
-    for (int i = 3; i >= 0; i--) {
-        if (at > 0)
-            at += snprintf(digits + at, sizeof digits - (size_t)at, "%016" PRIx64, v->w[i]);
-        else if (v->w[i] != 0 || i == 0)
-            at += snprintf(digits, sizeof digits, "\"0x%" PRIx64, v->w[i]);
-    }
-    node_text_put(t, digits, (size_t)at);
+    int top = 3;
+    while (top > 0 && v->w[top] == 0)
+        top--;
+    node_text_put(t, "\"0x", 3);
+    for (int i = top; i >= 0; i--)
+        put_digits(t, v->w[i], 16, i == top ? 1 : 16);
     node_text_put(t, "\"", 1);
 }
 
@@ -150,9 +155,7 @@ void node_text_word(struct node_text *t, const struct exec_u256 *v)
 
 void node_text_decimal(struct node_text *t, uint64_t v)
 {
-    char digits[24];
-    int len = snprintf(digits, sizeof digits, "%" PRIu64, v);
-    node_text_put(t, digits, (size_t)len);
+    put_digits(t, v, 10, 1);
 }
 
 void node_text_bool(struct node_text *t, bool v)

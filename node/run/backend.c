@@ -1,4 +1,5 @@
 /* What the JSON-RPC methods see of this node. */
+#include "base/host/folder.h"
 #include "node/run/run_internal.h"
 
 static struct node_rpc_heads heads(void *self)
@@ -91,6 +92,11 @@ void run_backend(struct run *r)
         .offer = offer,
         .payer = {r->payer, node_payer_submit, node_payer_find, node_payer_nonce}};
     r->backend.submit_stamped = run_by_arrival(r) ? submit_stamped : NULL;
+    if (node_config_boolean(r->o.config, NODE_OPT_RPC_JS_TRACERS)) {
+        static char path[4096];
+        (void)td_program_path(path, sizeof path, "tandem-js"); /* a trace reports a failure */
+        r->backend.js_program = path;
+    }
     r->backend.gas_cap = (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_GAS_CAP);
     r->backend.sync_timeout_ms =
         (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_SYNC_TIMEOUT) / 1000000u;

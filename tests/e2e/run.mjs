@@ -4,6 +4,7 @@ import { anvilPath } from "./anvil.mjs";
 import { withDifferences } from "./with_differences.mjs";
 import { withEthers } from "./with_ethers.mjs";
 import { forgePath, withForge } from "./with_forge.mjs";
+import { withIndexers } from "./with_indexers.mjs";
 import { withMethods } from "./with_methods.mjs";
 import { withTraces } from "./with_traces.mjs";
 import { withViem } from "./with_viem.mjs";
@@ -31,10 +32,10 @@ if (castPath() === null) {
   failed += f;
 }
 if (anvilPath() === null) {
-  console.log("skip methods, traces, differences: anvil has no program for this platform in its package");
-  skipped += 3;
+  console.log("skip methods, traces, differences, indexers: anvil has no program for this platform in its package");
+  skipped += 4;
 } else {
-  for (const run of [withMethods, withTraces, withDifferences]) {
+  for (const run of [withMethods, withTraces, withDifferences, withIndexers]) {
     const [p, f] = await run(http, ws);
     passed += p;
     failed += f;

@@ -51,6 +51,9 @@ foreach unit : ['arguments', 'batch', 'bridge', 'calls', 'chain', 'debug', 'loss
     executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', dependencies: [rpc_fixtures, criterion]),
     suite: ['unit', 'node'], timeout: 60, env: test_env)
 endforeach
+test('node-rpc-tracers',
+  executable('test_node_rpc_tracers', 'test_rpc_tracers.c', dependencies: [rpc_fixtures, criterion]),
+  suite: ['unit', 'node'], timeout: 120, depends: tandem_js, env: test_env + {'TD_JS_PROGRAM': tandem_js.full_path()})
 # The real HTTP server, whose functions rpc_fake.c would replace.
 test('node-rpc-socket',
   executable('test_node_rpc_socket', 'test_rpc_socket.c', 'rpc_world.c',

@@ -160,7 +160,7 @@ static void open_node(struct rpc_world *w)
 
 void rpc_world_open(struct rpc_world *w, struct event_base *base)
 {
-    static const char *const ALL[] = {"eth", "net", "web3", "tandem", "txpool", "debug"};
+    static const char *const ALL[] = {"eth", "net", "web3", "tandem", "txpool", "debug", "trace"};
     char why[160];
     memset(w, 0, sizeof *w);
     enter_folder();
@@ -176,7 +176,7 @@ void rpc_world_open(struct rpc_world *w, struct event_base *base)
                                              .base = w->base,
                                              .threads = 2,
                                              .namespaces = ALL,
-                                             .namespace_count = 6};
+                                             .namespace_count = sizeof ALL / sizeof ALL[0]};
     cr_assert_eq(node_rpc_new(&w->rpc, &options, why), TD_OK, "%s", why);
     w->port.rpc = w->rpc;
 }

@@ -1,20 +1,7 @@
 /* Each argument and option has its effect or is refused.  Method: a table of calls, each with a
  * part that its answer must have and one that it must not. */
-#include <criterion/criterion.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "node/rpc/filters.h"
-#include "tests/node/rpc_fake.h"
-
-#define RICH "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf"
-#define MADE "0xf2e246bb76df876cef8b38ae84130f4f55de395b" /* its first contract */
-#define A "0xaa00000000000000000000000000000000000000"
-#define B "0xbb00000000000000000000000000000000000000"
-#define IDENTITY "0x0000000000000000000000000000000000000004"
-#define BRIDGE "0x0000000000000000000000000000000000008001"
-#define WORD(two_digits)                                                                           \
-    "0x00000000000000000000000000000000000000000000000000000000000000" two_digits
+#include "tests/node/rpc_table.h"
 
 /* Code: returns what an instruction pushes; 26 gas a round; calls B and reverts. */
 #define RETURNS(code) "0x" code "5f5260205ff3"
@@ -23,74 +10,21 @@
 #define GAS_52M LOOP("1e8480")
 #define PROXY "0x5f5f5f5f5f60bb60981b5af15f5ffd"
 
-#define CODE(addr, code) "'" addr "':{'code':'" code "'}"
 /* Arguments of a call of A with that code, and with more members. */
 #define RUN(code, more) "{'to':'" A "'" more "},'latest',{" CODE(A, code) "}"
 #define SIMULATE(code, block, call)                                                                \
     "{'blockStateCalls':[{'blockOverrides':{" block                                                \
     "},'stateOverrides':{" CODE(A, code) "},'calls':[{'to':'" A "'" call "}]}]}"
-#define TRACE(code, more, options)                                                                 \
-    "{'to':'" A "'" more "},'latest',{'stateOverrides':{" CODE(A, code) "}," options "}"
 #define CALLS "'tracer':'callTracer'"
 #define READ_AT(index) "{'to':'" MADE "','data':'0x01'},'0x1',{" CALLS ",'txIndex':'" index "'}"
 
-static struct rpc_world w;
-
-/* Block 1: an invalid entry, the contract's creation, its slot 1 = 5 with a log, a transfer. */
-static void open_world(void)
-{
-    static const struct td_addr CREATED = {{0xf2, 0xe2, 0x46, 0xbb, 0x76, 0xdf, 0x87,
-                                            0x6c, 0xef, 0x8b, 0x38, 0xae, 0x84, 0x13,
-                                            0x0f, 0x4f, 0x55, 0xde, 0x39, 0x5b}};
-    genesis_version = 2;
-    rpc_world_open(&w, NULL);
-    bed_transfer_at(&w.bed, 1, &CREATED, 99);
-    bed_create(&w.bed, 0, td_bytes_of(RPC_CONTRACT, RPC_CONTRACT_BYTES));
-    bed_call(&w.bed, 0, &CREATED, td_bytes_of(NULL, 0));
-    bed_call(&w.bed, 0, &(struct td_addr){{1}}, td_bytes_of(NULL, 0));
-    rpc_world_block(&w);
-    rpc_world_block(&w);
-}
-
-static void close_world(void)
-{
-    rpc_world_close(&w);
-    rpc_fake_forget();
-}
-
 TestSuite(rpc_arguments, .init = open_world, .fini = close_world);
-
-/* All with ' for ". */
-struct row {
-    const char *method, *params, *has, *lacks;
-};
-
-static void replace(char *text, char from, char to)
-{
-    for (char *at = text; (at = strchr(at, from)) != NULL;)
-        *at = to;
-}
-
-static void check(struct row r)
-{
-    static char params[2048], answer[16384];
-    (void)snprintf(params, sizeof params, "%s", r.params);
-    replace(params, '\'', '"');
-    (void)snprintf(answer, sizeof answer, "%s", rpc_call(&w, 1, r.method, "%s", params));
-    replace(answer, '"', '\'');
-    cr_expect(strstr(answer, r.has) != NULL && (r.lacks == NULL || strstr(answer, r.lacks) == NULL),
-              "%s(%s): %.400s", r.method, r.params, answer);
-}
-
-#define CHECK(rows)                                                                                \
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows)[0]; i++)                                    \
-    check((rows)[i])
 
 Test(rpc_arguments, no_method_takes_surplus_arguments)
 {
-    static struct node_rpc_method_stats methods[128];
-    const uint32_t count = node_rpc_stats(w.rpc, methods, 128);
-    cr_assert(count > 70 && count < 128, "%u", count);
+    static struct node_rpc_method_stats methods[256];
+    const uint32_t count = node_rpc_stats(w.rpc, methods, 256);
+    cr_assert(count > 70 && count < 256, "%u", count);
     for (uint32_t i = 0; i < count; i++)
         check((struct row){methods[i].name, "'0x1','0x1','0x1','0x1','0x1'", "too many arguments",
                            NULL});

@@ -153,14 +153,11 @@ Test(rpc_debug, calls_with_overrides)
 
 Test(rpc_debug, what_is_refused)
 {
-    expect(rpc_call(&w, 0, "debug_traceBlockByNumber", "\"0x0\""),
-           ERROR("-32000", "genesis is not traceable"));
+    expect(rpc_call(&w, 0, "debug_traceBlockByNumber", "\"0x0\""), "[]");
     expect(rpc_call(&w, 0, "debug_traceBlockByNumber", "\"0x3\""),
            ERROR("-32000", "block not found"));
-    expect(rpc_call(&w, 0, "debug_traceBlockByNumber", "\"0x1\",{\"tracer\":\"4byteTracer\"}"),
-           ERROR("-32602",
-                 "invalid argument 1: tracer: want callTracer, prestateTracer, or none for every "
-                 "instruction"));
+    expect_part(rpc_call(&w, 0, "debug_traceBlockByNumber", "\"0x1\",{\"tracer\":\"5byteTracer\"}"),
+                "-32602,\"message\":\"invalid argument 1: tracer: want callTracer, flatCallTracer");
     expect(rpc_call(&w, 0, "debug_traceBlockByNumber",
                     "\"0x1\",{\"tracer\":\"callTracer\",\"tracerConfig\":{\"withLog\":1}}"),
            ERROR("-32602", "invalid argument 1: withLog: want true or false"));

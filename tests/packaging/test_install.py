@@ -18,7 +18,8 @@ from tests.packaging.prefix import install, stand_ins
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 LOCKED = json.loads((ROOT / "package-lock.json").read_text())["packages"]
 VERSION = LOCKED["node_modules/@foundry-rs/anvil"]["version"]
-EXPECTED = ["bin/tandem", "bin/tandem-byz", "lib/tandem/tandem-guest.elf", "lib/tandem/tandem-guest-soft.elf",
+EXPECTED = ["bin/tandem", "bin/tandem-byz", "bin/tandem-js",
+            "lib/tandem/tandem-guest.elf", "lib/tandem/tandem-guest-soft.elf",
             "lib/systemd/system/tandem.service", "lib/systemd/system/tandem-settle.service",
             "lib/systemd/system/tandem-prover.service", "share/tandem/contracts/Chain.sol/Chain.json",
             *(f"lib/systemd/system/tandem-{name}.service" for name in ("signer", "da", "relay", "attest")),

@@ -47,6 +47,7 @@ LIBRARIES = [
     (re.compile(r"secp256k1"), {"base/host", "executor/crypto"}),
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p", "chain/envelope"}),
     (re.compile(r"openssl/"), {"common", "executor/crypto", "services/attest"}),
+    (re.compile(r"duktape\.h$"), {"node/js"}),
     (re.compile(r"isa-l(/|\.h$)"), {"node/shards"}),
     (re.compile(r"cuda|nvrtc|cublas"), {"prover/cuda"}),
 ]

@@ -137,7 +137,7 @@ static void open_bed(void)
 
 static void open_all(void)
 {
-    static const char *const ALL[] = {"eth", "net", "web3", "tandem", "txpool", "debug"};
+    static const char *const ALL[] = {"eth", "net", "web3", "tandem", "txpool", "debug", "trace"};
     static struct node_rpc_backend backend;
     char why[160];
     open_bed();
@@ -159,13 +159,14 @@ static void open_all(void)
                                         .status = get_status,
                                         .validators = get_validators};
     TD_ASSERT(pool != NULL);
-    TD_ASSERT(node_rpc_new(&rpc,
-                           &(struct node_rpc_options){.backend = &backend,
-                                                      .base = event_base_new(),
-                                                      .threads = 1,
-                                                      .namespaces = ALL,
-                                                      .namespace_count = 6},
-                           why) == TD_OK);
+    TD_ASSERT(
+        node_rpc_new(&rpc,
+                     &(struct node_rpc_options){.backend = &backend,
+                                                .base = event_base_new(),
+                                                .threads = 1,
+                                                .namespaces = ALL,
+                                                .namespace_count = sizeof ALL / sizeof ALL[0]},
+                     why) == TD_OK);
     asker = rpc_inline_new(rpc);
     method_count = node_rpc_stats(rpc, methods, 128);
     TD_ASSERT(method_count > 50 && method_count <= 128);

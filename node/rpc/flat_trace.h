@@ -1,0 +1,21 @@
+/* The tree of calls as a flat list: Parity's traces, and go-ethereum's flatCallTracer. */
+#pragma once
+
+#include "node/rpc/call_trace.h"
+
+struct node_flat_trace {
+    struct node_call_trace calls; /* first, so that node_call_trace_begin takes the whole */
+    /* Parity's rules: a call to a precompile is listed if it has value, and a reverted creation
+     * keeps its address. */
+    bool parity;
+    bool parity_errors, with_precompiles;
+    bool bare; /* without the block and the transaction */
+    /* Or NULL.  Is the frame at address[f->depth] to be written? */
+    bool (*wanted)(void *self, const struct node_call_frame *f, const uint32_t *address);
+    void *self;
+};
+
+/* After the run: writes the frames as elements of an open array. */
+void node_flat_trace_put(void *self, const struct node_trace_run *run);
+/* The `end` of flatCallTracer. */
+void node_flat_trace_end(void *self, const struct node_trace_run *run);
