@@ -179,7 +179,7 @@ static enum td_error fetch_children(struct children *out, struct node_worker *c,
 enum td_error prover_batch_prove(struct node_proof *out, struct node_worker *c,
                                  struct prover_programs *programs, struct store_jobs *jobs,
                                  const struct store_job *job, struct td_bytes input,
-                                 const struct node_prover_watch *watch,
+                                 const struct node_job_watch *watch,
                                  char text[NODE_PROVER_TEXT_BYTES])
 {
     struct children children = {.memory = {0}};
@@ -196,7 +196,7 @@ enum td_error prover_batch_prove(struct node_proof *out, struct node_worker *c,
     enum td_error err = fetch_children(&children, c, jobs, job->id, claim.need_count, text);
     if (err == TD_OK)
         err = node_job_prove(out, &bad, &programs->aggregator, &claim, segment, children.proofs,
-                             &(struct node_job_watch){.step = *watch}, text);
+                             watch, text);
     if (err == TD_E_SIGNATURE)
         err = prover_reject(c, jobs, &children.jobs[bad], text, text);
     td_mem_arena_free(&children.memory);

@@ -33,4 +33,4 @@ uint32_t prover_batch_need_count(const struct store_job *job);
 TD_MUST_CHECK enum td_error
 prover_batch_prove(struct node_proof *out, struct node_worker *c, struct prover_programs *programs,
                    struct store_jobs *jobs, const struct store_job *job, struct td_bytes input,
-                   const struct node_prover_watch *watch, char text[NODE_PROVER_TEXT_BYTES]);
+                   const struct node_job_watch *watch, char text[NODE_PROVER_TEXT_BYTES]);

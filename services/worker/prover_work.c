@@ -211,6 +211,14 @@ static enum td_error prove_run(struct worker *w, struct td_bytes input, struct n
     return err;
 }
 
+static void say_segment(void *self, const struct node_proof *proof)
+{
+    const struct worker *w = self;
+    prover_tell(w->c, w->c->config.out, "segment proven",
+                "job %" PRIu64 ": a segment of %" PRIu64 " cells, %" PRIu64 " used", w->job.id,
+                proof->cells, proof->cells_used);
+}
+
 static enum td_error prove_batch_job(struct worker *w, struct td_bytes input,
                                      struct node_proof *proof, char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -224,7 +232,7 @@ static enum td_error prove_batch_job(struct worker *w, struct td_bytes input,
         return TD_E_RANGE;
     }
     return prover_batch_prove(proof, w->c, crew->programs, w->jobs, &w->job, input,
-                              &(struct node_prover_watch){go_on, w}, text);
+                              &(struct node_job_watch){{go_on, w}, say_segment}, text);
 }
 
 /* A stop is no fault of the worker's, nor is a bad proof among those that the job needs, nor a

@@ -1,9 +1,11 @@
 """The progress of a campaign with real proofs."""
 import json
+import re
 import time
 from typing import Any
 
-from tests.lib.network import Network
+from tests.bench.node import cpu_s
+from tests.lib.network import PROVER, Network
 
 
 class Journal:
@@ -11,26 +13,33 @@ class Journal:
 
     def __init__(self, network: Network) -> None:
         self.network, self.path, self.noted = network, network.folder / "campaign.json", time.monotonic()
-        self.facts: dict[str, Any] = {"seconds": 0.0, "segments": {}}
+        self.facts: dict[str, Any] = {"seconds": 0.0, "cpu": {}}
         if self.path.exists():
-            self.facts = json.loads(self.path.read_text())
+            self.facts |= json.loads(self.path.read_text())
 
     def note(self, **facts: object) -> None:
-        """These, the time spent, and the segments of the proof in hand, by its first batch."""
-        now, proving = time.monotonic(), self.network.settling().get("proving")
+        """These, the time spent, and the prover's CPU seconds by its process id."""
+        now = time.monotonic()
         self.facts.update(facts, seconds=self.facts["seconds"] + now - self.noted)
         self.noted = now
-        if proving and proving.get("segments", {}).get("total"):
-            self.facts["segments"][str(proving["batches"][0])] = proving["segments"]["total"]
+        if self.network.is_running("services", PROVER):
+            prover = self.network.pids("services")[PROVER]
+            self.facts["cpu"][str(prover)] = cpu_s(prover)
         self.path.with_suffix(".new").write_text(json.dumps(self.facts))
         self.path.with_suffix(".new").replace(self.path)
 
+    def effort(self) -> str:
+        """Cells are those of segments; the CPU time includes their aggregation."""
+        segments = re.findall(r"a segment of (\d+) cells, (\d+) used", (self.network.dir / "l1/prover.log").read_text())
+        cells, used = (sum(map(int, column)) for column in zip(*segments))
+        return (f"{len(segments)} segments, {cells / 1e6:,.0f} M cells, {100 - 100 * used / cells:.1f} % padding, "
+                f"{sum(self.facts['cpu'].values()) / 60:.1f} core-minutes")
+
     def prove(self, height: int) -> str:
-        """Waits until L1 has finalized that block; returns gas, segments and time for a campaign's last line."""
+        """Waits until L1 has finalized that block; returns gas, effort and time for a campaign's last line."""
         state = self.network.wait_finalized(height, self.note)
-        batches, last = self.network.settling()["finalized"], self.network.reached("finalized")
+        last = self.network.reached("finalized")
         print(f"L1 has finalized block {last}; its finalState() is the node's state commitment, {state}")
         gas = sum(int(self.network.l2.block(n)["gasUsed"], 16) for n in range(1, height + 1))
-        segments = sum(count for first, count in self.facts["segments"].items() if int(first) < batches)
         minutes, seconds = divmod(round(self.facts["seconds"]), 60)
-        return f"{gas:,} gas, {segments} segments, {minutes} min {seconds} s"
+        return f"{gas:,} gas, {self.effort()}, {minutes} min {seconds} s"

@@ -1,42 +1,53 @@
 #!/usr/bin/env python3
-"""`make real-job`: the workloads of tests/e2e/dapps on the local network, every block proven and finalized on L1.
-Run again with the same folder, it goes on where it was.  With --no-proof (`make workloads`) it ends after the
-workloads, and compares each one's gas with what the same signed transaction uses on anvil."""
+"""`make real-job`: the workloads of tests/e2e/dapps and tests/e2e/protocols on the local network, every block proven
+and finalized on L1.  Run again with the same folder, it goes on where it was.  With --no-proof (`make workloads`) it
+ends after the workloads, and compares each transaction's gas with what it uses on anvil."""
 import argparse
 import json
 import pathlib
 import sys
 from typing import Any
 
-from tests.lib.network import Network
+from tests.lib.anvil import build_contracts
+from tests.lib.network import PATIENCE_S, Network
 from tests.lib.paths import ROOT, WALLETS
 from tests.lib.process import run
+from tests.lib.waiting import until
 from tests.testnet.journal import Journal
 
-REQUIRED = 52
+REQUIRED = {"dapps": 52, "protocols": 19}  # the first workloads of each suite
 PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas on Ethereum
 
 
-def run_workloads(network: Network) -> list[Any]:
-    path = network.dir / "workloads.json"
-    path.unlink(missing_ok=True)
-    run("node", WALLETS / "dapps/dapps.mjs", network.l2, "--json", path, code=None, timeout=None, stdout=None,
-        stderr=None)
-    results: list[Any] = json.loads(path.read_text())
-    failed = [result["name"] for result in results[:REQUIRED] if not result["ok"]]
-    if failed or len(results) < REQUIRED:
-        sys.exit(f"workloads that must run have failed: {', '.join(failed)}")
+def start(network: Network, protocol: int, *options: str) -> None:
+    build_contracts(network.tandem)  # not while blocks are made, which would all have to be proven
+    network.supervise("--l1", "anvil", "--protocol", protocol, *options)
+    until(f"version {protocol}", lambda: network.l2("tandem_getProtocol")["protocolVersion"] == hex(protocol),
+          2 * PATIENCE_S, 1)
+
+
+def run_workloads(network: Network, suites: list[str]) -> list[Any]:
+    results = []
+    for suite in suites:
+        path = network.dir / f"{suite}.json"
+        path.unlink(missing_ok=True)
+        run("node", WALLETS / suite / f"{suite}.mjs", network.l2, "--json", path, "--timeout", PATIENCE_S, code=None,
+            timeout=None, stdout=None, stderr=None)
+        cases = json.loads(path.read_text())
+        failed = [case["name"] for case in cases[:REQUIRED[suite]] if not case["ok"]]
+        if failed or len(cases) < REQUIRED[suite]:
+            sys.exit(f"workloads that must run have failed: {', '.join(failed)}")
+        results += cases
     return results
 
 
 def compare_with_anvil(network: Network, results: list[Any]) -> None:
     there = run("node", WALLETS / "dapps/replay.mjs", network.l2, ROOT / "node_modules", timeout=None).json()
-    sent = [result for result in results if result["ok"] and "hash" in result]
-    others = [result for result in sent if there[result["hash"]] != result["gas"]]
-    for result in others:
-        print(f"{result['name']}: {result['gas']} gas, on anvil {there[result['hash']]}")
-    print(f"{len(sent) - len(others)} of {len(sent)} workloads that end in a transaction use anvil's gas")
-    if not all(result["name"].startswith(PRICED_BY_UNITS) for result in others):
+    sent = [(result["name"], gas, there[tx]) for result in results if result["ok"]
+            for tx, gas in result["transactions"].items()]
+    others = [f"{name}: {ours} gas, on anvil {theirs}" for name, ours, theirs in sent if ours != theirs]
+    print(*others, f"{len(sent) - len(others)} of {len(sent)} transactions use anvil's gas", sep="\n")
+    if not all(line.startswith(PRICED_BY_UNITS) for line in others):
         sys.exit(1)
 
 
@@ -45,18 +56,21 @@ def main() -> None:
     parser.add_argument("tandem", type=pathlib.Path)
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("--no-proof", action="store_true")
+    parser.add_argument("--protocol", type=int, choices=(2, 3), default=3, help="2 proves on the base machine")
+    parser.add_argument("--only", choices=REQUIRED, help="run one suite")
     options = parser.parse_args()
+    suites = [options.only] if options.only else list(REQUIRED)
     network = Network(options.tandem, options.folder)
     if options.no_proof:
         with network:
-            network.supervise("--l1", "anvil", "--fresh", "--prover", "off")
-            compare_with_anvil(network, run_workloads(network))
+            start(network, options.protocol, "--fresh", "--prover", "off")
+            compare_with_anvil(network, run_workloads(network, suites))
         return
     journal = Journal(network)
     with network:
-        network.supervise("--l1", "anvil")
+        start(network, options.protocol)
         if "height" not in journal.facts:
-            results = run_workloads(network)
+            results = run_workloads(network, suites)
             journal.note(height=network.height(), ran=sum(result["ok"] for result in results), of=len(results))
         figures = journal.prove(journal.facts["height"])
     print(f"{journal.facts['ran']} of {journal.facts['of']} workloads finalized on L1: {figures}")

@@ -2,24 +2,28 @@
 // The corpus of `make plans`: witnesses of
 // real contracts and of the dearest precompiles.
 //
-//   node corpus.mjs [--per-gas] TANDEM FOLDER [NODE_MODULES]
+//   node corpus.mjs [--per-gas] TANDEM FOLDER
 //
 // Writes FOLDER/NAME.json and FOLDER/NAME.witness, and prints the arguments of show_plans.  The
 // packages are those that tests/e2e/dapps pins.  Contracts are deployed by a first file; its post state is
-// the pre state of the others.
+// the pre state of the others.  The workloads of `make real-job` are recorded on anvil; they draw random addresses,
+// so compare two builds on one NAME.json, by `tandem exec block NAME.json --witness OUT`.
 //
 // With --per-gas it prints instead what swaps and a Groth16 pairing are charged, in native units a gas.
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { FUNDED_KEY, clientOf, serialize, signedBlocks, startAnvil } from "../../e2e/dapps/chain.mjs";
 
-const PINNED = fileURLToPath(new URL("../../e2e/dapps/node_modules", import.meta.url));
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+const modules = resolve(ROOT, "tests/e2e/dapps/node_modules");
 const perGas = process.argv[2] === "--per-gas";
-const [tandem, folder, modules = PINNED] = process.argv.slice(perGas ? 3 : 2);
+const [tandem, folder] = process.argv.slice(perGas ? 3 : 2);
 if (!folder) {
-  console.error("usage: node corpus.mjs [--per-gas] TANDEM FOLDER [NODE_MODULES]");
+  console.error("usage: node corpus.mjs [--per-gas] TANDEM FOLDER");
   process.exit(64);
 }
 const require = createRequire(resolve(modules, "index.js"));
@@ -30,6 +34,7 @@ const { bn254 } = require("@noble/curves/bn254");
 const ETH = 10n ** 18n;
 const NEVER = 2n ** 40n; // a deadline
 const USERS = 64;
+const CHAIN_ID = 4242;
 const times = (n, make) => Array.from({ length: n }, (_, i) => make(i));
 const word = (n, size = 32) => v.toHex(n, { size });
 const noise = (seed, bytes) => v.slice(v.concat(times(Math.ceil(bytes / 32), (i) => v.keccak256(v.toHex(`${seed} ${i}`)))), 0, bytes);
@@ -40,6 +45,7 @@ const account = (code = "0x", balance = 0n) => ({ nonce: "0x0", balance: v.toHex
 
 let pre = Object.fromEntries(users.map((user) => [user, account("0x", 1000n * ETH)]));
 for (const i of times(3000, Number)) pre[noise(`holder ${i}`, 20)] = account("0x", ETH); // paths of a real depth
+const holders = { ...pre, [privateKeyToAddress(FUNDED_KEY)]: account("0x", 10_000n * ETH) };
 let nonces = times(USERS, () => 0);
 
 function tx({ to, data = "0x", value = 0n, gas = 1_000_000, from = 0 }) {
@@ -49,11 +55,12 @@ function tx({ to, data = "0x", value = 0n, gas = 1_000_000, from = 0 }) {
 }
 
 // Returns the post state and the receipts.  Every transaction must succeed.
-function execute(name, blocks) {
+function execute(name, blocks, state = pre, headers = []) {
   const [file, witness] = ["json", "witness"].map((ending) => resolve(folder, `${name}.${ending}`));
-  const chain = { chainId: "0x1092", gasLimit: v.toHex(100_000_000), version: "0x2" };
+  const chain = { chainId: v.toHex(CHAIN_ID), gasLimit: v.toHex(100_000_000), version: "0x2" };
   const start = { timestampMs: "0x18bcfe56800", baseFee: "0x3e8" };
-  writeFileSync(file, JSON.stringify({ chain, start, pre, blocks: blocks.map((transactions) => ({ transactions })) }));
+  const withHeaders = blocks.map((transactions, i) => ({ header: headers[i], transactions }));
+  writeFileSync(file, JSON.stringify({ chain, start, pre: state, blocks: withHeaders }));
   rmSync(witness, { force: true });
   const said = execFileSync(tandem, ["exec", "block", file, "--json", "--post", "--witness", witness], { maxBuffer: 2 ** 28 }).toString();
   const lines = said.trim().split("\n").map(JSON.parse);
@@ -185,5 +192,52 @@ function writeCorpus() {
   }
 }
 
+// ---- the workloads of `make real-job`
+
+// Runs a script of tests/e2e on anvil.  Returns its cases as {name, sent}, each transaction with its block's timestamp.
+async function record(script, ...options) {
+  const anvil = await startAnvil(resolve(ROOT, "node_modules"), "--chain-id", CHAIN_ID, "--disable-default-create2-deployer");
+  const file = resolve(folder, "cases");
+  await promisify(execFile)(process.execPath, [resolve(ROOT, "tests/e2e", script), anvil.url, "--json", file, "--timeout", "600", ...options]);
+  const all = (await signedBlocks(clientOf(anvil.url))).flatMap(({ timestamp, transactions }) => transactions.map((one) => ({ ...one, timestamp })));
+  anvil.stop();
+  const cases = JSON.parse(readFileSync(file, "utf8"));
+  rmSync(file);
+  return cases.map(({ name, transactions }) => ({ name, sent: all.filter(({ hash }) => hash in transactions) }));
+}
+
+// anvil's estimates leave out native units, so all but the keyless deployments get another gas limit.
+function signedAgain(one) {
+  if (one.type === "legacy") return serialize(one);
+  const fields = ["nonce", "value", "maxFeePerGas", "maxPriorityFeePerGas"].map((name) => [name, v.toHex(one[name])]);
+  return { ...Object.fromEntries(fields), to: one.to ?? undefined, data: one.input, gasLimit: v.toHex(16_000_000), secretKey: FUNDED_KEY };
+}
+
+// Writes the run of these cases with `each` transactions a block, and returns its post state.
+function writeRecorded(name, cases, state = holders, each = 1) {
+  const all = cases.flatMap(({ sent }) => sent);
+  const blocks = times(Math.ceil(all.length / each), (i) => all.slice(i * each, (i + 1) * each));
+  const headers = blocks.map((block, i) => ({ timestampMs: v.toHex(Number(block.at(-1).timestamp) * 1000 + i) }));
+  const { post } = execute(name, blocks.map((block) => block.map(signedAgain)), state, headers);
+  console.log(resolve(folder, `${name}.witness`));
+  return post;
+}
+
+async function writeRealJob() {
+  writeRecorded("workloads", await record("dapps/dapps.mjs"));
+  writeRecorded("workloads_no_loop", await record("dapps/dapps.mjs", "--only", "^(?!loop of)"));
+  writeRecorded("protocols", await record("protocols/protocols.mjs"));
+  // Each protocol alone and without its deployment, for several segments.
+  const cases = await record("protocols/protocols.mjs", "--rounds", "40");
+  const firstCall = cases.findIndex(({ name }) => !name.endsWith(" deploy"));
+  let state = writeRecorded("protocols_deploy", cases.slice(0, firstCall));
+  for (const one of cases.slice(firstCall)) {
+    state = writeRecorded(one.name.split(":")[0].toLowerCase().replaceAll(" ", "_"), [one], state, 20);
+  }
+}
+
 if (perGas) printPerGas();
-else writeCorpus();
+else {
+  writeCorpus();
+  await writeRealJob();
+}
