@@ -337,6 +337,8 @@ static void mont_by_division(const struct ring *r, exec_limb *out, const struct 
     for (size_t i = 0; i < n; i++)
         divisor[i] = exec_limb_mac(0, r->m[i], (exec_limb)1 << shift, &carry);
     memset(t, 0, n * sizeof *t);
+    const exec_limb top = divisor[n - 1];
+    (void)sub_limbs(divisor, t, divisor, n); /* negated, so that its multiples are added */
     for (uint64_t at = n + (v->len + EXEC_LIMB_BYTES - 1u) / EXEC_LIMB_BYTES; at-- > 0;) {
         exec_limb next = 0;
         if (at >= n)
@@ -345,21 +347,14 @@ static void mont_by_division(const struct ring *r, exec_limb *out, const struct 
             t = memcpy(r->t + n, t, n * sizeof *t);
         *t-- |= next >> 1 >> (63 - shift);
         *t = next << shift;
-        if (t[n] == 0 && t[n - 1] < divisor[n - 1])
+        if (t[n] == 0 && t[n - 1] < top)
             continue;
         /* At most two too many (Knuth, 4.3.1, theorem B). */
         const exec_limb digit =
-            t[n] >= divisor[n - 1]
-                ? UINT64_MAX
-                : (exec_limb)(((exec_limb2)t[n] << 64 | t[n - 1]) / divisor[n - 1]);
-        carry = 0;
-        for (size_t i = 0; i < n; i++)
-            t[i] = ~exec_limb_mac(~t[i], digit, divisor[i], &carry);
-        for (t[n] -= carry; t[n] != 0; t[n] += carry) {
-            carry = 0;
-            for (size_t i = 0; i < n; i++)
-                t[i] = exec_limb_adc(t[i], divisor[i], &carry);
-        }
+            t[n] >= top ? UINT64_MAX : (exec_limb)(((exec_limb2)t[n] << 64 | t[n - 1]) / top);
+        t[n] += mac_limbs(t, divisor, digit, n) - digit;
+        while (t[n] != 0)
+            t[n] += 1u - sub_limbs(t, t, divisor, n);
     }
     for (size_t i = 0; i < n; i++)
         out[i] = t[i] >> shift | t[i + 1] << 1 << (63 - shift);
@@ -552,8 +547,8 @@ static bool pow_odd(struct td_arena *arena, exec_limb *out, const exec_limb *m, 
 #endif
     if (!ring_pow(&r, arena, out, base, &in->exponent))
         return false;
-    if (n <= SHORT_LIMBS) {
-        static const exec_limb ONE[SHORT_LIMBS] = {1};
+    if (n <= 4) { /* a whole unrolled product is faster than half a loop */
+        static const exec_limb ONE[4] = {1};
         ring_mul(&r, out, out, ONE);
         return true;
     }

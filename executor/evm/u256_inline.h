@@ -217,10 +217,15 @@ static inline void exec_u256_inline_sign_extend(struct exec_u256 *out,
 {
     const uint64_t any = exec_u256_u64_or_max(index), at = any < 31u ? any : 31u;
     const uint64_t limb = at / 8u, unused = 56u - 8u * (at % 8u);
-    const int64_t top = (int64_t)(a->w[limb] << unused) >> unused;
-    for (unsigned i = 0; i < 4; i++)
-        out->w[i] = i < limb ? a->w[i] : (uint64_t)(top >> 63);
-    out->w[limb] = (uint64_t)top;
+    /* Branches, since an opcode's index is mostly constant, and loads wait for computed stores. */
+#pragma GCC unroll 4
+    for (unsigned i = 0; i < 4; i++) {
+        if (i == limb) {
+            const int64_t top = (int64_t)(a->w[i] << unused) >> unused;
+            for (unsigned k = 0; k < 4; k++)
+                out->w[k] = k < i ? a->w[k] : (uint64_t)(k == i ? top : top >> 63);
+        }
+    }
 }
 
 /* Big-endian loads and stores at any address. */
