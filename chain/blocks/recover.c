@@ -69,12 +69,14 @@ void node_key_cache_free(struct node_key_cache *k)
     k->sets = NULL;
 }
 
-/* The digest is a hash; who makes many fall together only loses what was remembered. */
+/* Equal transactions of different senders have one digest, but not one s.  Who makes many fall
+ * together only loses what was remembered. */
 static struct node_key *set_of(struct node_key_cache *k, const struct node_key *key)
 {
-    uint32_t word;
-    memcpy(&word, key->digest.b, sizeof word);
-    return k->sets[word % NODE_KEY_SETS];
+    uint32_t digest, s;
+    memcpy(&digest, key->digest.b, sizeof digest);
+    memcpy(&s, key->s + sizeof key->s - sizeof s, sizeof s);
+    return k->sets[(digest ^ s) % NODE_KEY_SETS];
 }
 
 static bool recall(struct node_key_cache *cache, struct node_key *key)

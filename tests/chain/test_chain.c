@@ -512,6 +512,23 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
     bed_free(&bed);
 }
 
+Test(chain, many_signatures_of_one_digest_are_remembered)
+{
+    uint8_t xy[64], r[32] = {[31] = 1};
+    struct td_hash s = {{0}};
+    uint32_t kept = 0;
+    begin(CACHE_BYTES);
+    const struct exec_recoverer by = node_chain_recoverer(bed.chain);
+    for (uint8_t i = 1; i <= 2u * NODE_KEY_WAYS; i++) {
+        memset(s.b, i, sizeof s.b);
+        cr_assert(by.recover(by.self, xy, &(struct td_hash){{7}}, r, s.b, 0));
+    }
+    for (uint32_t i = 0; i < NODE_KEY_SETS * NODE_KEY_WAYS; i++)
+        kept += bed.chain->known.sets[i / NODE_KEY_WAYS][i % NODE_KEY_WAYS].used;
+    cr_expect_eq(kept, 2u * NODE_KEY_WAYS);
+    bed_free(&bed);
+}
+
 Test(chain, at_most_one_batch_of_signatures_is_recovered_in_vain)
 {
     enum { GROUP = 10, GROUPS = NODE_RECOVER_BATCH / 2u };
