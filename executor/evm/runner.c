@@ -338,7 +338,7 @@ static enum exec_status transfer(struct exec_state *state, const struct exec_mes
     return EXEC_SUCCESS;
 }
 
-/* Counts the node's time for a precompile that charged `gas` and `units`.  False: past the cap. */
+/* Counts the node's time for a precompile that charged `gas` and `units`.  False: past a cap. */
 static bool count_time(struct exec_vm *vm, uint32_t index, uint64_t gas, uint64_t units)
 {
     const bool slow = index == EXEC_PRECOMPILE_ECRECOVER ||
@@ -347,7 +347,11 @@ static bool count_time(struct exec_vm *vm, uint32_t index, uint64_t gas, uint64_
         return true;
     if (gas * EXEC_TIME_UNITS_PER_GAS > units)
         vm->time_units += gas * EXEC_TIME_UNITS_PER_GAS - units;
-    return index != EXEC_PRECOMPILE_KZG || --vm->evaluations_left >= 0;
+    /* A gas counts as an instruction, so that no transaction has the worst case of both. */
+    _Static_assert(EXEC_TX_GAS_MAX <= EXEC_ENTRY_INSTRUCTIONS_MAX, "precompiles alone stay below");
+    const int64_t left = vm->instructions_left - (int64_t)gas;
+    vm->instructions_left = left < 0 ? -1 : (int32_t)left;
+    return left >= 0 && (index != EXEC_PRECOMPILE_KZG || --vm->evaluations_left >= 0);
 }
 
 static void run_precompile(struct exec_vm *vm, const struct exec_message *msg, uint32_t index,

@@ -6,6 +6,7 @@ import json
 import pathlib
 import random
 import re
+import resource
 import time
 import types
 
@@ -42,6 +43,10 @@ def sweep(stride):
     return f"li a0, 0x10800; li t0, 4096; li t1, 0x110800; 2: {stores} add a0, a0, t0; bne a0, t1, 2b"
 
 
+def children_seconds():
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+
 class Chain:
     """Calls are (to, data, gas). Each run is one block, after blocks with those of `setup`."""
 
@@ -69,9 +74,9 @@ class Chain:
                 for to, data, gas in calls]} for calls in (*blocks, last)]}
         document["blocks"][0]["transactions"][:0] = self.controls
         file.write_text(json.dumps(document))
-        began = time.monotonic()
+        began = children_seconds()
         said = run(self.build / "tandem", "exec", "block", file, "--json").stdout
-        seconds, lines = time.monotonic() - began, [json.loads(line) for line in said.splitlines()]
+        seconds, lines = children_seconds() - began, [json.loads(line) for line in said.splitlines()]
         receipts = [receipt for line in lines for receipt in line.get("transactions", [])][len(self.controls):]
         wanted = [True] * len(self.setup) + [succeeds] * len(last)
         assert [receipt["status"] == "success" for receipt in receipts] == wanted, (name, receipts[-1])
@@ -202,12 +207,21 @@ def unpredictable():
             "branches and jumps": text([operation, branch, branch, lambda: "j .+4"], 16000)}
 
 
+def hashing_first(chain, program):
+    """A contract that spends on Keccak the units that the cap on instructions leaves, and then calls `program`."""
+    hashes = "5b610fa060012050622dc6c05a115f57"  # of 4,000 bytes, while 3 M gas are left
+    address = "0x" + keccak(program.encode())[12:].hex()
+    chain.pre[address] = {"nonce": "0x1", "balance": "0x0", "storage": {},
+                          "code": f"0x{hashes}5f5f5f5f5f73{program[2:]}5af1"}
+    return address
+
+
 def measure_blocks(chain, program):
-    """Transactions that end just below the default threshold, and then one at the cap."""
+    """Transactions that end just below the default threshold, and then one with all its gas."""
     programs = {name: chain.create(program(f"slow{i}", text, 256)) for i, (name, text) in
                 enumerate(unpredictable().items())}
     for name, to in programs.items():
-        calls = [(to, "0x", 1_020_000)] * 5 + [(to, "0x", 2**24)]
+        calls = [(to, "0x", 1_020_000)] * 5 + [(hashing_first(chain, to), "0x", 2**24)]
         units, seconds = chain.execute("slow", calls, succeeds=False).units, chain.seconds(calls, 3, False)
         row(f"a full block of {name}, {units / 1e6:.0f} M units", f"{seconds:.2f} s", "<= 1 s", seconds <= 1)
 

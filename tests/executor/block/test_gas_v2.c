@@ -6,7 +6,9 @@
 #include "base/host/mem.h"
 #include "executor/call.h"
 #include "executor/precompiles.h"
+#include "executor/rv32/enter.h"
 #include "tests/executor/block/bed_v2.h"
+#include "tests/executor/program/assemble.h"
 
 #define LAST_KEY (CHAIN_KEYS - 1u)
 #define CAP EXEC_TX_GAS_MAX
@@ -270,6 +272,28 @@ Test(gas_v2, version_3_caps_point_evaluations_above_what_version_2_allows)
     }
     (void)snprintf(text, sizeof text, " %d ", EXEC_ENTRY_EVALUATIONS_MAX);
     cr_expect_not_null(strstr(exec_cap_text(EXEC_CAP_EVALUATIONS, 3), text));
+}
+
+Test(gas_v2, slow_precompiles_share_the_cap_on_instructions)
+{
+    /* The program counts down to 8,192 instructions below the cap: two calls fit, three do not. */
+    const struct td_addr program = world_addr(0x302);
+    const uint32_t bnez_t0_back = 0xfe029ee3;
+    chain_put(bed, &program, 0,
+              assemble(1,
+                       TEXT(LUI(A0, WORD_AT(0)), LW(T0, A0, 0), ADDI(T0, T0, -1), bnez_t0_back,
+                            HOST(STOP, 0)),
+                       DATA((EXEC_ENTRY_INSTRUCTIONS_MAX - 8192u) / (1u + RV32_JUMP_COUNT))));
+    bed_contract(0x300, CALLS(3000, 1, 128) " 0 0 0 0 0x302 GAS STATICCALL");
+    bed_contract(0x301, "0 0 0 0 0x302 GAS STATICCALL " CALLS(3000, 1, 128));
+    chain_genesis(bed);
+    bed->version = 3;
+    for (uint32_t i = 0; i < 4; i++)
+        send_calls(i, 0x300u + i % 2u, 2u + i / 2u, 2000000);
+    chain_block(bed, false);
+    for (uint32_t i = 0; i < 4; i++)
+        cr_expect(i < 2 ? bed_receipt(i)->success : bed_receipt(i)->cap == EXEC_CAP_INSTRUCTIONS,
+                  "entry %u: %s", i, exec_status_text(bed_receipt(i)->status));
 }
 
 Test(gas_v2, time_units_fill_a_block_and_cost_no_gas)
