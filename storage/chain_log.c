@@ -75,7 +75,8 @@ int store_log_gather(struct store_log *log, sqlite3 *db)
 {
     sqlite3_file *f = NULL;
     int64_t page_bytes = 0;
-    int rc = store_sql_number(db, "SELECT page_size FROM pragma_page_size, meta", &page_bytes);
+    int rc =
+        store_sql_number(db, "SELECT page_size FROM pragma_page_size, sqlite_schema", &page_bytes);
     if (rc == SQLITE_OK) /* reading a table has opened the log */
         rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
     if (rc != SQLITE_OK || f == NULL || f->pMethods == NULL)

@@ -20,8 +20,8 @@
 
 #define APPLICATION_ID 0x54644775 /* "TdGu", shown by file(1) */
 #define VERSION 1
-/* SQLite starts the log over after 1,000 frames of a page and 24 bytes each. */
 #define LOG_BYTES (4 << 20)
+#define LOG_RESTART_BYTES (LOG_BYTES - (256 << 10)) /* leaves room for the put that passes it */
 #define IDENTITY_BYTES (TD_ADDR_BYTES + TD_HASH_BYTES)
 
 struct slot {
@@ -40,6 +40,7 @@ struct store_guard {
     bool any_genesis; /* while opening: take the file's */
     uint32_t owed;    /* slots whose bytes here are newer than the disk's */
     struct slot slots[STORE_GUARD_SLOTS];
+    struct store_log log;
 };
 
 static enum td_error fail(struct store_error *error, enum td_error err, const char *what,
@@ -140,11 +141,13 @@ static int run(sqlite3 *db, const char *sql)
     return sqlite3_exec(db, sql, NULL, NULL, NULL);
 }
 
+/* An update of the same length writes only the pages whose bytes change. */
 static int prepare(struct store_guard *g)
 {
-    static const char *const texts[] = {"BEGIN IMMEDIATE",
-                                        "INSERT OR REPLACE INTO slots(slot, bytes) VALUES (?1, ?2)",
-                                        "UPDATE seal SET generation = ?1, digest = ?2", "COMMIT"};
+    static const char *const texts[] = {
+        "BEGIN IMMEDIATE",
+        "INSERT INTO slots(slot, bytes) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET bytes = ?2",
+        "UPDATE seal SET generation = ?1, digest = ?2", "COMMIT"};
     sqlite3_stmt **const into[] = {&g->begin, &g->put, &g->seal, &g->commit};
     for (size_t i = 0; i < 4; i++) {
         int rc = sqlite3_prepare_v3(g->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, into[i], NULL);
@@ -397,6 +400,14 @@ static enum td_error open_database(sqlite3 **db, const char *path, struct store_
     return rc == SQLITE_OK ? TD_OK : open_error(*db, rc, error, "sign guard, open");
 }
 
+static enum td_error tune_log(struct store_guard *g, struct store_error *error)
+{
+    int rc = store_log_gather(&g->log, g->db);
+    if (rc == SQLITE_OK && g->log.frame_bytes > 0)
+        rc = sqlite3_wal_autocheckpoint(g->db, (int)(LOG_RESTART_BYTES / g->log.frame_bytes));
+    return rc == SQLITE_OK ? TD_OK : open_error(g->db, rc, error, "sign guard");
+}
+
 static enum td_error open_guard(struct store_guard **out, const char *path,
                                 const struct store_guard_identity *identity, bool any_genesis,
                                 struct store_error *error)
@@ -416,6 +427,8 @@ static enum td_error open_guard(struct store_guard **out, const char *path,
     }
     if (err == TD_OK)
         err = load(g, error);
+    if (err == TD_OK)
+        err = tune_log(g, error);
     if (err != TD_OK) {
         store_guard_close(g);
         return err;
@@ -544,7 +557,11 @@ static enum td_error fill(const char *path, const struct store_guard_identity *i
     enum td_error err = open_database(&g->db, path, error);
     int rc = SQLITE_OK;
     if (err == TD_OK) {
-        rc = settings(g->db);
+        /* A put changes a few hundred bytes in several places, and a sync takes longer for each
+         * page. */
+        rc = run(g->db, "PRAGMA page_size = 1024");
+        if (rc == SQLITE_OK)
+            rc = settings(g->db);
         if (rc == SQLITE_OK)
             rc = make_tables(g->db, g->identity);
         if (rc == SQLITE_OK)

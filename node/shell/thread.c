@@ -185,8 +185,8 @@ void node_thread_put_all(struct node_thread *t, struct node_job *jobs)
         atomic_fetch_add(&t->waiting, 1);
         list_add(&t->list, job);
     }
-    pthread_cond_signal(&t->more);
     pthread_mutex_unlock(&t->mutex);
+    pthread_cond_signal(&t->more); /* after the unlock, or the thread would wake only to wait */
 }
 
 void node_thread_put(struct node_thread *t, struct node_job *job)

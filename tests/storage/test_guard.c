@@ -346,10 +346,29 @@ Test(guard_file, puts_do_not_grow_a_reserved_log)
     cr_assert_eq(store_guard_open(&g, path, &ME, &e), TD_OK, "%s", e.text);
     cr_assert_eq(store_guard_reserve(g, &e), TD_OK, "%s", e.text);
     cr_assert_eq(stat(log, &before), 0);
-    for (uint64_t k = 2; k < 400; k++) /* more than the log holds */
+    for (uint64_t k = 2; k < 600; k++) /* more than the log holds */
         cr_assert_eq(put_step(g, k, &e), TD_OK, "%s", e.text);
     cr_assert_eq(stat(log, &after), 0);
     cr_expect_eq(after.st_size, before.st_size);
+    store_guard_close(g);
+}
+
+/* A vote changes the record's first and last bytes. */
+Test(guard_file, a_put_logs_little_more_than_what_changed)
+{
+    static uint8_t record[7000];
+    const struct store_guard_item item = {0, td_bytes_of(record, sizeof record)};
+    struct store_guard *g;
+    struct store_error e;
+    struct stat st;
+    char log[112];
+    snprintf(log, sizeof log, "%s-wal", path);
+    cr_assert_eq(store_guard_create(path, &ME, &item, 1, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_guard_open(&g, path, &ME, &e), TD_OK, "%s", e.text);
+    record[0] = record[sizeof record - 1u] = 1;
+    cr_assert_eq(store_guard_put(g, &item, 1, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(stat(log, &st), 0);
+    cr_expect_lt(st.st_size, 4096);
     store_guard_close(g);
 }
 
