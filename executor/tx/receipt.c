@@ -1,7 +1,9 @@
 #include "executor/receipt.h"
 
 #include "base/core/keccak.h"
+#include "base/core/memory.h"
 #include "base/core/rlp.h"
+#include "executor/tx/bloom_cache.h"
 
 #define ADDR_RLP_BYTES (1u + TD_ADDR_BYTES)
 #define TOPIC_RLP_BYTES (1u + TD_HASH_BYTES)
@@ -18,21 +20,43 @@ static void bits_of(uint32_t bit[3], struct td_bytes name)
         bit[i] = (((uint32_t)h.b[2u * i] << 8) | h.b[2u * i + 1u]) & 2047u;
 }
 
-static void bloom_set(struct exec_bloom *bloom, struct td_bytes name)
+static const uint32_t *cached_bits(struct exec_bloom_cache *cache, struct td_bytes name)
+{
+    struct exec_bloom_name *n =
+        &cache->names[(name.ptr[name.len - 1u] + name.len) % EXEC_BLOOM_CACHE_NAMES];
+    if (n->len != name.len || memcmp(n->bytes, name.ptr, name.len) != 0) {
+        n->len = (uint8_t)name.len;
+        memcpy(n->bytes, name.ptr, name.len);
+        bits_of(n->bit, name);
+    }
+    return n->bit;
+}
+
+static void bloom_set(struct exec_bloom *bloom, struct exec_bloom_cache *cache,
+                      struct td_bytes name)
 {
     uint32_t bit[3];
-    bits_of(bit, name);
+    if (cache != NULL)
+        memcpy(bit, cached_bits(cache, name), sizeof bit);
+    else
+        bits_of(bit, name);
     for (uint32_t i = 0; i < 3; i++) {
         uint8_t *at = &bloom->b[EXEC_BLOOM_BYTES - 1u - bit[i] / 8u];
         *at = (uint8_t)(*at | (1u << (bit[i] % 8u)));
     }
 }
 
+static void bloom_add(struct exec_bloom *bloom, struct exec_bloom_cache *cache,
+                      const struct exec_log *log)
+{
+    bloom_set(bloom, cache, td_bytes_of(log->addr.b, TD_ADDR_BYTES));
+    for (uint32_t i = 0; i < log->topic_count; i++)
+        bloom_set(bloom, cache, td_bytes_of(log->topic[i].b, TD_HASH_BYTES));
+}
+
 void exec_bloom_add(struct exec_bloom *bloom, const struct exec_log *log)
 {
-    bloom_set(bloom, td_bytes_of(log->addr.b, TD_ADDR_BYTES));
-    for (uint32_t i = 0; i < log->topic_count; i++)
-        bloom_set(bloom, td_bytes_of(log->topic[i].b, TD_HASH_BYTES));
+    bloom_add(bloom, NULL, log);
 }
 
 bool exec_bloom_has(const struct exec_bloom *bloom, struct td_bytes name)
@@ -95,9 +119,15 @@ size_t exec_receipt_size(const struct exec_receipt *r)
 
 void exec_receipt_encode(struct td_writer *w, const struct exec_receipt *r)
 {
+    exec_receipt_encode_cached(w, NULL, r);
+}
+
+void exec_receipt_encode_cached(struct td_writer *w, struct exec_bloom_cache *cache,
+                                const struct exec_receipt *r)
+{
     struct exec_bloom bloom = {{0}};
     for (uint32_t i = 0; i < r->log_count; i++)
-        exec_bloom_add(&bloom, &r->logs[i]);
+        bloom_add(&bloom, cache, &r->logs[i]);
     if (r->type != 0)
         td_put_u8(w, r->type);
     td_rlp_put_list(w, receipt_payload(r));

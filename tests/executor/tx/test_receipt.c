@@ -6,6 +6,7 @@
 #include "base/core/keccak.h"
 #include "base/core/rlp.h"
 #include "executor/receipt.h"
+#include "executor/tx/bloom_cache.h"
 
 static uint8_t DATA[300];
 
@@ -118,5 +119,26 @@ Test(executor_receipt, encoding)
         td_writer_init(&w, buf, x.len - 1);
         exec_receipt_encode(&w, &r);
         cr_expect_eq(w.err, TD_E_NOSPACE);
+    }
+}
+
+/* Each byte of a name takes each value, so names meet in one entry, also of both lengths. */
+Test(executor_receipt, a_bloom_cache_changes_no_byte)
+{
+    static struct exec_bloom_cache cache;
+    for (uint32_t i = 0; i < 256u * TD_HASH_BYTES; i++) {
+        uint8_t want[512], got[512];
+        struct td_writer plain, cached;
+        struct exec_log log = {.topic_count = 2};
+        log.addr.b[i % TD_ADDR_BYTES] = log.topic[0].b[i % TD_HASH_BYTES] =
+            (uint8_t)(i / TD_HASH_BYTES);
+        const struct exec_receipt r = {.logs = &log, .log_count = 1};
+        td_writer_init(&plain, want, sizeof want);
+        td_writer_init(&cached, got, sizeof got);
+        exec_receipt_encode(&plain, &r);
+        exec_receipt_encode_cached(&cached, &cache, &r);
+        cr_assert(cached.err == TD_OK &&
+                      td_bytes_eq(td_bytes_of(got, cached.len), td_bytes_of(want, plain.len)),
+                  "%u", i);
     }
 }
