@@ -17,3 +17,6 @@
 /* Whether the tree of `text` stays within the bound above, by an estimate from its punctuation.
  * One pass, no allocation; `text` need not be valid JSON. */
 bool td_json_affordable(struct td_bytes text);
+
+/* The offset of the quote that closes the one at offset `at`; text.len if there is none. */
+size_t td_json_string_end(struct td_bytes text, size_t at);

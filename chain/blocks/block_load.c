@@ -39,7 +39,8 @@ static enum td_error load_payload(struct store_chain_reader *r, const struct td_
     if (err != TD_OK)
         return err;
     /* The count is the payload's own word; decode refuses one that is not its length. */
-    struct td_bytes *entries = TD_ARENA_NEW(arena, struct td_bytes, TD_TXS_PER_BLOCK_MAX);
+    struct td_bytes *entries =
+        td_arena_get(arena, TD_TXS_PER_BLOCK_MAX * sizeof *entries, _Alignof(struct td_bytes));
     if (entries == NULL)
         return TD_E_NOSPACE;
     if (node_payload_decode(bytes, entries, &count) != TD_OK || count != out->header.tx_count)

@@ -6,6 +6,7 @@
 #include "node/rpc/rpc_internal.h"
 
 #define MESSAGE_BYTES 512u
+#define SHORT_CALL_BYTES 256u /* a call without its raw transaction */
 
 /* ---- answers */
 
@@ -225,6 +226,28 @@ static void read_call(struct node_rpc_call *c, const struct node_rpc_part *part)
 
 /* ---- a request */
 
+/* Jansson takes 20 ns a character, so a raw transaction is cut out before it parses the call and
+ * put back afterwards.  NULL: no JSON, or no memory. */
+static json_t *parse_call(const struct node_rpc_part *part)
+{
+    /* Integers beyond 64 bits are numbers, too; nothing here needs more than 53 of them. */
+    const size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_DECODE_ANY;
+    const struct td_bytes whole = part->whole, cut = part->first_string;
+    const size_t len = whole.len - cut.len;
+    char rest[SHORT_CALL_BYTES];
+    if (cut.len == 0 || len > sizeof rest)
+        return json_loadb((const char *)whole.ptr, whole.len, flags, NULL);
+    const size_t before = (size_t)(cut.ptr - whole.ptr);
+    memcpy(rest, whole.ptr, before);
+    memcpy(rest + before, cut.ptr + cut.len, len - before);
+    json_t *root = json_loadb(rest, len, flags, NULL);
+    json_t *first = json_array_get(json_object_get(root, "params"), 0);
+    if (json_string_setn_nocheck(first, (const char *)cut.ptr, cut.len) == 0)
+        return root;
+    json_decref(root);
+    return NULL;
+}
+
 void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
     struct node_rpc_part *parts = w->parts;
@@ -244,13 +267,9 @@ void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *
     }
     for (uint32_t i = 0; i < q->count; i++) {
         struct node_rpc_call *c = &q->calls[i];
-        const struct td_bytes *text = &parts[i].whole;
         *c = (struct node_rpc_call){.rpc = q->rpc, .request = q};
         node_text_init(&c->out, NODE_RPC_ANSWER_BYTES_MAX);
-        /* Integers beyond 64 bits are numbers, too; nothing here needs more than 53 of them. */
-        c->root =
-            json_loadb((const char *)text->ptr, text->len,
-                       JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_DECODE_ANY, NULL);
+        c->root = parse_call(&parts[i]);
         if (c->root == NULL) {
             q->scan = NODE_RPC_SCAN_MALFORMED;
             return;

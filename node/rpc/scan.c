@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/host/json_cost.h"
+
 static bool is_blank(uint8_t c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
@@ -17,13 +19,8 @@ static size_t skip_blanks(struct td_bytes in, size_t at)
 /* Behind the string that begins at `at`; 0: it does not end. */
 static size_t skip_string(struct td_bytes in, size_t at)
 {
-    for (at++; at < in.len; at++) {
-        if (in.ptr[at] == '\\')
-            at++;
-        else if (in.ptr[at] == '"')
-            return at + 1u;
-    }
-    return 0;
+    at = td_json_string_end(in, at);
+    return at < in.len ? at + 1u : 0;
 }
 
 /* What a value looks like while its brackets are followed. */
@@ -79,9 +76,21 @@ static enum node_rpc_scan skip_value(struct walk *w)
     return w->depth != floor || w->at == from ? NODE_RPC_SCAN_MALFORMED : NODE_RPC_SCAN_OK;
 }
 
-static bool is_id(struct td_bytes in, size_t at)
+static bool begins_with(struct td_bytes in, size_t at, const char *text)
 {
-    return in.len - at >= 4u && memcmp(in.ptr + at, "\"id\"", 4) == 0;
+    return in.len - at >= strlen(text) && memcmp(in.ptr + at, text, strlen(text)) == 0;
+}
+
+/* Of the whole value at `at`: see node_rpc_part. */
+static struct td_bytes first_string(struct td_bytes in, size_t at)
+{
+    if (!begins_with(in, at, "[\""))
+        return td_bytes_of(NULL, 0);
+    const size_t from = at + 2u, end = td_json_string_end(in, at + 1u);
+    uint8_t special = 0;
+    for (size_t i = from; i < end; i++)
+        special |= (uint8_t)((uint8_t)(in.ptr[i] - ' ') > '~' - ' ' || in.ptr[i] == '\\');
+    return td_bytes_of(in.ptr + from, special != 0 ? 0 : end - from);
 }
 
 /* The object at w->at, member by member; part->id is its first "id". */
@@ -97,7 +106,8 @@ static enum node_rpc_scan scan_object(struct walk *w, struct node_rpc_part *part
         }
         if (w->at >= w->in.len || w->in.ptr[w->at] != '"')
             return NODE_RPC_SCAN_MALFORMED;
-        bool id = is_id(w->in, w->at) && part->id.len == 0;
+        bool id = begins_with(w->in, w->at, "\"id\"") && part->id.len == 0;
+        const bool params = begins_with(w->in, w->at, "\"params\"");
         w->at = skip_string(w->in, w->at);
         if (w->at == 0)
             return NODE_RPC_SCAN_MALFORMED;
@@ -107,6 +117,8 @@ static enum node_rpc_scan scan_object(struct walk *w, struct node_rpc_part *part
         w->at = skip_blanks(w->in, w->at + 1u);
         size_t from = w->at;
         s = skip_value(w);
+        if (s == NODE_RPC_SCAN_OK && params)
+            part->first_string = first_string(w->in, from);
         if (s == NODE_RPC_SCAN_OK && id)
             part->id = td_bytes_of(w->in.ptr + from, w->at - from);
         w->at = skip_blanks(w->in, w->at);

@@ -23,6 +23,8 @@
 struct node_rpc_part {
     struct td_bytes whole;
     struct td_bytes id; /* the value of its own "id" member; empty: none written that way */
+    /* The characters of its first parameter, if that is an ASCII string without escapes. */
+    struct td_bytes first_string;
 };
 
 enum node_rpc_scan {

@@ -120,6 +120,29 @@ Test(rpc_calls, depth_has_an_end)
     }
 }
 
+/* After a blank, the parser itself reads the first parameter. */
+Test(rpc_calls, a_first_string_reads_as_any_other)
+{
+    static const char *const PARAMS[] = {"0x12\"",   "\"",       "0x\\u00312\"",
+                                         "0x\t\"",   "0x\xff\"", "0x\\\"\"",
+                                         "0x\\\\\"", "0x\\q\"",  "0x12",
+                                         "0x12\",1", "0x12\"\"", "0x12\"],\"params\":[\"0x34\""};
+    for (size_t i = 0; i < sizeof PARAMS / sizeof *PARAMS; i++) {
+        char text[2][256];
+        for (int blanks = 0; blanks < 2; blanks++) {
+            (void)snprintf(
+                text[blanks], sizeof *text,
+                "{\"params\":[%*s\"%s],\"id\":1,\"jsonrpc\":\"2.0\",\"method\":\"web3_sha3\"}",
+                blanks, "", PARAMS[i]);
+            const char *answer =
+                rpc_ask_as(&w, NODE_HTTP_POST, 0, td_bytes_of_text(text[blanks]), NULL);
+            (void)snprintf(text[blanks], sizeof *text, "%s", answer);
+        }
+        cr_expect_str_eq(text[0], text[1], "%zu", i);
+        cr_expect_eq(strstr(text[0], "result") != NULL, i == 0 || i == 2, "%zu: %s", i, text[0]);
+    }
+}
+
 Test(rpc_calls, get_is_told_to_post)
 {
     int status = 0;
