@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import time
 
+from tests.bench.figures import NoFigure
 from tests.lib.ports import free_port
 
 REPLICAS = 4
@@ -23,7 +24,7 @@ SAMPLE = re.compile(r"^(\S+ \S+) \[hotstuff info\] ([\d.]+)$", re.M)
 THREADS = "repnworker = 1\nclinworker = 1\nrepburst = 1000\ncliburst = 1000\n"
 
 
-class Failed(Exception):
+class Failed(NoFigure):
     """The peer gave no figure; the text says why."""
 
 

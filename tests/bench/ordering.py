@@ -10,10 +10,12 @@ misses its target is marked and fails nothing."""
 import argparse
 import collections
 import json
+import pathlib
 import statistics
 import sys
 
 from tests.bench import hotstuff
+from tests.bench.figures import NoFigure
 from tests.lib.process import run
 
 MEMORY = "/dev/shm"
@@ -24,10 +26,6 @@ PEER_BUSIEST = ((400, 4000, 1), (1000, 8000, 1), (4000, 20000, 1))
 OURS_BUSIEST = (6000, 16000)
 
 Run = collections.namedtuple("Run", "rate p50 p99")
-
-
-class NoFigure(Exception):
-    """Tandem gave no figure; the text says why."""
 
 
 def show(name, run):
@@ -54,10 +52,23 @@ def theirs(args, peer, setting):
     return show(name, Run(rate, latencies[len(latencies) // 2], latencies[len(latencies) * 99 // 100]))
 
 
+def quickest(args, peer):
+    return min((theirs(args, peer, setting) for setting in PEER_QUICKEST), key=lambda run: run.p50)
+
+
+def latency_beside_hotstuff(build: pathlib.Path, libhotstuff: pathlib.Path) -> tuple[float, float]:
+    """The p50 in ms of Tandem with every sync on and of the peer, in the round of three with the median ratio."""
+    args, peer, pairs = argparse.Namespace(tandem=build / "tandem", seconds=3), hotstuff.HotStuff(libhotstuff), []
+    for _ in range(3):
+        best = quickest(args, peer)
+        pairs.append((ours(args, build, "--rate", round(best.rate)).p50, best.p50))
+    return sorted(pairs, key=lambda pair: pair[0] / pair[1])[1]
+
+
 def latency_round(args, peer):
-    best = min((theirs(args, peer, setting) for setting in PEER_QUICKEST), key=lambda run: run.p50)
+    best = quickest(args, peer)
     for load, rate in ((f"{LOW_RATE} a second", LOW_RATE), ("its rate", round(best.rate))):
-        for where, folder, target in (("in memory", MEMORY, 0.9), ("every sync on", args.folder, 1.5)):
+        for where, folder, target in (("in memory", MEMORY, 0.9), ("every sync on", args.folder, 1.0)):
             p50 = ours(args, folder, "--rate", rate).p50
             yield (f"low load ({load}), p50 ms, {where}", "<=", target), p50, best.p50
 
@@ -96,7 +107,7 @@ def main():
         for part in parts * args.rounds:
             for row, figure, peers in part(args, peer):
                 figures[row].append((figure, peers))
-    except (hotstuff.Failed, NoFigure, OSError) as error:
+    except (NoFigure, OSError) as error:
         print(f"no figure from {'libhotstuff' if isinstance(error, hotstuff.Failed) else 'Tandem'}: {error}")
         status = 1
     if figures:

@@ -245,7 +245,29 @@ def measure_anvil(args, funding, raws, figures):
                                            ("250 ms blocks", TRADERS // 4, ("--block-time", "0.25"))):
             with start(*options) as anvil:
                 rate = swap_rate(port_of(anvil), connections)
+            figures["anvil swaps"] = max(rate, figures.get("anvil swaps", 0))
             row(f"anvil, {name}: swaps a second", f"{rate:.0f}", "<= Tandem's/4", 0 < 4 * rate <= figures["swaps"])
+
+
+def measure(args: argparse.Namespace) -> dict[str, float]:
+    args.rounds = -(-args.seconds * RATE // SENDERS)
+    rounds = max(args.rounds, -(-ANVIL_S * RATE // SENDERS)) + BATCH_ROUNDS * ("throughput" in args.only)
+    lines = subprocess.check_output([args.transfers, str(CHAIN_ID), str(SENDERS), str(rounds)]).split()
+    gc.disable()
+    figures: dict[str, float] = {}
+    measure_sequencer(args, lines[:SENDERS], lines[SENDERS:], figures)
+    if "anvil" in args.only:
+        measure_anvil(args, lines[:SENDERS], lines[SENDERS:], figures)
+    return figures
+
+
+def swaps_beside_anvil(build: pathlib.Path) -> tuple[float, float]:
+    """Swaps a second of Tandem, and of anvil in its better way to mine."""
+    figures = measure(argparse.Namespace(tandem=build / "tandem", transfers=build / "tests/bench/bench_transfers",
+                                         folder=build, only=["swaps", "anvil"], seconds=0, prover="off"))
+    if figures["anvil swaps"] == 0:
+        raise NoFigure("anvil finished no batch")
+    return figures["swaps"], figures["anvil swaps"]
 
 
 def main():
@@ -260,15 +282,8 @@ def main():
     if ANVIL is None:
         print("skipped: anvil is missing; run `make npm`")
         return 77
-    args.rounds = -(-args.seconds * RATE // SENDERS)
-    rounds = max(args.rounds, -(-ANVIL_S * RATE // SENDERS)) + BATCH_ROUNDS * ("throughput" in args.only)
-    lines = subprocess.check_output([args.transfers, str(CHAIN_ID), str(SENDERS), str(rounds)]).split()
-    gc.disable()
-    figures = {}
     try:
-        measure_sequencer(args, lines[:SENDERS], lines[SENDERS:], figures)
-        if "anvil" in args.only:
-            measure_anvil(args, lines[:SENDERS], lines[SENDERS:], figures)
+        measure(args)
     except NoFigure as why:
         print(f"no figure: {why}")
         return 1

@@ -5,6 +5,10 @@
  *     bench_state FILE [ACCOUNTS]     a million, unless told otherwise
  *
  * A FILE that is not there is built in bulk first, as from a snapshot; it stays for the next run.
+ *
+ *     bench_state --enlarge FILE LEAVES
+ *
+ * adds leaves to the database of a stopped test node, as if its last block had (large_state.py).
  */
 #define _POSIX_C_SOURCE 200809L
 #include <stdio.h>
@@ -19,6 +23,7 @@
 #include "base/host/clock.h"
 #include "base/host/mem.h"
 #include "base/host/poseidon2_vector.h"
+#include "chain/blocks/record.h"
 #include "chain/state/build.h"
 #include "chain/state/state.h"
 #include "executor/tree/chunk.h"
@@ -35,13 +40,16 @@ struct stored {
 };
 
 static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
-static const struct td_hash GENESIS;
+static struct td_hash genesis;
 static struct store_chain *writer;
 static struct node_state *state;
 static struct store_error why;
 static struct td_arena arena;
 static struct stored now;
 static struct td_p2_digest *keys;
+/* With --enlarge, the node's own leaves, of which every `stride`th in the new tree is one. */
+static struct node_leaf *own;
+static uint32_t own_count, stride;
 static double began_cpu, began_wall, executing_cpu;
 
 static void must(enum td_error err)
@@ -88,7 +96,7 @@ static struct td_addr address(uint64_t number)
 static void open_writer(const char *path, bool bulk)
 {
     const struct store_chain_options options = {
-        .genesis = GENESIS, .create = bulk, .normal = bulk, .background = !bulk};
+        .genesis = genesis, .create = bulk, .normal = bulk, .background = !bulk};
     must(store_chain_open(&writer, path, &options, &why));
 }
 
@@ -105,7 +113,25 @@ static int by_key(const void *a, const void *b)
     return exec_key_cmp(&keys[*(const uint32_t *)a], &keys[*(const uint32_t *)b]);
 }
 
-/* Leaf i > 0 is account i; next[i] is the leaf after it, or 0. */
+static const struct node_leaf *own_leaf(uint32_t i)
+{
+    return own != NULL && i % stride == 0 && i / stride < own_count ? &own[i / stride] : NULL;
+}
+
+/* Leaf i > 0 is account i.  A node gets three slots for each account, as in `make long-life`. */
+static struct exec_diff_record record_of(uint32_t i)
+{
+    if (own_leaf(i) != NULL)
+        return own_leaf(i)->record;
+    if (own != NULL && i % 4u != 3u)
+        return (struct exec_diff_record){.value = {{1}}};
+    return (struct exec_diff_record){.is_account = i > 0,
+                                     .account = {.balance = {{own != NULL ? 1u : UINT64_MAX / 2u}},
+                                                 .code_hash = EXEC_EMPTY_CODE_HASH},
+                                     .code_digest = EXEC_EMPTY_CODE_DIGEST};
+}
+
+/* next[i] is the leaf after leaf i, or 0. */
 static uint32_t fill_chunk(struct node_leaf *out, const uint32_t *next, uint32_t first)
 {
     const uint32_t left = now.head.leaf_count - first;
@@ -115,10 +141,7 @@ static uint32_t fill_chunk(struct node_leaf *out, const uint32_t *next, uint32_t
     for (uint32_t i = first; i < first + count; i++)
         *out++ = (struct node_leaf){.key = keys[i],
                                     .next = next[i] == 0 ? sentinel.next : keys[next[i]],
-                                    .record = {.is_account = i > 0,
-                                               .account = {.balance = {{UINT64_MAX / 2u}},
-                                                           .code_hash = EXEC_EMPTY_CODE_HASH},
-                                               .code_digest = EXEC_EMPTY_CODE_DIGEST}};
+                                    .record = record_of(i)};
     return count;
 }
 
@@ -135,6 +158,8 @@ static uint32_t *link_keys(uint32_t count)
         }
         exec_items_key(keys + first, items, n, &HASHER);
     }
+    for (uint32_t i = 0; i < own_count; i++)
+        keys[(size_t)i * stride] = own[i].key;
     qsort(order, count, sizeof *order, by_key);
     for (uint32_t i = 1; i < count; i++)
         next[order[i - 1u]] = order[i];
@@ -142,12 +167,14 @@ static uint32_t *link_keys(uint32_t count)
     return next;
 }
 
+/* Leaves the last transaction open. */
 static void build(const char *path, uint32_t accounts)
 {
     static struct node_leaf leaves[EXEC_CHUNK_LEAVES];
     static struct td_p2_digest scratch[EXEC_CHUNK_LEAVES], roots[1u << 20];
     size_t chunks = 0;
-    now = (struct stored){.head.leaf_count = accounts + 1u, .accounts = accounts};
+    now.head.leaf_count = accounts + 1u;
+    now.accounts = accounts;
     uint32_t *next = link_keys(now.head.leaf_count);
     open_writer(path, true);
     struct node_state_build *b = node_state_build_new(writer, &why);
@@ -159,11 +186,46 @@ static void build(const char *path, uint32_t accounts)
         must(node_state_build_add(b, leaves, count));
     }
     TD_ASSERT(exec_chunks_join(&now.head.root, roots, (uint32_t)chunks, &HASHER));
-    must(node_state_build_end(b, 0, &now.head));
-    commit();
-    store_chain_close(writer);
+    must(node_state_build_end(b, now.height, &now.head));
     free(next);
     lap("a leaf, checked and built in bulk (memory: of this generator)", accounts, "µs");
+}
+
+/* The caller has emptied the table of keys, since the node's leaves move. */
+static void enlarge(const char *path, uint32_t leaves)
+{
+    struct store_chain_reader *reader;
+    struct node_chain_point at;
+    struct store_chain_block last;
+    struct node_record record;
+    struct td_bytes row, receipts;
+    uint8_t cursor[NODE_CURSOR_BYTES_MAX], executed[NODE_RECORD_BYTES];
+    must(store_chain_identity(path, &genesis, &why));
+    must(store_chain_reader_open(&reader, path, &genesis, &why));
+    must(store_chain_item(reader, NODE_ITEM_CURSOR, &arena, &row));
+    must(node_cursor_decode(&at.cursor, &at.batch, row));
+    now.height = at.cursor.number;
+    must(store_chain_block(reader, now.height, &arena, &last));
+    must(node_record_decode(&record, last.record));
+    must(store_chain_receipts(reader, now.height, &arena, &receipts));
+    own_count = at.cursor.leaf_count;
+    own = TD_ARENA_NEW(&arena, struct node_leaf, own_count);
+    must(leaves < own_count ? TD_E_RANGE : node_pages_read(own, reader, 0, own_count));
+    store_chain_reader_close(reader);
+    stride = leaves / own_count < 2u ? 1u : leaves / own_count & ~1u; /* even: in place of slots */
+
+    build(path, leaves - 1u);
+    at.cursor.tree_root = now.head.root;
+    at.cursor.leaf_count = leaves;
+    exec_cursor_commit(&at.batch.post_state, &at.cursor);
+    record.core.result.state_commitment = at.batch.post_state;
+    node_cursor_encode(cursor, &at.cursor, &at.batch);
+    node_record_encode(executed, &record);
+    store_chain_drop_redo(writer, now.height);
+    store_chain_put_item(writer, NODE_ITEM_CURSOR, td_bytes_of(cursor, row.len));
+    store_chain_put_executed(writer, now.height, td_bytes_of(executed, sizeof executed), receipts);
+    must(store_chain_commit(writer, &why));
+    store_chain_close(writer);
 }
 
 /* ---- blocks */
@@ -175,7 +237,7 @@ static void open_state(const char *path, const char *what)
     struct td_bytes row;
     node_state_close(state);
     lap(NULL, 0, NULL);
-    must(store_chain_reader_open(&reader, path, &GENESIS, &why));
+    must(store_chain_reader_open(&reader, path, &genesis, &why));
     must(store_chain_item(reader, ITEM_HEAD, &arena, &row));
     memcpy(&now, row.ptr, sizeof now);
     must(node_state_open(&state, &options, reader, &now.head, &why));
@@ -247,13 +309,19 @@ int main(int argc, char **argv)
     }
     puts("| | core | executing | clock | peak memory |\n| --- | --: | --: | --: | --: |");
     fflush(stdout);
+    must(td_mem_arena_new(&arena, (size_t)4 << 30));
+    if (argc == 4 && strcmp(argv[1], "--enlarge") == 0) {
+        enlarge(argv[2], (uint32_t)strtoul(argv[3], NULL, 10));
+        return 0;
+    }
     if (access(argv[1], F_OK) != 0 && fork() == 0) {
         build(argv[1], argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 1000000u);
+        commit();
+        store_chain_close(writer);
         _exit(0);
     }
     if (wait(&status) > 0 && status != 0)
         return 1;
-    must(td_mem_arena_new(&arena, (size_t)4 << 30));
     open_writer(argv[1], false);
     open_state(argv[1], "opening");
     measure("a transfer among 10,000 accounts", HOT_ACCOUNTS, 5, 10);

@@ -53,6 +53,27 @@ class MemoryCap(threading.Thread):
             time.sleep(0.25)
 
 
+def transfers_a_second(node, bodies, senders):
+    """From the first request to the last durable block."""
+    began, count = time.monotonic(), 0
+    with concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
+        for answer in clients.map(lambda body: fetch(node.rpc.url, body), bodies):
+            count += answer.count(b'"result"')
+            if b'"error"' in answer:
+                check(False, f"transfers are accepted: {answer[answer.index(b'error'):][:200]}")
+    wait_for("the transfers", lambda: node.status()["mempool"]["txs"] == 0, every=0.02)
+    nonce = int(node.rpc("eth_getTransactionCount", senders[-1].address, "pending"), 16)
+    wait_for("the last one",
+             lambda: node.rpc("eth_getTransactionCount", senders[-1].address, "latest") == hex(nonce),
+             every=0.02)
+    return count / (time.monotonic() - began)
+
+
+def requests(node, senders, recipient):
+    calls = [(sender, recipient(), 1, 21000, b"") for _ in range(TRANSFERS_EACH) for sender in senders]
+    return batches("eth_sendRawTransaction", [[raw] for raw in wallet.sign_many(node.rpc, calls)])
+
+
 class Growth:
     def __init__(self, chain, base):
         self.chain, self.base, self.rich = chain, base, wallet.Key(0xf00d)
@@ -126,34 +147,15 @@ class Growth:
                  every=0.02)
         return time.monotonic() - began
 
-    def transfers_a_second(self, bodies, senders):
-        """From the first request to the last durable block."""
-        began, count = time.monotonic(), 0
-        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
-            for answer in clients.map(lambda body: fetch(self.node.rpc.url, body), bodies):
-                count += answer.count(b'"result"')
-                if b'"error"' in answer:
-                    check(False, f"transfers are accepted: {answer[answer.index(b'error'):][:200]}")
-        wait_for("the transfers", lambda: self.node.status()["mempool"]["txs"] == 0, every=0.02)
-        nonce = int(self.node.rpc("eth_getTransactionCount", senders[-1].address, "pending"), 16)
-        wait_for("the last one",
-                 lambda: self.node.rpc("eth_getTransactionCount", senders[-1].address, "latest") == hex(nonce),
-                 every=0.02)
-        return count / (time.monotonic() - began)
-
-    def requests(self, senders, recipient):
-        calls = [(sender, recipient(), 1, 21000, b"") for _ in range(TRANSFERS_EACH) for sender in senders]
-        return batches("eth_sendRawTransaction", [[raw] for raw in wallet.sign_many(self.node.rpc, calls)])
-
     def measure(self, leaves):
         """Cold transfers follow a restart and go to random accounts; warm ones stay among the senders."""
         senders = self.grow(leaves)
         self.settle()
-        cold = self.requests(senders, lambda: f"0x{FIRST + self.rng.randrange(0, self.grown, 4):040x}")
-        warm = self.requests(senders, lambda: self.rng.choice(senders).address)
+        cold = requests(self.node, senders, lambda: f"0x{FIRST + self.rng.randrange(0, self.grown, 4):040x}")
+        warm = requests(self.node, senders, lambda: self.rng.choice(senders).address)
         start_s = self.restart()
         self.node.stop("settle")
-        rates = [self.transfers_a_second(bodies, senders) for bodies in (cold, warm)]
+        rates = [transfers_a_second(self.node, bodies, senders) for bodies in (cold, warm)]
         self.node.start("settle")
         figures = Figures(int(self.node.metric("state_leaves")), self.cap.peak, start_s, *rates)
         check(figures.leaves >= leaves, f"{figures.leaves:,} leaves: peak {figures.memory >> 20} MiB, first vote after "
