@@ -105,6 +105,9 @@ npm-hardhat: ## Hardhat, as another local L1; needs Node.js 22
 npm-dapps:
 	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
 
+npm-protocols: npm-dapps
+	@tools/npm.sh "other protocols" tests/e2e/protocols
+
 tutorial-deps: programs ## what the tutorial uses: tandem, forge, cast, anvil and solc
 	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e
 
@@ -170,7 +173,7 @@ keys: deps ## write the circuits' fixed roots, after a change of machine or circ
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@meson compile -C $(BUILD) keys
 
-plans: deps build npm-dapps ## segments, cells and padding of a corpus of real runs (minutes)
+plans: deps build npm-protocols ## segments, cells and padding of a corpus of real runs (minutes)
 	@tests/prover/segment/plans.sh $(BUILD)
 
 ##@ Test as users do
@@ -187,11 +190,11 @@ main-job: programs ## `make testnet` until a transfer and a large call are final
 main-job-hardhat: programs ## the same with Hardhat's node as L1
 	@tools/main_job.sh $(BUILD) --hardhat
 
-workloads: programs npm-dapps ## third-party contracts, their gas compared with anvil's (3 minutes)
-	@python3 tests/testnet/real_job.py --no-proof $(BUILD)/tandem $(BUILD)/workloads
+workloads: programs npm-protocols ## third-party contracts, their gas compared with anvil's (3 minutes)
+	@python3 tests/testnet/real_job.py $(ARGS) --no-proof $(BUILD)/tandem $(BUILD)/workloads
 
-real-job: programs npm-dapps ## the same, finalized on L1 (20 core-minutes); resumes in build/real-job
-	@python3 tests/testnet/real_job.py $(BUILD)/tandem $(BUILD)/real-job
+real-job: programs npm-protocols ## the same, finalized on L1 (20 core-minutes); resumes in build/real-job
+	@python3 tests/testnet/real_job.py $(ARGS) $(BUILD)/tandem $(BUILD)/real-job
 
 large: programs ## a 2^24-gas transaction and a 30 M block, finalized; resumes in build/large
 	@tools/npm.sh large . && tools/npm.sh large tests/e2e
@@ -426,8 +429,8 @@ gpu-emulated: deps ## without a GPU: nvcc's PTX on the host (minutes); more with
 
 ##@ Measure
 
-bench: build ## figures of this machine (docs/reference/benchmarks.md records them)
-	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
+bench: build ## figures of this machine; ARGS names some, such as prover-peers and node-table
+	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1 $(ARGS)
 
 bench-programs: deps build npm-dapps ## gas, cells and speed of native programs (minutes)
 	@ninja -C $(BUILD) tests/prover/segment/show_plans
@@ -439,6 +442,9 @@ bench-volition: programs npm-dapps ## fee, bytes and cells of off-chain balances
 
 bench-encrypted: programs npm-dapps ## encrypted swaps a block, their gas and their delay (six minutes)
 	@python3 -m tests.bench.encrypted $(ARGS) $(BUILD)/tandem
+
+bench-traces: programs npm-dapps ## traces of a block of swaps, over its execution
+	@python3 -m tests.bench.traces $(ARGS) $(BUILD)/tandem
 
 bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swaps and a Groth16 pairing
 	@node tests/prover/segment/corpus.mjs --per-gas $(BUILD)/tandem $(BUILD)/bench-gas

@@ -39,7 +39,7 @@ nav:
                           operate/upgrade.md, operate/troubleshooting.md]
   - Reference:
       - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
-                     reference/rpc.md, reference/codes.md]
+                     reference/rpc.md, reference/tracing.md, reference/codes.md]
       - Costs and limits: [reference/limits.md, reference/native_costs.md, tests/executor/costs/prices.md,
                            reference/benchmarks.md]
       - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, SECURITY.md]
