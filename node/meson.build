@@ -2,7 +2,7 @@
 
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
-  'js', 'mempool', 'shards',
+  'index', 'js', 'mempool', 'shards',
   'ops', 'signer', 'rpc',
   'shell', 'watch',
   'payer',

@@ -293,12 +293,14 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     fprintf(f,
             "]\n\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"
             "ws = \"127.0.0.1:%u\"\nnamespaces = [\"eth\", \"net\", \"web3\", \"tandem\", "
-            "\"txpool\", \"debug\", \"trace\"]\njs_tracers = true\nrate_per_ip = 0\n"
-            "%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n\n"
-            "[storage]\nmin_free_bytes = %u\n\n[prover]\nmode = \"%s\"\n",
+            "\"txpool\", \"debug\", \"trace\", \"ots\", \"erigon\"]\n"
+            "js_tracers = true\nrate_per_ip = 0\n"
+            "%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n%s\n"
+            "[storage]\nmin_free_bytes = %u\n%s\n[prover]\nmode = \"%s\"\n",
             (unsigned)testnet_http_port(t, node), (unsigned)testnet_ws_port(t, node),
             node == 0 && testnet_has_payer(t) ? PAYER_OPTIONS : "",
-            (unsigned)testnet_ops_port(t, node), MIN_FREE_BYTES,
+            (unsigned)testnet_ops_port(t, node), node == 0 ? "traces = true\n" : "", MIN_FREE_BYTES,
+            node == 0 && t->profile != NODE_PROFILE_SINGLE ? "address_index = true\n" : "",
             t->proves && node == 0 ? t->prover_mode : "off");
     if (t->proves &&
         node == 0) /* the only prover waits for nobody, and catches up in long strides */

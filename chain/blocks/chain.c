@@ -9,6 +9,7 @@
 #include "chain/batch/archive.h"
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/recent.h"
+#include "chain/state/callees.h"
 
 #define KEPT_BYTES ((size_t)1 << 20) /* the ledger's own tree, which stays empty */
 /* Address space for one block: whatever gas and native units can buy (executor/state.h: 144 bytes
@@ -57,7 +58,9 @@ static struct node_chain *make(const struct node_chain_options *options)
         free(c);
         return NULL;
     }
-    if (node_ledger_new(&c->ledger, &limits) != TD_OK || !node_past_init(&c->past)) {
+    if (node_ledger_new(&c->ledger, &limits) != TD_OK || !node_past_init(&c->past) ||
+        (options->keep_callees &&
+         (c->ledger.callees = calloc(1, sizeof *c->ledger.callees)) == NULL)) {
         node_chain_close(c);
         return NULL;
     }
@@ -84,6 +87,9 @@ void node_chain_close(struct node_chain *c)
     node_past_free(&c->past);
     node_state_close(c->state);
     node_state_close(c->off_state);
+    if (c->ledger.callees != NULL)
+        free(c->ledger.callees->items);
+    free(c->ledger.callees);
     node_ledger_free(&c->ledger);
     pthread_rwlock_destroy(&c->lock);
     free(c);

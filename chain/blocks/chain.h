@@ -51,6 +51,7 @@ enum node_cert {
     NODE_CERT_OPEN_CHUNK = 17,
     NODE_CERT_OPEN_PACK = 18, /* pack.h */
     NODE_CERT_OPEN_OFF_CHUNK = 19,
+    NODE_CERT_CALLEES = 24, /* chain/state/callees.h */
 };
 
 struct node_chain;
@@ -60,6 +61,7 @@ struct node_chain_options {
     size_t cache_bytes;                 /* of the state; 0: NODE_STATE_CACHE_BYTES */
     bool keep_history;                  /* an archive node: state history from now on */
     bool drop_history;                  /* without keep_history: remove what there is, not refuse */
+    bool keep_callees; /* a row NODE_CERT_CALLEES with each block that has receipts */
     /* Or NULL.  Called now and then while a state of version 1 is converted, last with all. */
     void (*progress)(void *ctx, uint64_t done, uint64_t all);
     void *progress_ctx;

@@ -5,6 +5,7 @@
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/recent.h"
 #include "chain/blocks/requests.h"
+#include "chain/state/callees.h"
 
 /* Rows to write, one after the other: a head, and its bytes padded to 8. */
 enum change {
@@ -199,6 +200,17 @@ static void add_closed(struct node_changes *c, const struct node_closed *closed)
         node_closed_encode(at, closed);
 }
 
+static void add_callees(struct node_changes *c, const struct node_ledger *l)
+{
+    const struct td_bytes list = node_callees_finish(l->callees);
+    c->failed |= l->callees->failed;
+    uint8_t *at = node_changes_add_cert(c, NODE_CERT_CALLEES, c->height, TD_HASH_BYTES + list.len);
+    if (at != NULL)
+        memcpy(at, l->result.block_hash.b, TD_HASH_BYTES);
+    if (at != NULL && list.len > 0)
+        memcpy(at + TD_HASH_BYTES, list.ptr, list.len);
+}
+
 struct node_changes *node_changes_of_block(const struct node_ledger *l,
                                            const struct node_record *record,
                                            const struct node_closed *closed,
@@ -214,6 +226,8 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
     add_txs(c, &l->result, record->payload_count);
     add_requests(c, l);
     add_logs(c, &l->result, record->payload_count);
+    if (l->callees != NULL && record->receipt_count > 0)
+        add_callees(c, l);
     add_cursor(c, CHANGE_ITEM, &l->next_cursor, &l->next_batch);
     if (history)
         add_cursor(c, CHANGE_POINT, &l->next_cursor, &l->next_batch);

@@ -251,6 +251,7 @@ void node_prune_put(const struct node_prune_step *step, struct store_chain *writ
     for (uint64_t h = step->from; h < step->end; h++) {
         store_chain_drop_cert(writer, NODE_CERT_PROOF, h);
         store_chain_drop_cert(writer, NODE_CERT_BATCH, h);
+        store_chain_drop_cert(writer, NODE_CERT_CALLEES, h);
         if (h + 1u < step->end || !step->keeps_cert)
             store_chain_drop_cert(writer, NODE_CERT_ATTEST, h);
     }

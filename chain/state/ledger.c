@@ -7,6 +7,7 @@
 #include "base/host/mem.h"
 #include "base/host/poseidon2_vector.h"
 #include "base/host/secret.h"
+#include "chain/state/callees.h"
 #include "executor/genesis.h"
 #include "settlement/client/kzg.h"
 
@@ -630,6 +631,11 @@ enum td_error node_ledger_execute(struct node_ledger *l, struct bft_header *h)
     return err == TD_OK ? node_ledger_execute_as(l, h, l->payload, l->payload_count, NULL) : err;
 }
 
+static const struct exec_tracer *trace_callees(void *self, uint32_t index)
+{
+    return node_callees_trace(((struct node_ledger *)self)->callees, index);
+}
+
 enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_header *h,
                                      const struct td_bytes *entries, uint32_t count,
                                      const struct td_hash *hashes)
@@ -645,6 +651,7 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
         .recent = l->recent,
         .open_chunk = {l->recent->chunk, l->batch.on.chunk_bytes},
         .off_open_chunk = {l->recent->off_chunk, l->batch.off.chunk_bytes},
+        .tracer = l->callees == NULL ? NULL : trace_callees,
         .payload_hashes = hashes};
     struct td_writer w;
     td_arena_reset(&l->work);

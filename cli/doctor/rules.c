@@ -110,7 +110,7 @@ static void check_namespaces(struct rules *r)
         if (!node_rpc_has_namespace(name))
             refuse(r, NODE_OPT_RPC_NAMESPACES,
                    "there is no namespace \"%.60s\"; there are eth, net, web3, tandem, txpool, "
-                   "debug and trace",
+                   "debug, trace, ots and erigon",
                    name);
     }
 }

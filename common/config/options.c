@@ -107,6 +107,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     BOOLEAN(OPS_DASHBOARD, "ops", "dashboard", "true", "serve the dashboard at /"),
     OPTION(OPS_VALIDATOR_NAMES, "ops", "validator_names", LABEL, true, "", NULL, 0, 0,
            "\"0xADDRESS=NAME\" for the dashboard and top; else the genesis file's names"),
+    BOOLEAN(OPS_TRACES, "ops", "traces", "false",
+            "let the dashboard run calls and traces, to show token symbols and call trees"),
 
     TEXT(STORAGE_PATH, "storage", "path", "", "chain database; empty: HOME/data/chain.db"),
     CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",
@@ -125,6 +127,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "keep the state of every block from now on"),
     BOOLEAN(STORAGE_DROP_ARCHIVE, "storage", "drop_archive", "false",
             "without storage.archive: delete a state history, and start"),
+    BOOLEAN(STORAGE_ADDRESS_INDEX, "storage", "address_index", "false",
+            "index transactions by address, for Otterscan and the dashboard"),
 
     CHOICE(PROVER_MODE, "prover", "mode", "auto", "auto cuda cpu off",
            "auto: a GPU if there is one, else the CPU; off: no proofs"),

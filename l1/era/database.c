@@ -90,6 +90,7 @@ struct node_chain_options node_era_chain_options(const struct node_genesis *g,
     return (struct node_chain_options){
         .genesis = g,
         .cache_bytes = (size_t)node_config_number(config, NODE_OPT_STORAGE_CACHE_BYTES),
+        .keep_callees = node_config_boolean(config, NODE_OPT_STORAGE_ADDRESS_INDEX),
         .keep_history = node_config_boolean(config, NODE_OPT_STORAGE_ARCHIVE)};
 }
 

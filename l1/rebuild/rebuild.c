@@ -71,6 +71,7 @@ enum td_error rebuild_open_chain(struct rebuild *r)
     const struct node_chain_options options = {.genesis = r->options->genesis,
                                                .cache_bytes = r->options->cache_bytes,
                                                .drop_history = r->options->drop_history,
+                                               .keep_callees = true, /* only escape blocks run */
                                                .archive = r->options->archive};
     struct store_error error = {.text = ""};
     if (r->chain != NULL)

@@ -314,6 +314,8 @@ static void storage(const struct node_ops_view *v, struct node_component_health 
         say(h, NODE_AFFECTED,
             "the off-chain storage is missing: add it with `tandem rebuild --from-l1 --da.members "
             "URL`");
+    else if (v->index.problem != NULL)
+        say(h, NODE_AFFECTED, "address index: %.160s", v->index.problem);
 }
 
 static void clock_skew(const struct node_ops_view *v, struct node_component_health *h)

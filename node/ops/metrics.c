@@ -397,6 +397,16 @@ static void envelopes(struct node_ops_text *t, const struct node_envelopes *e)
         e->payer_error != NULL);
 }
 
+static void address_index(struct node_ops_text *t, const struct node_ops_index *x)
+{
+    one(t, "address_index_oldest_block", "gauge", "The oldest block that searches cover.",
+        x->first);
+    one(t, "address_index_height", "gauge", "The newest one.", x->last);
+    one(t, "address_index_bytes", "gauge", "Its files.", x->bytes);
+    one(t, "address_index_behind", "gauge", "1: it has failed or is catching up.",
+        x->problem != NULL);
+}
+
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
 {
     head(t, "build_info", "gauge", "Always 1; the labels say what runs.");
@@ -414,6 +424,8 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
         backlog(t, &v->backlog);
     machine(t, v);
     rpc(t, v);
+    if (v->index.on)
+        address_index(t, &v->index);
     if (v->settling != NULL)
         settlement(t, v);
     if (v->l1 != NULL)

@@ -191,6 +191,14 @@ enum node_sync {
     NODE_SYNC_UNCONFIRMED, /* too few peers have reported their head */
 };
 
+/* The address index (node/rpc/indexer.h). */
+struct node_ops_index {
+    bool on;
+    uint64_t first, last; /* blocks that it covers */
+    uint64_t bytes;       /* on disk */
+    const char *problem;  /* NULL: it is current */
+};
+
 struct node_ops_view {
     const char *name, *role, *version, *commit;      /* role: "validator" or "follower" */
     uint64_t chain_id, uptime_ns, block_interval_ns; /* interval 0: as fast as possible */
@@ -237,6 +245,7 @@ struct node_ops_view {
     const char *prune_held;                 /* why it is not pruned; plain ASCII, or NULL */
     bool read_only;    /* no validators continue its blocks (chain/genesis/era.h) */
     bool history_gone; /* no peer has this node's next block any more */
+    struct node_ops_index index;
     uint64_t missed_leader_slots, equivocations_seen, gas_used, p2p_bytes_in, p2p_bytes_out;
     struct node_ops_counts proposals, votes;              /* by result */
     struct node_ops_counts frames_rejected, sign_refused; /* by reason */

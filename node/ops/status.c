@@ -265,6 +265,9 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
                    v->core.epoch, v->core.round, v->latest, v->safe, v->finalized,
                    v->core.final_height, v->highest_known, v->head_age_ns / 1000000u);
     node_ops_print(t, ",\"oldest\":%" PRIu64, v->oldest);
+    if (v->index.on)
+        node_ops_print(t, ",\"address_index\":{\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}",
+                       v->index.first, v->index.last);
     if (v->prune_held != NULL)
         node_ops_print(t, ",\"prune_held\":\"%s\"", v->prune_held);
     node_ops_print(

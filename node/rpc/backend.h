@@ -82,4 +82,5 @@ struct node_rpc_backend {
     /* [loop] As node_shell_offer; may be NULL. */
     const char *(*offer)(void *self, struct envelope_offer *out);
     struct node_rpc_payer payer;
+    bool address_index; /* keep one beside the database (indexer.h) */
 };

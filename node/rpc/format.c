@@ -249,15 +249,29 @@ static struct td_addr creation_address(const struct exec_tx *tx)
     return addr;
 }
 
-static void put_receipt(struct node_text *t, const struct exec_tx *tx,
-                        const struct node_rpc_site *site, const struct node_receipt *receipt)
+static void put_logs(struct node_text *t, const struct node_rpc_site *site,
+                     const struct node_receipt *receipt)
 {
     struct exec_bloom bloom;
-    struct exec_u256 price;
     node_rpc_bloom(&bloom, receipt, 1);
+    node_text_key(t, "logs");
+    node_text_open(t, '[');
+    for (uint32_t i = 0; i < receipt->log_count && !t->failed; i++) {
+        node_text_item(t);
+        node_rpc_put_log(t, site, receipt, i);
+    }
+    node_text_close(t, ']');
+    node_text_key(t, "logsBloom");
+    node_text_hex(t, bloom.b, sizeof bloom.b);
+}
+
+void node_rpc_put_receipt_members(struct node_text *t, const struct exec_tx *tx,
+                                  const struct node_rpc_site *site,
+                                  const struct node_receipt *receipt, bool logs)
+{
+    struct exec_u256 price;
     node_rpc_gas_price(&price, tx, site->base_fee);
     (void)exec_u256_sub(&price, &price, &receipt->rebate);
-    node_text_open(t, '{');
     put_hash(t, "transactionHash", &receipt->hash);
     put_quantity(t, "transactionIndex", receipt->tx_index);
     put_hash(t, "blockHash", site->block_hash);
@@ -276,15 +290,12 @@ static void put_receipt(struct node_text *t, const struct exec_tx *tx,
     } else {
         put_null(t, "contractAddress");
     }
-    node_text_key(t, "logs");
-    node_text_open(t, '[');
-    for (uint32_t i = 0; i < receipt->log_count && !t->failed; i++) {
-        node_text_item(t);
-        node_rpc_put_log(t, site, receipt, i);
+    if (logs) {
+        put_logs(t, site, receipt);
+    } else {
+        put_null(t, "logs");
+        put_null(t, "logsBloom");
     }
-    node_text_close(t, ']');
-    node_text_key(t, "logsBloom");
-    node_text_hex(t, bloom.b, sizeof bloom.b);
     put_quantity(t, "type", receipt->type);
     put_quantity(t, "status", receipt->success ? 1 : 0);
     node_text_key(t, "tandem");
@@ -293,7 +304,6 @@ static void put_receipt(struct node_text *t, const struct exec_tx *tx,
     put_quantity(t, "pubdataBytes", receipt->pubdata_bytes);
     node_text_key(t, "outcome");
     node_text_cstring(t, exec_status_text((enum exec_status)receipt->status));
-    node_text_close(t, '}');
     node_text_close(t, '}');
 }
 
@@ -305,8 +315,11 @@ enum td_error node_rpc_put_block_receipt(struct node_text *t, const struct node_
     const struct td_arena_mark mark = td_arena_mark(arena);
     struct exec_tx tx;
     const enum td_error err = node_rpc_block_tx(&tx, g, block, receipt, arena);
-    if (err == TD_OK)
-        put_receipt(t, &tx, &site, receipt);
+    if (err == TD_OK) {
+        node_text_open(t, '{');
+        node_rpc_put_receipt_members(t, &tx, &site, receipt, true);
+        node_text_close(t, '}');
+    }
     td_arena_rewind(arena, mark);
     return err;
 }
@@ -404,6 +417,13 @@ void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
     node_text_close(t, '}');
 }
 
+void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
+                                const struct node_block *block)
+{
+    put_head_members(t, g, block);
+    put_quantity(t, "size", BFT_HEADER_BYTES + (uint64_t)block->header.payload_bytes);
+}
+
 static void put_no_uncles(struct node_text *t)
 {
     node_text_key(t, "uncles");
@@ -443,8 +463,7 @@ enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis 
 {
     const struct node_rpc_site site = node_rpc_site_of(block);
     node_text_open(t, '{');
-    put_head_members(t, g, block);
-    put_quantity(t, "size", BFT_HEADER_BYTES + (uint64_t)block->header.payload_bytes);
+    node_rpc_put_block_members(t, g, block);
     node_text_key(t, "transactions");
     node_text_open(t, '[');
     for (uint32_t i = 0; i < block->receipt_count && !t->failed; i++) {

@@ -24,6 +24,10 @@ TD_MUST_CHECK enum td_error node_rpc_put_block_receipt(struct node_text *t,
                                                        const struct node_block *block,
                                                        const struct node_receipt *receipt,
                                                        struct td_arena *arena);
+/* As members of an open object.  Without `logs`, those and their bloom are null. */
+void node_rpc_put_receipt_members(struct node_text *t, const struct exec_tx *tx,
+                                  const struct node_rpc_site *site,
+                                  const struct node_receipt *receipt, bool logs);
 void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
                       const struct node_receipt *receipt, uint32_t log);
 
@@ -45,6 +49,9 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
 /* What newHeads sends.  `block` with receipts. */
 void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
                        const struct node_block *block);
+/* The same and the size, as members of an open object. */
+void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
+                                const struct node_block *block);
 /* `full`: transactions whole instead of their hashes; `block` then with payload, too.  Errors:
  * TD_E_CORRUPT, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis *g,

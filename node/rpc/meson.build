@@ -1,5 +1,5 @@
 # JSON-RPC: methods over a running node.  node_http_reply and its kind are the server's.
-node_rpc_deps = [blst, chain_genesis, chain_twin, l1_loss, node_mempool, version_dep, libevent]
+node_rpc_deps = [blst, chain_genesis, chain_twin, l1_loss, node_index, node_mempool, version_dep, libevent]
 node_rpc_lib = static_library('node_rpc',
   'erc7562_trace.c', 'flat_trace.c', 'js_process.c', 'js_trace.c', 'methods_trace.c', 'trace_map.c', 'trace_opcode.c',
   'trace_run.c', 'vm_trace.c',
@@ -10,5 +10,6 @@ node_rpc_lib = static_library('node_rpc',
   'methods_withdrawal.c', 'notify.c', 'params.c', 'precompiles.c', 'prestate_trace.c', 'raw.c', 'recover.c', 'replay.c',
   'revert.c', 'rpc.c', 'scan.c', 'simulator.c', 'stage.c', 'stamps.c', 'state.c', 'step_trace.c', 'text.c', 'wait.c',
   'workers.c',
+  'index_keys.c', 'indexer.c', 'methods_ots.c',
   include_directories: root, dependencies: node_rpc_deps)
 node_rpc = declare_dependency(link_with: node_rpc_lib, dependencies: node_rpc_deps)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "node/rpc/indexer.h"
 #include "node/rpc/rpc_internal.h"
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
@@ -15,7 +16,7 @@ static const struct node_rpc_method *const TABLES[] = {
     NODE_RPC_NODE,        NODE_RPC_CHAIN,     NODE_RPC_STATE,  NODE_RPC_TX,       NODE_RPC_CALLS,
     NODE_RPC_FEES,        NODE_RPC_FILTER,    NODE_RPC_TXPOOL, NODE_RPC_TANDEM,   NODE_RPC_DEBUG,
     NODE_RPC_PROTOCOL,    NODE_RPC_RAW,       NODE_RPC_CONFIG, NODE_RPC_SIMULATE, NODE_RPC_REQUESTS,
-    NODE_RPC_WITHDRAWALS, NODE_RPC_ENVELOPES, NODE_RPC_TRACE};
+    NODE_RPC_WITHDRAWALS, NODE_RPC_ENVELOPES, NODE_RPC_TRACE,  NODE_RPC_OTTERSCAN};
 #define TABLE_COUNT (sizeof TABLES / sizeof TABLES[0])
 
 /* "eth_call" is in "eth". */
@@ -290,6 +291,8 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
     enum td_error err = make_methods(r, options);
     if (err == TD_OK)
         err = node_rpc_filters_new(r);
+    if (err == TD_OK && r->backend.address_index)
+        err = node_indexer_start(r);
     if (err == TD_OK)
         err = node_rpc_pool_init(&r->pool, r, options->threads == 0 ? 1 : options->threads);
     if (err == TD_OK) {
@@ -319,6 +322,7 @@ void node_rpc_free(struct node_rpc *r)
         next = q->after;
         request_drop(&q->job);
     }
+    node_indexer_stop(r);
     node_rpc_filters_free(r);
     free(r->methods);
     free(r->counters);

@@ -179,6 +179,7 @@ struct node_rpc {
     struct node_rpc_counters *counters; /* [method_count] */
     struct node_rpc_request *requests;  /* under way */
     struct node_rpc_filters *filters;
+    struct node_indexer *indexer; /* NULL: no address index */
     const struct td_log *log;
 };
 
@@ -245,7 +246,8 @@ extern const struct node_rpc_method NODE_RPC_TRACE[];
 extern const struct node_rpc_method NODE_RPC_CHAIN[], NODE_RPC_STATE[], NODE_RPC_TX[],
     NODE_RPC_CALLS[], NODE_RPC_FILTER[], NODE_RPC_TXPOOL[], NODE_RPC_TANDEM[], NODE_RPC_NODE[],
     NODE_RPC_FEES[], NODE_RPC_DEBUG[], NODE_RPC_PROTOCOL[], NODE_RPC_RAW[], NODE_RPC_CONFIG[],
-    NODE_RPC_SIMULATE[], NODE_RPC_REQUESTS[], NODE_RPC_WITHDRAWALS[], NODE_RPC_ENVELOPES[];
+    NODE_RPC_SIMULATE[], NODE_RPC_REQUESTS[], NODE_RPC_WITHDRAWALS[], NODE_RPC_ENVELOPES[],
+    NODE_RPC_OTTERSCAN[];
 const struct node_rpc_method *node_rpc_method_find(const struct node_rpc *r, const char *name);
 
 /* ---- filters and subscriptions (filters.c, notify.c) */

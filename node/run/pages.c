@@ -5,6 +5,7 @@
 
 #include "base/core/hex.h"
 #include "common/codes.h"
+#include "node/rpc/indexer.h"
 #include "node/run/run_internal.h"
 #include "td_version.h"
 
@@ -14,8 +15,12 @@
 /* The dashboard asks for 200 blocks' counts of transactions at once, in 100 bytes each. */
 #define REQUEST_BYTES_MAX 32768u
 
-/* What the dashboard may call at /rpc: lookups, and nothing that executes or sends. */
-static const char *const DASHBOARD_METHODS[] = {"eth_getBalance",
+/* What the dashboard may call at /rpc: nothing that sends.  The first ones execute, and are
+ * offered only with ops.traces. */
+#define EXECUTING_METHODS 2u
+static const char *const DASHBOARD_METHODS[] = {"debug_traceTransaction",
+                                                "eth_call",
+                                                "eth_getBalance",
                                                 "eth_getBlockByHash",
                                                 "eth_getBlockByNumber",
                                                 "eth_getBlockTransactionCountByNumber",
@@ -24,6 +29,8 @@ static const char *const DASHBOARD_METHODS[] = {"eth_getBalance",
                                                 "eth_getTransactionByHash",
                                                 "eth_getTransactionCount",
                                                 "eth_getTransactionReceipt",
+                                                "ots_getContractCreator",
+                                                "ots_searchTransactionsBefore",
                                                 "tandem_getBatch",
                                                 "tandem_getTwin",
                                                 "tandem_getWithdrawals",
@@ -43,6 +50,7 @@ struct pages {
     struct node_shell_status status;
     struct node_l1_reading reading;
     struct node_l1_standing standing;
+    struct node_indexer_status index;
 };
 static struct pages pages;
 
@@ -194,6 +202,14 @@ static void fill_state(const struct run *r, struct node_ops_view *v)
     v->db_bytes = store_chain_file_bytes(r->o.database_path);
 }
 
+static void fill_index(const struct run *r, struct node_ops_view *v)
+{
+    const struct node_indexer_status *s = &pages.index;
+    if (node_indexer_status(r->rpc, &pages.index))
+        v->index = (struct node_ops_index){true, s->range.first, s->range.last, s->range.bytes,
+                                           s->problem[0] == '\0' ? NULL : s->problem};
+}
+
 static void fill(const struct run *r, struct node_ops_view *v)
 {
     const struct node_shell_status *s = &pages.status;
@@ -256,6 +272,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
     fill_blocks(v);
     fill_disk(r, v);
     fill_state(r, v);
+    fill_index(r, v);
     fill_l1(r, v, s->now_ms);
     if (r->fault != NULL) {
         const struct node_fault_active on = node_fault_active();
@@ -355,7 +372,9 @@ bool run_ops(struct run *r, FILE *err)
                                   .request = on_page,
                                   .closed = on_closed};
     if (p2p_socket_parse(text, host, &o.port) && node_http_new(&r->ops, &o, why) == TD_OK) {
-        r->dashboard_port = (struct node_rpc_port){r->rpc, r->ops, DASHBOARD_METHODS};
+        const size_t first =
+            node_config_boolean(r->o.config, NODE_OPT_OPS_TRACES) ? 0 : EXECUTING_METHODS;
+        r->dashboard_port = (struct node_rpc_port){r->rpc, r->ops, DASHBOARD_METHODS + first};
         return true;
     }
     fprintf(err, "tandem start: ops.listen = \"%s\": %s\n", text, why);

@@ -87,6 +87,7 @@ static int start_shell(struct run *r, FILE *err)
         .cache_bytes = (size_t)node_config_number(c, NODE_OPT_STORAGE_CACHE_BYTES),
         .keep_history = node_config_boolean(c, NODE_OPT_STORAGE_ARCHIVE),
         .drop_history = node_config_boolean(c, NODE_OPT_STORAGE_DROP_ARCHIVE),
+        .keep_callees = node_config_boolean(c, NODE_OPT_STORAGE_ADDRESS_INDEX),
         .idle_wait_ns = node_config_number(c, NODE_OPT_MEMPOOL_IDLE_WAIT),
         .snapshot_blocks = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_SNAPSHOT_BLOCKS),
         .prune = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_PRUNE),

@@ -332,6 +332,7 @@ static struct node_chain_options chain_options(const struct node_shell *s)
                                        .cache_bytes = s->o.cache_bytes,
                                        .keep_history = s->o.keep_history,
                                        .drop_history = s->o.drop_history,
+                                       .keep_callees = s->o.keep_callees,
                                        .archive = s->o.archive,
                                        .archive_runs = s->o.archive_runs,
                                        .archive_packs =

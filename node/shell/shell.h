@@ -89,7 +89,7 @@ struct node_shell_options {
     struct p2p_net_options net; /* base, chain, secp, self, frame_* and log filled here */
     struct node_mempool_options mempool; /* chain's members filled here */
     size_t cache_bytes;                  /* these three: struct node_chain_options */
-    bool keep_history, drop_history;
+    bool keep_history, drop_history, keep_callees;
     /* Where blocks follow each other at once (block interval 0), how long a leader whose pool is
      * empty waits for a transaction; at most the genesis' delta, so that nobody's timer fires. */
     int64_t idle_wait_ns;

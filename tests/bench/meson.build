@@ -84,6 +84,9 @@ benchmark('sequencer', find_program('python3'), timeout: 300, env: test_env,
     meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)
 
+benchmark('address-index', executable('bench_address_index', 'address_index.c', 'timing.c', '../node/rpc_inline.c',
+  '../chain/chain_bed.c', '../chain/genesis_of.c', dependencies: [node_rpc, chain_snapshot, common_http]), timeout: 300)
+
 # A new node's way to the head of a state of a million leaves; writes to /tmp.
 benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_bed.c',
   '../chain/genesis_of.c', dependencies: [node_shell, node_wallet], include_directories: root),

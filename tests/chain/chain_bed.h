@@ -13,6 +13,7 @@ struct bed {
     const char *guest;               /* image for paranoid execution; NULL: once each */
     const char *archive;             /* folder for L1 and provers, or NULL */
     bool keep_history, drop_history; /* may change before bed_reopen */
+    bool keep_callees;               /* likewise */
     bool packs;                      /* likewise; of the archive */
 
     char folder[32], own_path[48];

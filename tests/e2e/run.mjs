@@ -6,6 +6,7 @@ import { withEthers } from "./with_ethers.mjs";
 import { forgePath, withForge } from "./with_forge.mjs";
 import { withIndexers } from "./with_indexers.mjs";
 import { withMethods } from "./with_methods.mjs";
+import { withOtterscan } from "./with_otterscan.mjs";
 import { withTraces } from "./with_traces.mjs";
 import { withViem } from "./with_viem.mjs";
 import { withWeb3 } from "./with_web3.mjs";
@@ -32,10 +33,10 @@ if (castPath() === null) {
   failed += f;
 }
 if (anvilPath() === null) {
-  console.log("skip methods, traces, differences, indexers: anvil has no program for this platform in its package");
-  skipped += 4;
+  console.log("skip the comparisons with anvil: it has no program for this platform in its package");
+  skipped += 5;
 } else {
-  for (const run of [withMethods, withTraces, withDifferences, withIndexers]) {
+  for (const run of [withMethods, withTraces, withDifferences, withIndexers, withOtterscan]) {
     const [p, f] = await run(http, ws);
     passed += p;
     failed += f;

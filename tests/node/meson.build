@@ -13,6 +13,8 @@ foreach name, row : {
   'mempool': [['test_mempool_limits.c'], [node_mempool], 'unit', 30],
   'mempool_arrival': [[], [node_mempool], 'unit', 30],
   'mempool_model': [['mempool_model.c'], [node_mempool], 'unit', 120],
+  'index': [[], [node_index], 'unit', 60],
+  'rpc_ots': [[], [rpc_fixtures], 'unit', 60],
   'relay': [[], [node_fixtures], 'unit', 60],
   'l1': [[], [node_watch, l1_data], 'unit', 30],
   'l1_endpoints': [['../cli/test_l1_probe.c'], [cli_verify, l1_fixtures, node_watch], 'unit', 120],
@@ -60,7 +62,8 @@ test('node-rpc-socket',
     dependencies: [chain_fixtures, common_fixtures, node_rpc, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
-foreach name, row : {'running': ['e2e', 240], 'remote_signer': ['e2e', 240], 'rpc_served': ['e2e', 240]}
+foreach name, row : {'address_index': ['e2e', 240],
+                     'running': ['e2e', 240], 'remote_signer': ['e2e', 240], 'rpc_served': ['e2e', 240]}
   test('node-' + name.replace('_', '-'), find_program('python3'), args: [files('test_' + name + '.py'), tandem],
     suite: [row[0], 'node'], timeout: row[1], env: test_env)
 endforeach

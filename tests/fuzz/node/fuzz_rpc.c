@@ -137,7 +137,8 @@ static void open_bed(void)
 
 static void open_all(void)
 {
-    static const char *const ALL[] = {"eth", "net", "web3", "tandem", "txpool", "debug", "trace"};
+    static const char *const ALL[] = {"eth",   "net",   "web3", "tandem", "txpool",
+                                      "debug", "trace", "ots",  "erigon"};
     static struct node_rpc_backend backend;
     char why[160];
     open_bed();
