@@ -1,7 +1,8 @@
 # Health, metrics and the dashboard, as texts.
 dashboard_parts = []
 foreach name : ['address.js', 'batches.js', 'blocks.js', 'bridge.js', 'dom.js', 'format.js', 'main.js', 'node.js',
-  'overview.js', 'portal.js', 'progress.js', 'search.js', 'style.css', 'transaction.js']
+  'overview.js', 'portal.js', 'progress.js', 'search.js', 'style.css', 'transaction.js',
+  'abi.js', 'signatures.js', 'trace.js', 'transfers.js']
   dashboard_parts += files('dashboard' / name)
 endforeach
 node_ops_pages = []

@@ -5,24 +5,33 @@ Usage: test_dashboard.py TANDEM. With SCREENSHOTS=DIR in the environment, every 
 import json
 import os
 import pathlib
+import re
 import shutil
 import sys
 import unittest
 
+from tests.lib import abi
 from tests.lib.browser import SCREENS, Browser
 from tests.lib.counted import run_counted
 from tests.lib.endpoint import Server
 from tests.lib.network import Network
+from tests.lib.paths import ROOT
 from tests.lib.ports import free_port
 from tests.lib.process import Process, run
 from tests.lib.rpc import Client, exchange, fetch, request
 from tests.lib.waiting import until
+from tests.lib.wallet import FIRST_KEY, Key, unsigned
 
 TANDEM = sys.argv.pop()
 NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
 MARKUP = '<img src=x onerror="window.broken=1"></script>'
 PREFIX = "/a/b"
 STEPS = ["final", "committed", "proven", "on L1", "finalized"]
+TRANSFER = abi.topic("Transfer(address,address,uint256)")
+# Answers decimals() with 6, and anything else with the string "TKN".
+TOKEN = "60205f52" "6303544b4e602352" "5f3560f81c603103601b57" "60065f52" "5b60605ff3"
+# Logs that 1,500,000 units are minted to the sender, pays 1 wei to 0xbeef, and returns TOKEN.
+MINTS = f"6216e3605f52335f7f{TRANSFER[2:]}60205fa3" "5f5f5f5f600161beef5af1" f"7f{TOKEN}5f5260205ff3"
 
 
 def batch(number):
@@ -75,6 +84,7 @@ class Dashboard(unittest.TestCase):
     def setUpClass(cls):
         cls.net = net = cls.enterClassContext(Network(TANDEM))
         cls.dir, cls.rpc, cls.ops = net.folder, net.l2, net.ops + "/"
+        cls.plain = f"http://127.0.0.1:{net.base + 1010}/"  # without index and traces
         net.up("--l1", "off", "--block-interval", 250)
         net.testnet("load", "--tps", 300, "--seconds", 1)
         blocks = [cls.rpc.block(n, True) for n in range(1, net.height() + 1)]
@@ -248,6 +258,62 @@ class Dashboard(unittest.TestCase):
         self.browser.shows("the last 2 calls in full")
         self.look("operations")
 
+    def test_a_token_is_followed_from_its_mint_to_its_creator_and_payee(self):
+        browser, key = self.browser, Key(FIRST_KEY)
+        raw = key.signed(unsigned(self.rpc.nonce(key.address, "pending"), None, 1, 10**6, bytes.fromhex(MINTS)))
+        receipt = self.rpc.receipt(self.rpc("eth_sendRawTransaction", raw))
+        tx, token = receipt["transactionHash"], receipt["contractAddress"]
+        browser.open(f"{self.ops}#/tx/{tx}")
+        browser.shows(f"1.5 TKN of {token[:10]}… minted to {key.address[:10]}…")
+        self.assertEqual([self.facts()[name] for name in ("Event", "to", "amount")],
+                         ["Transfer", key.address, "1500000"])
+        self.assertRegex("|".join(browser.texts(".frame")), r"^create .* init code .*\|call 0x0000…beef with 1 wei")
+        self.look("token")
+        browser.click(".frame + .frame a")
+        self.assertIn(tx[:10], browser.shows("with internal calls"))
+        browser.open(f"{self.ops}#/address/{token}")
+        browser.shows(f"{key.address} in {tx[:10]}")
+        self.look("contract")
+        browser.open(f"{self.plain}#/tx/{tx}")
+        self.assertIn("needs ops.traces", browser.shows("1,500,000 units"))
+        browser.click("dd a", key.address)
+        self.assertIn(tx[:10], browser.shows("without internal calls"))
+
+    def test_decoded_texts_stay_text_and_bad_encodings_stay_hexadecimal(self):
+        def log(topic, indexed, *values):
+            return {"address": one, "topics": [topic, *("0x" + abi.word(v).hex() for v in indexed)],
+                    "data": "0x" + abi.encode(*values).hex()}
+
+        def frame(data, *calls, **more):
+            return {"type": "CALL", "to": one, "gasUsed": "0x5208", "input": data, "calls": calls, **more}
+        one, two = "0x" + "11" * 20, "0x" + "22" * 20
+        many = abi.topic("TransferBatch(address,address,address,uint256[],uint256[])")
+        sends = deep = frame(abi.calldata("transfer(address,uint256)", two, 2**256 - 1))
+        for _ in range(9):
+            deep = frame(sends["input"][:-2], deep)
+        self.proxy.results = {"eth_getTransactionByHash": {"input": sends["input"]}, "eth_getTransactionReceipt": {
+            "logs": [log(TRANSFER, [one, two, 7]), log(many, [one, one, 0], [8, 9], [2, 3]),
+                     log(TRANSFER, [one, 2**160], 1), log(many, [one, one, two], 64, 64, 2**255)]}}
+        self.proxy.answers = {
+            "eth_call": lambda *_: "0x" + abi.encode(b"<img/src=x>").hex(),
+            "debug_traceTransaction": lambda *_: frame(
+                "0x", deep, error=MARKUP, output=abi.calldata("Error(string)", f"\u202e{MARKUP}".encode()))}
+        self.browser.open(f"{self.proxied}#/tx/{self.tx['hash']}")
+        self.browser.shows("depth 10 · undone")
+        self.assertEqual([self.facts()["Call"], self.facts()["Reverted with"]],
+                         [f"transfer(to: {two}, amount: {2**256 - 1})", f"Error(reason: \ufffd{MARKUP})"])
+        self.assertEqual(self.browser.texts(".transfer b"),
+                         ["<img/src=x> #7", "2 × <img/src=x> #8", "3 × <img/src=x> #9"])
+        self.assertIn("0xa9059cbb and 63 bytes", self.browser.texts(".frame")[1])
+        self.assertEqual(self.browser.texts("#page dt").count("Topic 0"), 2)
+        self.look("decoded")
+
+    def test_known_signatures_have_their_hashes(self):
+        lines = re.findall(r'^  "(\w+) (.+)",$', (ROOT / "node/ops/dashboard/signatures.js").read_text(), re.M)
+        self.assertGreater(len(lines), 40)
+        for start, signature in lines:
+            self.assertRegex(abi.topic(re.sub(r" \*?\w+([,)]) ?", r"\1", signature)), "^0x" + start)
+
     def test_refusals_and_outages_are_said(self):
         self.browser.open(self.ops + "#/batches")
         self.browser.shows("this node keeps no batches")
@@ -259,8 +325,10 @@ class Dashboard(unittest.TestCase):
 
     def test_the_ops_port_offers_lookups_only(self):
         self.assertEqual(Client(self.ops + "rpc")("eth_getBlockByHash", self.block["hash"], True), self.block)
-        for method in ("eth_sendRawTransaction", "eth_call", "eth_getLogs"):
-            self.assertEqual(Client(self.ops + "rpc").reply(method)["error"]["code"], -32601)
+        for method in ("eth_sendRawTransaction", "eth_call", "eth_getLogs", "debug_traceTransaction"):
+            self.assertEqual(Client(self.plain + "rpc").reply(method)["error"]["code"], -32601)
+            self.assertEqual(Client(self.ops + "rpc").reply(method)["error"]["code"],  # with ops.traces
+                             -32602 if method in ("eth_call", "debug_traceTransaction") else -32601)
             self.assertEqual(self.rpc.reply(method)["error"]["code"], -32602)
         self.assertEqual(exchange(self.ops, request("eth_getCode"))[0], 405)
 

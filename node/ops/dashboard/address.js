@@ -1,7 +1,9 @@
-// One account. The node has no index by address, so its transactions are found by reading blocks, newest first.
+// One account. Its transactions come from the address index, or else from reading blocks, newest first.
 import { amount, count, hex, lengthOf, plural } from "./format.js";
-import { button, card, code, data, dim, facts, fullAddress, make, nameOf, pager, title, validatorOf } from "./dom.js";
-import { call, callAll, downFrom } from "./node.js";
+import {
+  button, card, code, data, dim, facts, fullAddress, link, make, nameOf, pager, shortCode, title, validatorOf,
+} from "./dom.js";
+import { call, callAll, callOptional, downFrom } from "./node.js";
 import { PAGE_ROWS, transactionTable } from "./blocks.js";
 import { slotsText } from "./overview.js";
 
@@ -28,16 +30,22 @@ async function scan(address, from) {
   return { found, from, to: heights.at(-1) };
 }
 
-// A refresh searches again only when the account has changed.
+// Undefined where no index covers these blocks.
+async function lookUp(status, address, from) {
+  const page = status.address_index && await callOptional("ots_searchTransactionsBefore", address, from + 1, PAGE_ROWS);
+  return page && { found: page.txs, from, to: page.lastPage ? 0 : Number(page.txs.at(-1).blockNumber), indexed: true };
+}
+
+// A refresh scans again only when the account has changed.
 let lastScan = {};
 
 async function historyCard(status, address, from, version) {
-  const key = JSON.stringify([address, from, version]);
-  if (lastScan.key !== key) {
-    lastScan = { key, ...await scan(address, Math.min(Number(from ?? Infinity), status.latest)) };
+  const key = JSON.stringify([address, from, version]), newest = Math.min(Number(from ?? Infinity), status.latest);
+  if (lastScan.key !== key || lastScan.indexed) {
+    lastScan = { key, ...await lookUp(status, address, newest) ?? await scan(address, newest) };
   }
-  const { found, to } = lastScan;
-  return card(`Transactions in blocks ${to}–${lastScan.from}`,
+  const { found, to, indexed } = lastScan;
+  return card(`Transactions in blocks ${to}–${lastScan.from}, ${indexed ? "with" : "without"} internal calls`,
     found.length ? transactionTable(status, found.slice(0, ACCOUNT_ROWS)) : dim("None from or to this address."),
     found.length > ACCOUNT_ROWS && make("p", "dim", `Block ${to} has ${count(found.length - ACCOUNT_ROWS)} more.`),
     pager(from !== undefined && button(["address", address], "‹ Newest"),
@@ -64,11 +72,14 @@ export async function addressPage(status, typed, from) {
     ["eth_getBalance", address, height], ["eth_getTransactionCount", address, height],
     ["eth_getCode", address, height], ["eth_getTransactionCount", address, "pending"]]);
   const waiting = BigInt(nextNonce) - BigInt(nonce);
+  const origin = status.address_index && lengthOf(program) > 0 && await callOptional("ots_getContractCreator", address);
   return [
     title("Address"),
     card("", facts(
       ["Address", code(address)],
       ["Kind", kindOf(status, program)],
+      origin && ["Created by", [fullAddress(status, origin.creator), dim(" in "),
+        link(["tx", origin.hash], shortCode(origin.hash))]],
       ["Balance", amount(balance)],
       ["Nonce", [count(nonce), waiting > 0n && [" ", dim(`and ${count(waiting)} pending`)]]],
       lengthOf(program) > 0 && ["Code", data(program)])),

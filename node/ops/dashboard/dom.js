@@ -75,3 +75,7 @@ export function table(headings, lines) {
 }
 
 export const data = digits => make("code", "data", digits);
+
+// The heading of a list that may be cut short.
+export const firstOf = (heading, shown, all) =>
+  `${heading}: ${shown.length < all.length ? `the first ${shown.length} of ` : ""}${all.length}`;

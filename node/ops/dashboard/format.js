@@ -2,7 +2,9 @@
 
 export const count = quantity => BigInt(quantity).toLocaleString("en");
 export const hex = number => "0x" + BigInt(number).toString(16);
-export const short = digits => digits.slice(0, 10) + "…";
+// Precompiles and system contracts differ only at the end.
+export const short = digits => /^0x..0{8}/.test(digits) ? `${digits.slice(0, 6)}…${digits.slice(-4)}`
+  : digits.slice(0, 10) + "…";
 export const lengthOf = data => (data.length - 2) / 2;
 export const time = ms => new Date(Number(ms)).toISOString().replace("T", " ").slice(0, 19) + " UTC";
 

@@ -3,7 +3,12 @@
 const TIMEOUT_MS = 15000;
 
 // The node understood the call and refused it.
-export class Refusal extends Error {}
+export class Refusal extends Error {
+  constructor({ code, message }) {
+    super(message);
+    this.isUnknownMethod = code === -32601;
+  }
+}
 
 async function request(path, options) {
   const answer = await fetch(path, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS), ...options });
@@ -19,7 +24,7 @@ export async function callAll(calls) {
   const body = JSON.stringify(calls.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params })));
   const answers = await request("rpc", { method: "POST", headers: { "Content-Type": "application/json" }, body });
   const refused = [answers].flat().find(answer => answer.error);
-  if (refused) throw new Refusal(refused.error.message);
+  if (refused) throw new Refusal(refused.error);
   return answers.sort((a, b) => a.id - b.id).map(answer => answer.result);
 }
 

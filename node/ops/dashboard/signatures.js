@@ -1,0 +1,60 @@
+// What the dashboard can decode: token standards, WETH, OpenZeppelin's ownership and proxies, Uniswap V2, the bridge.
+// A line is the start of a signature's hash, and the signature; * marks an indexed argument.
+
+export const FUNCTIONS = [
+  "a9059cbb transfer(address to, uint256 amount)",
+  "23b872dd transferFrom(address from, address to, uint256 value)",
+  "095ea7b3 approve(address spender, uint256 value)",
+  "70a08231 balanceOf(address owner)",
+  "dd62ed3e allowance(address owner, address spender)",
+  "18160ddd totalSupply()",
+  "313ce567 decimals()",
+  "40c10f19 mint(address to, uint256 value)",
+  "9dc29fac burn(address from, uint256 value)",
+  "d505accf permit(address owner, address spender, uint256 amount, uint256 deadline, uint8 v, bytes32 r, bytes32 s)",
+  "6352211e ownerOf(uint256 id)",
+  "a22cb465 setApprovalForAll(address operator, bool approved)",
+  "42842e0e safeTransferFrom(address from, address to, uint256 id)",
+  "b88d4fde safeTransferFrom(address from, address to, uint256 id, bytes data)",
+  "f242432a safeTransferFrom(address from, address to, uint256 id, uint256 amount, bytes data)",
+  "2eb2c2d6 safeBatchTransferFrom(address from, address to, uint256[] ids, uint256[] amounts, bytes data)",
+  "d0e30db0 deposit()",
+  "2e1a7d4d withdraw(uint256 amount)",
+  "f2fde38b transferOwnership(address owner)",
+  "4f1ef286 upgradeToAndCall(address implementation, bytes data)",
+  "0902f1ac getReserves()",
+  "022c0d9f swap(uint256 amount0Out, uint256 amount1Out, address to, bytes data)",
+  "38ed1739 swapExactTokensForTokens(uint256 in, uint256 minOut, address[] path, address to, uint256 deadline)",
+  "18cbafe5 swapExactTokensForETH(uint256 in, uint256 minOut, address[] path, address to, uint256 deadline)",
+  "7ff36ab5 swapExactETHForTokens(uint256 minOut, address[] path, address to, uint256 deadline)",
+  "51cff8d9 withdraw(address to)",
+  "d9caed12 withdraw(address l1Token, address to, uint256 amount)",
+  "62f84b24 sendToL1(bytes payload)",
+];
+
+export const ERRORS = [
+  "08c379a0 Error(string reason)",
+  "4e487b71 Panic(uint256 code)",
+  "e450d38c ERC20InsufficientBalance(address sender, uint256 balance, uint256 needed)",
+  "fb8f41b2 ERC20InsufficientAllowance(address spender, uint256 allowance, uint256 needed)",
+  "118cdaa7 OwnableUnauthorizedAccount(address account)",
+];
+
+export const EVENTS = [
+  "ddf252ad1be2c89b Transfer(address *from, address *to, uint256 amount)",
+  "ddf252ad1be2c89b Transfer(address *from, address *to, uint256 *id)",
+  "c3d58168c5ae7397 TransferSingle(address *operator, address *from, address *to, uint256 id, uint256 amount)",
+  "4a39dc06d4c0dbc6 TransferBatch(address *operator, address *from, address *to, uint256[] ids, uint256[] amounts)",
+  "8c5be1e5ebec7d5b Approval(address *owner, address *spender, uint256 amount)",
+  "8c5be1e5ebec7d5b Approval(address *owner, address *spender, uint256 *id)",
+  "17307eab39ab6107 ApprovalForAll(address *owner, address *operator, bool approved)",
+  "e1fffcc4923d04b5 Deposit(address *to, uint256 amount)",
+  "7fcf532c15f0a6db Withdrawal(address *from, uint256 amount)",
+  "8be0079c53165914 OwnershipTransferred(address *from, address *to)",
+  "bc7cd75a20ee27fd Upgraded(address *implementation)",
+  "1c411e9a96e07124 Sync(uint112 reserve0, uint112 reserve1)",
+  "d78ad95fa46c994b Swap(address *sender, uint256 in0, uint256 in1, uint256 out0, uint256 out1, address *to)",
+  "d5f9bdf12adf29da TokenCreated(address *l1Token, address *l2Token)",
+  "c7f2e9c55c40a50f DepositFinalized(address *l1Token, address *from, address *to, uint256 amount)",
+  "297c89b9493cedd6 TokenWithdrawal(address *l1Token, address *from, address *to, uint256 amount)",
+];
