@@ -25,7 +25,6 @@ struct node_key {
 struct node_key_cache {
     pthread_mutex_t lock;
     struct node_key (*sets)[NODE_KEY_WAYS]; /* [NODE_KEY_SETS] */
-    uint32_t turn;                          /* which way goes next */
 };
 
 /* Keys of the block at hand, in the order in which it will ask. */

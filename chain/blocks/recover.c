@@ -97,12 +97,9 @@ static void remember(struct node_key_cache *cache, const struct node_key *key)
 {
     pthread_mutex_lock(&cache->lock);
     struct node_key *set = set_of(cache, key);
-    uint32_t way = cache->turn++ % NODE_KEY_WAYS;
-    for (uint32_t i = 0; i < NODE_KEY_WAYS; i++) {
-        if (!set[i].used)
-            way = i;
-    }
-    set[way] = *key;
+    /* The oldest goes: its transaction is the least likely to be waiting still. */
+    memmove(set + 1, set, (NODE_KEY_WAYS - 1u) * sizeof *set);
+    set[0] = *key;
     pthread_mutex_unlock(&cache->lock);
 }
 
