@@ -30,8 +30,10 @@ benchmark('executor', bench_executor, args: bench_guest_args, timeout: 600)
 # Beside a second EVM, where `make npm` has installed one; says so and passes where not.
 benchmark('executor-peer', find_program('python3'), timeout: 600, env: test_env,
   args: [files('peer.py'), bench_executor])
-executable('bench_interpreter', 'interpreter.c', 'timing.c', '../../cli/devtools/world.c', export_dynamic: true,
-  dependencies: [common_json, executor, version_dep, dependency('dl')])
+bench_interpreter = executable('bench_interpreter', 'interpreter.c', 'timing.c', '../../cli/devtools/world.c',
+  export_dynamic: true, dependencies: [common_json, executor, version_dep, dependency('dl')])
+bench_precompiles_peer = executable('bench_precompiles_peer', 'precompiles_peer.c', 'timing.c',
+  dependencies: [executor, blst, version_dep, dependency('dl')])
 
 # Cells of a transfer, by what the guest does.
 if guest_images.has_key('tandem-guest')
@@ -50,7 +52,7 @@ if guest_images.has_key('tandem-guest')
     objects: bench_executor.extract_objects('executor_ledger.c', 'executor_token.c', 'timing.c',
       '../executor/evm/world.c'),
     dependencies: [chain_state, prover])
-  benchmark('prover-peers', find_program('python3'), timeout: 900,
+  benchmark('prover-peers', find_program('python3'), timeout: 0, env: test_env,
     args: [files('prover_peers.py'), meson.project_build_root()],
     depends: [tandem, bench_prover_machine, guest_images['tandem-guest'], guest_images['hello-guest-soft']])
   benchmark('gpu-ceilings', find_program('python3'), timeout: 300,
@@ -99,6 +101,10 @@ benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../l1
 # The state on disk, at a million accounts; its file stays in the build folder.
 benchmark('state', executable('bench_state', 'state.c', dependencies: chain_blocks),
   args: [meson.current_build_dir() / 'state.db'], timeout: 900)
+
+# Beside evmone, blst, anvil and libhotstuff, which its --help says how to supply.
+benchmark('node-table', find_program('python3'), timeout: 3600, env: test_env,
+  args: [files('node_table.py'), meson.project_build_root()], depends: [tandem, bench_interpreter, bench_precompiles_peer])
 
 # The simulator's own figures.  One process each, so the speed is that of one core.
 benchmark('simulator', tandem, timeout: 600, args: ['sim', '--seed', '1', '--nodes', '7', '--minutes', '30'])
