@@ -7,7 +7,7 @@ import shutil
 from tests.lib.abi import ETHER
 from tests.lib.counted import check, expect
 from tests.lib.network import PATIENCE_S, PROOF_S, PROVER, Network
-from tests.lib.paths import ROOT, WALLETS
+from tests.lib.paths import WALLETS
 from tests.lib.process import run
 from tests.lib.rpc import Client, Refused
 from tests.lib.waiting import until
@@ -93,9 +93,6 @@ def main():
     parser.add_argument("tandem")
     parser.add_argument("--no-proof", action="store_true")
     options = parser.parse_args()
-    vectors = run("node", WALLETS / "dapps/envelope_vectors.mjs").stdout
-    check(vectors == (ROOT / "tests/chain/envelopes.json").read_text(),
-          "the cipher's test vectors are those of its JavaScript implementation")
     with Network(options.tandem) as net:
         walk = Walk(net)
         net.up_with_l1("--protocol", 3, "--prover", "cpu", "--block-interval", 500, "--spare", 1, "--follower", 1)

@@ -1,7 +1,7 @@
 // Prints tests/chain/envelopes.json. Member i has 32 bytes of i + 1 as its key file, and 20 of them as its address.
-import { decryptionShare, encrypt, registration } from "./envelope.mjs";
+import { decryptionShare, encrypt, registration } from "@tandem/viem/envelope";
+import { toHex as hex } from "viem";
 
-const hex = (bytes) => `0x${bytes.toString("hex")}`;
 const [domain, payer, random] = [Buffer.alloc(32, 0xd0), Buffer.alloc(20, 0xa0), Buffer.alloc(32, 0x5e)];
 const registered = (i) => registration(Buffer.alloc(32, i + 1), domain, Buffer.alloc(20, i + 1));
 

@@ -1,0 +1,20 @@
+// Every action takes a client first, and becomes a method of it by `tandemActions`.
+export { getContracts } from "./contracts.js";
+export { encryptTransaction, getEnvelopeKeys, sendEncryptedTransaction } from "./encrypted.js";
+export { requestFunds } from "./faucet.js";
+export { deposit, estimateDepositFee, forceCall, forceTransaction } from "./inbox.js";
+export { listMessages } from "./messages.js";
+export { getRequestStatus, refundDeposit, waitForRequest } from "./requests.js";
+export { getChainMode } from "./risks.js";
+export { getAssetBalance, getBridgedToken, getTokenMetadata } from "./tokens.js";
+export {
+  deliverTransfer,
+  getTransferDestination,
+  getTransferStatus,
+  relayTransfer,
+  returnTransfer,
+  transferToChain,
+  waitForTransfer,
+} from "./transfers.js";
+export { getDataMode, getTwin, getVolition, moveOffChain, moveOnChain } from "./volition.js";
+export { claimWithdrawal, forceWithdrawal, getWithdrawalStatus, waitForWithdrawal, withdraw } from "./withdrawals.js";

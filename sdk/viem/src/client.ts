@@ -1,0 +1,74 @@
+import {
+  type Account,
+  type Address,
+  type Chain,
+  type Client,
+  type EIP1193Provider,
+  type ParseAccount,
+  type PublicActions,
+  type Transport,
+  type WalletActions,
+  createWalletClient,
+  custom,
+  http,
+  publicActions,
+} from "viem";
+import * as actions from "./actions.js";
+import { defineL1, fetchChain } from "./chains.js";
+import type { ChainClient } from "./contracts.js";
+import { TandemError } from "./errors.js";
+import { walletTransport } from "./wallet.js";
+
+type Bound<Action> = Action extends (client: never, ...rest: infer Rest) => infer Result
+  ? (...rest: Rest) => Result
+  : never;
+export type TandemActions = { [Name in keyof typeof actions]: Bound<(typeof actions)[Name]> };
+
+/** For viem's `extend`, on a client of a Tandem chain. */
+export function tandemActions<L1 extends ChainClient>({
+  l1,
+}: {
+  l1: L1;
+}): (client: ChainClient) => TandemActions & { l1: L1 } {
+  return (client) => {
+    const both = { ...client, l1 };
+    const bound = Object.entries(actions).map(([name, action]) => [
+      name,
+      (parameters: never) => action(both, parameters),
+    ]);
+    return { ...(Object.fromEntries(bound) as TandemActions), l1 };
+  };
+}
+
+type FullClient<A extends Account | undefined> = Client<Transport, Chain, A> &
+  PublicActions<Transport, Chain, A> &
+  WalletActions<Chain, A>;
+export type TandemClient<A extends Account | undefined = Account> = FullClient<A> &
+  TandemActions & { l1: FullClient<A> };
+export type ConnectParameters<A> = ({ rpc: string; contract?: Address } | { chain: Chain }) & {
+  /** Only the bridge needs it. */
+  l1Rpc?: string;
+  account?: A;
+  /** A browser wallet that signs for `account`, which is then an address. */
+  provider?: EIP1193Provider;
+};
+
+/** A client with viem's public and wallet actions and Tandem's. With `chain`, connecting asks no node. */
+export async function connect<A extends Account | Address | undefined = undefined>(
+  parameters: ConnectParameters<A>,
+): Promise<TandemClient<ParseAccount<A>>> {
+  const { l1Rpc = "", provider } = parameters,
+    account: Account | Address | undefined = parameters.account;
+  const chain = "chain" in parameters ? parameters.chain : await fetchChain(parameters.rpc, parameters.contract);
+  // With CCIP-Read, any token could have the client fetch a URL.
+  const clientOf = (
+    chain: Chain,
+    transport: Transport = provider ? walletTransport(provider, chain) : http(),
+  ): ChainClient => createWalletClient({ account, chain, transport, ccipRead: false }).extend(publicActions);
+  const missing = custom(
+    { request: () => Promise.reject(new TandemError("The bridge needs l1Rpc, and a chain with a sourceId.")) },
+    { retryCount: 0 },
+  );
+  const l1 = clientOf(defineL1(chain.sourceId ?? 0, l1Rpc), l1Rpc && chain.sourceId ? undefined : missing);
+  return clientOf(chain).extend(tandemActions({ l1 })) as never;
+}

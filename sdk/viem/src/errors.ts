@@ -1,0 +1,52 @@
+import { type Abi, type Hex, BaseError, decodeErrorResult, isHex } from "viem";
+import { errorsAbi, gatewayAbi } from "./abi.js";
+
+/** A refusal by this package or by a contract. `revert` is the name of the contract's error. */
+export class TandemError extends Error {
+  override name = "TandemError";
+
+  constructor(
+    message: string,
+    readonly revert?: string,
+    cause?: unknown,
+  ) {
+    super(message, { cause });
+  }
+}
+
+const ADVICE: Record<string, string> = {
+  AlreadyClaimed: "It has been claimed already.",
+  AlreadyDelivered: "It has been delivered already.",
+  FeeTooLow: "The bridge fee has risen. Try again.",
+  MessageNotFinal: "Its batch is not final on L1 yet.",
+  NotTheRecipient: "Only the recipient can redirect a payment.",
+  PaymentRefused: "The recipient or the token refused the payment. Try later, or redirect it.",
+  PayoutsFrozen: "The council has frozen payouts. Try again when the freeze has ended.",
+  Unbacked: "The founders have not paid in the chain's genesis ether yet.",
+};
+
+const hasOutput = (cause: unknown): cause is { data: Hex } =>
+  typeof cause === "object" && cause !== null && "data" in cause && isHex(cause.data);
+
+/** Names a revert of any of Tandem's contracts, since they call one another. Other errors stay as they are. */
+export function decodeRevert(error: unknown): unknown {
+  const cause = error instanceof BaseError && error.walk(hasOutput);
+  if (!hasOutput(cause)) return error;
+  try {
+    const { errorName, args = [] } = decodeErrorResult({ abi: [...errorsAbi, ...gatewayAbi] as Abi, data: cause.data });
+    const reason = errorName === "Error" ? String(args[0]) : `${errorName}(${args.join(", ")})`;
+    return new TandemError(ADVICE[errorName] ?? `A contract refuses, and says “${reason}”.`, errorName, error);
+  } catch {
+    return error;
+  }
+}
+
+/** For `catch` behind `readContract`: a contract without that function gives `fallback`, but a failed endpoint throws. */
+export function ifUnanswered<T>(fallback: T): (error: unknown) => T {
+  return (error) => {
+    const request =
+      error instanceof BaseError && error.walk((cause) => /(Request|Rpc|Timeout)Error$/.test((cause as Error).name));
+    if (request && !/revert|invalid.*(opcode|jump)/i.test(error.details)) throw error;
+    return fallback;
+  };
+}

@@ -1,0 +1,163 @@
+// Requests: deposits and forced transactions, which reach L2 through L1's inbox. Each action returns its hash on L1.
+import {
+  type Address,
+  type Hash,
+  type Hex,
+  encodeFunctionData,
+  encodePacked,
+  erc20Abi,
+  formatEther,
+  parseTransaction,
+  size,
+  zeroAddress,
+} from "viem";
+import { readContract } from "viem/actions";
+import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
+import { TandemError } from "./errors.js";
+import { checkEscape } from "./risks.js";
+import { type Call, type SendOptions, accountOf, estimate, isContractAccount, recipientOf, send } from "./send.js";
+import { type Asset, approve, checkAmount, isToken } from "./tokens.js";
+
+/** `maxFee` bounds the wei that a transaction pays the inbox; by default 0.05 ether. */
+export type FeeOptions = SendOptions & { maxFee?: bigint };
+/** `gas` is the limit on L2. With it, no node of L2 is asked, and so none checks the call or its recipient. */
+export type RequestOptions = FeeOptions & { gas?: bigint };
+export type DepositParameters = Asset & RequestOptions & { to?: Address };
+
+export const Kind = { call: 0, signed: 1, spend: 2, refundable: 3 } as const;
+type Shape = { kind: number; gas: bigint; bytes: number; count?: bigint };
+
+const MAX_FEE = 5n * 10n ** 16n,
+  GWEI = 10n ** 9n,
+  TRANSFER_GAS = 21_000n,
+  GAS_MAX = 2n ** 24n;
+// The bridge's own requests, with upper bounds on their data.
+const BRIDGE_REQUESTS = {
+  CREATION_GAS: { kind: Kind.spend, bytes: 16_384, count: 2n },
+  DEPOSIT_GAS: { kind: Kind.refundable, bytes: 256 },
+  RELAY_GAS: { kind: Kind.spend, bytes: 512 },
+};
+
+export async function bridgeRequest(client: BridgeClient, functionName: keyof typeof BRIDGE_REQUESTS): Promise<Shape> {
+  const { bridge } = await getContracts(client);
+  return { ...BRIDGE_REQUESTS[functionName], gas: await readContract(client.l1, { ...bridge, functionName }) };
+}
+
+async function feeOf(client: BridgeClient, { kind, gas, bytes, count = 1n }: Shape): Promise<bigint> {
+  const { chain } = await getContracts(client);
+  return (
+    count * (await readContract(client.l1, { ...chain, functionName: "entryFee", args: [kind, gas, BigInt(bytes)] }))
+  );
+}
+
+/** Twice the fee, and room for a surcharge that begins meanwhile. The contract returns the change. */
+export async function feeBudget(client: BridgeClient, shape: Shape, { maxFee = MAX_FEE }: FeeOptions): Promise<bigint> {
+  const fee = await feeOf(client, shape),
+    budget = 2n * fee + GWEI * (shape.gas + 16n * BigInt(shape.bytes));
+  if (fee > maxFee) {
+    throw new TandemError(
+      `The bridge fee is ${formatEther(fee)} ETH, above the limit of ${formatEther(maxFee)}. It falls as the inbox drains.`,
+    );
+  }
+  return budget < maxFee ? budget : maxFee;
+}
+
+/** With a margin, since the request runs minutes later. */
+async function l2Gas(client: BridgeClient, call: Call, mints: boolean): Promise<bigint> {
+  const gas = await estimate(client, accountOf(client.l1).address, call, mints),
+    ample = (gas * 3n) / 2n;
+  return gas === TRANSFER_GAS ? gas : ample < GAS_MAX ? ample : GAS_MAX;
+}
+
+async function submit(client: BridgeClient, kind: number, gas: bigint, call: Call, options: FeeOptions): Promise<Hash> {
+  const { chain } = await getContracts(client),
+    { to, value = 0n, data = "0x" } = call;
+  return send(
+    client.l1,
+    kind === Kind.call ? "deposit" : "request",
+    {
+      to: chain.address,
+      data: encodeFunctionData({ ...chain, functionName: "submit", args: [kind, to, value, gas, data] }),
+      value: value + (await feeBudget(client, { kind, gas, bytes: size(data) }, options)),
+    },
+    options,
+  );
+}
+
+/** The node knows which addresses nobody controls, and refuses any `transfer` to them, whatever is called. */
+export async function checkRecipientOnL2(client: ChainClient, to: Address): Promise<void> {
+  const data = encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args: [to, 1n] });
+  await estimate(client, zeroAddress, { to: "0x000000000000000000000000000000000000dEaD", data });
+}
+
+async function hasL2Bridge(client: BridgeClient): Promise<boolean> {
+  const { bridge } = await getContracts(client);
+  return readContract(client.l1, { ...bridge, functionName: "hasL2Bridge", args: [BigInt(client.chain.id)] });
+}
+
+/** Wei that the inbox takes now for a deposit to an ordinary account, without L1's gas. */
+export async function estimateDepositFee(client: BridgeClient, { token }: { token?: Address }): Promise<bigint> {
+  if (!isToken(token)) return feeOf(client, { kind: Kind.call, gas: TRANSFER_GAS, bytes: 0 });
+  const creation = (await hasL2Bridge(client)) ? 0n : await feeOf(client, await bridgeRequest(client, "CREATION_GAS"));
+  return creation + (await feeOf(client, await bridgeRequest(client, "DEPOSIT_GAS")));
+}
+
+/** `token` is its address on L1. The chain's first token deposit also creates the L2 bridge. */
+export async function deposit(client: BridgeClient, parameters: DepositParameters): Promise<Hash> {
+  const { l1 } = client,
+    { token, amount, gas } = parameters,
+    id = BigInt(client.chain.id);
+  const { bridge } = await getContracts(client),
+    to = await recipientOf(l1, parameters.to);
+  if (to.toLowerCase() === token?.toLowerCase())
+    throw new TandemError("It would be lost: the recipient is the token itself.");
+  await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
+  if (!isToken(token)) {
+    const call = { to, value: amount };
+    return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);
+  }
+  const value = await feeBudget(client, await bridgeRequest(client, "DEPOSIT_GAS"), parameters);
+  if (!(await hasL2Bridge(client))) {
+    await send(
+      l1,
+      "bridge creation",
+      {
+        to: bridge.address,
+        data: encodeFunctionData({ ...bridge, functionName: "createL2Bridge", args: [id] }),
+        value: await feeBudget(client, await bridgeRequest(client, "CREATION_GAS"), parameters),
+      },
+      parameters,
+    ).catch(async (error: unknown) => {
+      if (!(await hasL2Bridge(client))) throw error; // else somebody was faster
+    });
+  }
+  await approve(l1, token, bridge.address, amount, parameters);
+  const data = encodeFunctionData({ ...bridge, functionName: "depositToken", args: [id, token, to, amount] });
+  return send(l1, "deposit", { to: bridge.address, data, value }, parameters);
+}
+
+/** Calls as the L1 client's account on L2, and takes `value` from its balance there. */
+export async function forceCall(client: BridgeClient, parameters: Call & RequestOptions): Promise<Hash> {
+  if (await isContractAccount(client.l1))
+    throw new TandemError("Your account is a contract, whose calls would come from its alias on L2.");
+  const { to, value = 0n, data = "0x", gas = await l2Gas(client, parameters, false) } = parameters;
+  return submit(
+    client,
+    Kind.spend,
+    gas,
+    { to, data: encodePacked(["uint256", "bool", "bytes"], [value, false, data]) },
+    parameters,
+  );
+}
+
+/** Anybody's signed transaction, which keeps its hash and pays its own fee on L2. No node of L2 is asked. */
+export async function forceTransaction(
+  client: BridgeClient,
+  parameters: { serializedTransaction: Hex } & FeeOptions,
+): Promise<Hash> {
+  const data = parameters.serializedTransaction,
+    { chainId = client.chain.id, r } = parseTransaction(data);
+  if (!r || chainId !== client.chain.id)
+    throw new TandemError(`That is no signed transaction of chain ${client.chain.id}.`);
+  return submit(client, Kind.signed, 0n, { to: zeroAddress, data }, parameters);
+}

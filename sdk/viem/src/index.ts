@@ -1,0 +1,18 @@
+export * from "./abi.js";
+export * from "./actions.js";
+export * from "./chains.js";
+export * from "./client.js";
+export * from "./wallet.js";
+export { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE } from "./contracts.js";
+export type { EnvelopeKeys, EnvelopeOptions } from "./encrypted.js";
+export { TandemError } from "./errors.js";
+export type { FaucetParameters } from "./faucet.js";
+export type { DepositParameters, FeeOptions, RequestOptions } from "./inbox.js";
+export type { BatchStage, ListParameters, MessageId, MessageProof, Progress } from "./messages.js";
+export type { InboxEntry, RequestId, RequestStage, RequestStatus } from "./requests.js";
+export { type ChainMode, formatDuration } from "./risks.js";
+export type { Call, SendOptions, Step, StepName, WaitOptions } from "./send.js";
+export type { Asset, BridgedToken, TokenMetadata } from "./tokens.js";
+export type { TransferId, TransferParameters, TransferStage, TransferStatus } from "./transfers.js";
+export type { Volition } from "./volition.js";
+export type { ClaimOptions, ClaimStatus, WithdrawParameters, WithdrawalStatus } from "./withdrawals.js";

@@ -1,0 +1,113 @@
+// A message's way to L1, which withdrawals, refunds and transfers share.
+import { type Address, type ContractFunctionArgs, type Hash, toHex } from "viem";
+import { getBlock, readContract } from "viem/actions";
+import type { bridgeAbi } from "./abi.js";
+import { type BridgeClient, type ChainClient, getContracts, getCouncil } from "./contracts.js";
+import { TandemError } from "./errors.js";
+import { type RpcMessage, type RpcPlace, rpc } from "./rpc.js";
+
+/** A transaction on L2 and which of its messages, by default the first; or a place in a batch. */
+export type MessageId = { hash: Hash; index?: number } | { batch: number; index: number };
+export type MessageProof = ContractFunctionArgs<typeof bridgeAbi, "nonpayable", "withdraw">[0];
+export type Progress<Stage> = {
+  stage: Stage;
+  /** Until the wait ends, by L1's clock. */
+  secondsLeft: number;
+  /** Work without a fixed duration comes on top, such as the proof. */
+  isLowerBound: boolean;
+  /** What holds it up, in words. */
+  blocked?: string;
+};
+/** `included` in a block, `committed` to L1 with its batch, or `proven` there and in the finality delay. */
+export type BatchStage = "included" | "committed" | "proven";
+export type MessageStatus<Stage> = Progress<BatchStage | Stage> & {
+  batch: number;
+  index: number;
+  proof?: MessageProof;
+};
+
+export const paramsOf = (id: MessageId): unknown[] =>
+  "batch" in id ? [{ batch: toHex(id.batch), index: toHex(id.index) }] : [id.hash, toHex(id.index ?? 0)];
+
+export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
+  if (!proof) throw new TandemError("Its batch is not final on L1 yet.", "MessageNotFinal");
+  return proof;
+}
+
+/** Seconds until L1 finalizes a block, by default the newest, if it keeps its pace. */
+export async function secondsToFinality(l1: ChainClient, blockNumber?: bigint): Promise<number> {
+  const [block, final] = await Promise.all([getBlock(l1, { blockNumber }), getBlock(l1, { blockTag: "finalized" })]);
+  return Math.max(0, Number(block.timestamp - final.timestamp));
+}
+
+/** Why the bridge pays nothing now. */
+export async function payoutBlock(client: BridgeClient, ether: boolean): Promise<string | undefined> {
+  const { l1 } = client,
+    { bridge } = await getContracts(client),
+    council = await getCouncil(client);
+  if (council && (await readContract(l1, { ...council, functionName: "frozen" })))
+    return "The council has frozen payouts.";
+  const unbacked =
+    ether && (await readContract(l1, { ...bridge, functionName: "unbacked", args: [BigInt(client.chain.id)] }));
+  return unbacked ? "No ether can leave until the founders have paid in the genesis balances." : undefined;
+}
+
+export const FAULT_FREEZE = "The chain is frozen after a fault in its proofs, until governance has repaired it.";
+
+/** The stage is L1's, since a node knows it only with `tandem settle` beside it. */
+export async function messageStatus(
+  client: BridgeClient,
+  message: RpcMessage,
+  ether: boolean,
+): Promise<MessageStatus<"final">> {
+  const { l1 } = client,
+    { chain } = await getContracts(client),
+    batch = BigInt(message.batch),
+    raw = message.proof;
+  const [status, blocked] = await Promise.all([
+    readContract(l1, { ...chain, functionName: "status" }),
+    payoutBlock(client, ether),
+  ]);
+  const proof = raw
+    ? { ...raw, chainId: BigInt(raw.chainId), batch, index: BigInt(raw.index), path: raw.path as never }
+    : undefined;
+  const common = { batch: Number(batch), index: Number(message.index), proof, blocked, isLowerBound: false };
+  if (batch < status.finalized) return { ...common, stage: "final", secondsLeft: 0 };
+  if (status.frozen) common.blocked = FAULT_FREEZE;
+  if (batch < status.proven) {
+    const [finalAt, head] = await Promise.all([
+      readContract(l1, { ...chain, functionName: "finalAt", args: [batch] }),
+      getBlock(l1),
+    ]);
+    return { ...common, stage: "proven", secondsLeft: Math.max(0, Number(finalAt - head.timestamp)) };
+  }
+  const { finalityDelay } = await readContract(l1, { ...chain, functionName: "rules" });
+  return {
+    ...common,
+    stage: batch < status.committed ? "committed" : "included",
+    secondsLeft: finalityDelay,
+    isLowerBound: true,
+  };
+}
+
+export type ListParameters = { type: "withdrawal" | "transfer"; to: Address; fromBatch?: number };
+
+/** Withdrawals or transfers from this chain to a recipient, finished or not, the oldest first. */
+export async function* listMessages(
+  client: ChainClient,
+  { type, to, fromBatch = 0 }: ListParameters,
+): AsyncGenerator<MessageId> {
+  const pageAt = (place: RpcPlace) =>
+    rpc(client, type === "transfer" ? "tandem_getTransfers" : "tandem_getWithdrawals", { to, ...place });
+  for (let next: RpcPlace | null = { batch: toHex(fromBatch), index: "0x0" }; next;) {
+    const page = await pageAt(next);
+    for (const { batch, index, transactionHash: hash } of "transfers" in page ? page.transfers : page.withdrawals) {
+      // A rebuilt node has no hashes.
+      const first = hash && (await rpc(client, "tandem_getWithdrawal", hash));
+      yield first
+        ? { hash, index: Number(index) - Number(first.index) }
+        : { batch: Number(batch), index: Number(index) };
+    }
+    next = page.next;
+  }
+}

@@ -1,0 +1,87 @@
+import { type Address, encodeFunctionData, erc20Abi, erc20Abi_bytes32, hexToString, zeroAddress } from "viem";
+import { getBalance, getCode, readContract } from "viem/actions";
+import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
+import { TandemError, ifUnanswered } from "./errors.js";
+import { type SendOptions, accountOf, send } from "./send.js";
+
+/** Anybody can give a token any name: show its address too. */
+export type TokenMetadata = { name: string; symbol: string; decimals: number };
+export type BridgedToken = TokenMetadata & { l1: Address; l2: Address };
+/** `amount` is in the smallest unit. Without `token`, or with the zero address, it is ether. */
+export type Asset = { token?: Address; amount: bigint };
+
+export const isToken = (token?: Address): token is Address => token !== undefined && token !== zeroAddress;
+
+/** Texts are cut to 32 characters, without those that could reorder or cover what stands beside them. */
+export async function getTokenMetadata(client: ChainClient, { address }: { address: Address }): Promise<TokenMetadata> {
+  if (!isToken(address)) return client.chain.nativeCurrency;
+  if (
+    (await readContract(client, { address, abi: erc20Abi, functionName: "totalSupply" }).catch(ifUnanswered(null))) ===
+    null
+  ) {
+    throw new TandemError(
+      `${client.chain.name} has no token at that address. A token's addresses on L1 and L2 differ.`,
+    );
+  }
+  async function text(functionName: "name" | "symbol"): Promise<string> {
+    const raw =
+      (await readContract(client, { address, abi: erc20Abi, functionName }).catch(ifUnanswered(null))) ??
+      (await readContract(client, { address, abi: erc20Abi_bytes32, functionName }).then(
+        hexToString,
+        ifUnanswered(""),
+      ));
+    return [...raw.replace(/[\p{C}\p{M}\p{Zl}\p{Zp}]/gu, "").trim()].slice(0, 32).join("") || "tokens";
+  }
+  const [name, symbol, decimals] = await Promise.all([
+    text("name"),
+    text("symbol"),
+    readContract(client, { address, abi: erc20Abi, functionName: "decimals" }).catch(ifUnanswered(18)),
+  ]);
+  return { name, symbol, decimals: decimals < 256 ? decimals : 18 }; // as the bridge reads it
+}
+
+export async function l2TokenOf(client: BridgeClient, token?: Address): Promise<Address> {
+  if (!isToken(token)) return zeroAddress;
+  return readContract(client.l1, { ...(await getContracts(client)).bridge, functionName: "l2Token", args: [token] });
+}
+
+/** By its address on L1. The one on L2 has code from the first deposit on. */
+export async function getBridgedToken(client: BridgeClient, { address }: { address: Address }): Promise<BridgedToken> {
+  return { ...(await getTokenMetadata(client.l1, { address })), l1: address, l2: await l2TokenOf(client, address) };
+}
+
+/** Of ether, or of a token by its address on the client's chain; 0 if that does not exist yet. */
+export async function getAssetBalance(
+  client: ChainClient,
+  { token, address = accountOf(client).address }: { token?: Address; address?: Address },
+): Promise<bigint> {
+  if (!isToken(token)) return getBalance(client, { address });
+  if (!(await getCode(client, { address: token }))) return 0n;
+  return readContract(client, { address: token, abi: erc20Abi, functionName: "balanceOf", args: [address] });
+}
+
+export async function checkAmount(client: ChainClient, { token, amount }: Asset): Promise<void> {
+  if (amount <= 0n || amount > (await getAssetBalance(client, { token }))) {
+    throw new TandemError(`The amount must be above zero and within your balance on ${client.chain.name}.`);
+  }
+}
+
+/** Never more than the amount. */
+export async function approve(
+  client: ChainClient,
+  token: Address,
+  spender: Address,
+  amount: bigint,
+  options: SendOptions,
+): Promise<void> {
+  const args = [accountOf(client).address, spender] as const;
+  const allowed = await readContract(client, { address: token, abi: erc20Abi, functionName: "allowance", args });
+  if (allowed >= amount) return;
+  const call = (value: bigint) => ({
+    to: token,
+    data: encodeFunctionData({ abi: erc20Abi, functionName: "approve", args: [spender, value] }),
+  });
+  // Some tokens change an allowance only from or to zero.
+  if (allowed > 0n) await send(client, "approval reset", call(0n), options);
+  await send(client, "approval", call(amount), options);
+}

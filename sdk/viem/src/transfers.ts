@@ -1,0 +1,150 @@
+// Between the chains of one bridge. The client is always the source's.
+import { type Address, type Hash, type Hex, encodeFunctionData, isAddressEqual, zeroAddress, zeroHash } from "viem";
+import { getBlock, getCode, readContract } from "viem/actions";
+import { type BridgeClient, getContracts } from "./contracts.js";
+import { TandemError } from "./errors.js";
+import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
+import { type MessageId, type MessageStatus, messageStatus, paramsOf, proofOf, secondsToFinality } from "./messages.js";
+import { checkEscape } from "./risks.js";
+import { rpc } from "./rpc.js";
+import { type SendOptions, type WaitOptions, poll, recipientOf, send } from "./send.js";
+import { type Asset, checkAmount, isToken, l2TokenOf } from "./tokens.js";
+import type { ClaimOptions } from "./withdrawals.js";
+
+export type TransferParameters = Asset &
+  SendOptions & {
+    destination: BridgeClient;
+    to?: Address;
+    /** For the recipient's `receiveMessage`: up to 1,024 bytes. With one, an amount of ether may be 0. */
+    message?: Hex;
+    /** Seconds in which it can be delivered; by default 30 days. */
+    validFor?: number;
+  };
+export type TransferId = MessageId & { destination: BridgeClient };
+export type TransferStage = "relayable" | "relayed" | "deliverable" | "expired" | "delivered" | "returned";
+export type TransferStatus = MessageStatus<TransferStage> & Required<Asset> & { to: Address };
+
+/** `token` is its address on L1. Returns the hash on the source, which names the transfer. */
+export async function transferToChain(client: BridgeClient, parameters: TransferParameters): Promise<Hash> {
+  const { destination, token = zeroAddress, amount, message = "0x", validFor = 30 * 86_400 } = parameters;
+  const { l2Bridge } = await getContracts(client),
+    id = BigInt(destination.chain.id),
+    { name } = destination.chain;
+  if (!isAddressEqual(l2Bridge.address, (await getContracts(destination)).l2Bridge.address)) {
+    throw new TandemError(`${name} is behind another bridge.`);
+  }
+  // Without code at that address, the call would succeed and strand its ether.
+  if (
+    !(await getCode(client, l2Bridge)) ||
+    !(await readContract(client, { ...l2Bridge, functionName: "announced", args: [id] }))
+  ) {
+    throw new TandemError(`No relayer has announced ${name} to this chain yet.`, "UnknownDestination");
+  }
+  const to = await recipientOf(client, parameters.to);
+  await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to)]);
+  if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
+  const deadline = (await getBlock(client)).timestamp + BigInt(validFor);
+  const data = encodeFunctionData({
+    ...l2Bridge,
+    functionName: "send",
+    args: [id, token, to, amount, message, deadline],
+  });
+  return send(client, "transfer", { to: l2Bridge.address, data, value: isToken(token) ? 0n : amount }, parameters);
+}
+
+async function readTransfer(client: BridgeClient, id: MessageId) {
+  const message = await rpc(client, "tandem_getTransfer", ...paramsOf(id));
+  if (message?.type !== "transfer") throw new TandemError(`No block of ${client.chain.name} has that transfer yet.`);
+  return message;
+}
+
+/** Its chain id. */
+export async function getTransferDestination(client: BridgeClient, id: MessageId): Promise<number> {
+  return Number((await readTransfer(client, id)).destination);
+}
+
+export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
+  const { destination } = id,
+    message = await readTransfer(client, id),
+    token = message.token ?? zeroAddress;
+  const source = BigInt(client.chain.id),
+    target = BigInt(message.destination),
+    batch = BigInt(message.batch);
+  if (target !== BigInt(destination.chain.id)) throw new TandemError(`That transfer goes to chain ${target}.`);
+  const { stage, ...status } = {
+    ...(await messageStatus(client, message, true)),
+    token,
+    amount: BigInt(message.amount),
+    to: message.to,
+  };
+  if (stage !== "final") return { ...status, stage, isLowerBound: true };
+  const { bridge, l2Bridge } = await getContracts(client),
+    total = BigInt(message.total),
+    deadline = BigInt(message.deadline);
+  const head = await getBlock(destination),
+    there = { ...l2Bridge, blockNumber: head.number };
+  const [outcome, root, arrived, moved] = await Promise.all([
+    readContract(destination, { ...there, functionName: "outcome", args: [source, batch, BigInt(message.index)] }),
+    readContract(destination, { ...there, functionName: "roots", args: [source, batch] }),
+    readContract(destination, { ...there, functionName: "relayed", args: [source, token] }),
+    readContract(client.l1, { ...bridge, functionName: "relayed", args: [source, target, token] }),
+  ]);
+  const past = { ...status, blocked: undefined };
+  if (outcome !== 0) return { ...past, stage: outcome === 1 ? "delivered" : "returned" };
+  if (root !== zeroHash && arrived >= total)
+    return { ...past, stage: deadline !== 0n && head.timestamp > deadline ? "expired" : "deliverable" };
+  const secondsLeft = await secondsToFinality(client.l1);
+  // A relay that moves no value leaves no trace in the bridge's state. Repeating it costs only its fee.
+  return moved >= total && moved > arrived
+    ? { ...past, stage: "relayed", secondsLeft }
+    : { ...status, stage: "relayable", secondsLeft, isLowerBound: true };
+}
+
+/** Until it is delivered or returned, or at one of the stages in `until`. */
+export function waitForTransfer(
+  client: BridgeClient,
+  parameters: TransferId & WaitOptions<TransferStatus> & { until?: TransferStage[] },
+): Promise<TransferStatus> {
+  return poll(
+    client.l1,
+    () => getTransferStatus(client, parameters),
+    ["delivered", "returned", ...(parameters.until ?? [])],
+    parameters,
+  );
+}
+
+/** For a `relayable` transfer, in place of a relayer. Returns the hash on L1 of a request to the destination. */
+export async function relayTransfer(client: BridgeClient, parameters: TransferId & FeeOptions): Promise<Hash> {
+  const { bridge } = await getContracts(client),
+    proof = proofOf(await getTransferStatus(client, parameters));
+  return send(
+    client.l1,
+    "relay",
+    {
+      to: bridge.address,
+      data: encodeFunctionData({ ...bridge, functionName: "relay", args: [proof, [proof.batch]] }),
+      value: await feeBudget(parameters.destination, await bridgeRequest(client, "RELAY_GAS"), parameters),
+    },
+    parameters,
+  );
+}
+
+/** For a `deliverable` transfer; the destination's account pays. Only a return can be redirected. */
+export async function deliverTransfer(client: BridgeClient, parameters: TransferId & ClaimOptions): Promise<Hash> {
+  const { l2Bridge } = await getContracts(client),
+    { destination, redirectTo } = parameters;
+  const proof = proofOf(await getTransferStatus(client, parameters));
+  if (redirectTo) await checkRecipientOnL2(destination, redirectTo);
+  const data = redirectTo
+    ? encodeFunctionData({ ...l2Bridge, functionName: "deliverTo", args: [proof, redirectTo] })
+    : encodeFunctionData({ ...l2Bridge, functionName: "deliver", args: [proof] });
+  return send(destination, "delivery", { to: l2Bridge.address, data }, parameters);
+}
+
+/** For an `expired` transfer. Returns the hash on the destination, which names a new transfer to the sender. */
+export async function returnTransfer(client: BridgeClient, parameters: TransferId & SendOptions): Promise<Hash> {
+  const { l2Bridge } = await getContracts(client),
+    proof = proofOf(await getTransferStatus(client, parameters));
+  const data = encodeFunctionData({ ...l2Bridge, functionName: "sendBack", args: [proof] });
+  return send(parameters.destination, "return", { to: l2Bridge.address, data }, parameters);
+}

@@ -1,0 +1,69 @@
+// Off-chain twins. Tokens are named by their address on L2 here, since any token can have a twin.
+import { type Address, type Hash, encodeFunctionData, erc20Abi, zeroAddress } from "viem";
+import { getCode } from "viem/actions";
+import { twinAbi } from "./abi.js";
+import type { ChainClient } from "./contracts.js";
+import { TandemError } from "./errors.js";
+import { rpc } from "./rpc.js";
+import { type SendOptions, accountOf, send } from "./send.js";
+import { type Asset, approve, checkAmount, isToken } from "./tokens.js";
+
+/** Show `risks` and `members` before money moves. While it is not `open`, none can. */
+export type Volition = { open: boolean; quorum: number; members: Address[]; risks: string[] };
+
+/** Null on a chain without volition. */
+export async function getVolition(client: ChainClient): Promise<Volition | null> {
+  const { volition } = await rpc(client, "tandem_status");
+  if (!volition?.members.length) return null;
+  const { open, members } = volition,
+    { risks } = await rpc(client, "tandem_getTwin", zeroAddress);
+  return { open, members, quorum: Number(volition.quorum), risks };
+}
+
+/** Ether that is sent to a twin before it `exists` is lost. */
+export async function getTwin(
+  client: ChainClient,
+  { token = zeroAddress }: { token?: Address },
+): Promise<{ address: Address; exists: boolean }> {
+  const { address } = await rpc(client, "tandem_getTwin", token);
+  return { address, exists: (await getCode(client, { address })) !== undefined };
+}
+
+/** Where a contract's storage is kept. */
+export function getDataMode(client: ChainClient, { address }: { address: Address }): Promise<"rollup" | "committee"> {
+  return rpc(client, "tandem_getDataMode", address);
+}
+
+async function openTwin(client: ChainClient, token: Address = zeroAddress) {
+  const volition = await getVolition(client);
+  if (!volition) throw new TandemError("This node knows of no volition committee, so no money can go off chain.");
+  if (!volition.open)
+    throw new TandemError("Off-chain storage is closed until the validators have its data. Savings are not affected.");
+  return rpc(client, "tandem_getTwin", token);
+}
+
+/** Into the twin, which its first user creates. A twin has no forced exit. */
+export async function moveOffChain(client: ChainClient, parameters: Asset & SendOptions): Promise<Hash> {
+  const { token, amount } = parameters,
+    { address, factory, creation } = await openTwin(client, token);
+  await checkAmount(client, parameters);
+  if (!(await getCode(client, { address })))
+    await send(client, "twin creation", { to: factory, data: creation }, parameters);
+  if (!isToken(token)) return send(client, "move", { to: address, value: amount }, parameters);
+  await approve(client, token, address, amount, parameters);
+  return send(
+    client,
+    "move",
+    { to: address, data: encodeFunctionData({ abi: twinAbi, args: [accountOf(client).address, amount] }) },
+    parameters,
+  );
+}
+
+/** From the twin back to savings. */
+export async function moveOnChain(client: ChainClient, parameters: Asset & SendOptions): Promise<Hash> {
+  const { token, amount } = parameters,
+    { address } = await openTwin(client, token);
+  await checkAmount(client, { token: address, amount });
+  const data = encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args: [address, amount] });
+  return send(client, "move", { to: address, data }, parameters);
+}

@@ -1,0 +1,91 @@
+import { type Address, type Hash, encodeFunctionData, zeroAddress } from "viem";
+import { readContract } from "viem/actions";
+import { systemBridgeAbi } from "./abi.js";
+import { type BridgeClient, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
+import { TandemError } from "./errors.js";
+import { type RequestOptions, forceCall } from "./inbox.js";
+import { type MessageId, type MessageStatus, messageStatus, paramsOf, proofOf } from "./messages.js";
+import { type RpcMessage, rpc } from "./rpc.js";
+import { type Call, type SendOptions, type WaitOptions, estimate, poll, recipientOf, send } from "./send.js";
+import { type Asset, checkAmount, isToken, l2TokenOf } from "./tokens.js";
+
+/** `token` is its address on L1. */
+export type WithdrawParameters = Asset & SendOptions & { to?: Address };
+export type ClaimStatus = MessageStatus<"claimable" | "claimed">;
+export type WithdrawalStatus = ClaimStatus & Required<Asset> & { to: Address };
+/** Anybody may claim. Only the recipient may redirect the money with `redirectTo`. */
+export type ClaimOptions = SendOptions & { redirectTo?: Address };
+
+async function withdrawalCall(client: BridgeClient, { token, amount }: Asset, to: Address): Promise<Call> {
+  const { l2Bridge } = await getContracts(client);
+  if (to.toLowerCase() === token?.toLowerCase())
+    throw new TandemError("It would be lost: the recipient is the token itself.");
+  return isToken(token)
+    ? {
+        to: l2Bridge.address,
+        data: encodeFunctionData({ ...l2Bridge, functionName: "withdraw", args: [token, to, amount] }),
+      }
+    : { to: SYSTEM_BRIDGE, data: encodeFunctionData({ abi: systemBridgeAbi, args: [to] }), value: amount };
+}
+
+/** The node refuses a withdrawal to an address that nobody controls. */
+export async function checkRecipientOnL1(client: BridgeClient, to: Address): Promise<void> {
+  await estimate(client, zeroAddress, await withdrawalCall(client, { amount: 1n }, to), true);
+}
+
+/** Returns the hash on L2, which names the withdrawal. */
+export async function withdraw(client: BridgeClient, parameters: WithdrawParameters): Promise<Hash> {
+  await checkAmount(client, { token: await l2TokenOf(client, parameters.token), amount: parameters.amount });
+  return send(
+    client,
+    "withdrawal",
+    await withdrawalCall(client, parameters, await recipientOf(client, parameters.to)),
+    parameters,
+  );
+}
+
+/** Withdraws through L1's inbox. The request's `l2Hash` names the withdrawal. */
+export async function forceWithdrawal(
+  client: BridgeClient,
+  parameters: WithdrawParameters & RequestOptions,
+): Promise<Hash> {
+  return forceCall(client, {
+    ...parameters,
+    ...(await withdrawalCall(client, parameters, await recipientOf(client.l1, parameters.to))),
+  });
+}
+
+export async function claimStatus(client: BridgeClient, message: RpcMessage, token: Address): Promise<ClaimStatus> {
+  const { stage, ...status } = await messageStatus(client, message, !isToken(token));
+  if (stage !== "final") return { ...status, stage };
+  const args = [BigInt(client.chain.id), BigInt(message.batch), BigInt(message.index)] as const;
+  const spent = await readContract(client.l1, { ...(await getContracts(client)).bridge, functionName: "spent", args });
+  return spent ? { ...status, stage: "claimed", blocked: undefined } : { ...status, stage: "claimable" };
+}
+
+export async function getWithdrawalStatus(client: BridgeClient, id: MessageId): Promise<WithdrawalStatus> {
+  const message = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
+  if (!message || !("amount" in message))
+    throw new TandemError(`No block of ${client.chain.name} has that withdrawal yet.`);
+  const token = message.token ?? zeroAddress;
+  return { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
+}
+
+/** Until it is claimable or claimed. */
+export function waitForWithdrawal(
+  client: BridgeClient,
+  parameters: MessageId & WaitOptions<WithdrawalStatus>,
+): Promise<WithdrawalStatus> {
+  return poll(client.l1, () => getWithdrawalStatus(client, parameters), ["claimable", "claimed"], parameters);
+}
+
+export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
+  const { bridge } = await getContracts(client),
+    { redirectTo } = parameters;
+  const proof = proofOf(await getWithdrawalStatus(client, parameters));
+  if (redirectTo) await checkRecipientOnL1(client, redirectTo);
+  const data = redirectTo
+    ? encodeFunctionData({ ...bridge, functionName: "withdrawTo", args: [proof, redirectTo] })
+    : encodeFunctionData({ ...bridge, functionName: "withdraw", args: [proof] });
+  return send(client.l1, "claim", { to: bridge.address, data }, parameters);
+}
