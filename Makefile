@@ -52,6 +52,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dg
 
 testnet: programs ## a local network with four validators, an L1 and a prover, until Ctrl-C
 	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true
+	@tools/portal.sh $(BUILD) | sed '/ passed, /d' || true
 	@$(BUILD)/tandem testnet up -n 4 $(ARGS)
 
 test: test-build ## the tests for every change
@@ -68,6 +69,13 @@ docs: deps-run ## the manual as a site, in build/manual/html
 	@ninja -C $(BUILD) -j $(JOBS) tandem
 	@python3 packaging/reference.py $(BUILD)/tandem $(BUILD)/manual/reference
 	@MANUAL_GENERATED=$(BUILD)/manual mkdocs build --site-dir $(abspath $(BUILD))/manual/html
+
+portal: ## the page for wallets, which a node serves from build/portal.html; needs npm
+	@tools/portal.sh $(BUILD)
+
+package: portal ## @tandem/viem as a tarball in build/
+	@rm -rf sdk/viem/dist $(BUILD)/tandem-viem-*.tgz
+	@cd sdk/viem && npm pack --loglevel=error --ignore-scripts=false --pack-destination "$(abspath $(BUILD))"
 
 install: payload ## programs, contracts, units and manual into PREFIX (/usr/local), below DESTDIR
 	@python3 packaging/install.py install --build $(BUILD) --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
@@ -117,7 +125,7 @@ programs: deps-run ## tandem and what it runs, without the tests
 	@tools/predeploys.py $(BUILD)
 
 # Everything that an installation has: packaging/layout.py.
-payload: docs
+payload: docs package
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
 	@tools/predeploys.py --required $(BUILD)
@@ -145,7 +153,7 @@ lint: ## every lint gate, one line each
 	@tools/deps.sh lint
 	@python3 tools/lint/run.py
 
-lint-new: deps-all ## the linters and mypy over the files that release 0.1 did not have
+lint-new: deps-all portal ## the linters and mypy over the files that release 0.1 did not have
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@tools/npm.sh ESLint tools/lint
 	@tools/npm.sh "forge fmt" .
@@ -253,6 +261,10 @@ sandwich-walk: programs npm-dapps ## a bot sandwiches a swap in the clear, and f
 
 volition-walk: programs npm-dapps ## off-chain balances are used, lost and restored, with three proofs; ARGS=--no-proof
 	@python3 tests/testnet/volition_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/volition-walk
+
+portal-walk: deps-all programs ## the portal in Chromium and the npm package, with two proofs; ARGS=--no-proof
+	@tools/npm.sh portal-walk . && tools/npm.sh portal-walk tests/e2e
+	@python3 tests/testnet/portal_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/portal-walk
 
 wrap-vectors: programs
 	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

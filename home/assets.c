@@ -23,6 +23,7 @@ static const struct {
     [NODE_ASSET_ANVIL_PIN] = {{true, "/share/tandem/anvil"}, {0}, {0}},
     [NODE_ASSET_SDK] = {{true, "/share/tandem/sdk"}, {true, "/sdk"}, {0}},
     [NODE_ASSET_PREDEPLOYS] = {{true, "/share/tandem"}, {false, ""}, {0}},
+    [NODE_ASSET_PORTAL] = {{true, "/share/tandem"}, {false, ""}, {0}},
 };
 
 static void drop_last_name(char *path)

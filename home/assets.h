@@ -8,6 +8,7 @@
  *     scenario    share/tandem/scenarios    testnet/scenarios
  *     anvil pin   share/tandem/anvil        (the checkout's package-lock.json)
  *     predeploys  share/tandem              BUILD
+ *     portal      share/tandem              BUILD
  *     sdk         share/tandem/sdk          sdk
  */
 #pragma once
@@ -23,6 +24,7 @@ enum node_asset {
     NODE_ASSET_ANVIL_PIN,  /* package.json and package-lock.json; installed only */
     NODE_ASSET_PREDEPLOYS, /* predeploys.json */
     NODE_ASSET_SDK,        /* what native programs are built with */
+    NODE_ASSET_PORTAL,     /* portal.html */
 };
 
 /* Whether the program runs from a prefix and not from a build folder. */

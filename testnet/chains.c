@@ -50,6 +50,11 @@ static uint32_t second_base(const struct testnet *t)
     return t->base_port + 10u * (testnet_count(t) > NODES_BELOW ? testnet_count(t) : NODES_BELOW);
 }
 
+uint32_t testnet_chains_other_port(const struct testnet *t)
+{
+    return t->two_chains ? second_base(t) : t->first_base_port;
+}
+
 /* A command line that owns its words. */
 struct words {
     size_t count;
@@ -104,6 +109,7 @@ static int read_first(struct testnet *t, const struct node_cli *cli, FILE *err, 
     if (code == NODE_EXIT_OK && (!first->two_chains || !t->has_l1))
         code = node_cli_fail(cli, err, NODE_EXIT_USAGE, "--behind is for `up --chains 2` to pass");
     t->first_deployer = first->deployer;
+    t->first_base_port = first->base_port;
     free(first);
     return code;
 }

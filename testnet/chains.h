@@ -33,6 +33,9 @@ static inline bool testnet_is_second(const struct testnet *t)
     return !td_addr_is_zero(&t->first_deployer);
 }
 
+/* The other chain's base port; 0 with one chain. */
+uint32_t testnet_chains_other_port(const struct testnet *t);
+
 /* Change a new genesis, whose accounts have room for one more. */
 void testnet_chains_genesis(struct node_genesis *g, const struct testnet *t);
 /* The contracts of the network's chain; t->deployer is not zero. */

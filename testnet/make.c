@@ -272,6 +272,27 @@ static int make_guards(const struct testnet *t, const struct node_cli *cli, FILE
 
 /* Users' defaults, except where one machine runs everything: all clients and load generators share
  * one address, and all nodes one disk. */
+#define LOOPBACK_URL "http://127.0.0.1:"
+
+static void print_portal(FILE *f, const struct testnet *t)
+{
+    char url[TESTNET_URL_BYTES], token[TD_ADDR_TEXT_BYTES];
+    struct node_l1_addresses at;
+    fputs("\n[portal]\nenabled = true\n", f);
+    if (!t->has_l1 || td_addr_is_zero(&t->deployer))
+        return;
+    testnet_contracts(&at, t);
+    td_addr_print(token, &at.test_token);
+    fprintf(f, "tokens = [\"%s\"]\n", token);
+    testnet_l1_url(url, t);
+    /* Any website can read these settings, and a provider's URL may hold an API key. */
+    if (strncmp(url, LOOPBACK_URL, sizeof LOOPBACK_URL - 1u) == 0)
+        fprintf(f, "l1_rpc = \"%s\"\n", url);
+    if (testnet_chains_other_port(t) != 0)
+        fprintf(f, "destinations = [\"" LOOPBACK_URL "%" PRIu32 "\"]\n",
+                testnet_chains_other_port(t));
+}
+
 static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65], uint32_t node)
 {
     char url[TESTNET_URL_BYTES];
@@ -312,6 +333,7 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     if (t->upgrades || t->draft)
         fprintf(f, "\n[upgrade]\nversion = %u\n",
                 t->draft ? EXEC_VERSION_MAX : EXEC_VERSION_RELEASED);
+    print_portal(f, t);
     testnet_committee_print(f, t);
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");

@@ -79,6 +79,7 @@ struct testnet {
     bool draft;              /* it raises to the draft of the next protocol version */
     bool two_chains;
     struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
+    uint32_t first_base_port;      /* likewise; not written down */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
      * next six are of this start, and not written down. */

@@ -597,6 +597,8 @@ static void print_table(const struct up *u)
     if (t->has_l1)
         testnet_backing_print(u->out, t);
     testnet_chains_print(u->out, t);
+    fprintf(u->out, "Portal for wallets http://127.0.0.1:%u/portal\n",
+            (unsigned)testnet_ops_port(t, 0));
     fprintf(u->out, "Accounts (%u × 10000 ETH, development only — never fund):\n",
             TESTNET_DEV_ACCOUNTS);
     TD_ASSERT(secp != NULL);

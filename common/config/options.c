@@ -110,6 +110,16 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     BOOLEAN(OPS_TRACES, "ops", "traces", "false",
             "let the dashboard run calls and traces, to show token symbols and call trees"),
 
+    BOOLEAN(PORTAL_ENABLED, "portal", "enabled", "false",
+            "serve the page for wallets at /portal of ops.listen; it publishes this section"),
+    TEXT(PORTAL_RPC, "portal", "rpc", "",
+         "this chain's JSON-RPC URL for browsers and wallets; empty: rpc.http"),
+    TEXT(PORTAL_L1_RPC, "portal", "l1_rpc", "",
+         "L1's JSON-RPC URL for browsers; empty: the portal has no bridge"),
+    TEXTS(PORTAL_DESTINATIONS, "portal", "destinations", "",
+          "JSON-RPC URLs of the chains that it offers transfers to"),
+    TEXTS(PORTAL_TOKENS, "portal", "tokens", "", "addresses on L1 of the tokens that it lists"),
+
     TEXT(STORAGE_PATH, "storage", "path", "", "chain database; empty: HOME/data/chain.db"),
     CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",
            "normal, for followers only, may lose the newest blocks in a power cut; the sign guard "

@@ -1,20 +1,17 @@
 # Health, metrics and the dashboard, as texts.
 dashboard_parts = []
 foreach name : ['address.js', 'batches.js', 'blocks.js', 'bridge.js', 'dom.js', 'format.js', 'main.js', 'node.js',
-  'overview.js', 'portal.js', 'progress.js', 'search.js', 'style.css', 'transaction.js',
+  'overview.js', 'progress.js', 'search.js', 'style.css', 'transaction.js',
   'abi.js', 'signatures.js', 'trace.js', 'transfers.js']
   dashboard_parts += files('dashboard' / name)
 endforeach
-node_ops_pages = []
-foreach name, source : {'dashboard': 'index.html', 'portal': 'portal.html'}
-  bundled = custom_target(name + '-page', input: 'dashboard' / source, output: name + '.html',
-    depend_files: dashboard_parts,
-    command: [find_program('python3'), files('dashboard/bundle.py'), '@INPUT@', '@OUTPUT@'])
-  node_ops_pages += custom_target(name, input: bundled, output: name + '.c', depend_files: 'embed.py',
-    command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_' + name, '@OUTPUT@'])
-endforeach
+dashboard_page = custom_target('dashboard-page', input: 'dashboard/index.html', output: 'dashboard.html',
+  depend_files: dashboard_parts,
+  command: [find_program('python3'), files('dashboard/bundle.py'), '@INPUT@', '@OUTPUT@'])
+dashboard_c = custom_target('dashboard', input: dashboard_page, output: 'dashboard.c', depend_files: 'embed.py',
+  command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
 node_ops_deps = [base_host, consensus, executor]
 node_ops_lib = static_library('node_ops',
-  'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', node_ops_pages,
+  'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', dashboard_c,
   include_directories: root, dependencies: node_ops_deps)
 node_ops = declare_dependency(link_with: node_ops_lib, dependencies: node_ops_deps)

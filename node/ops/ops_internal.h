@@ -32,5 +32,3 @@ void node_ops_standing_metrics(struct node_ops_text *t, const struct node_l1_sta
 /* dashboard/, by its bundle.py and embed.py. */
 extern const unsigned char node_ops_dashboard[];
 extern const size_t node_ops_dashboard_bytes;
-extern const unsigned char node_ops_portal[];
-extern const size_t node_ops_portal_bytes;

@@ -66,13 +66,6 @@ static int dashboard(struct node_ops_text *t, const struct node_ops_view *v)
     return 200;
 }
 
-static int portal(struct node_ops_text *t, const struct node_ops_view *v)
-{
-    (void)v;
-    node_ops_append(t, node_ops_portal, node_ops_portal_bytes);
-    return 200;
-}
-
 int node_ops_page(struct node_ops_text *out, const struct node_ops_view *view, const char *path,
                   bool with_dashboard, bool with_metrics, const char **type)
 {
@@ -87,7 +80,6 @@ int node_ops_page(struct node_ops_text *out, const struct node_ops_view *view, c
         {"/status", TYPE_JSON, status, true},
         {"/metrics", "text/plain; version=0.0.4; charset=utf-8", metrics, with_metrics},
         {"/", "text/html; charset=utf-8", dashboard, with_dashboard},
-        {"/portal", "text/html; charset=utf-8", portal, with_dashboard},
     };
     size_t start = out->len;
     int code = 404;

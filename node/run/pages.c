@@ -32,7 +32,6 @@ static const char *const DASHBOARD_METHODS[] = {"debug_traceTransaction",
                                                 "ots_getContractCreator",
                                                 "ots_searchTransactionsBefore",
                                                 "tandem_getBatch",
-                                                "tandem_getTwin",
                                                 "tandem_getWithdrawals",
                                                 "tandem_status",
                                                 NULL};
@@ -340,6 +339,8 @@ static void on_page(void *ctx, struct node_http_request *q, enum node_http_kind 
         node_http_reply(q, 405, type, td_bytes_of_text("this port answers GET only\n"));
         return;
     }
+    if (run_portal(r, q, path))
+        return;
     fill(r, &view);
     int status = node_ops_page(&text, &view, path, dashboard,
                                node_config_boolean(r->o.config, NODE_OPT_OPS_METRICS), &type);

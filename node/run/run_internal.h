@@ -52,6 +52,8 @@ bool run_by_arrival(const struct run *r);
 void run_backend(struct run *r);
 /* The ops server: health, status, metrics, dashboard. */
 bool run_ops(struct run *r, FILE *err);
+/* Answer a GET of /portal or /portal.json.  False, without an answer, for another path. */
+bool run_portal(const struct run *r, struct node_http_request *q, const char *path);
 /* Read how far L1 is. */
 void run_look_at_l1(struct run *r);
 /* End the loop if L1 has left the era, or the key is done with it. */

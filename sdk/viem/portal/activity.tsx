@@ -1,0 +1,176 @@
+import { formatDuration, getTokenMetadata } from "@tandem/viem";
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
+import { type History, type Item, keyOf } from "./history.js";
+import { once, useLoaded, useTask } from "./hooks.js";
+import { Button, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
+import { viewOf } from "./progress.js";
+import type { Session } from "./settings.js";
+import { explain, formatAmount, readAddress, short } from "./text.js";
+
+type Props = { session: Session; history: History };
+/** Each unfinished row polls both chains. */
+const PAGE_ROWS = 10;
+
+function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
+  const { client, others, site } = session,
+    task = useTask(),
+    [redirect, setRedirect] = useState("");
+  const { value: view, error } = useLoaded(
+    () => viewOf(session, item),
+    [client, others.length],
+    ({ done, steps }) => done < steps.length,
+  );
+  const token = useLoaded(
+    async () => view && getTokenMetadata(client.l1, { address: view.token }),
+    [view?.token],
+    once,
+  ).value;
+  const unlisted = view && ![zeroAddress, ...site.tokens].some((listed) => isAddressEqual(listed, view.token));
+  const action = view?.blocked ? undefined : view?.action,
+    finished = view && view.done === view.steps.length;
+  async function act(): Promise<string> {
+    userOf(session);
+    await action?.run({
+      onStep: task.onStep,
+      redirectTo: redirect.trim() ? readAddress(redirect, "recipient") : undefined,
+    });
+    return "";
+  }
+  return (
+    <li class={`item ${view?.failed ? "failed" : finished ? "finished" : ""}`}>
+      <div class="spread">
+        <h3>{view?.title ?? `Your ${item.type}`}</h3>
+        <strong>{view && token && formatAmount(view.amount, token)}</strong>
+      </div>
+      {unlisted && <small class="tag">Unlisted token {short(getAddress(view.token))}</small>}
+      {view && !finished && (
+        <ol class="steps">
+          {view.steps.map((step, i) => (
+            <li key={step} class={i < view.done ? "done" : ""} aria-current={i === view.done && "step"}>
+              {step}
+            </li>
+          ))}
+        </ol>
+      )}
+      <div class="spread">
+        <span class="stage" aria-live="polite">
+          {view?.text ?? error ?? "Looking it up…"}
+        </span>
+        {view && view.secondsLeft > 0 && !view.blocked && (
+          <small>
+            {view.isLowerBound ? "at least" : "about"} {formatDuration(view.secondsLeft)} left
+          </small>
+        )}
+      </div>
+      <Notice text={view && (error ?? view.blocked)} />
+      {action && (
+        <Button class="primary" task={task} work={act}>
+          {action.label}
+          {redirect.trim() && ` to ${short(redirect.trim())}`}
+        </Button>
+      )}
+      <Outcome task={task} />
+      <details>
+        <summary>Details</summary>
+        <div class="stack">
+          <Facts
+            rows={{
+              Transaction:
+                "hash" in item.id ? <code>{item.id.hash}</code> : `message ${item.id.index} of batch ${item.id.batch}`,
+              Recipient: view?.to && <code>{getAddress(view.to)}</code>,
+              Token: view && view.token !== zeroAddress && <code>{getAddress(view.token)}</code>,
+            }}
+          />
+          {action?.redirects && (
+            <Field label="Pay another address instead" placeholder="0x…" value={redirect} set={setRedirect} />
+          )}
+          <div class="links">
+            <button class="link" onClick={() => history.remove(item)}>
+              Remove from this list
+            </button>
+          </div>
+        </div>
+      </details>
+    </li>
+  );
+}
+
+async function findByHash({ session, history }: Props, hash: string): Promise<string> {
+  if (!isHash(hash)) throw new Error("A transaction hash is 0x and 64 hex digits.");
+  const id = { hash },
+    chain = session.site.chain.id,
+    sources = [session.client, ...session.others];
+  const guesses: Item[] = [
+    { type: "deposit", chain, id },
+    { type: "withdrawal", chain, id },
+    ...sources.map((source) => ({ type: "transfer" as const, chain: source.chain.id, id })),
+  ];
+  history.add(
+    await Promise.any(guesses.map((item) => viewOf(session, item).then(() => item))).catch(
+      ({ errors }: AggregateError) => {
+        throw new Error(`Nothing was found. ${errors.slice(0, 2).map(explain).join(" ")}`);
+      },
+    ),
+  );
+  return "Found it.";
+}
+
+async function findByRecipient({ session, history }: Props): Promise<string> {
+  const to = userOf(session).address;
+  let count = 0;
+  for (const source of [session.client, ...session.others]) {
+    for (const type of source === session.client ? (["withdrawal", "transfer"] as const) : (["transfer"] as const)) {
+      for await (const id of source.listMessages({ type, to })) {
+        history.add({ type, chain: source.chain.id, id });
+        count++;
+      }
+    }
+  }
+  return `Found ${count || "none"} for your address.`;
+}
+
+export function Activity(props: Props): JSX.Element {
+  const { items } = props.history,
+    task = useTask(),
+    [hash, setHash] = useState(""),
+    [rows, setRows] = useState(PAGE_ROWS);
+  const find = () => (hash.trim() ? findByHash(props, hash.trim()) : findByRecipient(props));
+  return (
+    <section class="card" id="activity">
+      <h2>Activity</h2>
+      {items.length === 0 && (
+        <p class="empty">
+          {props.session.user ? "What you send appears here." : "Connect a wallet to see what you have sent."}
+        </p>
+      )}
+      <ul>
+        {items.slice(0, rows).map((item) => (
+          <Row key={keyOf(item)} item={item} {...props} />
+        ))}
+      </ul>
+      {items.length > rows && <button onClick={() => setRows(rows + PAGE_ROWS)}>Show older ones</button>}
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          task.run(find);
+        }}
+      >
+        <div class="search">
+          <Field
+            id="hash"
+            label="Find by hash, or leave empty to search by your address"
+            placeholder="0x…"
+            value={hash}
+            set={setHash}
+          />
+          <button id="find" aria-disabled={task.state === "busy"}>
+            Search
+          </button>
+        </div>
+        <Outcome task={task} />
+      </form>
+    </section>
+  );
+}

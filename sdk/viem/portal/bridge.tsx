@@ -1,0 +1,174 @@
+// The form of a deposit, a withdrawal or a transfer.
+import { type ChainClient, type ChainMode, formatDuration, getAssetBalance } from "@tandem/viem";
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatUnits } from "viem";
+import type { History, Item } from "./history.js";
+import { type Loaded, useLoaded, useTask } from "./hooks.js";
+import { Button, Consent, Facts, Field, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
+import type { Client, Session } from "./settings.js";
+import { formatAmount, readAddress, readAmount } from "./text.js";
+
+export const VERBS = { deposit: "Deposit", withdrawal: "Withdraw", transfer: "Transfer" };
+const MODE_MS = 30_000;
+
+export function useMode(client?: Client): Loaded<ChainMode | undefined> {
+  return useLoaded(
+    async () => client?.getChainMode(),
+    [client?.chain.id],
+    () => true,
+    MODE_MS,
+  );
+}
+
+export const modeText = ({ data, ordering }: ChainMode): string =>
+  `${data} with ${ordering === "sequencer" ? "one sequencer" : "validators"}`;
+
+function timeText(type: Item["type"], { depositSeconds, finalitySeconds }: ChainMode): string {
+  if (type === "deposit") return `about ${formatDuration(depositSeconds)}`;
+  return `${formatDuration(finalitySeconds)} after the proof, then ${type === "transfer" ? "a relay" : "your claim"}`;
+}
+
+type Props = { type: Item["type"]; session: Session; history: History; mode: Loaded<ChainMode | undefined> };
+
+export function BridgeForm({ type, session, history, mode }: Props): JSX.Element {
+  const { client, others, user } = session,
+    task = useTask(),
+    asset = useAssetFields(session, "l1"),
+    token = asset.token.value;
+  const [recipient, setRecipient] = useState(""),
+    [chosen, choose] = useState(0),
+    [acceptedTerms, accept] = useState("");
+  const destination = type === "transfer" ? others.find(({ chain }) => !chosen || chain.id === chosen) : undefined;
+  const from: ChainClient = type === "deposit" ? client.l1 : client;
+  const target: ChainClient | undefined = type === "deposit" ? client : type === "withdrawal" ? client.l1 : destination;
+  const theirs = useMode(destination),
+    entered = type === "transfer" ? theirs : type === "deposit" ? mode : undefined;
+  // Consent is for one chain, and lapses if its risks change.
+  const terms = JSON.stringify([target?.chain.id, entered?.value?.risks]),
+    accepted = acceptedTerms === terms;
+  const balances = useLoaded(
+    async () =>
+      user &&
+      token &&
+      target &&
+      Promise.all(
+        [from, target].map((side) => getAssetBalance(side, { token: side === client.l1 ? token.l1 : token.l2 })),
+      ),
+    [client, target, token],
+  );
+  const fee = useLoaded(
+    async () => type === "deposit" && token && client.estimateDepositFee({ token: token.l1 }),
+    [token],
+    () => true,
+    MODE_MS,
+  );
+  const [have, haveThere] = balances.value ?? [];
+  if (!target) return <Notice text="The other chain does not answer." />;
+
+  async function submit(): Promise<string> {
+    userOf(session);
+    const token = await asset.read(),
+      to = recipient.trim() ? readAddress(recipient, "recipient") : undefined;
+    const parameters = {
+      token: token.l1,
+      amount: readAmount(asset.amount, token),
+      to,
+      onStep: history.recorder(type, task.onStep),
+    };
+    if (entered && !accepted) throw new Error("Accept the risks above first.");
+    await (destination
+      ? client.transferToChain({ ...parameters, destination })
+      : type === "deposit"
+        ? client.deposit(parameters)
+        : client.withdraw(parameters));
+    asset.setAmount("");
+    return `Your ${type} of ${formatAmount(parameters.amount, token)} is on its way. ${type === "withdrawal" ? "Claim" : "Follow"} it under Activity.`;
+  }
+  const side = (label: string, { chain }: ChainClient, balance?: bigint) => (
+    <div>
+      <small>{label}</small>
+      <strong>{chain.name}</strong>
+      <small>{token && balance !== undefined ? formatAmount(balance, token) : "–"}</small>
+    </div>
+  );
+
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        task.run(submit);
+      }}
+    >
+      {destination && others.length > 1 && (
+        <label class="field">
+          Destination
+          <select value={destination.chain.id} onChange={(event) => choose(Number(event.currentTarget.value))}>
+            {others.map(({ chain }) => (
+              <option key={chain.id} value={chain.id}>
+                {chain.name} ({chain.id})
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+      <div class="route">
+        {side("From", from, have)}
+        <span aria-hidden="true">→</span>
+        {side("To", target, haveThere)}
+      </div>
+      {asset.fields}
+      {token?.l1 && (
+        <div class="links">
+          {have !== undefined && (
+            <button type="button" class="link" onClick={() => asset.setAmount(formatUnits(have, token.decimals))}>
+              Use my whole balance
+            </button>
+          )}
+          <Button id="watch" class="link" task={task} work={() => watchToken(session, token.l2)}>
+            Add the token to my wallet
+          </Button>
+        </div>
+      )}
+      <Field
+        id="recipient"
+        label={`Recipient on ${target.chain.name}`}
+        placeholder="Your own address"
+        value={recipient}
+        set={setRecipient}
+      />
+      <Facts
+        rows={{
+          Time: mode.value && timeText(type, mode.value),
+          Cost:
+            type === "deposit"
+              ? typeof fee.value === "bigint" && `${formatAmount(fee.value, from.chain.nativeCurrency)} and gas`
+              : `gas now, and on ${client.l1.chain.name} ${destination ? "unless a relayer pays" : "for the claim"}`,
+        }}
+      />
+      {[
+        ...(theirs.value?.warnings.map((text) => `${target.chain.name}: ${text}`) ?? []),
+        theirs.error ?? balances.error,
+      ].map((text) => (
+        <Notice key={text} text={text} />
+      ))}
+      {entered?.value && (
+        <div class="risks">
+          <h3>
+            What you can lose on {target.chain.name}, a {modeText(entered.value)}
+          </h3>
+          <ul>
+            {entered.value.risks.map((risk) => (
+              <li key={risk}>{risk}</li>
+            ))}
+          </ul>
+          <Consent accepted={accepted} set={(yes) => accept(yes ? terms : "")} text="I understand these risks." />
+        </div>
+      )}
+      <button id="send" class="primary" aria-disabled={task.state === "busy"}>
+        {VERBS[type]} to {target.chain.name}
+      </button>
+      <Outcome task={task} />
+    </form>
+  );
+}

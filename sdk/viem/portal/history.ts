@@ -1,0 +1,59 @@
+// The account's deposits, withdrawals and transfers, in the browser's storage. Only their ids are kept: amounts and
+// stages always come from the chains.
+import type { MessageId, RequestId, Step } from "@tandem/viem";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Session } from "./settings.js";
+
+/** `chain` is a transfer's source. */
+export type Item = { chain: number } & (
+  { type: "deposit"; id: RequestId } | { type: "withdrawal" | "transfer"; id: MessageId }
+);
+export type History = {
+  items: Item[];
+  add: (item: Item) => void;
+  remove: (item: Item) => void;
+  /** An `onStep` that adds the transaction as soon as it is sent, so that closing the page loses nothing. */
+  recorder: (type: Item["type"], next: (step: Step) => void) => (step: Step) => void;
+};
+
+export const keyOf = ({ type, chain, id }: Item): string =>
+  [type, chain, "batch" in id ? id.batch : id.hash.toLowerCase(), id.index ?? 0].join();
+
+export function useHistory({ site: { chain }, user }: Session): History {
+  const name = `tandem ${chain.id} ${user?.address}`,
+    memory = useMemo(() => ({ items: [] as Item[], stored: true }), [name]);
+  const [, redraw] = useState({});
+  // Another tab may have written, and a browser may refuse storage.
+  function update(change?: (items: Item[]) => Item[]): void {
+    try {
+      if (memory.stored) memory.items = (JSON.parse(localStorage.getItem(name) ?? "[]") as Item[]).filter(keyOf);
+      if (change) localStorage.setItem(name, JSON.stringify(change(memory.items)));
+    } catch {
+      memory.stored = false;
+    }
+    if (change) memory.items = change(memory.items);
+    redraw({});
+  }
+  useEffect(() => {
+    const read = () => update();
+    read();
+    addEventListener("storage", read);
+    return () => removeEventListener("storage", read);
+  }, [name]);
+  const add = (item: Item) => update((items) => (items.map(keyOf).includes(keyOf(item)) ? items : [item, ...items]));
+  const remove = (item: Item) => update((items) => items.filter((other) => keyOf(other) !== keyOf(item)));
+  return {
+    items: memory.items,
+    add,
+    remove,
+    recorder(type, next) {
+      let last: Item | undefined;
+      return (step) => {
+        next(step);
+        if (step.name !== type || !step.hash) return;
+        if (last) remove(last);
+        add((last = { type, chain: chain.id, id: { hash: step.hash } }));
+      };
+    },
+  };
+}

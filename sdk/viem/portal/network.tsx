@@ -1,0 +1,62 @@
+// Getting started: the chain's settings for a wallet, and the faucet.
+import { type ChainMode, selectChain } from "@tandem/viem";
+import type { JSX } from "preact";
+import { getAddress } from "viem";
+import { modeText } from "./bridge.js";
+import type { History } from "./history.js";
+import { once, useLoaded, useTask } from "./hooks.js";
+import { Button, Facts, Outcome, userOf } from "./parts.js";
+import type { Session } from "./settings.js";
+
+export function Network({
+  session,
+  history,
+  mode,
+}: {
+  session: Session;
+  history: History;
+  mode?: ChainMode;
+}): JSX.Element {
+  const { client, site } = session,
+    { chain } = site,
+    task = useTask();
+  const contracts = useLoaded(async () => site.hasBridge && client.getContracts(), [], once).value;
+  async function add(): Promise<string> {
+    await selectChain(userOf(session).wallet.provider, chain);
+    return `Your wallet is on ${chain.name}.`;
+  }
+  async function fund(): Promise<string> {
+    const [token] = site.tokens,
+      hash = await client.requestFunds({ to: userOf(session).address, token });
+    history.add({ type: "deposit", chain: chain.id, id: { hash } });
+    return `You got 10 ETH${token ? " and test tokens" : ""} on ${client.l1.chain.name}, and 10 ETH are on their way to ${chain.name}.`;
+  }
+  return (
+    <section class="card" id="network">
+      <h2>Network</h2>
+      <Facts
+        rows={{
+          "Chain id": chain.id,
+          RPC: <code>{site.rpc}</code>,
+          Mode: mode && modeText(mode),
+          "Chain on L1": contracts && <code>{getAddress(contracts.chain.address)}</code>,
+          "Bridge on L1": contracts && <code>{contracts.bridge.address}</code>,
+        }}
+      />
+      {contracts && (
+        <small>Compare these with what your wallet shows. Tokens that you send to them directly are lost.</small>
+      )}
+      <div class="pair">
+        <Button id="add" task={task} work={add}>
+          Add to my wallet
+        </Button>
+        {site.development && site.hasBridge && (
+          <Button id="faucet" task={task} work={fund}>
+            Get test funds
+          </Button>
+        )}
+      </div>
+      <Outcome task={task} />
+    </section>
+  );
+}

@@ -1,0 +1,36 @@
+// What the user types and reads.
+import type { TokenMetadata } from "@tandem/viem";
+import { type Address, BaseError, HttpRequestError, formatUnits, getAddress, isAddress, parseUnits } from "viem";
+
+export const short = (hex: string): string => `${hex.slice(0, 6)}…${hex.slice(-4)}`;
+
+/** Cut, never rounded up. Groups are set apart by spaces, since a comma is the decimal sign in many places. */
+export function formatAmount(amount: bigint, { decimals, symbol }: TokenMetadata): string {
+  const [whole = "", fraction = ""] = formatUnits(amount, decimals).split(".");
+  const shown = fraction.slice(0, whole === "0" ? fraction.search(/[1-9]/) + 6 : 6).replace(/0+$/, "");
+  return `${whole.replace(/\B(?=(\d{3})+$)/g, "\u202f")}${shown && "." + shown} ${symbol}`;
+}
+
+export function readAmount(text: string, { decimals }: TokenMetadata): bigint {
+  const match = /^(?=.*\d)\d*(?:\.(\d*))?$/.exec(text.trim());
+  if (!match || (match[1] ?? "").length > decimals)
+    throw new Error(`Write the amount like 1.5, with at most ${decimals} decimals.`);
+  return parseUnits(match[0], decimals);
+}
+
+export function readAddress(text: string, what: string): Address {
+  const address = text.trim();
+  if (!isAddress(address, { strict: false })) throw new Error(`The ${what} must be an address: 0x and 40 hex digits.`);
+  if (!isAddress(address)) throw new Error(`The ${what}'s checksum is wrong. Copy the address again.`);
+  return getAddress(address);
+}
+
+/** A contract can choose part of the text, so it is cut and loses its control characters. */
+export function explain(error: unknown): string {
+  const root = (error instanceof BaseError ? error.walk() : error) as { code?: number; message?: string } | undefined;
+  if (root?.code === 4001) return "You declined in your wallet.";
+  const request = error instanceof BaseError && error.walk((cause) => cause instanceof HttpRequestError);
+  if (request instanceof HttpRequestError) return `${new URL(request.url).host} does not answer.`;
+  const text = error instanceof BaseError ? error.details || error.shortMessage : String(root?.message ?? error);
+  return text.replace(/[\p{C}\p{M}]/gu, " ").slice(0, 400);
+}

@@ -1,0 +1,260 @@
+#!/usr/bin/env python3
+"""The portal in Chromium, and @tandem/viem from its tarball, from deposit to claim.
+
+The first chain is a rollup with volition, the second a validium with one sequencer; each gets one proof. Screenshots
+stay in FOLDER/logs. The usage is that of chains_walk.py."""
+import pathlib
+
+from tests.lib.abi import ETHER, ZERO, topic
+from tests.lib.anvil import build_contracts, compile_contract
+from tests.lib.counted import expect, say
+from tests.lib.network import FINALITY_S, NODES, PROVER, RELAYER, SETTLE, Account
+from tests.lib.paths import scratch
+from tests.lib.process import Process
+from tests.lib.wallet import cast
+from tests.testnet import chains_walk, exit_walk
+from tests.testnet.chains_walk import FRIEND, MOCK
+from tests.testnet.package import Project
+from tests.testnet.portal import Portal, build_portal
+from tests.testnet.two_chains import Chain, two_chains
+
+
+class Walk(chains_walk.Walk):
+    def __init__(self, a: Chain, b: Chain, project: Project, code: dict[str, str]) -> None:
+        super().__init__(a, b)
+        self.project, self.code = project, code
+        self.user, self.maker = Account(a, "portal", topic("portal walk")), a.accounts[1]
+
+    def passed(self, text: str) -> None:
+        self.stages += 1
+        say(f"✓ {text}")
+
+    def settle(self, chain: Chain, *options: str) -> Process:
+        """A blob takes anvil and the sender many seconds."""
+        return super().settle(chain, "--l1.data", "calldata", *(options or ("--prover.mode", "off")))
+
+    def row(self, *parts: str) -> None:
+        self.a.l1.hurry()
+        self.page.awaits(".item", *parts)
+
+    def act(self, row: str, button: str, *result: str) -> None:
+        self.row(row, button + "Details")
+        self.page.tab_to(".primary", row)
+        self.page.key("Enter")
+        self.page.finishes(".item", "")
+        self.row(row, *result)
+
+    def prints(self, script: Process, text: str) -> None:
+        self.a.await_l1(text, lambda: text in script.text() or script.check_alive(), every=3)
+
+    def fail_deposit(self) -> str:
+        """A contract's, which calls an address without code."""
+        call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 4 * ETHER, 50000, "0x01")
+        self.depositor = self.maker.create(self.a.l1, self.code["Caller"])
+        return self.maker.send(self.a.l1, "--value", 5 * ETHER, self.depositor, "run(address,bytes)", self.a.chain,
+                               call)["transactionHash"]
+
+    # ---- stages
+
+    def prepare(self) -> None:
+        a, b = self.a, self.b
+        for service in (PROVER, RELAYER, *range(SETTLE, SETTLE + NODES)):
+            a.stop("services", service)
+        b.stop("services", SETTLE)
+        for chain in (a, b):
+            self.settle(chain)
+            chain.await_contracts()
+        if MOCK:
+            print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
+            a.mock_verifier()
+        b.accounts[1].run("bridge", "deposit", "1", "--token", b.token)  # creates its L2 bridge
+
+    def arrive(self) -> None:
+        a = self.a
+        page = self.page = a.enter_context(Portal(self.user, "deposit"))
+        page.shows("What you can lose on testnet, a rollup with validators")
+        page.press("send", "Connect a wallet", "1")
+        page.press("show", "has no wallet")
+        page.install_wallet()
+        page.click("#add")
+        page.finishes("#network", "Your wallet is on testnet")
+        expect(page.chains, {hex(a.chain_id): str(a.l2)}, "the wallet's chains")
+        page.click("#faucet")
+        page.finishes("#network", "You got 10 ETH")
+        page.awaits(".item", "Deposit10 ETH")
+        self.row("Deposit10 ETHArrived")
+        expect([rpc.balance(self.user.address) for rpc in (a.l1, a.l2)], [10 * ETHER] * 2, "the faucet's ether")
+        self.passed("an empty wallet was found, learned the chain, and got funds from the faucet")
+
+    def deposit(self) -> None:
+        a, page = self.a, self.page
+        page.resize("phone")
+        page.press("send", "Accept the risks", "1")
+        page.tab_to("#accepted")
+        page.key(" ")
+        for refusal, amount, token, to in (
+                ("like 1.5", "1,5", "", ""), ("18 decimals", "0." + "1" * 19, "", ""), ("above zero", "0", "", ""),
+                ("within your balance", "11", "", ""), ("no token", "1", FRIEND, ""), ("be lost", "1", "", ZERO),
+                ("checksum", "1", "", FRIEND[:-2] + "F1"), ("be lost", "1", a.token, a.l2_bridge),
+                ("You declined", "1", "", "")):
+            page.declines = "declined" in refusal
+            page.fill("recipient", to)
+            page.press("send", refusal, amount, token)
+        page.declines = False
+        page.tab_to("#amount")
+        page.call("Input.insertText", text="2.5")
+        page.key("Enter")
+        page.key("Enter")
+        page.finishes("#form", "2.5 ETH is on its way")
+        expect(len(page.sent), 1, "transactions after refusals and two presses")
+        page.press("send", "on its way", "100", a.token)
+        self.row("100 TESTArrived")
+        page.press("watch", "Added", token=a.token)
+        expect(page.watched, [a.l2_token], "the wallet's tokens")
+        expect([a.owns(token, self.user.address) / ETHER for token in (ZERO, a.token)], [12.5, 100], "the deposits")
+        self.passed("on a phone, mistakes were refused, ether was deposited by keyboard, and then the first token")
+
+    def hostile(self) -> None:
+        a, page = self.a, self.page
+        token = self.maker.create(a.l1, self.project.bytecode("HostileToken"), self.user.address, a.bridge)
+        page.press("send", "on its way", "7.25", token)
+        page.press("send", "<iframe src=x>", "1", token)
+        self.row("7.25 <b>ETH</b>", "Unlisted token")
+        assert "\u202e" not in page.shows("<img src=x onerror=alert(1)>")
+        expect((page.texts("img, b, iframe"), a.l1.balance(a.bridge, token=token)), ([], 7_250_000), "markup, deposit")
+        page.photograph("hostile")
+        page.tab_to("summary", "7.25")
+        page.key("Enter")
+        page.tab_to(".link", "7.25")
+        page.key("Enter")
+        expect(len(page.texts(".item")), 3, "rows after one was removed")
+        self.passed("a hostile token's name, symbol and error stayed text")
+
+    def announce(self) -> None:
+        a, b = self.a, self.b
+        self.finalize(b)
+        relayer = a.start("relay", a.l2, b.l2, "--l1", a.l1, "--sender", a.dir / "l1/relayer", "--home",
+                          a.dir / "l1/relay")
+        a.await_l1("the relayer announces the validium", a.reaches_other, every=2)
+        relayer.stop()
+        a.await_l1("off-chain storage opens", lambda: a.l2("tandem_status").get("volition", {}).get("open"), every=2)
+        a.await_l1("encryption begins", lambda: "result" in a.l2.reply("tandem_getEnvelopeKeys"), every=2)
+
+    def start_scripts(self) -> None:
+        a = self.a
+        pool = self.maker.create(a.l2, self.code["Pool"], a.l2_token, value=9 * ETHER)
+        self.user.send(a.l2, a.l2_token, "transfer(address,uint256)", pool, 50 * ETHER)
+        variables = {"RPC": a.l2, "L1": a.l1, "OTHER": self.b.l2, "TOKEN": a.token, "POOL": pool,
+                     "FAILED": self.fail_deposit()}
+        self.example, self.actions = (
+            a.enter_context(self.project.start(script, a.folder / "logs", KEY=key, **variables))
+            for script, key in zip(("swap", "actions"), a.keys[2:]))
+
+    def send(self) -> None:
+        a, page = self.a, self.page
+        page.enter("#hash", self.fail_deposit())
+        page.finishes("#activity", "Found it")
+        page.go("volition")
+        page.press("in", "Accept the risks", "1")
+        page.click("#accepted")
+        page.press("in", "Moved off chain", "2")
+        page.press("out", "Moved back", "0.5")
+        page.awaits(".route", "Spending money1.5 ETH")
+        page.photograph("volition")
+        page.go("withdrawal")
+        page.press("send", "on its way", "30", a.token)
+        page.fill("recipient", FRIEND)
+        page.press("send", "on its way", "3")
+        page.go("transfer")
+        page.shows("3 of its 4 members can freeze")
+        page.press("send", "Accept the risks", "1")
+        page.click("#accepted")
+        self.row("Withdrawal3 ETH", f"at least {FINALITY_S} seconds left")
+        self.row("Refund of a failed deposit4 ETH")
+        self.passed("ether went off chain and back, two withdrawals began, and a failed deposit was found by its hash")
+
+    def transfer(self) -> None:
+        """Behind the scripts' transfers, so that their relays do not cover it."""
+        self.prints(self.example, f" {FINALITY_S}\n")
+        self.prints(self.actions, "waiting for the proof")
+        self.page.press("send", "on its way", "1.25")
+        self.row("Transfer to testnet 2")
+        self.page.photograph("transfer")
+        self.b.accounts[4].send(self.b.l2, self.user.address, "--value", ETHER)  # for the delivery's gas
+
+    def wait(self) -> None:
+        a, page = self.a, self.page
+        a.await_commit(a.height())
+        page.open(f"{a.ops}/portal")
+        page.install_wallet(connects=False)
+        self.row("Withdrawal3 ETH", "Waiting for the proof")
+        self.prove(a)
+        if MOCK:  # else the daemon may have finalized it
+            self.row("Withdrawal3 ETH", "Proven, and waiting")
+        self.settle(a)
+        a.warp(FINALITY_S)
+        self.row("Transfer to", "Waiting for a relayer")
+        page.photograph("claim")
+        self.passed("the page was opened anew, knew wallet and activity, and followed the proof")
+
+    def claim(self) -> None:
+        a, page = self.a, self.page
+        self.act("Withdrawal3 ETH", "Claim", "Paid out")
+        self.act("Withdrawal30 TEST", "Claim", "Paid out")
+        before = a.l1.balance(self.depositor)
+        self.act("failed deposit", "Refund", "Paid out")
+        expect([a.l1.balance(FRIEND), a.l1.balance(self.user.address, token=a.token),
+                a.l1.balance(self.depositor) - before], [3 * ETHER, 930 * ETHER, 4 * ETHER], "what L1 paid")
+        self.act("Transfer to", "Relay it myself")
+        self.act("Transfer to", "Deliver", "Delivered")
+        expect(round(self.b.owns(ZERO, self.user.address) / ETHER, 2), 2.25, "ether on the validium")
+        page.value(f"accountsChanged(['{FRIEND}'])")
+        page.shows("What you send appears here")
+        page.click("#find")
+        self.row("Withdrawal3 ETHPaid out")
+        allowed = (f"{a.ops}/portal", f"{a.l1}/", f"{a.l2}/", f"{self.b.l2}/", "data:")
+        expect([url for url in page.requests if not url.startswith(allowed)], [], "requests to other places")
+        self.passed("by keyboard: two claims, a refund, a relay and a delivery; the recipient found its withdrawal")
+
+    def end_scripts(self) -> None:
+        for script in (self.example, self.actions):
+            self.a.await_l1("a script ends", lambda: script.poll() is not None, every=3)
+            assert script.poll() == 0, script.report()
+        expect(self.a.l1.balance(self.a.accounts[2].address, token=self.a.token), 1_000_005 * ETHER, "the swap's gain")
+        self.passed("the package's example deposited, swapped and claimed, and every other action ran")
+
+    def freeze(self) -> None:
+        a, page = self.a, self.page
+        sent = self.maker.run("bridge", "withdraw", "6ether")["l2Transaction"]
+        a.council_sends(self.maker, "freeze-long")
+        page.open(f"{self.b.ops}/portal#transfer")
+        page.shows("What you can lose on testnet, a rollup")
+        page.awaits("#form", "The council has frozen payouts")
+        page.open(f"{a.ops}/portal")
+        page.shows("Find by hash")
+        page.enter("#hash", sent)
+        self.row("Withdrawal6 ETH", "The council has frozen payouts")
+        self.passed("the portals of both chains showed the council's freeze")
+
+    def go(self) -> None:
+        for stage in (self.prepare, self.arrive, self.deposit, self.hostile, self.announce, self.start_scripts,
+                      self.send, self.transfer, self.wait, self.claim, self.end_scripts, self.freeze):
+            stage()
+        print(f"{self.stages} passed, 0 failed, 0 skipped" + (" (MOCK VERIFIER)" if MOCK else ""))
+
+
+def main(tandem: pathlib.Path, folder: pathlib.Path) -> None:
+    build_portal(tandem)
+    build_contracts(tandem)
+    code = {name: compile_contract(exit_walk.SOURCES[name], name) for name in ("Caller", "Pool")}
+    with scratch() as empty:
+        project = Project(empty)
+        project.install()
+        project.verify()
+        with two_chains(tandem, folder, "--data", "volition", "--prover", "cpu", "--second-data", "validium",
+                        "--second-profile", "single") as (a, b):
+            Walk(a, b, project, code).go()
+
+
+if __name__ == "__main__":
+    main(*exit_walk.arguments())

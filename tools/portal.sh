@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# Build the portal's page into BUILD/portal.html, where the node looks for it:  tools/portal.sh BUILD
+# Exits 77 where there is no npm or no registry.
+set -eu
+root=$(dirname "$0")/..
+npm_config_ignore_scripts=true "$root/tools/npm.sh" portal "$root/sdk/viem"
+node "$root/sdk/viem/portal/build.mjs" "$1/portal.html"
