@@ -62,6 +62,11 @@ class NewCode(unittest.TestCase):
         self.assertEqual(self.failures({"New.sol": "contract New {}\n"}), [])
         self.assertEqual(self.failures({"New.sol": "contract  New {  }\n"}), ["forge-fmt"])
 
+    def test_typescript_is_linted_and_needs_types(self):
+        project = json.dumps({"compilerOptions": {"lib": ["es5"]}})
+        self.assertEqual(self.failures({"tsconfig.json": project, "new.ts": "export let x: any;\n"}), ["eslint"])
+        self.assertEqual(self.failures({"new.ts": "export const same = (x) => x;\n"}), ["tsc"])
+
     def test_scripts_are_linted(self):
         self.assertEqual(self.failures({"new.mjs": "console.log(1);\n"}), [])
         self.assertEqual(self.failures({"new.mjs": "console.log(nowhere);\n"}), ["eslint"])

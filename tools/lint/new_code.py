@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Linters and the type checker over the files that release 0.1 did not have: clang-tidy for C, flake8 and mypy for
-Python, ESLint for JavaScript, ShellCheck for shell scripts, `forge fmt` for Solidity, Clippy for Rust.
-Tests are linted but need no type annotations.
+Python, ESLint for JavaScript and TypeScript, tsc, ShellCheck for shell scripts, `forge fmt` for Solidity, Clippy for
+Rust. Tests are linted but need no type annotations.
 
 Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N]"""
 import argparse
@@ -45,6 +45,12 @@ def is_shell(path: pathlib.Path) -> bool:
         return SHELL.match(file.readline(200)) is not None
 
 
+def project_of(root: pathlib.Path, name: str) -> str:
+    """The nearest folder with a tsconfig.json; else the file's own, of which tsc then complains."""
+    folders = pathlib.Path(name).parents
+    return str(next((folder for folder in folders if (root / folder / "tsconfig.json").exists()), folders[0]))
+
+
 def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[str, list[list[str]]]:
     """By tool, the command lines that must all succeed."""
     python = [name for name in files if name.endswith(".py")]
@@ -53,7 +59,8 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
     for name in python:
         if not name.startswith("tests/"):
             typed.setdefault(os.path.dirname(name), []).append(name)
-    scripts = [name for name in files if name.endswith((".js", ".mjs"))]
+    scripts = [name for name in files if name.endswith((".js", ".mjs", ".ts", ".tsx"))]
+    projects = {project_of(root, name) for name in scripts if name.endswith((".ts", ".tsx"))}
     shell = [name for name in files if is_shell(root / name)]
     solidity = [name for name in files if name.endswith(".sol")]
     c_files = [name for name in files if name.endswith(".c")]
@@ -76,6 +83,8 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names]
                  for names in typed.values()],
         "eslint": [[*eslint, *scripts]] if scripts else [],
+        "tsc": [[str(HERE / "node_modules/.bin/tsc"), "--strict", "--noEmit", "--project", project]
+                for project in sorted(projects)],
         "shellcheck": [["shellcheck", "--external-sources", *shell]] if shell else [],
         "forge-fmt": [[forge, "fmt", "--check", *solidity]] if solidity else [],
     }
