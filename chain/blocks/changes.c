@@ -102,21 +102,35 @@ static uint64_t names_of(const struct exec_result *r, uint32_t payload_count)
     return names;
 }
 
+/* False for most names that the block has had before, which need not be hashed again. */
+static bool may_be_new(struct td_bytes recent[UINT8_MAX + 1], struct td_bytes name)
+{
+    struct td_bytes *last = &recent[(uint8_t)(name.ptr[name.len - 1u] + name.len)];
+    const bool other = !td_bytes_eq(*last, name);
+    *last = name;
+    return other;
+}
+
 /* Each address and topic of the block's logs once. */
 static void add_logs(struct node_changes *c, const struct exec_result *r, uint32_t payload_count)
 {
     uint64_t names = names_of(r, payload_count), *keys, n = 0;
     if (names == 0)
         return;
+    struct td_bytes recent[UINT8_MAX + 1] = {{0}};
     keys = malloc(names * sizeof *keys);
     c->failed |= keys == NULL;
     for (uint32_t i = 0; keys != NULL && i < payload_count; i++) {
         const struct exec_receipt *rc = &r->txs[i].receipt;
         for (uint32_t k = 0; r->txs[i].verdict == EXEC_TX_OK && k < rc->log_count; k++) {
             const struct exec_log *log = &rc->logs[k];
-            keys[n++] = node_log_key(td_bytes_of(log->addr.b, TD_ADDR_BYTES));
-            for (uint32_t t = 0; t < log->topic_count; t++)
-                keys[n++] = node_log_key(td_bytes_of(log->topic[t].b, TD_HASH_BYTES));
+            for (uint32_t t = 0; t <= log->topic_count; t++) {
+                const struct td_bytes name = t < log->topic_count
+                                                 ? td_bytes_of(log->topic[t].b, TD_HASH_BYTES)
+                                                 : td_bytes_of(log->addr.b, TD_ADDR_BYTES);
+                if (may_be_new(recent, name))
+                    keys[n++] = node_log_key(name);
+            }
         }
     }
     if (keys != NULL)
