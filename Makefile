@@ -415,11 +415,10 @@ mutate: deps-all ## attacks on the proof machine's tables: every column changed,
 	@$(BUILD)/tests/prover/machine/mutate $(BUILD)/executor/guest/hello-guest.elf \
 		$(BUILD)/executor/guest/hello-guest-soft.elf
 
-mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: none is accepted
+mutants: build ## MUTANTS changed proofs under the parameters of sets B, J and F: none is accepted
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tests/prover/stark/mutants
-	@$(BUILD)/tests/prover/stark/mutants B $(MUTANTS)
-	@$(BUILD)/tests/prover/stark/mutants F $(MUTANTS)
+	@for set in B J F; do $(BUILD)/tests/prover/stark/mutants $$set $(MUTANTS); done
 
 keys-recompute: deps ## compare every circuit's fixed root with the checked-in one (minutes)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

@@ -1,7 +1,7 @@
 /* Mutants of good proofs under real parameters: none may be accepted, none may crash the verifier.
- * Usage: mutants SET COUNT [SEED]; `make mutants` runs sets B and F.
+ * Usage: mutants SET COUNT [SEED]; `make mutants` runs sets B, J and F.
  * Method: up to four random edits (mutate.h) of a proof of a machine with all that a machine may
- * have; every second mutant keeps the transcript and changes only what is looked up at the end. */
+ * have; an edit reaches only 2^16 words, so every second mutant keeps a prefix of random length. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -17,16 +17,13 @@ static uint64_t random_next(uint64_t *state)
     return x ^ x >> 31;
 }
 
-/* Edits of one mutant; `late` ones change the last nine tenths, where the opened rows are. */
-static size_t edits_of(struct edit *edits, uint64_t *state, size_t words, bool late)
+static size_t edits_of(struct edit *edits, uint64_t *state)
 {
     size_t count = 1 + random_next(state) % EDITS_MAX;
     for (size_t i = 0; i < count; i++) {
         uint64_t bits = random_next(state);
         memcpy(&edits[i], &bits, sizeof edits[i]);
         edits[i].count = (uint8_t)(edits[i].count >> edits[i].value % 8); /* short ones too */
-        if (late)
-            edits[i].at = (uint16_t)(words / 10 + edits[i].at % (words - words / 10));
     }
     return count;
 }
@@ -34,9 +31,11 @@ static size_t edits_of(struct edit *edits, uint64_t *state, size_t words, bool l
 int main(int argc, char **argv)
 {
     static struct subject subject, other;
-    const struct prv_set *set = argc < 3 ? NULL : prv_set_named(argv[1]);
+    const struct prv_set *set = argc < 3                    ? NULL
+                                : strcmp(argv[1], "J") == 0 ? prv_set_get(PRV_SET_PACKED)
+                                                            : prv_set_named(argv[1]);
     if (set == NULL) {
-        fprintf(stderr, "usage: mutants B|S|F COUNT [SEED]\n");
+        fprintf(stderr, "usage: mutants B|J|S|F COUNT [SEED]\n");
         return 64;
     }
     uint64_t wanted = strtoull(argv[2], NULL, 10), accepted = 0;
@@ -44,14 +43,20 @@ int main(int argc, char **argv)
     subject_init(&subject, set->id, 100, true);
     subject_init(&other, set->id, 99, true);
     size_t len = subject.proof.len, room = 2 * len + 1024;
+    const size_t shorter = len < other.proof.len ? len : other.proof.len;
     uint8_t *mutant = malloc(room);
     TD_ASSERT(mutant != NULL && subject_verify(&subject, subject.proof) == PRV_VALID);
 
     clock_t begun = clock();
     for (uint64_t done = 0; done < wanted;) {
         struct edit edits[EDITS_MAX];
-        size_t count = edits_of(edits, &state, len / 4, done % 2 == 1);
-        size_t now = mutate(mutant, room, subject.proof, other.proof, edits, count);
+        const size_t count = edits_of(edits, &state);
+        const size_t kept = done % 2 * 4 * (random_next(&state) % (shorter / 4));
+        memcpy(mutant, subject.proof.ptr, kept);
+        size_t now = kept + mutate(mutant + kept, room - kept,
+                                   td_bytes_of(subject.proof.ptr + kept, len - kept),
+                                   td_bytes_of(other.proof.ptr + kept, other.proof.len - kept),
+                                   edits, count);
         if (now == len && memcmp(mutant, subject.proof.ptr, len) == 0)
             continue;
         accepted += subject_verify(&subject, td_bytes_of(mutant, now)) == PRV_VALID;

@@ -19,7 +19,7 @@ static inline void subject_init(struct subject *s, uint32_t set, uint32_t steps,
 {
     struct prv_job job = {.arena = &s->arena};
     sample_walk(&s->sample, 7, steps);
-    TD_ASSERT(td_mem_arena_new(&s->arena, (size_t)1 << 28) == TD_OK);
+    TD_ASSERT(td_mem_arena_new(&s->arena, (size_t)1 << 30) == TD_OK);
     TD_ASSERT(td_mem_arena_new(&s->scratch, PRV_VERIFY_BYTES) == TD_OK);
     enum td_error err =
         prv_program_init(&s->program, &s->sample.machine, prv_set_get(set), s->sample.fixed, &job);
