@@ -165,6 +165,11 @@ Test(rpc_scripts, api)
     "ef5201001c000000000000000000010001000000"                                                     \
     "37050100930270002320550093084005730000009308000073000000"
 
+/* Asks for the hash of 1 MiB, which its memory does not have. */
+#define HASHES_TOO_MUCH                                                                            \
+    "ef5201001c000000000000000000010001000000"                                                     \
+    "37050100b70701002320f500b70710002320f5029308000273000000"
+
 Test(rpc_scripts, host_calls_of_a_native_program)
 {
     static const struct row ROWS[] = {
@@ -172,6 +177,7 @@ Test(rpc_scripts, host_calls_of_a_native_program)
                             "65536,65537)[0]"),
          "[2100,'7',7,0,0,0]", NULL},
         {PARITY(PROGRAM, "", "vmTrace"), "'op':'SLOAD','cost':2100", "'ex':null"},
+        {DEBUG(HASHES_TOO_MUCH, "", ERC7562), "'0x20':1", "'keccak':['0x"},
         {DEBUG(PROGRAM, "", ERC7562), "'reads':{'" WORD("07"), NULL},
     };
     w.ends_batch = true;
@@ -211,6 +217,11 @@ Test(rpc_scripts, bounds)
         ENDLESS("Duktape.fin({},()=>{for(;;);});Duktape.gc()"),
         ENDLESS("Duktape.Thread.resume(new Duktape.Thread(function(){for(;;);}))"),
         ENDLESS("for(;;)db.exists(ctx.to)"),
+        /* More slots than a transaction's memory meter allows. */
+        {"debug_traceBlockByNumber",
+         "'0x1',{" SCRIPT("i:0,step(log,db){for(;this.i<27000;this.i++)db.getState([1],[this.i>>8,"
+                          "this.i&255]);this.all=[this.i]}") "}",
+         "[27000]", NULL},
         {RESULT("return new Uint8Array(3e8).length"), "alloc failed", NULL},
         {RESULT("return 1+this.result()"), "callstack limit", NULL},
         {RESULT("toContract2([],[],new Uint8Array(17<<20))"), "-32005", NULL},
