@@ -34,7 +34,8 @@ nav:
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
                            operate/pairing.md, operate/fleet.md, operate/gpu.md, operate/validium.md, operate/volition.md,
                            operate/tee.md]
-      - Keep it running: [operate/watch.md, operate/dashboard.md, {Metrics and alerts: monitoring/README.md},
+      - Keep it running: [operate/watch.md, operate/dashboard.md, operate/explorer.md,
+                          {Metrics and alerts: monitoring/README.md},
                           operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/move.md,
                           operate/upgrade.md, operate/troubleshooting.md]
   - Reference:

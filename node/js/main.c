@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -49,12 +50,16 @@ static bool confine(void)
         ALLOW(read),
         ALLOW(write),
         ALLOW(brk),
-        ALLOW(mmap),
         ALLOW(mremap),
         ALLOW(munmap),
         ALLOW(clock_gettime),
         ALLOW(gettimeofday),
         ALLOW(exit_group),
+        /* Only private mappings: shared ones would outlast their count in RLIMIT_AS. */
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mmap, 0, 3),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[3])),
+        BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, MAP_SHARED, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
         /* Not fatal, because Date looks for the file of the time zone. */
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
     };

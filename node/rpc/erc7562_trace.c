@@ -63,7 +63,9 @@ static void record_preimage(struct node_erc7562_trace *t, const struct exec_trac
     struct td_hash hash;
     struct exec_u256 key;
     bool fresh;
-    /* A hash that is not paid for may name any length. */
+    /* A hash may name any length if it is not paid for, or beyond a program's memory. */
+    if (s->memory_base != 0 && known.len < range.len)
+        return;
     uint8_t *bytes =
         node_step_cost(s, run) > (uint64_t)s->gas ? NULL : node_trace_alloc(run->c, range.len);
     if (bytes == NULL)

@@ -70,6 +70,7 @@ static bool put_answer(struct node_js_trace *t, struct node_text *out, uint8_t k
         node_text_bool(out, !exec_state_is_empty(state, &addr));
     }
     t->metered += exec_state_memory(state) - metered;
+    exec_state_memory_add(state, metered - exec_state_memory(state)); /* the run is not charged */
     node_rpc_fail_error(t->run->c, t->metered > METERED_MAX ? TD_E_LIMIT : exec_state_error(state),
                         "the tracer's db");
     return out->len > 0;

@@ -17,7 +17,7 @@ class Options(Case):
     def test_four_mistakes_at_once(self):
         done = self.assertExit(78, "config", "check", "--config", INPUTS / "check-says-good.toml",
                                says=[":2:", "l1.endpoints: no http", "l1.quorum: 5 of 1",
-                                     "is the port of rpc.http", '"trace"'])
+                                     "is the port of rpc.http", '"traces"'])
         self.assertEqual((done.stdout, len(done.stderr.splitlines())), ("", 4))
 
     def test_each_rule(self):
