@@ -1,4 +1,4 @@
-"""Mock servers on 127.0.0.1: any HTTP server, and a JSON-RPC endpoint with quirks that keeps what it was sent."""
+"""Mock servers on 127.0.0.1: any HTTP server, a JSON-RPC endpoint with quirks, and a recording proxy."""
 import collections
 import contextlib
 import json
@@ -6,7 +6,7 @@ import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from tests.lib.rpc import Client
+from tests.lib.rpc import Client, exchange
 
 Sent = collections.namedtuple("Sent", "nonce tip cap gas to data blobs cell_proofs")
 
@@ -130,3 +130,24 @@ class Endpoint(Server):
             if refusal:
                 return refusal if isinstance(refusal, int) else error(refusal)
         return self.forward(method, params)
+
+
+class Recorder(Server):
+    """Passes requests and batches to the node at `url`. `exchanges` lists each call with its response, which is None if
+    the node left it out. While the node is down or is_cut() holds, it answers 502 and counts that in `missed`."""
+
+    def __init__(self, url):
+        self.behind, self.exchanges, self.missed, self.is_cut = str(url), [], 0, lambda: False
+        super().__init__(self.handle, keep_alive=True)
+
+    def handle(self, request):
+        status, body = 502, b""
+        if not self.is_cut():
+            with contextlib.suppress(OSError):
+                status, body = exchange(self.behind + request.path, request.call)
+        self.missed += status == 502
+        if status == 200:
+            calls, replies = (part if isinstance(part, list) else [part] for part in (request.call, json.loads(body)))
+            by_id = {reply.get("id"): reply for reply in replies}
+            self.exchanges.extend([(call, by_id.get(call["id"])) for call in calls if "id" in call])
+        request.reply(body, status)
