@@ -107,6 +107,7 @@ struct exec_result {
     uint64_t gas_limits;     /* sum over those with a receipt */
     uint64_t native_used;    /* the prover's work: skipped entries too */
     uint64_t time_units;     /* version 3: with native_used they meet the threshold */
+    uint64_t time_uncharged; /* those of entries that ran, as far as native_charged lacks them */
     uint64_t native_charged; /* what the base fee sees: in version 2 without those */
     uint64_t
         pubdata_bytes; /* as receipts count them; in version 2 with mints and the block's own */

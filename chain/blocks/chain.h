@@ -134,6 +134,7 @@ struct node_executed {
     uint64_t gas_used, native_used;
     uint64_t gas_limits;     /* sum over the entries with receipt */
     uint64_t native_charged; /* native_used without skipped entries: what the base fee sees */
+    uint64_t time_uncharged; /* what else the entries that ran took of the threshold */
     uint64_t pubdata_bytes;  /* as they are charged */
     uint64_t took_ns;
     size_t state_bytes;   /* of `changes`, which the cache holds as well until they are written */

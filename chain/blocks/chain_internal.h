@@ -39,7 +39,8 @@ struct node_recovered {
     uint32_t ask_count;
     uint32_t ask_next; /* the first that the block has not passed */
     uint32_t ask_done; /* where the last batch of recoveries ended */
-    uint32_t unused;   /* recovered, and then passed */
+    uint32_t used;
+    uint32_t unused; /* recovered, then passed, and not yet regained */
 };
 
 struct node_paranoid;

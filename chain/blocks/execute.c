@@ -118,6 +118,7 @@ static enum td_error fill(const struct node_chain *c, const struct bft_header *h
     out->native_used = l->result.native_used;
     out->gas_limits = l->result.gas_limits;
     out->native_charged = l->result.native_charged;
+    out->time_uncharged = l->result.time_uncharged;
     out->pubdata_bytes = l->result.pubdata_bytes;
     out->base_fee_next = l->next_cursor.base_fee;
     out->batch_first = ends ? closed.first_block : 0;

@@ -210,7 +210,7 @@ enum td_error node_chain_recover(struct node_chain *c, const struct td_bytes *en
 {
     struct node_recovered *r = &c->recovered;
     enum td_error err = TD_OK;
-    r->count = r->next = r->ask_count = r->ask_next = r->ask_done = r->unused = 0;
+    r->count = r->next = r->ask_count = r->ask_next = r->ask_done = r->used = r->unused = 0;
     const uint32_t most = node_recover_list_max(c->ledger.params.gas_limit);
     for (uint32_t i = 0; i < count && i < most && r->count < most && err == TD_OK; i++) {
         td_arena_reset(&c->ledger.work);
@@ -230,6 +230,8 @@ static void recover_listed(struct node_chain *c, uint32_t key_index)
     if (r->ask_next == r->ask_count || r->asked[r->ask_next] != key_index)
         return; /* it was remembered */
     const uint32_t at = r->ask_next++;
+    if (++r->used % NODE_RECOVER_REGAIN == 0 && r->unused > 0)
+        r->unused--;
     if (at >= r->ask_done) {
         const uint32_t threads = 1u + (c->pool != NULL ? (uint32_t)td_pool_threads(c->pool) : 0u);
         TD_ASSERT(r->unused < threads * NODE_RECOVER_BATCH);
@@ -258,7 +260,8 @@ bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *
         memcpy(out_xy, list->keys[i].xy, sizeof list->keys[i].xy);
         return list->keys[i].found;
     }
-    recover_one(c, &key);
+    if (!recall(&c->known, &key))
+        recover_one(c, &key);
     memcpy(out_xy, key.xy, sizeof key.xy);
     return key.found;
 }

@@ -8,6 +8,8 @@
 /* Signatures that each thread recovers at once: about 5 ms.  No more are recovered in vain in one
  * block, since no native units pay for them. */
 #define NODE_RECOVER_BATCH 128u
+/* But for one more after so many that the block used, with which batches grow again. */
+#define NODE_RECOVER_REGAIN 16u
 
 /* Entries and signatures to list: twice the transactions that a block can run.  Any beyond are
  * recovered singly when the block asks, and it asks only for what its units pay for. */

@@ -25,9 +25,8 @@ struct run {
     uint32_t inbox_taken;
     bool inbox_over; /* a transaction came: inbox entries stand first or nowhere */
     /* Version 2. */
-    uint64_t gas_paid;     /* by signed transactions */
-    uint64_t gas_rebated;  /* of that */
-    uint64_t time_charged; /* time units of entries that ran */
+    uint64_t gas_paid;    /* by signed transactions */
+    uint64_t gas_rebated; /* of that */
     struct exec_state_history history;
     struct td_writer
         data; /* the block's part of the batch's, with room for the cursor and data_off */

@@ -33,9 +33,16 @@ _Static_assert(EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH +
                    EMPTY_BLOCK_BYTES < EXEC_DATA_TARGET_MIN,
                "empty blocks work off any excess");
 
+static uint64_t time_threshold(const struct run *r)
+{
+    const uint64_t native = exec_native_threshold(r->cursor);
+    return native > EXEC_TIME_THRESHOLD_MIN ? native : EXEC_TIME_THRESHOLD_MIN;
+}
+
 static enum exec_tx_verdict threshold_reached(const struct run *r)
 {
-    if (r->out->native_used + r->out->time_units >= exec_native_threshold(r->cursor))
+    if (r->out->native_used >= exec_native_threshold(r->cursor) ||
+        r->out->native_used + r->out->time_units >= time_threshold(r))
         return EXEC_TX_BLOCK_NATIVE;
     if (exec_state_memory(r->out->state) >= EXEC_MEMORY_THRESHOLD)
         return EXEC_TX_BLOCK_MEMORY;
@@ -52,7 +59,7 @@ static void count_time(struct run *r, uint64_t gas_limit, uint64_t native_used)
         native_used + units > bought)
         units = bought > native_used ? bought - native_used : 0;
     r->out->time_units += units;
-    r->time_charged += units;
+    r->out->time_uncharged += units;
     r->vm.time_units = 0;
 }
 
@@ -256,7 +263,7 @@ void exec_block_v2_begin(struct run *r, bool within)
     o->native_used = o->native_charged + (count > 0 ? EXEC_NATIVE_SHARED : 0u);
     o->pubdata_bytes = EXEC_PUBDATA_V2_BLOCK_BYTES +
                        (r->header.end_batch ? exec_cursor_bytes(r->header.version) : 0u);
-    r->gas_paid = r->gas_rebated = r->time_charged = o->time_units = 0;
+    r->gas_paid = r->gas_rebated = o->time_uncharged = o->time_units = 0;
     r->controls = (struct exec_controls){.closed = false};
     for (uint32_t i = 0; i < count; i++)
         exec_state_memory_add(o->state, MEMORY_ENTRY + r->block->payload[i].len);
@@ -325,9 +332,11 @@ void exec_block_v2_end(struct run *r)
     o->native_used += reads;
     o->native_charged += EXEC_NATIVE_SHARED + reads;
     /* Ordinary use leaves the base fee alone, but filling blocks with time units raises it. */
-    const uint64_t allowance = exec_native_threshold(r->cursor) / 4u;
-    if (r->time_charged > allowance)
-        o->native_charged += r->time_charged - allowance;
+    const uint64_t allowance = time_threshold(r) / 4u;
+    if (o->time_uncharged > allowance) {
+        o->native_charged += o->time_uncharged - allowance;
+        o->time_uncharged = allowance;
+    }
     exec_u256_mul(&fees, &fees, &r->cursor->base_fee);
     if (r->gas_rebated > 0) { /* L1 pays out `burned`, so it has only what senders lost */
         struct exec_u256 rebates = exec_u256_of(r->gas_rebated);

@@ -26,6 +26,7 @@ void shell_booking_note(struct shell_booking *k, const struct node_executed *x)
         *u = (struct shell_usage){.gas_used = x->gas_used,
                                   .gas_limits = x->gas_limits,
                                   .units = x->native_charged > own ? x->native_charged - own : 0,
+                                  .time_units = x->time_uncharged,
                                   .bytes = x->pubdata_bytes};
 }
 
@@ -36,12 +37,16 @@ struct shell_rates shell_booking_rates(const struct shell_booking *k)
         sum.gas_used += k->recent[i].gas_used;
         sum.gas_limits += k->recent[i].gas_limits;
         sum.units += k->recent[i].units;
+        sum.time_units += k->recent[i].time_units;
         sum.bytes += k->recent[i].bytes;
     }
     if (sum.gas_used == 0 || sum.gas_limits == 0)
         return (struct shell_rates){{NODE_MEMPOOL_RATIO_ONE, UNITS_PER_GAS_PRIOR},
-                                    BYTES_PER_GAS_PRIOR};
-    return (struct shell_rates){{ratio(sum.gas_used, sum.gas_limits, NODE_MEMPOOL_RATIO_ONE),
-                                 ratio(sum.units, sum.gas_used, NODE_MEMPOOL_RATIO_MAX)},
-                                ratio(sum.bytes, sum.gas_used, NODE_MEMPOOL_RATIO_MAX)};
+                                    BYTES_PER_GAS_PRIOR,
+                                    UNITS_PER_GAS_PRIOR};
+    return (struct shell_rates){
+        {ratio(sum.gas_used, sum.gas_limits, NODE_MEMPOOL_RATIO_ONE),
+         ratio(sum.units + sum.time_units, sum.gas_used, NODE_MEMPOOL_RATIO_MAX)},
+        ratio(sum.bytes, sum.gas_used, NODE_MEMPOOL_RATIO_MAX),
+        ratio(sum.units, sum.gas_used, NODE_MEMPOOL_RATIO_MAX)};
 }

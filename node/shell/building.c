@@ -96,7 +96,7 @@ static struct exec_cursor cursor_expected(struct node_shell *s, const struct anc
         exec_fee_advance(
             &c, params,
             &(struct exec_usage){.gas = gas,
-                                 .native = node_mempool_scale(gas, rates->booking.units_per_gas),
+                                 .native = node_mempool_scale(gas, rates->charged_per_gas),
                                  .bytes = node_mempool_scale(gas, rates->bytes_per_gas)});
         if (exec_u256_cmp(&c.base_fee, &before) < 0)
             c.base_fee = before; /* what lowers it may turn out to have used more */

@@ -255,14 +255,15 @@ struct shell_mend {
 /* What the transactions of the last executed blocks of version 2 used.  [P-17.2] */
 #define SHELL_BOOKING_BLOCKS 16u
 struct shell_usage {
-    uint64_t gas_used, gas_limits, units, bytes;
+    uint64_t gas_used, gas_limits, units, time_units, bytes;
 };
 struct shell_booking {
     struct shell_usage recent[SHELL_BOOKING_BLOCKS]; /* by height */
 };
 struct shell_rates {
     struct node_mempool_booking booking;
-    uint64_t bytes_per_gas; /* published; fixed-point like the others */
+    uint64_t bytes_per_gas;   /* published; fixed-point like the others */
+    uint64_t charged_per_gas; /* the booked units that move the base fee */
 };
 
 /* A sole sequencer's check of the inbox entries that it has read against L1's hash of them. */

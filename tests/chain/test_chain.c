@@ -526,10 +526,14 @@ Test(chain, many_signatures_of_one_digest_are_remembered)
     for (uint32_t i = 0; i < NODE_KEY_SETS * NODE_KEY_WAYS; i++)
         kept += bed.chain->known.sets[i / NODE_KEY_WAYS][i % NODE_KEY_WAYS].used;
     cr_expect_eq(kept, 2u * NODE_KEY_WAYS);
+    /* A block finds them without listing them: only the cache has this answer. */
+    for (uint32_t i = 0; i < NODE_KEY_SETS; i++)
+        bed.chain->known.sets[i][0].found = false;
+    cr_expect_not(node_chain_recovered(bed.chain, xy, &(struct td_hash){{7}}, r, s.b, 0));
     bed_free(&bed);
 }
 
-Test(chain, at_most_one_batch_of_signatures_is_recovered_in_vain)
+Test(chain, about_one_batch_of_signatures_is_recovered_in_vain)
 {
     enum { GROUP = 10, GROUPS = NODE_RECOVER_BATCH / 2u };
     struct node_executed e;
@@ -549,7 +553,9 @@ Test(chain, at_most_one_batch_of_signatures_is_recovered_in_vain)
     for (uint32_t i = 0; i < r->ask_count; i++)
         found += r->signers[i].found;
     cr_expect_eq(bed.chain->ledger.result.tx_count, (uint32_t)GROUPS);
-    cr_expect(found > GROUPS && found < GROUPS + NODE_RECOVER_BATCH, "%u", found);
+    cr_expect(found > GROUPS + NODE_RECOVER_BATCH &&
+                  found < GROUPS + NODE_RECOVER_BATCH + GROUPS / NODE_RECOVER_REGAIN,
+              "%u", found);
     node_executed_free(&e);
     bed_free(&bed);
 }

@@ -309,4 +309,11 @@ Test(shell_versions, rates_are_those_of_the_last_sixteen_blocks)
     shell_booking_note(&k, &(struct node_executed){.height = 17});
     cr_expect_eq(shell_booking_rates(&k).booking.used_per_limit, ONE);
     cr_expect_eq(shell_booking_rates(&k).booking.units_per_gas, 2u * ONE);
+    shell_booking_note(&k, &(struct node_executed){.height = 18,
+                                                   .gas_used = 1000,
+                                                   .gas_limits = 1000,
+                                                   .native_charged = own + 2000,
+                                                   .time_uncharged = 5000});
+    cr_expect_eq(shell_booking_rates(&k).booking.units_per_gas, 7u * ONE);
+    cr_expect_eq(shell_booking_rates(&k).charged_per_gas, 2u * ONE);
 }

@@ -317,6 +317,7 @@ Test(gas_v2, time_units_fill_a_block_and_cost_no_gas)
     send_calls(2, 0x300, 100, CAP);
     bed_block(false);
     cr_expect_eq(r->time_units, UINT64_C(400) * (96000u - 20500u));
+    cr_expect_eq(r->time_uncharged, r->time_units);
     cr_expect_lt(r->native_charged, r->native_used + 20000u, "ordinary use does not");
 }
 
@@ -331,6 +332,19 @@ Test(gas_v2, time_units_stay_within_what_the_gas_limit_buys)
     cr_expect(bed_receipt(0)->success);
     cr_expect_eq(bed_receipt(0)->native_used + bed->l.result.time_units,
                  UINT64_C(300000) * EXEC_NATIVE_PER_GAS_MIN);
+}
+
+Test(gas_v2, a_block_of_skipped_transfers_stays_open_at_the_least_target)
+{
+    bed->l.cursor.native_target = EXEC_NATIVE_TARGET_MIN;
+    chain_genesis(bed);
+    bed->version = 3;
+    for (uint32_t i = 0; i <= 1500; i++)
+        bed_send(i == 1427 ? 0 : LAST_KEY, 0x51, 21000);
+    chain_block(bed, false);
+    cr_expect_eq(bed->l.cursor.native_target, EXEC_NATIVE_TARGET_MIN);
+    cr_expect(bed_receipt(1427)->success);
+    cr_expect(bed_result(1500)->verdict == EXEC_TX_BLOCK_NATIVE);
 }
 
 Test(gas_v2, a_skipped_signature_takes_time_units)
