@@ -259,6 +259,12 @@ native-walk: programs payload npm-dapps ## native programs beside their Solidity
 sandwich-walk: programs npm-dapps ## a bot sandwiches a swap in the clear, and fails at /encrypted; ARGS=--no-proof
 	@python3 tests/testnet/sandwich_walk.py $(ARGS) $(BUILD)/tandem
 
+tools-walk: programs ## Ponder, Ignition, alto and other third-party tools; ARGS names some
+	@tools/deps.sh namespaces
+	@tools/npm.sh tools-walk . && tools/npm.sh tools-walk tests/e2e && tools/hardhat.sh tools-walk
+	@PATH="$(CURDIR)/build-nodejs/bin:$$PATH" tools/npm.sh tools-walk tests/tools
+	@python3 tests/tools/walk.py $(BUILD)/tandem $(ARGS)
+
 volition-walk: programs npm-dapps ## off-chain balances are used, lost and restored, with three proofs; ARGS=--no-proof
 	@python3 tests/testnet/volition_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/volition-walk
 

@@ -9,6 +9,8 @@
  *
  * 1. put is atomic and on stable storage when it returns TD_OK: SQLite in WAL mode,
  * synchronous=FULL, one sync of the log per put, and the folder synced when the log is created.
+ *    Pages and frames share sectors, so a power loss must damage no byte outside a write
+ *    (SQLite's "powersafe overwrite").
  * 2. A failed put is never repeated: after a failed fsync the kernel may report success for pages
  * it has dropped.  Only where a write found no space, which comes before any sync, may the caller
  * put again (store_guard_full); what the disk lacks goes with that put, whatever slots it names.

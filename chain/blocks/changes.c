@@ -217,7 +217,8 @@ static void add_closed(struct node_changes *c, const struct node_closed *closed)
 static void add_callees(struct node_changes *c, const struct node_ledger *l)
 {
     const struct td_bytes list = node_callees_finish(l->callees);
-    c->failed |= l->callees->failed;
+    if (l->callees->failed || TD_HASH_BYTES + list.len > STORE_CHAIN_BYTES_MAX)
+        return; /* the index then replays the block */
     uint8_t *at = node_changes_add_cert(c, NODE_CERT_CALLEES, c->height, TD_HASH_BYTES + list.len);
     if (at != NULL)
         memcpy(at, l->result.block_hash.b, TD_HASH_BYTES);

@@ -73,7 +73,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     SOCKET(RPC_HTTP, "rpc", "http", "127.0.0.1:8645", "JSON-RPC over HTTP"),
     SOCKET(RPC_WS, "rpc", "ws", "127.0.0.1:8646", "JSON-RPC over WebSocket"),
     TEXTS(RPC_NAMESPACES, "rpc", "namespaces", "eth,net,web3,tandem",
-          "methods served; also txpool (this node's mempool), debug and trace (a trace takes as "
+          "methods served; also txpool (this node's mempool), ots and erigon (Otterscan), debug "
+          "and trace (a trace takes as "
           "long as its block took)"),
     BOOLEAN(RPC_JS_TRACERS, "rpc", "js_tracers", "false",
             "let debug methods run callers' JavaScript, each in a sandbox of up to 256 MiB"),
@@ -138,7 +139,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     BOOLEAN(STORAGE_DROP_ARCHIVE, "storage", "drop_archive", "false",
             "without storage.archive: delete a state history, and start"),
     BOOLEAN(STORAGE_ADDRESS_INDEX, "storage", "address_index", "false",
-            "index transactions by address, for Otterscan and the dashboard"),
+            "index transactions by address, for Otterscan and the dashboard; they need the "
+            "namespace ots"),
 
     CHOICE(PROVER_MODE, "prover", "mode", "auto", "auto cuda cpu off",
            "auto: a GPU if there is one, else the CPU; off: no proofs"),

@@ -100,8 +100,9 @@ static enum td_error read_at(void *out, size_t len, const char *path, uint64_t o
     if (fd < 0)
         return errno == ENOENT ? TD_E_CORRUPT : TD_E_IO;
     const ssize_t got = pread(fd, out, len, (off_t)offset);
+    const bool passing = got < 0 && errno != EIO; /* a bad sector needs a new file */
     close(fd);
-    return got < 0 ? TD_E_IO : (size_t)got == len ? TD_OK : TD_E_CORRUPT;
+    return passing ? TD_E_IO : (size_t)got == len ? TD_OK : TD_E_CORRUPT;
 }
 
 static enum td_error read_checked(void *out, size_t len, const char *path, uint64_t offset,

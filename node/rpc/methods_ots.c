@@ -337,7 +337,10 @@ static void answer_hits(struct node_rpc_call *c, const struct node_index_query *
     struct node_text receipts = receipts_begin(c);
     struct node_block block = {.payload = NULL};
     begin(&c->out, "txs", '[');
-    for (uint32_t i = 0; i < q->count && !c->done && !c->out.failed; i++) {
+    const uint64_t deadline_ns = td_clock_mono_ns(&c->rpc->backend.clock) + NODE_RPC_CALL_NS;
+    for (uint32_t i = 0; i < q->count && !c->done && !c->out.failed && !receipts.failed; i++) {
+        if (td_clock_mono_ns(&c->rpc->backend.clock) > deadline_ns)
+            node_rpc_fail(c, NODE_RPC_LIMIT, "the search takes too long: ask for a smaller page");
         const struct node_index_hit *hit = &q->hits[q->descending ? i : q->count - 1u - i];
         if (hit->height != block.header.height) {
             td_arena_rewind(&c->worker->arena, mark);

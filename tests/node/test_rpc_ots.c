@@ -157,6 +157,22 @@ Test(rpc_ots, pages_keep_blocks_whole)
     expect(BEFORE, CALLEE ",null,1", "argument 1");
 }
 
+static uint64_t two_seconds_later(void *self)
+{
+    static _Atomic uint64_t now_ns;
+    (void)self;
+    return now_ns += UINT64_C(2000000000);
+}
+
+Test(rpc_ots, a_search_has_a_deadline)
+{
+    four_blocks();
+    w.rpc->backend.clock.mono_ns = two_seconds_later;
+    start();
+    expect_page(BEFORE, CALLEE ",0,1", "[ 4.0 ");
+    expect(BEFORE, CALLEE ",0,25", "ask for a smaller page");
+}
+
 Test(rpc_ots, a_reverted_payment_is_found_but_is_no_operation)
 {
     static const uint8_t PAYS_AND_REVERTS[] = {0x5f, 0x5f, 0x5f, 0x5f, 0x34, 0x61,

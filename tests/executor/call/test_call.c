@@ -243,7 +243,7 @@ static void on_leave(void *self, const struct exec_message *msg, const struct ex
 Test(executor_call, a_tracer_is_told)
 {
     struct steps seen = {0};
-    struct exec_tracer tracer = {&seen, on_step, on_enter, on_leave};
+    struct exec_tracer tracer = {&seen, on_step, on_enter, on_leave, NULL};
     world_put_code(w, 0x100, "0 0 0 0 0 0x200 GAS CALL ret");
     world_put_code(w, 0x200, "STOP");
     struct exec_call_at at = at_of(w);

@@ -506,7 +506,7 @@ Test(interpreter, a_tracer_sees_every_step_and_changes_nothing)
 {
     static const char CODE[] = "1 2 ADD POP 0 0 0 0 0 0x1001 GAS CALL ret";
     struct seen seen = {0};
-    struct exec_tracer tracer = {&seen, on_step, on_enter, on_leave};
+    struct exec_tracer tracer = {&seen, on_step, on_enter, on_leave, NULL};
     struct world *plain = world_new();
     struct world *traced = world_new();
     world_put_code(plain, 0x1001, "1 POP");

@@ -2,7 +2,7 @@
 // The corpus of `make plans`: witnesses of
 // real contracts and of the dearest precompiles.
 //
-//   node corpus.mjs [--per-gas] TANDEM FOLDER
+//   node corpus.mjs [--per-gas] TANDEM FOLDER [WORKLOAD...]
 //
 // Writes FOLDER/NAME.json and FOLDER/NAME.witness, and prints the arguments of show_plans.  The
 // packages are those that tests/e2e/dapps pins.  Contracts are deployed by a first file; its post state is
@@ -21,9 +21,9 @@ import { FUNDED_KEY, clientOf, serialize, signedBlocks, startAnvil } from "../..
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const modules = resolve(ROOT, "tests/e2e/dapps/node_modules");
 const perGas = process.argv[2] === "--per-gas";
-const [tandem, folder] = process.argv.slice(perGas ? 3 : 2);
+const [tandem, folder, ...only] = process.argv.slice(perGas ? 3 : 2);
 if (!folder) {
-  console.error("usage: node corpus.mjs [--per-gas] TANDEM FOLDER");
+  console.error("usage: node corpus.mjs [--per-gas] TANDEM FOLDER [WORKLOAD...]");
   process.exit(64);
 }
 const require = createRequire(resolve(modules, "index.js"));
@@ -186,6 +186,7 @@ function printPerGas() {
 
 function writeCorpus() {
   for (const [name, make] of Object.entries(WORKLOADS)) {
+    if (only.length > 0 && !only.includes(name)) continue;
     nonces = [...noncesAfterSetup];
     execute(name, make());
     console.log(resolve(folder, `${name}.witness`));
@@ -239,5 +240,5 @@ async function writeRealJob() {
 if (perGas) printPerGas();
 else {
   writeCorpus();
-  await writeRealJob();
+  if (only.length === 0) await writeRealJob();
 }
