@@ -9,6 +9,7 @@
 
 #include "chain/state/callees.h"
 #include "node/rpc/indexer.h"
+#include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
 #define FOLDER "memory.addresses"
