@@ -168,8 +168,8 @@ static uint64_t two_seconds_later(void *self)
 Test(rpc_ots, a_search_has_a_deadline)
 {
     four_blocks();
-    w.rpc->backend.clock.mono_ns = two_seconds_later;
     start();
+    w.rpc->backend.clock.mono_ns = two_seconds_later;
     expect_page(BEFORE, CALLEE ",0,1", "[ 4.0 ");
     expect(BEFORE, CALLEE ",0,25", "ask for a smaller page");
 }
