@@ -55,6 +55,8 @@ static const struct unread UNREAD[] = {
     {ANY, "ninth", "!skew", "an aligned value has eight words"},
     {PRV_TABLE_EVM_WIDE, "words", "!reads 0", "a word that the row does not have"},
     {PRV_TABLE_WORDS, "word", NULL, "a word that the row does not have"},
+    {PRV_TABLE_BYTES, "start", "!mask", "a call of no bytes has no alignment"},
+    {PRV_TABLE_BYTES, "skew", "!mask", "a call of no bytes has no alignment"},
     {PRV_TABLE_BYTES, "source", NULL, "a word that the row does not have"},
     {PRV_TABLE_BYTES, "target", "!mask 12", "a word that the row does not have"},
 };

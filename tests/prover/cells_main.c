@@ -248,6 +248,8 @@ static void prove_runs(struct victim *v)
     settle(is_accepted(v, &program, &work));
     for (uint32_t t = chosen(0); t < PRV_TABLE_COUNT; t = chosen(prv_next_kind(t))) {
         uint32_t column = run_machine()->chips[t].main_count / 2;
+        while (column > 0 && cells_unread(v, t, column, 0) != NULL)
+            column--;
         uint32_t *cell = victim_cell(v, t, column, 0), was = *cell;
         printf("%s: ", name_of(t));
         victim_count(v, t, 0, -1);
