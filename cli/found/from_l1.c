@@ -21,6 +21,8 @@
 #include "l1/session/client.h"
 
 #define TELL_NS UINT64_C(2000000000)
+/* For nodes and members to supply off-chain data; the next run continues. */
+#define OFF_WAIT_NS (UINT64_C(300) * 1000000000)
 #define FAIL(c, code, ...) node_cli_fail((c)->flags->cli, (c)->flags->err, code, __VA_ARGS__)
 
 struct context {
@@ -179,6 +181,26 @@ static bool tell(void *ctx, const struct node_rebuild_progress *p)
     return true;
 }
 
+static void tell_second_pass(void *ctx)
+{
+    const struct context *c = ctx;
+    fputs(
+        "the state from L1 is complete; adding the off-chain storage, which is safe to interrupt\n",
+        c->flags->err);
+}
+
+/* Chunks are named by their hashes, so they fit any history, and may exist nowhere else. */
+static int take_chunks_back(const struct context *c, long long replaced_at)
+{
+    char from[NODE_PATH_BYTES + 48u], to[NODE_PATH_BYTES + 8u];
+    snprintf(from, sizeof from, "%s.replaced-%lld/chunks", c->archive, replaced_at);
+    snprintf(to, sizeof to, "%s/chunks", c->archive);
+    if (node_archive_open(c->archive) == TD_OK &&
+        (td_file_rename(from, to) == 0 || errno == ENOENT))
+        return NODE_EXIT_OK;
+    return FAIL(c, NODE_EXIT_IO, "%s: %s\nMove it to %s.", from, strerror(errno), to);
+}
+
 /* A closed database has no log beside it. */
 static int set_aside(const struct context *c, const char *why)
 {
@@ -191,7 +213,7 @@ static int set_aside(const struct context *c, const char *why)
             return FAIL(c, NODE_EXIT_IO, "%s: %s", paths[i], strerror(errno));
     }
     fprintf(c->flags->err, "%s; it is now %s.replaced-%lld\n", why, c->database, now);
-    return NODE_EXIT_OK;
+    return take_chunks_back(c, now);
 }
 
 static int complain(const struct context *c, enum td_error err,
@@ -223,6 +245,7 @@ static void search_former(const struct node_rebuild_options *options,
     char pattern[NODE_PATH_BYTES + 32u];
     glob_t found;
     only.only_off_chain = true;
+    only.l1.off_wait_ns /= 10u; /* the members have had their time */
     snprintf(pattern, sizeof pattern, "%s.*ed-*[0-9]", options->database); /* dropped, replaced */
     if (glob(pattern, 0, NULL, &found) != 0)
         return;
@@ -283,7 +306,7 @@ static bool add_off_tree(const struct context *c, const struct node_rebuild_opti
 static int fill_database(struct context *c, struct node_rebuild_progress *out)
 {
     const struct node_cli *cli = c->flags->cli;
-    const struct node_rebuild_options options = {
+    struct node_rebuild_options options = {
         .genesis = &c->genesis,
         .database = c->database,
         .archive = c->archive,
@@ -295,7 +318,8 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
                .nodes = c->nodes,
                .node_count = c->node_count,
                .options = &cli->config,
-               .archive = c->archive},
+               .archive = c->archive,
+               .off_wait_ns = OFF_WAIT_NS},
         .progress = tell,
         .ctx = c};
     struct node_rebuild_result result = {.why = ""};
@@ -308,6 +332,7 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
     if (err == TD_E_UNSUPPORTED || (err == TD_OK && result.lacks_off_tree))
         node_cli_warn(cli, c->flags->err, "going on without the snapshot: %s", result.why);
     c->told_slots = 0;
+    options.before_off_chain = tell_second_pass; /* a snapshot's database is not in place before */
     if (err == TD_OK || err == TD_E_UNSUPPORTED)
         err = node_rebuild(&options, &result);
     if (err == TD_E_EXISTS && c->flags->replace) {

@@ -703,6 +703,8 @@ enum td_error node_l1_fetch_new(struct node_l1_fetch **out,
     f->head = config->head;
     f->archive = config->archive;
     f->off_left_ns = config->off_wait_ns > 0 ? config->off_wait_ns : UINT64_MAX;
+    if (config->off_unasked)
+        f->off_left_ns = 0;
     l1_scan_init(&f->commits, f->rpc, &f->contract, COMMITS);
     f->commits.end = f->head.number + 1u;
     l1_scan_init(&f->published, f->rpc, &f->contract, PUBLISHED);

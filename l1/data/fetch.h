@@ -35,6 +35,7 @@ struct node_l1_fetch_config {
     /* After nodes and members have taken so long over second streams, in all, they are not asked
      * for those any more.  0: no limit. */
     uint64_t off_wait_ns;
+    bool off_unasked; /* they are not asked for those at all */
 };
 
 /* node_l1_fetched_free releases it, after any result. */

@@ -1,5 +1,8 @@
 #include "l1/era/copy.h"
 
+#include <stdio.h>
+
+#include "chain/batch/mark.h"
 #include "common/codes.h"
 #include "home/notify.h"
 #include "l1/calls/entries.h"
@@ -9,6 +12,7 @@
 
 /* A slow committee must not hold up an era; `tandem rebuild` can fetch the rest. */
 #define OFF_WAIT_NS (UINT64_C(300) * 1000000000)
+#define OFF_TRIES 5u
 
 /* Whether L1's first c->batches have one that is the `count`th and has this hash. */
 static enum td_error is_on_l1(bool *out, const struct node_era_copy *c, uint64_t count,
@@ -112,6 +116,22 @@ static bool goes_on(void *ctx, const struct node_rebuild_progress *p)
     return c->stop == NULL || !atomic_load(c->stop);
 }
 
+/* Counts failed second passes in a file, so that restarts do not extend the bound. */
+static bool tries_again(const struct node_era_copy *c, bool failed)
+{
+    char path[4096];
+    uint64_t tries = 0;
+    (void)snprintf(path, sizeof path, "%.4000s.tries", c->target);
+    (void)node_mark_read(path, &c->genesis->contract, &tries, 1);
+    if (failed && ++tries < OFF_TRIES) {
+        /* If this cannot be written, neither can the database. */
+        (void)node_mark_write(path, &c->genesis->contract, &tries, 1);
+        return true;
+    }
+    (void)remove(path);
+    return false;
+}
+
 static enum td_error from_l1(const struct node_era_copy *c, struct store_error *error)
 {
     struct node_era_tip tip;
@@ -138,7 +158,8 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
                .head = c->l1.head,
                .options = c->config,
                .archive = c->kept,
-               .off_wait_ns = OFF_WAIT_NS},
+               .off_wait_ns = OFF_WAIT_NS,
+               .off_unasked = c->without_members},
         .chunks = own,
         .without_off_chain = c->without_off_chain,
         .progress = goes_on,
@@ -146,10 +167,11 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
     err = node_rebuild(&options, &result);
     /* A node that has the tree asks only for commits that the first pass needed too, and should not
      * lose it over one failed request.  Any other node may need logs that L1 no longer serves. */
-    if (result.l1_unanswered && own != NULL && !node_chain_lacks_off_tree(own))
+    if (err == TD_OK &&
+        tries_again(c, result.off_transient && own != NULL && !node_chain_lacks_off_tree(own)))
         err = TD_E_BUSY;
     store_chain_reader_close(own);
-    if (err == TD_OK && result.lacks_off_tree)
+    if (err == TD_OK && result.lacks_off_tree && !c->without_members)
         td_log_put(c->log, &(struct td_log_event){
                                .level = TD_LOG_WARN,
                                .mod = "era",

@@ -29,6 +29,7 @@ struct node_era_copy {
     const char *kept;            /* the home's archive, for its chunks; may be NULL */
     uint64_t batches;
     bool without_off_chain; /* nothing is fetched for the off-chain tree */
+    bool without_members;   /* only the home and L1 are searched for it */
 };
 
 /* The last batch end that a database shares with L1's first `batches`. */

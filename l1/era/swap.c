@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,6 +18,8 @@
 
 #define ARENA_BYTES ((size_t)8 << 20) /* a payload, and small rows */
 #define NUMBER_MAX ((uint64_t)INT64_MAX)
+#define READER_PAUSES 20u
+#define READER_PAUSE_NS 100000000
 
 static const char *beside(char out[PATH_MAX], const char *path, const char *suffix)
 {
@@ -173,18 +176,37 @@ static enum td_error cut_archive(const struct swap *s)
     return TD_OK;
 }
 
-/* Closing brings each log into its database, unless another process still reads it. */
+/* Closing brings the log into the database, unless somebody still reads it, as the keeper does for
+ * moments.  A reader leaves the log behind, so a writer has to close last. */
+static enum td_error close_old(struct swap *s)
+{
+    char path[PATH_MAX];
+    enum td_error err = TD_OK;
+    node_era_database_close(&s->old);
+    (void)beside(path, s->copy.source, "-wal");
+    for (uint32_t i = 0; err == TD_OK && i < READER_PAUSES && access(path, F_OK) == 0; i++) {
+        err = open_stores(&s->old, s, s->copy.source);
+        (void)nanosleep(&(struct timespec){.tv_nsec = READER_PAUSE_NS}, NULL);
+        node_era_database_close(&s->old);
+    }
+    return err;
+}
+
 static enum td_error rename_over(struct swap *s, bool loses_off_tree)
 {
     char path[PATH_MAX], suffix[48];
     const bool drops = s->tip.final > s->fork.height;
-    node_era_database_close(&s->old);
+    const enum td_error err = close_old(s);
+    if (err != TD_OK)
+        return err;
     if (access(beside(path, s->copy.source, "-wal"), F_OK) == 0 ||
         access(beside(path, s->copy.target, "-wal"), F_OK) == 0)
         return node_era_fail(s->error, TD_E_BUSY, "another process has %.150s open", path);
-    (void)snprintf(suffix, sizeof suffix, ".dropped-%lld", (long long)time(NULL));
-    if (((drops || loses_off_tree) &&
-         link(s->copy.source, beside(path, s->copy.source, suffix)) != 0) ||
+    long long stamp = (long long)time(NULL);
+    do
+        (void)snprintf(suffix, sizeof suffix, ".dropped-%lld", stamp++);
+    while (access(beside(path, s->copy.source, suffix), F_OK) == 0);
+    if (((drops || loses_off_tree) && link(s->copy.source, path) != 0) ||
         td_file_rename(s->copy.target, s->copy.source) != 0)
         return node_era_fail(s->error, TD_E_IO, "%.150s: %s", s->copy.source, strerror(errno));
     if (drops)
@@ -206,10 +228,21 @@ static enum td_error replace(struct swap *s)
     const bool loses_off_tree = err == TD_OK && s->tip.cursor.off_tree.leaf_count > 1u &&
                                 !s->tip.lacks_off_tree && node_chain_lacks_off_tree(next.reader);
     node_era_database_close(&next);
-    if (err == TD_OK && s->tip.final > s->fork.height)
-        err = keep_payloads(s);
     (void)unlink(beside(path, s->copy.source, ".past"));
-    return err == TD_OK ? rename_over(s, loses_off_tree) : err;
+    if (err != TD_OK)
+        return err;
+    struct stat file;
+    const off_t waiting =
+        stat(beside(path, s->copy.source, NODE_ERA_RETURNING), &file) == 0 ? file.st_size : 0;
+    if (s->tip.final > s->fork.height)
+        err = keep_payloads(s);
+    if (err == TD_OK)
+        err = rename_over(s, loses_off_tree);
+    /* The next try appends them again. */
+    if (err != TD_OK && access(s->copy.target, F_OK) == 0 && truncate(path, waiting) != 0 &&
+        errno != ENOENT)
+        return node_era_fail(s->error, TD_E_IO, "%.150s: %s", path, strerror(errno));
+    return err;
 }
 
 enum td_error node_era_swap(const struct node_era_copy *c, const struct node_era_mark *mark,
@@ -231,7 +264,12 @@ enum td_error node_era_swap(const struct node_era_copy *c, const struct node_era
         remove_from(c->source, ".snapshot-", 0); /* no other era can check them */
         const bool there = s.tip.exists && s.fork.batches == c->batches &&
                            s.fork.height == s.tip.final && !s.fork.needs_closing;
-        err = there ? put_mark(&s, &s.old) : replace(&s);
+        /* Claims must not wait for the committee, so it is asked only when the next era begins. */
+        const bool asks_now = s.tip.mark.ended && !mark->ended && s.tip.lacks_off_tree &&
+                              node_config_count(c->config, NODE_OPT_DA_MEMBERS) > 0;
+        s.copy.without_members = mark->ended;
+        s.copy.without_off_chain = c->without_off_chain || (mark->ended && s.tip.lacks_off_tree);
+        err = there && !asks_now ? put_mark(&s, &s.old) : replace(&s);
     }
     node_era_database_close(&s.old);
     td_mem_arena_free(&s.arena);

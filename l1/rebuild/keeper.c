@@ -1,9 +1,11 @@
-#define _POSIX_C_SOURCE 200809L
+#define _GNU_SOURCE /* statx */
 #include "l1/rebuild/keeper.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "base/core/assert.h"
@@ -23,6 +25,9 @@
 /* Of an older commit, only archives have the blobs, and they keep them. */
 #define BLOB_BLOCKS 131072u
 
+/* The first batch whose second stream may be missing, and the database file of which that holds. */
+enum { OFF_NEXT, OFF_INODE, OFF_BIRTH_NS, OFF_NUMBERS };
+
 struct node_l1_keeper {
     struct node_l1_fetch_config l1; /* its rpc is owned */
     const struct td_log *log;
@@ -36,6 +41,8 @@ struct node_l1_keeper {
     struct td_hash kept; /* nor do this batch and its ancestors; zero: none */
     char path[4096];     /* where `first` is stored */
     uint8_t chunk[NODE_CHUNK_HEAD_BYTES + L1_CHUNK_BYTES + 64u]; /* also as a database row */
+    uint64_t off[OFF_NUMBERS];
+    bool off_skipped; /* batches without logs; `off` is then not stored, so a restart tries them */
 
     pthread_mutex_t mutex; /* of what follows */
     pthread_cond_t wake;
@@ -172,13 +179,65 @@ static bool keep_second_stream(struct node_l1_keeper *k, uint64_t number)
     const bool read = node_l1_fetch_commit(k->fetch, number, &batch) == TD_OK;
     node_l1_fetched_select_off(&batch);
     const bool passed = read && (batch.record_count == 0 || find_chunks(k, &all, &batch));
+    const bool unrecorded = batch.record_count == 0 && node_closed_has_off(&batch.batch.closed);
     const char *why = !read            ? node_l1_fetch_why(k->fetch)
+                      : unrecorded     ? "the endpoints lack its OffChainRecorded event"
                       : passed && !all ? store(k, &batch)
                                        : NULL;
     node_l1_fetched_free(&batch);
     if (why != NULL && set_fetch(k, k->fetch))
         warn(k, number, why);
     return passed && why == NULL;
+}
+
+/* Passes the batches below `end` that precede version 3 or the endpoints' logs.  Steps double from
+ * `end` down and then halve, because logs are read backwards.  False: L1 does not answer. */
+static bool skip_old(struct node_l1_keeper *k, uint64_t end)
+{
+    uint64_t first = k->off[OFF_NEXT];
+    bool skips = false;
+    for (uint64_t step = 1; first < end; step *= 2u) {
+        struct node_l1_fetched batch;
+        const uint64_t half = (end - first + 1u) / 2u;
+        step = step < half ? step : half;
+        const enum td_error err = node_l1_fetch_commit(k->fetch, end - step, &batch);
+        const bool old = err != TD_OK || batch.batch.closed.version < 3u;
+        node_l1_fetched_free(&batch);
+        if (err != TD_OK && err != TD_E_NOTFOUND && l1_rpc_cause(k->l1.rpc) != L1_CAUSE_PRUNED) {
+            if (set_fetch(k, k->fetch))
+                warn(k, end - step, node_l1_fetch_why(k->fetch));
+            return false;
+        }
+        if (old) {
+            first = end - step + 1u;
+            skips = err != TD_OK;
+            l1_rpc_wake(k->l1.rpc);
+        } else {
+            end -= step;
+        }
+    }
+    if (skips)
+        warn(k, first - 1u, node_l1_fetch_why(k->fetch));
+    k->off_skipped = k->off_skipped || skips;
+    k->off[OFF_NEXT] = first;
+    return true;
+}
+
+/* An era, a snapshot or a rebuild may have replaced the database by one with fewer chunks. */
+static bool load_off_mark(struct node_l1_keeper *k, const char *path)
+{
+    struct statx file;
+    if (statx(AT_FDCWD, k->database, 0, STATX_INO | STATX_BTIME, &file) != 0)
+        return false;
+    const uint64_t birth_ns =
+        (uint64_t)file.stx_btime.tv_sec * 1000000000u + file.stx_btime.tv_nsec;
+    if (!k->off_skipped)
+        (void)node_mark_read(path, &k->l1.contract, k->off, OFF_NUMBERS);
+    if (k->off[OFF_INODE] != file.stx_ino || k->off[OFF_BIRTH_NS] != birth_ns)
+        k->off[OFF_NEXT] = 0;
+    k->off[OFF_INODE] = file.stx_ino;
+    k->off[OFF_BIRTH_NS] = birth_ns;
+    return true;
 }
 
 /* Oldest first, and for one period at most: slow members must not keep blobs from being saved. */
@@ -188,16 +247,18 @@ static void keep_second_streams(struct node_l1_keeper *k, const struct node_l1_a
     struct node_l1_committee committee;
     char path[sizeof k->path];
     const time_t end = time(NULL) + PERIOD_S;
-    uint64_t next = 0;
     if (k->database == NULL || node_config_count(k->l1.options, NODE_OPT_DA_MEMBERS) == 0 ||
         node_l1_volition_read(at, &k->l1.contract, &committee) != TD_OK || committee.count == 0)
         return;
     (void)snprintf(path, sizeof path, "%.4000s/kept-off-chain", k->l1.archive);
-    (void)node_mark_read(path, &k->l1.contract, &next, 1);
+    if (!load_off_mark(k, path) || !skip_old(k, status->finalized))
+        return;
+    uint64_t next = k->off[OFF_NEXT];
     while (next < status->committed && time(NULL) < end && keep_second_stream(k, next))
         next++;
-    next = next < status->finalized ? next : status->finalized;
-    (void)node_mark_write(path, &k->l1.contract, &next, 1);
+    k->off[OFF_NEXT] = next < status->finalized ? next : status->finalized;
+    if (!k->off_skipped)
+        (void)node_mark_write(path, &k->l1.contract, k->off, OFF_NUMBERS);
 }
 
 /* The watcher and the daemon report an L1 that does not answer. */

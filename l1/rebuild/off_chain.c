@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "chain/blocks/chunks.h"
 #include "chain/blocks/record.h"
 #include "chain/state/build.h"
 #include "l1/rebuild/rebuild_internal.h"
@@ -68,6 +69,7 @@ static enum td_error fetch_stream(struct rebuild *r, struct node_l1_fetched *f)
     node_l1_fetched_select_off(f);
     const enum td_error err = r->source.data(r->source.self, f);
     r->off_unavailable = err != TD_OK;
+    r->off_withheld = err != TD_OK && (f->attested || f->record_count == 0);
     return err == TD_OK ? TD_OK : rebuild_fail_source(r, err, f->batch.closed.number);
 }
 
@@ -107,7 +109,6 @@ static enum td_error follow(struct rebuild *r, const struct exec_tree_head *goal
                                       r->at.batch);
         err = rebuild_next_commit(r, &batch);
         r->off_unavailable = err != TD_OK;
-        r->out->l1_unanswered = err == TD_E_IO || err == TD_E_LIMIT;
         if (err == TD_OK)
             err = take_batch(r, &batch);
         node_l1_fetched_free(&batch);
@@ -150,6 +151,42 @@ static enum td_error copy_other(struct rebuild *r)
                                        td_error_text(err));
 }
 
+static enum td_error copy_chunks_of(struct rebuild *r, const struct node_l1_fetched *f)
+{
+    struct store_error error;
+    enum td_error err = store_chain_begin(r->writer);
+    for (uint32_t i = 0; err == TD_OK && i < f->record_count; i++) {
+        struct exec_chunk chunk;
+        td_arena_reset(&r->arena);
+        if (node_chunk_load(r->options->chunks, &f->records[i].hash, &r->arena, &chunk) == TD_OK)
+            err = node_chunk_put(r->writer, &chunk);
+    }
+    if (err == TD_OK)
+        err = store_chain_commit(r->writer, &error);
+    return err == TD_OK ? TD_OK : rebuild_fail_database(r, err, td_error_text(err));
+}
+
+/* What the other database has of the second streams from r->at on.  Newest first, as far as L1
+ * serves their records; the keeper fetches the rest. */
+static enum td_error copy_chunks(struct rebuild *r)
+{
+    const struct node_rebuild_options *o = r->options;
+    enum td_error err = TD_OK;
+    bool goes_on = !o->without_chunks;
+    for (uint64_t count = o->batches; goes_on && err == TD_OK && count > r->at.batch; count--) {
+        struct node_l1_fetched f = {.data = NULL};
+        goes_on = r->source.commit(r->source.self, count - 1u, &f) == TD_OK &&
+                  f.batch.closed.version >= 3u;
+        node_l1_fetched_select_off(&f);
+        if (goes_on)
+            err = copy_chunks_of(r, &f);
+        node_l1_fetched_free(&f);
+        if (err == TD_OK && o->progress != NULL && !o->progress(o->ctx, &r->out->at))
+            err = rebuild_fail(r, TD_E_CANCELLED, "stopped at batch %" PRIu64, count - 1u);
+    }
+    return err;
+}
+
 static void stand_at_genesis(struct rebuild *r)
 {
     r->at = (struct rebuild_position){.state = r->options->genesis->state_commitment};
@@ -178,10 +215,12 @@ static enum td_error reach(struct rebuild *r, const struct exec_cursor *cursor)
     if (err == TD_OK && load == NULL)
         err = follow(r, &cursor->off_tree);
     if (r->off_unavailable && other_has(r, &cursor->off_tree)) {
-        r->out->l1_unanswered = r->out->unanswered = false;
+        r->off_withheld = r->out->unanswered = false;
         load = copy_other;
+        err = copy_chunks(r);
         stand_at_genesis(r);
-        err = clear(r);
+        if (err == TD_OK)
+            err = clear(r);
     }
     if (err == TD_OK)
         err = rebuild_begin(r);

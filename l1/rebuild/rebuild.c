@@ -221,7 +221,11 @@ static enum td_error run(struct rebuild *r)
     if (err != TD_OK || r->options->without_off_chain || !node_chain_lacks_off_tree(r->reader))
         return err;
     close_both(r);
+    if (r->options->before_off_chain != NULL)
+        r->options->before_off_chain(r->options->ctx);
     err = rebuild_off_tree(r);
+    r->out->off_transient =
+        err == TD_E_NOMEM || (!r->off_withheld && (err == TD_E_IO || err == TD_E_LIMIT));
     r->out->lacks_off_tree = err != TD_OK;
     return err == TD_E_CANCELLED ? err : TD_OK;
 }

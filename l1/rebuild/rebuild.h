@@ -67,6 +67,7 @@ struct node_rebuild_options {
     bool without_off_chain; /* no second pass */
     /* Called after each commit to the database; false stops with TD_E_CANCELLED.  May be NULL. */
     bool (*progress)(void *ctx, const struct node_rebuild_progress *p);
+    void (*before_off_chain)(void *ctx); /* between the two passes; may be NULL */
     void *ctx;
     size_t commit_bytes; /* rows after which a batch is committed in part; 0: 64 MiB */
 };
@@ -77,7 +78,7 @@ struct node_rebuild_result {
     bool unanswered;     /* with TD_E_IO: L1 or a source of data was busy or away */
     bool went_on;        /* with TD_E_EXISTS: the database is within a batch, or has more of them */
     bool lacks_off_tree; /* with TD_OK; `why` says why */
-    bool l1_unanswered;  /* with that: L1 was busy or away, and no data is known to be missing */
+    bool off_transient;  /* with that: L1 or this machine failed, and not the committee */
 };
 
 /* TD_E_EXISTS: the database has other blocks than L1's, or more, and is left as it is.  TD_E_BUSY:

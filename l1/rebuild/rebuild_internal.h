@@ -27,6 +27,7 @@ struct rebuild {
     struct rebuild_position at;
     bool off;             /* in the second pass, `at` and `state` are of the off-chain tree */
     bool off_unavailable; /* it has stopped between two commits, for lack of a batch or its data */
+    bool off_withheld;    /* ... which only the committee could supply */
     /* At most one is open: diffs go to the state, escape blocks to the chain. */
     struct node_state *state;
     struct node_chain *chain;

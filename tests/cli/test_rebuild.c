@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/host/file.h"
 #include "base/host/folder.h"
@@ -23,6 +24,8 @@ static struct node_cli cli;
 static struct td_log silent = {.level = TD_LOG_ERROR};
 static struct node_l1_at l1;
 static char said[4096];
+static bool replaces;
+static struct node_era_mark mark = {.era = 1};
 
 /* All batches but the last change the off-chain tree.  The bed's folder is the home. */
 static void begin(void)
@@ -123,10 +126,12 @@ static void add_own_block(const struct td_bytes *entries, uint32_t count)
 
 static void expect_rebuild(char *batches, int code, const char *part)
 {
-    char *words[] = {"rebuild",       "--from-l1", "--home",        bed->folder, "--l1",
-                     server.stub.url, "--from",    server.stub.url, "--batches", batches};
+    char *words[] = {"rebuild",   "--from-l1",     "--home",   bed->folder,
+                     "--l1",      server.stub.url, "--from",   server.stub.url,
+                     "--batches", batches,         "--replace"};
     FILE *out = fmemopen(said, sizeof said, "w");
-    const int got = node_rebuild_run(out, out, sizeof words / sizeof *words, words);
+    const int got =
+        node_rebuild_run(out, out, (int)(sizeof words / sizeof *words) - !replaces, words);
     (void)fclose(out);
     cr_expect(got == code && strstr(said, part) != NULL, "exit %d: %s", got, said);
 }
@@ -143,8 +148,7 @@ static void expect_era(uint64_t batches, enum td_error want)
                                        .kept = bed->archive,
                                        .batches = batches};
     l1_rpc_wake(l1.rpc);
-    cr_assert_eq(node_era_swap(&copy, &(struct node_era_mark){.era = 1}, &error), want, "%s",
-                 error.text);
+    cr_assert_eq(node_era_swap(&copy, &mark, &error), want, "%s", error.text);
 }
 
 Test(off_chain, logs_that_only_the_tree_needs_stop_neither_a_rebuild_nor_an_era)
@@ -223,26 +227,165 @@ Test(off_chain, the_wait_for_members_ends_within_a_batch_and_spares_the_first_st
     cr_expect(server.refused == 1u && strstr(result.why, "too slow") != NULL, "%s", result.why);
 }
 
-Test(off_chain, a_node_from_a_snapshot_fetches_what_it_needs_to_take_the_tree_back)
+static void pause_ms(long ms)
+{
+    (void)nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
+}
+
+/* Until the archive has this file. */
+static void run_keeper(const char *name)
 {
     struct node_l1_keeper *keeper;
-    uint8_t *chunk;
-    size_t len;
-    make_database(BATCHES, true);
+    char path[sizeof bed->archive + 96u];
+    (void)snprintf(path, sizeof path, "%s/%.90s", bed->archive, name);
     cr_assert_eq(node_l1_keeper_new(&keeper, &bed->genesis, &cli.config, bed->database,
                                     bed->archive, &silent),
                  TD_OK);
-    while (node_archive_chunk(bed->archive, &bed->seconds[2].records[0].hash, &chunk, &len) !=
-           TD_OK)
-        (void)nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
-    free(chunk);
+    while (access(path, F_OK) != 0)
+        pause_ms(10);
     node_l1_keeper_free(keeper);
+}
+
+Test(off_chain, a_node_from_a_snapshot_fetches_what_it_needs_to_take_the_tree_back)
+{
+    make_database(BATCHES, true);
+    run_keeper("kept-off-chain");
     bed->withheld = 0;
     expect_era(2, TD_OK);
     cr_expect(has_tree());
 }
 
-Test(era, returns_no_decrypted_transaction_to_the_pool, .init = begin, .fini = end)
+Test(off_chain, a_replaced_database_is_rebuilt_with_the_kept_chunks)
+{
+    make_database(BATCHES, true);
+    run_keeper("kept-off-chain");
+    bed->withheld = 0;
+    replaces = true;
+    expect_rebuild("2", NODE_EXIT_OK, ".replaced-");
+    cr_expect(has_tree());
+}
+
+Test(off_chain, the_keeper_begins_anew_with_another_database)
+{
+    struct store_error error;
+    expect_rebuild("4", NODE_EXIT_OK, "after 4 batches");
+    run_keeper("kept-off-chain");
+    cr_assert_eq(store_chain_remove(bed->database, &error), TD_OK);
+    make_database(BATCHES, true);
+    run_keeper("chunks");
+}
+
+Test(off_chain, the_keeper_goes_on_behind_pruned_logs_and_returns_after_a_restart)
+{
+    make_database(BATCHES, true);
+    server.reads_left[0] = 0;
+    run_keeper("chunks");
+    server.reads_left[0] = UINT32_MAX;
+    run_keeper("kept-off-chain");
+    bed->withheld = 0;
+    expect_era(2, TD_OK);
+    cr_expect(has_tree());
+}
+
+Test(off_chain, the_keeper_returns_to_a_batch_whose_records_were_left_out)
+{
+    make_database(BATCHES, true);
+    server.without_off_records = true;
+    run_keeper("kept-off-chain");
+    server.without_off_records = false;
+    run_keeper("chunks");
+}
+
+Test(off_chain, a_copied_tree_takes_its_chunks_along)
+{
+    make_database(1, true);
+    expect_rebuild("4", NODE_EXIT_OK, "after 4 batches");
+    bed->withheld = 0;
+    expect_era(3, TD_OK);
+    bed->withheld = 1;
+    expect_era(2, TD_OK);
+    cr_expect(has_tree());
+}
+
+Test(off_chain, a_second_stream_on_l1_is_tried_five_times)
+{
+    make_database(2, true);
+    server.fell_back = true;
+    bed->withheld = 2;
+    for (int i = 0; i < 4; i++)
+        expect_era(3, TD_E_BUSY);
+    expect_era(3, TD_OK);
+    cr_expect_not(has_tree());
+}
+
+static enum td_error off_error;
+
+static enum td_error fail_second_streams(void *self, struct node_l1_fetched *to)
+{
+    to->attested = to->off_chain;
+    return to->off_chain ? off_error : bed->source.data(self, to);
+}
+
+Test(off_chain, a_lack_of_memory_is_transient_and_a_silent_committee_is_not)
+{
+    struct node_rebuild_options options = rebuild_bed_options(bed);
+    struct node_rebuild_source source = bed->source;
+    struct node_rebuild_result result;
+    source.data = fail_second_streams;
+    options.source = &source;
+    off_error = TD_E_NOMEM;
+    cr_expect(node_rebuild(&options, &result) == TD_OK && result.off_transient);
+    off_error = TD_E_BUSY;
+    cr_expect(node_rebuild(&options, &result) == TD_OK && result.lacks_off_tree &&
+              !result.off_transient);
+}
+
+Test(off_chain, a_rebuild_tells_when_only_the_tree_is_left)
+{
+    expect_rebuild("4", NODE_EXIT_OK, "the state from L1 is complete");
+}
+
+Test(off_chain, members_are_not_asked_when_an_era_ends_but_when_the_next_begins)
+{
+    make_database(2, true);
+    bed->withheld = 2;
+    mark = (struct node_era_mark){.ended = true};
+    expect_era(BATCHES, TD_OK);
+    cr_expect_eq(server.refused, 0u);
+    bed->withheld = 0;
+    mark = (struct node_era_mark){.era = 1};
+    expect_era(BATCHES, TD_OK);
+    cr_expect(has_tree());
+}
+
+/* A swap removes this file just before it closes the database. */
+static char past[sizeof bed->database + 8u];
+
+static void *close_late(void *reader)
+{
+    while (access(past, F_OK) == 0)
+        pause_ms(1);
+    pause_ms(50);
+    store_chain_reader_close(reader);
+    return NULL;
+}
+
+static void expect_era_beside_a_reader(void)
+{
+    struct store_chain_reader *reader;
+    struct store_error error;
+    pthread_t thread;
+    cr_assert_eq(
+        store_chain_reader_open(&reader, bed->database, &bed->genesis.genesis_hash, &error), TD_OK);
+    expect_era(BATCHES, TD_E_BUSY);
+    (void)snprintf(past, sizeof past, "%s.past", bed->database);
+    cr_assert(td_file_replace(past, 0644, NULL, 0) == 0 &&
+              pthread_create(&thread, NULL, close_late, reader) == 0);
+    expect_era(BATCHES, TD_OK);
+    pthread_join(thread, NULL);
+}
+
+Test(era, returns_public_transactions_once_and_no_decrypted_one, .init = begin, .fini = end)
 {
     const struct td_bytes entries[] = {td_bytes_of("\x7d\x03\x02", 3), td_bytes_of("a", 1),
                                        td_bytes_of("b", 1), td_bytes_of("x", 1)};
@@ -250,7 +393,7 @@ Test(era, returns_no_decrypted_transaction_to_the_pool, .init = begin, .fini = e
     size_t len;
     make_database(BATCHES, true);
     add_own_block(entries, 4);
-    expect_era(BATCHES, TD_OK);
+    expect_era_beside_a_reader();
     (void)snprintf(path, sizeof path, "%s" NODE_ERA_RETURNING, bed->database);
     uint8_t *returned = td_file_read(path, 64, &len);
     cr_expect(returned != NULL &&

@@ -51,10 +51,12 @@ static void add_event(json_t *logs, const struct rebuild_bed *b, uint64_t n,
 }
 
 /* Each stream has at most one chunk. */
-static void add_records(json_t *logs, const struct rebuild_bed *b, uint64_t n, struct td_writer *w)
+static void add_records(json_t *logs, const struct rebuild_server *s, uint64_t n,
+                        struct td_writer *w)
 {
-    if (b->seconds[n].record_count > 0) {
-        put_numbers(w, (uint64_t[]){1, 64, 1}, 3);
+    const struct rebuild_bed *b = s->bed;
+    if (b->seconds[n].record_count > 0 && !s->without_off_records) {
+        put_numbers(w, (uint64_t[]){!s->fell_back, 64, 1}, 3);
         node_l1_put_record(w, b->seconds[n].records);
         add_event(logs, b, n, &ABI_CHAIN_OFF_CHAIN_RECORDED_EVENT, w);
     }
@@ -72,14 +74,14 @@ static json_t *get_logs(struct rebuild_server *s, const json_t *filter, struct t
     const bool commits = begins_with(json_is_array(events) ? json_array_get(events, 0) : events,
                                      l1_abi_id(&ABI_CHAIN_COMMITTED_EVENT), TD_HASH_BYTES);
     const bool with_records = commits && from == to;
-    if (with_records && s->reads_left[from - 1u] == 0)
+    if ((with_records && s->reads_left[from - 1u] == 0) || (!commits && s->fell_back))
         return json_pack("{s:{s:i,s:s}}", "error", "code", 4444, "message",
                          "pruned history unavailable");
     json_t *logs = json_array();
     for (uint64_t n = from > 0 ? from - 1u : 0; commits && n < to; n++) {
         s->reads_left[n] -= with_records;
         if (with_records)
-            add_records(logs, s->bed, n, w);
+            add_records(logs, s, n, w);
         abi_batch_encode(w, node_l1_batch_to_abi(&s->bed->batches[n].batch));
         add_event(logs, s->bed, n, &ABI_CHAIN_COMMITTED_EVENT, w);
     }

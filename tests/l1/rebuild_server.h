@@ -11,6 +11,8 @@ struct rebuild_server {
     const struct rebuild_bed *bed;
     uint32_t reads_left[REBUILD_BED_BATCHES]; /* of a commit's block, before its logs are pruned */
     uint32_t refused;                         /* requests for chunks that are withheld */
+    bool fell_back; /* second streams are not attested, and requests for Published events fail */
+    bool without_off_records;
 };
 
 void rebuild_server_start(struct rebuild_server *s, const struct rebuild_bed *bed);
