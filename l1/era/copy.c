@@ -132,6 +132,18 @@ static bool tries_again(const struct node_era_copy *c, bool failed)
     return false;
 }
 
+void node_era_warn_no_off_tree(const struct node_era_copy *c, const char *why)
+{
+    td_log_put(c->log,
+               &(struct td_log_event){.level = TD_LOG_WARN,
+                                      .mod = "era",
+                                      .msg = "the era begins without the off-chain storage",
+                                      .code = NODE_T_ERA_WITHOUT_OFF_TREE,
+                                      .hint = "see docs/operate/volition.md",
+                                      .fields = (struct td_log_field[]){TD_LOG_STR("why", why)},
+                                      .field_count = 1});
+}
+
 static enum td_error from_l1(const struct node_era_copy *c, struct store_error *error)
 {
     struct node_era_tip tip;
@@ -172,14 +184,7 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
         err = TD_E_BUSY;
     store_chain_reader_close(own);
     if (err == TD_OK && result.lacks_off_tree && !c->without_members)
-        td_log_put(c->log, &(struct td_log_event){
-                               .level = TD_LOG_WARN,
-                               .mod = "era",
-                               .msg = "the era begins without the off-chain storage",
-                               .code = NODE_T_ERA_WITHOUT_OFF_TREE,
-                               .hint = "see docs/operate/volition.md",
-                               .fields = (struct td_log_field[]){TD_LOG_STR("why", result.why)},
-                               .field_count = 1});
+        node_era_warn_no_off_tree(c, result.why);
     if (err == TD_E_IO && (result.unanswered || l1_rpc_cause(c->l1.rpc) != L1_CAUSE_NONE))
         err = TD_E_BUSY;
     return err == TD_OK ? TD_OK : node_era_fail(error, err, "%s", result.why);

@@ -45,3 +45,6 @@ TD_MUST_CHECK enum td_error node_era_fork_find(struct node_era_fork *out,
 
 TD_MUST_CHECK enum td_error node_era_copy_make(const struct node_era_copy *c,
                                                struct store_error *error);
+
+/* Logs that the era begins without the off-chain tree. */
+void node_era_warn_no_off_tree(const struct node_era_copy *c, const char *why);

@@ -245,6 +245,17 @@ static enum td_error replace(struct swap *s)
     return err;
 }
 
+/* For a database that stands at the era's start: no failure of the copy keeps it out of the era. */
+static enum td_error add_off_tree(struct swap *s)
+{
+    enum td_error err = replace(s);
+    if (err == TD_OK || err == TD_E_CANCELLED || s->old.writer == NULL)
+        return err;
+    node_era_warn_no_off_tree(&s->copy, s->error->text);
+    err = store_chain_remove(s->copy.target, s->error);
+    return err == TD_OK ? put_mark(s, &s->old) : err;
+}
+
 enum td_error node_era_swap(const struct node_era_copy *c, const struct node_era_mark *mark,
                             struct store_error *error)
 {
@@ -269,7 +280,7 @@ enum td_error node_era_swap(const struct node_era_copy *c, const struct node_era
                               node_config_count(c->config, NODE_OPT_DA_MEMBERS) > 0;
         s.copy.without_members = mark->ended;
         s.copy.without_off_chain = c->without_off_chain || (mark->ended && s.tip.lacks_off_tree);
-        err = there && !asks_now ? put_mark(&s, &s.old) : replace(&s);
+        err = !there ? replace(&s) : asks_now ? add_off_tree(&s) : put_mark(&s, &s.old);
     }
     node_era_database_close(&s.old);
     td_mem_arena_free(&s.arena);

@@ -358,6 +358,20 @@ Test(off_chain, members_are_not_asked_when_an_era_ends_but_when_the_next_begins)
     cr_expect(has_tree());
 }
 
+Test(off_chain, an_era_begins_although_the_copy_for_its_tree_fails)
+{
+    struct node_era_tip tip;
+    struct store_error error;
+    make_database(BATCHES, false);
+    mark = (struct node_era_mark){.ended = true};
+    expect_era(BATCHES, TD_OK);
+    server.reads_left[BATCHES - 1u] = 0;
+    mark = (struct node_era_mark){.era = 1};
+    expect_era(BATCHES, TD_OK);
+    cr_assert_eq(node_era_tip_read(&tip, &bed->genesis, bed->database, &error), TD_OK);
+    cr_expect(tip.mark.era == 1u && !tip.mark.ended && tip.lacks_off_tree);
+}
+
 /* A swap removes this file just before it closes the database. */
 static char past[sizeof bed->database + 8u];
 
