@@ -50,3 +50,14 @@ struct shell_rates shell_booking_rates(const struct shell_booking *k)
         ratio(sum.bytes, sum.gas_used, NODE_MEMPOOL_RATIO_MAX),
         ratio(sum.units, sum.gas_used, NODE_MEMPOOL_RATIO_MAX)};
 }
+
+uint64_t shell_booking_units(const struct shell_rates *rates, uint64_t threshold)
+{
+    const uint64_t all = rates->booking.units_per_gas;
+    if (threshold >= EXEC_TIME_THRESHOLD_MIN)
+        return all;
+    const uint64_t scaled = all *
+                            ratio(threshold, EXEC_TIME_THRESHOLD_MIN, NODE_MEMPOOL_RATIO_ONE) /
+                            NODE_MEMPOOL_RATIO_ONE;
+    return scaled > rates->charged_per_gas ? scaled : rates->charged_per_gas;
+}

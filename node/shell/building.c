@@ -311,6 +311,7 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, const stru
                         .costing = {params, s->native_per_gas_milli}};
     struct exec_cursor cursor = cursor_expected(s, a, version, &plan.rates);
     plan.native_room = version == 1 ? native_room(params) : exec_native_threshold(&cursor);
+    plan.rates.booking.units_per_gas = shell_booking_units(&plan.rates, plan.native_room);
     if (f->duty != BFT_DUTY_OPEN)
         take_inbox(s, a, origin, &plan, f);
     f->defers = cursor.inbox_index < origin->deposit_count; /* a block may leave any of its own */

@@ -646,6 +646,8 @@ void shell_inversions_note(struct node_shell *s, const struct shell_block *b,
 /* ---- booking.c */
 void shell_booking_note(struct shell_booking *k, const struct node_executed *x);
 struct shell_rates shell_booking_rates(const struct shell_booking *k);
+/* The units a gas to book against this native threshold, since time units may have a higher one. */
+uint64_t shell_booking_units(const struct shell_rates *rates, uint64_t threshold);
 /* Gas that a transaction is expected to use in a block of this version: its limit in version 1. */
 static inline uint64_t shell_gas_expected(const struct shell_rates *rates, uint32_t version,
                                           const struct node_mempool_tx *tx)

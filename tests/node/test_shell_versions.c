@@ -316,4 +316,8 @@ Test(shell_versions, rates_are_those_of_the_last_sixteen_blocks)
                                                    .time_uncharged = 5000});
     cr_expect_eq(shell_booking_rates(&k).booking.units_per_gas, 7u * ONE);
     cr_expect_eq(shell_booking_rates(&k).charged_per_gas, 2u * ONE);
+    const struct shell_rates rates = shell_booking_rates(&k);
+    cr_expect_eq(shell_booking_units(&rates, 2u * EXEC_TIME_THRESHOLD_MIN), 7u * ONE);
+    cr_expect_eq(shell_booking_units(&rates, EXEC_TIME_THRESHOLD_MIN / 2u), 7u * ONE / 2u);
+    cr_expect_eq(shell_booking_units(&rates, EXEC_TIME_THRESHOLD_MIN / 4u), 2u * ONE);
 }
