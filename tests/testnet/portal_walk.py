@@ -64,9 +64,6 @@ class Walk(chains_walk.Walk):
         for chain in (a, b):
             self.settle(chain)
             chain.await_contracts()
-        if MOCK:
-            print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
-            a.mock_verifier()
         b.accounts[1].run("bridge", "deposit", "1", "--token", b.token)  # creates its L2 bridge
 
     def arrive(self) -> None:
@@ -132,12 +129,15 @@ class Walk(chains_walk.Walk):
 
     def announce(self) -> None:
         a, b = self.a, self.b
+        a.await_l1("off-chain storage opens", lambda: a.l2("tandem_status").get("volition", {}).get("open"), every=2)
+        if MOCK:  # only now: no node raises to a version whose verifier has other keys
+            print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
+            a.mock_verifier()
         self.finalize(b)
         relayer = a.start("relay", a.l2, b.l2, "--l1", a.l1, "--sender", a.dir / "l1/relayer", "--home",
                           a.dir / "l1/relay")
         a.await_l1("the relayer announces the validium", a.reaches_other, every=2)
         relayer.stop()
-        a.await_l1("off-chain storage opens", lambda: a.l2("tandem_status").get("volition", {}).get("open"), every=2)
         a.await_l1("encryption begins", lambda: "result" in a.l2.reply("tandem_getEnvelopeKeys"), every=2)
 
     def start_scripts(self) -> None:
