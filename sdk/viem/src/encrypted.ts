@@ -42,7 +42,7 @@ const roundDown = (value: bigint) => value & ~lowBits(value);
 function signerOf(client: ChainClient): LocalAccount {
   const account = accountOf(client);
   if (account.type !== "local")
-    throw new TandemError("Encrypting needs a local account. Give a browser wallet the chain of withEncryption.");
+    throw new TandemError("Encrypting needs a local account. A wallet's user must set the /encrypted URL in it.");
   return account;
 }
 

@@ -16,7 +16,7 @@ import { type BridgeClient, type ChainClient, getContracts } from "./contracts.j
 import { TandemError } from "./errors.js";
 import { checkEscape } from "./risks.js";
 import { type Call, type SendOptions, accountOf, estimate, isContractAccount, recipientOf, send } from "./send.js";
-import { type Asset, approve, checkAmount, isToken } from "./tokens.js";
+import { type Asset, approve, checkAmount, checkNotToken, isToken } from "./tokens.js";
 
 /** `maxFee` bounds the wei that a transaction pays the inbox; by default 0.05 ether. */
 export type FeeOptions = SendOptions & { maxFee?: bigint };
@@ -109,8 +109,7 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
     id = BigInt(client.chain.id);
   const { bridge } = await getContracts(client),
     to = await recipientOf(l1, parameters.to);
-  if (to.toLowerCase() === token?.toLowerCase())
-    throw new TandemError("It would be lost: the recipient is the token itself.");
+  await checkNotToken(client, token, to);
   await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
   if (!isToken(token)) {
     const call = { to, value: amount };

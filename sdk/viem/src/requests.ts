@@ -20,7 +20,7 @@ import { TandemError } from "./errors.js";
 import { type Progress, proofOf, secondsToFinality } from "./messages.js";
 import { rpc } from "./rpc.js";
 import { type WaitOptions, poll, send } from "./send.js";
-import type { Asset } from "./tokens.js";
+import { type Asset, checkNotToken } from "./tokens.js";
 import { type ClaimOptions, type ClaimStatus, checkRecipientOnL1, claimStatus } from "./withdrawals.js";
 
 /** A transaction on L1 and which of its requests to this chain, by default the first. */
@@ -109,8 +109,9 @@ export async function waitForRequest(
 export async function refundDeposit(client: BridgeClient, parameters: RequestId & ClaimOptions): Promise<Hash> {
   const { bridge } = await getContracts(client),
     { redirectTo } = parameters;
-  const { entry, refund, stage } = await getRequestStatus(client, parameters);
+  const { entry, refund, stage, token } = await getRequestStatus(client, parameters);
   if (!refund) throw new TandemError(`L1 has nothing to refund for this request, whose stage is "${stage}".`);
+  await checkNotToken(client, token, redirectTo);
   if (redirectTo) await checkRecipientOnL1(client, redirectTo);
   const data = redirectTo
     ? encodeFunctionData({ ...bridge, functionName: "claimFailedTo", args: [proofOf(refund), entry, redirectTo] })

@@ -29,7 +29,7 @@ type Results = {
     | null;
   tandem_getWithdrawals: { withdrawals: Listed[]; next: RpcPlace | null };
   tandem_getTransfers: { transfers: Listed[]; next: RpcPlace | null };
-  tandem_getTwin: { address: Address; factory: Address; creation: Hex; risks: string[] };
+  tandem_getTwin: { risks: string[] };
   tandem_getDataMode: "rollup" | "committee";
   tandem_getEnvelopeKeys: {
     domain: Hash;

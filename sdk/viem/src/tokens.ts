@@ -45,6 +45,12 @@ export async function l2TokenOf(client: BridgeClient, token?: Address): Promise<
   return readContract(client.l1, { ...(await getContracts(client)).bridge, functionName: "l2Token", args: [token] });
 }
 
+/** `token` is its address on L1. On the other layer, either address looks like an ordinary account. */
+export async function checkNotToken(client: BridgeClient, token: Address | undefined, to?: Address): Promise<void> {
+  if (isToken(token) && [token, await l2TokenOf(client, token)].some((one) => one.toLowerCase() === to?.toLowerCase()))
+    throw new TandemError("It would be lost: the recipient is the token itself.");
+}
+
 /** By its address on L1. The one on L2 has code from the first deposit on. */
 export async function getBridgedToken(client: BridgeClient, { address }: { address: Address }): Promise<BridgedToken> {
   return { ...(await getTokenMetadata(client.l1, { address })), l1: address, l2: await l2TokenOf(client, address) };

@@ -8,7 +8,7 @@ import { type MessageId, type MessageStatus, messageStatus, paramsOf, proofOf, s
 import { checkEscape } from "./risks.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, type WaitOptions, poll, recipientOf, send } from "./send.js";
-import { type Asset, checkAmount, isToken, l2TokenOf } from "./tokens.js";
+import { type Asset, checkAmount, checkNotToken, isToken, l2TokenOf } from "./tokens.js";
 import type { ClaimOptions } from "./withdrawals.js";
 
 export type TransferParameters = Asset &
@@ -41,7 +41,7 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
     throw new TandemError(`No relayer has announced ${name} to this chain yet.`, "UnknownDestination");
   }
   const to = await recipientOf(client, parameters.to);
-  await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to)]);
+  await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to), checkNotToken(client, token, to)]);
   if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
   const deadline = (await getBlock(client)).timestamp + BigInt(validFor);
   const data = encodeFunctionData({
@@ -133,7 +133,9 @@ export async function relayTransfer(client: BridgeClient, parameters: TransferId
 export async function deliverTransfer(client: BridgeClient, parameters: TransferId & ClaimOptions): Promise<Hash> {
   const { l2Bridge } = await getContracts(client),
     { destination, redirectTo } = parameters;
-  const proof = proofOf(await getTransferStatus(client, parameters));
+  const status = await getTransferStatus(client, parameters),
+    proof = proofOf(status);
+  await checkNotToken(client, status.token, redirectTo);
   if (redirectTo) await checkRecipientOnL2(destination, redirectTo);
   const data = redirectTo
     ? encodeFunctionData({ ...l2Bridge, functionName: "deliverTo", args: [proof, redirectTo] })

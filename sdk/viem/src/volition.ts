@@ -1,7 +1,18 @@
 // Off-chain twins. Tokens are named by their address on L2 here, since any token can have a twin.
-import { type Address, type Hash, encodeFunctionData, erc20Abi, zeroAddress } from "viem";
+import {
+  type Address,
+  type Hash,
+  type Hex,
+  concat,
+  encodeFunctionData,
+  erc20Abi,
+  getCreate2Address,
+  pad,
+  zeroAddress,
+  zeroHash,
+} from "viem";
 import { getCode } from "viem/actions";
-import { twinAbi } from "./abi.js";
+import { twinAbi, twinInitCode } from "./abi.js";
 import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { rpc } from "./rpc.js";
@@ -10,6 +21,15 @@ import { type Asset, approve, checkAmount, isToken } from "./tokens.js";
 
 /** Show `risks` and `members` before money moves. While it is not `open`, none can. */
 export type Volition = { open: boolean; quorum: number; members: Address[]; risks: string[] };
+
+const FACTORY = pad("0x8004", { size: 20 });
+
+/** Computed here, so that no node chooses what is signed or who is paid. */
+function twinOf(token: Address): { address: Address; creation: Hex } {
+  const bytecode = isToken(token) ? concat([twinInitCode.token, pad(token)]) : twinInitCode.ether;
+  const address = getCreate2Address({ from: FACTORY, salt: zeroHash, bytecode });
+  return { address, creation: concat([zeroHash, bytecode]) };
+}
 
 /** Null on a chain without volition. */
 export async function getVolition(client: ChainClient): Promise<Volition | null> {
@@ -25,7 +45,7 @@ export async function getTwin(
   client: ChainClient,
   { token = zeroAddress }: { token?: Address },
 ): Promise<{ address: Address; exists: boolean }> {
-  const { address } = await rpc(client, "tandem_getTwin", token);
+  const { address } = twinOf(token);
   return { address, exists: (await getCode(client, { address })) !== undefined };
 }
 
@@ -39,16 +59,16 @@ async function openTwin(client: ChainClient, token: Address = zeroAddress) {
   if (!volition) throw new TandemError("This node knows of no volition committee, so no money can go off chain.");
   if (!volition.open)
     throw new TandemError("Off-chain storage is closed until the validators have its data. Savings are not affected.");
-  return rpc(client, "tandem_getTwin", token);
+  return twinOf(token);
 }
 
 /** Into the twin, which its first user creates. A twin has no forced exit. */
 export async function moveOffChain(client: ChainClient, parameters: Asset & SendOptions): Promise<Hash> {
   const { token, amount } = parameters,
-    { address, factory, creation } = await openTwin(client, token);
+    { address, creation } = await openTwin(client, token);
   await checkAmount(client, parameters);
   if (!(await getCode(client, { address })))
-    await send(client, "twin creation", { to: factory, data: creation }, parameters);
+    await send(client, "twin creation", { to: FACTORY, data: creation }, parameters);
   if (!isToken(token)) return send(client, "move", { to: address, value: amount }, parameters);
   await approve(client, token, address, amount, parameters);
   return send(

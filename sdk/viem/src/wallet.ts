@@ -38,6 +38,10 @@ export async function selectChain(provider: EIP1193Provider, chain: Chain): Prom
 /** Reads from the chain's own URL, and switches the wallet to the chain for each signature. */
 export function walletTransport(provider: EIP1193Provider, chain: Chain): Transport {
   const node = http()({ chain });
+  // A wallet that knows the chain keeps its own URL, which a page can neither see nor set.
+  if (chain.rpcUrls.default.http.some((url) => /\/encrypted(?=[/?]|$)/.test(url))) {
+    throw new TandemError("A browser wallet would send in the clear. Its user must set the /encrypted URL in it.");
+  }
   return custom(
     {
       async request({ method, params }: { method: string; params?: object[] }): Promise<unknown> {

@@ -7,7 +7,7 @@ import { type RequestOptions, forceCall } from "./inbox.js";
 import { type MessageId, type MessageStatus, messageStatus, paramsOf, proofOf } from "./messages.js";
 import { type RpcMessage, rpc } from "./rpc.js";
 import { type Call, type SendOptions, type WaitOptions, estimate, poll, recipientOf, send } from "./send.js";
-import { type Asset, checkAmount, isToken, l2TokenOf } from "./tokens.js";
+import { type Asset, checkAmount, checkNotToken, isToken, l2TokenOf } from "./tokens.js";
 
 /** `token` is its address on L1. */
 export type WithdrawParameters = Asset & SendOptions & { to?: Address };
@@ -18,8 +18,7 @@ export type ClaimOptions = SendOptions & { redirectTo?: Address };
 
 async function withdrawalCall(client: BridgeClient, { token, amount }: Asset, to: Address): Promise<Call> {
   const { l2Bridge } = await getContracts(client);
-  if (to.toLowerCase() === token?.toLowerCase())
-    throw new TandemError("It would be lost: the recipient is the token itself.");
+  await checkNotToken(client, token, to);
   return isToken(token)
     ? {
         to: l2Bridge.address,
@@ -82,7 +81,9 @@ export function waitForWithdrawal(
 export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
   const { bridge } = await getContracts(client),
     { redirectTo } = parameters;
-  const proof = proofOf(await getWithdrawalStatus(client, parameters));
+  const status = await getWithdrawalStatus(client, parameters),
+    proof = proofOf(status);
+  await checkNotToken(client, status.token, redirectTo);
   if (redirectTo) await checkRecipientOnL1(client, redirectTo);
   const data = redirectTo
     ? encodeFunctionData({ ...bridge, functionName: "withdrawTo", args: [proof, redirectTo] })

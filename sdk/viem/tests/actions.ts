@@ -21,6 +21,7 @@ import {
   parseAbi,
   parseEther,
   toHex,
+  zeroAddress,
   zeroHash,
 } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
@@ -66,6 +67,11 @@ await assert.rejects((await connect({ rpc: RPC })).getContracts(), /needs l1Rpc/
 await assert.rejects(client.deposit({ amount, maxFee: (await client.estimateDepositFee({})) - 1n }), /above the limit/);
 await assert.rejects(client.deposit({ amount, token, to: l2Bridge.address }), /would be lost/);
 await assert.rejects(client.withdraw({ amount, to: bridge.address }), /would be lost/);
+for (const to of [token, l2]) await assert.rejects(client.deposit({ amount, token, to }), /the token itself/);
+await assert.rejects(
+  connect({ chain: withEncryption(client.chain), provider: {} as never, account: account.address }),
+  /in the clear/,
+);
 await assert.rejects(client.withdraw({ amount, token }), /within your balance/);
 await assert.rejects(destination.transferToChain({ destination: client, amount }), { revert: "UnknownDestination" });
 await assert.rejects(destination.moveOffChain({ amount }), /no volition committee/);
@@ -132,6 +138,8 @@ for (const asset of [undefined, l2]) {
   await client.moveOffChain({ token: asset, amount: 2n * amount });
   await client.moveOnChain({ token: asset, amount });
   const twin = await client.getTwin({ token: asset });
+  const named = await client.request({ method: "tandem_getTwin", params: [asset ?? zeroAddress] } as never);
+  assert.equal(twin.address.toLowerCase(), (named as { address: string }).address.toLowerCase());
   await arrives(account.address, client, twin.address);
   assert.equal(await client.getDataMode(twin), "committee");
 }
@@ -160,6 +168,7 @@ const greeting = await client.writeContract({
   args: [BigInt(destination.chain.id), receiver.address, "hello"],
 });
 await client.waitForTransactionReceipt({ hash: greeting });
+await assert.rejects(client.transferToChain({ destination, token, amount, to: token }), /the token itself/);
 const late = await client.transferToChain({ destination, amount, message: "0x01", validFor: 30 });
 const sent = await client.transferToChain({ destination, token, amount, to: friend });
 const own = await client.withdraw({ amount });
@@ -173,6 +182,7 @@ await client.claimWithdrawal({ batch, index, redirectTo: friend });
 await arrives(friend, client.l1);
 assert.equal((await client.getWithdrawalStatus({ hash: own })).stage, "claimed");
 await assert.rejects(client.claimWithdrawal({ hash: own }), { revert: "AlreadyClaimed" });
+await assert.rejects(client.claimWithdrawal({ hash: forced.l2Hash, redirectTo: l2 }), /the token itself/);
 await client.claimWithdrawal({ hash: forced.l2Hash });
 await arrives(exited, client.l1, token);
 await assert.rejects(client.refundDeposit({ hash: FAILED, redirectTo: friend }), { revert: "NotTheRecipient" });
