@@ -63,7 +63,8 @@ class Layout(unittest.TestCase):
         self.assertEqual([name for name in [*EXPECTED, "share/man/man1/tandem.1", "share/zsh/site-functions/_tandem"]
                           if name not in found], [])
         self.assertEqual([name for name in found if "stale" in name or ".t.sol" in name], [])
-        modes = [stat.S_IMODE((base / name).stat().st_mode) for name in ("bin/tandem", "lib/tandem", EXPECTED[2])]
+        names = ("bin/tandem", "lib/tandem", "lib/tandem/tandem-guest.elf")
+        modes = [stat.S_IMODE((base / name).stat().st_mode) for name in names]
         self.assertEqual(modes, [0o755, 0o755, 0o644])
         self.assertIn("ExecStart=/opt/t/bin/tandem start", (base / "lib/systemd/system/tandem.service").read_text())
         install(BUILD, self.dir, *where, action="uninstall")
