@@ -2,6 +2,7 @@
  * its methods are compared with anvil's in tests/e2e/with_otterscan.mjs. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -162,7 +163,7 @@ static uint64_t two_seconds_later(void *self)
 {
     static _Atomic uint64_t now_ns;
     (void)self;
-    return now_ns += UINT64_C(2000000000);
+    return atomic_fetch_add(&now_ns, UINT64_C(2000000000));
 }
 
 Test(rpc_ots, a_search_has_a_deadline)
