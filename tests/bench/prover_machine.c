@@ -4,7 +4,7 @@
  *     bench_prover_machine keccak                 proves a program that only calls keccakf
  *     bench_prover_machine transfers GUEST.elf    plans blocks of ether and of ERC-20 transfers
  *     bench_prover_machine witnesses ETHER ERC20  writes those blocks to two files, for the corpus
- *                                                 of `make shapes` */
+ *                                                 of `make plans` */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

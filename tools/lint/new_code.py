@@ -60,7 +60,8 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         if not name.startswith("tests/"):
             typed.setdefault(os.path.dirname(name), []).append(name)
     scripts = [name for name in files if name.endswith((".js", ".mjs", ".ts", ".tsx"))]
-    projects = {project_of(root, name) for name in scripts if name.endswith((".ts", ".tsx"))}
+    projects = {project_of(root, name) for name in scripts
+                if name.endswith((".ts", ".tsx")) and not name.startswith("tests/")}
     shell = [name for name in files if is_shell(root / name)]
     solidity = [name for name in files if name.endswith(".sol")]
     c_files = [name for name in files if name.endswith(".c")]
