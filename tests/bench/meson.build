@@ -54,7 +54,7 @@ if guest_images.has_key('tandem-guest')
     dependencies: [chain_state, prover])
   benchmark('prover-peers', find_program('python3'), timeout: 0, env: test_env,
     args: [files('prover_peers.py'), meson.project_build_root()],
-    depends: [tandem, bench_prover_machine, guest_images['tandem-guest'], guest_images['hello-guest-soft']])
+    depends: [tandem, bench_prover_machine, guest_images['tandem-guest']])
   benchmark('gpu-ceilings', find_program('python3'), timeout: 300,
     args: [files('../prover/cuda/pipes.py'), nvcc.found() ? [prover_fatbin, '--nvcc', nvcc.full_path()] : [],
       '--transfers', bench_prover_machine, guest_images['tandem-guest']])

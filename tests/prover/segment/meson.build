@@ -12,5 +12,5 @@ if guest_images.has_key('hello-guest')
     depends: guest_images['hello-guest-soft'], suite: ['unit', 'prover'], env: guest_env, timeout: 300)
 endif
 
-# `make plans`
-executable('show_plans', 'show_plans.c', dependencies: prover, build_by_default: false)
+# `make plans` and `make bench`
+executable('show_plans', 'show_plans.c', dependencies: prover)
