@@ -201,7 +201,7 @@ main-job-hardhat: programs ## the same with Hardhat's node as L1
 workloads: programs npm-protocols ## third-party contracts, their gas compared with anvil's (3 minutes)
 	@python3 tests/testnet/real_job.py $(ARGS) --no-proof $(BUILD)/tandem $(BUILD)/workloads
 
-real-job: programs npm-protocols ## the same, finalized on L1 (20 core-minutes); resumes in build/real-job
+real-job: programs npm-protocols ## the same, finalized on L1 (10 core-minutes); resumes in build/real-job
 	@python3 tests/testnet/real_job.py $(ARGS) $(BUILD)/tandem $(BUILD)/real-job
 
 large: programs ## a 2^24-gas transaction and a 30 M block, finalized; resumes in build/large
