@@ -1,5 +1,5 @@
-/* Built-in tracers, trace_ methods and JavaScript tracers, on short code whose traces are worked
- * out by hand.  tests/e2e/with_indexers.mjs compares compiled contracts with anvil. */
+/* Built-in tracers, trace_ methods and JavaScript tracers, on short code with known
+ * traces.  tests/e2e/with_indexers.mjs compares compiled contracts with anvil. */
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/wait.h>
