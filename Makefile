@@ -41,9 +41,12 @@ ARGS ?=
 LONG_SUITES := long once shell e2e
 # The guest image that programs prove with: released, compiled (from the sources), or a file.
 GUEST ?= released
+# The same for chains of release 0.2: released, or a file.
+GUEST_0_2 ?= released
 # GPU code to compile: all, or least, which leaves out the plain kernels and the newest cards.
 GPU_CODE ?= $(if $(CI),least,all)
-MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST) -Dgpu_code=$(GPU_CODE)
+MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST) \
+	-Dguest_0_2=$(GUEST_0_2) -Dgpu_code=$(GPU_CODE)
 
 # No target is a file.
 .PHONY: $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' Makefile)
@@ -251,7 +254,7 @@ upgrade-0-1: programs ## a running network of release 0.1 (OLD=PATH, or from git
 
 upgrade-0-2: programs ## two chains of release 0.2, of which one raises to protocol version 3
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
-	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_draft.py $(ARGS) "$$old" $(BUILD)/tandem
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_0_2.py $(ARGS) "$$old" $(BUILD)/tandem
 
 native-walk: programs payload npm-dapps ## native programs beside their Solidity twins, finalized on L1; ARGS=--no-proof
 	@python3 tests/testnet/native_walk.py $(ARGS) $(BUILD)/tandem

@@ -1,5 +1,5 @@
 project('tandem', 'c',
-  version: '0.3.0-dev',
+  version: '0.3.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=release', 'b_ndebug=false'])
@@ -39,8 +39,12 @@ compute_args = get_option('optimize_compute') ? ['-O2'] : []
 vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefined'] : [])
 
 # td_version.h: TD_VERSION and TD_COMMIT.  A simulator failure is reported as seed + commit.
-guest_manifest = files('executor/guest/released/version-2.txt')
-guest_release = import('keyval').load(guest_manifest[0])
+guest_release = {}
+foreach version : ['2', '3']
+  foreach key, value : import('keyval').load(f'executor/guest/released/version-@version@.txt')
+    guest_release += {f'@key@_@version@': value}
+  endforeach
+endforeach
 version_header = vcs_tag(
   command: ['git', 'describe', '--always', '--dirty', '--abbrev=12'],
   input: configure_file(input: 'tools/td_version.h.in', output: 'td_version.h.in',
@@ -102,14 +106,13 @@ tandem_byz = executable('tandem-byz', testnet_byz_src,
 tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('duktape'),
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 # What `tandem guest` and `tandem prover` take by default.
-guest_default = custom_target('top-tandem-guest.elf', input: guest_used, output: 'tandem-guest.elf',
-  build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
+guest_default = []
+foreach name, image : {'tandem-guest.elf': guest_used, 'tandem-guest-0.2.elf': guest_used_0_2}
+  guest_default += custom_target('top-' + name, input: image, output: name,
+    build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
+endforeach
 # `make testnet` builds these alone.
-programs = [tandem, tandem_byz, tandem_js, guest_default]
-if guest_images.has_key('tandem-guest')
-  programs += custom_target('top-tandem-guest-draft.elf', input: guest_images['tandem-guest'],
-    output: 'tandem-guest-draft.elf', build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
-endif
+programs = [tandem, tandem_byz, tandem_js] + guest_default
 alias_target('programs', programs)
 # What `make install` and `make deb` take from the build; packaging/layout.py says where it goes.
 payload = programs

@@ -111,7 +111,7 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
     if (code == NODE_EXIT_OK && !cli.help && command == NODE_GOV_REPAIR && o.after == NULL) {
         struct l1_keys keys = {.encoded.len = 0};
         code = l1_keys_init(&keys, &cli, err);
-        o.keys = keys.has_draft ? keys.draft : keys.pinned;
+        o.keys = keys.pinned;
         l1_keys_free(&keys);
     }
     if (code == NODE_EXIT_OK && !cli.help)

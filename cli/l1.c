@@ -43,8 +43,6 @@ int l1_genesis(struct l1_command *c)
                              access(c->genesis_file, F_OK) == 0 ? NODE_EXIT_CONFIG
                                                                 : NODE_EXIT_NO_INPUT,
                              "%s", why.text);
-    else if (!c->has_genesis)
-        code = node_home_check_version(&c->prover.cli, c->prover.err, &c->genesis);
     c->has_genesis = code == NODE_EXIT_OK;
     return code;
 }

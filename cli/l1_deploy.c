@@ -145,7 +145,6 @@ static int make_plan(struct deploying *d)
     d->in.key = d->keys.encoded;
     d->in.list = d->keys.pinned.whitelist;
     d->in.blocks = d->keys.pinned.program;
-    d->in.draft = d->keys.has_draft ? &d->keys.draft : NULL;
     d->in.genesis = &d->c->genesis;
     d->in.contracts = contracts;
     d->in.registrations = d->missing == 0 ? d->registrations : NULL;

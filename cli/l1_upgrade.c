@@ -35,7 +35,6 @@ int l1_upgrade(struct l1_command *c)
                                                       .rpc = c->rpc,
                                                       .genesis = &c->genesis,
                                                       .keys = &keys.pinned,
-                                                      .draft = keys.has_draft ? &keys.draft : NULL,
                                                       .choices = choices,
                                                       .key = keys.encoded,
                                                       .wrap_key = wrap_key,

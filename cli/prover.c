@@ -32,6 +32,7 @@ static const uint8_t SHARES[NODE_PROVER_STEPS] = {4, 22, 24, 24, 6, 8, 11, 1};
 
 static const char OPTIONS[] =
     "  --elf IMAGE    the guest program: a file, or one of Tandem's own (tandem-guest.elf)\n"
+    "  --guest RELEASE  without --elf, the guest of 0.3 (the default) or of 0.2\n"
     "  --set NAME     parameters: B (segments, leaves, joins), S (last), F (for L1), O (to wrap)\n"
     "  --wrap         final, keys: a pairing proof\n"
     "  --setup FILE   its set-up (prover.setup), or `development`\n"
@@ -281,6 +282,10 @@ static int valid(struct prover_command *c, const uint32_t output[RV32_OUTPUT_WOR
 static int verify_run(struct prover_command *c, struct td_bytes file)
 {
     struct prv_chain_result result;
+    struct prv_header last;
+    uint32_t segments;
+    if (c->guest == NULL && prv_run_inspect(&last, &segments, file) && last.set == PRV_SET_BASE)
+        c->w.config.guest = NODE_GUEST_0_2;
     int code = prover_load(&c->w);
     if (code != NODE_EXIT_OK)
         return code;
@@ -533,6 +538,10 @@ static int configure(struct prover_command *c)
                                       .has_device = c->device != NULL,
                                       .progress = {prover_progress, c},
                                       .job = on_job};
+    while (c->guest != NULL && strcmp(c->guest, NODE_GUESTS[to->guest].release) != 0)
+        if (++to->guest == NODE_GUEST_COUNT)
+            return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
+                                 "--guest is 0.3 or 0.2, not \"%.20s\"", c->guest);
     bool good = flag_number(c, &to->threads, "--threads", c->threads, 1, 256, false) &&
                 flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, true) &&
                 flag_number(c, &to->device, "--device", c->device, 0, 255, false);
@@ -619,6 +628,7 @@ static int dispatch(struct prover_command *c, const struct command *command, int
 {
     char name[32], *usage = usage_of(command);
     const struct node_cli_flag flags[] = {{.name = "--elf", .value = &c->elf_path},
+                                          {.name = "--guest", .value = &c->guest},
                                           {.name = "--set", .value = &c->set_name},
                                           {.name = "--threads", .value = &c->threads},
                                           {.name = "--out", .value = &c->file},

@@ -224,6 +224,11 @@ int prover_verify_aggregate(struct prover_command *c, struct td_bytes proof)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
                              "not valid for --elf: this is a circuit's proof, not that of a run");
     int code = prover_programs_open(&c->w, &programs);
+    struct prv_header header;
+    /* Only the leaves differ between the guests. */
+    if (code == NODE_EXIT_OK && c->guest == NULL && prv_header_decode(&header, proof) &&
+        prv_aggregation_find(&programs->aggregator.circuits, &header.key_id) == PRV_CIRCUIT_COUNT)
+        code = prover_programs_switch(&c->w, &programs, NODE_GUEST_0_2);
     if (code == NODE_EXIT_OK)
         code = verify_by_circuit(c, &programs->aggregator.circuits, proof);
     prover_programs_close(programs);

@@ -111,8 +111,7 @@ static void open_envelope_key(struct starting *s)
 {
     uint8_t file[32];
     struct node_keystore_error why;
-    if ((!s->has_key && s->run.remote == NULL) ||
-        node_genesis_version_max(&s->genesis) < BFT_ENVELOPE_VERSION)
+    if (!s->has_key && s->run.remote == NULL)
         return;
     if (node_home_envelope_key(&s->cli, file, &why, true) == TD_OK) {
         envelope_key_init(&s->envelope_key, file);

@@ -12,7 +12,7 @@ static const struct bft_node *parent_node(struct bft_replica *r)
         return &r->tree.node[r->tree.root];
     uint32_t i = bft_tree_find(&r->tree, &qc->hash);
     if (i != BFT_NODE_NONE && r->tree.node[i].anchored)
-        return bft_version_known(r, &r->tree.node[i].header) ? &r->tree.node[i] : NULL;
+        return bft_version_known(&r->tree.node[i].header) ? &r->tree.node[i] : NULL;
     bft_want_chain(r, &qc->hash, &qc->signers, qc->round);
     return NULL;
 }

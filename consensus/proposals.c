@@ -130,7 +130,7 @@ static enum check check_version(struct bft_replica *r, const struct bft_header *
 {
     if (!bft_version_follows(parent, h))
         return CHECK_BAD;
-    if (!bft_version_known(r, h)) {
+    if (!bft_version_known(h)) {
         bft_alarm_raise(r, BFT_ALARM_VERSION);
         return CHECK_WAIT;
     }

@@ -243,7 +243,7 @@ static enum td_error init_chain(struct bft_replica *r, const struct bft_restore 
         state = b->state;
     }
     r->final_hash = *hash;
-    if (!bft_version_known(r, root))
+    if (!bft_version_known(root))
         return TD_E_UNSUPPORTED; /* [P-16.5] */
     /* The chain may not have reached this epoch's first height less one, nor have left it. */
     if (r->final_height + r->cfg.epoch_length < r->last_height || r->final_height > r->last_height)

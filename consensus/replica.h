@@ -45,7 +45,6 @@ struct bft_config {
                                        last one's members (networks without an L1)  [P-8.1] */
     uint32_t schedule_count;        /* >= 1: [0] is the genesis set */
     bool has_l1;                    /* false: origin stays zero, its age is not checked */
-    bool drafts;     /* versions above BFT_VERSION_RELEASED count as known  [P-16.5] */
     bool sole_waits; /* a member that is a quorum by itself starts after EV_CURRENT  [P-10.9] */
     /* From this protocol version on, an empty block too waits for EV_PAYLOAD_READY, since it may be
      * a lapse.  0: in none.  [P-20.6] */

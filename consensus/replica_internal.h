@@ -474,14 +474,9 @@ void bft_on_built(struct bft_replica *r, const struct bft_payload_built *b);
 void bft_own_proposal_out(struct bft_replica *r, const struct bft_propose *p);
 
 /* versions.c.  `parent` is anchored. */
-static inline uint32_t bft_version_newest(const struct bft_replica *r)
+static inline bool bft_version_known(const struct bft_header *h)
 {
-    return r->cfg.drafts ? BFT_VERSION_KNOWN : BFT_VERSION_RELEASED;
-}
-
-static inline bool bft_version_known(const struct bft_replica *r, const struct bft_header *h)
-{
-    return bft_header_version(h) <= bft_version_newest(r);
+    return bft_header_version(h) <= BFT_VERSION_KNOWN;
 }
 /* [P-16.2] May `h` have its version on this parent? */
 bool bft_version_follows(const struct bft_node *parent, const struct bft_header *h);

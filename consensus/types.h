@@ -104,9 +104,8 @@ struct bft_header {
     struct td_hash next_set_hash;
 };
 
-/* Protocol versions: the newest released one, the newest whose rules this program has, and the last
- * that a header can name.  [P-16.1] */
-#define BFT_VERSION_RELEASED 2u
+/* Protocol versions: the newest whose rules this program has, and the last that a header can name.
+ * [P-16.1] */
 #define BFT_VERSION_KNOWN 3u
 #define BFT_VERSION_MAX 16u
 

@@ -14,7 +14,7 @@ bool bft_version_follows(const struct bft_node *parent, const struct bft_header 
 
 bool bft_version_ready(const struct bft_replica *r, uint32_t version, uint64_t height)
 {
-    return version <= bft_version_newest(r) && version <= r->ready.version &&
+    return version <= BFT_VERSION_KNOWN && version <= r->ready.version &&
            height >= r->ready.from_height;
 }
 
@@ -61,7 +61,7 @@ void bft_version_note_final(struct bft_replica *r, const struct bft_header *h)
 
 bool bft_version_halts(struct bft_replica *r, const struct bft_header *final)
 {
-    if (bft_version_known(r, final))
+    if (bft_version_known(final))
         return false;
     bft_halt(r, BFT_HALT_VERSION);
     return true;

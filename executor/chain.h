@@ -14,10 +14,6 @@
 /* Protocol versions are 1 .. EXEC_VERSION_MAX.  Structures keep the version minus one, `upgrades`,
  * as the header's flags do: a zeroed one is of version 1. */
 #define EXEC_VERSION_MAX 3u
-/* A later version is a draft, for development chains only.  EXEC_DRAFT grows with every change of
- * a draft's results (docs/adr/0062-draft-versions.md). */
-#define EXEC_VERSION_RELEASED 2u
-#define EXEC_DRAFT 6u
 
 /* Constants of the chain: genesis fixes them and configHash binds them. */
 struct exec_chain {
@@ -77,15 +73,14 @@ uint8_t *exec_tree_head_encode(uint8_t out[EXEC_TREE_HEAD_BYTES],
  *
  *     0 version 4 | 4 native target 8 | 12 data target 8 | 20 native excess 8 | 28 data excess 8 |
  *     36 fee floor 32 | 68 burned 32 | 100 history: tree_end 8, from 8, root 36 |
- *     152 in a draft: EXEC_DRAFT 4 | from version 3: off-chain tree 40, open 1
+ *     152 from version 3: off-chain tree 40, open 1
  *
- * Encoding returns the length.  Decoding sets these members only.  TD_E_UNSUPPORTED: no version or
- * draft of this program; TD_E_RANGE: not that version's length, targets outside the bounds of
+ * Encoding returns the length.  Decoding sets these members only.  TD_E_UNSUPPORTED: no version
+ * of this program; TD_E_RANGE: not that version's length, targets outside the bounds of
  * rules.h, a history beyond c->number, or in version 1 anything but zeros.  Then *c is as it was.
  */
 #define EXEC_CURSOR_EXTENSION_BYTES 152u
-#define EXEC_CURSOR_EXTENSION_BYTES_MAX                                                            \
-    (EXEC_CURSOR_EXTENSION_BYTES + 4u + EXEC_TREE_HEAD_BYTES + 1u)
+#define EXEC_CURSOR_EXTENSION_BYTES_MAX (EXEC_CURSOR_EXTENSION_BYTES + EXEC_TREE_HEAD_BYTES + 1u)
 static inline uint32_t exec_cursor_extension_bytes(uint32_t version)
 {
     return version < 3u ? EXEC_CURSOR_EXTENSION_BYTES : EXEC_CURSOR_EXTENSION_BYTES_MAX;

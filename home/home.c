@@ -110,18 +110,6 @@ static int load_era(const struct node_cli *cli, FILE *err, struct node_genesis *
                          why);
 }
 
-int node_home_check_version(const struct node_cli *cli, FILE *err, struct node_genesis *g)
-{
-    const int64_t version = node_config_number(&cli->config, NODE_OPT_UPGRADE_VERSION);
-    if (version <= node_genesis_version_max(g))
-        return NODE_EXIT_OK;
-    node_genesis_free(g);
-    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                         "upgrade.version: %d is a draft, and this is a production chain\n"
-                         "Set upgrade.version = %u",
-                         (int)version, EXEC_VERSION_RELEASED);
-}
-
 int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g)
 {
     char path[NODE_PATH_BYTES];
@@ -129,8 +117,7 @@ int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis
     node_cli_home_path(path, cli, "genesis.json");
     enum td_error e = node_genesis_load(g, path, &why);
     if (e == TD_OK)
-        return node_home_check_version(cli, err, g) == NODE_EXIT_OK ? load_era(cli, err, g)
-                                                                    : NODE_EXIT_CONFIG;
+        return load_era(cli, err, g);
     if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
                              "no genesis at %s\nGet the chain's file, then: tandem init --home %s "

@@ -56,8 +56,6 @@ int node_home_options(const struct node_cli *cli, FILE *err);
 
 /* HOME/genesis.json and era.json.  node_genesis_free after NODE_EXIT_OK. */
 int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g);
-/* Part of that: refuses an upgrade.version that the chain cannot have, and then frees *g. */
-int node_home_check_version(const struct node_cli *cli, FILE *err, struct node_genesis *g);
 
 /* ---- keys */
 

@@ -8,7 +8,6 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
-#include "executor/chain.h"
 #include "executor/crypto/sha256.h"
 #include "executor/rv32/program.h"
 #include "home/assets.h"
@@ -16,17 +15,12 @@
 
 #define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
 
-uint32_t node_image_version(const struct node_config *options)
-{
-    return node_config_number(options, NODE_OPT_UPGRADE_VERSION) > EXEC_VERSION_RELEASED
-               ? EXEC_VERSION_MAX
-               : EXEC_VERSION_RELEASED;
-}
-
-const char *node_image_name(uint32_t version)
-{
-    return version > EXEC_VERSION_RELEASED ? "tandem-guest-draft.elf" : "tandem-guest.elf";
-}
+const struct node_guest_info NODE_GUESTS[NODE_GUEST_COUNT] = {
+    [NODE_GUEST_NEWEST] = {"0.3", "tandem-guest.elf", "GUEST", TD_GUEST_3_SHA256,
+                           TD_GUEST_3_PROGRAM, 3},
+    [NODE_GUEST_0_2] = {"0.2", "tandem-guest-0.2.elf", "GUEST_0_2", TD_GUEST_2_SHA256,
+                        TD_GUEST_2_PROGRAM, 2},
+};
 
 uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
                         size_t *len)
@@ -66,19 +60,20 @@ uint8_t *node_image_read(FILE *err, const char *command, const char *path, const
     return node_file_read(err, command, path, 0, IMAGE_FILE_BYTES_MAX, len);
 }
 
-bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], const uint8_t *image, size_t len)
+bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], enum node_guest guest,
+                            const uint8_t *image, size_t len)
 {
+    const struct node_guest_info *info = &NODE_GUESTS[guest];
     uint8_t hash[EXEC_SHA256_BYTES];
     char hex[2u * sizeof hash + 1u], path[NODE_PATH_BYTES];
     exec_sha256(hash, image, len);
     TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_BARE, hash, sizeof hash) == TD_OK);
-    (void)node_asset_find(path, NODE_ASSET_IMAGE, "tandem-guest.elf");
+    (void)node_asset_find(path, NODE_ASSET_IMAGE, info->file);
     snprintf(text, NODE_IMAGE_TEXT_BYTES,
-             "%.200s is not the guest image of release " TD_GUEST_RELEASE
-             ", and L1 takes proofs of one image only\n"
-             "Unless your chain pins this one, build or install Tandem again without GUEST",
-             path);
-    return strcmp(hex, TD_GUEST_SHA256) == 0;
+             "%.200s is not the guest image of release %s, and L1 takes proofs of one image only\n"
+             "Unless your chain pins this one, build or install Tandem again without %s",
+             path, info->release, info->variable);
+    return strcmp(hex, info->sha256) == 0;
 }
 
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)

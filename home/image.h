@@ -6,13 +6,21 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "common/config/options.h"
+/* The guests that Tandem ships (docs/adr/0073-two-guests.md). */
+enum node_guest {
+    NODE_GUEST_NEWEST, /* proves all protocol versions */
+    NODE_GUEST_0_2,    /* proves up to version 2, on the base machine */
+    NODE_GUEST_COUNT
+};
 
-/* The newest protocol version that a process with these options proves: the released one, unless
- * upgrade.version names a draft. */
-uint32_t node_image_version(const struct node_config *options);
-/* The program's own image that proves `version`; static. */
-const char *node_image_name(uint32_t version);
+struct node_guest_info {
+    const char *release, *file;
+    const char *variable;         /* of make, which puts another image in its place */
+    const char *sha256, *program; /* of the released image, in hex */
+    uint32_t version;             /* the newest that it proves */
+};
+
+extern const struct node_guest_info NODE_GUESTS[NODE_GUEST_COUNT];
 
 /* The whole file behind `head` reserved bytes, zero padded to a multiple of 4; *len excludes both.
  * Reading stops one byte past `max`, so that a wrong file cannot fill the memory.  NULL after a
@@ -26,9 +34,10 @@ uint8_t *node_image_read(FILE *err, const char *command, const char *path, const
 
 #define NODE_IMAGE_TEXT_BYTES 512u
 
-/* Whether `image`, the program's own tandem-guest.elf, has the bytes of the release's.  If not,
+/* Whether `image`, the installed file of `guest`, has the bytes of the release's.  If not,
  * `text` says so and what to do, in two lines. */
-bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], const uint8_t *image, size_t len);
+bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], enum node_guest guest,
+                            const uint8_t *image, size_t len);
 
 /* A file as a guest finds it in its input region: its length, its bytes, zeros up to a word; *len:
  * all of that.  As above. */

@@ -89,7 +89,7 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path, manual: path
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
-        "lib/tandem": {"tandem-guest.elf": built(build / "tandem-guest.elf"), **copies(build, "tandem-guest-draft.elf"),
+        "lib/tandem": {**{name: built(build / name) for name in ("tandem-guest.elf", "tandem-guest-0.2.elf")},
                        **copies(build / "executor/guest", *SAMPLE_IMAGES)},
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},

@@ -31,6 +31,7 @@
 #include "storage/guard.h" /* struct store_error */
 
 #define STORE_CHAIN_VERSION 2u
+#define STORE_CHAIN_VERSION_RAISED 3u /* the same schema, with blocks of protocol version 3 */
 /* The largest row: the receipts of a block, whose logs count towards the 192 MiB of its memory
  * meter whatever the gas limit, and 107 bytes for each of 16,384 transactions. */
 #define STORE_CHAIN_BYTES_MAX (256u << 20)
@@ -279,7 +280,5 @@ void store_chain_reader_select(struct store_chain_reader *r, bool off);
 /* Empties that set, between begin and commit. */
 void store_chain_clear_off(struct store_chain *c);
 
-/* The protocol draft whose blocks the file has, from 1; 0: none.  It is part of the schema version,
- * so earlier releases refuse such a file.  A reader answers as of its opening. */
-void store_chain_put_draft(struct store_chain *c, uint32_t draft);
-uint32_t store_chain_draft(const struct store_chain_reader *r);
+/* Sets STORE_CHAIN_VERSION_RAISED, so that release 0.2 refuses the file. */
+void store_chain_mark_raised(struct store_chain *c);

@@ -59,9 +59,6 @@ static inline enum store_table store_table_selected(enum store_table table, bool
 #define STORE_NAMES_PAYLOAD                                                                        \
     "payload_root != x'0000000000000000000000000000000000000000000000000000000000000000'"
 
-/* user_version = STORE_DRAFT_UNIT * draft + the schema's version */
-#define STORE_DRAFT_UNIT 1000
-
 enum store_meta {
     STORE_META_GENESIS = 0,
 };
@@ -227,7 +224,6 @@ enum store_query {
 };
 
 struct store_chain_reader {
-    uint32_t draft;
     sqlite3 *db;
     char *path;
     sqlite3_stmt *begin, *end;

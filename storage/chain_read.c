@@ -47,7 +47,6 @@ static int prepare(struct store_chain_reader *r)
 {
     int64_t version = 0;
     int rc = store_sql_number(r->db, "PRAGMA user_version", &version);
-    r->draft = (uint32_t)(version / STORE_DRAFT_UNIT);
     r->tables_end = version == 1 ? STORE_KEYS : STORE_OFF_ITEMS;
     if (rc == SQLITE_OK)
         rc = sqlite3_prepare_v3(r->db, "BEGIN", -1, SQLITE_PREPARE_PERSISTENT, &r->begin, NULL);
@@ -539,9 +538,4 @@ enum td_error store_chain_scan(struct store_chain_reader *r, enum store_chain_ta
     }
     sqlite3_finalize(q);
     return err != TD_OK ? err : read_error(rc);
-}
-
-uint32_t store_chain_draft(const struct store_chain_reader *r)
-{
-    return r->draft;
 }

@@ -417,9 +417,9 @@ void store_chain_prune(struct store_chain *c, uint64_t height, uint32_t rows, ui
     }
 }
 
-void store_chain_put_draft(struct store_chain *c, uint32_t draft)
+void store_chain_mark_raised(struct store_chain *c)
 {
-    const uint32_t wanted = STORE_DRAFT_UNIT * draft + STORE_CHAIN_VERSION;
+    const uint32_t wanted = STORE_CHAIN_VERSION_RAISED;
     char sql[48];
     int64_t version = 0;
     if (!going(c))

@@ -39,7 +39,7 @@ int testnet_committee_choose(struct testnet *t, const struct node_cli *cli, FILE
                                            : "rollup");
     if ((validium || volition) && !t->has_l1)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data %s needs an L1", mode);
-    if (volition && !t->draft)
+    if (volition && !t->raises)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data volition needs --protocol 3");
     t->validium = validium;
     t->volition = volition;

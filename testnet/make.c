@@ -31,7 +31,7 @@
 #define PAYER_FILE "keys/payer.key"
 #define PAYER_OPTIONS "envelope_payer = \"" PAYER_FILE "\"\nenvelopes_per_minute = 0\n"
 /* Envelope keys count from the epoch after their registration. */
-#define DRAFT_EPOCH_BLOCKS 120u
+#define PAYER_EPOCH_BLOCKS 120u
 
 /* A home that home/home.h can write to, without a command line behind it. */
 static struct node_cli *home_of(const struct testnet *t, const struct node_cli *cli, uint32_t node)
@@ -147,7 +147,7 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
 
 bool testnet_has_payer(const struct testnet *t)
 {
-    return t->draft && t->validators > 1 && !testnet_is_second(t); /* whose genesis has no ether */
+    return t->raises && t->validators > 1 && !testnet_is_second(t); /* whose genesis has no ether */
 }
 
 /* The account of n0's path /encrypted, as rich as the development accounts. */
@@ -330,9 +330,8 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "mem_limit = %" PRIu64 "\n", t->mem_limit);
     if (t->queue != NULL && node == 0)
         fprintf(f, "queue = \"%s\"\n", t->queue);
-    if (t->upgrades || t->draft)
-        fprintf(f, "\n[upgrade]\nversion = %u\n",
-                t->draft ? EXEC_VERSION_MAX : EXEC_VERSION_RELEASED);
+    if (t->upgrades || t->raises)
+        fprintf(f, "\n[upgrade]\nversion = %u\n", t->raises ? EXEC_VERSION_MAX : 2u);
     print_portal(f, t);
     testnet_committee_print(f, t);
     if (t->faults)
@@ -427,7 +426,7 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
         if (t->epoch_length != 0)
             g->epoch_length = t->epoch_length;
         else if (testnet_has_payer(t) && t->interval_ms > 0)
-            g->epoch_length = DRAFT_EPOCH_BLOCKS;
+            g->epoch_length = PAYER_EPOCH_BLOCKS;
         if (testnet_has_payer(t))
             code = make_payer(t, cli, err, g);
     }

@@ -200,7 +200,7 @@ static bool read_state(struct testnet *t, const json_t *root)
         (links != NULL && !process(&t->links, links)) ||
         json_array_size(nodes) != validators + spares + followers)
         return false;
-    t->draft = json_is_true(json_object_get(root, "draft"));
+    t->raises = json_is_true(json_object_get(root, "raises"));
     t->validium = json_is_true(json_object_get(root, "validium"));
     t->volition = json_is_true(json_object_get(root, "volition"));
     t->pairing = json_is_true(json_object_get(root, "pairing"));
@@ -300,8 +300,8 @@ int testnet_save(const struct testnet *t)
                           : TESTNET_SETTLE + testnet_count(t));
     }
     fputc(']', f);
-    if (t->draft)
-        fputs(",\"draft\":true", f);
+    if (t->raises)
+        fputs(",\"raises\":true", f);
     if (t->pairing)
         fputs(",\"pairing\":true", f);
     if (t->volition)

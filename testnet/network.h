@@ -76,7 +76,7 @@ struct testnet {
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     bool validium, volition; /* at most one */
     bool pairing;            /* it is deployed with pairing proofs */
-    bool draft;              /* it raises to the draft of the next protocol version */
+    bool raises;             /* to protocol version 3 */
     bool two_chains;
     struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
     uint32_t first_base_port;      /* likewise; not written down */

@@ -14,7 +14,6 @@
 #include "home/anvil.h"
 #include "home/assets.h"
 #include "home/home.h"
-#include "home/image.h"
 #include "home/npm.h"
 #include "l1/deploy/plan.h"
 #include "l1/session/client.h"
@@ -136,8 +135,6 @@ static const char *obstacle(const struct testnet *t, const char *l1, FILE *progr
                "build/tandem";
     if (!has_contracts())
         return "its contracts are not compiled: make npm, then tandem l1 build";
-    if (t->draft && !node_asset_find(image, NODE_ASSET_IMAGE, node_image_name(EXEC_VERSION_MAX)))
-        return "the draft's guest is not built, which takes the RISC-V compiler: make deps build";
     if (!has_image)
         return "tandem-guest.elf, whose key its contracts pin, is not beside this program: make "
                "deps build";

@@ -123,12 +123,10 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--epoch-length: %u to %u blocks",
                              TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX);
     uint32_t version;
-    if (!option(&version, u->protocol, EXEC_VERSION_RELEASED, EXEC_VERSION_RELEASED,
-                EXEC_VERSION_MAX))
-        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--protocol: %u, or the draft %u",
-                             EXEC_VERSION_RELEASED, EXEC_VERSION_MAX);
-    t->draft = version > EXEC_VERSION_RELEASED ||
-               (u->protocol == NULL && u->data != NULL && strcmp(u->data, "volition") == 0);
+    if (!option(&version, u->protocol, EXEC_VERSION_MAX, 2, EXEC_VERSION_MAX))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--protocol: 2 or %u",
+                             EXEC_VERSION_MAX);
+    t->raises = version == EXEC_VERSION_MAX;
     t->faults = u->faults;
     if (u->profile != NULL && !testnet_profile_find(&t->l1_profile, u->profile))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
@@ -191,12 +189,12 @@ static int settle(struct up *u)
                              "%s holds a network with another profile or ordering\nStart anew: "
                              "--fresh; or in another folder: --dir",
                              old.dir);
-    if (u->protocol != NULL && old.draft != u->net.draft)
+    if (u->protocol != NULL && old.raises != u->net.raises)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
                              "%s holds a network of another protocol version\nStart anew: "
                              "--fresh; or in another folder: --dir",
                              old.dir);
-    u->net.draft = old.draft;
+    u->net.raises = old.raises;
     u->net.validium = old.validium;
     u->net.volition = old.volition;
     u->net.pairing = old.pairing;
@@ -491,11 +489,14 @@ static int wait_deployment(struct up *u, const struct testnet *t)
                : NODE_EXIT_OK;
 }
 
-/* Validators raise once L1 has finalized the contracts, which takes long on some profiles. */
+/* Validators raise once L1 has finalized the contracts, which is too long to wait for with
+ * checkpoints. */
 static void wait_raise(struct up *u, const struct testnet *t)
 {
     struct node_http_client rpc;
     uint64_t version = 0;
+    if (testnet_profile(u->net.l1_profile)->checkpoints)
+        return;
     testnet_rpc_init(&rpc, t, 0, RPC_TIMEOUT_MS);
     for (uint32_t ms = 0; ms < RAISE_MS && version != EXEC_VERSION_MAX && !u->stop;
          ms += WAIT_STEP_MS) {
@@ -537,11 +538,11 @@ static int wait_contracts(struct up *u)
     snprintf(second.dir, sizeof second.dir, "%.4050s/chain2", u->net.dir);
     if (code == NODE_EXIT_OK && u->net.two_chains && testnet_load(&second) == TD_OK)
         code = wait_deployment(u, &second);
-    if (code == NODE_EXIT_OK && u->net.draft)
+    if (code == NODE_EXIT_OK && u->net.raises)
         wait_raise(u, &u->net);
     if (code == NODE_EXIT_OK && u->net.volition)
         wait_off_chain(u);
-    if (code == NODE_EXIT_OK && second.draft)
+    if (code == NODE_EXIT_OK && second.raises)
         wait_raise(u, &second);
     return code;
 }
@@ -585,10 +586,9 @@ static void print_table(const struct up *u)
         fprintf(u->out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
-    if (t->draft)
-        fprintf(u->out,
-                "It raises to protocol version %u, draft %u; a later build may not open it\n",
-                EXEC_VERSION_MAX, EXEC_DRAFT);
+    if (t->raises)
+        fprintf(u->out, "It raises to protocol version %u after its first batch\n",
+                EXEC_VERSION_MAX);
     if (t->validators > 1)
         fprintf(u->out, "Encrypted RPC http://127.0.0.1:%u/encrypted, %s\n",
                 (unsigned)testnet_http_port(t, 0),
@@ -806,8 +806,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --behind DIR         be the second chain of the network in DIR; --chains passes it\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
-            "  --epoch-length N     blocks, when the network is made; 600 with an L1, 120 for a "
-            "draft\n"
+            "  --epoch-length N     blocks, when the network is made; 600 with an L1, 120 with "
+            "/encrypted\n"
             "  --block-interval MS  1000; 0: as fast as possible\n"
             "  --gas-limit GAS      of a block, when the network is made; 30000000\n"
             "  --l1 L1              anvil: one of its own (if npm's packages are there); "
@@ -822,7 +822,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --data MODE          rollup; or validium or volition, with a committee of four\n"
             "  --proofs KIND        hash, or pairing with the development set-up\n"
-            "  --protocol VERSION   2, or 3: a draft, which a later build may refuse to open\n"
+            "  --protocol VERSION   3, or 2 to stay there; when the network is made\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"

@@ -151,12 +151,6 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
 {
     const struct node_state_options state = {options->cache_bytes, options->keep_history, false};
     struct node_chain_point at;
-    const uint32_t draft = store_chain_draft(reader);
-    if (draft != 0 && draft != EXEC_DRAFT)
-        return fail(error, TD_E_UNSUPPORTED,
-                    "the chain runs draft %u of the next protocol version, and this program has "
-                    "draft %u.\nRun the build that raised it, or make a new network.",
-                    (unsigned)draft, EXEC_DRAFT);
     enum td_error err = read_point(&at, reader);
     if (err == TD_E_NOTFOUND && writer == NULL)
         return TD_E_CANCELLED;

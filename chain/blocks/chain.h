@@ -303,10 +303,9 @@ TD_MUST_CHECK enum td_error node_block_load(const struct node_genesis *g,
 /* Log index key of an address or topic (exec_bloom's input): first 8 bytes of its keccak. */
 uint64_t node_log_key(struct td_bytes name);
 
-/* In the transaction that stores a block of `version`.  After a draft's block, only a program with
- * the same draft opens the chain. */
+/* In the transaction that stores a block of `version`. */
 static inline void node_chain_note_version(struct store_chain *writer, uint32_t version)
 {
-    if (version > EXEC_VERSION_RELEASED)
-        store_chain_put_draft(writer, EXEC_DRAFT);
+    if (version >= 3u)
+        store_chain_mark_raised(writer);
 }

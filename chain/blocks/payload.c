@@ -81,8 +81,8 @@ static bool fits(const struct node_genesis *g, const struct bft_header *header,
                  struct td_bytes payload, struct td_bytes *entries)
 {
     uint32_t count;
-    return bft_header_version(header) <= node_genesis_version_max(g) &&
-           payload.len == header->payload_bytes && payload.len <= g->payload_bytes_max &&
+    return bft_header_version(header) <= EXEC_VERSION_MAX && payload.len == header->payload_bytes &&
+           payload.len <= g->payload_bytes_max &&
            node_payload_decode(payload, entries, &count) == TD_OK && count == header->tx_count &&
            entries_fit(g, header, entries, count) &&
            (bft_header_version(header) < 3u || controls_valid(entries, count)) &&

@@ -181,10 +181,3 @@ uint64_t node_genesis_leaves(const struct node_genesis *g);
  */
 void node_genesis_bft(const struct node_genesis *g, struct bft_config *out,
                       const struct td_addr *self);
-
-/* The newest protocol version that this program runs on the chain.  A production chain's version
- * can only be a released one, whose rules a draft need not have. */
-static inline uint32_t node_genesis_version_max(const struct node_genesis *g)
-{
-    return g->development ? EXEC_VERSION_MAX : EXEC_VERSION_RELEASED;
-}

@@ -375,7 +375,7 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
         node_snapshot_head_decode(h, td_bytes_of(c->head_bytes, bytes.len), &c->head_arena);
     if (err != TD_OK)
         return say(c, NODE_SNAPSHOT_BAD, td_error_text(err));
-    if (exec_cursor_version(&h->cursor) > node_genesis_version_max(c->genesis))
+    if (exec_cursor_version(&h->cursor) > EXEC_VERSION_MAX)
         return say(c, NODE_SNAPSHOT_BAD, td_error_text(TD_E_UNSUPPORTED));
     if (!node_snapshot_possible(h->height, c->epochs))
         return say(c, NODE_SNAPSHOT_BAD,

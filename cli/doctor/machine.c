@@ -84,22 +84,21 @@ static void check_clock(struct doctor *d)
 }
 
 /* Provers run it, and every node of a chain with an L1 compares the hub's entry with it. */
-static void check_image(struct doctor *d)
+static void check_image(struct doctor *d, enum node_guest guest, const char *row)
 {
     char path[NODE_PATH_BYTES], text[NODE_IMAGE_TEXT_BYTES];
     size_t len;
     if (!doctor_has_l1(d) && strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") == 0)
         return;
-    const uint32_t version = node_image_version(&d->cli.config);
-    uint8_t *image = node_image_read(d->err, "doctor", NULL, node_image_name(version), &len);
-    (void)node_asset_find(path, NODE_ASSET_IMAGE, node_image_name(version));
-    if (doctor_result(d, "guest image", image == NULL ? NODE_EXIT_NO_INPUT : NODE_EXIT_OK)) {
+    uint8_t *image = node_image_read(d->err, "doctor", NULL, NODE_GUESTS[guest].file, &len);
+    (void)node_asset_find(path, NODE_ASSET_IMAGE, NODE_GUESTS[guest].file);
+    if (doctor_result(d, row, image == NULL ? NODE_EXIT_NO_INPUT : NODE_EXIT_OK)) {
         struct rv32_program program;
         const bool whole = rv32_program_decode(&program, td_bytes_of(image, len)) == RV32_LOADED;
-        if (whole && version == EXEC_VERSION_RELEASED && !node_image_is_released(text, image, len))
-            doctor_say(d, "guest image", DOCTOR_WARN, "%s", text);
+        if (whole && !node_image_is_released(text, guest, image, len))
+            doctor_say(d, row, DOCTOR_WARN, "%s", text);
         else
-            doctor_say(d, "guest image", whole ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
+            doctor_say(d, row, whole ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
                        whole ? "" : " is damaged: install or build Tandem again");
     }
     free(image);
@@ -132,7 +131,8 @@ void doctor_check_machine(struct doctor *d)
     check_files(d);
     check_address_space(d);
     check_disk(d);
-    check_image(d);
+    check_image(d, NODE_GUEST_NEWEST, "guest image");
+    check_image(d, NODE_GUEST_0_2, "guest of 0.2");
     check_prover(d);
     check_setup(d);
 }

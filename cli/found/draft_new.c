@@ -299,9 +299,7 @@ static const char *check_data(const struct founding *f)
         return "rollup or volition; tandem l1 deploy --data validium makes a validium";
     if (f->d->no_l1)
         return "volition needs an L1, where its committee is appointed";
-    return node_genesis_version_max(&f->g) >= 3u
-               ? NULL
-               : "volition needs protocol version 3, a draft; add --profile development";
+    return NULL;
 }
 
 static int found(struct founding *f)
@@ -349,11 +347,9 @@ static int found(struct founding *f)
                   "before tandem l1 deploy.\n");
     if (code == NODE_EXIT_OK && !d->cli->json && d->data != NULL &&
         strcmp(d->data, "volition") == 0)
-        fprintf(
-            d->out,
-            "For volition, validators set upgrade.version = 3. Appoint the committee with\n  %s\n",
-            td_addr_is_zero(&f->g.factory) ? "tandem l1 deploy --data volition --committee LIST"
-                                           : "tandem gov schedule set-volition-committee LIST");
+        fprintf(d->out, "For volition, appoint the committee with\n  %s\n",
+                td_addr_is_zero(&f->g.factory) ? "tandem l1 deploy --data volition --committee LIST"
+                                               : "tandem gov schedule set-volition-committee LIST");
     return code;
 }
 

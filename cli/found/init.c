@@ -15,6 +15,8 @@
 
 #define P2P_PORT "30645"
 #define SIGNER_PORT "30646"
+#define NEWEST_VERSION "3"
+_Static_assert(EXEC_VERSION_MAX == 3u, "NEWEST_VERSION");
 
 void node_init_tell(const struct node_init *n, const char *verb, const char *path)
 {
@@ -163,6 +165,10 @@ int node_init_prepare(struct node_init *n)
         code = choose_options(n);
     if (code == NODE_EXIT_OK)
         code = node_init_plan_genesis(n);
+    /* A chain that is being founded raises at once; a running one when its operators choose to. */
+    if (code == NODE_EXIT_OK && f->validator && n->given != NULL && node_init_final(n) == NULL &&
+        is_default(n, NODE_OPT_UPGRADE_VERSION))
+        code = node_init_choose(n, "a new chain", NODE_OPT_UPGRADE_VERSION, NEWEST_VERSION);
     if (code == NODE_EXIT_OK && f->validator)
         code = node_init_plan_keys(n);
     return code == NODE_EXIT_OK ? plan_config(n) : code;

@@ -6,21 +6,23 @@
 
 #include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
-#include "home/image.h"
 #include "l1/calls/wrap.h"
 #include "l1/deploy/pending.h"
 
 /* A chain takes 1,000 bytes of the timelock's calldata, and a version 230. */
 #define CHAINS_MAX 12u
-#define VERSIONS_MAX 14u
+#define VERSIONS_MAX 7u
 #define TWINS_MAX 8u
-_Static_assert(2u + TWINS_MAX + VERSIONS_MAX + 2u * CHAINS_MAX <= GOV_CALLS_MAX, "all calls fit");
+_Static_assert(1u + TWINS_MAX + 2u * VERSIONS_MAX + 2u * CHAINS_MAX <= GOV_CALLS_MAX,
+               "all calls fit");
 
 struct repair {
     struct gov_operation op;
     struct node_l1_at at;
     struct td_addr hub, council;
     uint64_t flawed;
+    uint64_t disabled[VERSIONS_MAX + TWINS_MAX];
+    uint32_t disabled_count, twins;
     bool wrap_only;     /* the flaw is in that entry's wraps, and its hash proofs stay */
     struct td_writer w; /* to `data`, the calls one after the other */
     size_t used;
@@ -57,13 +59,25 @@ static bool are_twins(struct l1_session *s, const struct repair *r, const struct
     return true;
 }
 
+/* Once for each entry, since a second call would revert. */
+static void disable(struct repair *r, uint64_t entry)
+{
+    for (uint32_t i = 0; i < r->disabled_count; i++)
+        if (r->disabled[i] == entry)
+            return;
+    TD_ASSERT(r->disabled_count < VERSIONS_MAX + TWINS_MAX);
+    r->disabled[r->disabled_count++] = entry;
+    abi_verifier_hub_disable(&r->w, entry);
+    end_call(r, &r->hub);
+}
+
 /* Changes between hash and pairing proofs leave entries with the flaw behind, below `entry`. */
 static bool disable_twins(struct l1_session *s, struct repair *r,
                           const struct node_l1_program *flawed, uint64_t entry,
                           const uint64_t listed[VERSIONS_MAX])
 {
     struct node_l1_program other;
-    for (uint32_t count = 0; --entry >= NODE_L1_PROVEN_VERSION && count < TWINS_MAX;) {
+    while (--entry >= NODE_L1_PROVEN_VERSION && r->twins < TWINS_MAX) {
         bool twin, wraps;
         if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &other)) ||
             !are_twins(s, r, &other, flawed, &twin, &wraps))
@@ -74,9 +88,8 @@ static bool disable_twins(struct l1_session *s, struct repair *r,
             twin = twin && listed[i] != entry;
         if (!twin || other.disabled || (r->wrap_only && !wraps))
             continue;
-        abi_verifier_hub_disable(&r->w, entry);
-        end_call(r, &r->hub);
-        if (++count == TWINS_MAX)
+        disable(r, entry);
+        if (++r->twins == TWINS_MAX)
             node_cli_warn(s->cli, s->err,
                           "unlisted entries below %" PRIu64
                           " may have the flaw too, and stay enabled",
@@ -130,7 +143,8 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
 
 static bool replace_entry(struct l1_session *s, struct repair *r)
 {
-    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0}, newest = 0;
+    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0};
+    bool is_listed = false;
     struct abi_uint64_list versions;
     struct node_l1_program flawed;
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
@@ -143,46 +157,40 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
     for (size_t i = 0; i < versions.count; i++) {
         if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed[i])))
             return false;
-        if (listed[i] != r->flawed)
-            continue;
-        newest = versions.items[i] > newest ? versions.items[i] : newest;
-        abi_council_set_version(&r->w, versions.items[i], entry);
-        end_call(r, &r->council);
+        is_listed |= listed[i] == r->flawed;
     }
-    if (r->op.count == 1)
+    if (!is_listed)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "no version is proven by entry %" PRIu64,
                             r->flawed);
-    /* A draft's guest replaces only a draft's. */
-    newest = newest > EXEC_VERSION_RELEASED ? newest : EXEC_VERSION_RELEASED;
-    if (newest != node_image_version(&s->cli->config))
-        return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                            "entry %" PRIu64 " needs a guest of protocol version %" PRIu64
-                            "\nPass --upgrade.version=%" PRIu64,
-                            r->flawed, newest, newest);
-    if (!flawed.disabled) {
-        abi_verifier_hub_disable(&r->w, r->flawed);
-        end_call(r, &r->hub);
+    /* The entries from version 2 on share their verifier and most of their guests' code, and a
+     * later one proves earlier versions: to keep any could keep the flaw. */
+    uint64_t last = 0;
+    for (size_t i = 0; i < versions.count; i++) {
+        struct node_l1_program old;
+        if (listed[i] == 0 ||
+            (listed[i] != r->flawed && versions.items[i] < NODE_L1_PROVEN_VERSION))
+            continue;
+        if (versions.items[i] > EXEC_VERSION_MAX)
+            return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "L1 lists protocol version %" PRIu64
+                                ", which this release cannot prove",
+                                versions.items[i]);
+        abi_council_set_version(&r->w, versions.items[i], entry);
+        end_call(r, &r->council);
+        if (listed[i] == last)
+            continue;
+        last = listed[i];
+        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, last, &old)) ||
+            !disable_twins(s, r, &old, entry, listed))
+            return false;
+        if (!old.disabled)
+            disable(r, last);
+        if (last != r->flawed)
+            node_cli_warn(s->cli, s->err,
+                          "this also replaces entry %" PRIu64
+                          ", so all chains must prove with this release",
+                          last);
     }
-    return disable_twins(s, r, &flawed, entry, listed);
-}
-
-/* A draft's entry also proves released versions, with much the same code. */
-static bool disable_draft(struct l1_session *s, struct repair *r)
-{
-    struct node_l1_program draft;
-    uint64_t entry, released;
-    if (!gov_call(s, &r->council, abi_council_entry_of(EXEC_VERSION_MAX, &entry)) ||
-        !gov_call(s, &r->council, abi_council_entry_of(EXEC_VERSION_RELEASED, &released)) ||
-        !answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &draft)))
-        return false;
-    if (released != r->flawed || entry == r->flawed || !node_l1_program_usable(&draft))
-        return true;
-    abi_verifier_hub_disable(&r->w, entry);
-    end_call(r, &r->hub);
-    node_cli_warn(s->cli, s->err,
-                  "this also disables the draft's entry %" PRIu64
-                  ", so its chains stop until a repaired draft is listed",
-                  entry);
     return true;
 }
 
@@ -299,8 +307,7 @@ bool gov_repair(struct l1_session *s)
     if (good && after != NULL)
         good = follow_operation(s, &r, after);
     else if (good)
-        good = gov_number_argument(s, "ENTRY", s->cli->words[0], &r.flawed) &&
-               replace_entry(s, &r) && disable_draft(s, &r);
+        good = gov_number_argument(s, "ENTRY", s->cli->words[0], &r.flawed) && replace_entry(s, &r);
     for (size_t i = first; good && i < words; i++)
         good = resume_chain(s, &r, s->cli->words[i]);
     return good && check_pending(s, &r) && gov_schedule_operation(s, &r.op);

@@ -5,7 +5,6 @@
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
 #include "common/exit_codes.h"
-#include "home/image.h"
 #include "prover/stark/contract.h"
 #include "services/worker/aggregator.h"
 
@@ -34,17 +33,17 @@ static enum td_error take_keys(struct l1_keys *out, struct programs *p)
     return err;
 }
 
-static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, uint32_t version,
+static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, enum node_guest guest,
                 bool warn)
 {
     const uint64_t memory = (uint64_t)node_config_number(&cli->config, NODE_OPT_PROVER_MEM_LIMIT);
     char text[NODE_PROVER_TEXT_BYTES] = "no memory for the verifying key";
     char warning[NODE_IMAGE_TEXT_BYTES];
     size_t len;
-    uint8_t *elf = node_image_read(err, cli->spec->command, NULL, node_image_name(version), &len);
+    uint8_t *elf = node_image_read(err, cli->spec->command, NULL, NODE_GUESTS[guest].file, &len);
     if (elf == NULL)
         return NODE_EXIT_NO_INPUT;
-    if (warn && !node_image_is_released(warning, elf, len))
+    if (warn && !node_image_is_released(warning, guest, elf, len))
         fprintf(err, "tandem %s: warning: %s\n", cli->spec->command, warning);
     struct programs *p = calloc(1, sizeof *p);
     enum td_error e = p == NULL ? TD_E_NOMEM
@@ -62,16 +61,12 @@ static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, uint
 
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
-    const int code = init(out, cli, err, EXEC_VERSION_RELEASED, true);
-    out->has_draft = node_image_version(&cli->config) > EXEC_VERSION_RELEASED;
-    return code == NODE_EXIT_OK && out->has_draft
-               ? l1_keys_of_version(&out->draft, cli, err, EXEC_VERSION_MAX)
-               : code;
+    return init(out, cli, err, NODE_GUEST_NEWEST, true);
 }
 
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
-    return init(out, cli, err, EXEC_VERSION_RELEASED, false);
+    return init(out, cli, err, NODE_GUEST_NEWEST, false);
 }
 
 void l1_keys_free(struct l1_keys *k)
@@ -79,18 +74,17 @@ void l1_keys_free(struct l1_keys *k)
     td_mem_arena_free(&k->arena);
 }
 
-int l1_keys_of_version(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,
-                       uint32_t version)
+int l1_keys_of_guest(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,
+                     enum node_guest guest)
 {
     struct l1_keys keys = {.encoded.len = 0};
-    const int code = init(&keys, cli, err, version, false);
+    const int code = init(&keys, cli, err, guest, false);
     *out = keys.pinned;
     l1_keys_free(&keys);
     return code;
 }
 
-bool l1_keys_of_node(void *cli, struct node_l1_keys *out)
+bool l1_keys_of_node(void *cli, enum node_guest guest, struct node_l1_keys *out)
 {
-    const struct node_cli *c = cli;
-    return l1_keys_of_version(out, c, stderr, node_image_version(&c->config)) == NODE_EXIT_OK;
+    return l1_keys_of_guest(out, cli, stderr, guest) == NODE_EXIT_OK;
 }

@@ -2,13 +2,12 @@
  * node compares the hub's entry with. */
 #pragma once
 
+#include "home/image.h"
 #include "home/options.h"
 #include "l1/deploy/hub.h"
 
 struct l1_keys {
-    struct node_l1_keys pinned; /* of the released guest */
-    bool has_draft;             /* set by l1_keys_init if upgrade.version names a draft */
-    struct node_l1_keys draft;
+    struct node_l1_keys pinned; /* of the newest guest */
     struct td_bytes encoded; /* the final verifying key as prv_contract_encode has it; in `arena` */
     struct td_arena arena;
 };
@@ -19,10 +18,10 @@ struct l1_keys {
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 void l1_keys_free(struct l1_keys *k);
-/* Those of the guest that proves `version`, in the same way. */
-int l1_keys_of_version(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,
-                       uint32_t version);
+/* Those of either guest, quietly. */
+int l1_keys_of_guest(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,
+                     enum node_guest guest);
 
 /* `keys` of struct node_l1_watch_config, with a struct node_cli; a reason goes to standard error.
  */
-bool l1_keys_of_node(void *cli, struct node_l1_keys *out);
+bool l1_keys_of_node(void *cli, enum node_guest guest, struct node_l1_keys *out);

@@ -5,10 +5,8 @@
 #include "base/core/keccak.h"
 #include "cli/verify/verify_internal.h"
 #include "common/exit_codes.h"
-#include "home/assets.h"
-#include "home/image.h"
+#include "l1/calls/guest.h"
 #include "prover/circuit/keys.h"
-#include "td_version.h"
 
 #define OLD_VERSION 1u
 /* Entries that are looked at even when no history names them. */
@@ -239,39 +237,42 @@ static void hash_keys(struct td_hash *out, const struct node_l1_keys *keys)
     td_keccak256(out, bytes, w.len);
 }
 
-/* Which one an entry with the keys `there` is for, and on a second line what to do. */
-static const char *other_program(const struct node_l1_keys *there, const struct node_l1_keys *own)
+static void say_other_keys(struct verifying *v, uint64_t entry, const struct node_l1_keys *there)
 {
-    char program[sizeof TD_GUEST_PROGRAM] = "0x";
+    const struct node_guest_info *guest = &NODE_GUESTS[node_guest_of(&there->whitelist)];
+    char program[3u + 8u * TD_P2_DIGEST] = "0x", text[256];
     for (size_t i = 0; i < TD_P2_DIGEST; i++)
         snprintf(program + 2u + 8u * i, 9, "%08" PRIx32, there->program.e[i].v);
     if ((!td_p2_digest_eq(&there->whitelist, &PRV_BASE_KEYS.whitelist) &&
          !td_p2_digest_eq(&there->whitelist, &PRV_STORED_KEYS.whitelist)) ||
-        !td_hash_eq(&there->key_hash, &own->key_hash))
-        return "another one\nCompare `tandem prover keys` of the build that deployed it";
-    if (strcmp(program, TD_GUEST_PROGRAM) == 0)
-        return "the guest image of release " TD_GUEST_RELEASE
-               ", not of the one in use\nBuild or install Tandem again without GUEST";
-    return "a guest image that no release has\nIf you trust its deployer, get their "
-           "tandem-guest.elf, and build or install Tandem with GUEST=FILE";
+        !td_hash_eq(&there->key_hash, &v->c->keys->pinned.key_hash))
+        snprintf(text, sizeof text,
+                 "another one\nCompare `tandem prover keys` of the build that deployed it");
+    else if (strcmp(program, guest->program) == 0)
+        snprintf(text, sizeof text,
+                 "the guest image of release %s, not of the one in use\nBuild or install Tandem "
+                 "again without %s",
+                 guest->release, guest->variable);
+    else
+        snprintf(text, sizeof text,
+                 "a guest image that no release has\nIf you trust its deployer, get their "
+                 "tandem-guest.elf, and build or install Tandem with %s=FILE",
+                 guest->variable);
+    verify_say(v, NODE_L1_FAILED,
+               "entry %" PRIu64 " of the hub has other keys than this program, so it accepts "
+               "proofs of %s",
+               entry, text);
 }
 
-#define LIST_DRAFT "tandem l1 upgrade --upgrade.version=3"
+enum origin { ABSENT, FOREIGN, RELEASE_0_1, RELEASE_0_2, THIS_RELEASE };
 
-enum origin { ABSENT, FOREIGN, RELEASE_0_1, THIS_RELEASE, DRAFT };
-
-/* Deriving the draft's keys takes a second, and few deployments have it. */
-static bool is_own_draft(const struct verifying *v, const struct td_hash *there)
+/* Deriving its keys takes a second. */
+static bool is_guest_0_2(const struct verifying *v, const struct node_l1_keys *there)
 {
-    char path[NODE_PATH_BYTES];
-    struct node_l1_keys draft;
-    struct td_hash own;
-    if (!v->c->genesis->development ||
-        !node_asset_find(path, NODE_ASSET_IMAGE, node_image_name(EXEC_VERSION_MAX)) ||
-        l1_keys_of_version(&draft, v->c->cli, stderr, EXEC_VERSION_MAX) != NODE_EXIT_OK)
-        return false;
-    hash_keys(&own, &draft);
-    return td_hash_eq(there, &own);
+    struct node_l1_keys own;
+    return node_guest_of(&there->whitelist) == NODE_GUEST_0_2 &&
+           l1_keys_of_guest(&own, v->c->cli, stderr, NODE_GUEST_0_2) == NODE_EXIT_OK &&
+           memcmp(there, &own, sizeof own) == 0;
 }
 
 static enum origin judge(struct verifying *v, uint32_t index, bool listed)
@@ -310,15 +311,9 @@ static enum origin judge(struct verifying *v, uint32_t index, bool listed)
     /* A factory's chain may share the hub with one that was upgraded. */
     if ((v->c->genesis->version == OLD_VERSION || v->by_factory) && is_pinned(&there, OLD_KEYS))
         return RELEASE_0_1;
-    if (is_own_draft(v, &there))
-        return DRAFT;
-    verify_say(v, NODE_L1_FAILED,
-               "entry %" PRIu64 " of the hub has other keys than this program, so it accepts "
-               "proofs of %s",
-               entry,
-               v->c->genesis->development && entry >= NODE_L1_DRAFT_ENTRY
-                   ? "another build's draft\nRun that build, or list this one: " LIST_DRAFT
-                   : other_program(&keys, &v->c->keys->pinned));
+    if (is_guest_0_2(v, &keys))
+        return RELEASE_0_2;
+    say_other_keys(v, entry, &keys);
     return FOREIGN;
 }
 
@@ -340,32 +335,26 @@ static void check_version(struct verifying *v, const enum origin *origins, uint6
         verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
                    version);
     const uint64_t oldest = v->by_factory ? OLD_VERSION : v->c->genesis->version;
-    /* With GUEST=compiled both images are one. */
-    struct td_hash own;
-    hash_keys(&own, &v->c->keys->pinned);
-    if (version == EXEC_VERSION_MAX &&
-        (is == DRAFT || (is == THIS_RELEASE && is_own_draft(v, &own))))
-        verify_say(v, NODE_L1_NOTICE,
-                   "version %" PRIu64 " is a draft, whose guest may also prove earlier versions",
+    if (is == RELEASE_0_2 && version > NODE_GUESTS[NODE_GUEST_0_2].version)
+        verify_say(v, NODE_L1_FAILED,
+                   "version %" PRIu64 " has the guest of release 0.2, which cannot prove it",
                    version);
-    else if (entry != 0 && (version < oldest || version > EXEC_VERSION_RELEASED))
+    if (entry != 0 && (version < oldest || version > EXEC_VERSION_MAX))
         verify_say(v, NODE_L1_FAILED,
                    "the table lists version %" PRIu64 ", which this chain does not have", version);
 }
 
-/* Only a node that proves must wait for the listing. */
-static void check_draft_listed(struct verifying *v)
+static void check_wanted_version(struct verifying *v)
 {
-    const struct node_config *options = &v->c->cli->config;
-    const bool proves = strcmp(node_config_text(options, NODE_OPT_PROVER_MODE), "off") != 0;
+    const int64_t wanted = node_config_number(&v->c->cli->config, NODE_OPT_UPGRADE_VERSION);
     uint64_t entry = 0;
-    if (!v->upgraded || node_image_version(options) == EXEC_VERSION_RELEASED)
+    if (!v->upgraded || wanted <= NODE_L1_PROVEN_VERSION)
         return;
-    verify_view(v, &v->is.council, abi_council_entry_of(EXEC_VERSION_MAX, &entry));
+    verify_view(v, &v->is.council, abi_council_entry_of((uint64_t)wanted, &entry));
     if (entry == 0)
-        verify_say(v, proves ? NODE_L1_FAILED : NODE_L1_NOTICE,
-                   "L1 does not list upgrade.version, so this home can neither raise nor "
-                   "prove\nList it: " LIST_DRAFT);
+        verify_say(v, NODE_L1_NOTICE,
+                   "L1 does not list upgrade.version, so the chain cannot raise\nList it: tandem "
+                   "l1 upgrade");
 }
 
 void verify_check_verifiers(struct verifying *v)
@@ -397,6 +386,6 @@ void verify_check_verifiers(struct verifying *v)
     }
     for (uint64_t i = 0; v->upgraded && i < count; i++)
         check_version(v, origins, versions[i], entries[i]);
-    check_draft_listed(v);
+    check_wanted_version(v);
     verify_pass(v, "every usable entry of the hub has a release's verifier and keys");
 }

@@ -55,8 +55,6 @@ size_t exec_cursor_extension_encode(uint8_t *out, const struct exec_cursor *c)
     at = put_u256(put_u256(at, &c->fee_floor), &c->burned);
     at = put_u64(put_u64(at, c->history.tree_end), c->history.from);
     at = put_digest(at, &c->history.root);
-    if (exec_cursor_version(c) > EXEC_VERSION_RELEASED)
-        at = put_u32(at, EXEC_DRAFT);
     if (exec_cursor_version(c) >= 3u) {
         at = exec_tree_head_encode(at, &c->off_tree);
         *at++ = c->off_open;
@@ -132,8 +130,7 @@ enum td_error exec_cursor_extension_decode(struct exec_cursor *c, struct td_byte
     x.history.tree_end = td_get_u64(&r);
     x.history.from = td_get_u64(&r);
     get_digest(&r, &x.history.root);
-    if (x.upgrades >= EXEC_VERSION_MAX ||
-        (exec_cursor_version(&x) > EXEC_VERSION_RELEASED && td_get_u32(&r) != EXEC_DRAFT))
+    if (x.upgrades >= EXEC_VERSION_MAX)
         return TD_E_UNSUPPORTED;
     if (exec_cursor_version(&x) >= 3u) {
         get_digest(&r, &x.off_tree.root);

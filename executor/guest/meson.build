@@ -8,8 +8,12 @@ guest_images = {}
 
 # Released versions are proven with the released image; docs/adr/0051-ship-the-guest-image.md says why.
 guest_tool = [find_program('python3'), files('../../tools/guest_image.py')]
-guest_released = custom_target('released-guest', input: guest_manifest, output: 'released-guest.elf',
-  depend_files: 'released/version-2.elf.xz', command: [guest_tool, '@INPUT@', '@OUTPUT@'])
+guest_released = {}
+foreach version : ['2', '3']
+  name = 'version-' + version
+  guest_released += {version: custom_target('released-guest-' + version, input: f'released/@name@.txt',
+    output: name + '.elf', depend_files: f'released/@name@.elf.xz', command: [guest_tool, '@INPUT@', '@OUTPUT@'])}
+endforeach
 
 guest_gcc = find_program('riscv64-unknown-elf-gcc', required: false)
 guest_why_not = 'no riscv64-unknown-elf-gcc (package gcc-riscv64-unknown-elf; tools/deps.sh)'
@@ -97,10 +101,14 @@ else
 endif
 
 if get_option('guest') == 'released'
-  guest_used = guest_released
+  guest_used = guest_released['3']
 elif get_option('guest') == 'compiled'
   assert(guest_libgcc != '', '-Dguest=compiled: ' + guest_why_not)
   guest_used = guest_images['tandem-guest']
 else
   guest_used = files(meson.project_source_root() / get_option('guest'))
+endif
+guest_used_0_2 = guest_released['2']
+if get_option('guest_0_2') != 'released'
+  guest_used_0_2 = files(meson.project_source_root() / get_option('guest_0_2'))
 endif

@@ -10,9 +10,6 @@
 #include "l1/calls/l1.h"
 #include "l1/calls/timelock.h"
 
-/* The first entry for drafts, apart from those of releases. */
-#define NODE_L1_DRAFT_ENTRY 1000u
-
 /* What an entry pins. */
 struct node_l1_keys {
     struct td_p2_digest whitelist, program;

@@ -108,8 +108,8 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
                               &in->list, &in->blocks);
     node_l1_operation_set_version(&out->calls[out->count++], &to->council, OLD_VERSION,
                                   OLD_VERSION);
-    node_l1_operation_set_version(&out->calls[out->count++], &to->council, NODE_L1_PROVEN_VERSION,
-                                  entry);
+    for (uint64_t version = NODE_L1_PROVEN_VERSION; version <= EXEC_VERSION_MAX; version++)
+        node_l1_operation_set_version(&out->calls[out->count++], &to->council, version, entry);
     if (in->choices.council.count > 0)
         add_members(out, &to->council, &in->choices.council);
     if (td_addr_eq(&hub_owner, &to->timelock)) /* else another chain's upgrade has done it */
@@ -119,30 +119,19 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
     return TD_OK;
 }
 
-enum td_error node_l1_migration_init_draft(struct node_l1_migration *out,
-                                           const struct node_l1_at *at, const struct td_addr *chain,
-                                           const struct td_addr *verifier,
-                                           const struct node_l1_keys *keys)
+enum td_error node_l1_migration_init_listing(struct node_l1_migration *out,
+                                             const struct node_l1_at *at,
+                                             const struct td_addr *chain,
+                                             const struct td_addr *verifier,
+                                             const struct node_l1_keys *keys)
 {
-    struct node_l1_program listed, there;
+    struct node_l1_program there;
     struct td_addr hub, council;
-    enum node_l1_verifier is = NODE_L1_VERIFIER_UNKNOWN;
-    uint64_t old = 0, released = 0, entry = NODE_L1_DRAFT_ENTRY - 1u;
+    uint64_t entry = NODE_L1_PROVEN_VERSION;
     out->count = 0;
-    if (keys == NULL)
-        return TD_OK;
-    enum td_error err = node_l1_read_entry(at, chain, EXEC_VERSION_MAX, &listed);
-    if (err == TD_OK)
-        err = node_l1_judge_entry(at, &listed, keys, &is);
-    if (err != TD_OK || is == NODE_L1_VERIFIER_USABLE)
-        return err;
-    err = node_l1_view(at, chain, abi_chain_verifier_hub(&hub));
+    enum td_error err = node_l1_view(at, chain, abi_chain_verifier_hub(&hub));
     if (err == TD_OK)
         err = node_l1_view(at, chain, abi_chain_council(&council));
-    if (err == TD_OK)
-        err = node_l1_view(at, &council, abi_council_entry_of(EXEC_VERSION_MAX, &old));
-    if (err == TD_OK)
-        err = node_l1_view(at, &council, abi_council_entry_of(EXEC_VERSION_RELEASED, &released));
     for (bool taken = true; err == TD_OK && taken;) {
         err = node_l1_read_hub_entry(at, &hub, ++entry, &there);
         taken = err == TD_OK && !td_addr_is_zero(&there.verifier);
@@ -152,8 +141,6 @@ enum td_error node_l1_migration_init_draft(struct node_l1_migration *out,
     node_l1_operation_add(&out->calls[out->count++], &hub, entry, verifier, &keys->whitelist,
                           &keys->program);
     node_l1_operation_set_version(&out->calls[out->count++], &council, EXEC_VERSION_MAX, entry);
-    if (is == NODE_L1_VERIFIER_FOREIGN && old != released)
-        node_l1_operation_disable(&out->calls[out->count++], &hub, old);
     return TD_OK;
 }
 

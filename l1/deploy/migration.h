@@ -4,9 +4,9 @@
  *     ─▶ give the message hub to the factory
  *     ─▶ upgrade the proxy, which moves its ether to the bridge and switches to Registry2
  *
- * From 0.2, it replaces council, TEE factor and factory, and the code behind the bridge and all
- * chains.  Either gives the timelock's roles to the scheduler, and ends with what was chosen: stage
- * 2, and the capacity of one chain.
+ * From 0.2, it lists version 3, and replaces council, TEE factor and factory, and the code behind
+ * the bridge and all chains.  Either gives the timelock's roles to the scheduler, and ends with
+ * what was chosen: stage 2, and the capacity of one chain.
  *
  * It has no value, predecessor or salt, so the same choices give everybody the same operation.
  * Source: scheduleBatch of OpenZeppelin's TimelockController.  Errors of reading are those of
@@ -17,7 +17,7 @@
 #include "l1/deploy/outdated.h"
 #include "l1/deploy/plan.h"
 
-/* Three for a draft, four for council and factory, two for the scheduler, three for the choices. */
+/* Two for the guest, four for council and factory, two for the scheduler, three for the choices. */
 #define NODE_L1_MIGRATION_CALLS (NODE_L1_OUTDATED_MAX + 2u * NODE_L1_GRANTS_MAX + 20u)
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
@@ -36,14 +36,13 @@ TD_MUST_CHECK enum td_error node_l1_migration_init(struct node_l1_migration *out
                                                    const struct node_l1_addresses *to,
                                                    const struct node_l1_plan_input *in);
 
-/* Up to three calls that list `keys` for the draft version in the deployment of `chain`, and
- * disable an earlier draft.  None if `keys` is NULL or listed.  `verifier` has their verifying key.
- */
-TD_MUST_CHECK enum td_error node_l1_migration_init_draft(struct node_l1_migration *out,
-                                                         const struct node_l1_at *at,
-                                                         const struct td_addr *chain,
-                                                         const struct td_addr *verifier,
-                                                         const struct node_l1_keys *keys);
+/* Two calls that list `keys` for the newest version in the deployment of `chain`, in a new entry.
+ * `verifier` has their verifying key. */
+TD_MUST_CHECK enum td_error node_l1_migration_init_listing(struct node_l1_migration *out,
+                                                           const struct node_l1_at *at,
+                                                           const struct td_addr *chain,
+                                                           const struct td_addr *verifier,
+                                                           const struct node_l1_keys *keys);
 
 /* The following append.  With the contracts of node_l1_plan_replacement at `to`: */
 TD_MUST_CHECK enum td_error

@@ -134,8 +134,6 @@ static void add_knowledge(struct plan_maker *m)
     plan_end_call(m, "enroll the chain", (struct l1_call){.to = at->message_hub}, false,
                   (struct node_l1_work){.gas = 5000, .slots = 1});
     add_entry(m, "add the verifier", NODE_L1_PROVEN_VERSION, &released);
-    if (m->in->draft != NULL)
-        add_entry(m, "add the draft's verifier", NODE_L1_DRAFT_ENTRY, m->in->draft);
     plan_begin(m);
     node_l1_put_declare(&m->w, g, &at->rewards);
     plan_end_call(m, "declare the genesis", (struct l1_call){.to = at->bridge}, false,

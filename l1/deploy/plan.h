@@ -103,7 +103,6 @@ struct node_l1_plan_input {
     struct td_bytes key;                     /* as prv_contract_encode has it */
     const struct plonk_key *wrap_key;        /* NULL: hash proofs alone */
     struct td_p2_digest list, blocks;        /* W and the program, as the hub pins them */
-    const struct node_l1_keys *draft;        /* to list for the draft version; NULL: none */
     /* [genesis->validator_count], in its set's order; NULL: no validator is registered, and the
      * chain is not started. */
     const struct node_l1_registration *registrations;

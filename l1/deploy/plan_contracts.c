@@ -73,18 +73,16 @@ void plan_add_council(struct plan_maker *m, uint32_t versions)
     struct abi_council_setup setup = {.strict = false};
     plan_begin_contract(m, "Council2", "Council2");
     TD_ASSERT(versions <= 2u);
-    if (versions > 0 && m->in->draft != NULL) {
-        TD_ASSERT(m->in->genesis->development);
+    if (versions > 0) {
         listed[versions] = EXEC_VERSION_MAX;
-        entries[versions++] = NODE_L1_DRAFT_ENTRY;
-    }
-    if (versions > 0)
+        entries[versions++] = NODE_L1_PROVEN_VERSION;
         setup = (struct abi_council_setup){.proposer = m->in->governor,
                                            .tee_factor = at->tee_factor,
                                            .strict = m->in->choices.stage2,
                                            .members = {council->members, council->count},
                                            .versions = {listed, versions},
                                            .entries = {entries, versions}};
+    }
     abi_council_constructor_v2(
         &m->w,
         (struct abi_council_config){at->timelock, at->verifier_hub, at->message_hub,

@@ -22,7 +22,6 @@ struct node_l1_upgrade {
     struct l1_rpc *rpc;
     const struct node_genesis *genesis;
     const struct node_l1_keys *keys;
-    const struct node_l1_keys *draft; /* to list for the draft version; NULL: none */
     struct node_l1_choices choices;
     struct td_bytes key;              /* the verifying key, as prv_contract_encode has it */
     const struct plonk_key *wrap_key; /* if pairing proofs are chosen */

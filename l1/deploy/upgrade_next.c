@@ -9,6 +9,7 @@
 #include "base/core/hex.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
+#include "l1/calls/guest.h"
 #include "l1/deploy/pending.h"
 #include "l1/deploy/upgrade_internal.h"
 #include "l1/session/when.h"
@@ -354,10 +355,10 @@ static enum td_error next_from_release_0_2(struct upgrading *u)
     return err == TD_OK ? next_of_migration(u, u->outdated.first_block) : err;
 }
 
-/* A step, if u->migration lists a draft or governance lacks something. */
+/* A step, if u->migration lists a version or governance lacks something. */
 static enum td_error next_of_rest(struct upgrading *u, const struct td_addr *council)
 {
-    const char *what = u->migration.count > 0 ? "the draft's verifier"
+    const char *what = u->migration.count > 0 ? "the verifier of version 3"
                        : td_addr_is_zero(&u->relisted[NODE_L1_PROVEN_VERSION].verifier)
                            ? "the change of governance"
                            : "the change of proofs";
@@ -470,8 +471,8 @@ static enum td_error next_of_version_1(struct upgrading *u)
     uint64_t due_s;
     enum td_error err = node_l1_read_entry(&u->latest, chain, OLD_VERSION, &old);
     if (err == TD_OK && (old.disabled || td_addr_is_zero(&old.verifier)))
-        return next_is(u, STEP_DONE, "nothing to do: L1 takes version 2%s and no older one",
-                       u->c->draft != NULL ? ", this build's draft" : "");
+        return next_is(u, STEP_DONE,
+                       "nothing to do: L1 takes version 2 and no older one, and version 3");
     if (err == TD_OK)
         err = l1_rpc_head(final.rpc, node_l1_final(&u->c->cli->config), &final.head);
     if (err == TD_OK)
@@ -515,31 +516,49 @@ static enum td_error next_meanwhile(struct upgrading *u)
     return err;
 }
 
+/* A step that fails, unless the version has a usable entry of a release, or is new and has none. */
+static enum td_error check_listed(struct upgrading *u, uint32_t version,
+                                  struct node_l1_program *entry)
+{
+    struct node_l1_keys keys = *u->c->keys;
+    enum node_l1_verifier is;
+    enum td_error err = node_l1_read_entry(&u->latest, &u->c->genesis->contract, version, entry);
+    if (err != TD_OK || (version > NODE_L1_PROVEN_VERSION && td_addr_is_zero(&entry->verifier)))
+        return err;
+    /* Release 0.2's image depended on the compiler, and the upgrade needs only its verifier. */
+    if (version == NODE_L1_PROVEN_VERSION && node_guest_of(&entry->whitelist) == NODE_GUEST_0_2)
+        keys = (struct node_l1_keys){entry->whitelist, entry->exec_key, keys.key_hash};
+    err = node_l1_judge_entry(&u->latest, entry, &keys, &is);
+    if (err != TD_OK || is == NODE_L1_VERIFIER_USABLE)
+        return err;
+    if (is == NODE_L1_VERIFIER_FOREIGN)
+        return next_is(u, STEP_FAIL,
+                       "the verifier of version %" PRIu32
+                       " has other keys than this program\nRun the "
+                       "build, with its tandem-guest.elf, whose `tandem prover keys` L1 pins",
+                       version);
+    return next_is(u, STEP_FAIL,
+                   "the governor has ended version %" PRIu32 "'s verifier\nThe timelock has to add "
+                   "another and name it in the version table: see docs/use/governance.md",
+                   version);
+}
+
 static enum td_error next_after_upgrade(struct upgrading *u, const struct td_addr *council)
 {
-    struct node_l1_program entry;
-    enum node_l1_verifier is;
-    enum td_error err =
-        node_l1_read_entry(&u->latest, &u->c->genesis->contract, NODE_L1_PROVEN_VERSION, &entry);
-    if (err == TD_OK)
-        err = node_l1_judge_entry(&u->latest, &entry, u->c->keys, &is);
-    if (err != TD_OK)
+    struct node_l1_program entry, newest;
+    enum td_error err = check_listed(u, NODE_L1_PROVEN_VERSION, &entry);
+    if (!is_undecided(u, err))
         return err;
     u->verifier = entry.verifier;
-    if (is != NODE_L1_VERIFIER_USABLE)
-        return next_is(
-            u, STEP_FAIL, "%s",
-            is == NODE_L1_VERIFIER_FOREIGN
-                ? "the verifier of version 2 has other keys than this program\nRun the "
-                  "build, with its tandem-guest.elf, whose `tandem prover keys` L1 pins"
-                : "the governor has ended version 2's verifier\nThe timelock has to add "
-                  "another and name it in the version table: see docs/use/governance.md");
-    err = next_of_backing(u);
+    u->migration.count = 0;
+    err = check_listed(u, EXEC_VERSION_MAX, &newest);
+    if (is_undecided(u, err))
+        err = next_of_backing(u);
     if (is_undecided(u, err))
         err = upgrade_next_of_proofs(u, council);
-    if (is_undecided(u, err))
-        err = node_l1_migration_init_draft(&u->migration, &u->latest, &u->c->genesis->contract,
-                                           &u->verifier, u->c->draft);
+    if (is_undecided(u, err) && td_addr_is_zero(&newest.verifier))
+        err = node_l1_migration_init_listing(&u->migration, &u->latest, &u->c->genesis->contract,
+                                             &u->verifier, u->c->keys);
     if (is_undecided(u, err))
         err = next_from_release_0_2(u);
     if (is_undecided(u, err))

@@ -50,15 +50,6 @@ static enum td_error check_frames(struct work *w)
     uint64_t messages = 0;
     if (f->data_len <= cursor_bytes || f->data[0] != c->version)
         return false_batch(w, "its data is not of its version");
-    struct exec_cursor cursor;
-    if (c->version > EXEC_VERSION_RELEASED &&
-        exec_cursor_decode(
-            &cursor, td_bytes_of(f->data + f->data_len - cursor_bytes, cursor_bytes)) != TD_OK)
-        return rebuild_fail(
-            w->r, TD_E_UNSUPPORTED,
-            "batch %" PRIu64
-            " is of another draft of its protocol version; run the build that made it",
-            c->number);
     w->frames = td_bytes_of(f->data + 1, f->data_len - 1u - cursor_bytes);
     exec_messages_init(&tree);
     td_reader_init(&in, w->frames.ptr, w->frames.len);
@@ -415,7 +406,7 @@ static enum td_error finish(struct work *w)
 enum td_error rebuild_published(struct rebuild *r, struct node_l1_fetched *batch)
 {
     struct work w = {.r = r, .fetched = batch, .closed = &batch->batch.closed};
-    if (w.closed->version > node_genesis_version_max(r->options->genesis))
+    if (w.closed->version > EXEC_VERSION_MAX)
         return rebuild_fail(r, TD_E_UNSUPPORTED,
                             "batch %" PRIu64 " is of protocol version %" PRIu32
                             "; install a newer release",

@@ -90,8 +90,7 @@ static void take_head(struct fetch_job *q)
     struct td_reader named, r;
     td_reader_init(&named, q->frame + 1, sizeof(uint64_t));
     td_reader_init(&r, q->bytes.ptr, q->bytes.len);
-    q->newer =
-        (td_get_u8(&r) & ~NODE_SNAPSHOT_HASHED) > node_genesis_version_max(q->n->s->o.genesis);
+    q->newer = (td_get_u8(&r) & ~NODE_SNAPSHOT_HASHED) > EXEC_VERSION_MAX;
     if (q->newer) {
         q->verdict = NODE_SNAPSHOT_BAD;
         return;

@@ -1,14 +1,11 @@
 /* This node's readiness for the next protocol version, for the core and the operator.  [P-16.3] */
 #include "node/shell/shell_internal.h"
 
-_Static_assert(BFT_VERSION_KNOWN == EXEC_VERSION_MAX &&
-                   BFT_VERSION_RELEASED == EXEC_VERSION_RELEASED,
-               "consensus orders what the executor runs");
+_Static_assert(BFT_VERSION_KNOWN == EXEC_VERSION_MAX, "consensus orders what the executor runs");
 
 static bool wants_raise(const struct node_shell *s)
 {
-    return s->final_version < s->o.upgrade.version &&
-           s->final_version < node_genesis_version_max(s->o.genesis);
+    return s->final_version < s->o.upgrade.version;
 }
 
 static enum node_l1_verifier verifier_of(const struct node_shell *s)
@@ -24,8 +21,7 @@ static enum node_upgrade state_of(const struct node_shell *s)
 {
     const bool votes = s->o.key != NULL || s->o.remote != NULL;
     if (!wants_raise(s))
-        return votes && s->final_version < EXEC_VERSION_RELEASED ? NODE_UPGRADE_UNSET
-                                                                 : NODE_UPGRADE_NONE;
+        return votes && s->final_version == 1 ? NODE_UPGRADE_UNSET : NODE_UPGRADE_NONE;
     switch (s->verifier) {
     case NODE_L1_VERIFIER_UNKNOWN:
         return NODE_UPGRADE_L1_UNKNOWN;

@@ -18,6 +18,7 @@
 #pragma once
 
 #include "base/host/log.h"
+#include "l1/calls/guest.h"
 #include "l1/deploy/hub.h"
 #include "settlement/client/inputs.h"
 
@@ -34,9 +35,9 @@ struct node_l1_watch_config {
     struct td_clock clock;    /* zero: the system's */
     bool stepped;             /* no thread: the caller calls node_l1_watch_step */
     const struct td_log *log; /* borrowed */
-    /* This node's keys; false: it has none.  May take seconds: called on the watch's thread, once,
-     * when the shell has asked about a verifier and the hub has an entry to compare. */
-    bool (*keys)(void *ctx, struct node_l1_keys *out);
+    /* This node's keys; false: it has none.  May take seconds: called on the watch's thread, once a
+     * guest, when the shell has asked about a verifier and the hub has an entry to compare. */
+    bool (*keys)(void *ctx, enum node_guest guest, struct node_l1_keys *out);
     void *keys_ctx;
 };
 

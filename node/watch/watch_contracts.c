@@ -227,9 +227,13 @@ static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
     *out = entry.disabled ? NODE_L1_VERIFIER_DISABLED : NODE_L1_VERIFIER_MISSING;
     if (err != TD_OK || !node_l1_program_usable(&entry)) /* `commit` needs the version's own */
         return err == TD_E_NOTFOUND ? TD_OK : err;
-    if (!w->keys_asked)
-        w->has_keys = w->config.keys(w->config.keys_ctx, &w->keys);
+    const enum node_guest guest = version > NODE_GUESTS[NODE_GUEST_0_2].version
+                                      ? NODE_GUEST_NEWEST
+                                      : node_guest_of(&entry.whitelist);
+    if (!w->keys_asked || w->keys_guest != guest)
+        w->has_keys = w->config.keys(w->config.keys_ctx, guest, &w->keys);
     w->keys_asked = true;
+    w->keys_guest = guest;
     *out = NODE_L1_VERIFIER_FOREIGN;
     if (!w->has_keys)
         return TD_OK;

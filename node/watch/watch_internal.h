@@ -139,6 +139,7 @@ struct node_l1_watch {
     uint64_t judged_at;        /* block of the last look at the hub */
     uint64_t contracts_ms;     /* no request about sets or the hub before this */
     bool keys_asked, has_keys; /* as the keys */
+    enum node_guest keys_guest;
     struct node_l1_keys keys;
     struct node_l1_standing_reader standing_reader;
     bool standing_tried;

@@ -166,7 +166,8 @@ static int prove(struct escape *e)
     bool accepted;
     node_escape_archive(archive, &e->place);
     if (e->proving.job == 0)
-        err = node_escape_proof_begin(&e->proving, archive, &e->batch, &e->o.beneficiary);
+        err = node_escape_proof_begin(&e->proving, &e->l1, &e->genesis.contract, archive, &e->batch,
+                                      &e->o.beneficiary);
     if (err == TD_OK && e->proof.bytes == NULL)
         err = node_escape_proof_poll(&e->proving, &e->l1, &e->genesis.contract, &e->proof);
     if (err == TD_E_NOTFOUND && e->proving.job != 0)
@@ -364,8 +365,7 @@ static pid_t start_worker(const struct node_cli *cli)
         words[count++] = cli->file;
     }
     for (size_t i = 0; i < cli->setting_count; i++) {
-        if (strncmp(cli->settings[i].name, "prover.", 7) != 0 &&
-            strcmp(cli->settings[i].name, "upgrade.version") != 0)
+        if (strncmp(cli->settings[i].name, "prover.", 7) != 0)
             continue;
         (void)snprintf(names[i], sizeof names[i], "--%.63s", cli->settings[i].name);
         words[count++] = names[i];

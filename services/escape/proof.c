@@ -12,7 +12,7 @@
 #include "base/host/mem.h"
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
-#include "home/image.h"
+#include "l1/calls/guest.h"
 #include "services/worker/proof_cut.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_outlook.h"
@@ -125,16 +125,18 @@ static void drop_noted(struct node_escape_proof *p)
 
 /* ---- the jobs */
 
-enum td_error node_escape_proof_begin(struct node_escape_proof *p, const char *archive,
+enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct node_l1_at *l1,
+                                      const struct td_addr *chain, const char *archive,
                                       const struct node_archive_batch *batch,
                                       const struct td_addr *beneficiary)
 {
     struct prover_adding adding;
     uint64_t job = 0;
     p->version = batch->closed.version;
-    if (p->version > node_image_version(p->worker.config.options))
-        return fail(p, TD_E_UNSUPPORTED, "prover", PROVER_NEEDS_DRAFT);
-    if (p->programs == NULL && prover_programs_open(&p->worker, &p->programs) != NODE_EXIT_OK)
+    enum node_guest guest;
+    if (node_l1_choose_guest(l1, chain, p->version, p->worker.config.options, &guest) != TD_OK)
+        return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
+    if (prover_programs_switch(&p->worker, &p->programs, guest) != NODE_EXIT_OK)
         return fail(p, TD_E_UNSUPPORTED, "prover", "its programs cannot be loaded");
     if (p->jobs == NULL && prover_store_open(&p->worker, true, &p->jobs) != NODE_EXIT_OK)
         return fail(p, TD_E_BUSY, "job store", "it cannot be opened");

@@ -150,7 +150,7 @@ static void act(struct settle *s, enum settle_whose committed)
     }
     if (settle_is_upgraded(s) && committed == SETTLE_OURS)
         settle_backfill(s);
-    if (s->programs != NULL && committed == SETTLE_OURS)
+    if (s->proving.guest_chosen && committed == SETTLE_OURS)
         settle_prove(s);
 }
 
@@ -182,6 +182,8 @@ static int round_of(struct settle *s)
     s->obstacle = L1_OBSTACLE_NONE;
     bool running = settle_follow(s);
     s->hurry = running && s->txmgr.sender != NULL && unlink(resubmit) == 0;
+    if (running && !settle_choose_guest(s))
+        return stop(s, NODE_EXIT_CONFIG, "the guest that L1 lists cannot be loaded");
     if (s->programs != NULL)
         settle_tend_jobs(s);
     if (!running)

@@ -57,7 +57,8 @@ static enum td_error accuse(struct settle_escape *e)
     e->is_false = err == TD_OK;
     node_escape_archive(archive, &e->place);
     if (e->is_false && e->proves &&
-        node_escape_proof_begin(&e->proving, archive, &e->ours, &(struct td_addr){{0}}) != TD_OK)
+        node_escape_proof_begin(&e->proving, &e->l1, &e->place.genesis->contract, archive, &e->ours,
+                                &(struct td_addr){{0}}) != TD_OK)
         return node_era_fail(&e->error, TD_E_IO, "%.190s", e->proving.text);
     return err;
 }

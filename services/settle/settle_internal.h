@@ -98,6 +98,9 @@ struct settle_proving {
     struct td_hash entry_at;      /* the block where that was read */
     uint32_t entry_version;       /* and for which protocol version */
     bool keys_checked;            /* by settle_prover_unlisted */
+    bool guest_chosen;            /* by settle_choose_guest, */
+    uint64_t guest_committed;     /* with so many batches on L1, */
+    uint32_t guest_version;       /* of which the last had this version */
 };
 
 static inline bool settle_has_proof(const struct settle_proving *p)
@@ -450,6 +453,8 @@ void settle_plan_stop(struct settle *s);
 uint64_t settle_prover_day_units(const struct settle *s);
 /* Programs and job store; an exit code. */
 int settle_prover_open(struct settle *s);
+/* Changes to the guest that L1 and the chain's version call for.  False: it cannot be loaded. */
+bool settle_choose_guest(struct settle *s);
 /* True once, at L1's first answer, if this node proves with keys that L1 does not list. */
 bool settle_prover_unlisted(struct settle *s);
 void settle_prover_close(struct settle *s);

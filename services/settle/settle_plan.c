@@ -5,7 +5,6 @@
 
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
-#include "home/image.h"
 #include "l1/era/unproven.h"
 #include "services/settle/settle_internal.h"
 #include "services/worker/prover_batch.h"
@@ -35,11 +34,9 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
               : (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
     uint64_t units = from->native_used;
-    const uint32_t newest = node_image_version(s->config.options);
-    if (from->closed.version > newest) {
-        settle_wait(s, PROVER_NEEDS_DRAFT);
+    const uint32_t newest = NODE_GUESTS[s->programs->which].version;
+    if (from->closed.version > newest) /* until settle_choose_guest has seen it */
         return false;
-    }
     if (node_archive_batch(s->config.archive, s->now.committed - 1, &next) == TD_OK &&
         next.closed.version == 1)
         last = next; /* nothing to look for */

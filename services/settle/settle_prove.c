@@ -16,6 +16,7 @@
 #include "base/host/file.h"
 #include "base/host/mem.h"
 #include "common/exit_codes.h"
+#include "l1/calls/guest.h"
 #include "services/settle/settle_internal.h"
 #include "services/worker/proof_cut.h"
 #include "services/worker/prover_batch.h"
@@ -226,7 +227,7 @@ static bool read_entry(struct settle *s, uint32_t version)
 bool settle_prover_unlisted(struct settle *s)
 {
     /* In a freeze, provers are updated ahead of the repair that lists them. */
-    if (s->programs == NULL || s->proving.keys_checked || s->now.frozen != 0 ||
+    if (!s->proving.guest_chosen || s->proving.keys_checked || s->now.frozen != 0 ||
         !settle_is_upgraded(s) || !read_entry(s, NODE_L1_PROVEN_VERSION))
         return false;
     s->proving.keys_checked = true;
@@ -329,6 +330,37 @@ static void forget_proof(struct settle *s)
     p->wrap.refusal[0] = '\0';
     prover_outlook_free(&p->outlook);
     remember(s);
+}
+
+bool settle_choose_guest(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    struct node_archive_batch last;
+    enum node_guest guest;
+    if (s->programs == NULL || p->planning.running)
+        return true;
+    const uint32_t version =
+        s->now.committed > 0 &&
+                node_archive_batch(s->config.archive, s->now.committed - 1u, &last) == TD_OK
+            ? last.closed.version
+            : p->guest_version;
+    const bool refused = p->entry_version != 0 && !node_l1_program_usable(&p->entry) &&
+                         !td_hash_eq(&p->entry_at, &s->l1.head.hash);
+    if ((p->guest_chosen && p->guest_committed == s->now.committed && p->guest_version == version &&
+         !refused) ||
+        !settle_answered(s, node_l1_choose_guest(&s->l1, &s->config.genesis->contract, version,
+                                                 s->config.options, &guest)))
+        return true;
+    p->guest_chosen = true;
+    p->guest_committed = s->now.committed;
+    p->guest_version = version;
+    p->entry_version = 0;
+    if (guest == s->programs->which)
+        return true;
+    TD_LOG(s->config.log, TD_LOG_INFO, "prover", "guest chosen",
+           TD_LOG_STR("release", NODE_GUESTS[guest].release));
+    forget_proof(s);
+    return prover_programs_switch(&s->c, &s->programs, guest) == NODE_EXIT_OK;
 }
 
 /* The proof in hand has served, or never will.  The next one takes its place if it leads on from
@@ -442,6 +474,8 @@ void settle_tend_jobs(struct settle *s)
     if (s->jobs == NULL || p->current.job == 0)
         return;
     enum td_error err = find_last(s, &last, &p->current, &error);
+    if (err == TD_OK && !p->guest_chosen && !is_ours(s, &claim, &last))
+        return;
     if (err == TD_OK) /* no worker takes jobs of an earlier release */
         err = is_ours(s, &claim, &last) ? tend_graph(s, &error) : TD_E_NOTFOUND;
     struct settle_graph before = p->current;

@@ -1,5 +1,5 @@
 # Proofs of guest programs: the graph of jobs, and the worker that takes them.
-services_worker_deps = [common_http, home, node_ops, prover_cuda, prover, rv32, l1]
+services_worker_deps = [common_http, home, node_ops, prover_cuda, prover, rv32, l1_calls]
 services_worker_lib = static_library('services_worker',
   'aggregator.c', 'claim.c', 'graph.c', 'job.c', 'proof_cut.c', 'prover.c', 'prover_batch.c', 'prover_device.c',
   'prover_fleet.c', 'prover_jobs.c', 'prover_old.c', 'prover_outlook.c', 'prover_programs.c', 'prover_take.c',

@@ -118,18 +118,18 @@ enum td_error prover_store_check(const struct node_config *options, const char *
 /* ---- add, retry */
 
 /* The key covers an image's text, the image root its data. */
-static struct td_p2_digest program_of(const struct node_worker *c)
+static struct td_p2_digest program_of(const struct node_prover *prover)
 {
     struct td_p2_digest program;
-    prv_program_digest(&program, &c->prover.key.key.id, &c->prover.image_root);
+    prv_program_digest(&program, &prover->key.key.id, &prover->image_root);
     return program;
 }
 
-bool prover_run_body(struct td_bytes *out, const struct node_worker *c, struct td_bytes input)
+bool prover_run_body(struct td_bytes *out, const struct node_prover *prover, struct td_bytes input)
 {
     return td_bytes_sub(out, input, PROVER_JOB_ID_BYTES, input.len - PROVER_JOB_ID_BYTES) ==
                TD_OK &&
-           memcmp(input.ptr, program_of(c).e, PROVER_JOB_ID_BYTES) == 0;
+           memcmp(input.ptr, program_of(prover).e, PROVER_JOB_ID_BYTES) == 0;
 }
 
 int prover_add(struct node_worker *c, const char *path)
@@ -149,7 +149,7 @@ int prover_add(struct node_worker *c, const char *path)
         free(input);
         return code;
     }
-    memcpy(bytes, program_of(c).e, PROVER_JOB_ID_BYTES);
+    memcpy(bytes, program_of(&c->prover).e, PROVER_JOB_ID_BYTES);
     memcpy(bytes + PROVER_JOB_ID_BYTES, input, len);
     td_keccak256(&key, bytes, PROVER_JOB_ID_BYTES + len);
     enum td_error err =

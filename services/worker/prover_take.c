@@ -114,9 +114,15 @@ static int verify_run(struct getting *g)
     char text[NODE_PROVER_TEXT_BYTES];
     struct td_bytes body;
     int code = prover_load(c);
+    if (code == NODE_EXIT_OK && c->config.elf_path == NULL &&
+        !prover_run_body(&body, &c->prover, g->input)) {
+        prover_close(c);
+        c->config.guest = NODE_GUEST_0_2;
+        code = prover_load(c);
+    }
     if (code != NODE_EXIT_OK)
         return code;
-    if (!prover_run_body(&body, c, g->input))
+    if (!prover_run_body(&body, &c->prover, g->input))
         return other_program(g);
     if (node_claim_guest(output, &c->prover.program, body, text) != TD_OK)
         return prover_fail(c, NODE_EXIT_PROVER, "job %" PRIu64 ": %s", g->job.id, text);
@@ -128,7 +134,7 @@ static int verify_batch_job(struct getting *g)
 {
     struct node_job claim;
     struct td_bytes segment;
-    int code = prover_programs_open(g->c, &g->programs);
+    int code = prover_programs_switch(g->c, &g->programs, prover_guest_of_job(g->input));
     if (code != NODE_EXIT_OK)
         return code;
     if (!node_job_decode(&claim, &segment, &g->programs->aggregator, g->job.kind, g->input))

@@ -46,8 +46,9 @@ static void on_signal(int number)
 /* The workers of a process. */
 struct crew {
     uint32_t count;
-    pthread_mutex_t lock;             /* of the next */
-    struct prover_programs *programs; /* NULL until a batch's job comes */
+    pthread_mutex_t lock;                               /* of the next two */
+    struct prover_programs *programs[NODE_GUEST_COUNT]; /* NULL until a job needs them */
+    enum node_guest last;                               /* whose commitments are in memory */
     atomic_uint idle;
     struct worker *workers;  /* [count] */
     _Atomic uint64_t fed_ms; /* when the watchdog last heard of all of them */
@@ -185,22 +186,48 @@ static void keeper_stop(struct keeper *k)
 
 /* ---- one job */
 
+/* With the lock. */
+static void drop_commitments(struct worker *w)
+{
+    struct prover_programs *last = w->crew->programs[w->crew->last];
+    if (last != NULL)
+        node_aggregator_make_room(&last->aggregator, w->c->prover.memory_bytes);
+}
+
+/* NULL: they cannot be loaded.  Both guests share one memory limit. */
+static struct prover_programs *programs_of(struct worker *w, enum node_guest guest)
+{
+    struct crew *crew = w->crew;
+    pthread_mutex_lock(&crew->lock);
+    if (guest != crew->last)
+        drop_commitments(w);
+    crew->last = guest;
+    (void)prover_programs_switch(w->c, &crew->programs[guest], guest);
+    struct prover_programs *programs = crew->programs[guest];
+    pthread_mutex_unlock(&crew->lock);
+    return programs;
+}
+
 /* A guest's whole run, if it is of this worker's program. */
 static enum td_error prove_run(struct worker *w, struct td_bytes input, struct node_proof *proof,
                                char text[NODE_PROVER_TEXT_BYTES])
 {
     struct td_bytes body;
-    if (!prover_run_body(&body, w->c, input)) {
+    const struct node_prover *prover = &w->c->prover;
+    if (!prover_run_body(&body, prover, input) && w->c->config.elf_path == NULL) {
+        const struct prover_programs *old = programs_of(w, NODE_GUEST_0_2);
+        prover = old != NULL ? old->aggregator.prover : prover;
+    }
+    if (!prover_run_body(&body, prover, input)) {
         snprintf(text, NODE_PROVER_TEXT_BYTES,
                  "this job is for another program than this worker's (`tandem prover keys`)");
         return TD_E_RANGE;
     }
     pthread_mutex_lock(&w->crew->lock);
-    if (w->crew->programs != NULL)
-        node_aggregator_make_room(&w->crew->programs->aggregator, w->c->prover.memory_bytes);
+    drop_commitments(w);
     pthread_mutex_unlock(&w->crew->lock);
     enum td_error err =
-        node_prover_prove(proof, &w->c->prover, body, &(struct node_prover_watch){go_on, w}, text);
+        node_prover_prove(proof, prover, body, &(struct node_prover_watch){go_on, w}, text);
     if (err == TD_OK && proof->len > STORE_JOB_BYTES_MAX) {
         snprintf(text, NODE_PROVER_TEXT_BYTES,
                  "its %" PRIu32 " segments' proofs are too large for the job store; use `tandem "
@@ -222,16 +249,12 @@ static void say_segment(void *self, const struct node_proof *proof)
 static enum td_error prove_batch_job(struct worker *w, struct td_bytes input,
                                      struct node_proof *proof, char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct crew *crew = w->crew;
-    pthread_mutex_lock(&crew->lock);
-    bool open =
-        crew->programs != NULL || prover_programs_open(w->c, &crew->programs) == NODE_EXIT_OK;
-    pthread_mutex_unlock(&crew->lock);
-    if (!open) {
+    struct prover_programs *programs = programs_of(w, prover_guest_of_job(input));
+    if (programs == NULL) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "this worker lacks the guest that executes blocks");
         return TD_E_RANGE;
     }
-    return prover_batch_prove(proof, w->c, crew->programs, w->jobs, &w->job, input,
+    return prover_batch_prove(proof, w->c, programs, w->jobs, &w->job, input,
                               &(struct node_job_watch){{go_on, w}, say_segment}, text);
 }
 
@@ -503,7 +526,8 @@ int prover_work(struct node_worker *c)
         store_jobs_close(workers[i].heartbeats);
         store_jobs_close(workers[i].jobs);
     }
-    prover_programs_close(crew.programs);
+    for (size_t i = 0; i < NODE_GUEST_COUNT; i++)
+        prover_programs_close(crew.programs[i]);
     free(workers);
     return code;
 }

@@ -10,7 +10,6 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
-#include "home/image.h"
 #include "services/worker/prover_device.h"
 
 /* A path and a reason. */
@@ -80,12 +79,11 @@ size_t prover_pool_threads(const struct node_worker *c)
 }
 
 int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **elf, size_t *len,
-                      const char *path)
+                      const char *path, enum node_guest guest)
 {
     char text[NODE_PROVER_TEXT_BYTES];
     uint64_t memory = (uint64_t)node_config_number(c->config.options, NODE_OPT_PROVER_MEM_LIMIT);
-    *elf = node_image_read(c->config.err, "prover", path,
-                           node_image_name(node_image_version(c->config.options)), len);
+    *elf = node_image_read(c->config.err, "prover", path, NODE_GUESTS[guest].file, len);
     if (*elf == NULL)
         return NODE_EXIT_NO_INPUT;
     enum td_error err = node_prover_init(out, td_bytes_of(*elf, *len), prv_set_get(PRV_SET_BASE),
@@ -100,7 +98,8 @@ int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **
 
 int prover_load(struct node_worker *c)
 {
-    int code = prover_load_image(c, &c->prover, &c->elf, &c->elf_bytes, c->config.elf_path);
+    int code = prover_load_image(c, &c->prover, &c->elf, &c->elf_bytes, c->config.elf_path,
+                                 c->config.guest);
     c->loaded = c->elf != NULL;
     return code;
 }

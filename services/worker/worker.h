@@ -11,6 +11,7 @@
 
 #include "base/host/log.h"
 #include "common/config/options.h"
+#include "home/image.h"
 #include "services/worker/prover.h"
 #include "storage/jobs.h"
 
@@ -28,7 +29,8 @@ struct node_worker_config {
     const char *command; /* begins the lines on err: "prover work" */
 
     FILE *out;                      /* results, a line each; NULL: none */
-    const char *elf_path;           /* NULL: this release's guest */
+    const char *elf_path;           /* NULL: `guest` */
+    enum node_guest guest;          /* unless a job or L1 names the other */
     const char *name;               /* in the job store; NULL: host and process */
     const struct node_setup *setup; /* of wraps; NULL: none */
     uint32_t threads;               /* 0: one for each core */
@@ -64,10 +66,10 @@ struct node_worker {
 
 /* The configured image, ready to prove and verify: c->prover. */
 int prover_load(struct node_worker *c);
-/* The image at `path` (NULL: this release's guest) with the configured threads, memory and device.
+/* The image at `path` (NULL: that of `guest`) with the configured threads, memory and device.
  * When *elf is not NULL afterwards, the caller frees it and *out. */
 int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **elf, size_t *len,
-                      const char *path);
+                      const char *path, enum node_guest guest);
 /* Threads beside the caller's. */
 size_t prover_pool_threads(const struct node_worker *c);
 void prover_close(struct node_worker *c);
@@ -110,7 +112,7 @@ int prover_store_failed(struct node_worker *c, enum td_error err, const struct s
 int prover_open_job(struct node_worker *c, uint64_t id, struct store_jobs **jobs);
 /* Add a job that proves the configured image on the file at `path`. */
 int prover_add(struct node_worker *c, const char *path);
-/* The guest's part of a NODE_JOB_RUN's input; false when it is not for c->prover. */
-TD_MUST_CHECK bool prover_run_body(struct td_bytes *out, const struct node_worker *c,
+/* The guest's part of a NODE_JOB_RUN's input; false when it is not for `prover`. */
+TD_MUST_CHECK bool prover_run_body(struct td_bytes *out, const struct node_prover *prover,
                                    struct td_bytes input);
 int prover_retry(struct node_worker *c, uint64_t id);

@@ -38,7 +38,7 @@ class Testnet(OnL1):
     def test_another_kind_of_network(self):
         self.type(self.up + " --l1 off")
         for flags, shown in (("--l1 anvil", "Contracts on L1"), ("--data validium", "committee"),
-                             ("--protocol 3", "raises to protocol version 3"), ("--proofs pairing", "Contracts on L1"),
+                             ("--protocol 2", "Chain id"), ("--proofs pairing", "Contracts on L1"),
                              ("--chains 2 --second-profile single", "relayer"), ("--l1-profile mainnet", "mainnet")):
             self.down()
             screen = self.type(f"{self.up} {flags} " + self.quote(self.type(f"{self.up} {flags}", 78), "--fresh"))

@@ -21,7 +21,7 @@ DUE_MAX = 64
 
 
 def start(net, target):
-    net.make_homes("--protocol", 3, "--epoch-length", 64)
+    net.make_homes("--epoch-length", 64)
     for home in map(net.home, range(NODES)) if target else ():
         genesis = json.loads((home / "genesis.json").read_text())
         (home / "genesis.json").write_text(json.dumps(genesis | {"nativeTarget": target}))

@@ -51,14 +51,14 @@ def beside_release(name, args):
     title, target = RUNS[name]
     witness = corpus(args) / f"{name}.witness"
     old, old_end = proven(args.old, witness)
-    ours, end = proven(args.build / "tandem", witness, "--upgrade.version=3")
+    ours, end = proven(args.build / "tandem", witness)
     assert end == old_end, "the two prove different states"
     row(f"{title}: release 0.2's {old:.0f} s over {ours:.0f} s", f"{old / ours:.2f}", f">= {target}",
         old >= target * ours)
 
 
 def padding(args):
-    said = run(args.build / "tests/prover/segment/show_plans", args.build / "tandem-guest-draft.elf",
+    said = run(args.build / "tests/prover/segment/show_plans", args.build / "tandem-guest.elf",
                *sorted(corpus(args).glob("*.witness")), timeout=None).stdout
     plans = re.findall(r"^(\w+)\.witness *\| +(\d+) +\d+ +(\d+) %", said, re.M)
     worst, name = max((int(percent), name) for name, segments, percent in plans if int(segments) >= 3)

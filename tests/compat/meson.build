@@ -1,10 +1,10 @@
 # What releases stored, opened by this one.
 compat_fixtures = meson.project_source_root() / 'tests/fixtures/release-0.1'
-compat_args = ['-DTD_FIXTURES="' + compat_fixtures + '"', '-DTD_GUEST="' + guest_released.full_path() + '"']
+compat_args = ['-DTD_FIXTURES="' + compat_fixtures + '"', '-DTD_GUEST="' + guest_released['3'].full_path() + '"']
 test('compat-stored',
   executable('test_compat_stored', 'test_stored.c', c_args: compat_args,
     dependencies: [node_shell, jansson, criterion]),
-  suite: ['unit', 'compat'], timeout: 120, env: test_env, depends: guest_released)
+  suite: ['unit', 'compat'], timeout: 120, env: test_env, depends: guest_released['3'])
 test('compat-migration',
   executable('test_compat_migration', 'test_migration.c', '../storage/fault_vfs.c', c_args: compat_args,
     dependencies: [chain_blocks, criterion]),
@@ -19,9 +19,8 @@ test('compat-blocks', executable('test_compat_blocks', 'test_blocks.c', dependen
   suite: ['unit', 'compat'], timeout: 120, env: test_env + {'TD_BLOCKS': compat_blocks.full_path()},
   depends: compat_blocks)
 # These may have to wait until the contracts are compiled.
-compat_other_image = guest_images.has_key('tandem-guest') ? [guest_images['tandem-guest']] : []
 foreach name, args : {
-  'guest': [files('test_guest.py'), tandem, guest_released, compat_other_image],
+  'guest': [files('test_guest.py'), tandem, guest_released['2'], guest_released['3']],
   'layouts': [files('test_layouts.py'), tandem],
   'rollup': [files('test_networks.py'), 'rollup', tandem],
   'validium': [files('test_networks.py'), 'validium', tandem],

@@ -48,8 +48,8 @@ def upgrade(net, own, other):
     expect(step(other), "timelock", "the next step, from the other home")
     operation, = tandem(own, "gov", "list", "--json").json()["operations"]
     expect(sorted(call["function"].split("(")[0] for call in operation["calls"]),
-           ["grantRole"] * 4 + ["releaseHub", "revokeRole", "revokeRole", "setCapacity", "setMembers", "setTeeFactor",
-                                "takeOver", "upgradeAndCall", "upgradeAndCall", "upgradeTo"], "its calls")
+           ["add", *["grantRole"] * 4, "releaseHub", "revokeRole", "revokeRole", "setCapacity", "setMembers",
+            "setTeeFactor", "setVersion", "takeOver", "upgradeAndCall", "upgradeAndCall", "upgradeTo"], "its calls")
     second = tandem(other, "gov", "schedule", "set-capacity", 2 * CAPACITY, *governor).json()["id"]
     expect(risks(own), RISKS, "the risks while it waits")
     assert f"tandem gov cancel {second[:18]}" in tandem(own, "l1", "upgrade", *governor).stderr

@@ -42,6 +42,12 @@ static void at_version_2(struct bft_config *cfg)
     bft_header_hash(&cfg->genesis_hash, &cfg->genesis);
 }
 
+static void at_newest_version(struct bft_config *cfg)
+{
+    bft_header_set_version(&cfg->genesis, BFT_VERSION_KNOWN);
+    bft_header_hash(&cfg->genesis_hash, &cfg->genesis);
+}
+
 /* ---- voting */
 
 enum outcome { VOTED, WAITS, REFUSED };
@@ -119,10 +125,11 @@ Test(version_votes, an_unready_voter_keeps_what_a_quorum_raised)
 Test(version_votes, an_unknown_version_warns_when_proposed_and_halts_when_final)
 {
     so_free(&s);
-    so_init(&s, at_version_2);
-    cl_event(&s.c, 0, &(struct bft_event){.kind = BFT_EV_READY, .u.ready = {3, 1}});
+    so_init(&s, at_newest_version);
+    cl_event(&s.c, 0,
+             &(struct bft_event){.kind = BFT_EV_READY, .u.ready = {BFT_VERSION_KNOWN + 1u, 1}});
     so_blocks(&s, 20);
-    cr_assert_eq(offer(3, false), WAITS);
+    cr_assert_eq(offer(BFT_VERSION_KNOWN + 1u, false), WAITS);
     cr_expect_eq(s.c.node[0].alarms[BFT_ALARM_VERSION], 1);
     so_certify(&s, &s.last);
     cr_expect_eq(so_view(&s).mode, BFT_MODE_ACTIVE, "a certified block may still be orphaned");
@@ -134,9 +141,9 @@ Test(version_votes, an_unknown_version_warns_when_proposed_and_halts_when_final)
 Test(version_votes, a_synced_block_of_an_unknown_version_halts)
 {
     so_free(&s);
-    so_init(&s, at_version_2);
+    so_init(&s, at_newest_version);
     struct so_prop p = so_child(&s, 1);
-    bft_header_set_version(&p.h, 3);
+    bft_header_set_version(&p.h, BFT_VERSION_KNOWN + 1u);
     const struct td_hash hash = so_hash(&p.h);
     const struct bft_qc commit = {.round = 1, .hash = hash};
     struct bft_msg m = {.kind = BFT_MSG_BLOCKS};

@@ -86,8 +86,9 @@ static bool calls(const json_t *call, const char *function)
            strncmp(data, selector, 10) == 0;
 }
 
-static bool own_keys(void *ctx, struct node_l1_keys *out)
+static bool own_keys(void *ctx, enum node_guest guest, struct node_l1_keys *out)
 {
+    cr_expect_eq(guest, NODE_GUEST_NEWEST);
     (void)ctx;
     *out = (struct node_l1_keys){.whitelist.e[8].v = 7, .program.e[8].v = 7, .key_hash.b[31] = 7};
     atomic_fetch_add(&key_computations, 1u);

@@ -203,7 +203,6 @@ Test(shell_versions, a_snapshot_names_the_time_of_an_upgrade_before_its_headers,
                      TD_OK);
         cr_expect_eq(ms, block_at(0, first).header.ts_ms);
     }
-    cr_expect_eq(store_chain_draft(s->reader), EXEC_DRAFT);
 }
 
 /* ---- filling blocks */

@@ -30,7 +30,6 @@ STRANGER = "0x" + "5a" * 20
 DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
 IMPLEMENTATION_SLOT = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
-DRAFT = "--upgrade.version=3"
 ENDING = "roles: the timelock's operation"  # of version 1
 
 
@@ -369,7 +368,6 @@ class NewChain(Case):
         self.start_l1()
         (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
         self.assertIn("development chains only", self.deploy("--council", "development", code=64))
-        self.assertIn("is a draft, and this is a production chain", self.deploy(DRAFT, code=78))
         for flags, code, why in (([], 64, "--provisional"), (["--provisional"], 66, "SHA-256 1cc62978"),
                                  (["--provisional", "--setup", "development"], 78, "development chains only")):
             self.assertIn(why, self.deploy("--proofs", "pairing", *flags, code=code))
@@ -423,31 +421,24 @@ class NewChain(Case):
         self.assertIn("inbox rate will be 5000", self.tandem(*schedule, 640_000))
         self.assertIn("setCapacity: declare a proving capacity of 640000", self.tandem("gov", "list", *schedule[2:4]))
 
-    def test_a_draft_has_an_entry_of_its_own(self):
+    def test_one_entry_serves_all_versions_and_an_upgrade_replaces_no_other(self):
         self.start_l1()
         self.at = {}
         chain = self.found("own")
         self.l1("anvil_setBalance", CREATOR, hex(2 * GENESIS_ETHER))
-        self.tandem("l1", "deploy", *chain, "--back", DRAFT)
-        self.expect(self.verify(*chain[:2]), "verifiers: version 3 is a draft", "roles: the registry is closed")
+        self.tandem("l1", "deploy", *chain, "--back")
+        self.expect(self.verify(*chain[:2]), "roles: the registry is closed")
         hub, council, timelock = self.at["verifierHub"], self.at["council"], self.at["timelock"]
-        self.assertIn("--upgrade.version=3", self.tandem("gov", "repair", 1000, self.at["chain"], "--contract",
-                                                         self.at["chain"], *chain[2:], code=1))
-        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
-        self.expect(self.verify(*chain[:2], code=1), "verifiers: the table lists version 3")
+        self.assertEqual([self.read(council, "entryOf(uint64)", version) for version in (2, 3)], [2, 2])
         self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1001,
                                              self.l1.address(hub, "programOf(uint64)", 2), *[1] * 18))
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 1001))
-        self.assertIn(f"tandem l1 upgrade {DRAFT}", str(self.verify(*chain[:2], code=1)))
-        for step in ("timelock", "nothing"):
-            self.assertEqual(self.tandem("l1", "upgrade", *chain, DRAFT, "--json")["next"], step)
-            self.pass_time(DELAY_S)
-        self.assertEqual([self.read(council, "entryOf(uint64)", version) for version in (2, 3)], [2, 1002])
-        self.verify(*chain[:2])
+        self.assertIn("version 3 has other keys", self.tandem("l1", "upgrade", *chain, code=1))
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 2, 1001))
         self.l1.send(council, self.at["chain"], calldata("faultFreeze()"))
         repair = self.tandem("gov", "repair", 1001, self.at["chain"], "--contract", self.at["chain"], "--print")
-        self.assertIn(calldata("disable(uint64)", 1002)[2:], repair, "it would prove version 2 with the same flaw")
+        self.assertIn(calldata("disable(uint64)", 2)[2:], repair, "it would prove version 2 with the same flaw")
 
     def test_a_repair_is_one_operation(self):
         self.start_l1()

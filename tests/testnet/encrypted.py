@@ -20,7 +20,7 @@ class Encrypted(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.net = net = cls.enterClassContext(Network(BINARY))
-        screen = net.up("--l1", "off", "--protocol", 3, "--block-interval", 20, "--epoch-length", 64)
+        screen = net.up("--l1", "off", "--block-interval", 20, "--epoch-length", 64)
         cls.rpc = Client(re.search(r"http\S+/encrypted", screen)[0])
         until("a key list", lambda: cls.state(0)["offered"])
 

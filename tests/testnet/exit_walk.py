@@ -42,7 +42,6 @@ def ether(wei):
 
 
 class Walk:
-    guest: tuple[str, ...] = ()  # options that select the image for proving
 
     def __init__(self, net, code):
         self.net, self.code, self.began, self.stages = net, code, time.monotonic(), 0
@@ -92,7 +91,7 @@ class Walk:
 
     def prove(self, home, height):
         """Prove and finalize all blocks up to `height` with one proof, by a daemon and a worker beside that node."""
-        net, options = self.net, ("--home", home, "--prover.mode", "cpu", *self.guest)
+        net, options = self.net, ("--home", home, "--prover.mode", "cpu")
         batches = net.await_commit(height)
         daemon = net.start("settle", *options, "--prover.takeover_after", "0s", "--prover.batch_blocks", 100_000,
                            "--l1.beneficiary", self.prover.address)
@@ -258,7 +257,7 @@ class Walk:
             alice.run("bridge", "withdraw", *words, "--force", "--no-wait")
         proven = net.status()["proven"]
         net.warp(OVERDUE_S)
-        escape = net.start("escape", "--home", alice.home, "--sender", alice.file, *self.guest,
+        escape = net.start("escape", "--home", alice.home, "--sender", alice.file,
                            *(["--no-worker"] if MOCK else []))
         escape.says("jobs are proven", PATIENCE_S)
         with self.mocked() if MOCK else contextlib.nullcontext():

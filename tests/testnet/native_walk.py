@@ -104,7 +104,7 @@ def main():
     options = parser.parse_args()
     with Network(options.tandem) as net:
         walk = Walk(net)
-        net.up_with_l1("--protocol", 3, "--prover", "cpu", waits=True)
+        net.up_with_l1("--prover", "cpu", waits=True)
         net.stop("services", PROVER)
         net.await_contracts()
         until("version 3", lambda: net.l2("tandem_getProtocol")["protocolVersion"] == "0x3", PATIENCE_S)

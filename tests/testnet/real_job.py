@@ -56,7 +56,7 @@ def main() -> None:
     parser.add_argument("tandem", type=pathlib.Path)
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("--no-proof", action="store_true")
-    parser.add_argument("--protocol", type=int, choices=(2, 3), default=3, help="2 proves on the base machine")
+    parser.add_argument("--protocol", type=int, choices=(2, 3), default=3)
     parser.add_argument("--only", choices=REQUIRED, help="run one suite")
     options = parser.parse_args()
     suites = [options.only] if options.only else list(REQUIRED)

@@ -11,7 +11,7 @@ from tests.lib.crypto import keccak
 from tests.lib.network import OVERDUE_S, PATIENCE_S, RELAYER, SEAL_S, UPGRADE_S, Account
 from tests.lib.rpc import Refused
 from tests.lib.wallet import Key, sign_many
-from tests.testnet.upgrade_draft import DRAFT, PAYEE, Rehearsal, main
+from tests.testnet.upgrade_0_2 import PAYEE, Rehearsal, main
 
 # The honest validators' bound on unproven units. Empty blocks take 23 minutes to reach it.
 BOUND = 12_000_000
@@ -199,7 +199,7 @@ class Walk(Rehearsal):
         self.execute(resume, "FaultStands")
         self.governor.run("gov", "cancel", resume)
         sound = net.l1.address(net.contracts["verifierHub"], "programOf(uint64)", 2)
-        repair = self.governor.run("gov", "repair", FLAWED_ENTRY, net.chain, "--verifier", sound, DRAFT)["id"]
+        repair = self.governor.run("gov", "repair", FLAWED_ENTRY, net.chain, "--verifier", sound)["id"]
         net.warp(UPGRADE_S)
         self.execute(repair, "NotApproved")
         net.council_sends(self.stranger, "approve", repair)

@@ -95,7 +95,7 @@ def main():
     options = parser.parse_args()
     with Network(options.tandem) as net:
         walk = Walk(net)
-        net.up_with_l1("--protocol", 3, "--prover", "cpu", "--block-interval", 500, "--spare", 1, "--follower", 1)
+        net.up_with_l1("--prover", "cpu", "--block-interval", 500, "--spare", 1, "--follower", 1)
         net.stop("services", PROVER)
         net.await_contracts()
         walk.await_list(4)

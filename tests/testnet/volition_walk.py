@@ -26,7 +26,6 @@ MISSING = "the off-chain storage is missing"
 
 
 class Walk(exit_walk.Walk):
-    guest = ("--upgrade.version=3",)
 
     def viem(self, action: str) -> Any:
         return run("node", WALLETS / "dapps/volition.mjs", action, self.net.l2, self.maker.key, self.token,

@@ -15,15 +15,13 @@ from tests.lib.network import OVERDUE_S, PROOF_S, PROVER, SETTLE, UPGRADE_S, Net
 from tests.lib.process import run
 from tests.lib.rpc import Refused
 from tests.testnet.throughput import swaps
-from tests.testnet.upgrade_draft import Rehearsal
+from tests.testnet.upgrade_0_2 import Rehearsal
 
 OLD, NEW, VECTORS = (pathlib.Path(path).resolve() for path in sys.argv[1:])
 BYTES_MAX, GAS_MAX = 2600, 1_000_000
 
 
 class WrapJob(Rehearsal):
-    options = ()
-
     def change_proofs(self, kind):
         upgrade = "l1", "upgrade", "--proofs", kind, "--sender", self.net.dir / "l1/deployer", "--json"
         expect(self.tandem(*upgrade).result()["next"], "timelock", "the next step")

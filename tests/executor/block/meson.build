@@ -62,8 +62,10 @@ if guest_images.has_key('tandem-guest')
     args: [guest_images['tandem-guest'], '1000', '10', '1', '3'], suite: ['unit', 'executor'],
     env: test_env, timeout: 300)
   # Two listed guests that differ on a version would let anybody freeze a chain.
-  test('executor_released_guest_blocks', guest_blocks, args: [guest_released, '1000', '10', '1', '2'],
-    suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
+  foreach version, image : guest_released
+    test('executor_released_guest_blocks_' + version, guest_blocks, args: [image, '1000', '10', '1', version],
+      suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
+  endforeach
 
   # Instructions of a transfer, on the benchmarks' ledger.
   test('executor_guest_costs',

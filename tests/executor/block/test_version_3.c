@@ -50,9 +50,7 @@ Test(version_3, the_raise_appends_to_the_cursor_and_keeps_what_rewards_reads)
     cr_expect_arr_eq(two, three, 340);
     cr_expect_eq(exec_cursor_decode(&c, td_bytes_of(three, len)), TD_OK);
     cr_expect_neq(exec_cursor_decode(&c, td_bytes_of(three, 340)), TD_OK);
-    three[343]++;
-    cr_expect_eq(exec_cursor_decode(&c, td_bytes_of(three, len)), TD_E_UNSUPPORTED,
-                 "another draft");
+    cr_expect_eq(len, 381);
     three[191] = 2;
     cr_expect_neq(exec_cursor_decode(&c, td_bytes_of(three, len)), TD_OK);
 }

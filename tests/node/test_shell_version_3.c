@@ -1,4 +1,4 @@
-/* Whole nodes on the draft of protocol version 3.  [P-16, P-17.8, P-17.9] */
+/* Whole nodes on protocol version 3.  [P-16, P-17.8, P-17.9] */
 #include <criterion/criterion.h>
 #include <sqlite3.h>
 
@@ -20,7 +20,7 @@ static void tear_down(void)
     shell_bed_free(&bed);
 }
 
-TestSuite(shell_draft, .fini = tear_down);
+TestSuite(shell_version_3, .fini = tear_down);
 
 static void declare(uint32_t i, uint64_t capacity)
 {
@@ -78,37 +78,26 @@ static int pragma(const char *sql)
     return value;
 }
 
-Test(shell_draft, a_production_chain_does_not_raise)
-{
-    begin(1, false, 3);
-    pass_blocks(40);
-    cr_expect_eq(cursor().upgrades, 1);
-}
-
-Test(shell_draft, the_database_is_release_0_2_s_until_the_raise_and_then_this_draft_s)
+Test(shell_version_3, the_database_is_release_0_2_s_until_the_raise)
 {
     struct node_shell_error e;
-    begin(1, true, 2);
+    begin(1, false, 2);
     pass_blocks(40);
     cr_expect_eq(bed.node[0].shell->stats.upgrade, NODE_UPGRADE_L1_MISSING);
     cr_expect_eq(pragma("PRAGMA user_version"), 2);
     l1[0].listed = 3;
     await_raise();
     shell_bed_stop(&bed, 0);
-    cr_expect_eq(pragma("PRAGMA user_version"), 1000 * EXEC_DRAFT + 2);
+    cr_expect_eq(pragma("PRAGMA user_version"), 3);
     shell_bed_start(&bed, 0);
     pass_blocks(4);
     shell_bed_stop(&bed, 0);
-    bed.genesis->development = false;
+    (void)pragma("PRAGMA user_version = 4");
     cr_assert_not(shell_bed_try(&bed, 0, &e));
-    cr_expect(e.exit_code == 78 && strstr(e.text, "newer release") != NULL, "%s", e.text);
-    bed.genesis->development = true;
-    (void)pragma("PRAGMA user_version = 999002");
-    cr_assert_not(shell_bed_try(&bed, 0, &e));
-    cr_expect(e.exit_code == 78 && strstr(e.text, "make a new network") != NULL, "%s", e.text);
+    cr_expect(e.exit_code == 78 && strstr(e.text, "newer program") != NULL, "%s", e.text);
 }
 
-Test(shell_draft, the_target_follows_l1_and_not_a_leader)
+Test(shell_version_3, the_target_follows_l1_and_not_a_leader)
 {
     uint64_t room[512], entries = 0;
     begin(4, true, 3);
@@ -149,7 +138,7 @@ static uint32_t requests(void)
 }
 
 /* Only the third request is for the whole payload, and with more peers it is not to the leader. */
-Test(shell_draft, a_leader_serves_the_entries_that_no_pool_has)
+Test(shell_version_3, a_leader_serves_the_entries_that_no_pool_has)
 {
     struct td_hash hash;
     begin(2, true, 3);
@@ -184,7 +173,7 @@ static bool is_valid(uint32_t version, const char *letters)
     return node_chain_payload_fits(bed.genesis, &h, td_bytes_of(payload, h.payload_bytes));
 }
 
-Test(shell_draft, voters_refuse_a_malformed_or_misplaced_control_entry)
+Test(shell_version_3, voters_refuse_a_malformed_or_misplaced_control_entry)
 {
     shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1, .version = 2});
     cr_expect(is_valid(3, "iict") && is_valid(2, "tccm"));
@@ -220,7 +209,7 @@ static void expect_offer_to_fail(uint32_t i)
     cr_expect_eq(s->off_chain_offer_ns, next_offer_ns, "its later rounds are not lost");
 }
 
-Test(shell_draft, opening_takes_a_quorum_with_a_committee_and_the_tree)
+Test(shell_version_3, opening_takes_a_quorum_with_a_committee_and_the_tree)
 {
     begin(4, true, 3);
     await_raise();
@@ -272,7 +261,7 @@ static bool may_lack_the_tree(const char *path, bool open)
                                      &arena) == TD_OK;
 }
 
-Test(shell_draft, a_snapshot_brings_the_off_chain_tree)
+Test(shell_version_3, a_snapshot_brings_the_off_chain_tree)
 {
     const struct shell_bed_tx creation = {
         .gas_limit = 200000, .to = EXEC_OFF_FACTORY_ADDRESS, .data = off_counter_creation()};

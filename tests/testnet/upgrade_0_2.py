@@ -12,18 +12,16 @@ import tempfile
 from tests.lib.abi import calldata
 from tests.lib.anvil import build_contracts
 from tests.lib.counted import check, expect
-from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PATIENCE_S, PROOF_S, PROVER, SETTLE, UPGRADE_S
+from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PATIENCE_S, PROOF_S, PROVER, SETTLE, UPGRADE_S, Account
 from tests.lib.waiting import until
 from tests.testnet.two_chains import two_chains
 
 CAPACITY, INTERVAL_MS = 4_000_000, 1000
-DRAFT = "--upgrade.version=3"
 PAYEE = "0x" + "d1" * 20
 
 
 class Rehearsal:
     nodes = 4
-    options = (DRAFT,)  # of an escape
 
     def __init__(self, net, other, new, proves):
         self.net, self.other, self.proves = net, other, proves
@@ -64,7 +62,7 @@ class Rehearsal:
         chain.await_finality(batches)
 
     def separate_provers(self):
-        """Two guests cannot share a job store."""
+        """Release 0.2's worker fails at the new guest's jobs."""
         for chain, service in ((self.net, PROVER), (self.other, SETTLE), (self.net, SETTLE)):
             chain.stop("services", service)
         (self.other.home() / "data/jobs.db").unlink()
@@ -73,10 +71,8 @@ class Rehearsal:
         self.other.start("settle", "--home", self.other.home())
 
     def upgrade_contracts(self):
-        check("L1 takes no proofs" in self.tandem("settle", DRAFT, code=78).text(),
-              "a prover refuses to start with keys that L1 does not list")
-        assert "L1 does not list upgrade.version" in self.tandem("doctor", DRAFT, code=1).text()
-        upgrade = "l1", "upgrade", DRAFT, "--capacity", CAPACITY, "--sender", self.net.dir / "l1/deployer", "--json"
+        assert "L1 does not list upgrade.version" in self.tandem("l1", "verify", "--upgrade.version=3").text()
+        upgrade = "l1", "upgrade", "--capacity", CAPACITY, "--sender", self.net.dir / "l1/deployer", "--json"
         expect(self.tandem(*upgrade).result()["next"], "timelock", "the next step")
         self.net.warp(UPGRADE_S)
         expect(self.tandem(*upgrade).result()["next"], "nothing", "the next step after the delay")
@@ -139,7 +135,7 @@ class Rehearsal:
 
     def settle_escape(self, home):
         with self.verifier():
-            escape = self.net.start("escape", *self.options, "--home", home, "--sender", self.user.file,
+            escape = self.net.start("escape", "--home", home, "--sender", self.user.file,
                                     *([] if self.proves else ["--no-worker"]))
             escape.says("is proven, and can be finalized at", PROOF_S)
         self.net.warp(ESCAPE_FINALITY_S)
@@ -195,9 +191,21 @@ class Rehearsal:
         self.restart(3)
         self.transfer()
 
+    def retire_old_guest(self):
+        governor = Account(self.net, "governor", self.net.keys[9])
+        operations = [governor.run("gov", "schedule", *words)["id"]
+                      for words in (("set-version", 2, 3), ("disable-verifier", 2))]
+        self.net.warp(UPGRADE_S)
+        for operation in operations:
+            governor.run("gov", "execute", operation)
+        self.tandem("l1", "verify")
+        check(self.net.l1.read(self.net.contracts["verifierHub"], "usable(uint64)", 2) == [0],
+              "release 0.2's guest is retired")
+
     def run(self):
         for stage in (self.separate_provers, self.upgrade_contracts, self.install, self.raise_version, self.prove_other,
-                      self.escape, self.raise_again, self.check_rewards, self.check_rebuild, self.restart_at_version_3):
+                      self.escape, self.raise_again, self.check_rewards, self.check_rebuild, self.restart_at_version_3,
+                      self.retire_old_guest):
             stage()
 
 
