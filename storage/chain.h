@@ -217,7 +217,8 @@ store_chain_keys(struct store_chain_reader *r, uint64_t most, uint32_t end,
 /* Every row of a table, in order of key, until `each` returns other than TD_OK, which is returned.
  * Views are valid during the call.  Keys: HEADER hash 32 (ordered by epoch, round); ACCOUNT address
  * 20; SLOT address 20 ‖ slot 32; CODE hash 32; LEAF u32 big-endian; PAGE level u32 ‖ page u32;
- * REDO height u64. */
+ * REDO height u64.  KEPT has the roots of the payloads that were put at height INT64_MAX, in no
+ * order and without values. */
 enum store_chain_table {
     STORE_CHAIN_HEADERS,
     STORE_CHAIN_ACCOUNTS,
@@ -226,6 +227,7 @@ enum store_chain_table {
     STORE_CHAIN_LEAVES,
     STORE_CHAIN_PAGES,
     STORE_CHAIN_REDO,
+    STORE_CHAIN_KEPT,
 };
 TD_MUST_CHECK enum td_error
 store_chain_scan(struct store_chain_reader *r, enum store_chain_table table,

@@ -471,6 +471,7 @@ static const struct {
     [STORE_CHAIN_LEAVES] = {STORE_LEAVES, "ORDER BY place"},
     [STORE_CHAIN_PAGES] = {STORE_PAGES, "ORDER BY place"},
     [STORE_CHAIN_REDO] = {STORE_REDO, "ORDER BY height"},
+    [STORE_CHAIN_KEPT] = {STORE_SEEN, "WHERE height = 0x7fffffffffffffff"},
 };
 
 /* The key of a row as callers see it, and its value.  TD_E_CORRUPT for numbers out of range. */
@@ -489,6 +490,10 @@ static enum td_error row_views(enum store_chain_table table, const struct store_
     case STORE_CHAIN_CODES:
         *key_out = cells[0].bytes;
         *value = cells[1].bytes;
+        return TD_OK;
+    case STORE_CHAIN_KEPT:
+        *key_out = cells[0].bytes;
+        *value = td_bytes_of(NULL, 0);
         return TD_OK;
     case STORE_CHAIN_SLOTS:
         memcpy(key, cells[0].bytes.ptr, TD_ADDR_BYTES);

@@ -151,40 +151,37 @@ static enum td_error copy_other(struct rebuild *r)
                                        td_error_text(err));
 }
 
-static enum td_error copy_chunks_of(struct rebuild *r, const struct node_l1_fetched *f)
+static enum td_error copy_chunk(void *ctx, struct td_bytes key, struct td_bytes value)
 {
+    struct rebuild *r = ctx;
+    const struct node_rebuild_options *o = r->options;
     struct store_error error;
+    struct exec_chunk chunk;
+    struct td_hash hash;
+    if (o->progress != NULL && !o->progress(o->ctx, &r->out->at))
+        return TD_E_CANCELLED;
+    memcpy(hash.b, key.ptr, sizeof hash.b);
+    td_arena_reset(&r->arena);
+    if (store_chain_payload(r->reader, &hash, &r->arena, &value) == TD_OK ||
+        node_chunk_load(o->chunks, &hash, &r->arena, &chunk) != TD_OK)
+        return TD_OK;
     enum td_error err = store_chain_begin(r->writer);
-    for (uint32_t i = 0; err == TD_OK && i < f->record_count; i++) {
-        struct exec_chunk chunk;
-        td_arena_reset(&r->arena);
-        if (node_chunk_load(r->options->chunks, &f->records[i].hash, &r->arena, &chunk) == TD_OK)
-            err = node_chunk_put(r->writer, &chunk);
-    }
     if (err == TD_OK)
-        err = store_chain_commit(r->writer, &error);
-    return err == TD_OK ? TD_OK : rebuild_fail_database(r, err, td_error_text(err));
+        err = node_chunk_put(r->writer, &chunk);
+    return err == TD_OK ? store_chain_commit(r->writer, &error) : err;
 }
 
-/* What the other database has of the second streams from r->at on.  Newest first, as far as L1
- * serves their records; the keeper fetches the rest. */
+/* All that the other database has, also of dropped blocks: only L1 could tell them apart, and it
+ * may be away.  What is damaged there must not cost the tree; the keeper fetches it again. */
 static enum td_error copy_chunks(struct rebuild *r)
 {
-    const struct node_rebuild_options *o = r->options;
-    enum td_error err = TD_OK;
-    bool goes_on = !o->without_chunks;
-    for (uint64_t count = o->batches; goes_on && err == TD_OK && count > r->at.batch; count--) {
-        struct node_l1_fetched f = {.data = NULL};
-        goes_on = r->source.commit(r->source.self, count - 1u, &f) == TD_OK &&
-                  f.batch.closed.version >= 3u;
-        node_l1_fetched_select_off(&f);
-        if (goes_on)
-            err = copy_chunks_of(r, &f);
-        node_l1_fetched_free(&f);
-        if (err == TD_OK && o->progress != NULL && !o->progress(o->ctx, &r->out->at))
-            err = rebuild_fail(r, TD_E_CANCELLED, "stopped at batch %" PRIu64, count - 1u);
-    }
-    return err;
+    if (r->options->without_chunks)
+        return TD_OK;
+    const enum td_error err = store_chain_scan(r->options->chunks, STORE_CHAIN_KEPT, copy_chunk, r);
+    return err == TD_OK || err == TD_E_CORRUPT
+               ? TD_OK
+               : rebuild_fail(r, err, "copying the former database's chunks: %s",
+                              td_error_text(err));
 }
 
 static void stand_at_genesis(struct rebuild *r)

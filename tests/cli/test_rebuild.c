@@ -296,12 +296,14 @@ Test(off_chain, the_keeper_returns_to_a_batch_whose_records_were_left_out)
     run_keeper("chunks");
 }
 
-Test(off_chain, a_copied_tree_takes_its_chunks_along)
+Test(off_chain, a_copied_tree_takes_its_chunks_along_although_l1_fails)
 {
     make_database(1, true);
     expect_rebuild("4", NODE_EXIT_OK, "after 4 batches");
     bed->withheld = 0;
+    server.reads_left[1] = 1; /* for the first pass */
     expect_era(3, TD_OK);
+    server.reads_left[1] = UINT32_MAX;
     bed->withheld = 1;
     expect_era(2, TD_OK);
     cr_expect(has_tree());
