@@ -70,8 +70,9 @@ void node_capacity_review(const struct node_genesis *g, struct node_genesis_repo
                             "; choose a longer interval, or add provers",
                             node_profile_idle_gap_ms(g), for_empty_blocks(g));
     if (g->native_target > node_capacity_target(g, capacity))
-        node_genesis_note(report, NODE_FINDING_WARNING,
-                          "nativeTarget: above the %" PRIu64 " that provingCapacity bears, so "
-                          "cheap load can make transactions wait before fees rise",
-                          node_capacity_target(g, capacity));
+        node_genesis_note(
+            report, NODE_FINDING_WARNING,
+            "nativeTarget: above the %" PRIu64 " that provingCapacity bears, so "
+            "cheap load can make transactions wait before fees rise; protocol version 3 lowers it",
+            node_capacity_target(g, capacity));
 }

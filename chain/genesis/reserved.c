@@ -49,6 +49,8 @@ static const struct node_reserved TABLE[] = {
     {LOW "8001", "the system bridge", NODE_RESERVED_SYSTEM, NULL},
     {LOW "8002", "the system messenger", NODE_RESERVED_SYSTEM, NULL},
     {LOW "8003", "the system contract of the validators", NODE_RESERVED_SYSTEM, NULL},
+    {LOW "8004", "the factory of off-chain contracts", NODE_RESERVED_TOOL, NULL},
+    {LOW "8005", "the recipient of envelopes", NODE_RESERVED_KEEPS, NULL},
     {"0000f90827f1c53a10cb7a02335b175320002935", "the contract of block hashes",
      NODE_RESERVED_KEEPS, NULL},
     {"4e59b44847b379578588920ca78fbf26c0b4956c", "the CREATE2 deployer", NODE_RESERVED_TOOL, NULL},

@@ -8,7 +8,7 @@
 enum node_reserved_kind {
     NODE_RESERVED_SYSTEM,  /* 0x..8001 to 0x..8003, which refuse what they cannot use */
     NODE_RESERVED_KEEPS,   /* a precompile or a contract that only answers: none pays out */
-    NODE_RESERVED_TOOL,    /* a contract without an owner, which anybody can deploy there */
+    NODE_RESERVED_TOOL,    /* a contract without an owner, which may not be deployed yet */
     NODE_RESERVED_FOREIGN, /* another rollup's contract; a new chain has at most code that reverts
                             */
     NODE_RESERVED_EXIT,    /* the same, but on a new chain it withdraws ether (Exits.sol) */

@@ -8,6 +8,8 @@
 #include "chain/genesis/capacity.h"
 #include "chain/genesis/genesis_internal.h"
 #include "chain/genesis/reserved.h"
+#include "executor/envelope_keys.h"
+#include "executor/volition.h"
 
 /* In milliseconds, March 1973 and the year 5138; in seconds and microseconds, the same. */
 #define SECONDS_BELOW UINT64_C(100000000000)
@@ -78,6 +80,21 @@ static void note_reserved(const struct node_genesis *g, struct node_genesis_repo
                       text, reserved->name);
 }
 
+/* The raise replaces the factory's code, and storage could plant validators' envelope keys. */
+static void note_taken_over(const struct node_genesis *g, struct node_genesis_report *r,
+                            const struct td_addr *addr)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    const struct node_genesis_account *a = node_genesis_account(g, addr);
+    if (a == NULL || (a->code.len == 0 && a->slot_count == 0))
+        return;
+    td_addr_print(text, addr);
+    node_genesis_note(r, NODE_FINDING_WARNING,
+                      "alloc: %s has code or storage, but protocol version 3 takes this account "
+                      "over; use another address",
+                      text);
+}
+
 static void review_accounts(const struct node_genesis *g, struct node_genesis_report *r)
 {
     const struct node_genesis_account *a = node_genesis_account(g, &(struct td_addr){{0}});
@@ -89,6 +106,8 @@ static void review_accounts(const struct node_genesis *g, struct node_genesis_re
         if (exec_u256_u64_or_max(&g->accounts[i].balance) > 1u)
             note_reserved(g, r, "alloc", &g->accounts[i].addr);
     note_reserved(g, r, "feeVault", &g->params.fee_vault);
+    note_taken_over(g, r, &EXEC_OFF_FACTORY_ADDRESS);
+    note_taken_over(g, r, &EXEC_ENVELOPE_ADDRESS);
     /* Exits.sol tells a request from L1 by a gas price below the base fee. */
     a = node_genesis_account(g, &(struct td_addr){{0x42, [19] = 0x16}});
     if (a != NULL && node_predeploy_is(a) && exec_u256_is_zero(&g->params.base_fee_min))
