@@ -352,7 +352,8 @@ const char *node_offer_text(enum node_offer offer)
 static void mempool(const struct node_ops_view *v, struct node_component_health *h)
 {
     const struct node_envelopes *e = &v->envelopes;
-    if (e->key == NODE_OWN_KEY_DIFFERS || e->key == NODE_OWN_KEY_UNREADABLE)
+    if (e->offer != NODE_OFFER_CONCENTRATED && /* as with one sequencer: the key has no use */
+        (e->key == NODE_OWN_KEY_DIFFERS || e->key == NODE_OWN_KEY_UNREADABLE))
         say(h, NODE_AFFECTED, "keys/envelope.key is %s: see docs/use/encrypted.md",
             e->key == NODE_OWN_KEY_DIFFERS ? "not the registered key" : "unusable");
     else if (e->offer == NODE_OFFER_LAPSED)

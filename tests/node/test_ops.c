@@ -453,6 +453,19 @@ static const struct {
 };
 #define RULES (sizeof rules / sizeof rules[0])
 
+Test(ops, a_wrong_envelope_key_matters_only_where_encryption_is_possible)
+{
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    ops_fixture_init(&fixture);
+    fixture.view.envelopes.key = NODE_OWN_KEY_DIFFERS;
+    fixture.view.envelopes.offer = NODE_OFFER_FEW_KEYS;
+    (void)node_ops_health(&fixture.view, c);
+    cr_expect(c[NODE_COMPONENT_MEMPOOL].health == NODE_AFFECTED);
+    fixture.view.envelopes.offer = NODE_OFFER_CONCENTRATED;
+    (void)node_ops_health(&fixture.view, c);
+    cr_expect(c[NODE_COMPONENT_MEMPOOL].health != NODE_AFFECTED);
+}
+
 Test(ops, what_makes_a_node_not_ready_and_what_it_says)
 {
     for (size_t i = 0; i < RULES; i++) {
