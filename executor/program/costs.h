@@ -9,6 +9,6 @@ enum exec_program_cost {
 
     EXEC_NATIVE_INSTRUCTION = 2,        /* of a program */
     EXEC_NATIVE_SLOW_INSTRUCTION = 384, /* in all: a division, or a host call beside its opcode */
-    EXEC_NATIVE_PAGE = 2600,            /* of its memory, cleared in each frame */
+    EXEC_NATIVE_PAGE = 4000,            /* in each frame: cleared, and opened again after a call */
     EXEC_NATIVE_TEXT_WORD = 2,          /* four bytes of its text, in each frame */
 };

@@ -138,6 +138,10 @@ def dearest(chain, program):
     texts["host"] = "li a7, 0x5a;" + loop(200, "ecall", 256)
     texts["lines"], texts["sparse"] = loop(60, sweep(16)), loop(900, sweep(256))
     texts["lines_mul"] = loop(30, sweep(16).replace("(a0);", "(a0); mulh t2, s0, s0;"))
+    # STATICCALL of BLAKE2f with 4,608 rounds, which nearly fill a segment.
+    words = {0: -1, 32: 9, 64: 0x10100, 96: 213, 256: 0x120000}
+    operands = "".join(f"li t0, {words.get(at, 0)}; sw t0, {at}(a0);" for at in range(0, 288, 32))
+    texts["lines_blake2f"] = loop(30, f"{sweep(32)}; li a0, 0x10000; {operands} li a7, 0xfa; ecall")
     runs = {name: [(chain.create(program(name, text, 256 if "0x110800" in text else 1)), "0x", 2**24)]
             for name, text in texts.items()}
     straight = program("straight", ".rept 16000; mulh t0, s0, s0; .endr; lui t0, 0xabcde")

@@ -10,6 +10,7 @@
 #include "executor/genesis.h"
 #include "executor/rv32/units.h"
 #include "prover/air/build.h"
+#include "prover/segment/planner.h"
 
 #define ELF_BYTES_MAX ((size_t)16 << 20)
 #define FILLERS 160u
@@ -195,7 +196,25 @@ struct chain *cost_chain(const struct cost_row *row, struct td_bytes program)
 
 /* ---- runs */
 
-void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c)
+static enum td_error count_segments(struct prv_riscv_count *out, struct td_bytes input)
+{
+    const struct prv_plan_options options = {.budget_bytes = PRV_BUDGET_BYTES_MIN};
+    struct prv_planned segment = {.halted = false};
+    struct prv_planner *planner;
+    enum td_error err =
+        prv_planner_new(&planner, &the.riscv.machine, &the.program, input, &options);
+    *out = (struct prv_riscv_count){0};
+    while (err == TD_OK && !segment.halted) {
+        err = prv_planner_next(planner, &segment);
+        for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
+            out->rows[t] += segment.rows[t];
+    }
+    memcpy(out->output, segment.output, sizeof out->output);
+    prv_planner_free(planner);
+    return err;
+}
+
+void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segments)
 {
     size_t count;
     const uint32_t *words = chain_run_words(c, &count);
@@ -206,9 +225,10 @@ void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c)
     TD_ASSERT(input != NULL);
     input[0] = (uint32_t)(4u * count);
     memcpy(input + 1, words, 4u * count);
-    enum td_error err =
-        prv_riscv_count(&trace, &the.program, td_bytes_of(input, 4u * (count + 1u)), CLK_END, NULL);
-    if (err != TD_OK)
+    const struct td_bytes bytes = td_bytes_of(input, 4u * (count + 1u));
+    enum td_error err = in_segments ? count_segments(&trace, bytes)
+                                    : prv_riscv_count(&trace, &the.program, bytes, CLK_END, NULL);
+    if (err != TD_OK && !in_segments)
         printf("guest stopped at 0x%08x: %s\n", trace.stop_pc, rv32_stop_text(trace.stop));
     TD_ASSERT(err == TD_OK);
     exec_statement_digest(&digest, &want);
@@ -266,7 +286,7 @@ static struct cost run_once(const struct cost_row *row, uint32_t n, const char *
         check_receipts(c, row, text);
         out.native += (double)c->l.result.native_used;
     }
-    cost_guest_rows(out.rows, c);
+    cost_guest_rows(out.rows, c, (row->with & COST_SEGMENTS) != 0);
     chain_free(c);
     return out;
 }

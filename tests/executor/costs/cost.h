@@ -28,6 +28,7 @@ enum cost_with {
     COST_EXCESS = 256,      /* both excesses move a base fee of 128 bits */
     COST_DRAFT = 512,       /* in the newest protocol version */
     COST_LIMITS = 1024,     /* with a new chain's prices and targets */
+    COST_SEGMENTS = 2048,   /* cut as by the smallest prover: each segment opens its lines */
 };
 #define COST_AT_PROGRAM UINT64_C(0xc0de)
 #define COST_AT_EOA UINT64_C(0xa00000)
@@ -78,7 +79,7 @@ void cost_close(void);
 struct chain *cost_chain(const struct cost_row *row, struct td_bytes program);
 /* Run what the chain has collected in the guest, whose statement must be the chain's: the rows it
  * takes of each table. */
-void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c);
+void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segments);
 /* What their cells are worth. */
 double cost_units(const double rows[PRV_TABLE_COUNT]);
 /* Per repetition. */

@@ -198,6 +198,34 @@ static void raises(struct chain *c, uint32_t n)
     c->version = 1u + n;
 }
 
+/* The first entry makes both blocks pay for a payload. */
+static void control(struct chain *c, uint32_t n, struct td_bytes entry)
+{
+    early(c, 1);
+    if (n == 2)
+        chain_add_bytes(c, entry);
+}
+static void control_off_chain(struct chain *c, uint32_t n)
+{
+    control(c, n, OFF_CHAIN_OPENING);
+}
+static void control_opening(struct chain *c, uint32_t n)
+{
+    static const uint8_t ENTRY[] = {EXEC_CONTROL_TYPE, EXEC_CONTROL_OPENING, 1};
+    control(c, n, td_bytes_of(ENTRY, sizeof ENTRY));
+}
+static void control_key(struct chain *c, uint32_t n)
+{
+    early(c, 1);
+    if (n == 2)
+        envelope_key(c, n);
+}
+static void control_target(struct chain *c, uint32_t n)
+{
+    exec_control_put_target(full, EXEC_TARGET_MAX);
+    control(c, n, td_bytes_of(full, EXEC_CONTROL_TARGET_BYTES));
+}
+
 /* Init code that goes on only with the gas of n = 2. */
 #define IF_SECOND "600000 GAS GT @w JUMPI STOP w: "
 
@@ -230,7 +258,12 @@ static void off_write(struct chain *c, uint32_t n)
 {
     use_deep_off_tree(c, n, IF_SECOND "ADDRESS NOT 1 SSTORE");
 }
+static void off_further_write(struct chain *c, uint32_t n)
+{
+    use_deep_off_tree(c, n, "ADDRESS NOT 2 SSTORE " IF_SECOND "ADDRESS NOT 1 SSTORE");
+}
 
+#define CONTROL (COST_DRAFT | COST_ANY_RECEIPT)
 #define FILLED (COST_EOA | COST_FILL | COST_DEEP)
 
 static const struct cost_row ROWS[] = {
@@ -270,12 +303,23 @@ static const struct cost_row ROWS[] = {
      .blocks = 1},
     {.name = "block, an envelope key",
      .n = 4,
-     .with = COST_FILL | COST_DRAFT | COST_ANY_RECEIPT,
+     .with = COST_FILL | CONTROL,
      .fill = envelope_key,
      .blocks = 1},
+    {.name = "control, opens off-chain storage",
+     .n = 1,
+     .with = CONTROL,
+     .fill = control_off_chain},
+    {.name = "control, opens envelopes", .n = 1, .with = CONTROL, .fill = control_opening},
+    {.name = "control, sets the target", .n = 1, .with = CONTROL, .fill = control_target},
+    {.name = "control, an envelope key", .n = 1, .with = CONTROL | FILLED, .fill = control_key},
     {.name = "block, raises to version 3", .n = 1, .with = FILLED, .fill = raises},
     {.name = "block, its first off-chain read", .n = 1, .with = COST_DRAFT, .fill = off_read},
     {.name = "block, its first off-chain write", .n = 1, .with = COST_DRAFT, .fill = off_write},
+    {.name = "block, a second off-chain write",
+     .n = 1,
+     .with = COST_DRAFT,
+     .fill = off_further_write},
     {.name = "block, a batch", .n = 4, .with = COST_FILL, .fill = nothing, .blocks = 2},
     {.name = "block, a transaction that reads what is warm",
      .n = 4,

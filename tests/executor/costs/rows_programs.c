@@ -3,6 +3,8 @@
 #include "tests/executor/program/assemble.h"
 
 #define REPEATS 200u
+#define AT_STORING 0x5700u
+#define RA 1
 #define CALLS(at) "0 0 0 0 0 " #at " GAS CALL POP"
 
 static void put(struct chain *c, uint64_t at, struct td_bytes code)
@@ -62,11 +64,61 @@ static void genesis_frames(struct chain *c, const struct cost_row *row)
     put(c, 0xf3, assemble(256, TEXT(HOST(CALL, 0), HOST(STOP, 0)), DATA(UINT64_MAX, 0xf3)));
 }
 
+static void genesis_long(struct chain *c, const struct cost_row *row)
+{
+    enum { WORDS = 15000 };
+    static uint32_t text[WORDS];
+    for (uint32_t i = 1; i < WORDS - 1; i++)
+        text[i] = R_TYPE(1, 2, 7, T0, T1);
+    text[WORDS - 1] = ECALL;
+    for (uint32_t i = 1; i <= 2u * row->n; i++) {
+        text[0] = ADDI(T0, 0, i);
+        put(c, 0xf0 + i, assemble(1, text, sizeof text, NULL, 0));
+    }
+}
+
 static void fill_nested(struct chain *c, uint32_t n)
 {
     struct exec_tx tx = chain_tx(c, 0, 0);
     tx.to = world_addr(0xf3);
     tx.gas_limit = 40000 + UINT64_C(35000) * n;
+    cost_send(c, &tx, 0);
+}
+
+/* Appends stores of T1 to every second line but in the memory's first and last 2 KiB.  That
+ * changes every inner node of the memory tree with the fewest instructions. */
+static uint32_t *put_stores(uint32_t *at)
+{
+    for (uint32_t page = 1; page < EXEC_PROGRAM_PAGES_MAX; page++) {
+        *at++ = LUI(A0, EXEC_PROGRAM_MEMORY + page * EXEC_PROGRAM_PAGE_BYTES);
+        *at++ = I_TYPE(0x67, 0, RA, T0, 8); /* jalr */
+    }
+    return at;
+}
+
+/* AT_STORING + i stores, calls the one below it, and stores again in a later segment. */
+static void genesis_storing(struct chain *c, const struct cost_row *row)
+{
+    enum { STORES = EXEC_PROGRAM_PAGE_BYTES / 32 };
+    const uint32_t call[] = {HOST(CALL, 0), ADDI(T1, 0, 2)}, stop[] = {HOST(STOP, 0)};
+    uint32_t text[2048] = {LUI(T0, EXEC_PROGRAM_TEXT), JALR(T0, 4 * (STORES + 3))}, *at = text + 2;
+    for (uint32_t i = 0; i < STORES; i++)
+        *at++ = I_TYPE(0x23, 0, 0, A0, 32 * i | T1); /* sb, on both sides of A0 */
+    *at++ = JALR(RA, 0);
+    *at++ = ADDI(T1, 0, 1);
+    at = memcpy(put_stores(at), call, sizeof call);
+    at = memcpy(put_stores(at + sizeof call / sizeof *call), stop, sizeof stop);
+    for (uint32_t i = 1; i <= 2u * row->n; i++)
+        put(c, AT_STORING + i,
+            assemble(EXEC_PROGRAM_PAGES_MAX, text, (size_t)(at - text) * sizeof *at + sizeof stop,
+                     DATA(UINT64_MAX, AT_STORING + i - 1u)));
+}
+
+static void fill_storing(struct chain *c, uint32_t n)
+{
+    struct exec_tx tx = chain_tx(c, 0, 0);
+    tx.to = world_addr(AT_STORING + n);
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     cost_send(c, &tx, 0);
 }
 
@@ -103,6 +155,17 @@ struct cost_table cost_program_rows(void)
          .with = COST_DRAFT,
          .genesis = genesis_frames,
          .fill = fill_nested},
+        {.name = "with 256 new pages, written before and after a call",
+         .n = 8,
+         .with = COST_DRAFT | COST_SEGMENTS,
+         .genesis = genesis_storing,
+         .fill = fill_storing},
+        {.name = "with 60,000 bytes of text never seen, all run",
+         .n = 2,
+         .with = COST_DRAFT | COST_DEEP,
+         .body = "0 0 0 0 0 DUP6 0xf0 ADD GAS CALL POP",
+         .against = "",
+         .genesis = genesis_long},
         {.name = "creation of 30,000 bytes", .n = 2, .with = COST_DRAFT, .fill = fill_creations},
         INSTRUCTIONS(ROW)};
     return (struct cost_table){"Native programs", ROWS, sizeof ROWS / sizeof ROWS[0]};

@@ -39,7 +39,7 @@ static bool random_blocks_hold(uint32_t count)
         random_block(&r);
         double charged = (double)r.c->l.result.native_used + EXEC_NATIVE_RUN;
         double rows[PRV_TABLE_COUNT];
-        cost_guest_rows(rows, r.c);
+        cost_guest_rows(rows, r.c, false);
         double factor = charged / cost_units(rows);
         all = all && factor >= 1;
         least = factor < least ? factor : least;
