@@ -39,7 +39,8 @@ static const char GOV[] =
     "WEIGHT,\n"
     "            set-gatekeeper ADDR, reset-registry GATEKEEPER SEATS, replace-registry ADDR\n"
     "            or call TARGET DATA; for a proposer\n"
-    "  repair    schedule one operation that replaces a flawed ENTRY of the verifier hub by this\n"
+    "  repair    schedule one operation that replaces a flawed ENTRY, and those beside it, by "
+    "this\n"
     "            program's keys and resumes each frozen CHAIN; CHAIN:COUNT keeps only COUNT "
     "batches\n"
     "  execute   carry an operation out after its delay; for anybody\n"
@@ -110,7 +111,7 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
         code = node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK && !cli.help && command == NODE_GOV_REPAIR && o.after == NULL) {
         struct l1_keys keys = {.encoded.len = 0};
-        code = l1_keys_init(&keys, &cli, err);
+        code = l1_keys_init_to_list(&keys, &cli, err);
         o.keys = keys.pinned;
         l1_keys_free(&keys);
     }

@@ -133,7 +133,7 @@ static int make_plan(struct deploying *d)
     }
     if (code == NODE_EXIT_OK) {
         say(d, "computing the verifying key");
-        code = l1_keys_init(&d->keys, &d->c->prover.cli, d->c->prover.err);
+        code = l1_keys_init_to_list(&d->keys, &d->c->prover.cli, d->c->prover.err);
     }
     if (code != NODE_EXIT_OK)
         return code;

@@ -26,7 +26,7 @@ int l1_upgrade(struct l1_command *c)
     if (code == NODE_EXIT_OK)
         code = l1_wrap_key(c, &choices, &wrap_key);
     if (code == NODE_EXIT_OK)
-        code = l1_keys_init(&keys, &c->prover.cli, c->prover.err);
+        code = l1_keys_init_to_list(&keys, &c->prover.cli, c->prover.err);
     if (code == NODE_EXIT_OK)
         code =
             node_l1_upgrade(&(struct node_l1_upgrade){.cli = &c->prover.cli,

@@ -360,6 +360,7 @@ static int make_network(struct scenario_run *r)
             code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", r->net.dir,
                                  strerror(errno));
     }
+    r->net.raises = true;
     return code == NODE_EXIT_OK ? testnet_make(&r->net, &r->cli, r->err) : code;
 }
 

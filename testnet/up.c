@@ -587,7 +587,7 @@ static void print_table(const struct up *u)
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
     if (t->raises)
-        fprintf(u->out, "It raises to protocol version %u after its first batch\n",
+        fprintf(u->out, "It raises to protocol version %u at the end of a batch\n",
                 EXEC_VERSION_MAX);
     if (t->validators > 1)
         fprintf(u->out, "Encrypted RPC http://127.0.0.1:%u/encrypted, %s\n",

@@ -21,6 +21,7 @@ struct repair {
     struct node_l1_at at;
     struct td_addr hub, council;
     uint64_t flawed;
+    struct node_l1_program next; /* the new entry */
     uint64_t disabled[VERSIONS_MAX + TWINS_MAX];
     uint32_t disabled_count, twins;
     bool wrap_only;     /* the flaw is in that entry's wraps, and its hash proofs stay */
@@ -122,14 +123,11 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
     if (wraps && !same)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "that verifier takes pairing proofs, whose key only an upgrade checks");
-    if (r->wrap_only && !same)
-        node_cli_warn(s->cli, s->err,
-                      "this ends pairing proofs and keeps all hash proofs valid: it is no repair "
-                      "if a false hash proof has been accepted");
     if (r->wrap_only && same)
         return session_fail(
             s, NODE_EXIT_CHECK_FAILED,
             "the new entry would equal the flawed one\nRun the release that repairs the flaw");
+    r->next = next;
     *entry = r->flawed;
     do {
         if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, ++*entry, &there)))
@@ -141,10 +139,49 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
     return true;
 }
 
+/* Lists `entry` for the version and ends listed[index], unless that is the same program already. */
+static bool replace_listed(struct l1_session *s, struct repair *r, uint64_t version, uint64_t entry,
+                           const uint64_t listed[VERSIONS_MAX], size_t index)
+{
+    struct node_l1_program old;
+    bool wraps;
+    if (version > EXEC_VERSION_MAX)
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "L1 lists protocol version %" PRIu64 ", which this release cannot prove", version);
+    if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, listed[index], &old)) ||
+        !are_twins(s, r, &r->next, &old, &r->wrap_only, &wraps))
+        return false;
+    /* To disable it for a copy would end a fault that rests on it, and repair nothing. */
+    if (r->wrap_only && td_addr_eq(&old.verifier, &r->next.verifier)) {
+        node_cli_warn(s->cli, s->err,
+                      "the new entry equals entry %" PRIu64
+                      ": this is no repair if that has the flaw too",
+                      listed[index]);
+        return true;
+    }
+    abi_council_set_version(&r->w, version, entry);
+    end_call(r, &r->council);
+    for (size_t later = index + 1u; later < VERSIONS_MAX; later++)
+        if (listed[later] == listed[index])
+            return true;
+    if (r->wrap_only)
+        node_cli_warn(s->cli, s->err,
+                      "this ends pairing proofs and keeps all hash proofs valid: it is no repair "
+                      "if a false hash proof has been accepted");
+    if (listed[index] != r->flawed)
+        node_cli_warn(s->cli, s->err,
+                      "this also replaces entry %" PRIu64
+                      ", so all chains must prove with this release",
+                      listed[index]);
+    if (!old.disabled)
+        disable(r, listed[index]);
+    return disable_twins(s, r, &old, entry, listed);
+}
+
 static bool replace_entry(struct l1_session *s, struct repair *r)
 {
-    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0};
-    bool is_listed = false;
+    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0}, newest = 0;
     struct abi_uint64_list versions;
     struct node_l1_program flawed;
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
@@ -157,39 +194,21 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
     for (size_t i = 0; i < versions.count; i++) {
         if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed[i])))
             return false;
-        is_listed |= listed[i] == r->flawed;
+        if (listed[i] == r->flawed && versions.items[i] > newest)
+            newest = versions.items[i];
     }
-    if (!is_listed)
+    if (newest == 0)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "no version is proven by entry %" PRIu64,
                             r->flawed);
     /* The entries from version 2 on share their verifier and most of their guests' code, and a
      * later one proves earlier versions: to keep any could keep the flaw. */
-    uint64_t last = 0;
     for (size_t i = 0; i < versions.count; i++) {
-        struct node_l1_program old;
-        if (listed[i] == 0 ||
-            (listed[i] != r->flawed && versions.items[i] < NODE_L1_PROVEN_VERSION))
-            continue;
-        if (versions.items[i] > EXEC_VERSION_MAX)
-            return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                                "L1 lists protocol version %" PRIu64
-                                ", which this release cannot prove",
-                                versions.items[i]);
-        abi_council_set_version(&r->w, versions.items[i], entry);
-        end_call(r, &r->council);
-        if (listed[i] == last)
-            continue;
-        last = listed[i];
-        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, last, &old)) ||
-            !disable_twins(s, r, &old, entry, listed))
+        bool replaced = listed[i] == r->flawed;
+        for (size_t k = 0; k < versions.count && newest >= NODE_L1_PROVEN_VERSION; k++)
+            replaced |= listed[i] != 0 && listed[k] == listed[i] &&
+                        versions.items[k] >= NODE_L1_PROVEN_VERSION;
+        if (replaced && !replace_listed(s, r, versions.items[i], entry, listed, i))
             return false;
-        if (!old.disabled)
-            disable(r, last);
-        if (last != r->flawed)
-            node_cli_warn(s->cli, s->err,
-                          "this also replaces entry %" PRIu64
-                          ", so all chains must prove with this release",
-                          last);
     }
     return true;
 }

@@ -5,6 +5,7 @@
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
 #include "common/exit_codes.h"
+#include "l1/calls/guest.h"
 #include "prover/stark/contract.h"
 #include "services/worker/aggregator.h"
 
@@ -62,6 +63,16 @@ static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, enum
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
     return init(out, cli, err, NODE_GUEST_NEWEST, true);
+}
+
+int l1_keys_init_to_list(struct l1_keys *out, const struct node_cli *cli, FILE *err)
+{
+    const int code = l1_keys_init(out, cli, err);
+    if (code == NODE_EXIT_OK && node_guest_of(&out->pinned.whitelist) != NODE_GUEST_NEWEST)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "tandem-guest.elf cannot prove protocol version 3\nAn image of "
+                             "release 0.2 is installed with GUEST_0_2, not GUEST");
+    return code;
 }
 
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err)

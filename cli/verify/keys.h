@@ -17,6 +17,8 @@ struct l1_keys {
  * guest image that is not the release's, unless quietly. */
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err);
+/* Also refuses an image of the base machine. */
+int l1_keys_init_to_list(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 void l1_keys_free(struct l1_keys *k);
 /* Those of either guest, quietly. */
 int l1_keys_of_guest(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,

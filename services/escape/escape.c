@@ -168,7 +168,7 @@ static int prove(struct escape *e)
     if (e->proving.job == 0)
         err = node_escape_proof_begin(&e->proving, &e->l1, &e->genesis.contract, archive, &e->batch,
                                       &e->o.beneficiary);
-    if (err == TD_OK && e->proof.bytes == NULL)
+    if (err == TD_OK)
         err = node_escape_proof_poll(&e->proving, &e->l1, &e->genesis.contract, &e->proof);
     if (err == TD_E_NOTFOUND && e->proving.job != 0)
         e->proving.job = 0;

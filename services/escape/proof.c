@@ -125,6 +125,20 @@ static void drop_noted(struct node_escape_proof *p)
 
 /* ---- the jobs */
 
+static enum td_error find_verifier(struct node_escape_proof *p, const struct node_l1_at *l1,
+                                   const struct td_addr *chain, struct td_addr *out)
+{
+    const struct node_aggregator *a = &p->programs->aggregator;
+    struct node_l1_program entry;
+    if (node_l1_read_program(l1, chain, p->version, &a->circuits.whitelist, &a->program, &entry) !=
+        TD_OK)
+        return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
+    *out = entry.verifier;
+    if (!node_l1_program_usable(&entry))
+        return fail(p, TD_E_UNSUPPORTED, "L1", "it takes no proofs of this release's programs");
+    return TD_OK;
+}
+
 enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct node_l1_at *l1,
                                       const struct td_addr *chain, const char *archive,
                                       const struct node_archive_batch *batch,
@@ -138,11 +152,15 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct 
         return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
     if (prover_programs_switch(&p->worker, &p->programs, guest) != NODE_EXIT_OK)
         return fail(p, TD_E_UNSUPPORTED, "prover", "its programs cannot be loaded");
+    struct td_addr verifier;
+    enum td_error err = find_verifier(p, l1, chain, &verifier);
+    if (err != TD_OK)
+        return err;
     if (p->jobs == NULL && prover_store_open(&p->worker, true, &p->jobs) != NODE_EXIT_OK)
         return fail(p, TD_E_BUSY, "job store", "it cannot be opened");
     prover_adding_init(&adding, &p->worker, p->programs, p->jobs);
     adding.stop = p->stop;
-    enum td_error err = add_runs(p, &adding.graph, archive, &batch->closed, beneficiary);
+    err = add_runs(p, &adding.graph, archive, &batch->closed, beneficiary);
     if (err == TD_OK)
         err = node_graph_finish(&adding.graph, &job, p->text);
     p->job = job;
@@ -173,20 +191,6 @@ static enum td_error tell_progress(struct node_escape_proof *p)
     return err == TD_OK ? TD_E_BUSY : err;
 }
 
-static enum td_error find_verifier(struct node_escape_proof *p, const struct node_l1_at *l1,
-                                   const struct td_addr *chain, struct td_addr *out)
-{
-    const struct node_aggregator *a = &p->programs->aggregator;
-    struct node_l1_program entry;
-    if (node_l1_read_program(l1, chain, p->version, &a->circuits.whitelist, &a->program, &entry) !=
-        TD_OK)
-        return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
-    *out = entry.verifier;
-    if (!node_l1_program_usable(&entry))
-        return fail(p, TD_E_UNSUPPORTED, "L1", "it takes no proofs of this release's programs");
-    return TD_OK;
-}
-
 static enum td_error take(struct node_escape_proof *p, const struct store_job *job,
                           const struct td_addr *verifier, struct td_arena *arena,
                           struct l1_proof *out)
@@ -215,14 +219,17 @@ enum td_error node_escape_proof_poll(struct node_escape_proof *p, const struct n
     struct td_arena arena;
     struct td_addr verifier;
     struct store_job job;
-    enum td_error err = store_jobs_get(p->jobs, p->job, &job, &error);
+    enum td_error err = find_verifier(p, l1, chain, &verifier);
+    /* Governance may replace guest or verifier meanwhile. */
+    if (err == TD_E_UNSUPPORTED || (err == TD_OK && !td_addr_eq(&verifier, &out->verifier)))
+        l1_proof_free(out);
+    if (err != TD_OK || out->bytes != NULL)
+        return err == TD_E_UNSUPPORTED ? TD_E_NOTFOUND : err;
+    err = store_jobs_get(p->jobs, p->job, &job, &error);
     if (err != TD_OK)
         return fail(p, err == TD_E_NOTFOUND ? err : TD_E_BUSY, "job store", error.text);
     if (job.state != STORE_JOB_DONE)
         return tell_progress(p);
-    err = find_verifier(p, l1, chain, &verifier);
-    if (err != TD_OK)
-        return err;
     if (td_mem_arena_new(&arena, 2u * PROVER_CIRCUIT_PROOF_BYTES_MAX) != TD_OK)
         return fail(p, TD_E_NOMEM, "the proof", "out of memory");
     err = take(p, &job, &verifier, &arena, out);

@@ -26,9 +26,9 @@ node_escape_proof_begin(struct node_escape_proof *p, const struct node_l1_at *l1
                         const struct td_addr *chain, const char *archive,
                         const struct node_archive_batch *batch, const struct td_addr *beneficiary);
 
-/* TD_OK: *out is the verified proof, cut for the verifier of `chain`; l1_proof_free it.  TD_E_BUSY:
- * not yet, or store or L1 do not answer.  TD_E_NOTFOUND: jobs are gone; begin again.  Others: no
- * proof will come. */
+/* *out is zeroed, or from the last call.  TD_OK: it is the verified proof, cut for the verifier of
+ * `chain`; l1_proof_free it.  TD_E_BUSY: not yet, or store or L1 do not answer.  TD_E_NOTFOUND:
+ * jobs are gone, or L1 no longer takes their guest; begin again.  Others: no proof will come. */
 TD_MUST_CHECK enum td_error node_escape_proof_poll(struct node_escape_proof *p,
                                                    const struct node_l1_at *l1,
                                                    const struct td_addr *chain,

@@ -174,7 +174,7 @@ static bool send_proof(struct settle *s, struct settle_escape *e)
     if (!e->proves)
         return true;
     enum td_error err = e->proving.job == 0 ? TD_E_NOTFOUND : TD_OK;
-    if (err == TD_OK && e->proof.bytes == NULL)
+    if (err == TD_OK)
         err = node_escape_proof_poll(&e->proving, &s->l1, &s->config.genesis->contract, &e->proof);
     if (err == TD_OK &&
         l1_proof_step(&e->proof, s->l1.rpc, s->txmgr.sender, &s->l1.head, &accepted) != TD_OK)

@@ -346,8 +346,10 @@ bool settle_choose_guest(struct settle *s)
             : p->guest_version;
     const bool refused = p->entry_version != 0 && !node_l1_program_usable(&p->entry) &&
                          !td_hash_eq(&p->entry_at, &s->l1.head.hash);
-    if ((p->guest_chosen && p->guest_committed == s->now.committed && p->guest_version == version &&
-         !refused) ||
+    /* Batches that L1 drops are committed again, so only a refusal leads back to the old guest. */
+    const bool settled = s->programs->which == NODE_GUEST_NEWEST ||
+                         (p->guest_committed == s->now.committed && p->guest_version == version);
+    if ((p->guest_chosen && settled && !refused) ||
         !settle_answered(s, node_l1_choose_guest(&s->l1, &s->config.genesis->contract, version,
                                                  s->config.options, &guest)))
         return true;

@@ -50,9 +50,8 @@ class Draft(Case):
         self.assertExit(64, *NEW, "--profile", "prod")
         self.assertEqual(os.listdir(self.folder), [])
 
-    def test_volition_needs_an_l1_and_the_draft(self):
-        volition = "--data", "volition", "--profile", "development"
-        self.assertExit(64, *NEW, *L1, "--data", "volition", says="add --profile development")
+    def test_volition_needs_an_l1(self):
+        volition = "--data", "volition"
         self.assertExit(64, *NEW, *L1, "--data", "validium", says="rollup or volition")
         self.assertExit(64, *NEW, "--no-l1", *volition, says="needs an L1")
         self.assertIn("l1 deploy --data volition --committee", self.assertExit(0, *NEW, *L1, *volition).text())

@@ -103,11 +103,11 @@ class Case(unittest.TestCase):
     def check_planted_faults(self):
         at, timelock = self.at, self.at["timelock"]
         grant = calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER)
-        with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 3"):
+        with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 4"):
             self.l1("anvil_setCode", STRANGER, RETURNS_TRUE)
             self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 77, STRANGER,
                                                                *[1] * 18))
-            self.l1.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 3, 77))
+            self.l1.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 4, 77))
         verifier = self.l1.address(at["verifierHub"], "programOf(uint64)", 2)
         with self.planted("verifiers: entry 3 of the hub has other keys"):
             self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 3, verifier,
@@ -434,11 +434,14 @@ class NewChain(Case):
                                              self.l1.address(hub, "programOf(uint64)", 2), *[1] * 18))
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 1001))
         self.assertIn("version 3 has other keys", self.tandem("l1", "upgrade", *chain, code=1))
-        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
-        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 2, 1001))
+        self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1002,
+                                             self.l1.address(hub, "programOf(uint64)", 2), *[2] * 18))
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 2, 1002))
         self.l1.send(council, self.at["chain"], calldata("faultFreeze()"))
-        repair = self.tandem("gov", "repair", 1001, self.at["chain"], "--contract", self.at["chain"], "--print")
-        self.assertIn(calldata("disable(uint64)", 2)[2:], repair, "it would prove version 2 with the same flaw")
+        repair = "gov", "repair", 1002, self.at["chain"], "--contract", self.at["chain"], "--print"
+        self.assertIn(calldata("disable(uint64)", 1001)[2:], self.tandem(*repair), "it may have the same flaw")
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
+        self.assertNotIn(calldata("disable(uint64)", 2)[2:], self.tandem(*repair), "a fault may rest on it")
 
     def test_a_repair_is_one_operation(self):
         self.start_l1()
@@ -456,7 +459,7 @@ class NewChain(Case):
         self.assertIn("has no entry 9", self.govern("repair", 9, self.chain, code=1))
         lookalike = self.l1.address(self.at["factory"], "implementation()")
         self.assertIn("another deployment", self.govern("repair", 3, lookalike, code=1))
-        for words in (["disable-verifier", 2], ["resume"]):
+        for words in (["disable-verifier", 1], ["resume"]):
             earlier = self.govern("schedule", *words, "--json")["id"]
             self.assertIn(f"by executing operation {earlier}", self.govern("repair", 3, self.chain, code=1))
             self.govern("cancel", earlier)
@@ -620,7 +623,7 @@ class UpgradedChain(Case):
         self.assertEqual(self.upgrade()["next"], "activate", "this command would strand batches of version 1")
         ending, = self.govern("list", "--json")["operations"]
         self.govern("execute", ending["id"])
-        self.assertEqual(self.tandem("l1", "status", "--json")["versions"], [2])
+        self.assertEqual(self.tandem("l1", "status", "--json")["versions"], [2, 3])
 
     def test_the_upgrade_heeds_other_operations_and_chains(self):
         self.start_old_l1()

@@ -85,7 +85,7 @@ class Settlement(unittest.TestCase):
         self.assertGreater(len(self.l1("eth_getCode", listed.pop("testToken"), "latest")), 2)
         self.assertEqual(said["contracts"].pop("scheduler").lower(), self.l1.address(listed["council"], "scheduler()"))
         self.assertEqual((said["contracts"], [check for check in said["checks"] if check["warning"]]), (listed, []))
-        self.assertEqual(self.l1.balance(listed["bridge"]), 100_000 * 10**18)
+        self.assertEqual(self.l1.balance(listed["bridge"]), 110_000 * 10**18)
         verifier = self.status()["verifier"]
         code = self.l1("eth_getCode", verifier, "latest")
         self.l1("anvil_setCode", verifier, RETURNS_TRUE)

@@ -208,7 +208,7 @@ class Walk(Rehearsal):
         self.prove(net)
         self.other.await_commit(self.other.height())
         check(not self.stranger.run("council", "status")["emergency"],
-              "`resume` alone was refused; nine members have approved the repair, and both chains go on")
+              "`resume` alone was refused; nine members have approved the repair, and both chains commit")
 
     def certificate(self, batch):
         """By the three validators' keys, past their sign guards."""

@@ -111,7 +111,7 @@ class Upgrade:
         state = self.network.wait_finalized(height)
         check(self.l1("status")["finalized"] >= 3, f"L1 has finalized both versions, up to the state {state}")
         until("version 1 is disabled", lambda: self.l1_upgrade()["next"] == "nothing", PATIENCE_S)
-        check(self.l1("status")["versions"] == [2], "the hub takes version 2 alone")
+        check(self.l1("status")["versions"] == [2, 3], "the hub no longer takes version 1")
 
 
 def main() -> None:
