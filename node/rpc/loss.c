@@ -1,7 +1,6 @@
 #include "node/rpc/loss.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
@@ -18,32 +17,21 @@ static struct node_loss_chain chain_of(const struct node_rpc_call *c,
     return chain;
 }
 
-enum { WORD = 32, REASON_BYTES = 8 * WORD };
-
-/* A revert with Error(string): of other failures wallets hide the reason. */
-static void revert(struct node_rpc_call *c, const char *reason)
-{
-    enum { TEXT = 4 + 2 * WORD };
-    uint8_t data[TEXT + REASON_BYTES] = {0x08, 0xc3, 0x79, 0xa0, [3 + WORD] = WORD};
-    char message[REASON_BYTES + WORD];
-    const size_t len = strlen(reason);
-    TD_ASSERT(len < REASON_BYTES);
-    data[TEXT - 1] = (uint8_t)len;
-    memcpy(data + TEXT, reason, len + 1u);
-    (void)snprintf(message, sizeof message, "execution reverted: %s", reason);
-    node_rpc_fail_data(c, NODE_RPC_REVERTED, message,
-                       td_bytes_of(data, TEXT + (len + WORD - 1u) / WORD * WORD));
-}
-
+/* An estimate fails as a revert with Error(string): of other failures wallets hide the reason. */
 static void refuse(struct node_rpc_call *c, const struct node_loss *loss, bool as_revert)
 {
-    char shown[TD_ADDR_TEXT_BYTES], text[REASON_BYTES];
+    enum { WORD = 32, TEXT = 4 + 2 * WORD, TEXT_BYTES = 8 * WORD };
+    uint8_t data[TEXT + TEXT_BYTES] = {0x08, 0xc3, 0x79, 0xa0, [3 + WORD] = WORD};
+    char shown[TD_ADDR_TEXT_BYTES], message[TEXT_BYTES + WORD], *text = (char *)data + TEXT;
     td_addr_print(shown, &loss->addr);
     const int len =
-        snprintf(text, sizeof text, "would be lost: %s is %s. %s", shown, loss->what, loss->advice);
-    TD_ASSERT(len > 0 && len < REASON_BYTES); /* all its parts are constants */
+        snprintf(text, TEXT_BYTES, "would be lost: %s is %s. %s", shown, loss->what, loss->advice);
+    TD_ASSERT(len > 0 && len < TEXT_BYTES); /* all its parts are constants */
+    data[TEXT - 1] = (uint8_t)len;
+    (void)snprintf(message, sizeof message, "execution reverted: %.*s", TEXT_BYTES, text);
     if (as_revert)
-        revert(c, text);
+        node_rpc_fail_data(c, NODE_RPC_REVERTED, message,
+                           td_bytes_of(data, TEXT + ((size_t)len + WORD - 1u) / WORD * WORD));
     else
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", text);
 }
@@ -124,15 +112,4 @@ bool node_rpc_loss_check_estimate(struct node_rpc_call *c, struct exec_call_at *
         return true; /* the run reports it */
     const struct exec_reader state = exec_overlay_reader(&overlay);
     return check(c, &state, tx, true);
-}
-
-bool node_rpc_loss_check_oracle(struct node_rpc_call *c, const struct exec_tx *tx,
-                                const struct exec_call_result *run)
-{
-    static const struct td_addr ORACLE = {{0x42, [TD_ADDR_BYTES - 1u] = 0x0f}};
-    if (!tx->is_create && td_addr_eq(&tx->to, &ORACLE) && tx->data.len > 0 &&
-        run->receipt.output.len == 0 && exec_state_get(run->state, &ORACLE)->code_bytes == 0)
-        revert(c, "this chain has no gas price oracle: gas covers L1, so eth_estimateGas gives the "
-                  "whole fee. See @tandem/viem");
-    return !c->done;
 }

@@ -10,7 +10,3 @@ bool node_rpc_loss_check_tx(struct node_rpc_call *c, const struct exec_tx *tx);
  * exec_estimate answers the call if the contracts that it runs lose something. */
 bool node_rpc_loss_check_estimate(struct node_rpc_call *c, struct exec_call_at *at,
                                   const struct exec_tx *tx);
-/* For an eth_call that succeeded.  If it asked the OP Stack's gas price oracle and the chain has
- * none, it reverts with advice, where clients would fail to decode nothing.  False: answered. */
-bool node_rpc_loss_check_oracle(struct node_rpc_call *c, const struct exec_tx *tx,
-                                const struct exec_call_result *run);

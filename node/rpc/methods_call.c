@@ -63,8 +63,6 @@ static void call(struct node_rpc_call *c)
         node_rpc_fail_run(c, &run.call);
         return;
     }
-    if (!node_rpc_loss_check_oracle(c, &run.stage.tx, &run.call))
-        return;
     /* Of a creation, wallets expect the code that would be there. */
     struct td_bytes output = run.stage.tx.is_create
                                  ? exec_state_code(run.call.state, &run.call.receipt.created)

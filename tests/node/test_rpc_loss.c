@@ -466,9 +466,7 @@ Test(new_chain, the_oracle_adds_no_fee_and_takes_no_value)
     expect_verdicts(LOST, COUNT(LOST));
 }
 
-Test(old_chain, a_missing_oracle_is_explained)
+Test(old_chain, a_missing_oracle_answers_like_any_empty_account)
 {
-    EXPECT_IN(simulate("eth_call", &FEES[0], ""), "@tandem/viem");
-    cr_expect_str_eq(simulate("eth_call", &FEES[0], "\"0x" ORACLE "\":{\"code\":\"0x00\"}"),
-                     "\"0x\"");
+    cr_expect_str_eq(simulate("eth_call", &FEES[0], ""), "\"0x\"");
 }
