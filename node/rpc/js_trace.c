@@ -7,6 +7,7 @@
 #include "node/rpc/call_trace.h"
 #include "node/rpc/format.h"
 #include "node/rpc/js_process.h"
+#include "node/rpc/json_syntax.h"
 #include "node/rpc/replay.h"
 #include "node/rpc/revert.h"
 
@@ -113,24 +114,6 @@ static struct td_bytes flush(struct node_js_trace *t)
             fail(c, TD_E_MALFORMED);
     }
     return td_bytes_of(NULL, 0);
-}
-
-/* Whether `text` stays one value within the answer, so that it cannot forge another call's.
- * Parsing it could take a hundred times its size. */
-static bool is_contained(struct td_bytes text)
-{
-    bool quoted = false, escaped = false;
-    int64_t depth = 0;
-    for (size_t i = 0; i < text.len; i++) {
-        const uint8_t c = text.ptr[i];
-        quoted ^= c == '"' && !escaped;
-        escaped = quoted && c == '\\' && !escaped;
-        if (!quoted)
-            depth += (c == '[' || c == '{') - (c == ']' || c == '}');
-        if (c < ' ' || c > '~' || depth < 0 || (depth == 0 && !quoted && c == ','))
-            return false;
-    }
-    return text.len > 0 && depth == 0 && !quoted;
 }
 
 /* ---- events */
@@ -369,7 +352,7 @@ void node_js_trace_end(void *self, const struct node_trace_run *run)
         node_trace_put_number(out, "txIndex", run->receipt->tx_index);
     }
     const struct td_bytes result = send_event(t);
-    if (is_contained(result))
+    if (node_json_syntax_is_value(result)) /* a script can replace JSON.stringify */
         node_text_put(run->out, (const char *)result.ptr, result.len);
     else
         node_rpc_fail(run->c, NODE_RPC_SERVER, "the tracer's result is not JSON");

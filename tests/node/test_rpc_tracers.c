@@ -23,6 +23,11 @@
 #define SCRIPT(members)                                                                            \
     "'timeout':'30s','tracer':'{all:[],fault(){},result(){return this.all}," members "}'"
 #define EACH_STEP(a, value) DEBUG(a, "", SCRIPT("step(log,db){this.all.push(" value ")}"))
+/* The script hands over `text` as its JSON, with a quote for Q and a backslash for B. */
+#define FORGED(text)                                                                               \
+    DEBUG("", "",                                                                                  \
+          SCRIPT("setup(){const c=String.fromCharCode;JSON.stringify=()=>`" text                   \
+                 "`.split(`Q`).join(c(34)).split(`B`).join(c(92))}"))
 #define RESULT(body) DEBUG("", "", SCRIPT("result(ctx,db){" body "}"))
 #define ENDLESS(body)                                                                              \
     {                                                                                              \
@@ -225,7 +230,26 @@ Test(rpc_scripts, bounds)
         {RESULT("return new Uint8Array(3e8).length"), "alloc failed", NULL},
         {RESULT("return 1+this.result()"), "callstack limit", NULL},
         {RESULT("toContract2([],[],new Uint8Array(17<<20))"), "-32005", NULL},
-        {DEBUG("", "", SCRIPT("setup(){JSON.stringify=()=>`1},{`}")), "not JSON", NULL},
+        {FORGED("1},{"), "not JSON", NULL},
+        {FORGED("`.concat(`[`.repeat(5e3),`]`.repeat(5e3))+`"), "not JSON", NULL},
+        {FORGED("1,2"), "not JSON", NULL},
+        {FORGED("[1}"), "not JSON", NULL},
+        {FORGED("[1,]"), "not JSON", NULL},
+        {FORGED("[[]"), "not JSON", NULL},
+        {FORGED("{1:2}"), "not JSON", NULL},
+        {FORGED("{QaQ}"), "not JSON", NULL},
+        {FORGED("{QaQ:1,2}"), "not JSON", NULL},
+        {FORGED("[QaQ:1]"), "not JSON", NULL},
+        {FORGED("nul"), "not JSON", NULL},
+        {FORGED("01"), "not JSON", NULL},
+        {FORGED("1."), "not JSON", NULL},
+        {FORGED("1e+"), "not JSON", NULL},
+        {FORGED("-"), "not JSON", NULL},
+        {FORGED("Qa"), "not JSON", NULL},
+        {FORGED("QBxQ"), "not JSON", NULL},
+        {FORGED("QBu12Q"), "not JSON", NULL},
+        {FORGED("[{},[],{QaQ:-0.5e+21,QQ:[true,false,null,10]},QBBBQBu00e9Q]"), "null,10]}", NULL},
+        {RESULT("throw String.fromCharCode(34,10,0xd800)"), "-32000", NULL},
         {RESULT("return [typeof require,typeof print,typeof send,new Date(0).getFullYear()]"),
          "['undefined','undefined','undefined',1970]", NULL},
     };
