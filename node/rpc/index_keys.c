@@ -92,7 +92,7 @@ static bool can_replay(struct node_chain *chain, uint64_t height)
     return can;
 }
 
-/* TD_E_NOTFOUND also for a damaged row, and for one of a block that an era has dropped. */
+/* TD_E_NOTFOUND also for the row of a block that an era has dropped. */
 static enum td_error load_callees(struct td_bytes *out, struct node_rpc_worker *w,
                                   const struct node_block *block)
 {
@@ -100,15 +100,15 @@ static enum td_error load_callees(struct td_bytes *out, struct node_rpc_worker *
     const enum td_error err =
         store_chain_cert(w->reader, NODE_CERT_CALLEES, block->header.height, &w->arena, &row);
     if (err != TD_OK)
-        return err == TD_E_CORRUPT ? TD_E_NOTFOUND : err;
+        return err;
     if (row.len < TD_HASH_BYTES || memcmp(row.ptr, block->hash.b, TD_HASH_BYTES) != 0)
         return TD_E_NOTFOUND;
     *out = td_bytes_of(row.ptr + TD_HASH_BYTES, row.len - TD_HASH_BYTES);
     return TD_OK;
 }
 
-static enum td_error load_and_add(struct node_index *x, bool *replayed, struct node_rpc_worker *w,
-                                  uint64_t height)
+static enum td_error load_and_add(struct node_index *x, enum node_index_source *source,
+                                  struct node_rpc_worker *w, uint64_t height)
 {
     const struct node_rpc_backend *b = &w->rpc->backend;
     struct node_block block;
@@ -120,25 +120,32 @@ static enum td_error load_and_add(struct node_index *x, bool *replayed, struct n
     if (block.header.tx_count == 0)
         return node_index_end_block(x, &block.hash);
     const enum td_error row = load_callees(&list, w, &block);
-    if (row != TD_OK && row != TD_E_NOTFOUND)
+    if (row != TD_OK && row != TD_E_NOTFOUND && row != TD_E_CORRUPT)
         return row;
-    if (row != TD_OK && block.gas_used > 0 && !can_replay(b->chain, height))
+    if (row == TD_E_NOTFOUND && block.gas_used > 0 && !can_replay(b->chain, height))
         return TD_E_RANGE; /* without reading the payload: there may be millions of these */
     err = node_block_load(b->genesis, w->reader, height, true, true, &w->arena, &block);
     if (err != TD_OK || row == TD_OK || block.receipt_count == 0)
         return err != TD_OK ? err : add_block(x, w, &block, list);
-    *replayed = true;
+    *source = NODE_INDEX_REPLAYED;
     err = add_replayed(x, w, &block);
-    return err != TD_OK && !can_replay(b->chain, height) ? TD_E_RANGE : err;
+    if (err == TD_OK || can_replay(b->chain, height))
+        return err;
+    if (row == TD_E_NOTFOUND)
+        return TD_E_RANGE;
+    *source = NODE_INDEX_LOST;
+    node_index_add(x, &(struct node_index_key){.kind = NODE_INDEX_INCOMPLETE}, 0);
+    return add_block(x, w, &block, list);
 }
 
-enum td_error node_rpc_index_block(struct node_index *x, bool *replayed, struct node_rpc_worker *w,
-                                   uint64_t height)
+enum td_error node_rpc_index_block(struct node_index *x, enum node_index_source *source,
+                                   struct node_rpc_worker *w, uint64_t height)
 {
     enum td_error err;
+    *source = NODE_INDEX_STORED;
     if (node_rpc_reader(w, &err) == NULL || (err = store_chain_read_begin(w->reader)) != TD_OK)
         return err;
-    err = load_and_add(x, replayed, w, height);
+    err = load_and_add(x, source, w, height);
     store_chain_read_end(w->reader);
     node_rpc_worker_clean(w);
     return err == TD_E_NOTFOUND ? TD_E_RANGE : err;

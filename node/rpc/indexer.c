@@ -155,7 +155,13 @@ static bool add_block(struct node_indexer *x, char *why, uint64_t height)
 {
     if (!files_ok(why, node_index_flush(x->index, false)))
         return false;
-    const enum td_error err = node_rpc_index_block(x->index, &x->replayed, &x->worker, height);
+    enum node_index_source source;
+    const enum td_error err = node_rpc_index_block(x->index, &source, &x->worker, height);
+    x->replayed |= source == NODE_INDEX_REPLAYED;
+    if (err == TD_OK && source == NODE_INDEX_LOST) {
+        const struct td_log_field field = TD_LOG_U64("h", height);
+        warn(x, NODE_T_INDEX_PARTIAL, "the address index lacks a block's calls", &field);
+    }
     if (err != TD_E_RANGE)
         return block_ok(why, err, height);
     node_index_drop_before(x->index, height + 1u);

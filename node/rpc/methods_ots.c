@@ -321,6 +321,22 @@ static void fail_not_indexed(struct node_rpc_call *c, uint64_t first)
                   "pruned history unavailable: the address index begins at block %" PRIu64, first);
 }
 
+/* The newest block without its callees among those that `done` went through; 0: none, or failed. */
+static uint64_t find_incomplete(struct node_rpc_call *c, const struct node_index_query *done)
+{
+    struct node_index_hit hit = {0};
+    struct node_index_query q = {.key.kind = NODE_INDEX_INCOMPLETE,
+                                 .first = done->first,
+                                 .last = done->last,
+                                 .descending = true,
+                                 .want = 1,
+                                 .cap = 1,
+                                 .hits = &hit};
+    if (done->more && done->count > 0)
+        *(done->descending ? &q.first : &q.last) = done->hits[done->count - 1u].height;
+    return !c->done && node_indexer_find(c, &q) ? hit.height : 0;
+}
+
 static bool load_hit(struct node_rpc_call *c, struct node_block *out,
                      const struct node_index_hit *hit, bool payload)
 {
@@ -369,18 +385,22 @@ static void search(struct node_rpc_call *c, bool before)
     if (q.hits == NULL || !node_indexer_find(c, &q))
         return;
     const bool cut = q.first > first;
-    if (cut && ((q.count == 0 && !q.more) || (!before && block > 0))) {
+    if (cut && ((q.count == 0 && !q.more) || (!before && block > 0)))
         fail_not_indexed(c, q.first);
+    const uint64_t incomplete = find_incomplete(c, &q);
+    if (c->done)
         return;
-    }
     node_text_open(&c->out, '{');
     node_text_key(&c->out, "firstPage");
     node_text_bool(&c->out, before ? block == 0 : !q.more);
     node_text_key(&c->out, "lastPage");
     node_text_bool(&c->out, !cut && (before ? !q.more : block == 0));
-    if (cut) {
+    if (cut || incomplete > 0) {
         begin(&c->out, "tandem", '{');
-        node_text_put_quantity(&c->out, "indexedFrom", q.first);
+        if (cut)
+            node_text_put_quantity(&c->out, "indexedFrom", q.first);
+        if (incomplete > 0)
+            node_text_put_quantity(&c->out, "incompleteBlock", incomplete);
         node_text_close(&c->out, '}');
     }
     answer_hits(c, &q);
@@ -411,6 +431,10 @@ static bool find_one(struct node_rpc_call *c, struct node_index_hit *out, struct
         return true;
     if (q.first > first)
         fail_not_indexed(c, q.first);
+    const uint64_t incomplete = key.kind == NODE_INDEX_CREATED ? find_incomplete(c, &q) : 0;
+    if (incomplete > 0)
+        node_rpc_fail(c, NODE_RPC_SERVER, "the address index lacks the calls of block %" PRIu64,
+                      incomplete);
     node_rpc_answer_null(c);
     return false;
 }

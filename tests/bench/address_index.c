@@ -32,7 +32,7 @@ static void add_block(struct node_index *index, struct node_rpc_worker *worker, 
 {
     const bool real = height % STRIDE == 1u;
     struct node_executed e;
-    bool replayed = false;
+    enum node_index_source source;
     for (uint32_t i = 0; i < BLOCK_TXS; i++) {
         if (real) {
             struct exec_tx tx = {
@@ -47,7 +47,7 @@ static void add_block(struct node_index *index, struct node_rpc_worker *worker, 
     TD_ASSERT(bed_execute(&bed, &e) == TD_OK && e.tx_count == (real ? BLOCK_TXS : 0));
     bed_commit(&bed, &e);
     node_executed_free(&e);
-    TD_ASSERT(node_rpc_index_block(index, &replayed, worker, height) == TD_OK);
+    TD_ASSERT(node_rpc_index_block(index, &source, worker, height) == TD_OK);
     TD_ASSERT(node_index_flush(index, false) == TD_OK);
 }
 

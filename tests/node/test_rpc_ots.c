@@ -2,6 +2,7 @@
  * its methods are compared with anvil's in tests/e2e/with_otterscan.mjs. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -221,6 +222,42 @@ Test(rpc_ots, after_a_crash_the_database_is_enough)
     reopen(true);
     start();
     expect_all();
+}
+
+static void damage_callees(uint32_t height)
+{
+    sqlite3 *db;
+    char sql[96];
+    (void)snprintf(sql, sizeof sql, "UPDATE certs SET sum = ~sum WHERE kind = %d AND number = %u",
+                   NODE_CERT_CALLEES, height);
+    cr_assert(sqlite3_open(w.bed.path, &db) == SQLITE_OK);
+    cr_assert(sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK && sqlite3_changes(db) == 1);
+    sqlite3_close(db);
+}
+
+Test(rpc_ots, a_damaged_row_costs_no_other_block)
+{
+    reopen(true);
+    four_blocks();
+    damage_callees(2);
+    reopen(true);
+    for (uint32_t i = 0; i < 2u; i++) { /* from the buffer, then from a segment */
+        start();
+        expect_all();
+        expect(BEFORE, HEIR ",0,25", "\"incompleteBlock\":\"0x2\"");
+        cr_expect_null(strstr(rpc_call(&w, 0, BEFORE, CALLEE ",0,1"), "incomplete"));
+        cr_expect_null(strstr(rpc_call(&w, 0, AFTER, CALLEE ",0,1"), "incomplete"));
+    }
+}
+
+Test(rpc_ots, a_creator_lost_with_its_row_is_an_error)
+{
+    reopen(true);
+    four_blocks();
+    damage_callees(1);
+    reopen(true);
+    start();
+    expect("ots_getContractCreator", CONTRACT, "lacks the calls of block 1");
 }
 
 Test(rpc_ots, switched_on_later_it_runs_blocks_again_once)
