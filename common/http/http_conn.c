@@ -292,10 +292,16 @@ struct node_http_request *node_http_request_new(struct node_http_conn *c, enum n
     return q;
 }
 
-struct td_bytes node_conn_path(const struct node_http_conn *c, const struct node_http_head *head)
+char *node_conn_path(const struct node_http_conn *c, const struct node_http_head *head)
 {
-    return td_bytes_of(head->path.ptr,
-                       head->path.len + (c->http->options.keep_query ? head->query_bytes : 0u));
+    const size_t query_bytes = c->http->options.keep_query ? head->query.len : 0u;
+    char *path = calloc(1, head->path.len + query_bytes + 1u);
+    if (path == NULL)
+        return NULL;
+    memcpy(path, head->path.ptr, head->path.len);
+    if (query_bytes > 0)
+        memcpy(path + head->path.len, head->query.ptr, query_bytes);
+    return path;
 }
 
 void node_http_request_free(struct node_http_request *q)
@@ -410,8 +416,11 @@ static bool head_begin_body(struct node_http_conn *c, const struct node_http_hea
     if (!node_http_body_init(&c->body_in, fault, head, c->http->options.max_body_bytes))
         return false;
     bool post = head->method == NODE_HTTP_METHOD_POST;
-    c->in =
-        node_http_request_new(c, post ? NODE_HTTP_POST : NODE_HTTP_GET, node_conn_path(c, head));
+    char *path = node_conn_path(c, head);
+    c->in = path == NULL ? NULL
+                         : node_http_request_new(c, post ? NODE_HTTP_POST : NODE_HTTP_GET,
+                                                 td_bytes_of_text(path));
+    free(path);
     if (c->in == NULL) {
         *fault = (struct node_http_fault){503, "out of memory; try again later"};
         return false;

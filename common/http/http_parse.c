@@ -152,8 +152,11 @@ static bool target_parse(struct node_http_head *h, struct node_http_fault *fault
         if (h->host.len == 0)
             return refuse(fault, 400, "the target names no host");
         t = td_bytes_of(t.ptr + end, t.len - end);
-        if (t.len == 0 || t.ptr[0] == '?')
-            t = td_bytes_of("/", 1);
+        if (t.len == 0 || t.ptr[0] == '?') {
+            h->path = td_bytes_of("/", 1);
+            h->query = t;
+            return true;
+        }
     } else if (t.len == 1 && t.ptr[0] == '*' && h->method == NODE_HTTP_METHOD_OPTIONS) {
         h->path = t;
         return true;
@@ -162,7 +165,7 @@ static bool target_parse(struct node_http_head *h, struct node_http_fault *fault
         return refuse(fault, 400, "the target is not a path");
     const uint8_t *query = memchr(t.ptr, '?', t.len);
     h->path = td_bytes_of(t.ptr, query == NULL ? t.len : (size_t)(query - t.ptr));
-    h->query_bytes = t.len - h->path.len;
+    h->query = td_bytes_of(query, t.len - h->path.len);
     return true;
 }
 

@@ -67,9 +67,9 @@ enum node_http_method {
 /* Views lie in the head that was parsed. */
 struct node_http_head {
     enum node_http_method method;
-    struct td_bytes path; /* without query; "*" of OPTIONS */
-    size_t query_bytes;   /* directly after `path`, with the "?" */
-    struct td_bytes host; /* of an absolute target, else of Host; empty: neither (HTTP/1.0) */
+    struct td_bytes path;  /* without query; "*" of OPTIONS */
+    struct td_bytes query; /* with the "?"; empty: none */
+    struct td_bytes host;  /* of an absolute target, else of Host; empty: neither (HTTP/1.0) */
     bool http10;
     bool keep_alive;
     bool chunked;

@@ -145,8 +145,8 @@ void node_http_release_in(struct node_http_request *q);
 bool node_http_body_grow(struct node_http_conn *c, struct node_http_request *q, size_t more);
 struct node_http_request *node_http_request_new(struct node_http_conn *c, enum node_http_kind kind,
                                                 struct td_bytes path);
-/* What request() gets as its path; points into the head. */
-struct td_bytes node_conn_path(const struct node_http_conn *c, const struct node_http_head *head);
+/* What request() gets as its path, for the caller to free.  NULL: no memory. */
+char *node_conn_path(const struct node_http_conn *c, const struct node_http_head *head);
 void node_http_request_free(struct node_http_request *q);
 /* q is whole: hand it on. */
 void node_http_request_start(struct node_http_conn *c, struct node_http_request *q);

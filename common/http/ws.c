@@ -115,13 +115,11 @@ void node_ws_upgrade(struct node_http_conn *c, const struct node_http_head *head
         refuse(c, 500, "SHA-1 is not available in this OpenSSL");
         return;
     }
-    const struct td_bytes path = node_conn_path(c, head);
-    c->ws_path = calloc(1, path.len + 1u);
+    c->ws_path = node_conn_path(c, head);
     if (c->ws_path == NULL) {
         refuse(c, 503, "out of memory; try again later");
         return;
     }
-    memcpy(c->ws_path, path.ptr, path.len);
     int n = snprintf(answer, sizeof answer,
                      "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
                      "Connection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n\r\n",

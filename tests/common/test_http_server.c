@@ -51,6 +51,26 @@ Test(http_server, get_head_post_and_options_are_answered)
     world_close(&w);
 }
 
+static void keep_query(struct world *w)
+{
+    w->options.keep_query = true;
+}
+
+Test(http_server, an_absolute_target_keeps_its_query)
+{
+    struct world w;
+    struct client c;
+    world_open(&w, keep_query);
+    client_open(&w, &c, NULL);
+    client_text(&w, &c, "GET http://127.0.0.1/a?b HTTP/1.1\r\n" H "\r\n");
+    client_expect(&w, &c, "\r\n\r\n/a?b");
+    client_text(&w, &c, "GET http://127.0.0.1?key=a/encrypted HTTP/1.1\r\n" H "\r\n");
+    client_expect(&w, &c, "200 OK");
+    cr_assert_str_eq(w.path, "/?key=a/encrypted");
+    client_close(&c);
+    world_close(&w);
+}
+
 /* Each refused request ends its connection, with its status and one line. */
 Test(http_server, bad_requests_get_their_status_and_a_close)
 {
