@@ -13,7 +13,7 @@ import unittest
 from tests.lib import abi
 from tests.lib.browser import SCREENS, Browser
 from tests.lib.counted import run_counted
-from tests.lib.endpoint import Server
+from tests.lib.endpoint import Server, error
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
 from tests.lib.ports import free_port
@@ -46,7 +46,7 @@ def batch(number):
 
 class Proxy(Server):
     """`status` and `results` replace members of /status, and of a method's result (None: all of it).
-    `answers` has functions that take the place of methods."""
+    `answers` has functions that take the place of methods, or None to refuse them."""
 
     def __init__(self, ops):
         self.ops, self.status, self.results, self.answers = ops, {}, {}, {}
@@ -71,7 +71,8 @@ class Proxy(Server):
             answer.pop("error")
             answer["result"] = batch(number)
         elif call["method"] in self.answers:
-            return {"id": call["id"], "result": self.answers[call["method"]](*call["params"])}
+            method = self.answers[call["method"]]
+            return {"id": call["id"], **({"result": method(*call["params"])} if method else error("too busy"))}
         elif call["method"] in self.results:
             change = self.results[call["method"]]
             answer["result"] = change and {**answer["result"], **change}
@@ -278,6 +279,16 @@ class Dashboard(unittest.TestCase):
         self.assertIn("needs ops.traces", browser.shows("1,500,000 units"))
         browser.click("dd a", key.address)
         self.assertIn(tx[:10], browser.shows("without internal calls"))
+        for method, page, refused, answered in (
+                ("debug_traceTransaction", f"tx/{tx}", "too busy", "beef with 1 wei"),
+                ("eth_call", f"tx/{tx}", "1,500,000 units", "1.5 TKN"),
+                ("ots_searchTransactionsBefore", f"address/{token}", "without internal calls", "with internal calls")):
+            with self.subTest(f"a refused {method} is tried again"):
+                self.proxy.answers = {method: None}
+                browser.open(f"{self.proxied}#/{page}")
+                self.assertNotIn(answered, browser.shows(refused))
+                self.proxy.answers = {}
+                browser.shows(answered)
 
     def test_decoded_texts_stay_text_and_bad_encodings_stay_hexadecimal(self):
         def log(topic, indexed, *values):

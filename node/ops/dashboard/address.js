@@ -41,9 +41,8 @@ let lastScan = {};
 
 async function historyCard(status, address, from, version) {
   const key = JSON.stringify([address, from, version]), newest = Math.min(Number(from ?? Infinity), status.latest);
-  if (lastScan.key !== key || lastScan.indexed) {
-    lastScan = { key, ...await lookUp(status, address, newest) ?? await scan(address, newest) };
-  }
+  const page = await lookUp(status, address, newest);
+  if (page || lastScan.key !== key || lastScan.indexed) lastScan = { key, ...page ?? await scan(address, newest) };
   const { found, to, indexed } = lastScan;
   return card(`Transactions in blocks ${to}–${lastScan.from}, ${indexed ? "with" : "without"} internal calls`,
     found.length ? transactionTable(status, found.slice(0, ACCOUNT_ROWS)) : dim("None from or to this address."),

@@ -1,6 +1,7 @@
 // Requests to the node. Addresses are relative, so that the page works below any prefix of a proxy.
 
 const TIMEOUT_MS = 15000;
+const RETRY_MS = 1000;
 
 // The node understood the call and refused it.
 export class Refusal extends Error {
@@ -39,6 +40,14 @@ export async function callOptional(...words) {
     throw error;
   }
 }
+
+// Members for a cache entry that holds a failure. The pause doubles, since a failure can cost the node seconds.
+export function retryAfter(previous) {
+  const pause = previous?.pause ? 2 * previous.pause : RETRY_MS;
+  return { pause, expires: Date.now() + pause };
+}
+
+export const isFresh = entry => entry !== undefined && Date.now() < (entry.expires ?? Infinity);
 
 // from, from - 1, …: `most` numbers, none below 0.
 export const downFrom = (from, most) => Array.from({ length: Math.min(most, from + 1) }, (_, i) => from - i);

@@ -1,7 +1,7 @@
 // A transaction's tree of calls, from go-ethereum's callTracer.
 import { amount, count, lengthOf, plural } from "./format.js";
 import { card, code, dim, firstOf, make, shortAddress } from "./dom.js";
-import { Refusal, call } from "./node.js";
+import { Refusal, call, isFresh, retryAfter } from "./node.js";
 import { callView, clipped, decodeCall } from "./abi.js";
 import { ERRORS, FUNCTIONS } from "./signatures.js";
 
@@ -13,12 +13,12 @@ let lastTrace = {};
 
 // { top } or { refusal }.
 export async function traceOf({ transactionHash, blockHash }) {
-  const key = transactionHash + blockHash;
-  if (lastTrace.key === key) return lastTrace;
+  const key = transactionHash + blockHash, known = lastTrace.key === key ? lastTrace : undefined;
+  if (isFresh(known)) return known;
   try {
     lastTrace = { key, top: await call("debug_traceTransaction", transactionHash, { tracer: "callTracer" }) };
   } catch (error) {
-    lastTrace = { key, refusal: error instanceof Refusal && error.isUnknownMethod
+    lastTrace = { key, ...retryAfter(known), refusal: error instanceof Refusal && error.isUnknownMethod
       ? "This node shows none. It needs ops.traces, and debug in rpc.namespaces." : error.message };
   }
   return lastTrace;

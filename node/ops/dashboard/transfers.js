@@ -1,7 +1,7 @@
 // The transfers of ERC-20, ERC-721 and ERC-1155 tokens that a transaction's logs report.
 import { count, hex, plural, scaled } from "./format.js";
 import { card, dim, firstOf, make, shortAddress } from "./dom.js";
-import { callOptional } from "./node.js";
+import { callOptional, isFresh, retryAfter } from "./node.js";
 import { decodeLog, decodeValue } from "./abi.js";
 
 const TRANSFERS_SHOWN = 50;
@@ -10,10 +10,12 @@ const metadata = new Map();
 
 // Without ops.traces the node refuses, and amounts stay in the token's smallest unit.
 async function readMetadata(to) {
+  if (isFresh(metadata.get(to))) return;
   const ask = async (type, input) =>
     decodeValue(type, await callOptional("eth_call", { to, input, gas: hex(METADATA_GAS) }, "latest"));
   const symbol = await ask("string", "0x95d89b41"), decimals = await ask("uint8", "0x313ce567");
-  metadata.set(to, { symbol: /^[!-~]{1,32}$/.test(symbol ?? "") ? symbol : undefined, decimals });
+  const retry = (symbol === undefined || decimals === undefined) && retryAfter(metadata.get(to));
+  metadata.set(to, { ...retry, symbol: /^[!-~]{1,32}$/.test(symbol ?? "") ? symbol : undefined, decimals });
 }
 
 function transfersIn(log) {
@@ -32,7 +34,7 @@ function quantityOf({ token, id, amount }) {
 
 export async function transfersCard(status, logs) {
   const all = logs.flatMap(transfersIn), shown = all.slice(0, TRANSFERS_SHOWN);
-  await Promise.all([...new Set(shown.map(one => one.token))].filter(token => !metadata.has(token)).map(readMetadata));
+  await Promise.all([...new Set(shown.map(one => one.token))].map(readMetadata));
   // Anybody can name a token, so its address is shown too.
   return all.length > 0 && card(firstOf("Token transfers", shown, all), shown.map(one => make("div", "transfer",
     make("b", "", quantityOf(one)), dim(" of "), shortAddress(status, one.token),
