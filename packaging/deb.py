@@ -34,7 +34,6 @@ def payload(build: pathlib.Path, contracts: pathlib.Path, site: pathlib.Path) ->
     content = layout.files(build, "/usr", contracts, site)
     manual = content.pop("share/man/man1/tandem.1")
     content["share/man/man1/tandem.1.gz"] = layout.File(gzip.compress(manual.content, mtime=0))
-    content["share/doc/tandem/copyright"] = content["share/doc/tandem/LICENSE"]
     return {f"usr/{name}": file for name, file in content.items()}
 
 

@@ -16,6 +16,7 @@ CONTRACTS = ROOT / "build/forge/out"  # foundry.toml names it, whatever the buil
 # Deployed, but not among this project's sources.
 LIBRARY_CONTRACTS = ("TransparentUpgradeableProxy.sol", "ProxyAdmin.sol")
 ANVIL = "@foundry-rs/anvil"
+CREATEX = "0xba5ed099633d3b313e4d5f7bdc1305d3c28ba5ed"
 
 
 class Missing(Exception):
@@ -40,6 +41,15 @@ def contracts(folder: pathlib.Path) -> dict[str, File]:
     built(folder / "Chain.sol/Chain.json")
     return {f"{artifact.parent.name}/{artifact.name}": built(artifact) for artifact in sorted(folder.glob("*/*.json"))
             if artifact.parent.name in own or artifact.parent.name in LIBRARY_CONTRACTS}
+
+
+def predeploys(build: pathlib.Path) -> dict[str, File]:
+    """Without CreateX, which is under the AGPL, but with the script that fetches it."""
+    content = {"predeploys.py": built(ROOT / "tools/predeploys.py")}
+    for name, file in copies(build, "predeploys.json").items():
+        codes = {address: code for address, code in json.loads(file.content).items() if address != CREATEX}
+        content[name] = File(json.dumps(codes, indent=1).encode() + b"\n")
+    return content
 
 
 def anvil_pin() -> dict[str, File]:
@@ -95,11 +105,12 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path, manual: path
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},
         "share/tandem/contracts": contracts(compiled),
-        "share/tandem": copies(build, "predeploys.json", "portal.html", "tandem-viem-*.tgz"),
+        "share/tandem": predeploys(build) | copies(build, "portal.html", "tandem-viem-*.tgz"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
         "share/tandem/sdk": copies(ROOT / "sdk", "*", "examples/**/*"),
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
+        "share/doc": {"tandem/copyright": built(HERE / "debian/copyright")},
         "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),
         "share/doc/tandem/docs": copies(ROOT / "docs", "images/*.svg", "images/*.png") | copies(manual, "reference/*"),
         "share/doc/tandem/html": copies(manual / "html", "**/*"),

@@ -5,6 +5,7 @@ Usage: predeploys.py [--required] BUILD
 
 Their runtime code, byte for byte that of Ethereum mainnet, is read from files of pinned npm packages. Nothing of
 the packages is installed or run. Without --required, a registry that cannot be reached is only reported.
+With an installation's share/tandem as BUILD, it adds CreateX, which is under the AGPL and not distributed with Tandem.
 """
 import argparse
 import base64
@@ -86,17 +87,21 @@ def main() -> int:
     parser.add_argument("build", type=pathlib.Path)
     options = parser.parse_args()
     out = options.build / "predeploys.json"
-    if out.exists() and out.stat().st_mtime >= pathlib.Path(__file__).stat().st_mtime:
+    if out.exists() and out.stat().st_mtime >= pathlib.Path(__file__).stat().st_mtime and CREATEX in out.read_text():
         return 0
     try:
         codes = read_codes()
     except Unavailable as cause:
-        print(f"predeploys: {cause}; new local networks lack the CREATE2 deployer, CreateX and Multicall3",
-              file=sys.stderr)
+        lacking = "may lack CreateX" if out.exists() else "lack the CREATE2 deployer, CreateX and Multicall3"
+        print(f"predeploys: {cause}; new local networks {lacking}", file=sys.stderr)
         return 1 if options.required else 0
     draft = out.with_suffix(".new")
-    draft.write_text(json.dumps(codes, indent=1) + "\n")
-    draft.replace(out)
+    try:
+        draft.write_text(json.dumps(codes, indent=1) + "\n")
+        draft.chmod(0o644)
+        draft.replace(out)
+    except OSError as error:
+        sys.exit(f"predeploys: cannot write {out}: {error.strerror}")
     return 0
 
 

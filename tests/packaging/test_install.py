@@ -27,6 +27,7 @@ EXPECTED = ["bin/tandem", "bin/tandem-byz", "bin/tandem-js",
             "share/tandem/scenarios/kill_all.toml", "share/tandem/monitoring/alerts.yml",
             "share/bash-completion/completions/tandem", "share/fish/vendor_completions.d/tandem.fish",
             "share/doc/tandem/docs/operate/troubleshooting.md", "share/doc/tandem/docs/reference/commands.md",
+            "share/doc/tandem/copyright", "share/tandem/predeploys.py",
             "share/doc/tandem/html/index.html", "share/doc/tandem/html/search/index.js"]
 # Leaves a note of its call, and an anvil that only says who ran.
 NPM = """#!/bin/sh
@@ -70,6 +71,18 @@ class Layout(unittest.TestCase):
         install(BUILD, self.dir, *where, action="uninstall")
         self.assertEqual(files_below(base), ["bin/other"])
         self.assertEqual(list(base.rglob("tandem*")), [])
+
+    @unittest.skipUnless((BUILD / "predeploys.json").exists(), "no predeploys.json (make programs)")
+    def test_only_credited_contracts_are_installed(self):
+        install(BUILD, self.dir, "--prefix", self.dir / "p")
+        share = self.dir / "p/share"
+        addresses = json.loads((share / "tandem/predeploys.json").read_text())
+        self.assertEqual([address[:6] for address in addresses], ["0x4e59", "0xca11"])
+        for address in addresses:
+            self.assertIn(address, (share / "doc/tandem/copyright").read_text())
+        done = run(sys.executable, share / "tandem/predeploys.py", "--required", share / "tandem",
+                   env={"PATH": self.dir}, code=1)
+        self.assertIn("npm is not installed", done.stderr)  # so it tried to add CreateX
 
     def test_an_incomplete_build_installs_nothing(self):
         done = install(self.dir, self.dir, "--prefix", self.dir / "p", code=66)
