@@ -65,6 +65,7 @@ class Walk(chains_walk.Walk):
             self.settle(chain)
             chain.await_contracts()
         b.accounts[1].run("bridge", "deposit", "1", "--token", b.token)  # creates its L2 bridge
+        self.project.run("node", "src/op_stack.mjs", a.l2, b.l2)
 
     def arrive(self) -> None:
         a = self.a

@@ -1,4 +1,6 @@
 import { type Address, type Chain, createClient, http } from "viem";
+import { getCode } from "viem/actions";
+import { GAS_PRICE_ORACLE, withAdvice } from "./op-stack.js";
 import { rpc } from "./rpc.js";
 
 const nativeCurrency = { name: "Ether", symbol: "ETH", decimals: 18 };
@@ -12,13 +14,15 @@ export type ChainParameters = {
   sourceId?: number;
   /** The chain's contract on L1. Without it, the node is trusted to name it. */
   contract?: Address;
+  /** Whether it has the predeploy that viem's OP Stack actions ask for fees. */
+  gasPriceOracle?: boolean;
 };
 
-export function defineTandemChain({ id, name, rpc, sourceId, contract }: ChainParameters): Chain {
-  // Under this name, viem's deposit for the OP Stack finds it too.
-  const contracts: Chain["contracts"] = contract && {
-    portal: sourceId ? { [sourceId]: { address: contract } } : { address: contract },
-  };
+export function defineTandemChain({ id, name, rpc, sourceId, contract, gasPriceOracle }: ChainParameters): Chain {
+  const contracts = withAdvice({
+    ...(contract && { tandem: sourceId ? { [sourceId]: { address: contract } } : { address: contract } }),
+    ...(gasPriceOracle && { gasPriceOracle: { address: GAS_PRICE_ORACLE } }),
+  });
   return { id, name, nativeCurrency, rpcUrls: { default: { http: [rpc] } }, blockTime: 1000, sourceId, contracts };
 }
 
@@ -35,7 +39,11 @@ export function defineL1(id: number, rpc: string): Chain {
 /** The chain that a node serves. */
 export async function fetchChain(url: string, contract?: Address): Promise<Chain> {
   const node = createClient({ transport: http(url) });
-  const [status, l1] = await Promise.all([rpc(node, "tandem_status"), rpc(node, "tandem_l1Contracts")]);
+  const [status, l1, oracle] = await Promise.all([
+    rpc(node, "tandem_status"),
+    rpc(node, "tandem_l1Contracts"),
+    getCode(node, { address: GAS_PRICE_ORACLE }),
+  ]);
   const id = Number(status.chainId),
     sourceId = l1 ? Number(l1.l1ChainId) : undefined;
   return defineTandemChain({
@@ -44,6 +52,7 @@ export async function fetchChain(url: string, contract?: Address): Promise<Chain
     rpc: url,
     sourceId,
     contract: contract ?? l1?.chain,
+    gasPriceOracle: oracle !== undefined,
   });
 }
 
@@ -60,6 +69,7 @@ export const localChain = defineTandemChain({
   name: "Tandem local",
   rpc: "http://127.0.0.1:8645",
   sourceId: 31337,
+  gasPriceOracle: true,
 });
 export const localSecondChain = defineTandemChain({
   id: 271829,

@@ -25,7 +25,8 @@ async function find(client: BridgeClient): Promise<Contracts> {
       l1,
       chain: { id, sourceId = l1.chain.id, contracts },
     } = client,
-    pinned = contracts?.portal;
+    // A definition written for the OP Stack calls it `portal`. The copy lacks the getters of withAdvice.
+    pinned = contracts?.tandem ?? { ...contracts }.portal;
   const address = pinned
     ? ("address" in pinned ? pinned : pinned[sourceId])?.address
     : (await rpc(client, "tandem_l1Contracts"))?.chain;
