@@ -97,6 +97,12 @@ static void warn_behind(struct node_indexer *x, const char *why)
     x->warned_ns = now_ns();
 }
 
+static void warn_partial(const struct node_indexer *x, const char *key, uint64_t height)
+{
+    const struct td_log_field field = TD_LOG_U64(key, height);
+    warn(x, NODE_T_INDEX_PARTIAL, "the address index is incomplete", &field);
+}
+
 static void report(struct node_indexer *x)
 {
     struct node_indexer_status s = {.problem = ""};
@@ -158,10 +164,8 @@ static bool add_block(struct node_indexer *x, char *why, uint64_t height)
     enum node_index_source source;
     const enum td_error err = node_rpc_index_block(x->index, &source, &x->worker, height);
     x->replayed |= source == NODE_INDEX_REPLAYED;
-    if (err == TD_OK && source == NODE_INDEX_LOST) {
-        const struct td_log_field field = TD_LOG_U64("h", height);
-        warn(x, NODE_T_INDEX_PARTIAL, "the address index lacks a block's calls", &field);
-    }
+    if (err == TD_OK && source == NODE_INDEX_LOST)
+        warn_partial(x, "damaged", height);
     if (err != TD_E_RANGE)
         return block_ok(why, err, height);
     node_index_drop_before(x->index, height + 1u);
@@ -191,10 +195,8 @@ static bool run_pass(struct node_indexer *x, char *why)
     /* After a crash, the state to run those blocks again from may be gone. */
     if (!files_ok(why, node_index_flush(x->index, x->replayed || x->skipped)))
         return false;
-    if (x->skipped) {
-        const struct td_log_field from = TD_LOG_U64("from", node_index_range(x->index).first);
-        warn(x, NODE_T_INDEX_PARTIAL, "the address index lacks older blocks", &from);
-    }
+    if (x->skipped)
+        warn_partial(x, "from", node_index_range(x->index).first);
     x->replayed = x->skipped = false;
     return true;
 }
