@@ -21,7 +21,7 @@ if host_machine.cpu_family() == 'x86_64'
   foreach path, flag : {'avx2': '-mavx2', 'avx512': '-mavx512f'}
     base_host_vector += static_library('base_poseidon2_' + path,
       'host/poseidon2_vector_' + path + '.c', include_directories: root,
-      c_args: [flag, vector_args, path == 'avx512' ? base_interleave : []])
+      c_args: [flag, vector_args, path == 'avx512' ? ['-mavx512bw'] + base_interleave : []])
     base_host_vector += static_library('base_keccak_' + path, 'host/keccak_batch_vector.c',
       include_directories: root, c_args: ['-mno-avx512f', flag, vector_args])
   endforeach

@@ -11,7 +11,7 @@ const struct td_p2_factors td_p2_factors = {
             127u << 17, 127u << 16, 127u << 15, 127u << 14, 127u << 13, 127u << 12, 127u << 11,
             127u << 10, 127u << 9,  127u << 8,  127u << 7,  127u << 6,  127u << 5,  127u << 4,
             127u << 3,  127u << 2,  127u << 1,  127u},
-    .carry = 0x80FFFFFFu,
+    .p = TD_KB_P,
 };
 
 bool td_p2_path_usable(enum td_p2_path path)
@@ -20,7 +20,7 @@ bool td_p2_path_usable(enum td_p2_path path)
     if (path == TD_P2_AVX2)
         return __builtin_cpu_supports("avx2") != 0;
     if (path == TD_P2_AVX512)
-        return __builtin_cpu_supports("avx512f") != 0;
+        return __builtin_cpu_supports("avx512bw") != 0;
 #endif
     return path == TD_P2_PLAIN;
 }

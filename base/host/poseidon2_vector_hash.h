@@ -2,93 +2,71 @@
  * including file has defined what poseidon2_vector_kernel.h asks for. */
 #pragma once
 
-#include <string.h>
-
 #include "base/host/poseidon2_vector_kernel.h"
 
-/* ---- between words in memory and vectors */
+#define TILE_ROWS TD_P2_SLICE_ROWS /* messages at a time */
+
+/* ---- between words in memory and vectors; 1 <= count <= TILE_ROWS */
 
 P2_INLINE vec to_mont(vec x)
 {
-    return mul_mod(x, v_set(TD_KB_MONT_R2));
+    return times(x, TD_KB_MONT_R2);
 }
 
 P2_INLINE vec from_mont(vec x)
 {
-    return mul_mod(x, v_set(1));
+    return lift(times(x, 1));
 }
 
-/* A word of `count` messages, `step` apart; zero in the lanes beyond. */
-P2_INLINE vec load_words(const uint32_t *at, size_t step, size_t count)
+/* Elements first .. first + rows.width of each state; zero in the lanes beyond. */
+P2_APART void load_words(vec (*s)[TD_P2_WIDTH], size_t first, struct td_rows rows, size_t count)
 {
-    uint32_t words[LANES] __attribute__((aligned(64)));
-    if (step == 1 && count == LANES)
-        return to_mont(v_load(at));
-    for (size_t lane = 0; lane < LANES; lane++)
-        words[lane] = lane < count ? at[lane * step] : 0;
-    return to_mont(v_load(words));
-}
-
-static void put_digests(uint32_t *out, const vec s[TD_P2_WIDTH], size_t count)
-{
-    uint32_t words[TD_P2_DIGEST][LANES] __attribute__((aligned(64)));
-    for (unsigned i = 0; i < TD_P2_DIGEST; i++)
-        v_store(words[i], from_mont(s[i]));
-    for (size_t lane = 0; lane < count; lane++, out += TD_P2_DIGEST) {
-        for (unsigned i = 0; i < TD_P2_DIGEST; i++)
-            out[i] = words[i][lane];
+    _Alignas(64) uint32_t words[TD_P2_WIDTH][TILE_ROWS];
+    for (size_t i = 0; i < rows.width; i++) {
+        v_store(words[i] + (count - 1) / LANES * LANES, v_set(0));
+        for (size_t k = 0; k < count; k++)
+            words[i][k] = rows.at[i * rows.word_step + k * rows.row_step];
+    }
+    for (size_t i = 0; i < rows.width; i++) {
+        for (size_t k = 0; k < count; k += LANES)
+            s[k / LANES][first + i] = to_mont(v_load(words[i] + k));
     }
 }
 
-/* ---- what the path offers; count <= LANES in each */
-
-static void permute_lanes(struct td_kb (*states)[TD_P2_WIDTH], size_t count)
+/* Elements first .. end of each state. */
+P2_INLINE void set_words(vec (*s)[TD_P2_WIDTH], size_t first, size_t end, uint32_t word,
+                         size_t count)
 {
-    uint32_t words[TD_P2_WIDTH][LANES] __attribute__((aligned(64)));
-    vec s[TD_P2_WIDTH];
-    for (unsigned i = 0; i < TD_P2_WIDTH; i++)
-        s[i] = load_words(&states[0][i].v, TD_P2_WIDTH, count);
-    permute(s);
-    for (unsigned i = 0; i < TD_P2_WIDTH; i++)
-        v_store(words[i], from_mont(s[i]));
-    for (size_t lane = 0; lane < count; lane++) {
-        for (unsigned i = 0; i < TD_P2_WIDTH; i++)
-            states[lane][i].v = words[i][lane];
+    const vec x = v_set(td_kb_to_mont((struct td_kb){.v = word}));
+    for (size_t i = first; i < end; i++) {
+        for (size_t k = 0; k < count; k += LANES)
+            s[k / LANES][i] = x;
     }
 }
 
-P2_INLINE void sponge_init(vec s[TD_P2_WIDTH], enum td_p2_tag tag, uint32_t length)
+/* The first `width` elements of each state. */
+P2_APART void put_words(uint32_t *out, vec (*s)[TD_P2_WIDTH], size_t width, size_t count)
 {
-    for (unsigned i = 0; i < TD_P2_WIDTH; i++)
-        s[i] = v_set(0);
-    s[TD_P2_RATE] = to_mont(v_set(tag));
-    s[TD_P2_RATE + 1] = to_mont(v_set(length));
+    _Alignas(64) uint32_t words[TILE_ROWS];
+    for (size_t i = 0; i < width; i++) {
+        for (size_t k = 0; k < count; k += LANES)
+            v_store(words + k, from_mont(s[k / LANES][i]));
+        for (size_t k = 0; k < count; k++)
+            out[k * width + i] = words[k];
+    }
 }
 
-static void hash_lanes(uint32_t *out, enum td_p2_tag tag, const struct td_rows *rows,
-                       const uint32_t *at, size_t count)
+static void permute(vec (*s)[TD_P2_WIDTH], size_t count)
 {
-    vec s[TD_P2_WIDTH];
-    sponge_init(s, tag, rows->width);
-    uint32_t done = 0;
-    do {
-        for (uint32_t i = 0; i < TD_P2_RATE; i++)
-            s[i] = done + i < rows->width
-                       ? load_words(at + (done + i) * rows->word_step, rows->row_step, count)
-                       : v_set(0);
-        done += TD_P2_RATE;
-        permute(s);
-    } while (done < rows->width);
-    put_digests(out, s, count);
+    for (size_t round = 0; round < P2_FULL; round++)
+        permute_round(s, (count + LANES - 1) / LANES, round);
 }
 
-/* ---- rows that lie in columns, a tile of them side by side.  Columns a power of two apart drive
- * each other out of the caches, so a few of the next block's are fetched during each permutation
- * and set aside right after it. */
+/* ---- rows that lie in columns, a whole tile of them.  Columns a power of two apart drive each
+ * other out of the caches, so a few of the next block's are fetched during each round and set aside
+ * right after it. */
 
-#define TILE_ROWS TD_P2_SLICE_ROWS
-#define TILE_STATES (TILE_ROWS / LANES)
-#define TILE_COLUMNS ((TD_P2_RATE + TILE_STATES - 1) / TILE_STATES) /* fetched at a time */
+#define TILE_COLUMNS ((TD_P2_RATE + P2_FULL - 1) / P2_FULL) /* fetched at a time */
 #define LINE_WORDS 16u
 
 /* Columns are listed, or else `step` apart. */
@@ -104,118 +82,126 @@ P2_INLINE const uint32_t *column_at(struct tile t, uint32_t column)
     return (t.listed ? t.columns[column] : t.columns[0] + column * t.step) + t.first;
 }
 
-P2_INLINE void load_column(vec out[TILE_STATES], struct tile t, uint32_t column)
+P2_INLINE void load_column(vec out[P2_STATES], struct tile t, uint32_t column)
 {
-    for (size_t k = 0; k < TILE_STATES; k++)
+    for (size_t k = 0; k < P2_STATES; k++)
         out[k] = column < t.width ? to_mont(v_load(column_at(t, column) + k * LANES)) : v_set(0);
 }
 
-P2_INLINE void absorb_tile(vec s[TILE_STATES][TD_P2_WIDTH], struct tile t)
+P2_INLINE void absorb_tile(vec s[P2_STATES][TD_P2_WIDTH], struct tile t)
 {
-    vec block[TILE_STATES * TILE_COLUMNS][TILE_STATES];
+    vec block[TD_P2_RATE][P2_STATES];
     for (uint32_t i = 0; i < TD_P2_RATE; i++)
         load_column(block[i], t, i);
     for (uint32_t next = TD_P2_RATE; next - TD_P2_RATE < t.width; next += TD_P2_RATE) {
-        for (uint32_t i = 0; i < TD_P2_RATE * TILE_STATES; i++)
-            s[i % TILE_STATES][i / TILE_STATES] = block[i / TILE_STATES][i % TILE_STATES];
-        for (uint32_t k = 0; k < TILE_STATES; k++) {
-            const uint32_t first = k * TILE_COLUMNS, end = first + TILE_COLUMNS;
+        for (uint32_t i = 0; i < TD_P2_RATE; i++) {
+            for (uint32_t k = 0; k < P2_STATES; k++)
+                s[k][i] = block[i][k];
+        }
+        for (uint32_t round = 0; round < P2_FULL; round++) {
+            const uint32_t first = round * TILE_COLUMNS;
+            const uint32_t end = round + 1 < P2_FULL ? first + TILE_COLUMNS : TD_P2_RATE;
             for (uint32_t i = first; i < end && next + i < t.width; i++) {
                 for (uint32_t row = 0; row < TILE_ROWS; row += LINE_WORDS)
                     __builtin_prefetch(column_at(t, next + i) + row);
             }
-            permute(s[k]);
+            permute_round(s, P2_STATES, round);
             for (uint32_t i = first; i < end; i++)
                 load_column(block[i], t, next + i);
         }
     }
 }
 
-static void hash_tile(uint32_t *out, enum td_p2_tag tag, const struct td_rows *rows,
-                      const uint32_t *at)
-{
-    vec s[TILE_STATES][TD_P2_WIDTH];
-    for (uint32_t k = 0; k < TILE_STATES; k++)
-        sponge_init(s[k], tag, rows->width);
-    absorb_tile(s, (struct tile){false, &at, 0, rows->word_step, rows->width});
-    for (size_t k = 0; k < TILE_STATES; k++)
-        put_digests(out + k * LANES * TD_P2_DIGEST, s[k], LANES);
-}
-
 static void absorb_slice(uint32_t *states, const struct td_p2_slice *slice, size_t first)
 {
-    const size_t vectors = (size_t)TD_P2_DIGEST * TILE_STATES;
-    vec s[TILE_STATES][TD_P2_WIDTH];
+    const size_t vectors = (size_t)TD_P2_DIGEST * P2_STATES;
+    vec s[P2_STATES][TD_P2_WIDTH];
     for (size_t i = 0; i < vectors; i++)
-        s[i % TILE_STATES][TD_P2_RATE + i / TILE_STATES] = to_mont(v_load(states + i * LANES));
+        s[i % P2_STATES][TD_P2_RATE + i / P2_STATES] = to_mont(v_load(states + i * LANES));
     absorb_tile(s, (struct tile){true, slice->columns, first, 0, slice->width});
     for (size_t i = 0; i < vectors && !slice->last; i++)
-        v_store(states + i * LANES, from_mont(s[i % TILE_STATES][TD_P2_RATE + i / TILE_STATES]));
-    for (size_t k = 0; k < TILE_STATES && slice->last; k++)
-        put_digests(states + k * LANES * TD_P2_DIGEST, s[k], LANES);
+        v_store(states + i * LANES, from_mont(s[i % P2_STATES][TD_P2_RATE + i / P2_STATES]));
+    if (slice->last)
+        put_words(states, s, TD_P2_DIGEST, TILE_ROWS);
 }
 
 /* ---- all the rest */
 
-static void node_lanes(uint32_t *out, enum td_p2_tag tag, const uint32_t *left,
-                       const uint32_t *right, size_t step, size_t count)
+P2_INLINE size_t tile_rows(size_t left)
 {
-    vec s[TD_P2_WIDTH];
-    for (unsigned i = 0; i < TD_P2_WIDTH; i++)
-        s[i] = v_set(0);
-    for (unsigned i = 0; i < TD_P2_DIGEST; i++) {
-        s[i] = load_words(left + i, step, count);
-        s[TD_P2_DIGEST + i] = load_words(right + i, step, count);
-    }
-    s[2 * TD_P2_DIGEST] = to_mont(v_set(tag));
-    permute(s);
-    put_digests(out, s, count);
-}
-
-P2_INLINE size_t lanes_of(size_t count)
-{
-    return count < LANES ? count : LANES;
+    return left < TILE_ROWS ? left : TILE_ROWS;
 }
 
 static void permute_many(struct td_kb (*states)[TD_P2_WIDTH], size_t count)
 {
-    for (size_t k = 0; k < count; k += LANES)
-        permute_lanes(states + k, lanes_of(count - k));
+    vec s[P2_STATES][TD_P2_WIDTH];
+    for (size_t k = 0; k < count; k += TILE_ROWS) {
+        const size_t n = tile_rows(count - k);
+        load_words(s, 0, (struct td_rows){&states[k][0].v, 1, TD_P2_WIDTH, TD_P2_WIDTH}, n);
+        permute(s, n);
+        put_words(&states[k][0].v, s, TD_P2_WIDTH, n);
+    }
+}
+
+static void absorb_rows(vec (*s)[TD_P2_WIDTH], struct td_rows rows, size_t count)
+{
+    for (uint32_t left = rows.width;; left -= TD_P2_RATE, rows.at += TD_P2_RATE * rows.word_step) {
+        rows.width = left < TD_P2_RATE ? left : TD_P2_RATE;
+        load_words(s, 0, rows, count);
+        set_words(s, rows.width, TD_P2_RATE, 0, count);
+        permute(s, count);
+        if (left <= TD_P2_RATE)
+            return;
+    }
 }
 
 static void hash_rows(uint32_t *out, enum td_p2_tag tag, const struct td_rows *rows, size_t count)
 {
-    size_t k = 0;
-    for (; rows->row_step == 1 && rows->width > 0 && count - k >= TILE_ROWS; k += TILE_ROWS)
-        hash_tile(out + k * TD_P2_DIGEST, tag, rows, rows->at + k);
-    for (; k < count; k += LANES)
-        hash_lanes(out + k * TD_P2_DIGEST, tag, rows, rows->at + k * rows->row_step,
-                   lanes_of(count - k));
+    vec s[P2_STATES][TD_P2_WIDTH];
+    for (size_t k = 0; k < count; k += TILE_ROWS) {
+        const size_t n = tile_rows(count - k);
+        struct td_rows these = *rows;
+        these.at += k * rows->row_step;
+        set_words(s, TD_P2_RATE, TD_P2_RATE + 1, tag, n);
+        set_words(s, TD_P2_RATE + 1, TD_P2_RATE + 2, rows->width, n);
+        set_words(s, TD_P2_RATE + 2, TD_P2_WIDTH, 0, n);
+        if (rows->row_step == 1 && rows->width > 0 && n == TILE_ROWS)
+            absorb_tile(s, (struct tile){false, &these.at, 0, rows->word_step, rows->width});
+        else
+            absorb_rows(s, these, n);
+        put_words(out + k * TD_P2_DIGEST, s, TD_P2_DIGEST, n);
+    }
 }
 
 static void hash_nodes(uint32_t *out, enum td_p2_tag tag, const uint32_t *left,
                        const uint32_t *right, size_t step, size_t count)
 {
-    for (size_t k = 0; k < count; k += LANES)
-        node_lanes(out + k * TD_P2_DIGEST, tag, left + k * step, right + k * step, step,
-                   lanes_of(count - k));
+    const size_t children = 2 * (size_t)TD_P2_DIGEST;
+    vec s[P2_STATES][TD_P2_WIDTH];
+    for (size_t k = 0; k < count; k += TILE_ROWS) {
+        const size_t n = tile_rows(count - k);
+        load_words(s, 0, (struct td_rows){left + k * step, 1, step, TD_P2_DIGEST}, n);
+        load_words(s, TD_P2_DIGEST, (struct td_rows){right + k * step, 1, step, TD_P2_DIGEST}, n);
+        set_words(s, children, children + 1, tag, n);
+        set_words(s, children + 1, TD_P2_WIDTH, 0, n);
+        permute(s, n);
+        put_words(out + k * TD_P2_DIGEST, s, TD_P2_DIGEST, n);
+    }
 }
 
 static void permute_counting(uint32_t *out, const struct td_kb state[TD_P2_WIDTH], uint32_t first,
                              size_t count)
 {
-    vec from[TD_P2_WIDTH], s[TD_P2_WIDTH];
-    uint32_t words[LANES] __attribute__((aligned(64)));
-    for (unsigned i = 1; i < TD_P2_WIDTH; i++)
-        from[i] = to_mont(v_set(state[i].v));
-    for (size_t k = 0; k < count; k += LANES) {
-        for (uint32_t lane = 0; lane < LANES; lane++)
-            words[lane] = first + (uint32_t)k + lane;
-        from[0] = to_mont(v_load(words));
-        memcpy(s, from, sizeof s);
-        permute(s);
-        v_store(words, from_mont(s[0]));
-        memcpy(out + k, words, lanes_of(count - k) * sizeof out[0]);
+    vec s[P2_STATES][TD_P2_WIDTH];
+    for (size_t k = 0; k < count; k += TILE_ROWS) {
+        const size_t n = tile_rows(count - k);
+        for (size_t i = k; i < k + n; i++)
+            out[i] = first + (uint32_t)i;
+        load_words(s, 0, (struct td_rows){out + k, 1, 1, 1}, n);
+        for (size_t i = 1; i < TD_P2_WIDTH; i++)
+            set_words(s, i, i + 1, state[i].v, n);
+        permute(s, n);
+        put_words(out + k, s, 1, n);
     }
 }
 

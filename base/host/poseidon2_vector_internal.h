@@ -21,5 +21,5 @@ extern const struct td_p2_path_calls td_p2_avx2, td_p2_avx512;
  * additions.  Read-only; in another file so that it does not see them. */
 extern const struct td_p2_factors {
     uint32_t low[25]; /* [k] = (p - 1) / 2^k = 127 * 2^(24 - k) */
-    uint32_t carry;   /* 2^31 mod p less 2^31, modulo 2^32 */
+    uint32_t p;
 } td_p2_factors;

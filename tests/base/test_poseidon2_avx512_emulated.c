@@ -58,7 +58,7 @@ Test(base_poseidon2_avx512_emulated, a_path_is_usable_only_if_processor_and_syst
     if ((one[2] >> 27 & 1u) != 0)
         __asm__ volatile("xgetbv" : "=a"(xcr0), "=d"(high) : "c"(0));
     bool avx2 = (xcr0 & 0x06u) == 0x06u && (seven[1] >> 5 & 1u) != 0;
-    bool avx512 = (xcr0 & 0xE6u) == 0xE6u && (seven[1] >> 16 & 1u) != 0;
+    bool avx512 = (xcr0 & 0xE6u) == 0xE6u && (seven[1] >> 30 & 1u) != 0;
     cr_expect_eq(td_p2_path_usable(TD_P2_AVX2), avx2);
     cr_expect_eq(td_p2_path_usable(TD_P2_AVX512), avx512);
 }

@@ -1,4 +1,4 @@
-/* The AVX-512F operations that base/host/poseidon2_vector_avx512.c uses, lane by lane in plain C,
+/* The AVX-512 operations that base/host/poseidon2_vector_avx512.c uses, lane by lane in plain C,
  * so that its arithmetic is tested on processors without them.  It stands before the compiler's own
  * header in the include path of one test.
  * Source: Intel intrinsics guide, "Operation" of each. */
@@ -66,11 +66,6 @@ EMULATED __m512i _mm512_min_epu32(__m512i a, __m512i b)
     EACH(a.w[i] < b.w[i] ? a.w[i] : b.w[i]);
 }
 
-EMULATED __m512i _mm512_max_epu32(__m512i a, __m512i b)
-{
-    EACH(a.w[i] > b.w[i] ? a.w[i] : b.w[i]);
-}
-
 EMULATED __m512i _mm512_mullo_epi32(__m512i a, __m512i b)
 {
     EACH(a.w[i] * b.w[i]);
@@ -91,10 +86,45 @@ EMULATED __m512i _mm512_srli_epi32(__m512i a, unsigned n)
     EACH(n > 31 ? 0 : a.w[i] >> n);
 }
 
-/* The sign comes in from above. */
-EMULATED __m512i _mm512_srai_epi32(__m512i a, unsigned n)
+EMULATED __m512i _mm512_set4_epi32(int d, int c, int b, int a)
 {
-    EACH((int32_t)a.w[i] >> (n > 31 ? 31 : n));
+    const int four[4] = {a, b, c, d};
+    EACH(four[i % 4]);
+}
+
+/* x and y are the 16-bit lanes i of a and b. */
+#define EACH_HALF(expression)                                                                      \
+    __m512i out = {{0}};                                                                           \
+    for (unsigned i = 0; i < 32; i++) {                                                            \
+        const uint32_t at = i % 2 * 16, x = a.w[i / 2] >> at & 0xFFFF,                             \
+                       y = b.w[i / 2] >> at & 0xFFFF;                                              \
+        out.w[i / 2] |= ((uint32_t)(expression)&0xFFFF) << at;                                     \
+    }                                                                                              \
+    return out
+
+EMULATED __m512i _mm512_add_epi16(__m512i a, __m512i b)
+{
+    EACH_HALF(x + y);
+}
+
+EMULATED __m512i _mm512_avg_epu16(__m512i a, __m512i b)
+{
+    EACH_HALF((x + y + 1) >> 1);
+}
+
+EMULATED __m512i _mm512_mulhi_epi16(__m512i a, __m512i b)
+{
+    EACH_HALF((int16_t)x * (int16_t)y >> 16);
+}
+
+EMULATED __m512i _mm512_mulhi_epu16(__m512i a, __m512i b)
+{
+    EACH_HALF(x * y >> 16);
+}
+
+EMULATED __m512i _mm512_mask_blend_epi16(uint32_t k, __m512i a, __m512i b)
+{
+    EACH_HALF((k >> i & 1u) != 0 ? y : x);
 }
 
 /* Low halves of the 64-bit lanes, signed. */
@@ -136,4 +166,5 @@ EMULATED __m512i _mm512_mask_shuffle_epi32(__m512i other, uint16_t k, __m512i a,
 }
 
 #undef EACH
+#undef EACH_HALF
 #undef EMULATED
