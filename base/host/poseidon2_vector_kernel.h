@@ -208,7 +208,7 @@ P2_APART void mix(vec (*s)[TD_P2_WIDTH], const struct layer *l, size_t n, const 
  *
  * which costs one product for two elements, needs g at the ends only, and the sum needs 2 h.
  *
- * Words are unsigned here: single elements below 2p, each h below p + 2^31. */
+ * Words are unsigned here: single elements and the first h below 2p, the other h below p + 2^31. */
 
 #define PAIRS 9u
 

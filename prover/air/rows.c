@@ -1,5 +1,7 @@
 #include "prover/air/rows.h"
 
+#include <string.h>
+
 #include "base/core/assert.h"
 #include "prover/air/rows_internal.h"
 
@@ -23,6 +25,26 @@ static const struct air_kernels *kernels(enum prv_path path, uint32_t count)
 #endif
     (void)count;
     return &air_kernels_plain;
+}
+
+static void mark_column(bool *out, const struct air_chip *chip, uint32_t place)
+{
+    const struct air_frame *f = &chip->frame;
+    if (place >= f->next && place < f->publics)
+        place = (uint32_t)f->fixed + chip->next[place - f->next];
+    if (place >= f->fixed && place < f->bus)
+        out[place - f->fixed] = true;
+}
+
+void air_said_columns(bool *out, const struct air_chip *chip)
+{
+    memset(out, 0, ((size_t)chip->fixed_count + chip->main_count) * sizeof *out);
+    for (uint32_t i = 0; i < chip->says.count; i++) {
+        const struct air_op *op = &chip->says.ops[i];
+        mark_column(out, chip, op->a);
+        if (op->code != AIR_OUT)
+            mark_column(out, chip, op->b);
+    }
 }
 
 uint32_t air_said_count(const struct air_chip *chip)

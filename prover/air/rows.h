@@ -39,6 +39,9 @@ void air_rows_combine(const struct air_rows *rows, struct prv_ext alpha, uint32_
 uint32_t air_said_count(const struct air_chip *chip);
 void air_rows_says(const struct air_rows *rows, uint32_t first, uint32_t count, uint32_t *out);
 
+/* The only columns that this and air_bus_fill read: out[fixed_count + main_count]. */
+void air_said_columns(bool *out, const struct air_chip *chip);
+
 /* Fill the bus columns from fixed and main columns (rows->bus and share do not matter) and return
  * the chip's balance S.  A zero denominator, which honest challenges avoid but for one time in
  * 2^120, gives columns that break the constraints.

@@ -19,7 +19,7 @@
 #define BLOCK_ROWS 128u
 #define LINE_WORDS 16u
 #define KEPT 32u         /* values set aside */
-#define COLUMNS_AHEAD 4u /* fetched while one is copied; they share a set of the cache */
+#define COLUMNS_AHEAD 6u /* fetched while one is copied; they share a set of the cache */
 /* Room for 16 rows of the widest chip. */
 #define WORDS ((AIR_FRAME_MAX + KEPT + PRV_EXT_DEGREE + AIR_SELECTOR_COUNT) * 16u)
 
@@ -30,6 +30,7 @@ struct block {
     bool montgomery; /* the values are such forms, not plain */
     /* This block's rows of every value in F_p. */
     const uint32_t *at[AIR_FRAME_MAX];
+    bool said[AIR_FRAME_MAX];                       /* air_said_columns */
     uint32_t *kept, *flags, *next, *columns, *work; /* `pitch` words for each value */
     _Alignas(64) uint32_t words[WORDS];
 };
@@ -81,6 +82,7 @@ static void block_init(struct block *b, const struct air_rows *rows)
     uint32_t values = KEPT + AIR_SELECTOR_COUNT + next + columns + work;
 
     b->rows = rows;
+    air_said_columns(b->said, chip);
     values += (uint32_t)chip->constant_count + chip->public_count;
     b->pitch = BLOCK_ROWS;
     while (values * b->pitch > WORDS)
@@ -117,15 +119,29 @@ static const uint32_t *flags(const struct block *b, enum air_selector selector)
     return to;
 }
 
-/* In place, columns a power of two apart would drive each other out of the caches. */
-static void copy_columns(const struct block *b, const uint32_t *from, uint32_t count, uint32_t *to)
+/* Fixed columns are counted first. */
+LANE_INLINE const uint32_t *column_at(const struct air_rows *rows, uint32_t c)
 {
-    const size_t stride = b->rows->stride;
+    const uint32_t fixed = rows->chip->fixed_count;
+    return c < fixed ? rows->fixed + c * rows->stride : rows->main + (c - fixed) * rows->stride;
+}
+
+/* Those that are said, plain; or then all, as Montgomery forms.  In place, columns a power of two
+ * apart would drive each other out of the caches. */
+LANE_INLINE void copy_columns(const struct block *b, bool plain)
+{
+    const uint32_t count = (uint32_t)b->rows->chip->fixed_count + b->rows->chip->main_count;
     for (uint32_t i = 0; i < count; i++) {
-        const uint32_t *column = from + i * stride + b->first;
-        for (uint32_t k = 0; k < b->count && i + COLUMNS_AHEAD < count; k += LINE_WORDS)
-            __builtin_prefetch(column + COLUMNS_AHEAD * stride + k);
-        copy(to + i * b->pitch, column, b->count);
+        const uint32_t ahead = i + COLUMNS_AHEAD, *column = column_at(b->rows, i) + b->first;
+        uint32_t *to = b->columns + i * b->pitch;
+        if (ahead < count && b->said[ahead] == plain) {
+            for (uint32_t k = 0; k < b->count; k += LINE_WORDS)
+                __builtin_prefetch(column_at(b->rows, ahead) + b->first + k);
+        }
+        if (!plain)
+            scale(to, b->said[i] ? to : column, TD_KB_MONT_R2, b->count);
+        else if (b->said[i])
+            copy(to, column, b->count);
     }
 }
 
@@ -137,18 +153,14 @@ static void block_move(struct block *b, uint32_t first, uint32_t left)
 
     b->first = first;
     b->count = left < b->pitch ? left : b->pitch;
-    copy_columns(b, rows->fixed, chip->fixed_count, b->columns);
-    copy_columns(b, rows->main, chip->main_count, b->columns + chip->fixed_count * b->pitch);
+    copy_columns(b, true);
     for (uint32_t i = 0; i < AIR_SELECTOR_COUNT; i++)
         b->at[f->selector + i] =
             rows->selectors[i] == NULL ? flags(b, i) : rows->selectors[i] + first;
     for (uint32_t i = 0; i < chip->next_count; i++) {
         uint32_t c = chip->next[i], *room = b->next + i * b->pitch;
-        if (c < chip->fixed_count)
-            b->at[f->next + i] = later(b, rows->fixed + c * rows->stride, room);
-        else if (c < (uint32_t)chip->fixed_count + chip->main_count)
-            b->at[f->next + i] =
-                later(b, rows->main + (c - chip->fixed_count) * rows->stride, room);
+        if (c < (uint32_t)chip->fixed_count + chip->main_count)
+            b->at[f->next + i] = later(b, column_at(rows, c), room);
     }
 }
 
@@ -165,8 +177,7 @@ static void block_to_montgomery(struct block *b)
     const uint32_t columns = (uint32_t)chip->fixed_count + chip->main_count;
 
     set_constants(b, true);
-    for (uint32_t i = 0; i < columns; i++)
-        scale(b->columns + i * b->pitch, b->at[f->fixed + i], TD_KB_MONT_R2, b->count);
+    copy_columns(b, false);
     for (uint32_t i = 0; i < AIR_SELECTOR_COUNT; i++) {
         scale(b->flags + i * b->pitch, b->at[f->selector + i], TD_KB_MONT_R2, b->count);
         b->at[f->selector + i] = b->flags + i * b->pitch;
@@ -177,10 +188,10 @@ static void block_to_montgomery(struct block *b)
     }
 }
 
-LANE_INLINE void run(const struct block *b, const struct air_op *op)
+LANE_INLINE void run(const struct block *b, const struct air_op *op, uint32_t count)
 {
     const struct air_frame *f = &b->rows->chip->frame;
-    const uint32_t *x = b->at[op->a], *y = b->at[op->b], count = b->count;
+    const uint32_t *x = b->at[op->a], *y = b->at[op->b];
     uint32_t *to = b->work + (uint32_t)(op->to - f->work) * b->pitch;
 
     if (op->code == AIR_ADD) {
@@ -301,7 +312,7 @@ static const uint32_t *speak(const struct block *b, const struct speech *s, stru
 
     for (uint32_t out = 0; out <= length; at->op++) {
         if (at->op->code != AIR_OUT) {
-            run(b, at->op);
+            run(b, at->op, b->count);
             continue;
         }
         /* Multiplicities of two interactions are wanted together. */
@@ -330,7 +341,7 @@ static void says(const struct air_rows *rows, uint32_t first, uint32_t count, ui
         block_move(&b, first + done, count - done);
         for (const struct air_op *op = says->ops; op < says->ops + says->count; op++) {
             if (op->code != AIR_OUT) {
-                run(&b, op);
+                run(&b, op, b.count);
                 continue;
             }
             memcpy(to, b.at[op->a], b.count * sizeof *to);
@@ -349,7 +360,11 @@ static void combine_own(const struct block *b, const struct prv_ext *powers, uin
 
     for (uint32_t done = 0, count = 0; done < chip->own_constraints; op++) {
         if (op->code != AIR_ZERO) {
-            run(b, op);
+            /* The widest chips have the most operations; with a known count their loops unroll. */
+            if (b->count == BLOCK_ROWS / 2)
+                run(b, op, BLOCK_ROWS / 2);
+            else
+                run(b, op, b->count);
             continue;
         }
         values[count] = keep(b, op->a, count);

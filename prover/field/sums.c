@@ -66,7 +66,8 @@ void prv_butterflies(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32
     prv_sums_by(prv_path_best())->butterflies(a, b, factors, count);
 }
 
-void prv_ntt_stage(uint32_t *column, uint32_t count, uint32_t half, const uint32_t *table)
+void prv_ntt_stage(uint32_t *to, const uint32_t *from, uint32_t count, uint32_t half,
+                   const uint32_t *table)
 {
-    prv_sums_by(prv_path_best())->stage(column, count, half, table);
+    prv_sums_by(prv_path_best())->stage(to, from, count, half, table);
 }

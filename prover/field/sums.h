@@ -32,9 +32,10 @@ void prv_add_products(uint32_t *sum, const uint32_t *values, const struct prv_ex
  * < count.  The factors are Montgomery forms. */
 void prv_butterflies(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32_t count);
 
-/* One stage of a forward transform, in place: butterflies between words that lie `half` apart.
- * table: prv_ntt_table_by's of the plain path. */
-void prv_ntt_stage(uint32_t *column, uint32_t count, uint32_t half, const uint32_t *table);
+/* One stage of a forward transform: butterflies between words that lie `half` apart.
+ * `to` may be `from`.  table: prv_ntt_table_by's of the plain path. */
+void prv_ntt_stage(uint32_t *to, const uint32_t *from, uint32_t count, uint32_t half,
+                   const uint32_t *table);
 
 /* The same on a path of choice, for tests and benchmarks. */
 struct prv_sums_path {
@@ -46,7 +47,8 @@ struct prv_sums_path {
     void (*add_products)(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
                          const uint32_t *weights, size_t pitch, uint32_t count);
     void (*butterflies)(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32_t count);
-    void (*stage)(uint32_t *column, uint32_t count, uint32_t half, const uint32_t *table);
+    void (*stage)(uint32_t *to, const uint32_t *from, uint32_t count, uint32_t half,
+                  const uint32_t *table);
 };
 extern const struct prv_sums_path prv_sums_plain, prv_sums_avx2, prv_sums_avx512;
 const struct prv_sums_path *prv_sums_by(enum prv_path path);

@@ -4,6 +4,8 @@
 #include "prover/field/lanes_ext.h"
 #include "prover/field/sums.h"
 
+#define LINE_WORDS 16u
+
 static void grow(uint32_t *weights, size_t pitch, uint32_t have, const struct prv_ext *factor)
 {
     struct vec_ext f = ve_set(factor);
@@ -27,14 +29,16 @@ LANE_INLINE struct td_kb sum_of(vec high, vec wrapped)
 }
 
 /* Four products fit 64 bits.  Their upper halves are added apart, so nothing is folded on the way,
- * and ten sums fit AVX2's registers. */
-LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32_t *weights,
-                         size_t pitch, uint32_t count)
+ * and ten sums fit AVX2's registers.  The column `next` is fetched meanwhile. */
+LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32_t *next,
+                         const uint32_t *weights, size_t pitch, uint32_t count)
 {
     vec high[PRV_EXT_DEGREE], wrapped[PRV_EXT_DEGREE];
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
         high[i] = wrapped[i] = v_set(0);
     for (size_t k = 0; k < count; k += 2 * LANES) {
+        for (size_t line = 0; line < 2 * LANES; line += LINE_WORDS)
+            __builtin_prefetch(next + k + line);
         vec a = v_load(from + k), b = v_load(from + k + LANES), a_odd = v_high(a),
             b_odd = v_high(b);
 #pragma GCC unroll 5
@@ -51,9 +55,10 @@ LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32
         sum->c[i] = td_kb_add(sum->c[i], sum_of(high[i], wrapped[i]));
 }
 #else
-LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32_t *weights,
-                         size_t pitch, uint32_t count)
+LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32_t *next,
+                         const uint32_t *weights, size_t pitch, uint32_t count)
 {
+    (void)next;
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
         struct wide all = w_mul(0, 0);
         for (size_t k = 0; k < count; k++)
@@ -67,7 +72,8 @@ static void dot(struct prv_ext *sums, const uint32_t *columns, size_t stride, ui
                 const uint32_t *weights, size_t pitch, uint32_t count)
 {
     for (uint32_t c = 0; c < width; c++)
-        dot_one(sums + c, columns + c * stride, weights, pitch, count);
+        dot_one(sums + c, columns + c * stride, columns + (c + 1 < width ? c + 1 : c) * stride,
+                weights, pitch, count);
 }
 
 LANE_INLINE void add_column(struct wide sum[PRV_EXT_DEGREE], const uint32_t *column,
@@ -120,13 +126,15 @@ static void butterflies(uint32_t *a, uint32_t *b, const uint32_t factors[3], uin
     }
 }
 
-static void stage(uint32_t *column, uint32_t count, uint32_t half, const uint32_t *table)
+static void stage(uint32_t *to, const uint32_t *from, uint32_t count, uint32_t half,
+                  const uint32_t *table)
 {
-    for (uint32_t *a = column; a < column + count; a += 2 * (size_t)half) {
-        for (uint32_t k = 0; k < half; k += LANES) {
-            const vec x = v_load(a + k), y = v_mul(v_load(a + half + k), v_load(table + half + k));
-            v_store(a + k, v_add(x, y));
-            v_store(a + half + k, v_sub(x, y));
+    for (size_t at = 0; at < count; at += 2 * (size_t)half) {
+        for (size_t k = 0; k < half; k += LANES) {
+            const vec x = v_load(from + at + k);
+            const vec y = v_mul(v_load(from + at + half + k), v_load(table + half + k));
+            v_store(to + at + k, v_add(x, y));
+            v_store(to + at + half + k, v_sub(x, y));
         }
     }
 }

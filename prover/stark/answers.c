@@ -21,7 +21,8 @@ struct runs {
 struct gather {
     const struct runs *runs;
     const uint32_t *columns;
-    uint32_t first; /* of the coset's spots */
+    uint32_t *const *listed; /* in their place, unless it is NULL */
+    uint32_t first;          /* of the coset's spots */
 };
 
 static void gather(void *ctx, size_t task)
@@ -32,9 +33,10 @@ static void gather(void *ctx, size_t task)
     struct td_kb *out = r->out + ((g->first + task) * r->m->width << r->log_run);
     for (uint32_t j = 0; j < 1u << r->log_run; j++) {
         uint32_t position = r->spots->at[g->first + task] << r->log_run | j;
-        const uint32_t *row = g->columns + prv_reverse(position, log_rows);
+        const uint32_t row = prv_reverse(position, log_rows);
         for (size_t column = 0; column < r->m->width; column++)
-            out++->v = row[column << log_rows];
+            out++->v =
+                (g->listed != NULL ? g->listed[column] : g->columns + (column << log_rows))[row];
     }
 }
 
@@ -45,7 +47,8 @@ static bool gather_runs(const struct runs *r, const struct prv_job *job)
     for (uint32_t first = 0, end = 0; first < r->spots->count; first = end) {
         struct td_arena_mark mark = td_arena_mark(job->arena);
         uint32_t coset = prv_reverse(at[first] >> log, r->m->log_blowup);
-        struct gather g = {r, prv_matrix_on(r->m, 0, r->m->width, coset, job), first};
+        struct gather g = {r, prv_matrix_on(r->m, 0, r->m->width, coset, job),
+                           coset == 1 ? r->m->second : NULL, first};
         if (g.columns == NULL)
             return false;
         while (end < r->spots->count && at[end] >> log == at[first] >> log)

@@ -162,6 +162,23 @@ bool prv_matrix_put(const struct prv_matrix *m, uint32_t first, uint32_t width,
     return true;
 }
 
+const uint32_t *prv_matrix_put_over(struct prv_matrix *m, uint32_t first, uint32_t width,
+                                    uint32_t *values, const bool *saved, const struct prv_job *job)
+{
+    uint32_t *room = prv_matrix_at(m, 1, first), **second = m->second;
+    if (second == NULL && (second = prv_room(job, m->width, sizeof *second)) == NULL)
+        return NULL;
+    for (uint32_t i = 0; i < m->width; i++)
+        second[i] = prv_matrix_at(m, 1, i);
+    m->second = second;
+    for (size_t i = 0; i < width; i++) {
+        second[first + i] = values + (i << m->log_rows);
+        if (saved[i])
+            memcpy(room + (i << m->log_rows), second[first + i], sizeof *room << m->log_rows);
+    }
+    return prv_matrix_put(m, first, width, values, values, job) ? room : NULL;
+}
+
 const uint32_t *prv_matrix_evaluate(const struct prv_matrix *m, uint32_t first, uint32_t width,
                                     struct td_kb shift, const struct prv_job *job)
 {

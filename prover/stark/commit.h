@@ -20,12 +20,14 @@ struct prv_job;
 
 #define PRV_SKIPPED_MAX 3u /* levels of a tree that are not kept */
 
-/* Columns of one height; one of the two pointers is NULL. */
+/* Columns of one height; one of the first two pointers is NULL. */
 struct prv_matrix {
     uint32_t width, log_rows, log_blowup;
     uint32_t **coefficients; /* [width][rows], bit-reversed */
     uint32_t *extension;     /* [cosets][width][rows] */
-    uint32_t log_k;          /* packing.h: its cosets have the shift 3^k */
+    /* [width], or NULL: where coset 1 lies instead; only the columns of one table lie together. */
+    uint32_t **second;
+    uint32_t log_k; /* packing.h: its cosets have the shift 3^k */
 };
 
 /* A committed column of packing.h: `members` columns of the matrix of that height. */
@@ -73,6 +75,8 @@ struct td_kb prv_matrix_shift(const struct prv_matrix *m, uint32_t coset);
 /* A column of a kept extension. */
 static inline uint32_t *prv_matrix_at(const struct prv_matrix *m, uint32_t coset, uint32_t column)
 {
+    if (coset == 1 && m->second != NULL)
+        return m->second[column];
     return m->extension + (((size_t)coset * m->width + column) << m->log_rows);
 }
 
@@ -86,6 +90,12 @@ uint32_t *prv_matrix_room(const struct prv_matrix *m, uint32_t first, uint32_t w
 TD_MUST_CHECK bool prv_matrix_put(const struct prv_matrix *m, uint32_t first, uint32_t width,
                                   const uint32_t *values, uint32_t *room,
                                   const struct prv_job *job);
+
+/* The same for a kept extension in a packed commitment, but coset 1 takes the place of the values,
+ * so that less memory is touched.  Returns where the `saved` columns' values lie now; the others
+ * are undefined there. */
+const uint32_t *prv_matrix_put_over(struct prv_matrix *m, uint32_t first, uint32_t width,
+                                    uint32_t *values, const bool *saved, const struct prv_job *job);
 
 /* Of a matrix that keeps coefficients: these columns on shift <g>, in new room. */
 const uint32_t *prv_matrix_evaluate(const struct prv_matrix *m, uint32_t first, uint32_t width,

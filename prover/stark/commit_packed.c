@@ -66,17 +66,18 @@ static void pack_values(uint32_t *to, uint32_t size, const uint32_t *from, uint3
                         uint32_t rows, const uint32_t *twiddles)
 {
     const uint32_t half = size / 2;
-    if (count == size && (size == rows || size <= 1u << LOG_CACHED)) {
+    if (size == rows) {
         memcpy(to, from, size * sizeof *to);
-        for (; rows < size; rows *= 2)
-            prv_ntt_stage(to, size, rows, twiddles);
+    } else if (count == size && (half == rows || size <= 1u << LOG_CACHED)) {
+        for (; rows < size; rows *= 2, from = to)
+            prv_ntt_stage(to, from, size, rows, twiddles);
     } else if (count <= half) {
         pack_values(to, half, from, count, rows, twiddles);
         memcpy(to + half, to, half * sizeof *to);
     } else {
         pack_values(to, half, from, half, rows, twiddles);
         pack_values(to + half, half, from + half, count - half, rows, twiddles);
-        prv_ntt_stage(to, size, half, twiddles);
+        prv_ntt_stage(to, to, size, half, twiddles);
     }
 }
 

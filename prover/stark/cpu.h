@@ -7,6 +7,7 @@
 /* p->self */
 struct prv_cpu {
     const struct prv_table *main;
+    const uint32_t *said[AIR_CHIPS_MAX]; /* the main columns, as far as the buses read them */
     bool keeps_extension;
     /* Numbered as in struct prv_stages; the fixed one is the program's. */
     struct prv_commitment trees[PRV_TREE_COUNT + PRV_LOG_ROWS_MAX];

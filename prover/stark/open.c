@@ -10,7 +10,7 @@
 #include "prover/field/sums.h"
 #include "prover/stark/cpu.h"
 
-#define CHUNK_ROWS 2048u /* taken at a time: their weights stay in the cache */
+#define CHUNK_ROWS 1024u /* taken at a time: their weights stay in the cache */
 #define MIX_COLUMNS 8u   /* read side by side: a power of two apart, they share one cache set */
 
 static const struct td_kb SHIFT = {.v = TD_KB_GENERATOR};
@@ -158,9 +158,13 @@ static void evaluate(void *ctx, size_t task)
     struct prv_ext *parts = e->parts + task * e->s.count;
     memset(parts, 0, e->s.count * sizeof *parts);
     for (size_t first = task * share; first < (task + 1) * share; first += CHUNK_ROWS) {
-        for (uint32_t c = 0; c < e->s.count; c++)
-            prv_dot_columns(&parts[c], e->s.columns[c] + first, 0, 1, e->weights + first, rows,
-                            chunk_rows(log_rows));
+        /* Neighbours in one call, which fetches each during the one before. */
+        for (uint32_t c = 0, end = 1; c < e->s.count; c = end++) {
+            while (end < e->s.count && e->s.columns[end] == e->s.columns[end - 1] + rows)
+                end++;
+            prv_dot_columns(&parts[c], e->s.columns[c] + first, rows, end - c, e->weights + first,
+                            rows, chunk_rows(log_rows));
+        }
     }
 }
 

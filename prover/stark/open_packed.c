@@ -166,7 +166,7 @@ bool prv_commit_q(struct prv_prover *p, struct prv_digest *root)
         if (prv_cpu_matrix(p, PRV_QUOTIENT, log) != NULL && !add_class(&s, s.log - log))
             return false;
         if (log < s.log)
-            prv_ntt_stage(s.out, PRV_EXT_DEGREE * s.rows, 1u << log, s.twiddles);
+            prv_ntt_stage(s.out, s.out, PRV_EXT_DEGREE * s.rows, 1u << log, s.twiddles);
     }
     td_arena_rewind(p->job->arena, mark);
     uint32_t *second = prv_matrix_at(m, 1, 0);
@@ -241,7 +241,7 @@ uint32_t *prv_deep_packed(const struct prv_prover *p)
             add_values(&s, b->value, b->count, b->place);
         }
         if (log < s.log)
-            prv_ntt_stage(s.sum, PRV_EXT_DEGREE * s.rows, 1u << log, s.twiddles);
+            prv_ntt_stage(s.sum, s.sum, PRV_EXT_DEGREE * s.rows, 1u << log, s.twiddles);
     }
     add_values(&s, p->shape.values, PRV_EXT_DEGREE, q_place);
     if (!add_columns(&s, q_of(p), 0, PRV_EXT_DEGREE, p->batch[0], q_place) ||

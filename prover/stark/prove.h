@@ -51,8 +51,8 @@ struct prv_job {
      * cancels: TD_E_CANCELLED. */
     bool (*progress)(void *self, enum prv_stage stage, uint32_t part, uint32_t parts);
     void *self;
-    /* The main columns may be spent: where the extension is not kept, their room holds their
-     * coefficients.  Otherwise they stay as they were. */
+    /* The main columns may be spent: their room may hold their coefficients, or half of their
+     * extension.  Otherwise they stay as they were. */
     bool spends_main;
 };
 

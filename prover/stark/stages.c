@@ -41,12 +41,33 @@ static void find_columns(uint32_t *first, const struct prv_machine *machine,
     }
 }
 
+/* Whether the buses read so few main columns that it pays to copy them aside. */
+static bool says_few(bool *said, const struct air_chip *chip)
+{
+    uint32_t count = 0;
+    air_said_columns(said, chip);
+    for (uint32_t i = 0; i < chip->main_count; i++)
+        count += said[chip->fixed_count + i];
+    return count <= chip->main_count / 4u;
+}
+
 static bool put_main(const struct prv_prover *p, uint32_t c)
 {
-    const struct prv_cpu *cpu = p->self;
+    const struct air_chip *chip = &p->machine->chips[c];
+    struct prv_cpu *cpu = p->self;
     const struct prv_matrix *m = prv_cpu_matrix(p, PRV_MAIN, p->shape.log_rows[c]);
-    const uint32_t first = cpu->first[PRV_MAIN][c], width = p->machine->chips[c].main_count;
+    const uint32_t first = cpu->first[PRV_MAIN][c], width = chip->main_count;
     uint32_t *values = cpu->main[c].columns;
+    bool said[AIR_FRAME_MAX];
+
+    if (p->job->spends_main && cpu->keeps_extension && p->set->widths != NULL &&
+        says_few(said, chip)) {
+        struct prv_matrix *matrices = cpu->trees[PRV_MAIN].matrices;
+        cpu->said[c] = prv_matrix_put_over(&matrices[m - matrices], first, width, values,
+                                           said + chip->fixed_count, p->job);
+        return cpu->said[c] != NULL;
+    }
+    cpu->said[c] = values;
     bool spent = p->job->spends_main && !cpu->keeps_extension;
     return prv_matrix_put(m, first, width, values,
                           spent ? values : prv_matrix_room(m, first, width, p->job), p->job);
@@ -64,7 +85,7 @@ static bool put_bus(struct prv_prover *p, uint32_t c)
                             .log_rows = log_rows,
                             .stride = (size_t)1 << log_rows,
                             .fixed = p->program->values[c],
-                            .main = cpu->main[c].columns,
+                            .main = cpu->said[c],
                             .publics = p->publics,
                             .bus_base = p->bus_base,
                             .gamma = p->gamma};

@@ -169,7 +169,7 @@ Test(prover_field, transforms_agree_on_every_path)
                 prv_ntt_table_by(PRV_PLAIN, table, log, shift, false);
                 prv_ntt_forward_by(PRV_PLAIN, to, from, log - 1, table);
                 prv_ntt_forward_by(PRV_PLAIN, to + half, from + half, log - 1, table);
-                prv_sums_by(path)->stage(to, 2 * half, half, table);
+                prv_sums_by(path)->stage(to, to, 2 * half, half, table);
             }
             prv_ntt_table_by(path, table, log, shift, true);
             prv_ntt_inverse_by(path, to, to, log, table);

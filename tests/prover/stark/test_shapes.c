@@ -216,6 +216,45 @@ Test(prover_shapes, forty_tables_of_eight_heights_and_9600_columns)
     td_mem_arena_free(&arena);
 }
 
+static void describe_quiet(struct air *air)
+{
+    struct air_x x[8];
+    air_fixed(air, "zero");
+    for (uint32_t i = 0; i < 8; i++)
+        x[i] = air_main(air, "any");
+    air_say(air, 1, x[2], &x[5], 1);
+}
+
+Test(prover_shapes, the_same_proof_when_tables_are_extended_in_place)
+{
+    enum { TABLES = 2, LOG = 7, CELLS = 8 << LOG };
+    static uint32_t cells[TABLES][CELLS], zeros[1 << LOG];
+    struct air_chip chips[TABLES];
+    const struct prv_table fixed[] = {{LOG, zeros}, {LOG, zeros}};
+    const struct prv_table main[] = {{LOG, cells[1]}, {LOG, cells[0]}};
+    struct prv_machine machine = {.chips = chips, .chip_count = TABLES};
+    struct td_arena arena, scratch;
+    struct prv_job job = {.arena = &arena};
+    struct prv_program program;
+    struct td_bytes kept, spent;
+
+    cr_assert_eq(td_mem_arena_new(&arena, PROOF_BYTES), TD_OK);
+    cr_assert_eq(td_mem_arena_new(&scratch, AIR_BUILD_BYTES), TD_OK);
+    air_build(&chips[0], "quiet", describe_quiet, 1, &scratch, &arena);
+    chips[1] = chips[0];
+    for (uint32_t i = 0; i < TABLES * CELLS; i++)
+        cells[i / CELLS][i % CELLS] = i * i;
+    cr_assert_eq(
+        prv_program_init(&program, &machine, prv_set_get(PRV_SET_TEST_PACKED), fixed, &job), TD_OK);
+    cr_assert_eq(prv_prove(&kept, &program, main, &(struct td_kb){0}, &job), TD_OK);
+    job.spends_main = true;
+    cr_assert_eq(prv_prove(&spent, &program, main, &(struct td_kb){0}, &job), TD_OK);
+    cr_expect(cells[0][0] != 0, "not in place");
+    cr_expect(kept.len == spent.len && memcmp(kept.ptr, spent.ptr, kept.len) == 0);
+    td_mem_arena_free(&scratch);
+    td_mem_arena_free(&arena);
+}
+
 /* Rows and siblings are the end of a proof; what is before them, test_attacks changes. */
 static void expect_opened_words_to_matter(const struct prv_set *set)
 {
