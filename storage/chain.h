@@ -218,7 +218,7 @@ store_chain_keys(struct store_chain_reader *r, uint64_t most, uint32_t end,
  * Views are valid during the call.  Keys: HEADER hash 32 (ordered by epoch, round); ACCOUNT address
  * 20; SLOT address 20 ‖ slot 32; CODE hash 32; LEAF u32 big-endian; PAGE level u32 ‖ page u32;
  * REDO height u64.  KEPT has the roots of the payloads that were put at height INT64_MAX, in no
- * order and without values. */
+ * order, without values and without damaged rows. */
 enum store_chain_table {
     STORE_CHAIN_HEADERS,
     STORE_CHAIN_ACCOUNTS,

@@ -536,6 +536,10 @@ enum td_error store_chain_scan(struct store_chain_reader *r, enum store_chain_ta
     while (rc == SQLITE_OK && err == TD_OK && (rc = sqlite3_step(q)) == SQLITE_ROW) {
         rc = SQLITE_OK;
         err = store_row_read(q, from, cells);
+        if (err == TD_E_CORRUPT && table == STORE_CHAIN_KEPT) {
+            err = TD_OK;
+            continue;
+        }
         if (err == TD_OK)
             err = row_views(table, cells, buf, &key, &value);
         if (err == TD_OK)

@@ -154,9 +154,15 @@ static bool replace_listed(struct l1_session *s, struct repair *r, uint64_t vers
         return false;
     /* To disable it for a copy would end a fault that rests on it, and repair nothing. */
     if (r->wrap_only && td_addr_eq(&old.verifier, &r->next.verifier)) {
+        if (old.disabled)
+            return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "the new entry would equal the disabled entry %" PRIu64
+                                "\nRun the release that repairs the flaw",
+                                listed[index]);
         node_cli_warn(s->cli, s->err,
                       "the new entry equals entry %" PRIu64
-                      ": this is no repair if that has the flaw too",
+                      ": this is no repair if that has the flaw too, and it reverts if a fault "
+                      "rests on that alone",
                       listed[index]);
         return true;
     }

@@ -130,12 +130,17 @@ static enum td_error find_verifier(struct node_escape_proof *p, const struct nod
 {
     const struct node_aggregator *a = &p->programs->aggregator;
     struct node_l1_program entry;
+    *out = p->verifier;
+    if (td_hash_eq(&p->verifier_at, &l1->head.hash))
+        return TD_OK;
     if (node_l1_read_program(l1, chain, p->version, &a->circuits.whitelist, &a->program, &entry) !=
         TD_OK)
         return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
     *out = entry.verifier;
     if (!node_l1_program_usable(&entry))
         return fail(p, TD_E_UNSUPPORTED, "L1", "it takes no proofs of this release's programs");
+    p->verifier = entry.verifier;
+    p->verifier_at = l1->head.hash;
     return TD_OK;
 }
 
@@ -147,6 +152,8 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct 
     struct prover_adding adding;
     uint64_t job = 0;
     p->version = batch->closed.version;
+    p->job = 0; /* it may be of another guest */
+    p->verifier_at = (struct td_hash){{0}};
     enum node_guest guest;
     if (node_l1_choose_guest(l1, chain, p->version, p->worker.config.options, &guest) != TD_OK)
         return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));

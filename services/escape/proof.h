@@ -16,6 +16,8 @@ struct node_escape_proof {
     struct prover_programs *programs;
     struct store_jobs *jobs;
     uint32_t version;                  /* of the batch */
+    struct td_addr verifier;           /* that takes the programs' proofs, */
+    struct td_hash verifier_at;        /* as of this L1 block */
     uint64_t job;                      /* the last one; 0: none is begun */
     char text[NODE_PROVER_TEXT_BYTES]; /* why a call failed, or how far the jobs are */
 };

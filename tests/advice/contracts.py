@@ -13,7 +13,7 @@ from tests.compat.stored import Stored
 from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.endpoint import Endpoint, error
-from tests.lib.paths import CONTRACTS, FIXTURES, unpack_network
+from tests.lib.paths import CONTRACTS, unpack_network
 from tests.lib.ports import listening
 from tests.lib.wallet import FIRST_KEY, Key
 
@@ -273,9 +273,7 @@ class Contracts(Walk):
         self.walk(self.other_image, self.incomplete)
 
     def other_image(self):
-        (self.folder / "other").mkdir()
-        other = shutil.copy(BINARY, self.folder / "other")
-        shutil.copy(FIXTURES / "release-0.1/proofs/hello-guest.elf", self.folder / "other/tandem-guest.elf")
+        other = self.other_build()
         said = self.type(f"{self.upgrade.replace('tandem', other, 1)} --contracts {CONTRACTS}", 1)
         keys = self.quote(said, "tandem prover keys")
         self.assertNotEqual(self.type(keys), self.type(keys.replace("tandem", other, 1)))

@@ -1,6 +1,5 @@
 """Hints for those who put a chain on L1 and stake on it. No node runs unless a hint needs one."""
 import re
-import shutil
 
 from tests.advice.networks import DEPLOYER
 from tests.advice.settlement import OnL1
@@ -162,10 +161,7 @@ class Staking(OnL1):
         node.says(r"(?<!not )ready for the next protocol version")
         node.stop()
 
-        (self.folder / "other").mkdir()
-        shutil.copy(BINARY, self.folder / "other")
-        shutil.copy((ROOT / BINARY).parent / "executor/guest/tandem-guest-soft.elf",
-                    self.folder / "other/tandem-guest.elf")
+        self.other_build()
         node = self.spawn("exec other/tandem start")
         upgrade = self.quote(node.says("code=T1117.*")[0], "tandem l1 upgrade")
         self.assertIn("Run the build", self.type("other/" + upgrade + GOVERNOR, None))

@@ -1,6 +1,5 @@
 """Remedies and hints that need an L1: one sequencer and a follower on anvil. No proof is made to its end."""
 import re
-import shutil
 import signal
 
 from tests.advice import hints
@@ -212,10 +211,7 @@ class Proving(OnL1):
     @follows("(`tandem prover keys`)", remedy="L1 takes no proofs of this release's programs")
     def test_another_guest_image(self):
         self.begin("cpu")
-        (self.folder / "other").mkdir()
-        other = shutil.copy(BINARY, self.folder / "other")
-        shutil.copy((ROOT / BINARY).parent / "executor/guest/tandem-guest-soft.elf",
-                    self.folder / "other/tandem-guest.elf")
+        other = self.other_build()
         self.type(START)
         keys = self.quote(self.type("other/tandem settle", 78), "tandem prover keys")
         self.assertNotEqual(self.type(keys), self.type(keys.replace("tandem", other, 1)))

@@ -4,10 +4,12 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 
 from tests.advice import hints
 from tests.cli.common import BINARY, Case
 from tests.lib.network import Network
+from tests.lib.paths import ROOT
 from tests.lib.process import Process, run
 from tests.lib.waiting import until
 
@@ -104,6 +106,13 @@ class Operator(Case):
         node.until("new blocks", lambda: (ready() or {}).get("latest", 0) > first + 2, PATIENCE_S, 0.3)
         self.assertNotIn("code=T1101", node.text(), "somebody signed twice")
         return node
+
+    def other_build(self):
+        """other/tandem, whose guest differs in the text of an assertion."""
+        (self.folder / "other").mkdir()
+        image = (ROOT / BINARY).with_name("tandem-guest.elf").read_bytes()
+        (self.folder / "other/tandem-guest.elf").write_bytes(image.replace(b"evm/code.c", b"evm/CODE.c"))
+        return shutil.copy(BINARY, self.folder / "other")
 
     def network(self, **options):
         """A local network whose n0 is ~/.tandem."""

@@ -43,7 +43,7 @@ class Batch(unittest.TestCase):
         self.assertEqual(len(self.prover("list").splitlines()), 32)
 
     def test_a_long_run_is_cut_for_the_workers_memory(self):
-        (run,) = write_runs(TANDEM, self.path / "run", 1, 120)
+        (run,) = write_runs(TANDEM, self.path / "run", 1, 250)
         small, large = (self.prover("batch", run, f"--prover.mem_limit={gib << 30}").count("execution") for gib in (3, 10))
         self.assertGreater(small, large)
         self.assertIn("prover.mem_limit", self.prover("batch", run, f"--prover.mem_limit={64 << 20}", code=84))

@@ -442,6 +442,8 @@ class NewChain(Case):
         self.assertIn(calldata("disable(uint64)", 1001)[2:], self.tandem(*repair), "it may have the same flaw")
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
         self.assertNotIn(calldata("disable(uint64)", 2)[2:], self.tandem(*repair), "a fault may rest on it")
+        self.l1.send(timelock, hub, calldata("disable(uint64)", 2))
+        self.assertIn("would equal the disabled entry 2", self.tandem(*repair, code=1))
 
     def test_a_repair_is_one_operation(self):
         self.start_l1()
