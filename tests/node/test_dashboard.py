@@ -86,7 +86,7 @@ class Dashboard(unittest.TestCase):
         cls.net = net = cls.enterClassContext(Network(TANDEM))
         cls.dir, cls.rpc, cls.ops = net.folder, net.l2, net.ops + "/"
         cls.plain = f"http://127.0.0.1:{net.base + 1010}/"  # without index and traces
-        net.up("--l1", "off", "--block-interval", 250)
+        net.up("--l1", "off", "--block-interval", 250, "--epoch-length", 3600)
         net.testnet("load", "--tps", 300, "--seconds", 1)
         blocks = [cls.rpc.block(n, True) for n in range(1, net.height() + 1)]
         cls.block = max(blocks, key=lambda block: len(block["transactions"]))
