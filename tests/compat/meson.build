@@ -12,18 +12,24 @@ test('compat-migration',
 test('compat-answers', find_program('python3'), args: [files('test_answers.py'), tandem],
   suite: ['unit', 'compat'], timeout: 120, env: test_env)
 
-compat_blocks = custom_target('compat-blocks', input: '../fixtures/release-0.2/blocks.xz', output: 'blocks',
-  command: [find_program('python3'), '-c', 'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())',
-    '@INPUT@', '@OUTPUT@'], build_by_default: true)
-test('compat-blocks', executable('test_compat_blocks', 'test_blocks.c', dependencies: [chain_fixture, criterion]),
-  suite: ['unit', 'compat'], timeout: 120, env: test_env + {'TD_BLOCKS': compat_blocks.full_path()},
-  depends: compat_blocks)
+compat_blocks = executable('test_compat_blocks', 'test_blocks.c', dependencies: [chain_fixture, criterion])
+foreach release : ['0.2', '0.3']
+  blocks = custom_target(input: f'../fixtures/release-@release@/blocks.xz', output: 'blocks-' + release,
+    command: [find_program('python3'), '-c', 'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())',
+      '@INPUT@', '@OUTPUT@'], build_by_default: true)
+  test('compat-blocks-' + release, compat_blocks,
+    suite: ['unit', 'compat'], timeout: 120, env: test_env + {'TD_BLOCKS': blocks.full_path()}, depends: blocks)
+endforeach
+# For record.py.  Its chain begins at version 2, as new ones do.
+executable('record_blocks', 'record_blocks.c', '../executor/block/random.c', '../executor/program/assemble.c',
+  c_args: '-Dchain_new=chain_new_v2', dependencies: chain_fixture)
 # These may have to wait until the contracts are compiled.
 foreach name, args : {
   'guest': [files('test_guest.py'), tandem, guest_released['2'], guest_released['3']],
   'layouts': [files('test_layouts.py'), tandem],
-  'rollup': [files('test_networks.py'), 'rollup', tandem],
-  'validium': [files('test_networks.py'), 'validium', tandem],
+  'rollup': [files('test_networks.py'), '0.2', 'rollup', tandem],
+  'validium': [files('test_networks.py'), '0.2', 'validium', tandem],
+  'volition': [files('test_networks.py'), '0.3', 'volition', tandem],
 }
   test('compat-' + name, find_program('python3'), args: args, depends: guest_default,
     suite: ['e2e', 'compat'], timeout: 900, env: test_env)

@@ -1,5 +1,9 @@
-"""The networks that release 0.2 left behind (tests/fixtures/release-0.2), continued by another build."""
+"""The networks that releases left behind (tests/fixtures), continued by another build."""
+import contextlib
 import json
+import re
+import sqlite3
+import struct
 import tarfile
 
 from tests.lib import ports
@@ -8,7 +12,14 @@ from tests.lib.counted import expect
 from tests.lib.network import PROVER, Network
 from tests.lib.paths import FIXTURES
 
+RELEASES = ("0.2", "0.3")
 FRIEND = "0x" + "f1" * 20  # gets each chain's withdrawal of 2 ether
+
+
+def key_of(release, name) -> list[int]:
+    """The words of a line of its `tandem prover keys`."""
+    line = re.search(name + r" +0x(\w+)", (FIXTURES / f"release-{release}/keys.txt").read_text())[1]
+    return list(struct.unpack(">9I", bytes.fromhex(line)))
 
 
 def forget_ports(home, base):
@@ -20,27 +31,42 @@ def forget_ports(home, base):
     (home / "genesis.json").write_text(json.dumps(genesis))
 
 
-class Stored(Network):
-    """The first of a network's two chains. Each of `chains` has `expected`, its part of expected.json."""
+class Pair(Network):
+    """The first of a network's two `chains`."""
 
-    def __init__(self, tandem, name, folder=None):
+    def __init__(self, tandem, folder=None):
         super().__init__(tandem, folder, base=ports.free_base(2))
-        with tarfile.open(FIXTURES / f"release-0.2/{name}.tar.xz") as archive:
-            archive.extractall(self.folder)
         second = self.enter_context(Network(tandem, self.folder / "second", base=self.base + 100))
         second.dir, second.l1 = self.dir / "chain2", self.l1
+        self.chains = self, second
+
+    def resume(self, *options):
+        """Without a worker."""
+        self.up("--prover", "cpu", *options)
+        self.stop("services", PROVER)
+        self.chains[1].keys = self.keys
+
+    def jobs(self) -> dict[int, str]:
+        """Of both chains, by id: the release with whose W the input begins."""
+        releases = {struct.pack("<9I", *key_of(release, "whitelist W")): release for release in RELEASES}
+        with contextlib.closing(sqlite3.connect(self.home() / "data/jobs.db")) as store:
+            return {job: releases[start] for job, start in store.execute(
+                "SELECT id, substr(bytes, 1, 36) FROM jobs JOIN artefacts ON hash = input")}
+
+
+class Stored(Pair):
+    """Each of `chains` has `expected`, its part of expected.json."""
+
+    def __init__(self, tandem, name, folder=None, release="0.2"):
+        super().__init__(tandem, folder)
+        with tarfile.open(FIXTURES / f"release-{release}/{name}.tar.xz") as archive:
+            archive.extractall(self.folder)
         expected = json.loads((self.folder / "expected.json").read_text())
-        self.chains, self.deposit = (self, second), expected["deposit"]
-        self.expected, second.expected = expected["chains"]
+        self.deposit = expected["deposit"]
+        self.expected, self.chains[1].expected = expected["chains"]
         for chain in self.chains:
             for home in chain.dir.glob("n[0-9]"):
                 forget_ports(home, chain.base)
-
-    def resume(self):
-        """Without a worker."""
-        self.up("--prover", "cpu")
-        self.stop("services", PROVER)
-        self.chains[1].keys = self.keys
 
 
 def claim(chain):

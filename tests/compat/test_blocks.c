@@ -1,4 +1,4 @@
-/* Version 2 stays what release 0.2 executed: 400 stored random blocks give the same points,
+/* A version stays what its release executed: 400 stored random blocks give the same points,
  * receipts and witnesses.  The witnesses matter because the released guest has to accept them.
  *
  * TD_BLOCKS names the file.  Numbers are u32, big-endian; `bytes` is a length and as many bytes.
@@ -26,7 +26,7 @@ static bool is_next(struct td_reader *r, const struct td_hash *hash)
     return stored.len == sizeof hash->b && memcmp(stored.ptr, hash->b, stored.len) == 0;
 }
 
-/* Prices and targets were the release's defaults, which may change. */
+/* Prices and targets were the releases' defaults, which may change. */
 static struct chain *genesis(struct td_reader *r)
 {
     struct chain *c = chain_new_v2();
@@ -59,7 +59,7 @@ static void execute(struct chain *c, struct td_reader *r)
     cr_assert_eq(node_ledger_run_add(&c->l), TD_OK);
 }
 
-Test(version_2, is_bit_for_bit_what_release_0_2_executed)
+Test(blocks, are_bit_for_bit_what_the_release_executed)
 {
     struct td_reader r;
     size_t len;

@@ -1,76 +1,112 @@
 #!/usr/bin/env python3
-"""The shipped guest image is release 0.2's, with its keys; `doctor` and `l1 verify` say when an image is
-another. Usage: test_guest.py TANDEM RELEASED_IMAGE [IMAGE_BUILT_DIFFERENTLY]"""
+"""The shipped guest images are the releases', with their keys, and a worker takes jobs of both. `doctor` and
+`l1 verify` say when an image is another. Usage: test_guest.py TANDEM IMAGE_OF_0_2 IMAGE_OF_0_3"""
 import hashlib
+import os
 import pathlib
 import re
 import shutil
 import sys
 import unittest
 
-from tests.compat.stored import Stored
+from tests.compat.stored import RELEASES, Stored, key_of
+from tests.compat.upgrade import CAPACITY
 from tests.lib import abi
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch
-from tests.lib.process import run
+from tests.lib.process import Process, run
 
-TANDEM, RELEASED, OTHER = [*(pathlib.Path(word).resolve() for word in sys.argv[1:]), None][:3]
-KEYS = (FIXTURES / "release-0.2/keys.txt").read_text()
-MANIFEST = ROOT / "executor/guest/released/version-2.txt"
-NOT_RELEASED = "tandem-guest.elf is not the guest image of release 0.2"
+TANDEM, *FILES = (pathlib.Path(word).resolve() for word in sys.argv[1:])
+IMAGES = dict(zip(RELEASES, FILES))
+MANIFESTS = ROOT / "executor/guest/released"
+SHA256_CONSTANT = (0x428a2f98).to_bytes(4, "little")  # in the data of every image
+# By release: protocol version, installed file, make's variable, doctor's row, a stored network.
+GUESTS = {"0.2": (2, "tandem-guest-0.2.elf", "GUEST_0_2", "guest of 0.2", "rollup"),
+          "0.3": (3, "tandem-guest.elf", "GUEST", "guest image", "volition")}
 
 
 class Guest(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(scratch())
 
-    def tandem_with(self, image):
-        folder = self.folder / image.stem
-        folder.mkdir()
-        shutil.copy(image, folder / "tandem-guest.elf")
+    def installed(self, changed=None):
+        """With another image for the release `changed`."""
+        folder = self.enterContext(scratch())
+        for release, (_, file, *_) in GUESTS.items():
+            image = bytearray(IMAGES[release].read_bytes())
+            image[image.index(SHA256_CONSTANT)] ^= release == changed
+            (folder / file).write_bytes(image)
         (folder / "forge").symlink_to(CONTRACTS.parent)
         return shutil.copy(TANDEM, folder / "tandem")
 
     def tool(self, *words, code=0):
         return run(sys.executable, ROOT / "tools/guest_image.py", *words, self.folder / "out", code=code).stderr
 
-    def test_the_image_and_all_keys_are_the_release_s(self):
-        stored = (FIXTURES / "release-0.2/guest.sha256").read_text().split()[0]
-        self.assertEqual(hashlib.sha256(RELEASED.read_bytes()).hexdigest(), stored)
-        self.assertEqual(run(self.tandem_with(RELEASED), "prover", "keys").stdout, KEYS)
-        self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", KEYS)[1], MANIFEST.read_text())
+    def test_the_images_and_all_keys_are_the_releases(self):
+        for release, flags in zip(RELEASES, (["--guest", "0.2"], [])):
+            stored = FIXTURES / f"release-{release}"
+            digest, keys = (stored / "guest.sha256").read_text(), (stored / "keys.txt").read_text()
+            self.assertEqual(hashlib.sha256(IMAGES[release].read_bytes()).hexdigest(), digest.split()[0])
+            self.assertEqual(run(self.installed(), "prover", "keys", *flags).stdout, keys)
+            self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", keys)[1],
+                          (MANIFESTS / f"version-{GUESTS[release][0]}.txt").read_text())
+
+    def test_a_worker_begins_to_prove_the_stored_jobs_of_either_guest(self):
+        for release, (*_, name) in GUESTS.items():
+            ours, theirs = os.openpty()  # it shows its progress only on a terminal
+            with (Stored(TANDEM, name, release=release) as net, open(ours, encoding="utf-8") as screen,
+                  Process(self.installed(), "prover", "work", "--home", net.home(), stderr=theirs)):
+                os.close(theirs)
+                self.assertIn("commit to the trace", next(line for line in screen if re.search("trace|attempt", line)))
 
     def test_the_build_refuses_a_damaged_file(self):
-        packed = MANIFEST.with_suffix(".elf.xz")
+        packed = MANIFESTS / "version-2.elf.xz"
         (self.folder / packed.name).write_bytes(packed.read_bytes()[:-100])
-        self.assertIn("damaged", self.tool(shutil.copy(MANIFEST, self.folder), code=1))
+        self.assertIn("damaged", self.tool(shutil.copy(MANIFESTS / "version-2.txt", self.folder), code=1))
         self.assertFalse((self.folder / "out").exists())
 
-    @unittest.skipUnless(OTHER and ANVIL and FORGE, f"no cross compiler, or {NO_FOUNDRY}")
-    def test_doctor_and_verify_compare_with_the_release_and_with_l1(self):
+    def compare_with_the_release_and_with_l1(self, release):
+        _, file, variable, check, name = GUESTS[release]
         build_contracts(TANDEM)
-        net = self.enterContext(Stored(TANDEM, "rollup"))
+        net = self.enterContext(Stored(TANDEM, name, release=release))
         l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json", port=net.base + 9))
-        released, other = self.tandem_with(RELEASED), self.tandem_with(OTHER)
+        released, other = self.installed(), self.installed(changed=release)
         where = ("--home", net.home(), f"--l1.endpoints={l1}", "--p2p.peers=", *net.listening(0))
+        warning = f"{file} is not the guest image of release {release}"
 
         said = run(other, "l1", "verify", *where, code=1)
-        self.assertIn(NOT_RELEASED, said.stderr)
-        self.assertRegex(said.stdout, "✗ verifiers .* of release 0.2, not of the one in use\n.*without GUEST")
+        self.assertEqual(warning in said.stderr, release == RELEASES[-1])
+        self.assertRegex(said.stdout, rf"✗ verifiers .* {release}, not of the one in use\n.*without {variable}\b")
         rows = run(other, "doctor", "--json", *where, code=1).json()
-        self.assertEqual([row["check"] for row in rows if row.get("warning") and NOT_RELEASED in row["text"]],
-                         ["guest image"])
+        self.assertEqual([row["check"] for row in rows if row.get("warning") and warning in row["text"]], [check])
         self.assertIn("not of the one in use", str([row for row in rows if not row["good"]]))
 
-        hub, whitelist = net.contracts["verifierHub"], re.search(r"whitelist W +0x(\w+)", KEYS)[1]
-        l1.send(net.contracts["timelock"], hub, abi.calldata(
-            "add(uint64,address,uint32[9],uint32[9])", 3, l1.address(hub, "programOf(uint64)", 2),
-            *(int(word, 16) for word in re.findall(".{8}", whitelist)), *[1] * 9))
-        said = run(released, "l1", "verify", *where, code=1)
-        self.assertNotIn(NOT_RELEASED, said.stderr)
-        self.assertRegex(said.stdout, "✗ verifiers +entry 3 .* a guest image that no release has\n.*GUEST=FILE")
-        self.assertEqual(said.stdout.count("✗"), 1, said.stdout)
+        def fails_after(contract, call, reason):
+            before = l1("evm_snapshot")
+            l1.send(net.contracts["timelock"], net.contracts[contract], abi.calldata(*call))
+            said = run(released, "l1", "verify", *where, code=1)
+            self.assertNotIn(warning, said.stderr)
+            self.assertRegex(said.stdout, "✗ verifiers +" + reason)
+            self.assertEqual(said.stdout.count("✗"), 1, said.stdout)
+            l1("evm_revert", before)
+
+        verifier = l1.address(net.contracts["verifierHub"], "programOf(uint64)", 2)
+        fails_after("verifierHub", ("add(uint64,address,uint32[9],uint32[9])", 4, verifier,
+                                    *key_of(release, "whitelist W"), *[1] * 9),
+                    f"entry 4 .* a guest image that no release has\n.*{variable}=FILE")
+        if release == "0.2":
+            fails_after("council", ("setVersion(uint64,uint64)", 3, 2), "version 3 has the guest of release 0.2")
+            shutil.copy(IMAGES[release], other.with_name("tandem-guest.elf"))
+            said = run(other, "l1", "upgrade", "--capacity", CAPACITY, "--sender", net.dir / "l1/deployer", *where,
+                       code=78)
+            self.assertIn(variable, said.stderr)
+
+    @unittest.skipUnless(ANVIL and FORGE, NO_FOUNDRY)
+    def test_doctor_and_verify(self):
+        for release in RELEASES:
+            with self.subTest(release):
+                self.compare_with_the_release_and_with_l1(release)
 
 
 if __name__ == "__main__":

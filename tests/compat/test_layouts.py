@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every variable of release 0.2's contracts is where it was, with the type that it had; new ones may follow. Proxies
+"""Every variable of a release's contracts is where it was, with the type that it had; new ones may follow. Proxies
 and `tandem l1 verify` depend on that. Usage: test_layouts.py TANDEM"""
 import json
 import lzma
@@ -7,6 +7,7 @@ import sys
 import unittest
 
 from tests.compat.layouts import layouts
+from tests.compat.stored import RELEASES
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import FIXTURES, FORGE, ROOT
@@ -18,9 +19,10 @@ class Layouts(unittest.TestCase):
     def test_storage_only_grows(self):
         build_contracts(sys.argv[1])
         now = layouts(ROOT)
-        stored = json.loads(lzma.decompress((FIXTURES / "release-0.2/layouts.json.xz").read_bytes()))
-        for contract, old in stored.items():
-            with self.subTest(contract):
+        stored = [(release, *layout) for release in RELEASES for layout in json.loads(
+            lzma.decompress((FIXTURES / f"release-{release}/layouts.json.xz").read_bytes())).items()]
+        for release, contract, old in stored:
+            with self.subTest(contract, release=release):
                 # A public variable gets an underscore when its getter is written out.
                 self.assertEqual({path: now[contract].get(path) or now[contract].get("_" + path) for path in old}, old)
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""A stored network of release 0.2 opens whole, answers as it did and goes on, until its withdrawals are claimed.
-Its contracts are upgraded: the rollup's while batches are unproven, the validium's at the end.
-Its verifier is a mock, so this shows nothing about proofs; go_on.py does. Usage: test_networks.py NAME TANDEM"""
+"""A release's stored network opens whole, answers as it did and goes on, until its withdrawals are claimed.
+The contracts of 0.2 are upgraded: the rollup's while batches are unproven, the validium's at the end.
+The verifier is a mock, so this shows nothing about proofs; go_on.py does.
+Usage: test_networks.py RELEASE NAME TANDEM"""
 import sys
 import unittest
 
@@ -10,14 +11,16 @@ from tests.compat.stored import FRIEND, Stored, claim
 from tests.lib import abi
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.network import ESCAPE_FINALITY_S, PATIENCE_S
+from tests.lib.network import ESCAPE_FINALITY_S, PATIENCE_S, SETTLE, UPGRADE_S
 from tests.lib.paths import ANVIL, CAST, FORGE
 from tests.lib.process import run
 from tests.lib.rpc import Client
 from tests.lib.waiting import until
+from tests.lib.wallet import pay
+from tests.testnet.factor_stages import ATTESTED, events, member_rpc
 
-NAME, TANDEM = sys.argv[1:]
-ATTESTED = abi.topic("DataAttested(uint64,bytes32,uint64,uint256)")
+RELEASE, NAME, TANDEM = sys.argv[1:]
+RECORDED = "OffChainRecorded(uint64,bytes32,uint256,(uint32,bytes32,bytes32,bytes32)[])"
 
 
 def as_far_as(got, stored):
@@ -34,20 +37,23 @@ class Network(unittest.TestCase):
 
     def test_it_goes_on(self):
         build_contracts(TANDEM)
-        net = self.enterContext(Stored(TANDEM, NAME))
+        net = self.enterContext(Stored(TANDEM, NAME, release=RELEASE))
+        jobs = net.jobs()
         for chain in net.chains:
             self.check_files(chain)
         net.resume()
-        for check in (self.check_answers, self.check_blocks, self.check_commits):
+        for check in (self.check_answers, self.check_blocks, self.check_version_3, self.check_commits):
             for chain in net.chains:
                 check(chain)
         self.check_the_interrupted_deposit(net)
-        self.assertEqual(upgrade.risks(net.chains[1]), upgrade.RISKS)
+        self.check_jobs(net, jobs)
+        self.assertEqual(upgrade.risks(net.chains[1]), upgrade.RISKS if RELEASE == "0.2" else [])
         self.assertEqual(net.chains[1].accounts[8].run("gov", "tee")["on"], NAME == "rollup")
         if NAME == "rollup":
             old = upgrade.implementation(net)
             upgrade.upgrade(net, *net.chains)
             self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
+            self.check_the_change_of_guest(net, jobs)
             upgrade.check_forged_history(net, old)
         verifier = net.mock_verifier()
         for chain in net.chains:
@@ -87,13 +93,49 @@ class Network(unittest.TestCase):
         self.assertEqual(receipt["status"], "0x1")
         self.assertGreater(int(receipt["blockNumber"], 16), chain.expected["head"])
 
+    def check_version_3(self, chain):
+        user = chain.accounts[7]
+        if program := chain.expected.get("program"):
+            user.send(chain.l2, program, "increment()")
+            self.assertEqual(chain.l2.read(program, "number()"), [2])
+        if twin := chain.expected.get("twin"):
+            sent = user.send(chain.l2, twin, "transfer(address,uint256)", FRIEND, 2 * abi.ETHER)
+            self.assertEqual(chain.l2.balance(FRIEND, token=twin), 3 * abi.ETHER)
+            until("the index has it", lambda: chain.l2(
+                "ots_searchTransactionsBefore", twin, 0, 1)["txs"][0]["hash"] == sent["transactionHash"])
+        if keys := chain.expected.get("envelopeKeys"):
+            self.assertEqual(chain.l2("tandem_getEnvelopeKeys")["hash"], keys)
+            self.assertEqual(chain.l2.receipt(pay(Client(f"{chain.l2}/encrypted"), FRIEND, 1))["status"], "0x1")
+
     def check_commits(self, chain):
         committed = chain.await_commit(chain.expected["l1"]["lastBlock"] + 1)
         if "member" in chain.expected:
-            member = Client(f"http://127.0.0.1:{chain.base + 2}")
-            self.assertEqual(member("tandem_dataStatus")["address"], chain.expected["member"]["address"])
-            until("the committee signs", lambda: any(
-                int(log["topics"][1], 16) >= committed - 1 for log in chain.l1.logs(chain.chain, ATTESTED)), PATIENCE_S)
+            self.assertEqual(member_rpc(chain, 0)("tandem_dataStatus")["address"], chain.expected["member"]["address"])
+        if "twin" in chain.expected:
+            signers = until("the transfer's commit", lambda: [
+                abi.words(log["data"])[0] for batch, log in events(chain, RECORDED).items()
+                if batch >= chain.expected["l1"]["committed"]], PATIENCE_S)
+            self.assertGreaterEqual(signers[0].bit_count(), 3)
+        elif "member" in chain.expected:
+            until("the committee signs", lambda: max(events(chain, ATTESTED), default=-1) >= committed - 1, PATIENCE_S)
+
+    def check_jobs(self, net, stored):
+        self.assertLessEqual(stored.items(), net.jobs().items())
+        self.assertEqual({*stored.values()} | {*net.jobs().values()}, {RELEASE})
+
+    def check_the_change_of_guest(self, net, stored):
+        """`tandem settle` chooses at its start and at each commit."""
+        net.stop("services", SETTLE)
+        self.assertEqual(net.start("settle", "--home", net.home()).says(r"guest chosen.* release=(\S+)")[1], "0.2")
+        operations = [upgrade.govern(net, "schedule", *words)["id"]
+                      for words in (("set-version", 2, 3), ("disable-verifier", 2))]
+        self.check_jobs(net, stored)
+        net.l1.pass_time(UPGRADE_S)
+        for operation in operations:
+            upgrade.govern(net, "execute", operation)
+        until("a chain plans for the new guest", lambda: "0.3" in net.jobs().values(), PATIENCE_S, 0.5)
+        self.assertTrue(stored.keys() - net.jobs().keys(), "its old jobs are dropped")
+        self.assertEqual(upgrade.risks(net), [])
 
     def check_the_interrupted_deposit(self, net):
         """Its transaction is in the outbox alone."""

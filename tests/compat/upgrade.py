@@ -17,6 +17,10 @@ def tandem(chain, *words, code=0):
                timeout=PATIENCE_S)
 
 
+def govern(net, *words):
+    return tandem(net, "gov", *words, "--sender", net.dir / "l1/deployer", "--json").json()
+
+
 def risks(chain):
     """Those that `verify` names while it passes."""
     said = tandem(chain, "l1", "verify").stdout
