@@ -55,6 +55,7 @@ class Manual(unittest.TestCase):
         self.assertEqual(browser.texts("article ol > li:nth-child(2) li"), ["inner"])
         self.assertEqual(browser.texts("article td"), ["g | h"])
         browser.value("document.querySelector('.md-search__input').focus()")
+        browser.shows("Type to start searching")  # what is typed before the index is loaded gets no answer
         browser.call("Input.insertText", text="equivoc")
         browser.call("Input.dispatchKeyEvent", type="keyUp", key="c")
         browser.shows("About equivocation")
