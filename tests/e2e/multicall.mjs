@@ -1,4 +1,4 @@
-// Deploys Multicall3, with the bytecode that viem ships, and has it ask for balances in one transaction, sent by ethers.
+// Deploys Multicall3, with the bytecode that viem ships, and has it call BLAKE2f in one transaction, sent by ethers.
 // Usage: node multicall.mjs RPC_URL KEY UNITS.  The call is just large enough to use UNITS native units.
 // Prints {"hash", "native"} of it.
 import { readFileSync } from "node:fs";
@@ -6,15 +6,16 @@ import { ContractFactory, JsonRpcProvider, Wallet, toBeHex } from "ethers";
 
 const [url, key, units] = process.argv.slice(2);
 const shipped = readFileSync(new URL("node_modules/viem/constants/contracts.ts", import.meta.url), "utf8");
-const abi = ["function aggregate((address,bytes)[]) payable", "function getEthBalance(address) view"];
+const abi = ["function aggregate((address,bytes)[]) payable"];
 const provider = new JsonRpcProvider(url, undefined, { pollingInterval: 200, cacheTimeout: -1 });
 const wallet = new Wallet(key, provider);
 const multicall = await new ContractFactory(abi, shipped.match(/multicall3Bytecode =\s*'(0x\w+)'/)[1], wallet).deploy();
 await multicall.waitForDeployment();
 
 async function callOf(count) {
-  const balance = (i) => [multicall.target, multicall.interface.encodeFunctionData("getEthBalance", [toBeHex(0x1000 + i, 20)])];
-  const call = await multicall.aggregate.populateTransaction(Array.from({ length: count }, (_, i) => balance(i)));
+  // The proof has no table for it, so its units are nearly all cells.
+  const rounds = [toBeHex(9, 20), toBeHex(256, 4) + "00".repeat(209)];
+  const call = await multicall.aggregate.populateTransaction(Array(count).fill(rounds));
   return { call, native: Number((await provider.send("tandem_estimateFee", [{ from: wallet.address, ...call }])).nativeUsed) };
 }
 
