@@ -379,7 +379,7 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 
 ##@ Test settlement
 
-invariants: ## the contracts' twelve invariants, 10,000 runs each (70 core-minutes)
+invariants: ## the contracts' twelve invariants, 10,000 runs each (40 core-minutes)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py
 

@@ -167,7 +167,8 @@ int node_init_prepare(struct node_init *n)
         code = node_init_plan_genesis(n);
     /* A chain that is being founded raises at once; a running one when its operators choose to. */
     if (code == NODE_EXIT_OK && f->validator && n->given != NULL && node_init_final(n) == NULL &&
-        n->cli->config.values[NODE_OPT_UPGRADE_VERSION].origin == NODE_ORIGIN_DEFAULT)
+        !n->chosen[NODE_OPT_UPGRADE_VERSION] &&
+        node_config_number(&n->cli->config, NODE_OPT_UPGRADE_VERSION) == 0)
         code = node_init_choose(n, "a new chain", NODE_OPT_UPGRADE_VERSION, NEWEST_VERSION);
     if (code == NODE_EXIT_OK && f->validator)
         code = node_init_plan_keys(n);

@@ -33,7 +33,9 @@ class Init(Case):
             self.assertEqual((self.folder / "v" / name).stat().st_mode & 0o007, 0, name)
         self.assertExit(0, "l1", "account", "--home", "v", says=made["l1Account"])
         self.assertFalse((self.folder / "v/genesis.json").exists(), "a draft is not stored")
-        self.assertEqual(options["upgrade.version"], "3")
+        self.assertExit(0, "init", "--home", "earlier")
+        self.register("earlier")
+        self.assertEqual([self.options(home)["upgrade.version"] for home in ("v", "earlier")], ["3", "3"])
         files = {p: p.read_bytes() for p in (self.folder / "v").rglob("*") if p.is_file()}
         self.assertEqual(self.register("v"), made, "the owner too stays")
         self.assertEqual({p: p.read_bytes() for p in files}, files)
