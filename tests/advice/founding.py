@@ -4,7 +4,7 @@ import re
 from tests.advice.networks import DEPLOYER
 from tests.advice.settlement import OnL1
 from tests.advice.shell import PATIENCE_S, follows
-from tests.cli.common import ALICE, BINARY, BOB, NEW
+from tests.cli.common import ALICE, BOB, NEW
 from tests.lib import ports
 from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
