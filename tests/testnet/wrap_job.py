@@ -47,7 +47,8 @@ class WrapJob(Rehearsal):
         net, home = self.net, ("--home", self.net.home())
         self.switch_nodes(self.stop)
         batches = net.status()["committed"]
-        daemon = net.start("settle", *home, *daemon_options)
+        # With the new guest: L1 asks its entry first, so the old one's proofs pay for two digests.
+        daemon = net.start("settle", *home, "--upgrade.version=3", *daemon_options)
         worker = net.start("prover", "work", *home, *worker_options)
         daemon.until("the proof", lambda: worker.check_alive() or net.status()["proven"] >= batches, PROOF_S, 1)
         worker.stop()
