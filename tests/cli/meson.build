@@ -12,7 +12,7 @@ test('cli-rebuild',
 # The binary as a shell sees it.  manual.py, which needs network namespaces, is `make found-job`.
 foreach unit : ['binary', 'doctor', 'genesis', 'init', 'operations', 'secrets']
   test('cli-' + unit, find_program('python3'), args: [files('test_' + unit + '.py'), tandem],
-    suite: ['unit', 'cli'], timeout: 180, env: test_env)
+    suite: ['unit', 'cli'], timeout: 180, env: test_env, depends: guest_default)
 endforeach
 test('cli-bench', find_program('python3'), args: [files('test_bench.py'), tandem],
   suite: ['e2e', 'cli'], timeout: 240, is_parallel: false, env: test_env)
