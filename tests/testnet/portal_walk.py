@@ -51,7 +51,9 @@ class Walk(chains_walk.Walk):
         """A contract's, which calls an address without code."""
         call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 4 * ETHER, 50000, "0x01")
         self.depositor = self.maker.create(self.a.l1, self.code["Caller"])
-        return self.maker.send(self.a.l1, "--value", 5 * ETHER, self.depositor, "run(address,bytes)", self.a.chain,
+        # Another request in its block changes its gas, so an estimate can fall short.
+        return self.maker.send(self.a.l1, "--gas-limit", 500_000, "--value", 5 * ETHER, self.depositor,
+                               "run(address,bytes)", self.a.chain,
                                call)["transactionHash"]
 
     # ---- stages
