@@ -12,7 +12,7 @@ interface ISystemBridge {
 /// @notice Each call passes all its ether on to the system bridge, or reverts. A claim on L1 is a plain payment by the
 /// bridge with all the claimant's gas: it carries no calldata and no sender, and needs no gas limit.
 abstract contract Exit {
-    function _withdraw(address to) internal {
+    function _withdraw(address to) internal virtual {
         require(to != address(0), "the recipient on L1 is zero");
         ISystemBridge(address(0x8001)).withdraw{value: msg.value}(to);
     }
@@ -31,8 +31,31 @@ abstract contract Exit {
     }
 }
 
+/// @notice Without OP's event, its clients say that a transaction has no withdrawal. With it they ask L1 for the
+/// portal's `version`, whose error tells them how to claim.
+abstract contract OpExit is Exit {
+    uint256 private _nonce;
+
+    event MessagePassed(
+        uint256 indexed nonce,
+        address indexed sender,
+        address indexed target,
+        uint256 value,
+        uint256 gasLimit,
+        bytes data,
+        bytes32 withdrawalHash
+    );
+
+    function _withdraw(address to) internal override {
+        super._withdraw(to);
+        uint256 nonce = uint256(uint160(address(this))) << 64 | _nonce++; // unique among the predeploys
+        bytes32 hash = keccak256(abi.encode(nonce, msg.sender, to, msg.value, 0, ""));
+        emit MessagePassed(nonce, msg.sender, to, msg.value, 0, "", hash);
+    }
+}
+
 /// The OP Stack's L2ToL1MessagePasser.
-contract MessagePasser is Exit {
+contract MessagePasser is OpExit {
     receive() external payable {
         _withdrawToCaller();
     }
@@ -43,7 +66,7 @@ contract MessagePasser is Exit {
 }
 
 /// The OP Stack's L2StandardBridge. Its last two arguments are a gas limit and a note for its events.
-contract StandardBridge is Exit {
+contract StandardBridge is OpExit {
     address private constant ETHER = 0xDeadDeAddeAddEAddeadDEaDDEAdDeaDDeAD0000;
 
     modifier onlyEther(address token, uint256 amount) {

@@ -162,7 +162,7 @@ def viem(walk: Walk) -> str:
     told = run("node", WALLETS / "deposit_viem.mjs", net.l1, walk.rpc, net.chain, walk.user.key, to).json()
     expect((told["l1"], told["l2"]), ("success", "success"), "the deposit")
     run("node", HERE / "op_actions.mjs", net.l1, net.chain, told["withdrawal"], env=walk.env)
-    return "the OP actions deposit, withdraw and estimate fees; getWithdrawalStatus fails as the manual says"
+    return "the OP actions deposit, withdraw and estimate fees; those for a withdrawal's status name the package"
 
 
 def alto(walk: Walk) -> str:

@@ -4,9 +4,9 @@ import { TandemError } from "./errors.js";
 
 export const GAS_PRICE_ORACLE: Address = "0x420000000000000000000000000000000000000F";
 
-const WITHDRAWALS = "Use getWithdrawalStatus, waitForWithdrawal and claimWithdrawal of @tandem/viem.";
+const WITHDRAWALS = "To withdraw, use getWithdrawalStatus, waitForWithdrawal and claimWithdrawal of @tandem/viem.";
 const ADVICE = {
-  portal: `${WITHDRAWALS} To deposit, use its deposit, or pass the chain's contract as portalAddress.`,
+  portal: `To deposit, pass the chain's contract as portalAddress. ${WITHDRAWALS}`,
   disputeGameFactory: WITHDRAWALS,
   l2OutputOracle: WITHDRAWALS,
   gasPriceOracle: "Gas pays for L1 too, so estimateGas covers the whole fee. See fetchChain of @tandem/viem.",

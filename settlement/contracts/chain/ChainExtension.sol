@@ -208,6 +208,10 @@ contract ChainExtension is ChainStorage {
         return _state.previousRegistry;
     }
 
+    function version() external pure returns (string memory) {
+        revert("Tandem has no OP withdrawal proofs: use waitForWithdrawal and claimWithdrawal of @tandem/viem");
+    }
+
     function _chain() private view returns (IChain4) {
         return IChain4(address(this));
     }

@@ -102,4 +102,7 @@ interface IChain4 is IChain2, IChain3, IVolition {
 
     /// @notice The ChainExtension that Chain's constructor created.
     function extension() external view returns (address);
+
+    /// @notice Always reverts. The OP Stack's clients call it before they prove a withdrawal, and show the reason.
+    function version() external pure returns (string memory);
 }
