@@ -8,11 +8,13 @@
 #include "cli/governance/governance_internal.h"
 #include "l1/calls/wrap.h"
 #include "l1/deploy/pending.h"
+#include "settlement/client/inspect.h"
 
 /* A chain takes 1,000 bytes of the timelock's calldata, and a version 230. */
 #define CHAINS_MAX 12u
 #define VERSIONS_MAX 7u
 #define TWINS_MAX 8u
+#define FAULT_SLOT 35u /* of a chain's faultA and faultB, which have no getter */
 _Static_assert(1u + TWINS_MAX + 2u * VERSIONS_MAX + 2u * CHAINS_MAX <= GOV_CALLS_MAX,
                "all calls fit");
 
@@ -60,12 +62,19 @@ static bool are_twins(struct l1_session *s, const struct repair *r, const struct
     return true;
 }
 
-/* Once for each entry, since a second call would revert. */
-static void disable(struct repair *r, uint64_t entry)
+static bool disables(const struct repair *r, uint64_t entry)
 {
     for (uint32_t i = 0; i < r->disabled_count; i++)
         if (r->disabled[i] == entry)
-            return;
+            return true;
+    return false;
+}
+
+/* Once for each entry, since a second call would revert. */
+static void disable(struct repair *r, uint64_t entry)
+{
+    if (disables(r, entry))
+        return;
     TD_ASSERT(r->disabled_count < VERSIONS_MAX + TWINS_MAX);
     r->disabled[r->disabled_count++] = entry;
     abi_verifier_hub_disable(&r->w, entry);
@@ -94,6 +103,25 @@ static bool disable_twins(struct l1_session *s, struct repair *r,
             node_cli_warn(s->cli, s->err,
                           "unlisted entries below %" PRIu64
                           " may have the flaw too, and stay enabled",
+                          entry);
+    }
+    return true;
+}
+
+/* An older binary would bring back what an earlier repair ended.  Sound entries are disabled too.
+ */
+static bool warn_of_disabled_copy(struct l1_session *s, const struct repair *r, uint64_t entry)
+{
+    struct node_l1_program other = r->next;
+    while (--entry > 0 && !td_addr_is_zero(&other.verifier)) {
+        bool twin = false, wraps;
+        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &other)) ||
+            (other.disabled && !are_twins(s, r, &other, &r->next, &twin, &wraps)))
+            return false;
+        if (twin)
+            node_cli_warn(s->cli, s->err,
+                          "for hash proofs the new entry equals entry %" PRIu64
+                          ", which was disabled\nIf that had a flaw, run a later release",
                           entry);
     }
     return true;
@@ -136,7 +164,7 @@ static bool add_entry(struct l1_session *s, struct repair *r, const struct node_
     node_l1_operation_add(&add, &r->hub, *entry, &next.verifier, &next.whitelist, &next.exec_key);
     td_put_bytes(&r->w, add.data, add.len);
     end_call(r, &r->hub);
-    return true;
+    return warn_of_disabled_copy(s, r, *entry);
 }
 
 /* Lists `entry` for the version and ends listed[index], unless that is the same program already. */
@@ -185,9 +213,34 @@ static bool replace_listed(struct l1_session *s, struct repair *r, uint64_t vers
     return disable_twins(s, r, &old, entry, listed);
 }
 
+/* The entries from version 2 on share their verifier and most of their guests' code, and a later
+ * one proves earlier versions: to keep any could keep the flaw.  *out: whether `entry` is one of
+ * them, or an enabled twin, as a repair of version 1 leaves. */
+static bool is_shared(struct l1_session *s, const struct repair *r, uint64_t entry,
+                      const struct abi_uint64_list *versions, const uint64_t listed[VERSIONS_MAX],
+                      bool *out)
+{
+    struct node_l1_program own, other;
+    bool wraps;
+    *out = false;
+    if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &own)))
+        return false;
+    for (size_t i = 0; i < versions->count && entry != 0 && !*out; i++) {
+        if (versions->items[i] < NODE_L1_PROVEN_VERSION)
+            continue;
+        *out = listed[i] == entry;
+        if (!*out && (!own.disabled || entry == r->flawed) &&
+            (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, listed[i], &other)) ||
+             !are_twins(s, r, &own, &other, out, &wraps)))
+            return false;
+    }
+    return true;
+}
+
 static bool replace_entry(struct l1_session *s, struct repair *r)
 {
-    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0}, newest = 0;
+    uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0};
+    bool in_use = false, shared;
     struct abi_uint64_list versions;
     struct node_l1_program flawed;
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
@@ -200,19 +253,17 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
     for (size_t i = 0; i < versions.count; i++) {
         if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed[i])))
             return false;
-        if (listed[i] == r->flawed && versions.items[i] > newest)
-            newest = versions.items[i];
+        in_use |= listed[i] == r->flawed;
     }
-    if (newest == 0)
+    if (!in_use)
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "no version is proven by entry %" PRIu64,
                             r->flawed);
-    /* The entries from version 2 on share their verifier and most of their guests' code, and a
-     * later one proves earlier versions: to keep any could keep the flaw. */
+    if (!is_shared(s, r, r->flawed, &versions, listed, &shared))
+        return false;
     for (size_t i = 0; i < versions.count; i++) {
         bool replaced = listed[i] == r->flawed;
-        for (size_t k = 0; k < versions.count && newest >= NODE_L1_PROVEN_VERSION; k++)
-            replaced |= listed[i] != 0 && listed[k] == listed[i] &&
-                        versions.items[k] >= NODE_L1_PROVEN_VERSION;
+        if (!replaced && shared && !is_shared(s, r, listed[i], &versions, listed, &replaced))
+            return false;
         if (replaced && !replace_listed(s, r, versions.items[i], entry, listed, i))
             return false;
     }
@@ -233,6 +284,37 @@ static bool follow_operation(struct l1_session *s, struct repair *r, const char 
     return gov_timelock(s, &timelock) &&
            gov_operation_time(s, &timelock.scheduler, &r->op.predecessor, &time) &&
            (time != 0 || session_fail(s, NODE_EXIT_CHECK_FAILED, "%s is not scheduled", id));
+}
+
+/* `resume` reverts while both entries that proved a fault are usable. */
+static bool check_fault_ends(struct l1_session *s, const struct repair *r,
+                             const struct td_addr *chain, const char *name)
+{
+    const struct td_hash slot = {{[TD_HASH_BYTES - 1u] = FAULT_SLOT}};
+    struct td_hash word;
+    struct td_reader reader;
+    uint64_t entries[2];
+    if (!answered(s, l1_rpc_storage(r->at.rpc, chain, &slot, &r->at.head, &word)))
+        return false;
+    td_reader_init(&reader, word.b + sizeof word.b - sizeof entries, sizeof entries);
+    for (size_t i = 0; i < 2; i++) {
+        struct node_l1_program program;
+        entries[i] = td_get_u64(&reader);
+        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entries[i], &program)))
+            return false;
+        if (entries[i] == 0 || program.disabled || disables(r, entries[i]))
+            return true;
+    }
+    if (gov_options(s)->after == NULL)
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "%s would not resume: its fault rests on entries %" PRIu64 " and %" PRIu64
+            ", which stay enabled\nRepair one of them, with a release that has other keys",
+            name, entries[1], entries[0]);
+    node_cli_warn(s->cli, s->err,
+                  "%s resumes only if the earlier operation disables entry %" PRIu64 " or %" PRIu64,
+                  name, entries[1], entries[0]);
+    return true;
 }
 
 /* `word` is CHAIN or CHAIN:COUNT.  One call that reverts would void the whole operation. */
@@ -277,7 +359,7 @@ static bool resume_chain(struct l1_session *s, struct repair *r, const char *wor
     }
     abi_chain_resume(&r->w);
     end_call(r, &chain);
-    return true;
+    return check_fault_ends(s, r, &chain, address);
 }
 
 static enum td_error see_pending(void *ctx, const struct abi_timelock_call_scheduled_event *call)

@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import pty
+import re
 import shutil
 import sys
 import unittest
@@ -31,6 +32,7 @@ DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
 IMPLEMENTATION_SLOT = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
 ENDING = "roles: the timelock's operation"  # of version 1
+FAULT_SLOT = hex(int(re.search(r"(\d+) +0 +faultA", (ROOT / "tests/settlement/l1/layout.txt").read_text())[1]))
 
 
 def refuse_logs(method, _):
@@ -442,6 +444,9 @@ class NewChain(Case):
         self.assertIn(calldata("disable(uint64)", 1001)[2:], self.tandem(*repair), "it may have the same flaw")
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
         self.assertNotIn(calldata("disable(uint64)", 2)[2:], self.tandem(*repair), "a fault may rest on it")
+        for other, code in ((2, 1), (1002, 0)):
+            self.l1("anvil_setStorageAt", self.at["chain"], FAULT_SLOT, f"0x{other << 64 | 2:064x}")
+            self.assertEqual("its fault rests on" in self.tandem(*repair, code=code), code == 1)
         self.l1.send(timelock, hub, calldata("disable(uint64)", 2))
         self.assertIn("would equal the disabled entry 2", self.tandem(*repair, code=1))
 
@@ -477,6 +482,24 @@ class NewChain(Case):
         self.govern("execute", repair["id"])
         self.assertEqual((self.read(council, "entryOf(uint64)", 2), self.l1.status(self.chain)["frozen"]), (4, 0))
         self.expect(self.verify())
+        self.check_repairs_of_a_copy_for_version_1(verifier)
+
+    def check_repairs_of_a_copy_for_version_1(self, verifier):
+        hub, council, timelock = self.at["verifierHub"], self.at["council"], self.at["timelock"]
+        for version, entry in ((2, 5), (1, 6)):
+            self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", entry, verifier, *[5] * 18))
+            self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", version, entry))
+        self.l1.send(council, self.chain, calldata("faultFreeze()"))
+        for flawed in (5, 6):
+            said = self.govern("repair", flawed, self.chain, "--print")
+            for entry in (5, 6):
+                self.assertIn(calldata("disable(uint64)", entry)[2:], said, (flawed, entry))
+            self.assertNotIn("which was disabled", said)
+        for entry in (4, 6):
+            self.l1.send(timelock, hub, calldata("disable(uint64)", entry))
+        said = self.govern("repair", 5, self.chain, "--print")
+        self.assertNotIn(calldata("setVersion(uint64,uint64)", 1, 7)[2:], said, "version 1 has ended")
+        self.assertIn("equals entry 4, which was disabled", said)
 
     def test_the_manual_has_the_cost_of_an_idle_day(self):
         self.start_l1()
