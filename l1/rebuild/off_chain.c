@@ -168,7 +168,9 @@ static enum td_error copy_chunk(void *ctx, struct td_bytes key, struct td_bytes 
     enum td_error err = store_chain_begin(r->writer);
     if (err == TD_OK)
         err = node_chunk_put(r->writer, &chunk);
-    return err == TD_OK ? store_chain_commit(r->writer, &error) : err;
+    if (err == TD_OK)
+        err = store_chain_commit(r->writer, &error);
+    return err == TD_E_CORRUPT ? TD_E_IO : err; /* only the source's damage is passed over */
 }
 
 /* All that the other database has, also of dropped blocks: only L1 could tell them apart, and it

@@ -437,3 +437,24 @@ Test(chain_damage, live_database_behind_a_symbolic_link_is_read_with_its_log)
     }
     store_chain_close(c);
 }
+
+Test(chain_damage, a_damaged_row_does_not_hide_the_other_kept_payloads)
+{
+    struct store_chain *c = chain_open(true);
+    struct store_chain_reader *r;
+    struct store_error e;
+    uint64_t bytes = 0;
+    chain_begin(c);
+    for (uint64_t i = 0; i < 4; i++) {
+        const struct td_hash root = hash_of(2, i);
+        store_chain_put_payload(c, &root, i == 0 ? 1 : INT64_MAX, bytes_of(2, i, 50));
+    }
+    chain_commit(c);
+    store_chain_close(c);
+    sql(chain_path,
+        "UPDATE seen SET sum = ~sum WHERE root = (SELECT min(root) FROM seen WHERE height > 1)");
+    cr_assert_eq(store_chain_reader_open(&r, chain_path, &GENESIS, &e), TD_OK);
+    cr_expect_eq(store_chain_scan(r, STORE_CHAIN_KEPT, keep_going, &bytes), TD_OK);
+    cr_expect_eq(bytes, 2 * (uint64_t)TD_HASH_BYTES);
+    store_chain_reader_close(r);
+}
