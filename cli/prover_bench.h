@@ -7,7 +7,7 @@
 #include "cli/prover_internal.h"
 
 #define PROVER_BENCH_TRANSFER_GAS 21000u
-#define PROVER_BENCH_LOOPS 7u
+#define PROVER_BENCH_LOOPS 6u
 
 /* Sums over proofs of one kind. */
 struct prover_sample {

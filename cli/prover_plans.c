@@ -12,22 +12,19 @@
 #define LOOP_GAS_MIN 100000u
 #define LOOP_GAS_MAX (1u << 24)
 #define UNROLLED 32u
-#define SHA_256_LOOP 3u
-/* Used cells a unit of a native program that rewrites its memory between long calls of SHA-256 or
- * BLAKE2f: the most in `make bench-programs`. */
-#define PROGRAM_CELLS_PER_UNIT 105u
 
 /* STATICCALL of a precompile with the first `bytes` of memory. */
 #define PRECOMPILE(address, bytes) "5f5f61" bytes "5f60" address "5afa50"
 
-/* EVM code, in hex.  The first is for comparison. */
+/* EVM code, in hex.  The first is for comparison: its tables are filled as by ordinary contracts.
+ */
 static const struct loop {
     const char *name, *setup, *body;
-} LOOPS[PROVER_BENCH_LOOPS - 1u] = {
+} LOOPS[PROVER_BENCH_LOOPS] = {
     {"ADD", "5f195f19", "8101"},
     {"EXP", "600219", "80800a50"},
     {"scattered MSTORE", "5f5f621fffe052", "61042001621fffff16808052"},
-    [SHA_256_LOOP] = {"SHA-256", "", PRECOMPILE("02", "1000")},
+    {"SHA-256", "", PRECOMPILE("02", "1000")},
     {"ECRECOVER", "5f195f52601b60205260016040525f1960021c606052", PRECOMPILE("01", "0080")},
     {"BN254 addition", "60015f52600260205260016040526002606052", PRECOMPILE("06", "0080")},
 };
@@ -82,16 +79,12 @@ enum td_error prover_bench_plan(struct prover_figures *f, const struct node_prov
     enum td_error err = node_sample_runs(&witness, 1, BLOCK_TRANSFERS, arena);
     if (err == TD_OK)
         err = plan(&f->block, p, witness, text);
-    for (uint32_t i = 0; i < PROVER_BENCH_LOOPS - 1u && err == TD_OK; i++) {
+    for (uint32_t i = 0; i < PROVER_BENCH_LOOPS && err == TD_OK; i++) {
         f->loops[i].name = LOOPS[i].name;
         err = run_loop(&witness, &f->loops[i].units, &LOOPS[i], arena);
         if (err == TD_OK)
             err = plan(&f->loops[i], p, witness, text);
     }
-    struct prover_block *program = &f->loops[PROVER_BENCH_LOOPS - 1u];
-    *program = f->loops[SHA_256_LOOP];
-    program->name = "a program, estimated";
-    program->units = program->cells_used / PROGRAM_CELLS_PER_UNIT;
     if (err != TD_OK && text[0] == '\0')
         (void)snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", td_error_text(err));
     return err;

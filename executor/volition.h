@@ -14,6 +14,7 @@
 /* 0x..8004.  Calldata: salt 32 | init code.  It returns the 20 bytes of the new address. */
 extern const struct td_addr EXEC_OFF_FACTORY_ADDRESS;
 #define EXEC_OFF_FACTORY_CODE_BYTES 34u
+extern const uint8_t EXEC_OFF_FACTORY_CODE[EXEC_OFF_FACTORY_CODE_BYTES];
 
 #if __STDC_HOSTED__
 /* That address, for calldata of at least 32 bytes. */

@@ -4,7 +4,7 @@
 
 const struct td_addr EXEC_OFF_FACTORY_ADDRESS = {{[18] = 0x80, [19] = 4}};
 
-static const uint8_t FACTORY_CODE[EXEC_OFF_FACTORY_CODE_BYTES] = {
+const uint8_t EXEC_OFF_FACTORY_CODE[EXEC_OFF_FACTORY_CODE_BYTES] = {
     0x60, 0x20, 0x36, 0x03,             /* n = calldatasize - 32; too little runs out of gas */
     0x80, 0x60, 0x20, 0x5f, 0x37,       /* calldatacopy(0, 32, n) */
     0x5f, 0x35, 0x90, 0x5f, 0x34, 0xf5, /* a = create2(callvalue, 0, n, calldataload(0)) */
@@ -36,7 +36,7 @@ void exec_off_factory_put(struct exec_state *state)
     exec_state_tx_begin(state);
     exec_state_set_nonce(state, &EXEC_OFF_FACTORY_ADDRESS, 1);
     exec_state_set_code(state, &EXEC_OFF_FACTORY_ADDRESS,
-                        td_bytes_of(FACTORY_CODE, sizeof FACTORY_CODE));
+                        td_bytes_of(EXEC_OFF_FACTORY_CODE, sizeof EXEC_OFF_FACTORY_CODE));
     exec_state_set_da_off(state, &EXEC_OFF_FACTORY_ADDRESS);
     exec_state_tx_end(state);
 }

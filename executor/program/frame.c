@@ -93,8 +93,21 @@ static bool halt(struct exec_frame *f, enum exec_status status)
     return false;
 }
 
+/* A segment of the proof may end during a host call, and the next opens each line of memory again,
+ * which an instruction's price does not cover.  The next step notices an exhausted meter. */
+static inline void charge_reopening(struct exec_frame *f)
+{
+    const int64_t taken = f->program->native_before - f->vm->native_left;
+    TD_ASSERT(taken >= 0);
+    const uint32_t units =
+        taken < EXEC_NATIVE_LONG_HOST_CALL ? (uint32_t)taken : EXEC_NATIVE_LONG_HOST_CALL;
+    const uint32_t pages = f->program->machine.memory_bytes / EXEC_PROGRAM_PAGE_BYTES;
+    f->vm->native_left -= pages * units / (EXEC_NATIVE_LONG_HOST_CALL / EXEC_NATIVE_PAGE_REOPEN);
+}
+
 static bool end_host_call(struct exec_frame *f)
 {
+    charge_reopening(f);
     if (f->program->result != NULL)
         copy_operand(f->program->result, f->sp);
     f->program->machine.pc += 4u;
@@ -117,6 +130,7 @@ static bool call_host(struct exec_frame *f)
     for (size_t i = 0; i < in; i++)
         copy_operand(f->sp - i, f->memory + at + 32u * i);
     p->result = out > 0 ? f->memory + at : NULL;
+    p->native_before = f->vm->native_left;
     p->stub[0] = (uint8_t)opcode;
     f->pc = 0;
     exec_interpret_any(f);

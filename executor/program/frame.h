@@ -10,8 +10,9 @@
 
 struct exec_program {
     struct exec_machine machine;
-    uint8_t *result;  /* of the host call under way; NULL: it has none */
-    uint32_t prepaid; /* instructions that the latest gas still covers */
+    uint8_t *result;       /* of the host call under way; NULL: it has none */
+    int64_t native_before; /* vm->native_left when that call began */
+    uint32_t prepaid;      /* instructions that the latest gas still covers */
     uint8_t stub[2];
 #if __STDC_HOSTED__
     struct rv32_insn *decoded;

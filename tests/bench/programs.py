@@ -138,10 +138,18 @@ def dearest(chain, program):
     texts["host"] = "li a7, 0x5a;" + loop(200, "ecall", 256)
     texts["lines"], texts["sparse"] = loop(60, sweep(16)), loop(900, sweep(256))
     texts["lines_mul"] = loop(30, sweep(16).replace("(a0);", "(a0); mulh t2, s0, s0;"))
-    # STATICCALL of BLAKE2f with 4,608 rounds, which nearly fill a segment.
-    words = {0: -1, 32: 9, 64: 0x10100, 96: 213, 256: 0x120000}
-    operands = "".join(f"li t0, {words.get(at, 0)}; sw t0, {at}(a0);" for at in range(0, 288, 32))
-    texts["lines_blake2f"] = loop(30, f"{sweep(32)}; li a0, 0x10000; {operands} li a7, 0xfa; ecall")
+    texts["lines_division"] = loop(30, sweep(32) + "; divu t2, a0, s0" * 2000)
+    # Host calls that end a segment soon, so that the next opens the lines again. BLAKE2f has 4,608 rounds.
+    for name, opcode, times, words in (
+            ("blake2f", 0xfa, 1, {0: -1, 32: 9, 64: 0x10100, 96: 213, 256: 0x120000}),
+            ("sha256", 0xfa, 1, {0: -1, 32: 2, 64: 0x10100, 96: 1 << 15}),
+            ("keccak", 0x20, 8, {0: 0x10100, 32: 1 << 14}),
+            ("mulmod", 0x09, 1000, {0: -1, 32: -1, 64: -3, 92: -1}),
+            ("bn254", 0xfa, 8, {0: -1, 32: 7, 64: 0x100c0, 96: 96, 220: 1 << 24, 252: 2 << 24, 256: -1})):
+        operands = "".join(f"li t0, {words.get(at, 0)}; sw t0, {at}(a0);" for at in range(0, 288, 4))
+        again = "" if name == "mulmod" else operands  # a result replaces the first operand
+        texts[f"lines_{name}"] = loop(30, f"{sweep(32)}; li a0, 0x10000; {operands} li a7, {opcode};" +
+                                      times * f"ecall; {again}")
     runs = {name: [(chain.create(program(name, text, 256 if "0x110800" in text else 1)), "0x", 2**24)]
             for name, text in texts.items()}
     straight = program("straight", ".rept 16000; mulh t0, s0, s0; .endr; lui t0, 0xabcde")

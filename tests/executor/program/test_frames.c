@@ -1,5 +1,6 @@
 /* Native programs in frames: faults, prices, host calls and creation. */
 #include <criterion/criterion.h>
+#include <stdlib.h>
 
 #include "executor/program/costs.h"
 #include "tests/executor/evm/world.h"
@@ -123,6 +124,36 @@ Test(program, a_step_is_paid_before_it_faults)
         cr_expect_eq(call(AT, gas - 1).status, EXEC_OUT_OF_GAS, "case %zu", i);
         w->vm.native_left = units - 1;
         cr_expect_eq(call(AT, gas).status, EXEC_OUT_OF_NATIVE, "case %zu", i);
+    }
+}
+
+/* Of a program that has its first `bytes` hashed, by an opcode or by a contract. */
+static int64_t units_of_hashing(uint32_t pages, uint64_t bytes, bool calls, int64_t limit)
+{
+    open_world(
+        calls ? assemble(pages, TEXT(HOST(STATICCALL, 0), HOST(STOP, 0)),
+                         DATA(MUCH, OTHER, WORD_AT(0), bytes))
+              : assemble(pages, TEXT(HOST(KECCAK256, 0), HOST(STOP, 0)), DATA(WORD_AT(0), bytes)));
+    world_put_code(w, OTHER, "CALLDATASIZE 0 KECCAK256");
+    w->vm.native_left = limit;
+    return call(AT, MUCH).status == EXEC_SUCCESS ? limit - w->vm.native_left : -1;
+}
+
+Test(program, pages_pay_for_the_length_of_a_host_call)
+{
+    const int64_t most = 1 << 29, opening = 128 * (int64_t)EXEC_NATIVE_PAGE;
+    for (int calls = 0; calls < 2; calls++) {
+        /* 128 pages add a quarter of the call's units, and 256 a half. */
+        const int64_t small = units_of_hashing(128, 1 << 16, calls, most) -
+                              units_of_hashing(128, 1 << 15, calls, most),
+                      large = units_of_hashing(256, 1 << 16, calls, most) -
+                              units_of_hashing(256, 1 << 15, calls, most);
+        cr_expect(small > 100000 && llabs(5 * large - 6 * small) <= 11);
+
+        const int64_t capped = units_of_hashing(256, 1 << 19, calls, most);
+        cr_expect_eq(capped - units_of_hashing(128, 1 << 19, calls, most) - opening, 1 << 18);
+        cr_expect_eq(units_of_hashing(256, 1 << 19, calls, capped), capped);
+        cr_expect_eq(units_of_hashing(256, 1 << 19, calls, capped - 100000), -1);
     }
 }
 
