@@ -279,11 +279,20 @@ static int valid(struct prover_command *c, const uint32_t output[RV32_OUTPUT_WOR
     return c->onchain ? prover_post(c, key, proof) : NODE_EXIT_OK;
 }
 
+/* Each release calls its own guest so, and a job or proof says whose it is. */
+static void take_either_guest(struct prover_command *c)
+{
+    if (c->elf_path != NULL && strcmp(c->elf_path, NODE_GUESTS[NODE_GUEST_NEWEST].file) == 0 &&
+        access(c->elf_path, F_OK) != 0)
+        c->w.config.elf_path = NULL;
+}
+
 static int verify_run(struct prover_command *c, struct td_bytes file)
 {
     struct prv_chain_result result;
     struct prv_header last;
     uint32_t segments;
+    take_either_guest(c);
     if (c->guest == NULL && prv_run_inspect(&last, &segments, file) && last.set == PRV_SET_BASE)
         c->w.config.guest = NODE_GUEST_0_2;
     int code = prover_load(&c->w);
@@ -426,6 +435,8 @@ static int keys(struct prover_command *c)
 {
     if (c->wrap || c->setup_name != NULL)
         return prover_wrap_keys(c);
+    if (c->guest == NULL && c->elf_path == NULL)
+        prover_choose_guest(c);
     if (!wants_set_b(c) || (c->elf_path == NULL && c->set_name == NULL))
         return prover_whitelist(c);
     int code = prover_load(&c->w);
@@ -454,6 +465,7 @@ static int work(struct prover_command *c)
         return node_setup_exit(&c->cli, c->err, err, text);
     if (err != TD_OK) /* the chain then depends on this worker's hash proofs */
         prover_warn(&c->w, NODE_T_NO_SETUP, "this worker goes on without the set-up", 0, text);
+    take_either_guest(c);
     return prover_work_on_devices(&c->w);
 }
 
@@ -487,6 +499,7 @@ static int get(struct prover_command *c)
     if (c->file == NULL)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--out FILE is missing");
     uint64_t id = job_named(c);
+    take_either_guest(c);
     return id == 0 ? NODE_EXIT_USAGE : prover_get(&c->w, id, c->file);
 }
 

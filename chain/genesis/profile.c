@@ -76,6 +76,18 @@ static void prefer(struct node_config *c, const struct node_config *general,
         set(c, option, text);
 }
 
+/* Release 0.2 gave a call a block's gas, up to 2^28. */
+static void widen_gas_cap(struct node_config *c, const struct node_genesis *g)
+{
+    const uint64_t most = UINT64_C(1) << 28;
+    const int64_t gas = (int64_t)(g->params.gas_limit < most ? g->params.gas_limit : most);
+    struct node_config general;
+    node_config_init(&general);
+    if (gas > node_config_number(&general, NODE_OPT_RPC_GAS_CAP))
+        prefer(c, &general, NODE_OPT_RPC_GAS_CAP, gas, "");
+    node_config_reset(&general);
+}
+
 void node_profile_configure(struct node_config *c, const struct node_genesis *g)
 {
     static const enum node_option IN_BLOCKS[] = {
@@ -84,6 +96,7 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
     struct node_config general;
     if (strcmp(node_config_text(c, NODE_OPT_MEMPOOL_ORDERING), "auto") == 0)
         set(c, NODE_OPT_MEMPOOL_ORDERING, g->ordering == NODE_ORDERING_ARRIVAL ? "arrival" : "tip");
+    widen_gas_cap(c, g);
     if (g->profile != NODE_PROFILE_SINGLE || g->block_interval_ms != 0)
         return;
     node_config_init(&general);

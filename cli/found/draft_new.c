@@ -28,7 +28,7 @@ struct founding {
     struct node_predeploys predeploys;
     struct l1_rpc *rpc; /* with --l1 */
     char key_path[NODE_PATH_BYTES];
-    bool capacity_assumed;
+    bool capacity_missing;
 };
 
 /* ---- parameters */
@@ -164,13 +164,17 @@ static void apply_capacity(struct founding *f)
     const uint64_t least = node_capacity_min(g);
     const bool needed =
         !g->development && !d->no_l1 && g->version > 1 && least <= NODE_CAPACITY_MAX;
-    if (needed && g->proving_capacity == 0 && f->mistakes.err == TD_OK && !d->cli->json &&
-        isatty(STDIN_FILENO) == 1 && isatty(fileno(d->err)) == 1)
+    /* From version 3 on, a capacity would replace the target that was named. */
+    const bool has_target = word_for(d->cli, "nativeTarget") != NULL;
+    if (needed && !has_target && g->proving_capacity == 0 && f->mistakes.err == TD_OK &&
+        !d->cli->json && isatty(STDIN_FILENO) == 1 && isatty(fileno(d->err)) == 1)
         ask_capacity(f, least);
-    f->capacity_assumed = needed && g->proving_capacity == 0;
-    if (f->capacity_assumed)
+    f->capacity_missing = needed && g->proving_capacity == 0;
+    if (has_target)
+        return;
+    if (f->capacity_missing)
         g->proving_capacity = least;
-    if (g->proving_capacity > 0 && word_for(d->cli, "nativeTarget") == NULL)
+    if (g->proving_capacity > 0)
         g->native_target = node_capacity_target(g, g->proving_capacity);
 }
 
@@ -329,7 +333,12 @@ static int found(struct founding *f)
         code = choose_deployer(f);
     if (code == NODE_EXIT_OK)
         code = node_draft_save(d, &f->g);
-    if (code == NODE_EXIT_OK && f->capacity_assumed)
+    if (code == NODE_EXIT_OK && f->capacity_missing && f->g.proving_capacity == 0)
+        node_cli_warn(
+            d->cli, d->err,
+            "no proving capacity was named, so the chain can outrun its provers\nMake the file "
+            "anew with --capacity UNITS, or set prover.max_lag_units on all validators");
+    else if (code == NODE_EXIT_OK && f->capacity_missing)
         node_cli_warn(
             d->cli, d->err,
             "no proving capacity was named, so the chain has the least, %" PRIu64

@@ -98,8 +98,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(RPC_ENVELOPES_PER_MINUTE, "rpc", "envelopes_per_minute", "10", 0, 1000000,
             "transactions that one address may send to /encrypted; 0: no limit"),
     /* Time is not checked within a frame, so this alone bounds one. */
-    INTEGER(RPC_GAS_CAP, "rpc", "gas_cap", "50000000", 21000, 1000000000,
-            "most gas of one call, estimate or simulated transaction, whatever a block holds"),
+    INTEGER(
+        RPC_GAS_CAP, "rpc", "gas_cap", "50000000", 21000, 1000000000,
+        "most gas of a call or estimate; the default value grows with a block's gas, up to 2^28"),
 
     SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
     OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,

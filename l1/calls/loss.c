@@ -5,8 +5,10 @@
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
 #include "chain/genesis/reserved.h"
+#include "executor/envelope_keys.h"
 #include "executor/precompiles.h"
 #include "executor/system.h"
+#include "executor/volition.h"
 #include "settlement/bindings.h"
 
 #define WORD 32u
@@ -122,11 +124,24 @@ static bool is_bridged_token(const struct node_loss_chain *chain, const struct t
 
 /* ---- recipients */
 
+/* A genesis of version 2 may have a contract at an address that version 3 takes over. */
+static const struct node_reserved *reserved_of(const struct node_loss_chain *chain,
+                                               const struct td_addr *addr)
+{
+    if (td_addr_eq(addr, &EXEC_OFF_FACTORY_ADDRESS) || td_addr_eq(addr, &EXEC_ENVELOPE_ADDRESS)) {
+        const struct exec_account account = account_of(chain, addr);
+        struct td_hash factory;
+        td_keccak256(&factory, EXEC_OFF_FACTORY_CODE, sizeof EXEC_OFF_FACTORY_CODE);
+        if (account.code_bytes > 0 && !td_hash_eq(&account.code_hash, &factory))
+            return NULL;
+    }
+    return node_reserved_of(addr);
+}
+
 /* Whatever code it has. */
 static bool is_ownerless(struct node_loss *out, const struct node_loss_chain *chain,
-                         const struct td_addr *addr)
+                         const struct node_reserved *r, const struct td_addr *addr)
 {
-    const struct node_reserved *r = node_reserved_of(addr);
     if (r == NULL)
         return lost(out, addr, l2_contract(chain, addr), WITHDRAW);
     const bool bridges = r->kind != NODE_RESERVED_KEEPS && r->kind != NODE_RESERVED_TOOL;
@@ -144,10 +159,10 @@ bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
                      const struct td_addr *to)
 {
     /* Founders may have put a contract of their own at another rollup's address. */
-    const struct node_reserved *r = node_reserved_of(to);
+    const struct node_reserved *r = reserved_of(chain, to);
     if (r != NULL && r->kind == NODE_RESERVED_FOREIGN && has_contract(chain, to))
         return false;
-    return is_ownerless(out, chain, to) || is_on_wrong_layer(out, chain, to) ||
+    return is_ownerless(out, chain, r, to) || is_on_wrong_layer(out, chain, to) ||
            (is_bridged_token(chain, to) && lost(out, to, "a bridged token's contract", OWNED));
 }
 
@@ -160,7 +175,7 @@ bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
     if (td_addr_is_zero(to))
         return lost(out, to, "the zero address", OWNED);
     const bool found =
-        is_ownerless(out, chain, to) ||
+        is_ownerless(out, chain, node_reserved_of(to), to) ||
         (!is(to, &chain->l1.timelock) && lost(out, to, l1_contract(chain, to), NULL));
     out->advice = OWNED;
     return found;
@@ -217,7 +232,7 @@ static bool loses_at_reserved(struct node_loss *out, const struct node_loss_chai
 {
     const bool unsettled = has_value && td_addr_is_zero(&chain->contract);
     const bool calls = has_value || data.len > 0;
-    (void)is_ownerless(out, chain, to);
+    (void)is_ownerless(out, chain, r, to);
     switch (r->kind) {
     case NODE_RESERVED_KEEPS:
         return has_value;
@@ -246,7 +261,7 @@ static bool loses_at_reserved(struct node_loss *out, const struct node_loss_chai
 bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
                        const struct td_addr *to, bool has_value, struct td_bytes data)
 {
-    const struct node_reserved *r = node_reserved_of(to);
+    const struct node_reserved *r = reserved_of(chain, to);
     if (r != NULL && loses_at_reserved(out, chain, r, to, has_value, data))
         return true;
     /* The L2 bridge is created by the first deposit of a token; until then any call succeeds. */
@@ -265,7 +280,8 @@ static bool is_precompile(const struct td_addr *addr)
 bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
                           const struct td_addr *to)
 {
-    return (!is_precompile(to) && is_ownerless(out, chain, to) && !has_contract(chain, to)) ||
+    return (!is_precompile(to) && is_ownerless(out, chain, node_reserved_of(to), to) &&
+            !has_contract(chain, to)) ||
            is_on_wrong_layer(out, chain, to);
 }
 

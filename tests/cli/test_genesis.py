@@ -71,7 +71,8 @@ class Draft(Case):
                 ([*L1, "--profile", "single"], (640_000, 2**17), "--capacity UNITS"),
                 ([*L1, "nativePerGas=100"], (2_000_000, 1_000_000), "--capacity UNITS"),
                 ([*L1, "blockIntervalMs=10"], (6_800_000, 2**17), "--capacity UNITS"),
-                ([*L1, "nativeTarget=80000000"], (640_000, 80_000_000), "above the 320000"),
+                ([*L1, "nativeTarget=80000000", "--capacity", "640000"], (640_000, 80_000_000), "above the 320000"),
+                ([*L1, "nativeTarget=80000000"], (None, 80_000_000), "--capacity UNITS"),
                 ([*L1, "--profile", "development"], (None, 80_000_000), ""),
                 (["--no-l1"], (None, 80_000_000), "")):
             said = self.assertExit(0, *NEW, *words, says=warning).stderr

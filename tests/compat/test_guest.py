@@ -16,6 +16,7 @@ from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch
 from tests.lib.process import Process, run
+from tests.prover.blocks import write_witness
 
 TANDEM, *FILES = (pathlib.Path(word).resolve() for word in sys.argv[1:])
 IMAGES = dict(zip(RELEASES, FILES))
@@ -52,13 +53,24 @@ class Guest(unittest.TestCase):
             self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", keys)[1],
                           (MANIFESTS / f"version-{GUESTS[release][0]}.txt").read_text())
 
+    def begins_to_prove(self, home, *flags):
+        ours, theirs = os.openpty()  # it shows its progress only on a terminal
+        with (open(ours, encoding="utf-8") as screen,
+              Process(self.installed(), "prover", "work", "--home", home, *flags, stderr=theirs, cwd=home)):
+            os.close(theirs)
+            self.assertIn("commit to the trace",
+                          next(line for line in screen if re.search("trace|attempt|T5003", line)))
+
     def test_a_worker_begins_to_prove_the_stored_jobs_of_either_guest(self):
         for release, (*_, name) in GUESTS.items():
-            ours, theirs = os.openpty()  # it shows its progress only on a terminal
-            with (Stored(TANDEM, name, release=release) as net, open(ours, encoding="utf-8") as screen,
-                  Process(self.installed(), "prover", "work", "--home", net.home(), stderr=theirs)):
-                os.close(theirs)
-                self.assertIn("commit to the trace", next(line for line in screen if re.search("trace|attempt", line)))
+            with Stored(TANDEM, name, release=release) as net:
+                self.begins_to_prove(net.home())
+
+    def test_the_guests_name_means_either_guest_to_a_worker(self):
+        with scratch() as home:
+            write_witness(TANDEM, home / "run", 1)
+            run(self.installed(), "prover", "add", home / "run", "--guest", "0.2", "--home", home)
+            self.begins_to_prove(home, "--elf", "tandem-guest.elf")
 
     def test_the_build_refuses_a_damaged_file(self):
         packed = MANIFESTS / "version-2.elf.xz"
@@ -75,6 +87,8 @@ class Guest(unittest.TestCase):
         where = ("--home", net.home(), f"--l1.endpoints={l1}", "--p2p.peers=", *net.listening(0))
         warning = f"{file} is not the guest image of release {release}"
 
+        self.assertEqual(run(released, "prover", "keys", *where).stdout,
+                         (FIXTURES / f"release-{release}/keys.txt").read_text(), "what L1 pins")
         said = run(other, "l1", "verify", *where, code=1)
         self.assertEqual(warning in said.stderr, release == RELEASES[-1])
         self.assertRegex(said.stdout, rf"✗ verifiers .* {release}, not of the one in use\n.*without {variable}\b")

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "executor/volition.h"
 #include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
@@ -353,6 +354,25 @@ Test(old_chain, ether_for_nobody_is_refused)
         {FRIEND, 7, "memo()", {NULL}, NULL},
     };
     expect_verdicts(ROWS, COUNT(ROWS));
+}
+
+Test(old_chain, a_contract_of_its_own_at_an_address_of_version_3_takes_value)
+{
+#define CODE_AT(end) "\"0x000000000000000000000000000000000000" end "\":{\"code\":\"0x"
+    static const struct row ROWS[] = {{TOKEN, 0, TRANSFER, {"8004", "7"}, NULL},
+                                      {TOKEN, 0, TRANSFER, {"8005", "7"}, NULL},
+                                      {"8004", 7, NULL, {NULL}, NULL},
+                                      {"8005", 7, NULL, {NULL}, NULL}};
+    for (size_t i = 0; i < COUNT(ROWS); i++) {
+        const char *estimate =
+            simulate("eth_estimateGas", &ROWS[i],
+                     CODE_AT("8004") "5b5b5b00\"}," CODE_AT("8005") "5b5b5b00\"}");
+        cr_expect_eq(estimate[0], '"', "row %zu: %s", i, estimate);
+    }
+    char factory[256];
+    (void)snprintf(factory, sizeof factory, CODE_AT("8004") "%s\"}",
+                   rpc_hex(EXEC_OFF_FACTORY_CODE, sizeof EXEC_OFF_FACTORY_CODE) + 2);
+    EXPECT_IN(simulate("eth_estimateGas", &ROWS[0], factory), "factory of off-chain contracts");
 }
 
 Test(new_chain, tokens_for_nobody_are_refused)

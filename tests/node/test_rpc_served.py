@@ -109,6 +109,16 @@ class Served(unittest.TestCase):
         genesis = bytes.fromhex(self.rpc.block("0x0")["hash"][2:])
         self.assertEqual(self.rpc("eth_config")["current"]["forkId"], f"0x{zlib.crc32(genesis):08x}")
 
+    def test_by_default_a_call_gets_at_least_what_release_0_2_gave(self):
+        for block, cap in ((30_000_000, 50_000_000), (80_000_000, 80_000_000), (10**9, 2**28)):
+            self.home = self.folder / str(block)
+            (self.folder / "g.json").write_text(json.dumps(FUNDED | {"gasLimit": block}))
+            self.run_ok("init", "--genesis", self.folder / "g.json")
+            node = self.start()
+            gas_left = self.rpc("eth_call", {"to": ADDRESS}, "latest", {ADDRESS: {"code": "0x5a5f5260205ff3"}})
+            self.assertEqual(int(gas_left, 16), cap - 21_002)
+            node.stop()
+
     def test_transactions_outlive_a_restart_and_are_validated_again(self):
         node = self.start()
         hashes = [self.rpc("eth_sendRawTransaction", transfer(nonce)) for nonce in (0, 1, 3)]
