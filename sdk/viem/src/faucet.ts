@@ -13,7 +13,7 @@ export type FaucetParameters = { to?: Address; amount?: bigint; token?: Address 
  * Gives `amount` on L1 and again on L2, and a hundred times as much of `token` on L1. Returns the hash of the deposit.
  * It needs no key, but anvil or Hardhat as L1. The ether on L2 is backed like any other.
  */
-export async function requestFunds(client: BridgeClient, parameters: FaucetParameters): Promise<Hash> {
+export async function requestFunds(client: BridgeClient, parameters: FaucetParameters = {}): Promise<Hash> {
   const { to = accountOf(client).address, amount = parseEther("10"), token } = parameters;
   // A new account each time, so that requests cannot disturb one another.
   const account = toHex(randomBytes(20)),
