@@ -123,7 +123,10 @@ export const withIndexers = (http) => besideAnvil(http, KEY, async (other, accou
       for (const hash of hashes) assert.deepEqual(...(await both("trace_transaction", hash)).map((list) => list.map(portable)));
       const traces = await ask("trace_transaction", all);
       for (const trace of traces) assert.deepEqual(await ask("trace_get", all, trace.traceAddress.map((i) => toHex(i))), trace);
-      const mux = await ask("debug_traceTransaction", all, { tracer: "muxTracer", tracerConfig: { flatCallTracer: { convertParityErrors: true } } });
+      const tracerConfig = { flatCallTracer: { convertParityErrors: true }, "4byteTracer": {} };
+      const mux = await ask("debug_traceTransaction", all, { tracer: "muxTracer", tracerConfig });
+      assert.notDeepEqual(mux["4byteTracer"], {});
+      assert.deepEqual(mux["4byteTracer"], await rpc(other, "debug_traceTransaction", [all, { tracer: "4byteTracer" }]));
       assert.deepEqual(mux.flatCallTracer.slice(1).map(portable), traces.slice(1).map(portable));
     }],
     ["changes of the state are anvil's", async () => {

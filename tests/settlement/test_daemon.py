@@ -271,6 +271,9 @@ class Osaka(Case):
 
         timelock = self.peer("governor")
         scheduler = self.l1.address(self.peer("council"), "scheduler()")
+        self.assertIn("disable entry 1", standing()["call"])
+        end, = run(TANDEM, "gov", "list", "--json", "--home", self.home, "--l1", self.l1.url).json()["operations"]
+        self.send(calldata("cancel(bytes32)", end["id"]), DEPLOYER, scheduler)
         self.assertEqual(standing(), {"closed": 0, "frozen": 0, "backed": 0, "complete": 1, "upgrades": 0, "call": ""})
         schedule(1)
         self.l1("anvil_mine", hex(70))
@@ -352,14 +355,15 @@ class Proving(Case):
 
     @classmethod
     def setUpClass(cls):
-        """Runs a network without a prover until two batches follow the one that consumes a request."""
+        """Runs a network without a prover until two batches follow the one that consumes a request and the
+        fee floor, which the first commit requests."""
         net = cls.enterClassContext(Network(TANDEM))
         cls.net, l2 = net.dir, net.l2
 
         def consumer():
             last = l2("tandem_getBatch", hex(consumer.next))
-            consumer.next += last is not None and last["inboxTo"] == "0x0"
-            return last is not None and last["inboxTo"] != "0x0"
+            consumer.next += last is not None and last["inboxTo"] != "0x2"
+            return last is not None and last["inboxTo"] == "0x2"
 
         net.up("--prover", "cpu", "--epoch-length", 64, "--block-interval", 250)
         net.stop("services", PROVER, signal.SIGKILL)

@@ -16,7 +16,7 @@ import shutil
 import sys
 import unittest
 
-from tests.compat.stored import Stored
+from tests.compat.stored import Stored, key_of
 from tests.lib.abi import BATCH, ETHER, calldata
 from tests.lib.anvil import NO_FOUNDRY, RETURNS_TRUE
 from tests.lib.counted import run_counted, skip_unless
@@ -311,14 +311,35 @@ class Escape(Case):
 
     def test_a_user_leaves_without_validators(self):
         self.up(spare=1)
+        self.prove_with(self.transfer(self.USER))
         self.lose_validators()
         self.escape_through_kill_and_reorg()
         self.escape_again()
         self.claim()
         self.start_era()
 
+    def test_an_escape_changes_its_guest_when_l1_retires_the_old_one(self):
+        """With nothing proven, the escape is of version 2."""
+        self.up(spare=1)
+        self.lose_validators()
+        timelock = self.contracts["timelock"]
+        self.l1("anvil_setCode", self.verifier, self.verifier_code)
+        self.send("verifierHub", "add(uint64,address,uint32[9],uint32[9])", 9, self.verifier,
+                  *key_of("0.2", "whitelist W"), *key_of("0.2", "exec, B +key"), sender=timelock)
+        self.send("council", "setVersion(uint64,uint64)", 2, 9, sender=timelock)
+        self.net.warp(OVERDUE_S)
+        process = self.escape("--no-worker")
+        self.says(process, "proving: 0 of")
+        note = next((self.dir / "user").rglob("job"))
+        statement = note.read_bytes()[8:]
+        self.send("verifierHub", "disable(uint64)", 9, sender=timelock)
+        self.wait("jobs of the new guest", lambda: note.read_bytes()[8:] != statement)
+        self.l1("anvil_setCode", self.verifier, RETURNS_TRUE)
+        self.says(process, "is proven")
+        self.finish(process)
+        self.assertNotIn("waiting", self.tandem("user", "prover", "list"))
+
     def lose_validators(self):
-        self.prove_with(self.transfer(self.USER))
         self.wait("an unproven batch", lambda: self.status()["committed"] > self.status()["proven"])
         self.old = [self.address(node) for node in range(4)]
         self.net.testnet("fault", "kill", "n0,n1,n2,n3,n4")

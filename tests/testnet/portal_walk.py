@@ -5,7 +5,7 @@ The first chain is a rollup with volition, the second a validium with one sequen
 stay in FOLDER/logs. The usage is that of chains_walk.py."""
 import pathlib
 
-from tests.lib.abi import ETHER, ZERO, topic
+from tests.lib.abi import ETHER, ZERO, calldata, topic
 from tests.lib.anvil import build_contracts, compile_contract
 from tests.lib.counted import expect, say
 from tests.lib.network import FINALITY_S, NODES, PROVER, RELAYER, SETTLE, Account
@@ -55,6 +55,21 @@ class Walk(chains_walk.Walk):
         return self.maker.send(self.a.l1, "--gas-limit", 500_000, "--value", 5 * ETHER, self.depositor,
                                "run(address,bytes)", self.a.chain,
                                call)["transactionHash"]
+
+    def fail_token_deposit(self) -> str:
+        """FRIEND's. The bridge always gives enough gas, so for this one its code has a smaller constant."""
+        a, amount = self.a, 8 * ETHER
+        slot = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
+        bridge = "0x" + a.l1("eth_getStorageAt", a.bridge, slot, "latest")[-40:]
+        code, (gas,) = a.l1("eth_getCode", bridge, "latest"), a.l1.read(a.bridge, "DEPOSIT_GAS()")
+        self.maker.send(a.l1, a.token, "transfer(address,uint256)", FRIEND, amount)
+        a.l1.send(FRIEND, a.token, calldata("approve(address,uint256)", a.bridge, amount))
+        a.l1("anvil_setCode", bridge, code.replace(f"62{gas:06x}", f"62{35_000:06x}"))  # PUSH3
+        call = calldata("depositToken(uint64,address,address,uint256)", a.chain_id, a.token, FRIEND, amount)
+        receipt = a.l1.send(FRIEND, a.bridge, call, ETHER, 10**6)
+        a.l1("anvil_setCode", bridge, code)
+        a.l1("anvil_setBalance", FRIEND, "0x0")
+        return receipt["transactionHash"]
 
     # ---- stages
 
@@ -145,6 +160,7 @@ class Walk(chains_walk.Walk):
 
     def start_scripts(self) -> None:
         a = self.a
+        self.failed_token_deposit = self.fail_token_deposit()
         pool = self.maker.create(a.l2, self.code["Pool"], a.l2_token, value=9 * ETHER)
         self.user.send(a.l2, a.l2_token, "transfer(address,uint256)", pool, 50 * ETHER)
         variables = {"RPC": a.l2, "L1": a.l1, "OTHER": self.b.l2, "TOKEN": a.token, "POOL": pool,
@@ -155,8 +171,9 @@ class Walk(chains_walk.Walk):
 
     def send(self) -> None:
         a, page = self.a, self.page
-        page.enter("#hash", self.fail_deposit())
-        page.finishes("#activity", "Found it")
+        for failed in (self.failed_token_deposit, self.fail_deposit()):
+            page.enter("#hash", failed)
+            page.finishes("#activity", "Found it")
         page.go("volition")
         page.press("in", "Accept the risks", "1")
         page.click("#accepted")
@@ -205,7 +222,9 @@ class Walk(chains_walk.Walk):
         self.act("Withdrawal3 ETH", "Claim", "Paid out")
         self.act("Withdrawal30 TEST", "Claim", "Paid out")
         before = a.l1.balance(self.depositor)
-        self.act("failed deposit", "Refund", "Paid out")
+        self.act("failed deposit4 ETH", "Refund", "Paid out")
+        self.act("failed deposit8 TEST", "Refund", "Paid out")
+        expect(a.l1.balance(FRIEND, token=a.token), 8 * ETHER, "the refunded tokens")
         expect([a.l1.balance(FRIEND), a.l1.balance(self.user.address, token=a.token),
                 a.l1.balance(self.depositor) - before], [3 * ETHER, 930 * ETHER, 4 * ETHER], "what L1 paid")
         self.act("Transfer to", "Relay it myself")
@@ -217,7 +236,7 @@ class Walk(chains_walk.Walk):
         self.row("Withdrawal3 ETHPaid out")
         allowed = (f"{a.ops}/portal", f"{a.l1}/", f"{a.l2}/", f"{self.b.l2}/", "data:")
         expect([url for url in page.requests if not url.startswith(allowed)], [], "requests to other places")
-        self.passed("by keyboard: two claims, a refund, a relay and a delivery; the recipient found its withdrawal")
+        self.passed("by keyboard: two claims, two refunds, a relay and a delivery; the recipient found its withdrawal")
 
     def end_scripts(self) -> None:
         for script in (self.example, self.actions):
