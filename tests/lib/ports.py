@@ -7,7 +7,8 @@ import socket
 SERVERS = {"p2p.listen": 22000, "rpc.http": 0, "rpc.ws": 1, "ops.listen": 1000}
 NODES_A_BASE = 10
 # A network also takes the ports 1,000 above its base, so every other thousand is left out.  Scenarios begin at 9000.
-BASES = [base for base in range(3000, 8000, 100) if base // 1000 % 2]
+# Browsers refuse port 6000, which would be the dashboard of base 5000.
+BASES = [base for base in range(3000, 8000, 100) if base // 1000 % 2 and base != 5000]
 # The oldest reservations are given up first.
 _BASES: collections.deque[list[socket.socket]] = collections.deque()
 _PORTS: collections.deque[socket.socket] = collections.deque()

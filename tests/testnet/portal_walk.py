@@ -59,8 +59,7 @@ class Walk(chains_walk.Walk):
     def fail_token_deposit(self) -> str:
         """FRIEND's. The bridge always gives enough gas, so for this one its code has a smaller constant."""
         a, amount = self.a, 8 * ETHER
-        slot = hex(int(topic("eip1967.proxy.implementation"), 16) - 1)
-        bridge = "0x" + a.l1("eth_getStorageAt", a.bridge, slot, "latest")[-40:]
+        bridge = "0x" + a.l1("eth_getStorageAt", a.bridge, exit_walk.IMPLEMENTATION, "latest")[-40:]
         code, (gas,) = a.l1("eth_getCode", bridge, "latest"), a.l1.read(a.bridge, "DEPOSIT_GAS()")
         self.maker.send(a.l1, a.token, "transfer(address,uint256)", FRIEND, amount)
         a.l1.send(FRIEND, a.token, calldata("approve(address,uint256)", a.bridge, amount))
