@@ -14,7 +14,7 @@ from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.endpoint import Endpoint, error
 from tests.lib.paths import CONTRACTS, unpack_network
-from tests.lib.ports import listening
+from tests.lib.ports import free_address, listening
 from tests.lib.wallet import FIRST_KEY, Key
 
 COUNCIL = [topic("tandem development council" + chr(member)) for member in range(12)]
@@ -159,7 +159,8 @@ class Contracts(Walk):
     @follows("Declare it with the upgrade", "Schedule it beside the upgrade", "Change it: tandem gov",
              "The governor declares it", "Execute it before the upgrade", "one key decides after a fault, until",
              "an upgrade has replaced this factory", "it creates registries only after", "is no successor of",
-             "A proposer runs: ", "Each validator runs: tandem validator join")
+             "A proposer runs: ", "Each validator runs: tandem validator join",
+             "find its number with", "--guest 0.3 shows the other", "Name it with --guest")
     def test_contracts_of_release_0_2(self):
         net = self.enterContext(Stored(BINARY, "rollup", self.folder))
         self.l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json"))
@@ -172,6 +173,8 @@ class Contracts(Walk):
         self.found(f"{new} --factory {net.contracts['factory']}")
         self.type(f"{create}; mv .tandem early; rm genesis.json")
         self.home.symlink_to(net.home())
+        self.revoke_platform()
+        self.name_the_guest()
         upgrade = self.quote(self.type("tandem l1 verify"), "tandem l1 upgrade") + " --sender key"
         self.assertIn("one key decides after a fault, until `tandem l1 upgrade`", self.said[-1])
         self.quote(self.type("tandem gov new-registry --sender key", 1), "tandem l1 upgrade")
@@ -197,6 +200,19 @@ class Contracts(Walk):
                          f"--factory {net.contracts['factory']}", 78)
         self.found(new + self.quote(said, "--factory"), 78)
         self.type(create)
+
+    def revoke_platform(self):
+        self.govern("tandem gov schedule tee-platform software")
+        warned = self.type("tandem gov schedule tee-platform software --print")
+        earlier = re.search(r"(\d+) +platform", self.obey(warned, "tandem gov tee"))[1]
+        self.govern(self.quote(warned, "tandem gov schedule tee-revoke", NUMBER=earlier))
+        self.assertNotIn("platform", self.type("tandem gov tee"))
+
+    def name_the_guest(self):
+        keys, offline = "tandem prover keys ", f"--l1.endpoints=http://{free_address()} "
+        pinned, guessed = self.type(keys), self.type(keys + offline)
+        self.assertIn(self.type(keys + offline + "--guest 0.2"), pinned)
+        self.assertIn(self.type(keys + "--guest 0.3"), guessed)
 
     def replace_registry(self):
         new, = {self.quote(self.type(f"tandem {wrong} {BOB} --sender key", 1), "tandem gov new-registry")

@@ -119,7 +119,7 @@ class Halting(Walk):
 class Validium(Walk):
     @follows("the member's key is not named", "another `tandem da serve` is using it", "name a member that has it",
              "name another one with --da.members", "or leave --snapshot out", "l1.beneficiary: not an address",
-             "it needs tee.attester before", "name it in a node's tee.attester", "find its number with")
+             "it needs tee.attester before", "name it in a node's tee.attester")
     def test_members_and_attester(self):
         self.begin(*SINGLE, "--data", "validium", "--follower", 1)
         self.finalize(self.net)
@@ -153,11 +153,6 @@ class Validium(Walk):
         net, address = self.net, free_address()
         attester = self.start_command(f"tandem attest --software --tee.listen {address}")
         attester.says("listening")
-        self.govern("tandem gov schedule tee-platform software")
-        warned = self.type("tandem gov schedule tee-platform software --print")
-        earlier = re.search(r"(\d+) +platform", self.obey(warned, "tandem gov tee"))[1]
-        self.govern(self.quote(warned, "tandem gov schedule tee-revoke", NUMBER=earlier))
-        self.assertNotIn("platform", self.type("tandem gov tee"))
         for operation in ("tee-platform software", "tee-measurement software", "tee-on"):
             self.govern("tandem gov schedule " + operation)
         net.stop("processes", 1)

@@ -14,10 +14,13 @@ QUICK = "--storage.min_free_bytes=0 --prover.mode=off"
 
 
 class Founding(Operator):
-    @follows("make the file anew with --capacity UNITS", "set prover.max_lag_units to six hours")
+    @follows("make the file anew with --capacity UNITS", "set prover.max_lag_units to six hours",
+             "can outrun its provers")
     def test_a_chain_without_a_proving_capacity(self):
         new = f"tandem {' '.join(NEW)} --profile single --l1-chain-id 5 --deployer {ALICE}"
         flag = self.quote(self.type(new), "--capacity UNITS", UNITS="900000")
+        new += " nativeTarget=131072"
+        self.assertEqual(self.quote(self.type(f"rm genesis.json; {new}"), "--capacity UNITS", UNITS="900000"), flag)
         self.assertNotIn("warning", self.type(f"rm genesis.json; {new} {flag}"))
         self.type("sed -i /provingCapacity/d genesis.json")  # as release 0.2 wrote it
         self.type(f"tandem init --validator --genesis genesis.json {QUICK} " + " ".join(ports.flags(ports.listening())))
@@ -160,7 +163,8 @@ class Home(Operator):
         refused({"archive": "false"})
         self.starts(self.quote(hint, "--storage.drop_archive"))
         self.set(refused({"synchronous": '"normal"'}), "storage.synchronous", "full")
-        refused({"enabled": "true"})
+        self.type(r"sed -i '/^\[fault\]/,$s/^#* *enabled = .*/enabled = true/' v/tandem.toml")
+        self.refusal(78)
         self.type(r"sed -i '/^\[fault\]/,$d' v/tandem.toml")
         self.type("sed -i 's/^mode = .*/mode = \"cpu\"/; s/^#* *mem_limit = .*/mem_limit = 1073741824/' v/tandem.toml")
         self.set(self.type("tandem config check --home v", 78), "prover.mode")

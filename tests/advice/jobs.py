@@ -25,7 +25,7 @@ class Jobs(Walk):
     @follows("For tests there is --setup")
     def test_no_set_up(self):
         keys = "tandem prover keys --wrap "
-        self.assertIn("wrap", self.type(keys + self.quote(self.type(keys, 66), "--setup")))
+        self.assertIn("wrap", self.type(keys + self.quote(self.type(keys, 66), "--setup development")))
 
     @follows("of release 0.1 is for another program")
     def test_a_job_of_release_0_1(self):

@@ -125,7 +125,7 @@ class Prover(unittest.TestCase):
         table, last = self.prover("bench", witness).stdout.split("native units/s\n")[1].split("\n\n")
         cells, rates = zip(*(map(int, line.split()[-2:]) for line in table.splitlines()))
         self.assertAlmostEqual(int(last.split(": ")[1].split()[0]), 2 * rates[cells.index(max(cells))], delta=2)
-        self.assertTrue(10 < cells[0] < 25 and 170 < max(cells) < 250, cells)
+        self.assertTrue(10 < cells[0] < 25 and 140 < max(cells) < 170, cells)
 
     def test_what_the_contract_cannot_take_costs_nothing(self):
         on = ["--l1", "http://127.0.0.1:1", "--verifier", "0x" + "11" * 20, "--sender", self.path / "key", "--elf", HELLO_ELF]

@@ -190,7 +190,7 @@ class Halt(Case):
         parent = self.net.batch(number - 1)
         inputs = self.l1("web3_sha3", "0x" + b"escape".hex() + f"{opened:016x}{limit:016x}")
         first, count = parent[LAST_BLOCK] + 1, limit - parent[INBOX_TO]
-        false = [number, 2, parent[2], first, first + count - 1, opened, opened, parent[INBOX_TO], limit, 0,
+        false = [number, *parent[1:3], first, first + count - 1, opened, opened, parent[INBOX_TO], limit, 0,
                  self.read("chain", "batchHash(uint64)", number - 1)[0], parent[POST_STATE], 0xbad, 0xbad, inputs,
                  self.read("chain", "accumulator(uint64)", limit)[0], 0xbad, 0, 0, 0]
         self.send("chain", f"settleEscape({BATCH},address)", *false, self.accounts[8].address)
@@ -312,6 +312,7 @@ class Escape(Case):
     def test_a_user_leaves_without_validators(self):
         self.up(spare=1)
         self.prove_with(self.transfer(self.USER))
+        self.wait("its finality", lambda: self.status()["finalized"] == self.status()["proven"])
         self.lose_validators()
         self.escape_through_kill_and_reorg()
         self.escape_again()
