@@ -214,7 +214,10 @@ static int run(struct starting *s, bool settles, FILE *err)
     s->run.key = s->has_key ? &s->key : NULL;
     s->run.guard_path = s->guard;
     s->run.database_path = s->database;
-    if (node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) > 0) {
+    /* Also while its endpoints are missing: no other node may have what these blocks publish. */
+    const bool validates_for_l1 =
+        (s->has_key || s->run.remote != NULL) && !td_addr_is_zero(&s->genesis.contract);
+    if (validates_for_l1 || node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) > 0) {
         node_home_archive_path(s->archive, &s->cli);
         s->run.archive = s->archive;
         s->run.archive_runs =

@@ -107,6 +107,7 @@ class Sending(OnL1):
         self.type(unset)
         node = self.type(START)
         self.sees("does not read L1")
+        node.says("block final")  # which L1 must get later
         self.set(node.says("code=T1401.*")[0], "l1.endpoints", self.net.l1)
         node.stop()
         for command, code in (("tandem start --settle", 78), ("tandem doctor", 1)):
