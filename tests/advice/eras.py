@@ -23,6 +23,8 @@ class Halting(Walk):
         while net.status()["consumed"] < max(net.l1.read(net.chain, "origin()")[0], 1):  # the first commit makes one
             self.commit(net)
         net.mock_prove(net.accounts[8])
+        for node in (2, 3):  # another commit would show that the chain has not halted
+            net.stop("processes", node)
         join = "tandem validator join --home net/n4 "
         said = self.type(join + "--stake 2ether", 1)
         for stake in (1, 2):
