@@ -167,6 +167,7 @@ tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 	@tools/tidy.sh $(BUILD) $(JOBS)
 
 test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
+	@tools/npm.sh "stored networks" tests/e2e | sed '/ passed, /d' || true
 	@$(BUILD)/tandem l1 build || true # on all cores, before tests wait for it; one of them reports a failure
 	@$(RUN_TESTS) $(addprefix --suite ,$(LONG_SUITES)) --no-suite campaign
 
