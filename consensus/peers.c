@@ -230,6 +230,15 @@ static uint64_t reported_epoch(const struct bft_replica *r)
     return best;
 }
 
+/* [P-10.4] Peers forget single messages when they restart, but their locks are durable.
+ * A remote signer may have served another node since it gave its guard. */
+static bool certified_beyond_guard(const struct bft_replica *r)
+{
+    const struct bft_qc *high = &r->high_qc.qc;
+    return !r->remote_signer && high->round > r->last_voted &&
+           bft_bitmap_has(&high->signers, r->self);
+}
+
 /* [P-10.4] Status counts only from peers that have not left this epoch: the newest messages of a
  * later one cannot be judged here, and a node that far behind has to catch up first. */
 void bft_start_try(struct bft_replica *r)
@@ -260,7 +269,7 @@ void bft_start_try(struct bft_replica *r)
         return;
     bool after = r->epoch > r->passive_after;
     if (BFT_PLANT(BFT_PLANT_START_AT_ONCE) ||
-        (!r->dirty_start && (r->had_guard || fresh || after))) {
+        (!r->dirty_start && !certified_beyond_guard(r) && (r->had_guard || fresh || after))) {
         if (after)
             r->trusted_from_epoch = r->epoch;
         begin(r);

@@ -261,6 +261,16 @@ bool byz_receive(struct node_shell *s, struct bft_msg *m)
     uint16_t self = s->view.signer;
     if (state.kind == BYZ_NONE)
         return false;
+    /* A certificate with a forgotten vote would make it passive. */
+    if (byz_forgets() && s->view.mode == BFT_MODE_STARTING) {
+        if (m->kind == BFT_MSG_PROPOSAL || m->kind == BFT_MSG_TIMEOUT ||
+            m->kind == BFT_MSG_CERTIFICATE)
+            return true;
+        if (m->kind == BFT_MSG_STATUS) {
+            m->u.status.high_qc = NULL;
+            m->u.status.entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
+        }
+    }
     switch (m->kind) {
     case BFT_MSG_STATUS:
         m->u.status.own_count = 0;

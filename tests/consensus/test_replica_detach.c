@@ -39,6 +39,17 @@ Test(replica_detach, it_asks_for_nothing_until_it_has_a_guard_again)
     cr_expect(cl_until_height(&c, cl_view(&c, 0).final_height + 20u, 120000));
 }
 
+/* The signer may have served another node meanwhile, and passivity would outlast the next guard. */
+Test(replica_detach, a_certified_vote_beyond_the_copy_of_the_guard_does_not_silence_it)
+{
+    struct bft_guard stale = c.node[0].guard;
+    cr_assert(cl_until_height(&c, 6, 60000));
+    c.frozen = c.node[0].no_sign = true;
+    signer(&stale);
+    signer(&c.node[0].guard);
+    cr_expect_eq(cl_view(&c, 0).mode, BFT_MODE_ACTIVE);
+}
+
 Test(replica_detach, requests_that_are_lost_at_any_moment_stop_no_chain)
 {
     for (uint64_t i = 0; cl_view(&c, 0).epoch < 3; i++) {

@@ -155,6 +155,37 @@ Test(replica_start, newer_or_contrary_own_messages_make_it_passive)
     }
 }
 
+/* Peers that restarted list no messages, but their certificates still have this key's vote. */
+Test(replica_start, a_certified_vote_newer_than_the_guard_makes_it_passive)
+{
+    static const struct {
+        uint64_t round;
+        uint32_t signers;
+        enum bft_mode mode;
+    } cases[] = {
+        {4, 0xFu, BFT_MODE_PASSIVE}, {4, SO_OTHERS, BFT_MODE_ACTIVE}, {3, 0xFu, BFT_MODE_ACTIVE}};
+    static struct cl_cert cert;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        so_free(&s);
+        so_init(&s, NULL);
+        so_blocks(&s, 2);
+        struct so_prop p = so_child(&s, 3);
+        cr_assert_eq(so_propose(&s, &p), BFT_OK);
+        cl_restart(&s.c, 0, true);
+        cr_assert_eq(so_view(&s).last_voted, 3);
+        peers_up();
+        p.h.round = cases[i].round;
+        const struct td_hash hash = so_hash(&p.h);
+        cl_qc(&s.c, &cert, 0, p.h.round, p.h.height, &hash, cases[i].signers);
+        struct bft_msg m;
+        status_with(&m, NULL)->high_qc = &cert.qc;
+        cr_assert_eq(cl_give_verified(&s.c, 0, 2, &m), BFT_OK);
+        cr_assert_eq(so_view(&s).high_qc_round, cases[i].round);
+        so_status(&s, SO_OTHERS, 2);
+        cr_expect_eq(so_view(&s).mode, cases[i].mode, "case %zu", i);
+    }
+}
+
 /* What somebody else signed says nothing about this key, whatever epoch it names. */
 Test(replica_start, others_messages_in_a_status_do_not_silence_it)
 {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""A validator that lost its sign guard, as docs/operate/troubleshooting.md says to bring it back: with an empty guard it follows, signs nothing
-and says so, until the next epoch; then it signs again and is ready. Real processes, epochs of 64 blocks. Usage: lost_guard.py TANDEM"""
+"""A validator that lost its sign guard. Started with an empty one in the same epoch, it follows, signs nothing
+and says so, until the next epoch; then it signs again and is ready. Real processes, epochs of 64 blocks.
+Usage: lost_guard.py TANDEM"""
 import sys
 import unittest
 
@@ -12,6 +13,7 @@ from tests.lib.waiting import until
 BINARY = sys.argv.pop()
 
 EPOCH_BLOCKS = 64  # the shortest that the protocol allows
+MARGIN = 8  # more blocks than can be in flight
 
 
 class LostGuard(unittest.TestCase):
@@ -27,25 +29,55 @@ class LostGuard(unittest.TestCase):
     def start(self, i):
         self.nodes[i] = self.net.start_node(i, "--mempool.idle_wait=0s")
 
-    def test_it_is_silent_until_the_next_epoch_and_ready_after(self):
-        for i in range(NODES):
-            self.start(i)
-        until("blocks", lambda: self.net.node_status(3).get("latest", 0) >= 4)
+    def votes(self):
+        return any(v["self"] and v["last_vote_round"] > 0 for v in self.net.node_status(3).get("validators", []))
+
+    def halt_within_an_epoch(self):
+        """Node 3 certifies some blocks and stops. False if that was too near another epoch."""
+        self.start(3)
+        first = max(until("status", lambda i=i: self.net.node_status(i))["final"] for i in self.nodes)
+        until("blocks", lambda: self.net.node_status(0)["final"] >= first + MARGIN)
         self.nodes[3].stop()
+        return MARGIN <= self.net.node_status(0)["final"] % EPOCH_BLOCKS < EPOCH_BLOCKS - MARGIN
+
+    def test_it_is_silent_until_the_next_epoch_and_ready_after(self):
+        # Without node 2 the quorum needs node 3, so the epoch in which it signed cannot end unobserved.
+        for i in (0, 1):
+            self.start(i)
+        until("a halt", self.halt_within_an_epoch)
+        for i in (0, 1):  # they forget its messages, and keep only certificates
+            self.nodes[i].stop()
+        for i in (0, 1):
+            self.start(i)
         self.lose_guard(3)
         self.start(3)
         passive = until("passive", lambda: [s for s in [self.net.node_status(3)] if s.get("mode") == "passive"])[0]
         code, why = self.net.page("/readyz", 3)
-        if self.net.node_status(3)["mode"] == "passive":
-            self.assertEqual(code, 503)
-            self.assertIn("signs nothing until the next epoch", why)
-        self.assertIn("code=T1110", self.net.log(3))
-        active = until("active", lambda: [s for s in [self.net.node_status(3)] if s["mode"] == "active"])[0]
+        self.assertEqual(code, 503)
+        self.assertIn("signs nothing until the next epoch", why)
+        until("its warning", lambda: "code=T1110" in self.net.log(3))
+        self.start(2)
+        active = until("active", lambda: [s for s in [self.net.node_status(3)] if s["mode"] == "active"], 180)[0]
         self.assertGreater(active["epoch"], passive["epoch"])
         until("ready", lambda: self.net.page("/readyz", 3)[0] == 200)
-        until("votes", lambda: next(v for v in self.net.node_status(3)["validators"] if v["self"])["last_vote_round"] > 0)
+        until("votes", self.votes)
         self.assertIsNone(self.nodes[3].poll())
         self.assertNotIn("code=T1101", self.net.log(0), "it signed against itself")
+
+    def test_it_signs_at_once_after_waiting_for_the_next_epoch(self):
+        for i in range(NODES):
+            self.start(i)
+        until("votes", self.votes)
+        self.nodes[3].stop()
+        final = until("status", self.net.node_status)["final"]
+        until("new blocks", lambda: self.net.node_status()["final"] >= final + MARGIN)
+        epoch = self.net.node_status()["epoch"]
+        until("the next epoch", lambda: self.net.node_status()["epoch"] > epoch, 180)
+        self.lose_guard(3)
+        self.start(3)
+        until("votes", self.votes)
+        self.assertNotIn("code=T1110", self.net.log(3))
+        self.assertNotIn("code=T1101", self.net.log(0))
 
 
 if __name__ == "__main__":
