@@ -282,6 +282,12 @@ bool sim_byz_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const 
     }
 }
 
+bool sim_byz_hides_certificates(const struct sim_node *n)
+{
+    return n->view.mode == BFT_MODE_STARTING &&
+           (n->byzantine == SIM_FAULT_AMNESIA || n->byzantine == SIM_FAULT_TWIN);
+}
+
 /* A second replica of a key, one that forgot, one that signs behind its replica's back: none of
  * them may let that replica learn what its key signed, or the production core would stop at once.
  */
@@ -289,6 +295,10 @@ bool sim_byz_receive(struct sim_world *w, struct sim_node *n, const struct bft_m
 {
     if (n->byzantine == SIM_FAULT_LOSTGUARD)
         return false; /* honest but for the loss */
+    if (sim_byz_hides_certificates(n) &&
+        (m->kind == BFT_MSG_PROPOSAL || m->kind == BFT_MSG_TIMEOUT ||
+         m->kind == BFT_MSG_CERTIFICATE))
+        return true;
     uint16_t self = sim_signer_of(w, n->view.epoch, n->key);
     switch (m->kind) {
     case BFT_MSG_PROPOSAL:

@@ -262,6 +262,10 @@ enum bft_verdict sim_net_verify(struct sim_world *w, struct sim_node *n, struct 
         *m = &copy;
         if (!sim_honest(w, n->id) && n->byzantine != SIM_FAULT_LOSTGUARD)
             copy.u.status.own_count = 0; /* an adversary does not stop at its own trace */
+        if (sim_byz_hides_certificates(n)) {
+            copy.u.status.high_qc = NULL;
+            copy.u.status.entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
+        }
         return judge(w, &sets, &copy);
     }
     uint64_t key = sets_key(&sets);

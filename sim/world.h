@@ -364,5 +364,7 @@ enum bft_verdict sim_net_verify(struct sim_world *w, struct sim_node *n, struct 
 bool sim_byz_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const struct bft_msg *m);
 /* ... and on an incoming one; true = its replica must not see it. */
 bool sim_byz_receive(struct sim_world *w, struct sim_node *n, const struct bft_msg *m);
+/* Whether its replica must see no QC yet: a vote that its guard lacks would make it passive. */
+bool sim_byz_hides_certificates(const struct sim_node *n);
 void sim_byz_act(struct sim_world *w, struct sim_node *n);
 void sim_byz_sign(struct sim_world *w, struct sim_node *n, struct bft_signed *m);

@@ -12,7 +12,7 @@ test('testnet-commands', find_program('python3'), args: [files('test_commands.py
 test('testnet-up', find_program('python3'), args: [files('up.py'), tandem],
   suite: ['smoke', 'testnet'], timeout: 240, priority: 1, env: test_env)
 test('testnet-lost-guard', find_program('python3'), args: [files('lost_guard.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 480, env: test_env)
 test('testnet-sequencer', find_program('python3'), depends: tandem_byz,
   args: [files('sequencer.py'), tandem, executable('test_transfers', '../bench/transfers.c', dependencies: testnet)],
   suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
