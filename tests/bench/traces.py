@@ -3,6 +3,7 @@
 Execution is the same block under noopTracer: the validator's interpreter, with the senders known and without the state
 tree."""
 import argparse
+import math
 import pathlib
 import time
 
@@ -12,17 +13,19 @@ from tests.lib.process import run
 from tests.lib.rpc import Client
 
 TRADERS, SWAPS_EACH = 10, 35
-ROUNDS = 9
+ROUNDS = 25
 
 
-def least_ms(node: Client, pid: int, *call: object) -> float:
+def least_ms(node: Client, pid: int, calls: dict[str, tuple[object, ...]]) -> dict[str, float]:
+    """The calls take turns, so that a slow moment of the machine cannot fall on one alone."""
     clock = ~pid << 3 | 2  # as clock_getcpuclockid makes it
-    taken = []
+    least = dict.fromkeys(calls, math.inf)
     for _ in range(ROUNDS):
-        before = time.clock_gettime(clock)
-        node(*call)
-        taken.append(time.clock_gettime(clock) - before)
-    return 1000 * min(taken)
+        for name, call in calls.items():
+            before = time.clock_gettime(clock)
+            node(*call)
+            least[name] = min(least[name], 1000 * (time.clock_gettime(clock) - before))
+    return least
 
 
 def main() -> None:
@@ -36,12 +39,15 @@ def main() -> None:
         number = node.receipt(hashes[len(hashes) // 2])["blockNumber"]
         gas = int(node.block(number)["gasUsed"], 16)
         row("gas of the block", gas, ">= 30 M", gas >= 30_000_000)
-        base = least_ms(node, pid, "debug_traceBlockByNumber", number, {"tracer": "noopTracer"})
+        traced = {tracer: ("debug_traceBlockByNumber", number, {"tracer": tracer})
+                  for tracer in ("noopTracer", "callTracer", "erc7562Tracer")}
+        taken = least_ms(node, pid, {**traced, "trace_block": ("trace_block", number)})
+        base = taken.pop("noopTracer")
         row("execution", f"{base:.1f} ms")
-        ratio = least_ms(node, pid, "trace_block", number) / base
+        ratio = taken.pop("trace_block") / base
         row("trace_block, over that", f"{ratio:.2f}", "<= 3", ratio <= 3)
-        for tracer in ("callTracer", "erc7562Tracer"):
-            row(tracer, f"{least_ms(node, pid, 'debug_traceBlockByNumber', number, {'tracer': tracer}) / base:.2f}")
+        for tracer, ms in taken.items():
+            row(tracer, f"{ms / base:.2f}")
 
 
 if __name__ == "__main__":
