@@ -22,6 +22,7 @@ from tests.lib.wallet import FIRST_KEY, Key, sign_many
 
 ME, TRADERS = Key(FIRST_KEY), [address_of(0x7000 + i) for i in range(1000)]
 AGGREGATION, UNIT = 138e6, 100  # cells
+THRESHOLD, UNITS_PER_GAS = 160 * 10**6, 32  # a default chain's, in native units
 TABLES = {"alu": "add t0, t0, s0", "bitwise": "xor t0, t0, s0", "compare": "slt t0, t0, s0", "shift": "sra t0, s0, s0",
           "jump": "j .+4", "word": "sw s0, 0(a0)", "subword": "sb s0, 1(a0)", "addi": "addi t0, t0, 1",
           "branch": "beq t0, s0, .+4", "mul": "mulh t0, s0, s0"}
@@ -78,6 +79,7 @@ class Chain:
         said = run(self.build / "tandem", "exec", "block", file, "--json").stdout
         seconds, lines = children_seconds() - began, [json.loads(line) for line in said.splitlines()]
         receipts = [receipt for line in lines for receipt in line.get("transactions", [])][len(self.controls):]
+        assert all(receipt["status"] != "skipped" for receipt in receipts), (name, receipts[-1])
         wanted = [True] * len(self.setup) + [succeeds] * len(last)
         assert [receipt["status"] == "success" for receipt in receipts] == wanted, (name, receipts[-1])
         gas, units = (sum(int(str(receipt[key]), 0) for receipt in receipts[len(self.setup):])
@@ -233,7 +235,7 @@ def measure_blocks(chain, program):
     programs = {name: chain.create(program(f"slow{i}", text, 256)) for i, (name, text) in
                 enumerate(unpredictable().items())}
     for name, to in programs.items():
-        calls = [(to, "0x", 1_020_000)] * 5 + [(hashing_first(chain, to), "0x", 2**24)]
+        calls = [(to, "0x", THRESHOLD // UNITS_PER_GAS // 5)] * 5 + [(hashing_first(chain, to), "0x", 2**24)]
         units, seconds = chain.execute("slow", calls, succeeds=False).units, chain.seconds(calls, 3, False)
         row(f"a full block of {name}, {units / 1e6:.0f} M units", f"{seconds:.2f} s", "<= 1 s", seconds <= 1)
 
