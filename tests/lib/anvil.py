@@ -39,6 +39,7 @@ def compile_contract(source, name) -> str:
 
 class L1(Client):
     """A client of an anvil."""
+    blob_flags: tuple[str, ...] = ()  # what a command needs to read this L1's blobs
 
     def mine(self, blocks=1, seconds_apart=None):
         self("anvil_mine", hex(blocks), *([] if seconds_apart is None else [hex(seconds_apart)]))
@@ -50,6 +51,11 @@ class L1(Client):
     def pass_time(self, seconds):
         self("evm_increaseTime", seconds)
         self("evm_mine")
+
+    def reorg(self, depth):
+        """Replaces the newest blocks by empty ones, and empties the pool."""
+        self("anvil_reorg", depth, [])
+        self("anvil_dropAllTransactions")
 
     def submit(self, sender, to, data="0x", value=0, gas=None) -> str:
         """From any address, which is given the ether for it. Returns the hash."""

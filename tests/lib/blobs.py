@@ -28,9 +28,9 @@ def beacon_root(block):
 class Source(Server):
     """answer(path, query) gives a status and a body. `asked` lists the paths; quirk(path) may answer in its place."""
 
-    def __init__(self, blobs, quirk=None):
+    def __init__(self, blobs, quirk=None, **options):
         self.blobs, self.quirk, self.asked = blobs, quirk, []
-        super().__init__(self.handle)
+        super().__init__(self.handle, **options)
 
     def handle(self, request):
         path, _, query = request.path.partition("?")

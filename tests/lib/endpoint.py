@@ -66,7 +66,7 @@ class Request(BaseHTTPRequestHandler):
 class Server:
     """Calls handle(Request) until its context ends. `tls` is the files of a certificate and its key."""
 
-    def __init__(self, handle, keep_alive=False, tls=None):
+    def __init__(self, handle, keep_alive=False, tls=None, port=0):
         class Handler(Request):
             protocol_version = "HTTP/1.1" if keep_alive else "HTTP/1.0"
 
@@ -81,7 +81,7 @@ class Server:
                 with contextlib.suppress(ConnectionError):  # the client was killed, or has left
                     super().finish_request(*request)
 
-        self.server = Quiet(("127.0.0.1", 0), Handler)
+        self.server = Quiet(("127.0.0.1", port), Handler)
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*tls)
