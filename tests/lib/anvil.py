@@ -1,4 +1,5 @@
 """An L1 that a test controls, and the compiled contracts."""
+import contextlib
 import fcntl
 import json
 import pathlib
@@ -52,10 +53,35 @@ class L1(Client):
         self("evm_increaseTime", seconds)
         self("evm_mine")
 
+    @contextlib.contextmanager
+    def paused(self):
+        """Blocks come only by mine(), and afterwards every second."""
+        self("evm_setIntervalMining", 0)
+        try:
+            yield
+        finally:
+            self("evm_setIntervalMining", 1)
+
+    def pool(self):
+        """The pending transactions. geth leaves out those with blobs."""
+        return [tx for sent in self("txpool_content")["pending"].values() for tx in sent.values()]
+
+    def drop(self, tx):
+        self("anvil_dropTransaction", tx)
+
     def reorg(self, depth):
         """Replaces the newest blocks by empty ones, and empties the pool."""
         self("anvil_reorg", depth, [])
         self("anvil_dropAllTransactions")
+
+    def set_code(self, contract, code):
+        self("anvil_setCode", contract, code)
+
+    def set_storage(self, contract, slot, value):
+        self("anvil_setStorageAt", contract, hex(slot), f"0x{value:064x}")
+
+    def set_balance(self, who, wei):
+        self("anvil_setBalance", who, hex(wei))
 
     def submit(self, sender, to, data="0x", value=0, gas=None) -> str:
         """From any address, which is given the ether for it. Returns the hash."""
