@@ -67,6 +67,7 @@ mypy|has_command mypy
 rust-clippy|has_command /usr/bin/clippy-driver
 rustc|has_command /usr/bin/rustc
 shellcheck|has_command shellcheck
+systemd|has_command systemd-analyze
 qemu-user|has_command qemu-riscv32'
 
 case "${1:-test}" in

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Build a release from this repository's history, outside the tree and once:  tools/old_release.sh 0.1|0.2
+# Build a release from this repository's history, outside the tree and once:  tools/old_release.sh 0.1|0.2|0.3
 # Prints the path of its binary.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
-declare -A commits=([0.1]=ebb0fcd [0.2]=d4194d9)
+declare -A commits=([0.1]=ebb0fcd [0.2]=d4194d9 [0.3]=a2f193cb)
 release=${1:-0.1}
 commit=${commits[$release]}
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/tandem/$commit

@@ -122,7 +122,8 @@ class Operations(Case):
                 self.assertIn(match[2], [None, *headings])
 
     def test_make_targets_that_messages_name_exist(self):
-        targets = re.findall(r"^([a-z0-9-]+):", (ROOT / "Makefile").read_text(), re.M)
+        rules = (ROOT / "Makefile").read_text() + (ROOT / "tests/campaigns.mk").read_text()
+        targets = re.findall(r"^([a-z0-9-]+):", rules, re.M)
         found = named(re.compile(r"(?:`|: )make ((?:[a-z-]+ ?){1,2})(?=[`,\n]|$)"))
         self.assertGreater(len(found), 3)
         for file, match in found:

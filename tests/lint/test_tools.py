@@ -193,14 +193,17 @@ class EndToEnd(unittest.TestCase):
 class WholeCheck(unittest.TestCase):
     """.ci/run with stand-ins for the programs that it calls."""
 
-    def run_with(self, failing, dying="none", slow="none"):
+    def run_with(self, failing, dying="none", slow="none", skipping="none"):
         root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, root)
         shutil.copytree(ROOT / ".ci", root / ".ci")
-        for name in ("make", "meson", "ninja", "python3"):
+        (root / "tools").symlink_to(ROOT / "tools")
+        for name in ("make", "meson", "ninja"):
             (root / name).write_text(f"""#!/bin/sh
                 seq 500
                 [ "$1" = {slow} ] && sleep 2
+                [ "$1" = {skipping} ] && echo skipped: kernels: this build is without nvcc
+                echo skipped: vectors: eest_osaka.tar.xz not found
                 [ "$1" = {failing} ] && printf 'the cause\\n1 passed, 1 failed, 0 skipped\\n' && exit 1
                 echo 2 passed, 0 failed, 0 skipped
                 [ "$1" != {dying} ]""")
@@ -224,10 +227,16 @@ class WholeCheck(unittest.TestCase):
             status, lines = self.run_with(failing="none", dying=stage)
             self.assertEqual((status, lines[-1]), (1, "23 passed, 1 failed, 0 skipped"), stage)
 
+    def test_a_skip_for_want_of_a_tool_counts(self):
+        for stage in ("test", "contracts"):
+            status, lines = self.run_with(failing="none", skipping=stage)
+            self.assertEqual((status, lines[-1]), (1, "23 passed, 1 failed, 0 skipped"), stage)
+            self.assertRegex(lines[-3], "this test must run.*without nvcc")
+
     def test_every_stage_has_its_time_at_the_end(self):
         status, lines = self.run_with(failing="none", slow="e2e")
         self.assertEqual((status, lines[-1]), (0, "23 passed, 0 failed, 0 skipped"))
-        self.assertRegex(lines[-2], r"^test \d+ s, .*main-job \d+ s.*; \d+ s in all$")
+        self.assertRegex(lines[-2], r"^tools \d+ s, test \d+ s, .*main-job \d+ s.*; \d+ s in all$")
         self.assertRegex(lines[-2], r", e2e [1-9]\d* s", "also one that ran beside the others")
 
 

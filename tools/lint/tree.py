@@ -6,7 +6,7 @@ import subprocess
 
 C_SUFFIXES = {".c", ".h", ".cu", ".cuh"}
 TEXT_SUFFIXES = C_SUFFIXES | {".md", ".py", ".sh", ".pml", ".build", ".txt", ".json", ".toml", ".js",
-                              ".ts", ".tsx", ".sol", ".sql", ".html", ".in", ".csv", ".yml"}
+                              ".ts", ".tsx", ".sol", ".sql", ".html", ".in", ".csv", ".yml", ".mk"}
 TEXT_NAMES = {"Makefile", "LICENSE", ".gitignore", ".clang-format", ".clang-tidy", ".codespellrc"}
 
 

@@ -12,6 +12,7 @@ from tests.lib.paths import ROOT, scratch
 from tests.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+os.environ["PATH"] = f"{ROOT}/build-tools/conda/bin:{os.environ['PATH']}"  # the Rust of tools/compilers.sh
 
 
 def has_rust_target():
@@ -47,7 +48,7 @@ class Program(unittest.TestCase):
         run(TANDEM, "program", "new", self.folder, code=73)
         self.assertIn("not an ELF file", run(TANDEM, "program", "pack", self.folder / "main.c", code=78).stderr)
 
-    @unittest.skipUnless(has_rust_target(), "no Rust with the target riscv32im-unknown-none-elf")
+    @unittest.skipUnless(has_rust_target(), "no Rust with the target riscv32im-unknown-none-elf (make deps-ci)")
     def test_the_template_in_rust(self):
         self.check_counter("--rust")
 
