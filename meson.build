@@ -1,5 +1,5 @@
 project('tandem', 'c',
-  version: '0.3.0',
+  version: '0.4.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=release', 'b_ndebug=false'])
@@ -70,8 +70,8 @@ test_env = {
   'PYTHONDONTWRITEBYTECODE': '1',
 }
 
-# Optional parts.  An nvcc before 11.8 knows no sm_90, and counts as none.
-nvcc = find_program('nvcc', '/usr/local/cuda/bin/nvcc', required: get_option('cuda'))
+# Optional parts.  An nvcc before 11.8 knows no sm_90, and counts as none.  tools/compilers.sh installs the third.
+nvcc = find_program('nvcc', '/usr/local/cuda/bin/nvcc', 'build-tools/conda/bin/nvcc', required: get_option('cuda'))
 if nvcc.found()
   nvcc_release = run_command(nvcc, '--version', check: false).stdout().split('release ')[-1].split(',')[0]
   if not nvcc_release.version_compare('>=11.8')
