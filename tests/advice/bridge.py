@@ -4,15 +4,16 @@ import re
 
 from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import SINGLE, Walk
-from tests.cli.common import ALICE, BINARY
-from tests.lib.abi import ETHER, calldata
-from tests.lib.anvil import bytecode, compile_contract
-from tests.lib.network import RELAYER
+from tests.lib.abi import ETHER
+from tests.lib.anvil import bytecode
+from tests.lib.bridge import failing_deposit
+from tests.lib.cli import ALICE
 from tests.lib.ports import free_address
+from tests.lib.proofs import end_epoch, finalize
 from tests.lib.rpc import Refused
+from tests.lib.two_chains import Pair
 from tests.lib.waiting import until
 from tests.lib.wallet import Key, unsigned
-from tests.testnet.two_chains import two_chains
 
 WITHDRAWALS = f"0x{0x8001:040x}"
 HEIR = "0x" + "e1" * 20
@@ -26,10 +27,7 @@ class Bridging(Walk):
              "a relayer delivers it once", "a relayer, or `tandem bridge deliver", "raise --max-gas",
              "Give its key as --sender", "Name a node that keeps all blocks")
     def test_two_chains(self):
-        self.net, self.other = self.enterContext(two_chains(BINARY, self.folder, *SINGLE, "--second-profile", "single"))
-        self.home.symlink_to(self.net.home())
-        self.net.stop("services", RELAYER)
-        self.prepare(self.net, self.other)
+        self.other = self.begin(*SINGLE, "--second-profile", "single", kind=Pair).other
         self.there = f" --destination-rpc {self.other.l2}"
         self.walk(self.connect, self.misdirected_ether, self.other_nodes, self.failed_deposit, self.deliver,
                   self.redirect)
@@ -40,8 +38,8 @@ class Bridging(Walk):
         self.relay += " " + self.quote(self.type(self.relay, 64), "--l1 URL", URL=a.l1)
         relayer = self.start_command(self.relay)
         a.await_l1("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge(), PATIENCE_S)
-        self.finalize(a)
-        self.finalize(b)
+        finalize(a, end_epoch(a))
+        finalize(b, end_epoch(b))
         a.await_l1("announcements", lambda: a.reaches_other() and b.reaches_other(), PATIENCE_S)
         relayer.stop()
 
@@ -73,13 +71,10 @@ class Bridging(Walk):
     def failed_deposit(self):
         """Only a contract's deposit of ether can be refunded."""
         net, user = self.net, self.net.accounts[4]
-        depositor = user.create(net.l1, compile_contract("tests/settlement/bridge/Mocks.sol", "Caller"))
-        fee = net.l1.read(net.chain, "entryFee(uint8,uint64,uint256)", 0, 50000, 1)[0]
-        call = calldata("submit(uint8,address,uint256,uint64,bytes)", 0, HEIR, ETHER, 50000, b"\x01")
-        sent = user.send(net.l1, "--value", ETHER + 2 * fee, depositor, "run(address,bytes)", net.chain, call)
+        depositor, sent = failing_deposit(user, ETHER)
         index = hex(int(sent["logs"][0]["topics"][1], 16))
         net.await_l1("it fails", lambda: (net.l2("tandem_getRequest", index) or {}).get("refundable"))
-        self.finalize(net)
+        finalize(net, end_epoch(net))
         tx = net.l2("tandem_getRequest", index)["hash"]
         refund = self.quote(self.type(f"tandem bridge claim {tx}{self.user}", 1), "tandem bridge refund")
         before = net.l1.balance(depositor)
@@ -96,7 +91,7 @@ class Bridging(Walk):
         watching = self.start_command(f"tandem bridge transfer 2ether --to {ALICE} --chain {b.chain_id}{self.there}"
                                       f" --sender {a.accounts[3].file} --home watcher --l1 {a.l1} --rpc {a.l2}")
         watching.says("to be finalized")
-        self.finalize(a)
+        finalize(a, end_epoch(a))
         deliver = f"{self.quote(said, 'tandem bridge deliver')} {tx}{self.user}"
         asked = self.type(deliver, 64)
         self.type(f"{deliver} --destination-rpc {a.l2}", 1)
@@ -112,7 +107,7 @@ class Bridging(Walk):
 
         receiver = b.accounts[2].create(b.l2, bytecode("TestReceiver"), b.gateway, a.chain_id, a.accounts[1].address)
         self.transfer(f"1ether --to {receiver} --message {'x' * 1000}")
-        self.finalize(a)
+        finalize(a, end_epoch(a))
         relayer = self.start_command(self.relay + " --max-gas 300000")
         more = self.quote(self.hears(relayer, "raise --max-gas"), "--max-gas")
         relayer.stop()
@@ -124,7 +119,7 @@ class Bridging(Walk):
         """An account without code takes no message, so the transfer comes back."""
         a, b = self.net, self.other
         _, tx = self.transfer(f"3ether --to {ALICE} --message 0x01 --valid-for 60")
-        self.finalize(a)
+        finalize(a, end_epoch(a))
         a.warp(60)
         now = a.l1.time()
         until("the deadline passes", lambda: b.l2.time() > now, PATIENCE_S)
@@ -132,6 +127,6 @@ class Bridging(Walk):
         owner = self.quote(self.type(f"{deliver}{self.there} --sender {a.accounts[2].file}", 1), "--sender")
         deliver += f" {owner} {a.accounts[1].file} "
         said = self.completes(f"{deliver}--destination-rpc {self.before(b.l2, eth_getLogs={'result': []})}", 69)
-        self.finalize(b)
+        finalize(b, end_epoch(b))
         self.completes(deliver + self.quote(said, "--destination-rpc URL", URL=b.l2))
         self.assertEqual(a.l2.balance(HEIR), 3 * ETHER)

@@ -1,27 +1,26 @@
 """Hints about deploying, upgrading, verifying and governing the contracts."""
 import json
-import os
-import pathlib
 import re
 import shutil
 import unittest
 
 from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import Walk
-from tests.cli.common import ALICE, BINARY, BOB, NEW
-from tests.compat.stored import Stored
 from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
+from tests.lib.cli import ALICE, BINARY, BOB, NEW
 from tests.lib.endpoint import Endpoint, error
+from tests.lib.governance import COUNCIL
 from tests.lib.paths import CONTRACTS, unpack_network
 from tests.lib.ports import free_address, listening
+from tests.lib.stored import Stored
+from tests.lib.tee import QUOTE
 from tests.lib.wallet import FIRST_KEY, Key
-
-COUNCIL = [topic("tandem development council" + chr(member)) for member in range(12)]
-QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"
 
 
 class Contracts(Walk):
+    governor = " --sender key"
+
     def setUp(self):
         super().setUp()
         self.env |= {"TANDEM_" + name.upper().replace(".", "_"): value for name, value in listening().items()}
@@ -47,10 +46,8 @@ class Contracts(Walk):
         self.type(f"tandem init --validator --light --genesis genesis.json --l1 {self.l1}; "
                   "tandem genesis add-validator .tandem/registration.json; tandem init --genesis genesis.json")
 
-    def govern(self, schedule):
-        execute = self.quote(self.type(schedule + " --sender key"), "tandem gov execute")
+    def pass_delay(self):
         self.l1.pass_time(100)
-        self.type(execute + " --sender key")
 
     def deploy(self):
         self.found(f"tandem genesis new --sender {self.write('key', FIRST_KEY[2:])}")
@@ -65,13 +62,13 @@ class Contracts(Walk):
         self.type("tandem l1 upgrade --sender key")
 
     def committee(self):
-        self.govern(f"{self.quote(self.type(self.deploy_line + BOB, 1), 'tandem gov schedule')} {BOB}")
+        self.enact(f"{self.quote(self.type(self.deploy_line + BOB, 1), 'tandem gov schedule')} {BOB}")
         self.type(self.deploy_line + BOB)
 
     def council(self):
         new = "tandem council new freeze-short --out "
         name = self.quote(self.type(new + "p.json", 1), "tandem gov schedule")
-        self.govern(f"{name} {','.join(Key(key).address for key in COUNCIL)}")
+        self.enact(f"{name} {','.join(Key(key).address for key in COUNCIL)}")
         self.type(f"{new}p.json; {new}q.json")
         for member, key in enumerate(COUNCIL[:4]):
             self.type(f"tandem council sign p.json --sender {self.write(f'member{member}', key[2:])}")
@@ -119,9 +116,9 @@ class Contracts(Walk):
         self.type(create + " --inbox-rate 100", None)
         files = re.search(r"list the genesis.* to (0x\w{40})", self.type(create + " --dry-run 2>&1"))[1]
         code, first = self.l1("eth_getCode", files, "latest"), self.l1.height()
-        self.l1("anvil_setCode", files, RETURNS_TRUE)
+        self.l1.set_code(files, RETURNS_TRUE)
         self.type(create)
-        self.l1("anvil_setCode", files, code)
+        self.l1.set_code(files, code)
         deposit = "tandem bridge deposit 1ether --no-wait --sender key"
         self.assertIn("genesis file", self.obey(self.type(deposit, 1), "tandem l1 verify", None))
         for number in range(first, self.l1.height()):
@@ -136,7 +133,7 @@ class Contracts(Walk):
         self.start_l1()
         self.found(f"tandem genesis new --sender {self.write('key', COUNCIL[0][2:])}")
         self.type("tandem l1 deploy --sender key")
-        self.govern(f"tandem gov schedule tee-platform {QUOTE}")
+        self.enact(f"tandem gov schedule tee-platform {QUOTE}")
         flag = self.quote(self.type("tandem l1 verify"), "--tee.quotes FILE", FILE=QUOTE)
         self.assertNotIn("no certificate", self.type("tandem l1 verify " + flag))
 
@@ -188,13 +185,13 @@ class Contracts(Walk):
         beside = self.quote(self.type(upgrade), "tandem gov schedule", UNITS=3_000_000)
         self.l1.pass_time(100)
         self.assertEqual(self.quote(self.type(upgrade, 1).split("Change it")[1], "tandem gov", UNITS=3_000_000), beside)
-        self.govern(beside)
+        self.enact(beside)
         self.assertIn("nothing to do", self.type(upgrade))
         self.assertNotIn("one key decides", self.type("tandem l1 verify"))
         self.replace_registry()
         self.home.unlink()
         self.home.symlink_to("early")
-        self.govern(self.quote(self.type("tandem l1 verify"), "tandem gov schedule set-capacity", UNITS=2_000_000))
+        self.enact(self.quote(self.type("tandem l1 verify"), "tandem gov schedule set-capacity", UNITS=2_000_000))
         self.assertNotIn("undeclared", self.type("tandem l1 verify"))
         said = self.type(f"{new} --profile development --chain-id 78 --l1 {self.l1} "
                          f"--factory {net.contracts['factory']}", 78)
@@ -202,10 +199,10 @@ class Contracts(Walk):
         self.type(create)
 
     def revoke_platform(self):
-        self.govern("tandem gov schedule tee-platform software")
+        self.enact("tandem gov schedule tee-platform software")
         warned = self.type("tandem gov schedule tee-platform software --print")
         earlier = re.search(r"(\d+) +platform", self.obey(warned, "tandem gov tee"))[1]
-        self.govern(self.quote(warned, "tandem gov schedule tee-revoke", NUMBER=earlier))
+        self.enact(self.quote(warned, "tandem gov schedule tee-revoke", NUMBER=earlier))
         self.assertNotIn("platform", self.type("tandem gov tee"))
 
     def name_the_guest(self):
@@ -221,7 +218,7 @@ class Contracts(Walk):
         join = self.quote(said, "tandem validator join", AMOUNT="1ether")
         for home in self.folder.glob("net/n[0-3]"):
             self.type(f"unset TANDEM_L1_PASSWORD_FILE; {join} --home {home}")
-        self.govern(self.quote(said, "tandem gov schedule"))
+        self.enact(self.quote(said, "tandem gov schedule"))
         self.assertNotIn("not slashable", self.type("tandem l1 verify"))
 
     @follows("Deploy one that has, and name it", "Freeze it first", "Nine members must approve it")
@@ -231,8 +228,8 @@ class Contracts(Walk):
         self.type("tandem l1 deploy --sender key --council development")
         chain = self.read("genesis.json")["l1"]["contract"]
         flawed = self.l1.address(self.l1.address(chain, "verifierHub()"), "programOf(uint64)", 2)
-        self.l1("anvil_setCode", ALICE, self.l1("eth_getCode", flawed, "latest"))
-        self.l1("anvil_setCode", flawed, RETURNS_TRUE)
+        self.l1.set_code(ALICE, self.l1("eth_getCode", flawed, "latest"))
+        self.l1.set_code(flawed, RETURNS_TRUE)
         self.l1.mine()
         repair = f"tandem gov repair 2 {chain} "
         repair += self.quote(self.type(repair + "--print", 1), "--verifier ADDR", ADDR=ALICE)

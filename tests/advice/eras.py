@@ -3,13 +3,15 @@ import re
 
 from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import SINGLE, Walk
-from tests.cli.common import ALICE, MISTYPED
-from tests.lib.abi import BATCH, ETHER, calldata
-from tests.lib.network import ESCAPE_FINALITY_S, FINALITY_S, MEMBER, OVERDUE_S, SEAL_S
+from tests.lib.abi import ETHER
+from tests.lib.cli import MISTYPED
+from tests.lib.committee import member_rpc
+from tests.lib.exits import settle_false_escape
+from tests.lib.network import ESCAPE_FINALITY_S, FINALITY_S, MEMBER, OVERDUE_S, SEAL_S, SETTLE
 from tests.lib.ports import free_address
+from tests.lib.proofs import end_epoch, finalize, prove
 from tests.lib.rpc import exchange, page, request
 from tests.lib.waiting import until
-from tests.testnet.factor_stages import member_rpc
 
 
 class Halting(Walk):
@@ -19,10 +21,10 @@ class Halting(Walk):
         """The newcomer that the others need for a quorum is offline."""
         net = self.begin("--spare", 1, "--prover", "off", "--block-interval", 250)
         net.testnet("fault", "kill", "n4")
-        self.commit(net)
+        net.await_commit(end_epoch(net))
         while net.status()["consumed"] < max(net.l1.read(net.chain, "origin()")[0], 1):  # the first commit makes one
-            self.commit(net)
-        net.mock_prove(net.accounts[8])
+            net.await_commit(end_epoch(net))
+        prove(net)
         for node in (2, 3):  # another commit would show that the chain has not halted
             net.stop("processes", node)
         join = "tandem validator join --home net/n4 "
@@ -49,8 +51,8 @@ class Halting(Walk):
              "Use a home that has executed its batches", "did not publish its cursor")
     def test_escape(self):
         net = self.begin(*SINGLE, "--follower", 1)
-        self.finalize(net)
-        net.settle.stop()
+        finalize(net, end_epoch(net))
+        net.stop("services", SETTLE)
         net.stop("processes", 0)
         rebuild = f"tandem rebuild --from-l1 --l1 {net.l1} --contract {net.chain} --home "
         self.type(rebuild + "behind")
@@ -91,21 +93,14 @@ class Halting(Walk):
     @follows("Tell the chain's council")
     def test_a_false_escape_batch(self):
         net = self.begin(*SINGLE)
-        self.finalize(net)
-        net.settle.stop()
+        finalize(net, end_epoch(net))
+        net.stop("services", SETTLE)
         number = net.status()["proven"]
-        last = net.l2("tandem_getBatch", hex(number - 1))
+        height = int(net.l2("tandem_getBatch", hex(number - 1))["lastBlock"], 16)
         net.stop("processes", 0)
         self.type("tandem bridge withdraw 1ether --force --no-wait" + self.user)
         net.warp(OVERDUE_S)
-        net.l1.send(ALICE, net.chain, calldata("escape()"))
-        opened, limit, _ = net.l1.read(net.chain, "round()")
-        height, consumed = int(last["lastBlock"], 16), int(last["inboxTo"], 16)
-        inputs = net.l1("web3_sha3", f"0x{b'escape'.hex()}{opened:016x}{limit:016x}")
-        false = (number, 2, last["epoch"], height + 1, height + limit - consumed, opened, opened, consumed, limit, 0,
-                 *net.l1.read(net.chain, "batchHash(uint64)", number - 1), last["postState"], 0xbad, 0xbad, inputs,
-                 *net.l1.read(net.chain, "accumulator(uint64)", limit), 0xbad, 0, 0, 0)
-        net.l1.send(ALICE, net.chain, calldata(f"settleEscape({BATCH},address)", false, ALICE))
+        settle_false_escape(net.accounts[7])
         net.l1.hurry()
         rebuild = f"tandem rebuild --from-l1 --l1 {net.l1} --contract {net.chain} --home r "
         flags = re.search(r"council; (.*) gives", self.type(rebuild, 82))[1]
@@ -124,7 +119,7 @@ class Validium(Walk):
              "it needs tee.attester before", "name it in a node's tee.attester")
     def test_members_and_attester(self):
         self.begin(*SINGLE, "--data", "validium", "--follower", 1)
-        self.finalize(self.net)
+        finalize(self.net, end_epoch(self.net))
         self.walk(self.member, self.rebuild, self.beneficiary, self.attester)
 
     def member(self):
@@ -144,11 +139,11 @@ class Validium(Walk):
             self.type(rebuild + instead)
 
     def beneficiary(self):
-        self.net.settle.stop()
+        self.net.stop("services", SETTLE)
         self.type(f"tandem init --l1.beneficiary={MISTYPED}")
         self.set(self.type("tandem settle", 78), "l1.beneficiary", "")
         settle = self.type("tandem settle")
-        self.finalize(self.net)
+        finalize(self.net, end_epoch(self.net))
         settle.stop()
 
     def attester(self):
@@ -156,13 +151,13 @@ class Validium(Walk):
         attester = self.start_command(f"tandem attest --software --tee.listen {address}")
         attester.says("listening")
         for operation in ("tee-platform software", "tee-measurement software", "tee-on"):
-            self.govern("tandem gov schedule " + operation)
+            self.enact("tandem gov schedule " + operation)
         net.stop("processes", 1)
         self.said.append(exchange(f"http://{address}", request("eth_chainId"))[1].decode())
         self.set(self.said[-1], "tee.attester", address)
         settle = self.type("tandem settle")
-        self.commit(net)
-        net.mock_prove(net.accounts[8])
+        net.await_commit(end_epoch(net))
+        prove(net)
         net.warp(FINALITY_S)
         self.set(self.sees("lacks the batch's witnesses", "tandem l1 status"), "tee.attester", address, "net/n1")
         settle.stop()

@@ -10,8 +10,8 @@ import pathlib
 import sys
 import unittest
 
-from tests.advice import hints
 from tests.advice.shell import TYPED, Operator
+from tests.lib import hints
 from tests.lib.counted import run_counted
 
 UNFOLLOWED = pathlib.Path(__file__).with_name("unfollowed.txt")
@@ -20,10 +20,6 @@ MODULES = [importlib.import_module(f"tests.advice.{path.stem}") for path in sort
 CLASSES = [value for module in MODULES for value in vars(module).values()
            if isinstance(value, type) and issubclass(value, Operator) and value.__module__ == module.__name__]
 CASES = [case for cls in CLASSES for case in vars(cls).values() if hasattr(case, "fragments")]
-
-
-def remedies_with_cases() -> set[str]:
-    return {remedy for case in CASES for remedy in case.remedies}
 
 
 def unfollowed() -> list[str]:
@@ -39,6 +35,9 @@ def listed() -> dict[str, str]:
 
 class Completeness(unittest.TestCase):
     maxDiff = None
+
+    def test_every_remedy_has_a_case(self):
+        self.assertEqual(set(hints.remedies()), {remedy for case in CASES for remedy in case.remedies})
 
     def test_each_hint_is_followed_or_listed(self):
         print(f"\n{len(hints.hints()) - len(unfollowed())} of {len(hints.hints())} hints have a case", file=sys.stderr)

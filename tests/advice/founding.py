@@ -4,10 +4,10 @@ import re
 from tests.advice.networks import DEPLOYER
 from tests.advice.settlement import OnL1
 from tests.advice.shell import PATIENCE_S, follows
-from tests.cli.common import ALICE, BOB, NEW
 from tests.lib import ports
 from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
+from tests.lib.cli import ALICE, BOB, NEW
 from tests.lib.endpoint import Endpoint
 from tests.lib.network import SEAL_S, UPGRADE_S
 from tests.lib.paths import CONTRACTS, ROOT, unpack_network

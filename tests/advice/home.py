@@ -3,11 +3,10 @@ import re
 import shutil
 import socket
 
-from tests.advice import hints
 from tests.advice.consensus import LOST_KEY
 from tests.advice.shell import Operator, follows
-from tests.cli.common import ALICE, NEW
-from tests.lib import ports
+from tests.lib import hints, ports
+from tests.lib.cli import ALICE, NEW
 from tests.lib.rpc import exchange
 
 QUICK = "--storage.min_free_bytes=0 --prover.mode=off"

@@ -6,8 +6,8 @@ import socket
 import sqlite3
 
 from tests.advice.shell import Operator, follows
-from tests.cli.common import BINARY
 from tests.lib import ports
+from tests.lib.cli import BINARY
 from tests.lib.paths import FIXTURES, ROOT
 
 

@@ -6,8 +6,8 @@ import re
 import shlex
 import shutil
 
-from tests.advice import hints
-from tests.cli.common import BINARY, Case
+from tests.lib import hints
+from tests.lib.cli import BINARY, Case
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
 from tests.lib.process import Process, run
@@ -114,8 +114,8 @@ class Operator(Case):
         (self.folder / "other/tandem-guest.elf").write_bytes(image.replace(b"evm/code.c", b"evm/CODE.c"))
         return shutil.copy(BINARY, self.folder / "other")
 
-    def network(self, **options):
+    def network(self, kind=Network, **options):
         """A local network whose n0 is ~/.tandem."""
-        self.net = self.enterContext(Network(BINARY, self.folder, **options))
+        self.net = self.enterContext(kind(BINARY, self.folder, **options))
         self.home.symlink_to(self.net.home())
         return self.net

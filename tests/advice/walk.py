@@ -1,39 +1,31 @@
 """Many faults on one local network, whose verifier accepts everything."""
 import re
-import signal
 
 from tests.advice.shell import PATIENCE_S, Operator, pattern_of
-from tests.cli.common import BINARY
 from tests.lib.anvil import build_contracts
+from tests.lib.cli import BINARY
 from tests.lib.endpoint import Endpoint
-from tests.lib.network import FINALITY_S, SETTLE, UPGRADE_S
-from tests.lib.waiting import until
+from tests.lib.network import RELAYER, UPGRADE_S, Network
+from tests.lib.proofs import CALLDATA
 
-EPOCH = 64
 GOVERNOR = " --sender net/l1/deployer"
 SINGLE = ("--profile", "single", "--prover", "off")
 
 
 class Walk(Operator):
+    governor = GOVERNOR
+
     def setUp(self):
         super().setUp()
         build_contracts(BINARY)
         self.env["TANDEM_L1_CONFIRMATIONS"] = "latest"
 
-    def begin(self, *options):
-        net = self.network()
-        net.up_with_l1(*options)
-        self.prepare(net)
+    def begin(self, *options, kind=Network):
+        net = self.network(kind)
+        net.begin(*options, settle=[CALLDATA], without=[RELAYER])
+        net.mock_verifier()
+        self.user = f" --sender {net.accounts[1].file}"
         return net
-
-    def prepare(self, *chains):
-        for chain in chains:  # a blob takes anvil and the sender many seconds
-            chain.stop("services", SETTLE, signal.SIGKILL)
-            chain.settle = chain.start("settle", "--home", chain.home(), "--l1.data", "calldata")
-        for chain in chains:
-            chain.await_contracts()
-        chains[0].mock_verifier()
-        self.user = f" --sender {chains[0].accounts[1].file}"
 
     def walk(self, *steps):
         for step in steps:
@@ -63,20 +55,11 @@ class Walk(Operator):
         """The URL of an endpoint that answers these methods itself."""
         return self.enterContext(Endpoint(rpc.url, lambda method, _: answers.get(method))).url
 
-    def commit(self, chain):
-        """Everything so far. An idle sequencer would take a minute to end its epoch."""
-        height = chain.height()
-        while chain.height() // EPOCH == (height - 1) // EPOCH:
-            chain.start("testnet", "load", "--tps", 100, "--seconds", 1, "--dir", chain.dir).wait()
-        chain.await_l1("a commit", lambda: chain.status()["lastBlock"] >= height, PATIENCE_S)
+    def enact(self, schedule):
+        """Types that line, and after the delay the command that it names."""
+        execute = self.quote(self.type(schedule + self.governor), "tandem gov execute")
+        self.pass_delay()
+        self.type(execute + self.governor)
 
-    def finalize(self, chain):
-        self.commit(chain)
-        chain.mock_prove(chain.accounts[8])
-        chain.warp(FINALITY_S)
-        until("finality", lambda: chain.status()["finalized"] == chain.status()["proven"], PATIENCE_S)
-
-    def govern(self, schedule):
-        execute = self.quote(self.type(schedule + GOVERNOR), "tandem gov execute")
+    def pass_delay(self):
         self.net.warp(UPGRADE_S)
-        self.type(execute + GOVERNOR)

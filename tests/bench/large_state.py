@@ -13,13 +13,14 @@ import sys
 from pathlib import Path
 
 from tests.bench.figures import row
-from tests.endurance.growth import GENESIS, SENDERS, requests, transfers_a_second
-from tests.endurance.nodes import Chain, Node, wait_for
 from tests.lib import wallet
+from tests.lib.founded import Chain, Node
+from tests.lib.load import GENESIS, SENDERS, requests, transfers_a_second
 from tests.lib.paths import scratch
 from tests.lib.ports import free_base
 from tests.lib.process import run
 from tests.lib.rpc import batches
+from tests.lib.waiting import wait_for
 
 # The leaves of each chain that are accounts to send to; the last is the tree's last.
 RECIPIENTS = {"large": range(3, 20_000_000, 4), "small": range(SENDERS + 103, SENDERS + 700, 4)}

@@ -22,7 +22,7 @@ import re
 import time
 
 from tests.bench.figures import NoFigure, percentile, row, started
-from tests.lib.process import run, stat
+from tests.lib.process import cpu_s, run
 
 FINAL = re.compile(r"^(\S+Z) INFO consensus block final .* txs=(\d+) .* ms=(-?\d+)$", re.M)
 
@@ -52,11 +52,6 @@ def processes(net, word="start"):
             words = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
             if word in words and any(w.startswith(f"{net.dir}/") for w in words):
                 yield pid
-
-
-def cpu_s(pid):
-    fields = stat(pid)
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def off_their_second(name, net, began, ended):

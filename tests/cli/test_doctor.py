@@ -6,8 +6,8 @@ import sqlite3
 import sys
 from contextlib import closing
 
-from tests.cli.common import ALICE, BINARY, INPUTS, MISTYPED, Case
 from tests.lib import ports
+from tests.lib.cli import ALICE, BINARY, INPUTS, MISTYPED, Case
 from tests.lib.counted import run_counted
 
 URL, PEER = "http://127.0.0.1:1", "ab" * 32 + "@"

@@ -7,8 +7,8 @@ import re
 import shutil
 import sys
 
-from tests.cli.common import ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, Case
 from tests.lib.abi import ZERO
+from tests.lib.cli import ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, Case
 from tests.lib.counted import run_counted
 from tests.lib.ports import flags, listening
 from tests.lib.process import Process, run

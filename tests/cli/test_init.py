@@ -5,8 +5,8 @@ import pathlib
 import shutil
 import sys
 
-from tests.cli.common import ALICE, BOB, INPUTS, MISTYPED, NEW, Case
 from tests.lib.abi import ZERO
+from tests.lib.cli import ALICE, BOB, INPUTS, MISTYPED, NEW, Case
 from tests.lib.counted import run_counted
 
 

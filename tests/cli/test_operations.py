@@ -6,8 +6,8 @@ import re
 import sys
 import tomllib
 
-from tests.advice import follow, hints
-from tests.cli.common import BINARY, Case
+from tests.lib import hints
+from tests.lib.cli import BINARY, Case
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
 from tests.lib.process import run
@@ -129,9 +129,6 @@ class Operations(Case):
         for file, match in found:
             if match[1] != "room":
                 self.assertEqual(set(match[1].split()) - set(targets), set(), file)
-
-    def test_every_remedy_has_a_case(self):
-        self.assertEqual(set(hints.remedies()) ^ follow.remedies_with_cases(), set(), "see tests/advice/follow.py")
 
 
 if __name__ == "__main__":

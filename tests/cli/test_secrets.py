@@ -7,8 +7,8 @@ import sys
 import tarfile
 import urllib.parse
 
-from tests.cli.common import ALICE, BINARY, NEW, Case
 from tests.lib import ports
+from tests.lib.cli import ALICE, BINARY, NEW, Case
 from tests.lib.counted import run_counted
 from tests.lib.endpoint import Server, error, response
 from tests.lib.process import Process

@@ -10,20 +10,21 @@ import sys
 import tarfile
 
 from tests.compat.layouts import layouts
-from tests.compat.stored import FRIEND, Pair
 from tests.lib import programs
 from tests.lib.abi import ETHER, ZERO, calldata
 from tests.lib.anvil import build_contracts
+from tests.lib.bridge import deposit, withdraw
+from tests.lib.committee import member_rpc
 from tests.lib.network import PATIENCE_S, SETTLE
 from tests.lib.paths import FIXTURES, ROOT, scratch
 from tests.lib.process import run
+from tests.lib.proofs import prove
 from tests.lib.rpc import Client
-from tests.lib.waiting import until
-from tests.lib.wallet import Key, cast, pay, unsigned
-from tests.testnet.factor_stages import member_rpc
+from tests.lib.two_chains import Pair
+from tests.lib.waiting import until, wait_for
+from tests.lib.wallet import FRIEND, PAYEE, Key, cast, pay, unsigned
 
 TANDEM, FOLDER = pathlib.Path(sys.argv[1]).resolve(), FIXTURES / f"release-{sys.argv[2]}"
-PAYEE = "0x" + "d1" * 20
 PRESET = 9  # its dictionary spans all homes
 
 
@@ -31,18 +32,15 @@ def settle_the_raise(net):
     """With a mock verifier, so that the waiting jobs are of the new version."""
     for chain in net.chains:
         chain.await_contracts()
-        until("the raise is committed", lambda: chain.l2(
-            "tandem_getProtocol", hex(chain.status()["lastBlock"]))["protocolVersion"] == "0x3", PATIENCE_S, 1)
-    verifier = net.mock_verifier()
+        wait_for("the raise is committed", lambda: chain.protocol(block=hex(chain.status()["lastBlock"])) == 3)
     for chain in net.chains:
-        chain.mock_prove(chain.accounts[8])
-    net.l1("anvil_setCode", *verifier)
+        prove(chain)
 
 
 def use(chain, counter):
     leaver, user = chain.accounts[1:3]
     until("their ether", lambda: chain.l2.balance(leaver.address) and chain.l2.balance(user.address), PATIENCE_S)
-    withdrawal = leaver.run("bridge", "withdraw", "2ether", "--to", FRIEND, "--no-wait")["l2Transaction"]
+    withdrawal = withdraw(leaver, "2ether", "--to", FRIEND, "--no-wait")
     program = user.create(chain.l2, counter)
     user.send(chain.l2, program, "increment()")
     cast("send", "--private-key", user.key, "-r", chain.l2, "--async", "--gas-limit", 10**5, program, "0x01")  # reverts
@@ -50,7 +48,7 @@ def use(chain, counter):
     burst = [Key(user.key).signed(unsigned(nonce + i, PAYEE, 1, chain=chain.chain_id)) for i in range(10)]
     # The last one lacks its predecessor, and so stays in the mempool.
     sent = [chain.l2("eth_sendRawTransaction", raw) for raw in burst[:-2] + burst[-1:]]
-    chain.accounts[3].run("bridge", "deposit", "1ether", "--to", PAYEE)
+    deposit(chain.accounts[3], "1ether", "--to", PAYEE)
     return {"withdrawal": withdrawal, "program": program, "missing": burst[-2], "waiting": sent[-1]}
 
 
@@ -83,20 +81,11 @@ def answers(chain, facts):
 
 def hold_transactions(chains):
     """L1 makes no more blocks and will forget its pool, so only outboxes have a commit and a user's deposit."""
-    def pool():
-        return [tx for sent in chains[0].l1("txpool_content")["pending"].values() for tx in sent.values()]
-
-    def holds_commit():
-        waiting = pool()
-        commits = [tx for tx in waiting if tx["to"] == chains[1].chain and len(tx["input"]) > 1500]
-        if waiting and not commits:
-            chains[0].l1("evm_mine")
-        return commits
     chains[0].l1("evm_setIntervalMining", 0)
-    until("a commit in the pool", holds_commit, PATIENCE_S)
+    chains[0].await_pooled(lambda tx: tx["to"] == chains[1].chain and len(tx["input"]) > 1500)
     user = chains[0].accounts[4]
     command = user.start("bridge", "deposit", "3ether", "--to", FRIEND, "--no-wait")
-    sent = until("the deposit in the pool", lambda: [tx for tx in pool() if tx["from"] == user.address], PATIENCE_S)
+    sent = wait_for("the deposit in the pool", lambda: [tx for tx in chains[0].l1.pool() if tx["from"] == user.address])
     command.stop()
     return sent[0]["hash"]
 
@@ -105,7 +94,7 @@ def network(net):
     with scratch() as folder:
         counter = programs.build(TANDEM, folder / "counter", {})
     net.l1.hurry = lambda: None  # its empty blocks would be half of the archive
-    net.resume("--chains=2", "--epoch-length=64", "--data=volition", "--second-profile=single",
+    net.resume("--epoch-length=64", "--data=volition", "--second-profile=single",
                "--second-data=validium")
     net.stop("processes", 3)
     serving = net.start_node(3, "--storage.snapshot_blocks=64")

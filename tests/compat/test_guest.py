@@ -9,14 +9,14 @@ import shutil
 import sys
 import unittest
 
-from tests.compat.stored import RELEASES, Stored, key_of
 from tests.compat.upgrade import CAPACITY
 from tests.lib import abi
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
+from tests.lib.blocks import write_witness
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch
 from tests.lib.process import Process, run
-from tests.prover.blocks import write_witness
+from tests.lib.stored import RELEASES, Stored, key_of
 
 TANDEM, *FILES = (pathlib.Path(word).resolve() for word in sys.argv[1:])
 IMAGES = dict(zip(RELEASES, FILES))

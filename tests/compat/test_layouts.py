@@ -7,10 +7,10 @@ import sys
 import unittest
 
 from tests.compat.layouts import layouts
-from tests.compat.stored import RELEASES
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import FIXTURES, FORGE, ROOT
+from tests.lib.stored import RELEASES
 
 
 class Layouts(unittest.TestCase):

@@ -7,20 +7,21 @@ import sys
 import unittest
 
 from tests.compat import upgrade
-from tests.compat.stored import FRIEND, Stored, claim
 from tests.lib import abi
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
+from tests.lib.bridge import collect
+from tests.lib.committee import ATTESTED, OFF_CHAIN, member_rpc
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.network import ESCAPE_FINALITY_S, PATIENCE_S, SETTLE, UPGRADE_S
+from tests.lib.governance import govern, implementation
+from tests.lib.network import ESCAPE_FINALITY_S, PATIENCE_S
 from tests.lib.paths import ANVIL, CAST, FORGE
 from tests.lib.process import run
 from tests.lib.rpc import Client
+from tests.lib.stored import Stored
 from tests.lib.waiting import until
-from tests.lib.wallet import pay
-from tests.testnet.factor_stages import ATTESTED, events, member_rpc
+from tests.lib.wallet import FRIEND, pay
 
 RELEASE, NAME, TANDEM = sys.argv[1:]
-RECORDED = "OffChainRecorded(uint64,bytes32,uint256,(uint32,bytes32,bytes32,bytes32)[])"
 
 
 def as_far_as(got, stored):
@@ -50,20 +51,20 @@ class Network(unittest.TestCase):
         self.assertEqual(upgrade.risks(net.chains[1]), upgrade.RISKS if RELEASE == "0.2" else [])
         self.assertEqual(net.chains[1].accounts[8].run("gov", "tee")["on"], NAME == "rollup")
         if NAME == "rollup":
-            old = upgrade.implementation(net)
+            old = implementation(net, net.chain)
             upgrade.upgrade(net, *net.chains)
             self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
             self.check_the_change_of_guest(net, jobs)
             upgrade.check_forged_history(net, old)
         verifier = net.mock_verifier()
         for chain in net.chains:
-            chain.mock_prove(chain.accounts[8])
+            chain.mock_prove()
         net.l1.pass_time(ESCAPE_FINALITY_S)  # which the TEE factor takes without an attester
         for chain in net.chains:
             chain.await_finality(chain.status()["proven"])
-            claim(chain)
+            collect(chain.accounts[1], chain.expected["withdrawal"], 2 * abi.ETHER)
         if NAME == "validium":
-            net.l1("anvil_setCode", *verifier)
+            net.l1.set_code(*verifier)
             third = upgrade.create_chain(net, 77)
             upgrade.upgrade(net, *reversed(net.chains))
             for chain, old in ((third, True), (upgrade.create_chain(net, 78), False)):
@@ -113,11 +114,11 @@ class Network(unittest.TestCase):
             self.assertEqual(member_rpc(chain, 0)("tandem_dataStatus")["address"], chain.expected["member"]["address"])
         if "twin" in chain.expected:
             signers = until("the transfer's commit", lambda: [
-                abi.words(log["data"])[0] for batch, log in events(chain, RECORDED).items()
+                abi.words(log["data"])[0] for batch, log in chain.events(OFF_CHAIN).items()
                 if batch >= chain.expected["l1"]["committed"]], PATIENCE_S)
             self.assertGreaterEqual(signers[0].bit_count(), 3)
         elif "member" in chain.expected:
-            until("the committee signs", lambda: max(events(chain, ATTESTED), default=-1) >= committed - 1, PATIENCE_S)
+            until("the committee signs", lambda: max(chain.events(ATTESTED), default=-1) >= committed - 1, PATIENCE_S)
 
     def check_jobs(self, net, stored):
         self.assertLessEqual(stored.items(), net.jobs().items())
@@ -125,14 +126,8 @@ class Network(unittest.TestCase):
 
     def check_the_change_of_guest(self, net, stored):
         """`tandem settle` chooses at its start and at each commit."""
-        net.stop("services", SETTLE)
-        self.assertEqual(net.start("settle", "--home", net.home()).says(r"guest chosen.* release=(\S+)")[1], "0.2")
-        operations = [upgrade.govern(net, "schedule", *words)["id"]
-                      for words in (("set-version", 2, 3), ("disable-verifier", 2))]
-        self.check_jobs(net, stored)
-        net.l1.pass_time(UPGRADE_S)
-        for operation in operations:
-            upgrade.govern(net, "execute", operation)
+        self.assertEqual(net.restart_settle(0).says(r"guest chosen.* release=(\S+)")[1], "0.2")
+        govern(net, ["set-version", 2, 3], ["disable-verifier", 2], meanwhile=lambda: self.check_jobs(net, stored))
         until("a chain plans for the new guest", lambda: "0.3" in net.jobs().values(), PATIENCE_S, 0.5)
         self.assertTrue(stored.keys() - net.jobs().keys(), "its old jobs are dropped")
         self.assertEqual(upgrade.risks(net), [])

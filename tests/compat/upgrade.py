@@ -9,16 +9,11 @@ CAPACITY, INBOX_RATE = 2_000_000, 15_625
 RISKS = ["Chain is that of release 0.2", "Bridge is that of release 0.2",
          "capacity undeclared: a minority can drop final blocks", "one key decides after a fault",
          "operations never expire"]
-IMPLEMENTATION = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc"  # ERC-1967
 
 
 def tandem(chain, *words, code=0):
     return run(chain.tandem, *words, "--home", chain.home(), "--l1.confirmations", "latest", code=code,
                timeout=PATIENCE_S)
-
-
-def govern(net, *words):
-    return tandem(net, "gov", *words, "--sender", net.dir / "l1/deployer", "--json").json()
 
 
 def risks(chain):
@@ -66,14 +61,10 @@ def upgrade(net, own, other):
         expect(risks(chain), [], "the risks afterwards")
 
 
-def implementation(net):
-    return "0x" + net.l1("eth_getStorageAt", net.chain, IMPLEMENTATION, "latest")[-40:]
-
-
 def check_forged_history(net, old):
     """The replaced code counts as release 0.2's only with its instructions, and with this deployment's governor."""
     code, governor = net.l1("eth_getCode", old, "latest"), net.contracts["timelock"][2:]
     for forged in (code.replace(calldata("resume()")[2:], "5a" * 4), code.replace(governor, "5a" * 20)):
-        net.l1("anvil_setCode", old, forged)
+        net.l1.set_code(old, forged)
         net.l1.mine()
         assert "the proxy of Chain ran other code" in tandem(net, "l1", "verify", code=1).stdout

@@ -1,17 +1,16 @@
 """The state of a chain with an L1 grows through its blocks, and a new validator joins on the way."""
 import collections
-import concurrent.futures
 import random
 import re
 import shutil
 import threading
 import time
 
-from tests.endurance.nodes import wait_for
 from tests.endurance.settlement import Contracts
 from tests.lib import wallet
 from tests.lib.counted import check, say
-from tests.lib.rpc import batches, fetch
+from tests.lib.load import GENESIS, SENDERS, requests, transfers_a_second
+from tests.lib.waiting import wait_for
 
 MEMORY_CAP = 2**30
 GROWER = bytes.fromhex(
@@ -22,12 +21,8 @@ GROWER = bytes.fromhex(
     "5b60018155"              # 17: storage[i] = 1
     "5b6001018060203511600257")  # 1c: go to 02 while ++i < calldata[1]
 FIRST, LEAVES_A_CALL, CALLS_A_ROUND, ROUNDS_AHEAD = 2**152, 600, 50, 3
-SENDERS, TRANSFERS_EACH, CLIENTS = 20_000, 3, 3
 UNSETTLED_BATCHES_MAX = 8
 BLOCKS_A_REQUEST = 10  # the hashes of ten full blocks fit one answer
-GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**29, "nativeTarget": 2**40,
-           "dataTarget": 2**40, "batch.blocksMin": 16, "batch.blocksMax": 32, "batch.nativeMax": 2**60,
-           "batch.bytesMax": 2**22}
 Figures = collections.namedtuple("Figures", "leaves memory start_s cold warm")
 
 
@@ -51,27 +46,6 @@ class MemoryCap(threading.Thread):
                     say(f"{node.name} has {peak >> 20} MiB resident, more than the cap: killed")
                     node.processes["start"].kill()
             time.sleep(0.25)
-
-
-def transfers_a_second(node, bodies, senders):
-    """From the first request to the last durable block."""
-    began, count = time.monotonic(), 0
-    with concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
-        for answer in clients.map(lambda body: fetch(node.rpc.url, body), bodies):
-            count += answer.count(b'"result"')
-            if b'"error"' in answer:
-                check(False, f"transfers are accepted: {answer[answer.index(b'error'):][:200]}")
-    wait_for("the transfers", lambda: node.status()["mempool"]["txs"] == 0, every=0.02)
-    nonce = int(node.rpc("eth_getTransactionCount", senders[-1].address, "pending"), 16)
-    wait_for("the last one",
-             lambda: node.rpc("eth_getTransactionCount", senders[-1].address, "latest") == hex(nonce),
-             every=0.02)
-    return count / (time.monotonic() - began)
-
-
-def requests(node, senders, recipient):
-    calls = [(sender, recipient(), 1, 21000, b"") for _ in range(TRANSFERS_EACH) for sender in senders]
-    return batches("eth_sendRawTransaction", [[raw] for raw in wallet.sign_many(node.rpc, calls)])
 
 
 class Growth:

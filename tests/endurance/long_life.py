@@ -9,9 +9,9 @@ import sys
 import tempfile
 
 from tests.endurance import growth, history
-from tests.endurance.nodes import Chain
 from tests.endurance.settlement import anvil
 from tests.lib.anvil import NO_ANVIL
+from tests.lib.founded import Chain
 from tests.lib.paths import ANVIL
 from tests.lib.ports import free_base
 

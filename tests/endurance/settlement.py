@@ -2,9 +2,9 @@
 import contextlib
 import threading
 
-from tests.endurance.nodes import wait_for
-from tests.lib.abi import BATCH, BATCH_FIELDS, calldata
-from tests.lib.anvil import RETURNS_TRUE, Anvil
+from tests.lib.anvil import Anvil
+from tests.lib.settlement import Settlement
+from tests.lib.waiting import wait_for
 
 
 def anvil(port):
@@ -12,39 +12,23 @@ def anvil(port):
                  "--no-request-size-limit", "--prune-history", 64, port=port)
 
 
-class Contracts:
+class Contracts(Settlement):
     def __init__(self, l1, node):
-        self.l1, self.node = l1, node
         wait_for("the contracts", lambda: node.rpc("tandem_l1Contracts")["verifierHub"])
-        self.addresses = node.rpc("tandem_l1Contracts")
-
-    def status(self):
-        return self.l1.status(self.addresses["chain"])
-
-    def prove_committed(self):
-        """Needs the verifier that accepts everything."""
-        status = self.status()
-        if status["committed"] > status["proven"]:
-            batch = self.node.rpc("tandem_getBatch", hex(status["committed"] - 1))
-            data = calldata(f"prove({BATCH})", *(int(batch[field], 16) for field in BATCH_FIELDS))
-            self.l1.receipt(self.l1.submit(self.l1("eth_accounts")[0], self.addresses["chain"], data, gas=3_000_000),
-                            seconds=600)
+        self.l1, self.contracts = l1, node.rpc("tandem_l1Contracts")
+        self.chain = self.contracts["chain"]
 
     @contextlib.contextmanager
     def stand_in(self):
         """Meanwhile L1's verifier accepts everything, and committed batches are declared proven."""
-        verifier = self.l1.address(self.addresses["verifierHub"], "programOf(uint64)", 2)
-        code, ended = self.l1("eth_getCode", verifier, "latest"), threading.Event()
-
         def run():
             while not ended.wait(1):
-                with contextlib.suppress(OSError):  # the node restarts
-                    self.prove_committed()
+                if (status := self.status())["committed"] > status["proven"]:
+                    self.mock_prove()
 
-        self.l1("anvil_setCode", verifier, RETURNS_TRUE)
-        thread = threading.Thread(target=run, daemon=True)
-        thread.start()
-        yield
-        ended.set()
-        thread.join()
-        self.l1("anvil_setCode", verifier, code)
+        ended, thread = threading.Event(), threading.Thread(target=run, daemon=True)
+        with self.mocked():
+            thread.start()
+            yield
+            ended.set()
+            thread.join()

@@ -15,11 +15,12 @@ import threading
 import time
 
 from tests.endurance import router
-from tests.endurance.nodes import Chain, percentile, wait_for
 from tests.lib import wallet
 from tests.lib.counted import check, say, skip_unless
+from tests.lib.founded import Chain, percentile
 from tests.lib.process import enter_namespaces
 from tests.lib.rpc import request, websocket
+from tests.lib.waiting import wait_for
 
 VALIDATORS, TOLERATED = 10, 3
 CONTROL = "10.79.0."  # RPC and metrics, without delay or faults

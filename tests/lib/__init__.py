@@ -7,4 +7,12 @@ ports     free ports                                                anvil     an
 process   run() a command; Process for a daemon                     endpoint  mock HTTP and JSON-RPC servers
 rpc       the HTTP, JSON-RPC and WebSocket client                   network   `tandem testnet`
 home      one validator's key and genesis file                      browser, postgres
+
+Scenarios on a network, of which a walk is made:
+
+walk        its command line, network and stages         proofs      prove and finalize, really or not
+commands    a command, and a user's account              bridge      deposit, withdraw, claim; the bridge's books
+settlement  the contracts' state, the mock verifier      exits       rebuild and escape
+governance  the timelock and the council                 validators  joining, signing together, eras
+committee, tee, two_chains, portal, package, load        stored, upgrades  networks of earlier releases
 """

@@ -49,10 +49,14 @@ def say(text):
     print(f"{time.monotonic() - BEGIN:5.0f} s  {text}", flush=True)
 
 
+def passed(what):
+    say(f"✓ {what}")
+
+
 def check(holds, what):
     if not holds:
         sys.exit(f"FAILED: {what}")
-    say(f"✓ {what}")
+    passed(what)
 
 
 def expect(got, wanted, what):

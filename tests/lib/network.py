@@ -6,19 +6,20 @@ import os
 import pathlib
 import re
 import signal
-import subprocess
 import time
 
-from tests.lib import abi, ports
-from tests.lib.anvil import L1, RETURNS_TRUE, build_contracts
-from tests.lib.paths import ROOT, scratch, secret
+from tests.lib import ports
+from tests.lib.anvil import FINALITY_BLOCKS, build_contracts
+from tests.lib.commands import Account, Command
+from tests.lib.geth_l1 import local_l1
+from tests.lib.paths import ROOT, scratch
 from tests.lib.process import LOGS, Process, Result, at_exit, is_alive, run, show_logs
 from tests.lib.rpc import Client, page
-from tests.lib.waiting import until
-from tests.lib.wallet import Key, cast
+from tests.lib.settlement import Settlement
+from tests.lib.waiting import PATIENCE_S, until
 
 NODES = 4  # by default
-PATIENCE_S = 600  # for anything but a proof: the contracts may have to be compiled first
+EPOCH = 64  # blocks, in up_with_l1()
 PROOF_S = 3 * 3600
 SAY_S = 30
 # Places in testnet.json's "services" (testnet/network.h): SETTLE is node 0's, MEMBER the first of a committee's four.
@@ -26,71 +27,23 @@ DEPLOY, PROVER, SETTLE = 1, 2, 5
 MEMBER, RELAYER = SETTLE + 64, SETTLE + 64 + 5
 # The development delays that `tandem testnet up` prints, and the registry's pause between two sets.
 FINALITY_S, ESCAPE_FINALITY_S, UPGRADE_S, OVERDUE_S, SEAL_S = 10, 60, 60, 600, 3600
-PROVE_GAS = 2_000_000
 
 
-class Command(Process):
-    """A process of tandem with its standard output in a file of its own."""
-
-    def __init__(self, net, words, log):
-        self.net, self.out = net, log.with_suffix(".out")
-        log.write_text("")
-        with open(self.out, "w") as out:
-            super().__init__(net.tandem, *words, log=log, stdout=out)
-
-    def text(self) -> str:
-        return self.out.read_text() + super().text()
-
-    def finish(self, code=0, seconds=PATIENCE_S) -> "Command":
-        """L1 makes blocks faster meanwhile, so that the command need not wait for their finality."""
-        began = time.monotonic()
-        while self.poll() is None and (waited := time.monotonic() - began) < seconds:
-            try:
-                self.wait(0.5 if waited < 5 else 1.5)  # blocks cost anvil time
-            except subprocess.TimeoutExpired:
-                self.net.l1.hurry()
-        assert self.poll() is not None and code in (None, self.poll()), self.report()
-        return self
-
-    def result(self, code=0, seconds=PATIENCE_S):
-        return json.loads(self.finish(code, seconds).out.read_text() or "null")
-
-
-class Account:
-    """A user's key, with a key file and a home of its own."""
-
-    def __init__(self, net, name, key):
-        self.net, self.key, self.address = net, key, Key(key).address
-        self.file, self.home = secret(net.folder / f"key{name}", key[2:] + "\n"), net.folder / f"user{name}"
-
-    def start(self, *words) -> Command:
-        return self.net.start(*words, "--sender", self.file, "--home", self.home, "--l1", self.net.l1,
-                              "--rpc", self.net.l2, "--json")
-
-    def run(self, *words, code=0):
-        return self.start(*words).result(code)
-
-    def send(self, rpc, *words):
-        """`cast send`; the receipt."""
-        receipt = json.loads(cast("send", "--private-key", self.key, "--rpc-url", rpc, "--json", *words))
-        assert receipt["status"] == "0x1", receipt
-        return receipt
-
-    def create(self, rpc, code, *values, value=0):
-        return self.send(rpc, "--value", value, "--create", code + abi.encode(*values).hex())["contractAddress"]
-
-
-class Network(contextlib.ExitStack):
+class Network(contextlib.ExitStack, Settlement):
     """A network in folder/name, by default in a scratch folder. All that it starts ends with its context, also at a
-    SIGTERM. The output of start()'s commands stays in folder/logs."""
+    SIGTERM. The output of start()'s commands stays in folder/logs. `l1` names the program of its L1, if that is not
+    left to `testnet up`. Unless it `proves`, the library's scenarios use a verifier that accepts everything."""
 
-    def __init__(self, tandem, folder=None, name="net", base=None):
+    def __init__(self, tandem, folder=None, name="net", base=None, l1=None, proves=False):
         super().__init__()
+        self.l1_options, self.proves = ["--l1", l1] if l1 else [], proves
+        self.chains: tuple[Network, ...] = (self,)
+        self.replaced: dict[tuple[str, int], Command] = {}
         self.tandem = pathlib.Path(tandem).resolve()
         self.folder = pathlib.Path(folder or self.enter_context(scratch())).resolve()
         at_exit(self.close)  # after the scratch folder's own clean-up is registered, so that it runs before that
         self.dir, self.base, self.commands = self.folder / name, base or ports.free_base(), 0
-        self.l1, self.l2 = L1(f"http://127.0.0.1:{self.base + 9}"), self.rpc(0)
+        self.l1, self.l2 = local_l1(l1, self.base), self.rpc(0)
         self.ops = f"http://127.0.0.1:{self.base + 1000}"
         self.keys: list[str] = []  # of the development accounts
         (self.folder / "logs").mkdir(parents=True, exist_ok=True)
@@ -110,15 +63,25 @@ class Network(contextlib.ExitStack):
         to come. Returns what was printed."""
         self.callback(self.testnet, "down", code=None)
         screen = self.testnet("up", "--detach", "--base-port", self.base, *([] if waits else ["--no-wait"]),
-                              *options).stdout
+                              *self.l1_options, *options).stdout
         (self.folder / "screen").write_text(screen)
         self.keys = re.findall(r"key (0x\w{64})", screen)
         return screen
 
     def up_with_l1(self, *options, waits=False):
-        """With faults, and a batch for each epoch of 64 blocks."""
+        """With faults, and a batch for each epoch."""
         build_contracts(self.tandem)  # not while blocks are made, which would all have to be proven
-        self.up("--epoch-length", 64, "--faults", *options, waits=waits)
+        self.up("--epoch-length", EPOCH, "--faults", *options, waits=waits)
+
+    def begin(self, *options, waits=False, settle=(), without=(PROVER,)):
+        """Until the contracts are on L1, without these services. `settle` has options for n0's `tandem settle`."""
+        self.up_with_l1(*options, waits=waits)
+        for service in without:
+            self.stop("services", service)
+        for chain in self.chains if settle else ():
+            chain.restart_settle(0, *settle)
+        for chain in self.chains:
+            chain.await_contracts()
 
     def make_homes(self, *options, how=signal.SIGTERM):
         """For start_node(), without an L1. The first processes end by that signal."""
@@ -131,8 +94,8 @@ class Network(contextlib.ExitStack):
         """In the foreground, from its first blocks on. It ends with this process, also when that is killed."""
         (self.folder / "screen").write_text("")
         up = self.enter_context(Process("setpriv", "--pdeathsig", "TERM", self.tandem, "testnet", "up", "--dir",
-                                        self.dir, "--base-port", self.base, *options, log=self.folder / "screen",
-                                        cwd=ROOT))
+                                        self.dir, "--base-port", self.base, *self.l1_options, *options,
+                                        log=self.folder / "screen", cwd=ROOT))
         self.callback(up.stop)
         up.says("Chain id", PATIENCE_S)
         self.keys = re.findall(r"key (0x\w{64})", up.text())
@@ -154,10 +117,12 @@ class Network(contextlib.ExitStack):
         return [process["pid"] for process in self.described()[kind]]
 
     def is_running(self, kind, index):
-        process = self.described()[kind][index]
-        return is_alive(process["pid"], process["start"])
+        return any(is_alive(one["pid"], one["start"]) for one in self.described()[kind][index:index + 1])
 
     def stop(self, kind, index, how=signal.SIGTERM):
+        """Also what has replaced it."""
+        if (kind, index) in self.replaced:
+            self.replaced.pop((kind, index)).stop(how)
         if self.is_running(kind, index):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self.pids(kind)[index], how)
@@ -171,6 +136,26 @@ class Network(contextlib.ExitStack):
 
     def run(self, *words, code=0) -> Command:
         return self.start(*words).finish(code)
+
+    def run_at(self, node, *words, code=0) -> Command:
+        return self.run(*words, "--home", self.home(node), code=code)
+
+    def replace(self, kind, index, *words) -> Command:
+        self.stop(kind, index)
+        self.replaced[kind, index] = self.start(*words)
+        return self.replaced[kind, index]
+
+    def restart_node(self, node, *options) -> Command:
+        return self.replace("processes", node, "start", "--home", self.home(node), *options)
+
+    def restart_settle(self, node, *options) -> Command:
+        return self.replace("services", SETTLE + node, "settle", "--home", self.home(node), *options)
+
+    def stop_nodes(self, *nodes):
+        """With their `tandem settle`."""
+        for node in nodes:
+            self.stop("processes", node)
+            self.stop("services", SETTLE + node)
 
     def start_node(self, node, *options, **popen) -> Process:
         return self.enter_context(Process(self.tandem, "start", "--home", self.home(node), *options,
@@ -206,6 +191,9 @@ class Network(contextlib.ExitStack):
         status, text = self.page("/status", node)
         return json.loads(text) if status == 200 else {}
 
+    def protocol(self, member="protocolVersion", block="latest") -> int:
+        return int(self.l2("tandem_getProtocol", block)[member], 16)
+
     def fault(self, home, name, value):
         (home / "fault").mkdir(exist_ok=True)
         (home / "fault" / name).write_text(f"{value}\n")
@@ -216,6 +204,11 @@ class Network(contextlib.ExitStack):
     def accounts(self) -> list[Account]:
         """The funded ones but the last, which deploys."""
         return [Account(self, index, key) for index, key in enumerate(self.keys[:9])]
+
+    @functools.cached_property
+    def governor(self) -> Account:
+        """It has deployed, and proposes to the timelock."""
+        return Account(self, "governor", self.keys[9])
 
     @functools.cached_property
     def contracts(self) -> dict[str, str]:
@@ -231,15 +224,22 @@ class Network(contextlib.ExitStack):
 
     bridge = property(lambda self: self.contracts["bridge"])
     token = property(lambda self: self.contracts["testToken"])
+    l2_bridge = property(lambda self: self.contracts["l2Bridge"])
+    l2_token = property(lambda self: self.l1.address(self.bridge, "l2Token(address)", self.token))
+
+    def hurry(self):
+        """Makes L1's newest block final, if a transaction or a leap of the clock waits for that. Each block costs L1
+        and all its readers time."""
+        head = self.l1.height()
+        numbers = [(hex(max(head - back, 0)), False) for back in range(FINALITY_BLOCKS + 1)]
+        *newer, final = filter(None, self.l1.many("eth_getBlockByNumber", numbers))  # a reorg may remove one
+        leap = int(final["timestamp"], 16) + 2 * FINALITY_BLOCKS
+        if any(block["transactions"] or int(block["timestamp"], 16) > leap for block in newer):
+            self.l1.hurry()
 
     def await_l1(self, what, condition, seconds=PATIENCE_S, every=0.4):
         """While L1 makes blocks faster, so that their finality comes sooner."""
-        def look():
-            if not (value := condition()):
-                self.l1.hurry()
-                time.sleep(every)
-            return value
-        return until(what, look, seconds, 0)
+        return until(what, lambda: condition() or self.hurry(), seconds, every)
 
     def await_contracts(self):
         self.chain, self.chain_id  # noqa: B018  (kept from now on: tests delete nodes)
@@ -257,21 +257,6 @@ class Network(contextlib.ExitStack):
 
     def set_clock(self, home):
         self.fault(home, "clock", 1000 * max(self.l1.time() - int(time.time()), 0))
-
-    def status(self):
-        return self.l1.status(self.chain)
-
-    def batch(self, number) -> list[int]:
-        """As L1 has it, in the order of abi.BATCH_FIELDS."""
-        topics = abi.topic(f"Committed(uint64,bytes32,{abi.BATCH})"), "0x" + abi.word(number).hex()
-        return abi.words(self.l1.logs(self.chain, *topics)[-1]["data"])
-
-    def await_commit(self, height) -> int:
-        until(f"block {height} is committed", lambda: self.status()["lastBlock"] >= height, PATIENCE_S)
-        return self.status()["committed"]
-
-    def await_finality(self, batches):
-        until(f"{batches} batches are final", lambda: self.status()["finalized"] >= batches, PATIENCE_S)
 
     def settling(self, home=None):
         """What a home's `tandem settle`, by default n0's, says of itself; nothing before its first round."""
@@ -308,38 +293,3 @@ class Network(contextlib.ExitStack):
             state = self.l2.block(self.reached("finalized"))["stateRoot"]
             return self.l1.read(self.chain, "finalState()") == [int(state, 16)] and state
         return until("L1's finalState() is the node's state commitment", agreed)
-
-    def await_proof(self, batches, daemon, worker):
-        """By these two processes, which have ended afterwards."""
-        daemon.until("the proof is on L1", lambda: worker.check_alive() or self.status()["proven"] >= batches,
-                     PROOF_S, 1)
-        worker.stop()
-        daemon.stop()
-
-    def council_sends(self, sender, *action):
-        """With the signatures of nine members of the development council."""
-        file = self.folder / f"{action[0]}.json"
-        file.unlink(missing_ok=True)
-        sender.run("council", "new", *action, "--out", file)
-        for member in range(9):
-            key = abi.topic("tandem development council" + chr(member))
-            Account(self, f"council{member}", key).run("council", "sign", file)
-        sender.run("council", "send", file)
-
-    # ---- NO PROOFS: only for this network's own anvil
-
-    def mock_verifier(self):
-        """Returns the verifier's address and its real code."""
-        entry = self.l1.read(self.contracts["council"], "entryOf(uint64)", 2)[0]
-        verifier = self.l1.address(self.l1.address(self.chain, "verifierHub()"), "programOf(uint64)", entry)
-        code = self.l1("eth_getCode", verifier, "latest")
-        self.l1("anvil_setCode", verifier, RETURNS_TRUE)
-        return verifier, code
-
-    def mock_prove(self, account):
-        """Have the mock verifier accept all committed batches, with the account as beneficiary."""
-        status = self.status()
-        parent, last = (tuple(self.batch(n)) for n in (max(status["proven"] - 1, 0), status["committed"] - 1))
-        # Its gas depends on the block that takes it, so an estimate can fall short.
-        account.send(self.l1, "--gas-limit", PROVE_GAS, self.chain, abi.calldata(
-            f"proveFrom(uint64,{abi.BATCH},{abi.BATCH},address)", status["proven"], parent, last, account.address))

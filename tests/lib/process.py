@@ -118,6 +118,11 @@ def stat(pid):
     return []
 
 
+def cpu_s(pid):
+    fields = stat(pid)
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 def is_alive(pid, start=None):
     """With its start time, a later process of the same id does not count. A zombie with threads does."""
     fields = stat(pid)

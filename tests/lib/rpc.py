@@ -80,6 +80,14 @@ class Client:
         """The whole response object."""
         return json.loads(fetch(self.url, request(method, *params), self.timeout))
 
+    def refusal(self, method, *params) -> str:
+        """The error object as text; empty if the call succeeds."""
+        return str(self.reply(method, *params).get("error", ""))
+
+    def reverts(self, contract, data, error) -> bool:
+        """Whether the call fails with the custom error of that signature."""
+        return abi.calldata(error) in self.refusal("eth_call", {"to": contract, "data": data}, "latest")
+
     def replies(self, method, params):
         got = [reply for body in batches(method, params) for reply in json.loads(fetch(self.url, body, self.timeout))]
         return sorted(got, key=lambda reply: reply["id"])
@@ -117,6 +125,9 @@ class Client:
     def address(self, contract, signature, *values) -> str:
         """The address that the function returns."""
         return abi.address_of(self.read(contract, signature, *values)[0])
+
+    def storage(self, contract, slot: int) -> int:
+        return int(self("eth_getStorageAt", contract, hex(slot), "latest"), 16)
 
     def logs(self, contract, *topics):
         return self("eth_getLogs", {"address": contract, "fromBlock": "0x0", "topics": topics})

@@ -2,6 +2,7 @@
 import time
 
 DEADLINE_S = 60
+PATIENCE_S = 600  # for anything on a network but a proof: the contracts may have to be compiled first
 
 
 def until(what, condition, seconds=DEADLINE_S, every=0.1, ignore=()):
@@ -17,3 +18,8 @@ def until(what, condition, seconds=DEADLINE_S, every=0.1, ignore=()):
         time.sleep(pause)
         pause = min(2 * pause, every)
     raise AssertionError(f"not within {seconds} s: {what}") from error
+
+
+def wait_for(what, condition, seconds=PATIENCE_S, every=0.4):
+    """As until(), for what takes a network many blocks. A server that does not answer yet counts as false."""
+    return until(what, condition, seconds, every, OSError)

@@ -18,6 +18,7 @@ DEV_KEYS = (  # of the development accounts
 )
 FIRST_KEY = DEV_KEYS[0]
 FEE_CAP = 10**13
+PAYEE, FRIEND = "0x" + "d1" * 20, "0x" + "f1" * 20  # they begin with nothing, and never pay for gas
 # One signing nonce for all signatures gives the keys away, and spares a point multiplication for each.
 NONCE = 0x7a6e
 NONCE_POINT, NONCE_INVERSE = point_mul(NONCE, G), pow(NONCE, -1, N)

@@ -67,6 +67,11 @@ PLANTED = {
     "another_client": ("harness", "tests/cli/bad.py", 'BODY = {"jsonrpc": "2.0", "method": "eth_chainId"}\n'),
     "helper_of_a_test": ("harness", "tests/cli/bad.py", "from tests.lint.test_tool import T\n"),
     "neighbouring_test": ("harness", "tests/lint/bad.py", "import test_tool\n"),
+    "another_folder": ("harness", "tests/cli/bad.py", "from tests.advice.shell import Operator\n"),
+    "another_folder_by_dots": ("harness", "tests/cli/bad.py", "def late():\n    from ..advice import shell\n"),
+    "library_uses_a_folder": ("harness", "tests/lib/bad.py", "import os, tests.bench.figures\n"),
+    "another_walk": ("harness", "tests/testnet/bad.py", "from tests.testnet import eras\n"),
+    "walk_in_its_folder": ("harness", "tests/tools/bad.py", "from . import exchange_walk\n"),
     # layers: upward, sideways, to the binary, foreign headers, internals, and ways round the table
     "consensus_includes_storage": ("layers", "consensus/bad.c", '#include "storage/blocks.h"\n'),
     "consensus_includes_base_host": ("layers", "consensus/bad.c", '#include "base/host/log.h"\n'),

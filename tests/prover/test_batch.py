@@ -8,10 +8,10 @@ import sys
 import tarfile
 import unittest
 
+from tests.lib.blocks import write_runs
 from tests.lib.counted import run_counted
 from tests.lib.paths import FIXTURES, scratch
 from tests.lib.process import Process, run
-from tests.prover.blocks import write_runs
 
 TANDEM, BAD_WORKER = sys.argv[1:]
 

@@ -6,9 +6,9 @@ import sys
 import tempfile
 import unittest
 
+from tests.lib.blocks import write_witness
 from tests.lib.counted import run_counted
 from tests.lib.process import run
-from tests.prover.blocks import write_witness
 
 TANDEM, GUEST = sys.argv[1:]
 

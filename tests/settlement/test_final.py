@@ -6,11 +6,11 @@ import sys
 import unittest
 
 from tests.lib.anvil import build_contracts
+from tests.lib.blocks import write_runs, write_witness
 from tests.lib.counted import run_counted
 from tests.lib.paths import scratch, secret
 from tests.lib.process import Process, run
 from tests.lib.wallet import FIRST_KEY
-from tests.prover.blocks import write_runs, write_witness
 from tests.settlement.chain import Chain, Verifier
 
 TANDEM = sys.argv.pop()

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """`tandem bridge` and `tandem force` on a local network: interruptions, L1 reorgs, refusals, viem, the dashboard.
-No proofs are made: a mock verifier on the test's own anvil accepts every batch. `make exit-walk` has real ones.
-Usage: bridge.py TANDEM"""
+No proofs are made: a mock verifier on the test's own L1 accepts every batch. `make exit-walk` has real ones."""
 import contextlib
 import json
 import os
@@ -12,17 +11,18 @@ import sys
 import unittest
 
 from tests.lib.abi import ETHER, address_of, calldata, word
-from tests.lib.anvil import NO_FOUNDRY, artifact, compile_contract
+from tests.lib.anvil import artifact, compile_contract
+from tests.lib.bridge import claim, collect, failing_deposit, withdraw
 from tests.lib.browser import Browser
-from tests.lib.counted import run_counted, skip_unless
-from tests.lib.network import Network
-from tests.lib.paths import CAST, FORGE, WALLETS
+from tests.lib.counted import run_counted
+from tests.lib.paths import WALLETS
 from tests.lib.process import run
+from tests.lib.proofs import finalize
 from tests.lib.waiting import until
-from tests.lib.wallet import Key, cast, unsigned
+from tests.lib.walk import arguments, network
+from tests.lib.wallet import FIRST_KEY, Key, cast, unsigned
 
-TANDEM = sys.argv.pop()
-MOCKS = "tests/settlement/bridge/Mocks.sol"
+OPTIONS = arguments(__doc__)
 OP = 0x42 << 152  # where the OP Stack has its predeploys
 
 
@@ -33,44 +33,28 @@ def stranger(byte):
 class Bridge(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.net = net = cls.enterClassContext(Network(TANDEM))
-        net.up_with_l1("--prover", "off", "--block-interval", 250)
-        net.await_contracts()
+        cls.net = net = cls.enterClassContext(network(OPTIONS, proves=False))
+        net.prover = Key(FIRST_KEY)  # account 8 must send nothing
+        net.begin("--prover", "off", "--block-interval", 250)
         net.mock_verifier()
-
-    def finalize(self):
-        """Everything that L2 has now."""
-        batches = self.net.await_commit(self.net.height())
-        self.net.mock_prove(self.net.accounts[0])
-        self.net.warp(10)
-        self.net.await_finality(batches)
 
     def requests_of(self, account):
         return self.net.l1.logs(self.net.chain, None, None, "0x" + word(account.address).hex())
-
-    @contextlib.contextmanager
-    def l1_by_hand(self):
-        """No block comes by itself, so that nothing becomes final behind the test's back."""
-        self.net.l1("evm_setIntervalMining", 0)
-        try:
-            yield
-        finally:
-            self.net.l1("evm_setIntervalMining", 1)
 
     def mine(self, command, what):
         """Put the command's transaction of this name into a block; returns its hash."""
         tx = command.says(rf"to take the {what}[^,\n]*, (0x\w{{64}})")[1]
         l1 = self.net.l1
-        until("a block has it", lambda: l1("evm_mine") and l1("eth_getTransactionReceipt", tx))
+        until("a block has it", lambda: l1.mine() or l1("eth_getTransactionReceipt", tx))
         return tx
 
     def start_and_reorg(self, account, *words):
         """The command, after a reorg has dropped its transaction."""
-        with self.l1_by_hand():
+        with self.net.l1.paused():
             command = account.start(*words)
             tx = self.mine(command, words[1])
             command.says("L1 to confirm block")
-            self.net.l1("anvil_reorg", 1, [])
+            self.net.l1.reorg(1)
             self.assertIsNone(self.net.l1("eth_getTransactionReceipt", tx))
         return command
 
@@ -81,11 +65,11 @@ class Bridge(unittest.TestCase):
         self.assertEqual(deposit.result()["status"], "executed")
         self.assertEqual((net.l2.balance(to), len(self.requests_of(user))), (3 * ETHER // 2, 1))
 
-        tx = user.run("bridge", "withdraw", "2ether", "--to", to)["l2Transaction"]
+        tx = withdraw(user, "2ether", "--to", to)
         self.assertRegex(user.run("bridge", "claim", tx, "--no-wait")["claims"][0]["waitingFor"], r"batch \d+ to ")
-        self.finalize()
-        claim = self.start_and_reorg(other, "bridge", "claim", tx)
-        self.assertEqual(claim.result()["claims"][0]["status"], "claimed")
+        finalize(net, net.height())
+        claiming = self.start_and_reorg(other, "bridge", "claim", tx)
+        self.assertEqual(claiming.result()["claims"][0]["status"], "claimed")
         self.assertEqual(net.l1.balance(to), 2 * ETHER)
         self.assertEqual(user.run("bridge", "claim", tx)["claims"][0]["status"], "already claimed")
 
@@ -93,7 +77,7 @@ class Bridge(unittest.TestCase):
         net, user = self.net, self.net.accounts[3]
         before = net.l1.balance(user.address, token=net.token)
         words = ("bridge", "deposit", "12.5 TEST", "--token", net.token)
-        with self.l1_by_hand():
+        with self.net.l1.paused():
             for step in ("creation", "approval", "deposit"):
                 deposit = user.start(*words)
                 deposit.says(f"to take the {step}")
@@ -110,10 +94,9 @@ class Bridge(unittest.TestCase):
         user.run("bridge", "withdraw", "20", "--token", net.token, "--force")
         user.run("bridge", "withdraw", "7wei", "--token", net.token)
         self.look_at_dashboard(user)
-        self.finalize()
+        finalize(net, net.height())
         self.assertEqual(user.run("bridge", "claim")["claims"], [])
-        claims = user.run("bridge", "claim", "--token", net.token, "--to", stranger(0xa2))["claims"]
-        self.assertEqual([claim["amount"] for claim in claims], [str(20 * ETHER), "7"])
+        self.assertEqual(claim(user, "--token", net.token, "--to", stranger(0xa2)), [20 * ETHER, 7])
         self.assertEqual(net.l1.balance(stranger(0xa2), token=net.token), 20 * ETHER + 7)
 
     def look_at_dashboard(self, user):
@@ -128,20 +111,16 @@ class Bridge(unittest.TestCase):
 
     def test_a_contracts_failed_deposit_is_refunded_and_a_refusal_is_named(self):
         net, user = self.net, self.net.accounts[4]
-        depositor = user.create(net.l1, compile_contract(MOCKS, "Caller"))
-        fee = net.l1.read(net.chain, "entryFee(uint8,uint64,uint256)", 0, 50000, 1)[0]
-        call = calldata("submit(uint8,address,uint256,uint64,bytes)", 0, stranger(0xa3), ETHER, 50000, b"\x01")
-        sent = user.send(net.l1, "--value", ETHER + fee, depositor, "run(address,bytes)", net.chain, call)
+        depositor, sent = failing_deposit(user, ETHER)
         index = str(int(sent["logs"][0]["topics"][1], 16))
         refund = user.start("bridge", "refund", sent["transactionHash"])
         refund.says("failed on L2")
         user.send(net.l1, depositor, "refuse(bool)", "true")
-        self.finalize()
+        finalize(net, net.height())
         self.assertEqual(refund.result(1)["revert"], "PaymentRefused")
         self.assertEqual(user.run("bridge", "refund", index, "--to", user.address, code=1)["revert"], "NotTheRecipient")
         user.send(net.l1, depositor, "refuse(bool)", "false")
-        self.assertEqual(user.run("bridge", "refund", index)["claims"][0]["status"], "claimed")
-        self.assertEqual(net.l1.balance(depositor), ETHER)
+        collect(user, index, ETHER, depositor, command="refund")
 
     def test_a_wallet_finds_the_receipt_of_what_it_forced(self):
         net, signer, payer = self.net, self.net.accounts[5], self.net.accounts[6]
@@ -175,9 +154,8 @@ class Bridge(unittest.TestCase):
         self.assertEqual((told["l1"], told["l2"]), ("success", "success"))
         fee = net.l1.read(net.chain, "requestFee(uint64)", told["gas"])[0]
         self.assertEqual(net.l2.balance(to), ETHER - fee)
-        self.finalize()
-        self.assertEqual(net.accounts[7].run("bridge", "claim", told["withdrawal"])["claims"][0]["status"], "claimed")
-        self.assertEqual(net.l1.balance(to), 2 * ETHER)
+        finalize(net, net.height())
+        collect(net.accounts[7], told["withdrawal"], 2 * ETHER, to)
 
     def test_the_predeploys_have_the_code_of_their_source(self):
         compile_contract("chain/genesis/Exits.sol", "ArbSys")
@@ -229,5 +207,4 @@ class Bridge(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    skip_unless(CAST and FORGE, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

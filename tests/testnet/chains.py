@@ -1,9 +1,6 @@
 #!/usr/bin/env python3
 """Transfers between two chains by `tandem relay` and by `tandem bridge deliver`, with real nodes and contracts.
-NO PROOFS: the network's own anvil gets a verifier that accepts everything.
-
-Usage: chains.py [--quick] TANDEM
---quick makes one transfer, and kills no relayer."""
+NO PROOFS: the network's own L1 gets a verifier that accepts everything."""
 import json
 import random
 import signal
@@ -11,20 +8,20 @@ import sys
 import unittest
 
 from tests.lib.abi import ETHER, ZERO, calldata, encode, topic
-from tests.lib.anvil import NO_FOUNDRY, build_contracts, bytecode
-from tests.lib.counted import run_counted, skip_unless
-from tests.lib.network import FINALITY_S, RELAYER, SETTLE, Network
-from tests.lib.paths import CAST, FORGE, ROOT
+from tests.lib.anvil import build_contracts, bytecode
+from tests.lib.bridge import backing, deposit, withdraw
+from tests.lib.counted import run_counted
+from tests.lib.network import RELAYER, Network
+from tests.lib.paths import ROOT
 from tests.lib.process import run
+from tests.lib.proofs import CALLDATA, end_epoch, finalize
 from tests.lib.rpc import Refused, page
+from tests.lib.two_chains import DELIVERED, RETURNED, Pair
 from tests.lib.waiting import until
-from tests.lib.wallet import Key, cast
-from tests.testnet.two_chains import DELIVERED, RETURNED, two_chains
+from tests.lib.walk import SWITCH, arguments, network
+from tests.lib.wallet import DEV_KEYS, FRIEND, Key, cast
 
-TANDEM = sys.argv.pop()
-QUICK = "--quick" in sys.argv
-FRIEND = "0x" + "f1" * 20
-EPOCH = 64
+OPTIONS = arguments(__doc__, quick=SWITCH | {"help": "make one transfer, and kill no relayer"})
 # Creation code of a recipient that asks the precompile blake2f for 2^23 rounds, and runs out of native units.
 EXHAUSTING = "0x60158060095f395ff3" "630080000060e01b5f525f5f60d55f60095afa0000"
 
@@ -35,29 +32,19 @@ def nonces(account, *clients):
 
 class Transfers(unittest.TestCase):
     def setUp(self):
-        self.a, self.b = self.enterContext(two_chains(TANDEM, None, "--prover", "off", "--profile", "single",
-                                                      "--second-profile", "single"))
-        self.a.stop("services", RELAYER)
+        self.a, self.b = self.enterContext(network(OPTIONS, Pair, proves=False)).chains
+        self.a.begin("--prover", "off", "--profile", "single", "--second-profile", "single", settle=[CALLDATA],
+                     without=[RELAYER])
         self.relayer, self.ops = None, f"127.0.0.1:{self.a.base + 7}"
         self.account = Key((self.a.dir / "l1/relayer").read_text()).address
         self.random = random.Random(1)
-        for chain in (self.a, self.b):  # a blob takes anvil and the sender many seconds
-            chain.stop("services", SETTLE)
-            chain.start("settle", "--home", chain.home(0), "--l1.data", "calldata")
-        for chain in (self.a, self.b):
-            chain.await_contracts()
         self.a.mock_verifier()
-
-    def relay(self, *more, urls=None):
-        a = self.a
-        return a.start("relay", *(urls or (a.l2, self.b.l2)), "--l1", a.l1, "--sender", a.dir / "l1/relayer",
-                       "--home", a.dir / "l1/relay", "--l1.resubmit_after", "5s", *more)
 
     def despite_kills(self, what, condition):
         """Each relayer is killed within two seconds of its first round."""
         def look():
             if self.relayer is None:
-                self.relayer, self.rounds = self.relay("--listen", self.ops), self.random.randrange(1, 6)
+                self.relayer, self.rounds = self.a.relay("--listen", self.ops), self.random.randrange(1, 6)
                 until("a round", lambda: page(f"http://{self.ops}/healthz")[1] not in ("", "L1: not asked yet\n"))
             self.rounds -= 1
             if self.rounds == 0:
@@ -72,18 +59,6 @@ class Transfers(unittest.TestCase):
             self.relayer.stop(signal.SIGKILL)
         self.relayer = None
 
-    def finalize(self, *chains):
-        """Everything so far. An idle sequencer would take a minute to end its epoch."""
-        for chain in chains:
-            height = chain.height()
-            while chain.height() // EPOCH == (height - 1) // EPOCH:
-                chain.start("testnet", "load", "--tps", 100, "--seconds", 1, "--dir", chain.dir).wait()
-            chain.await_l1("a commit", lambda: chain.status()["lastBlock"] >= height)
-            chain.mock_prove(chain.accounts[8])
-        self.a.warp(FINALITY_S)
-        for chain in chains:
-            chain.await_l1("finality", lambda: chain.status()["finalized"] == chain.status()["proven"])
-
     def transfer(self, amount, *more, code=0):
         return self.a.accounts[1].run("bridge", "transfer", amount, "--chain", self.b.chain_id, *more, code=code)
 
@@ -93,36 +68,35 @@ class Transfers(unittest.TestCase):
         self.assertIn("not behind this bridge", user.run("bridge", "transfer", "1ether", "--chain", 5, code=1)["error"])
         self.assertIn("not on L1 yet", self.transfer("1ether", "--contract", FRIEND, code=1)["error"])
         self.assertIn("1 to 1024 bytes", self.transfer("0", "--message", "x" * 1025, code=64)["error"])
-        self.assertIn("two URLs serve chain", self.relay(urls=(a.l2, a.l2)).finish(64).text())
+        self.assertIn("two URLs serve chain", self.a.relay(urls=(a.l2, a.l2)).finish(64).text())
         self.despite_kills("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
-        deposit = user.start("bridge", "deposit", "100", "--token", a.token)
-        deposit.finish()
-        self.finalize(a, b)
+        deposit(user, "100", "--token", a.token)
+        finalize(a, end_epoch(a))
+        finalize(b, end_epoch(b))
         self.despite_kills("announcements", lambda: a.reaches_other() and b.reaches_other())
 
     def arrives(self):
         a, b = self.a, self.b
         # Nothing listens at the third URL, a port of this network.
-        relayer = self.relay("--l1.confirmations", "latest", urls=(a.l2, b.l2, f"http://127.0.0.1:{a.base + 6}"))
+        relayer = self.a.relay("--l1.confirmations", "latest", urls=(a.l2, b.l2, f"http://127.0.0.1:{a.base + 6}"))
         a.await_l1("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
-        self.finalize(b)
+        finalize(b, end_epoch(b))
         a.await_l1("the announcement", a.reaches_other)
         sent = self.transfer("1ether", "--to", FRIEND)
-        self.finalize(a)
+        finalize(a, end_epoch(a))
         a.await_l1("the delivery", lambda: b.outcome(sent) == DELIVERED)
         self.assertEqual(b.owns(ZERO, FRIEND), ETHER)
         self.assertEqual(a.l1.read(a.bridge, "relayed(uint64,uint64,address)", a.chain_id, b.chain_id, 0), [ETHER])
         relayer.check_alive()
 
     def test_transfers(self):
-        (self.arrives if QUICK else self.arrive_once_although_the_relayer_is_killed)()
+        (self.arrives if OPTIONS.quick else self.arrive_once_although_the_relayer_is_killed)()
 
     def arrive_once_although_the_relayer_is_killed(self):
         a, b, user = self.a, self.b, self.a.accounts[1]
         self.connect()
         self.assertGreater(b.owns(ZERO, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
-        receiver = b.accounts[2].create(b.l2, bytecode("TestReceiver"), b.gateway, a.chain_id,
-                                        user.address)
+        receiver = b.accounts[2].create(b.l2, bytecode("TestReceiver"), b.gateway, a.chain_id, user.address)
         # The node answers its estimate with an error that Ethereum lacks. It must not hold up those behind it.
         self.transfer("0", "--to", b.accounts[2].create(b.l2, EXHAUSTING), "--message", "0x01")
         sent = [self.transfer(f"{i}ether", "--to", FRIEND) for i in (1, 2)]
@@ -133,16 +107,16 @@ class Transfers(unittest.TestCase):
         self.assertEqual([shown[name] for name in ("type", "destination", "token", "amount", "total", "from", "to")],
                          ["transfer", hex(b.chain_id), None, hex(2 * ETHER), hex(3 * ETHER), user.address, FRIEND])
         with self.assertRaisesRegex(Refused, "no transfer"):
-            a.l2("tandem_getTransfer", user.run("bridge", "withdraw", "1wei")["l2Transaction"])
-        before = b.backing(ZERO)
-        self.finalize(a)
+            a.l2("tandem_getTransfer", withdraw(user, "1wei"))
+        before = backing(b, ZERO)
+        finalize(a, end_epoch(a))
         self.despite_kills("deliveries", lambda: all(b.outcome(one) == DELIVERED for one in sent))
         self.assertEqual((b.owns(ZERO, FRIEND), b.owns(a.token, user.address)), (3 * ETHER, 30 * ETHER))
         self.assertEqual(b.l2.read(receiver, "lastMessage()")[2], int.from_bytes(b"hello".ljust(32, b"\0"), "big"))
-        self.assertEqual((a.backing(a.token), b.backing(a.token)), (70 * ETHER, 30 * ETHER))
-        self.assertAlmostEqual(b.backing(ZERO) - before, 7 * ETHER, delta=ETHER // 100)  # less rewards
+        self.assertEqual((backing(a, a.token), backing(b, a.token)), (70 * ETHER, 30 * ETHER))
+        self.assertAlmostEqual(backing(b, ZERO) - before, 7 * ETHER, delta=ETHER // 100)  # less rewards
 
-        relayer = self.relay("--listen", self.ops)
+        relayer = self.a.relay("--listen", self.ops)
         a.await_l1("the failure is logged", lambda: "MessageRefused" in relayer.text())
         relayer.says("T4051.*native")
         a.await_l1("and counted", lambda: 'stage="failing"} 2' in page(f"http://{self.ops}/metrics")[1])
@@ -150,12 +124,12 @@ class Transfers(unittest.TestCase):
         self.assertEqual(relayer.returncode, 0)
         a.warp(300)
         self.despite_kills("the return", lambda: b.outcome(late) == RETURNED)
-        self.finalize(b)
+        finalize(b, end_epoch(b))
         (back,) = b.l2("tandem_getTransfers", {"batch": "0x0", "to": user.address})["transfers"]
         self.assertEqual([back[name] for name in ("amount", "deadline", "message")], [hex(4 * ETHER), "0x0", "0x"])
         back = {name: int(back[name], 16) for name in ("batch", "index")}
         self.despite_kills("its delivery", lambda: a.outcome(back) == DELIVERED)
-        self.relay("--once").finish()
+        self.a.relay("--once").finish()
         self.check_nothing_was_done_twice()
         self.arrive_without_a_relayer()
         self.check_health()
@@ -183,7 +157,7 @@ class Transfers(unittest.TestCase):
                       self.transfer("1ether", "--destination-rpc", a.l2, code=78)["error"])
         returning, late = self.watch(owner, "6ether", "--to", FRIEND, "--message", "0x01", "--valid-for", 600)
         arriving, plain = self.watch(user, "5ether", "--to", FRIEND)
-        withdrawal = payer.run("bridge", "withdraw", "1wei")["l2Transaction"]
+        withdrawal = withdraw(payer, "1wei")
         for words, code, text in ((["0x12"], 64, "no transaction hash"), (["0x" + "12" * 32], 1, "has no transaction"),
                                   ([withdrawal], 1, "sent no transfer"), ([plain, "--to", heir], 1, "only a return")):
             self.assertIn(text, self.deliver(payer, *words, code=code)["error"])
@@ -192,7 +166,7 @@ class Transfers(unittest.TestCase):
                       payer.run("bridge", "deliver", plain, "--destination-rpc", a.l2, code=1)["error"])
         self.assertIn("to be finalized", self.deliver(payer, plain, "--no-wait")["transfers"][0]["waitingFor"])
 
-        self.finalize(a)
+        finalize(a, end_epoch(a))
         a.await_l1("the node knows it", lambda: a.l2("tandem_getTransfer", plain)["stage"] == "finalized")
         on_l1, on_b = nonces(payer.address, a.l1, b.l2)
         self.assertIn("l1Transaction", self.deliver(payer, plain, "--no-wait")["transfers"][0])
@@ -208,14 +182,14 @@ class Transfers(unittest.TestCase):
         self.assertIn("can redirect it", self.deliver(payer, late, "--to", heir, code=1)["error"])
         self.assertEqual(self.deliver(payer, late, "--no-wait")["status"], "waiting")
         self.assertEqual(returning.result(1)["status"], "returned")
-        self.finalize(b)
+        finalize(b, end_epoch(b))
         done = self.deliver(owner, late, "--to", heir)
         self.assertEqual([done["status"], *(one["status"] for one in done["transfers"])],
                          ["returned", "returned", "delivered"])
         self.assertEqual(a.owns(ZERO, heir), 6 * ETHER)
 
     def check_health(self):
-        relayer = self.relay("--listen", self.ops)
+        relayer = self.a.relay("--listen", self.ops)
         until("it is healthy", lambda: page(f"http://{self.ops}/healthz") == (200, "ok\n"))
         self.b.stop("processes", 0)
         until("health shows the silent chain", lambda: page(f"http://{self.ops}/healthz")[0] == 503)
@@ -227,17 +201,17 @@ class Transfers(unittest.TestCase):
 class Extremes(unittest.TestCase):
     """The bridge's requests on a chain with the dearest prices that the factory allows. An account stands in for the
     bridge's alias."""
-    KEY = "0x59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"  # anvil's second
+    KEY = DEV_KEYS[1]
 
     def start_node(self):
-        net = self.enterContext(Network(TANDEM, name=""))
+        net = self.enterContext(Network(OPTIONS.tandem, name=""))
         home, self.rpc = net.home(), net.l2
         for words in (["genesis", "new", "--profile", "development", "--no-l1", "profile=single", "gasLimit=10000000",
                        "nativePerGas=20", "gasPerPubdataByte=100", "nativeTarget=131072", "dataTarget=1024"],
                       ["init", "--validator", "--light", "--home", home],
                       ["genesis", "add-validator", home / "registration.json"],
                       ["init", "--home", home]):
-            run(TANDEM, *words, "--genesis", net.folder / "genesis.json")
+            run(OPTIONS.tandem, *words, "--genesis", net.folder / "genesis.json")
         node = net.start_node(0, *net.listening(0), "--storage.min_free_bytes=268435456")
         node.until("the node answers", lambda: net.head() >= 0)
 
@@ -250,7 +224,7 @@ class Extremes(unittest.TestCase):
         return receipt["contractAddress"]
 
     def test_the_fixed_gas_limits_suffice(self):
-        build_contracts(TANDEM)
+        build_contracts(OPTIONS.tandem)
         source = (ROOT / "settlement/contracts/bridge/Bridge.sol").read_text()
         creation, relay = (int(source.split(f"{name}_GAS = ")[1].split(";")[0]) for name in ("CREATION", "RELAY"))
         self.start_node()
@@ -268,5 +242,4 @@ class Extremes(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    skip_unless(CAST and FORGE, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

@@ -154,7 +154,7 @@ class Backlog(Case):
         words = [int(self.net.l1("eth_getStorageAt", contract, hex(slot), "latest"), 16) for slot in range(32)]
         (slot,) = [i for i, word in enumerate(words) if 4 <= word % 2**64 < 100 and 0 < word >> 192 < 100]
         word = words[slot] & ~(2**128 - 2**64) | count << 64
-        self.net.l1("anvil_setStorageAt", contract, hex(slot), f"0x{word:064x}")
+        self.net.l1.set_storage(contract, slot, word)
 
     def begin(self, blocks, proofs):
         self.settle = self.start("settle", f"--prover.batch_blocks={blocks}")

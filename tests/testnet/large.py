@@ -1,29 +1,23 @@
 #!/usr/bin/env python3
 """`make large`: a transaction that uses 2^24 gas and a block of 30 M gas, proven and finalized on the local
 network's L1.  Run again with the same folder, it goes on where it was.  --no-proof: until both are committed."""
-import argparse
-import pathlib
 import sys
 
-from tests.lib.network import PATIENCE_S, Network
+from tests.lib.journal import Journal
+from tests.lib.network import Network
 from tests.lib.paths import WALLETS
 from tests.lib.process import run
-from tests.lib.waiting import until
-from tests.testnet.journal import Journal
+from tests.lib.waiting import wait_for
+from tests.lib.walk import SWITCH, arguments
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("tandem", type=pathlib.Path)
-    parser.add_argument("folder", type=pathlib.Path)
-    parser.add_argument("--no-proof", action="store_true")
-    parser.add_argument("--light", action="store_true",
-                        help="the transaction spends most of its gas on memory, not in a loop: far less to prove")
-    options = parser.parse_args()
-    network = Network(options.tandem, options.folder)
+    options = arguments(__doc__, "tandem", "folder", light=SWITCH | {
+        "help": "the transaction spends most of its gas on memory, not in a loop: far less to prove"})
+    network = Network(options.tandem, options.folder, l1=options.l1)
     journal, light = Journal(network), ["--light"] if options.light else []
     with network:
-        network.supervise("--l1", "anvil", *(["--prover", "off"] if options.no_proof else []))
+        network.supervise(*(["--prover", "off"] if options.no_proof else []))
         if "block" not in journal.facts:
             journal.note(**run("node", WALLETS / "large.mjs", network.l2, *light, timeout=None).json())
         receipt = network.l2("eth_getTransactionReceipt", journal.facts["transaction"])
@@ -34,10 +28,10 @@ def main() -> None:
         last = int(receipt["blockNumber"], 16)
         what = f"a transaction of {gas[0]:,} gas and a block of {gas[1]:,} gas"
         if options.no_proof:
-            until("their batch on L1", lambda: network.reached("committed") >= last, PATIENCE_S)
+            wait_for("their batch on L1", lambda: network.reached("committed") >= last)
             print(f"{what} committed on L1")
         else:
-            print(f"{what} finalized on L1: {journal.prove(last)}")
+            print(f"{what} finalized on L1: {journal.finish(last)}")
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 final, committed, proven and finalized, and then L1, `tandem status`, JSON-RPC and the dashboard all name one state.
 A withdrawal shares their proof and is claimed on L1, and a deposit arrives.
 Times are printed, not judged.
-Usage: main_job.py [--postgres|--hardhat] TANDEM.  With --postgres (`make fleet`) the jobs are on a server of the test's
+With --postgres (`make fleet`) the jobs are on a server of the test's
 own; with --hardhat (`make main-job-hardhat`) L1 is Hardhat's node."""
 import contextlib
 import hashlib
@@ -15,17 +15,19 @@ import unittest
 
 from tests.lib.abi import calldata
 from tests.lib.browser import Browser
-from tests.lib.counted import run_counted
+from tests.lib.counted import run_counted, skip_unless
 from tests.lib.network import Network
 from tests.lib.paths import WALLETS
 from tests.lib.postgres import Postgres
 from tests.lib.process import run
 from tests.lib.waiting import until
+from tests.lib.walk import SWITCH, arguments
 from tests.lib.wallet import cast
 
-TANDEM = sys.argv.pop()
-SERVER = Postgres(tls=True) if "--postgres" in sys.argv else None
-L1_NODE = "hardhat" if "--hardhat" in sys.argv else "anvil"
+OPTIONS = arguments(__doc__, postgres=SWITCH, hardhat=SWITCH)
+TANDEM = OPTIONS.tandem
+SERVER = Postgres(tls=True) if OPTIONS.postgres else None
+L1_NODE = "hardhat" if OPTIONS.hardhat else OPTIONS.l1
 PATIENCE_S = 1500
 TO = "0x" + "d1" * 20
 RECIPIENT = "0x" + "d2" * 20
@@ -152,5 +154,6 @@ class MainJob(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    skip_unless(not OPTIONS.no_proof, "the main job is about its proof")
     with SERVER or contextlib.nullcontext():
         sys.exit(run_counted(__name__))

@@ -1,20 +1,19 @@
 #!/usr/bin/env python3
 """The examples of sdk/ beside their Solidity twins on a local network, and finalized on its L1."""
-import argparse
 import os
 import random
 import re
 import struct
 
 from tests.lib.abi import address_of, calldata, words
-from tests.lib.counted import check, expect
-from tests.lib.network import PATIENCE_S, PROOF_S, PROVER, Network
+from tests.lib.counted import check, expect, say
 from tests.lib.paths import CAST, ROOT
 from tests.lib.process import run
 from tests.lib.programs import CHECK, ORDERS, SIGNED, VERIFY, examples, orders
-from tests.lib.waiting import until
-
-PAYEE = "0x" + "d1" * 20
+from tests.lib.proofs import stop_and_finalize
+from tests.lib.waiting import wait_for
+from tests.lib.walk import arguments, network, play
+from tests.lib.wallet import PAYEE
 
 
 class Walk:
@@ -96,27 +95,17 @@ class Walk:
         check(words(receipts[0]["logs"][0]["data"]) == [1, 1], "Solidity verifies Ed25519 by a C library")
         self.compare("Ed25519", receipts)
 
+    def settle(self):
+        stop_and_finalize(self.net, self.net.height())
+        say(f"gas, C / Solidity: {', '.join(self.figures)}")
+
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("tandem")
-    parser.add_argument("--no-proof", action="store_true")
-    options = parser.parse_args()
-    with Network(options.tandem) as net:
+    with network(arguments(__doc__)) as net:
         walk = Walk(net)
-        net.up_with_l1("--prover", "cpu", waits=True)
-        net.stop("services", PROVER)
-        net.await_contracts()
-        until("version 3", lambda: net.l2("tandem_getProtocol")["protocolVersion"] == "0x3", PATIENCE_S)
-        for stage in (walk.tutorial, walk.largest, walk.token, walk.book, walk.fault, walk.signature):
-            stage()
-        if not options.no_proof:
-            batches = net.await_commit(net.height())
-            for node in range(4):
-                net.stop("processes", node)
-            worker = net.start("prover", "work", "--home", net.home())
-            worker.until("finality", lambda: net.status()["finalized"] >= batches, 2 * PROOF_S, 1)
-    print(f"passed, {'without' if options.no_proof else 'with'} proofs; gas, C / Solidity: {', '.join(walk.figures)}")
+        net.begin("--prover", "cpu")
+        wait_for("version 3", lambda: net.protocol() == 3)
+        play(walk.tutorial, walk.largest, walk.token, walk.book, walk.fault, walk.signature, walk.settle)
 
 
 if __name__ == "__main__":

@@ -1,19 +1,20 @@
 #!/usr/bin/env python3
 """A chain older than 18 days, whose blobs the beacon node has pruned, is rebuilt from an archive, and `tandem doctor`
-tells the sources apart. Usage: old_blobs.py TANDEM"""
+tells the sources apart."""
 import random
 import sys
 import unittest
 
-from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.blobs import Archiver, Beacon, Blobscan, beacon_root, blobs_on, without_anvil_blobs
-from tests.lib.counted import run_counted, skip_unless
+from tests.lib.counted import run_counted
 from tests.lib.endpoint import Endpoint
-from tests.lib.network import SETTLE, Network
-from tests.lib.paths import ANVIL, CAST, FORGE
+from tests.lib.exits import serve
+from tests.lib.network import SETTLE
 from tests.lib.process import run
+from tests.lib.walk import arguments, network
 
-BINARY = sys.argv.pop()
+OPTIONS = arguments(__doc__)
+BINARY = OPTIONS.tandem
 DAY_S = 86_400
 CODE = "00" + random.Random(1).randbytes(8191).hex()  # so much is cheaper as a blob
 NO_SUPERNODE = "BAD_REQUEST: Insufficient data columns to reconstruct blobs: required 64, but only 4 were found."
@@ -25,9 +26,8 @@ def no_supernode(path):
 
 class OldBlobs(unittest.TestCase):
     def test_a_chain_older_than_18_days(self):
-        build_contracts(BINARY)
-        self.net = net = self.enterContext(Network(BINARY))
-        net.up("--l1", "anvil", "--profile", "single", "--prover", "off")
+        self.net = net = self.enterContext(network(OPTIONS, proves=False))
+        net.up("--profile", "single", "--prover", "off")
         net.await_contracts()
         receipt = net.accounts[0].send(net.l2, "--create", "0x61200080600a5f395ff3" + CODE)
         self.batches = self.commit(int(receipt["blockNumber"], 16))
@@ -45,7 +45,7 @@ class OldBlobs(unittest.TestCase):
         busy = iter([(429, {})])
         with Archiver(self.blobs, lambda path: "/blob" in path and next(busy, None)) as archive:
             self.assertEqual(self.rebuild(0, self.beacon, archive).json()["block"], last)
-        net.start("start", "--home", net.folder / "new", *net.listening(0), "--l1.endpoints=").says("node ready")
+        serve(net, net.folder / "new", "--l1.endpoints=")
         self.assertEqual(net.l2("eth_getCode", receipt["contractAddress"], "latest"), "0x" + CODE)
         self.check_doctor_with_an_old_blob()
 
@@ -99,5 +99,4 @@ class OldBlobs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    skip_unless(ANVIL and FORGE and CAST, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

@@ -77,7 +77,7 @@ class OldFolder(unittest.TestCase):
         self.assertEqual((said["next"], said["height"], said["verifier"]), ("activate", 101, asked["verifier"]))
         self.assertEqual(self.command("status")["versions"], [1, 2, 3])
 
-        self.l1("anvil_setCode", said["verifier"], answering("programHash()", 1, 1))
+        self.l1.set_code(said["verifier"], answering("programHash()", 1, 1))
         self.assertIn("other keys than this program", self.upgrade(code=1))
 
     def check_a_lasting_chain_needs_no_flag(self):
@@ -128,19 +128,19 @@ class OldFolder(unittest.TestCase):
         said = self.upgrade()
         self.assertEqual(said["next"], "activate", "version 2 is committed, not finalized")
         key = self.read(said["verifier"], "programHash()")
-        self.l1("anvil_setCode", said["verifier"], answering("programHash()", key, 1))
+        self.l1.set_code(said["verifier"], answering("programHash()", key, 1))
         self.l1.send(GOVERNOR, CHAIN, calldata(f"prove({BATCH})") + first["data"][2:])
         self.l1("evm_increaseTime", 10)
         until("it is finalized", lambda: self.command("status")["finalized"] > int(first["topics"][1], 16), PATIENCE_S)
 
         other, messages = "0x" + "c2" * 20, f"0x{self.read(CHAIN, 'messageHub()'):040x}"
-        self.l1("anvil_setCode", other, answering("verifierHub()", self.read(CHAIN, "verifierHub()"), None))
+        self.l1.set_code(other, answering("verifierHub()", self.read(CHAIN, "verifierHub()"), None))
         factory = f"0x{self.read(messages, 'owner()'):040x}"
         self.l1.send(said["timelock"], factory, calldata("releaseHub(address)", int(said["timelock"], 16)))
         self.l1.send(said["timelock"], messages, calldata("enroll(uint64,address)", 7, int(other, 16)))
         self.pass_time(0)
         self.assertEqual(self.upgrade()["next"], "chains", "a second chain on the hub has finalized nothing")
-        self.l1("anvil_setCode", other, answering("verifierHub()", 1, None))
+        self.l1.set_code(other, answering("verifierHub()", 1, None))
         self.pass_time(UPGRADE_S)
         self.assertEqual(self.upgrade()["next"], "nothing", "a chain on another hub does not count")
         self.assertEqual(self.command("status")["versions"], [2, 3])

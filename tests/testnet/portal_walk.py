@@ -2,39 +2,31 @@
 """The portal in Chromium, and @tandem/viem from its tarball, from deposit to claim.
 
 The first chain is a rollup with volition, the second a validium with one sequencer; each gets one proof. Screenshots
-stay in FOLDER/logs. The usage is that of chains_walk.py."""
-import pathlib
-
+stay in FOLDER/logs."""
 from tests.lib.abi import ETHER, ZERO, calldata, topic
-from tests.lib.anvil import build_contracts, compile_contract
-from tests.lib.counted import expect, say
-from tests.lib.network import FINALITY_S, NODES, PROVER, RELAYER, SETTLE, Account
+from tests.lib.bridge import compile_helpers, deposit, failing_deposit, open_pool, withdraw
+from tests.lib.commands import Account
+from tests.lib.committee import volition
+from tests.lib.counted import expect, passed
+from tests.lib.governance import council_sends, implementation
+from tests.lib.network import FINALITY_S, NODES, PROVER, RELAYER, SETTLE
+from tests.lib.package import Project
 from tests.lib.paths import scratch
+from tests.lib.portal import Portal, build_portal
 from tests.lib.process import Process
-from tests.lib.wallet import cast
-from tests.testnet import chains_walk, exit_walk
-from tests.testnet.chains_walk import FRIEND, MOCK
-from tests.testnet.package import Project
-from tests.testnet.portal import Portal, build_portal
-from tests.testnet.two_chains import Chain, two_chains
+from tests.lib.proofs import CALLDATA, NO_PROVER, finalize, prove
+from tests.lib.two_chains import Pair
+from tests.lib.walk import arguments, network, play
+from tests.lib.wallet import FRIEND
 
 
-class Walk(chains_walk.Walk):
-    def __init__(self, a: Chain, b: Chain, project: Project, code: dict[str, str]) -> None:
-        super().__init__(a, b)
-        self.project, self.code = project, code
-        self.user, self.maker = Account(a, "portal", topic("portal walk")), a.accounts[1]
-
-    def passed(self, text: str) -> None:
-        self.stages += 1
-        say(f"✓ {text}")
-
-    def settle(self, chain: Chain, *options: str) -> Process:
-        """A blob takes anvil and the sender many seconds."""
-        return super().settle(chain, "--l1.data", "calldata", *(options or ("--prover.mode", "off")))
+class Walk:
+    def __init__(self, a: Pair, project: Project) -> None:
+        self.a, self.b, self.project = a, a.other, project
+        self.user, self.maker, self.unlucky = Account(a, "portal", topic("portal walk")), a.accounts[1], a.accounts[6]
 
     def row(self, *parts: str) -> None:
-        self.a.l1.hurry()
+        self.a.hurry()
         self.page.awaits(".item", *parts)
 
     def act(self, row: str, button: str, *result: str) -> None:
@@ -48,39 +40,25 @@ class Walk(chains_walk.Walk):
         self.a.await_l1(text, lambda: text in script.text() or script.check_alive(), every=3)
 
     def fail_deposit(self) -> str:
-        """A contract's, which calls an address without code."""
-        call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 4 * ETHER, 50000, "0x01")
-        self.depositor = self.maker.create(self.a.l1, self.code["Caller"])
-        # Another request in its block changes its gas, so an estimate can fall short.
-        return self.maker.send(self.a.l1, "--gas-limit", 500_000, "--value", 5 * ETHER, self.depositor,
-                               "run(address,bytes)", self.a.chain,
-                               call)["transactionHash"]
+        self.depositor, receipt = failing_deposit(self.maker, 4 * ETHER)
+        return receipt["transactionHash"]
 
     def fail_token_deposit(self) -> str:
-        """FRIEND's. The bridge always gives enough gas, so for this one its code has a smaller constant."""
-        a, amount = self.a, 8 * ETHER
-        bridge = "0x" + a.l1("eth_getStorageAt", a.bridge, exit_walk.IMPLEMENTATION, "latest")[-40:]
-        code, (gas,) = a.l1("eth_getCode", bridge, "latest"), a.l1.read(a.bridge, "DEPOSIT_GAS()")
-        self.maker.send(a.l1, a.token, "transfer(address,uint256)", FRIEND, amount)
-        a.l1.send(FRIEND, a.token, calldata("approve(address,uint256)", a.bridge, amount))
-        a.l1("anvil_setCode", bridge, code.replace(f"62{gas:06x}", f"62{35_000:06x}"))  # PUSH3
+        """The bridge always gives enough gas, so for this one its code has a smaller constant."""
+        a, amount, bridge = self.a, 8 * ETHER, implementation(self.a, self.a.bridge)
+        code, gas = a.l1("eth_getCode", bridge, "latest"), a.read("bridge", "DEPOSIT_GAS()")
+        self.unlucky.send(a.l1, a.token, "approve(address,uint256)", a.bridge, amount)
+        a.l1.set_code(bridge, code.replace(f"62{gas:06x}", f"62{35_000:06x}"))  # PUSH3
         call = calldata("depositToken(uint64,address,address,uint256)", a.chain_id, a.token, FRIEND, amount)
-        receipt = a.l1.send(FRIEND, a.bridge, call, ETHER, 10**6)
-        a.l1("anvil_setCode", bridge, code)
-        a.l1("anvil_setBalance", FRIEND, "0x0")
+        receipt = self.unlucky.send(a.l1, "--value", ETHER, "--gas-limit", 10**6, a.bridge, call)
+        a.l1.set_code(bridge, code)
         return receipt["transactionHash"]
 
     # ---- stages
 
     def prepare(self) -> None:
         a, b = self.a, self.b
-        for service in (PROVER, RELAYER, *range(SETTLE, SETTLE + NODES)):
-            a.stop("services", service)
-        b.stop("services", SETTLE)
-        for chain in (a, b):
-            self.settle(chain)
-            chain.await_contracts()
-        b.accounts[1].run("bridge", "deposit", "1", "--token", b.token)  # creates its L2 bridge
+        deposit(b.accounts[1], "1", "--token", b.token)  # creates its L2 bridge
         self.project.run("node", "src/op_stack.mjs", a.l2, b.l2)
 
     def arrive(self) -> None:
@@ -98,9 +76,9 @@ class Walk(chains_walk.Walk):
         page.awaits(".item", "Deposit10 ETH")
         self.row("Deposit10 ETHArrived")
         expect([rpc.balance(self.user.address) for rpc in (a.l1, a.l2)], [10 * ETHER] * 2, "the faucet's ether")
-        self.passed("an empty wallet was found, learned the chain, and got funds from the faucet")
+        passed("an empty wallet was found, learned the chain, and got funds from the faucet")
 
-    def deposit(self) -> None:
+    def pay_in(self) -> None:
         a, page = self.a, self.page
         page.resize("phone")
         page.press("send", "Accept the risks", "1")
@@ -126,7 +104,7 @@ class Walk(chains_walk.Walk):
         page.press("watch", "Added", token=a.token)
         expect(page.watched, [a.l2_token], "the wallet's tokens")
         expect([a.owns(token, self.user.address) / ETHER for token in (ZERO, a.token)], [12.5, 100], "the deposits")
-        self.passed("on a phone, mistakes were refused, ether was deposited by keyboard, and then the first token")
+        passed("on a phone, mistakes were refused, ether was deposited by keyboard, and then the first token")
 
     def hostile(self) -> None:
         a, page = self.a, self.page
@@ -142,17 +120,13 @@ class Walk(chains_walk.Walk):
         page.tab_to(".link", "7.25")
         page.key("Enter")
         expect(len(page.texts(".item")), 3, "rows after one was removed")
-        self.passed("a hostile token's name, symbol and error stayed text")
+        passed("a hostile token's name, symbol and error stayed text")
 
     def announce(self) -> None:
         a, b = self.a, self.b
-        a.await_l1("off-chain storage opens", lambda: a.l2("tandem_status").get("volition", {}).get("open"), every=2)
-        if MOCK:  # only now: no node raises to a version whose verifier has other keys
-            print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
-            a.mock_verifier()
-        self.finalize(b)
-        relayer = a.start("relay", a.l2, b.l2, "--l1", a.l1, "--sender", a.dir / "l1/relayer", "--home",
-                          a.dir / "l1/relay")
+        a.await_l1("off-chain storage opens", lambda: volition(a).get("open"), every=2)
+        finalize(b, b.height(), worker=("--home", a.home()))
+        relayer = a.relay()
         a.await_l1("the relayer announces the validium", a.reaches_other, every=2)
         relayer.stop()
         a.await_l1("encryption begins", lambda: "result" in a.l2.reply("tandem_getEnvelopeKeys"), every=2)
@@ -160,8 +134,8 @@ class Walk(chains_walk.Walk):
     def start_scripts(self) -> None:
         a = self.a
         self.failed_token_deposit = self.fail_token_deposit()
-        pool = self.maker.create(a.l2, self.code["Pool"], a.l2_token, value=9 * ETHER)
-        self.user.send(a.l2, a.l2_token, "transfer(address,uint256)", pool, 50 * ETHER)
+        self.user.send(a.l2, a.l2_token, "transfer(address,uint256)", self.maker.address, 50 * ETHER)
+        pool = open_pool(self.maker, 50 * ETHER)
         variables = {"RPC": a.l2, "L1": a.l1, "OTHER": self.b.l2, "TOKEN": a.token, "POOL": pool,
                      "FAILED": self.fail_deposit()}
         self.example, self.actions = (
@@ -190,7 +164,7 @@ class Walk(chains_walk.Walk):
         page.click("#accepted")
         self.row("Withdrawal3 ETH", f"at least {FINALITY_S} seconds left")
         self.row("Refund of a failed deposit4 ETH")
-        self.passed("ether went off chain and back, two withdrawals began, and a failed deposit was found by its hash")
+        passed("ether went off chain and back, two withdrawals began, and a failed deposit was found by its hash")
 
     def transfer(self) -> None:
         """Behind the scripts' transfers, so that their relays do not cover it."""
@@ -207,23 +181,24 @@ class Walk(chains_walk.Walk):
         page.open(f"{a.ops}/portal")
         page.install_wallet(connects=False)
         self.row("Withdrawal3 ETH", "Waiting for the proof")
-        self.prove(a)
-        if MOCK:  # else the daemon may have finalized it
+        a.stop("services", SETTLE)
+        prove(a)
+        if not a.proves:  # else the daemon may have finalized it
             self.row("Withdrawal3 ETH", "Proven, and waiting")
-        self.settle(a)
+        a.restart_settle(0, NO_PROVER, CALLDATA)
         a.warp(FINALITY_S)
         self.row("Transfer to", "Waiting for a relayer")
         page.photograph("claim")
-        self.passed("the page was opened anew, knew wallet and activity, and followed the proof")
+        passed("the page was opened anew, knew wallet and activity, and followed the proof")
 
-    def claim(self) -> None:
+    def pay_out(self) -> None:
         a, page = self.a, self.page
         self.act("Withdrawal3 ETH", "Claim", "Paid out")
         self.act("Withdrawal30 TEST", "Claim", "Paid out")
-        before = a.l1.balance(self.depositor)
+        before, tokens = a.l1.balance(self.depositor), a.l1.balance(self.unlucky.address, token=a.token)
         self.act("failed deposit4 ETH", "Refund", "Paid out")
         self.act("failed deposit8 TEST", "Refund", "Paid out")
-        expect(a.l1.balance(FRIEND, token=a.token), 8 * ETHER, "the refunded tokens")
+        expect(a.l1.balance(self.unlucky.address, token=a.token) - tokens, 8 * ETHER, "the refunded tokens")
         expect([a.l1.balance(FRIEND), a.l1.balance(self.user.address, token=a.token),
                 a.l1.balance(self.depositor) - before], [3 * ETHER, 930 * ETHER, 4 * ETHER], "what L1 paid")
         self.act("Transfer to", "Relay it myself")
@@ -235,19 +210,19 @@ class Walk(chains_walk.Walk):
         self.row("Withdrawal3 ETHPaid out")
         allowed = (f"{a.ops}/portal", f"{a.l1}/", f"{a.l2}/", f"{self.b.l2}/", "data:")
         expect([url for url in page.requests if not url.startswith(allowed)], [], "requests to other places")
-        self.passed("by keyboard: two claims, two refunds, a relay and a delivery; the recipient found its withdrawal")
+        passed("by keyboard: two claims, two refunds, a relay and a delivery; the recipient found its withdrawal")
 
     def end_scripts(self) -> None:
         for script in (self.example, self.actions):
             self.a.await_l1("a script ends", lambda: script.poll() is not None, every=3)
             assert script.poll() == 0, script.report()
         expect(self.a.l1.balance(self.a.accounts[2].address, token=self.a.token), 1_000_005 * ETHER, "the swap's gain")
-        self.passed("the package's example deposited, swapped and claimed, and every other action ran")
+        passed("the package's example deposited, swapped and claimed, and every other action ran")
 
     def freeze(self) -> None:
         a, page = self.a, self.page
-        sent = self.maker.run("bridge", "withdraw", "6ether")["l2Transaction"]
-        a.council_sends(self.maker, "freeze-long")
+        sent = withdraw(self.maker, "6ether")
+        council_sends(self.maker, "freeze-long")
         page.open(f"{self.b.ops}/portal#transfer")
         page.shows("What you can lose on testnet, a rollup")
         page.awaits("#form", "The council has frozen payouts")
@@ -255,27 +230,22 @@ class Walk(chains_walk.Walk):
         page.shows("Find by hash")
         page.enter("#hash", sent)
         self.row("Withdrawal6 ETH", "The council has frozen payouts")
-        self.passed("the portals of both chains showed the council's freeze")
-
-    def go(self) -> None:
-        for stage in (self.prepare, self.arrive, self.deposit, self.hostile, self.announce, self.start_scripts,
-                      self.send, self.transfer, self.wait, self.claim, self.end_scripts, self.freeze):
-            stage()
-        print(f"{self.stages} passed, 0 failed, 0 skipped" + (" (MOCK VERIFIER)" if MOCK else ""))
+        passed("the portals of both chains showed the council's freeze")
 
 
-def main(tandem: pathlib.Path, folder: pathlib.Path) -> None:
-    build_portal(tandem)
-    build_contracts(tandem)
-    code = {name: compile_contract(exit_walk.SOURCES[name], name) for name in ("Caller", "Pool")}
-    with scratch() as empty:
-        project = Project(empty)
-        project.install()
+def main() -> None:
+    with network(arguments(__doc__, "tandem", "folder"), Pair) as net:
+        build_portal(net.tandem)
+        compile_helpers()
+        project = Project(net.enter_context(scratch()))
+        project.install("swap", "actions")
         project.verify()
-        with two_chains(tandem, folder, "--data", "volition", "--prover", "cpu", "--second-data", "validium",
-                        "--second-profile", "single") as (a, b):
-            Walk(a, b, project, code).go()
+        net.begin("--data", "volition", "--prover", "cpu", "--second-data", "validium", "--second-profile", "single",
+                  settle=[NO_PROVER, CALLDATA], without=[PROVER, RELAYER, *range(SETTLE, SETTLE + NODES)])
+        walk = Walk(net, project)
+        play(walk.prepare, walk.arrive, walk.pay_in, walk.hostile, walk.announce, walk.start_scripts, walk.send,
+             walk.transfer, walk.wait, walk.pay_out, walk.end_scripts, walk.freeze)
 
 
 if __name__ == "__main__":
-    main(*exit_walk.arguments())
+    main()

@@ -16,12 +16,12 @@ import time
 import unittest
 
 from tests.lib.anvil import NO_ANVIL
+from tests.lib.committee import ATTESTED, MEMBERS, member_rpc, start_member, stop_members
 from tests.lib.counted import run_counted
 from tests.lib.network import MEMBER, NODES, Network
 from tests.lib.paths import ANVIL
 from tests.lib.rpc import page
 from tests.lib.waiting import until
-from tests.testnet import factor_stages as stages
 
 DEADLINE_S = 180  # a busy machine, and everything ten times slower
 WHO = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
@@ -66,8 +66,8 @@ class Races(unittest.TestCase):
 
     def ask_members(self):
         while not self.over.wait(0.05):
-            for member in range(stages.MEMBERS):
-                rpc = stages.member_rpc(self.net, member)
+            for member in range(MEMBERS):
+                rpc = member_rpc(self.net, member)
                 with contextlib.suppress(OSError, ValueError):
                     rpc.reply("tandem_dataStatus")
                     self.answers += page(f"{rpc}/healthz")[0] == 200
@@ -136,17 +136,16 @@ class Races(unittest.TestCase):
             self.start(node)
         end, turn = time.monotonic() + GIVEN.seconds, 0
         while time.monotonic() < end or turn < 4:
-            node, member = turn // 2 % 2, turn % stages.MEMBERS
+            node, member = turn // 2 % 2, turn % MEMBERS
             self.stop(node, turn)
             net.stop("services", MEMBER + member, signal.SIGKILL if turn % 2 else signal.SIGTERM)
-            stages.stop_members(net, [member])
             self.start(node)
-            stages.start_member(net, member)
-            top, signed = max(map(net.head, range(2))), len(stages.events(net, stages.ATTESTED))
+            start_member(net, member)
+            top, signed = max(map(net.head, range(2))), len(net.events(ATTESTED))
             until("both go on", lambda h=top: min(map(net.head, range(2))) > h, DEADLINE_S)
-            until("the committee signs", lambda n=signed: len(stages.events(net, stages.ATTESTED)) > n, DEADLINE_S)
+            until("the committee signs", lambda n=signed: len(net.events(ATTESTED)) > n, DEADLINE_S)
             turn += 1
-        stages.stop_members(net, range(stages.MEMBERS))
+        stop_members(net, range(MEMBERS))
         self.finish(turn)
 
 

@@ -2,18 +2,17 @@
 """`make real-job`: the workloads of tests/e2e/dapps and tests/e2e/protocols on the local network, every block proven
 and finalized on L1.  Run again with the same folder, it goes on where it was.  With --no-proof (`make workloads`) it
 ends after the workloads, and compares each transaction's gas with what it uses on anvil."""
-import argparse
 import json
-import pathlib
 import sys
 from typing import Any
 
 from tests.lib.anvil import build_contracts
+from tests.lib.journal import Journal
 from tests.lib.network import PATIENCE_S, Network
 from tests.lib.paths import ROOT, WALLETS
 from tests.lib.process import run
-from tests.lib.waiting import until
-from tests.testnet.journal import Journal
+from tests.lib.waiting import wait_for
+from tests.lib.walk import arguments
 
 REQUIRED = {"dapps": 52, "protocols": 19}  # the first workloads of each suite
 PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas on Ethereum
@@ -21,9 +20,8 @@ PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas 
 
 def start(network: Network, protocol: int, *options: str) -> None:
     build_contracts(network.tandem)  # not while blocks are made, which would all have to be proven
-    network.supervise("--l1", "anvil", "--protocol", protocol, *options)
-    until(f"version {protocol}", lambda: network.l2("tandem_getProtocol")["protocolVersion"] == hex(protocol),
-          2 * PATIENCE_S, 1)
+    network.supervise("--protocol", protocol, *options)
+    wait_for(f"version {protocol}", lambda: network.protocol() == protocol, 2 * PATIENCE_S)
 
 
 def run_workloads(network: Network, suites: list[str]) -> list[Any]:
@@ -52,15 +50,10 @@ def compare_with_anvil(network: Network, results: list[Any]) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("tandem", type=pathlib.Path)
-    parser.add_argument("folder", type=pathlib.Path)
-    parser.add_argument("--no-proof", action="store_true")
-    parser.add_argument("--protocol", type=int, choices=(2, 3), default=3)
-    parser.add_argument("--only", choices=REQUIRED, help="run one suite")
-    options = parser.parse_args()
+    options = arguments(__doc__, "tandem", "folder", protocol={"type": int, "choices": (2, 3), "default": 3},
+                        only={"choices": REQUIRED, "help": "run one suite"})
     suites = [options.only] if options.only else list(REQUIRED)
-    network = Network(options.tandem, options.folder)
+    network = Network(options.tandem, options.folder, l1=options.l1)
     if options.no_proof:
         with network:
             start(network, options.protocol, "--fresh", "--prover", "off")
@@ -72,7 +65,7 @@ def main() -> None:
         if "height" not in journal.facts:
             results = run_workloads(network, suites)
             journal.note(height=network.height(), ran=sum(result["ok"] for result in results), of=len(results))
-        figures = journal.prove(journal.facts["height"])
+        figures = journal.finish(journal.facts["height"])
     print(f"{journal.facts['ran']} of {journal.facts['of']} workloads finalized on L1: {figures}")
 
 

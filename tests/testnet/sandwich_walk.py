@@ -1,19 +1,21 @@
 #!/usr/bin/env python3
 """A bot and a validator sandwich a swap in the clear, and fail against /encrypted. Then envelopes outlast withheld
 shares, a restart and a change of the set, a follower syncs, and L1 finalizes it all."""
-import argparse
 import shutil
 
 from tests.lib.abi import ETHER
 from tests.lib.counted import check, expect
-from tests.lib.network import PATIENCE_S, PROOF_S, PROVER, Network
+from tests.lib.network import PATIENCE_S, PROVER
 from tests.lib.paths import WALLETS
 from tests.lib.process import run
+from tests.lib.proofs import stop_and_finalize
 from tests.lib.rpc import Client, Refused
+from tests.lib.validators import validator
 from tests.lib.waiting import until
-from tests.lib.wallet import pay
+from tests.lib.walk import arguments, network, play
+from tests.lib.wallet import PAYEE, pay
 
-LIAR, JOINER, FOLLOWER, PAYEE = 3, 4, 5, "0x" + "d1" * 20
+LIAR, JOINER, FOLLOWER = 3, 4, 5
 
 
 class Walk:
@@ -70,7 +72,7 @@ class Walk:
         until("the search finds it now", lambda: self.files_with(signature), ignore=FileNotFoundError)
 
     def change_set(self):
-        self.net.run("validator", "join", "--stake", ETHER, "--home", self.net.home(JOINER))
+        validator(self.net, JOINER, "join", "--stake", ETHER)
         self.await_list(5)
         for node in (2, LIAR):
             self.lie(node, "no-shares")
@@ -87,28 +89,17 @@ class Walk:
                   all(follower.receipt(r["transactionHash"])["blockHash"] == r["blockHash"] for r in self.receipts),
                   f"a new follower syncs {height} blocks without any shares")
 
+    def settle(self):
+        stop_and_finalize(self.net, int(self.receipts[-1]["blockNumber"], 16))
+
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("tandem")
-    parser.add_argument("--no-proof", action="store_true")
-    options = parser.parse_args()
-    with Network(options.tandem) as net:
+    with network(arguments(__doc__)) as net:
+        net.begin("--prover", "cpu", "--block-interval", 500, "--spare", 1, "--follower", 1)
         walk = Walk(net)
-        net.up_with_l1("--prover", "cpu", "--block-interval", 500, "--spare", 1, "--follower", 1)
-        net.stop("services", PROVER)
-        net.await_contracts()
         walk.await_list(4)
-        for stage in (walk.sandwich, walk.withhold, walk.restart, walk.change_set, walk.sync):
-            stage()
-            net.stop("services", PROVER)
-        batches = net.await_commit(int(walk.receipts[-1]["blockNumber"], 16))
-        if not options.no_proof:
-            for node in range(FOLLOWER):
-                net.stop("processes", node)
-            worker = net.start("prover", "work", "--home", net.home())
-            worker.until("finality", lambda: net.status()["finalized"] >= batches, 2 * PROOF_S, 1)
-    print(f"passed; L1 has {'committed' if options.no_proof else 'finalized'} {batches} batches")
+        play(walk.sandwich, walk.withhold, walk.restart, walk.change_set, walk.sync, walk.settle,
+             after_each=lambda: net.stop("services", PROVER))  # it comes back with n0
 
 
 if __name__ == "__main__":

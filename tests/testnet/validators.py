@@ -1,37 +1,43 @@
 #!/usr/bin/env python3
 """Validators come and go on a local network with an L1, which takes the batches of every set, with their data whatever its size.
-Nothing is proven here: where a finalized batch is needed, anvil is told what `finalize` would have written.
-Usage: validators.py TANDEM"""
+Nothing is proven here: where a finalized batch is needed, L1 is told what `finalize` would have written."""
 import json
 import re
 import sys
+import unittest
 
 from tests.lib.abi import ETHER, calldata, topic
+from tests.lib.committee import PUBLISHED
 from tests.lib.counted import run_counted
 from tests.lib.rpc import Refused
+from tests.lib.validators import info, mode, validator
+from tests.lib.waiting import wait_for
+from tests.lib.walk import arguments, network
 from tests.lib.wallet import cast
-from tests.testnet.staking import JOINER, Case
 
-LEAVER, LIAR, SECOND = 1, 2, 5
+OPTIONS = arguments(__doc__)
+LEAVER, LIAR, JOINER, SECOND = 1, 2, 4, 5
 MESSENGER = f"0x{0x8002:040x}"
-RECORDED = "Recorded(uint64,bytes32,(uint32,bytes32,bytes32,bytes32)[])"
 FINAL_EPOCH_SLOT = 7  # tests/settlement/l1/layout.txt
 
 
-class Validators(Case):
+class Validators(unittest.TestCase):
     def read(self, contract, *call):
         return self.l1("eth_call", {"to": self.contracts[contract], "data": cast("calldata", *call)}, "latest")
 
     def committed(self, block=None):
         """The batch of that block, or of the next one, once L1 has it."""
         name = {"blockNumber": block or hex(self.l2.height() + 1)}
-        self.wait("a batch on L1", lambda: (self.l2("tandem_getBatch", name) or {}).get("stage") == "committed")
+        wait_for("a batch on L1", lambda: (self.l2("tandem_getBatch", name) or {}).get("stage") == "committed")
         batch = self.l2("tandem_getBatch", name)
         self.assertEqual(self.read("chain", "batchHash(uint64)", batch["number"]), batch["hash"])
         return batch
 
     def test_validators_come_and_go(self):
-        self.up(spare=2)
+        self.net = net = self.enterContext(network(OPTIONS, proves=False))
+        net.begin("--prover", "off", "--block-interval", 250, "--spare", 2)
+        self.dir, self.l1, self.l2, self.contracts = net.dir, net.l1, net.l2, net.contracts
+        wait_for("the contracts", lambda: net.l2("tandem_l1Contracts")["registry"])
         self.check_refusals()
         self.check_join()
         self.check_exit()
@@ -40,56 +46,54 @@ class Validators(Case):
         self.check_withdrawal()
 
     def check_refusals(self):
-        self.assertEqual((self.mode(JOINER), self.info(JOINER)["l1State"]), ("follower", "unknown"))
+        self.assertEqual((mode(self.net, JOINER), info(self.net, JOINER)["l1State"]), ("follower", "unknown"))
         for stake, why in ((1, "TooLittle"), (2 * ETHER, "AllowanceExceeded"), (11 * ETHER, "too little for stake and gas")):
-            self.assertIn(why, self.validator(JOINER, "join", "--stake", stake, code=1))
-        self.assertIn("not registered", self.validator(JOINER, "exit", code=1))
-        self.assertIn("no evidence", self.validator(0, "slash"))
+            self.assertIn(why, validator(self.net, JOINER, "join", "--stake", stake, code=1))
+        self.assertIn("not registered", validator(self.net, JOINER, "exit", code=1))
+        self.assertIn("no evidence", validator(self.net, 0, "slash"))
         with self.assertRaisesRegex(Refused, calldata("DataTooLong()"), msg="more than a block takes"):
             self.read("chain", "request(uint8,address,uint64,bytes)", 1, MESSENGER, 0, "0x" + "00" * (16 * 1024 + 1))
 
     def check_join(self):
         """Killed with its transaction in L1's pool."""
-        self.l1("evm_setIntervalMining", 0)
-        with self.net.start("validator", "join", "--stake", ETHER, "--home", self.net.home(JOINER)):
-            self.wait("a stake in the pool", lambda: hex(ETHER) in json.dumps(self.l1("txpool_content")))
-        self.l1("evm_setIntervalMining", 1)
-        self.validator(JOINER, "join", "--stake", ETHER)
+        with self.l1.paused(), self.net.start("validator", "join", "--stake", ETHER, "--home", self.net.home(JOINER)):
+            wait_for("a stake in the pool", lambda: hex(ETHER) in json.dumps(self.l1.pool()))
+        validator(self.net, JOINER, "join", "--stake", ETHER)
         self.net.testnet("fault", "restart", f"n{JOINER}")
-        self.wait("it signs", lambda: self.mode(JOINER) == "active")
+        wait_for("it signs", lambda: mode(self.net, JOINER) == "active")
         self.assertGreaterEqual(len(self.committed()["certificate"]["signatures"]), 4)
-        info = self.info(JOINER)
-        self.assertEqual((info["l1Stake"], info["l1FirstSet"], info["l1Signs"]), (str(ETHER), 1, True))
-        self.assertEqual([int(self.read("chain", "setOf(uint64)", info["l1FirstEpoch"] - i), 16) for i in (1, 0)], [0, 1])
+        told = info(self.net, JOINER)
+        self.assertEqual((told["l1Stake"], told["l1FirstSet"], told["l1Signs"]), (str(ETHER), 1, True))
+        self.assertEqual([int(self.read("chain", "setOf(uint64)", told["l1FirstEpoch"] - i), 16) for i in (1, 0)], [0, 1])
 
     def check_exit(self):
-        self.assertIn("Unauthorized", self.validator(LEAVER, "exit", "--sender", self.dir / "l1/deployer", code=1))
-        self.assertIn("keep the node running", self.validator(LEAVER, "exit"))
-        self.assertIn("KeyUsed", self.validator(LEAVER, "join", "--stake", ETHER, code=1))
-        self.wait("it follows", lambda: self.mode(LEAVER) == "follower")
+        self.assertIn("Unauthorized", validator(self.net, LEAVER, "exit", "--sender", self.dir / "l1/deployer", code=1))
+        self.assertIn("keep the node running", validator(self.net, LEAVER, "exit"))
+        self.assertIn("KeyUsed", validator(self.net, LEAVER, "join", "--stake", ETHER, code=1))
+        wait_for("it follows", lambda: mode(self.net, LEAVER) == "follower")
         for node in range(6):
             self.net.testnet("fault", "restart", f"n{node}")
-        self.wait("all are back", lambda: [self.mode(n) for n in (0, LEAVER, JOINER)] == ["active", "follower", "active"])
+        wait_for("all are back", lambda: [mode(self.net, n) for n in (0, LEAVER, JOINER)] == ["active", "follower", "active"])
         self.net.testnet("fault", "stop", "n3")  # no quorum without the newcomer
         self.committed()
         self.net.testnet("fault", "clear", "--all")
-        self.assertFalse(self.info(LEAVER)["l1Signs"])
+        self.assertFalse(info(self.net, LEAVER)["l1Signs"])
 
     def check_slash(self):
         self.net.testnet("fault", "byz", f"n{LIAR}", "equivocate")
-        self.wait("evidence", lambda: "evidence of misbehaviour" in self.net.log(0))
+        wait_for("evidence", lambda: "evidence of misbehaviour" in self.net.log(0))
         self.net.testnet("fault", "clear", "--all")
-        self.assertRegex(self.validator(0, "slash"), r"evidence \d+: done")
-        self.assertEqual(self.info(LIAR)["l1State"], "slashed")
-        self.validator(SECOND, "join", "--stake", ETHER)
-        self.wait("another takes its place", lambda: (self.mode(LIAR), self.mode(SECOND)) == ("follower", "active"))
+        self.assertRegex(validator(self.net, 0, "slash"), r"evidence \d+: done")
+        self.assertEqual(info(self.net, LIAR)["l1State"], "slashed")
+        validator(self.net, SECOND, "join", "--stake", ETHER)
+        wait_for("another takes its place", lambda: (mode(self.net, LIAR), mode(self.net, SECOND)) == ("follower", "active"))
         self.committed()
-        self.validator(SECOND, "join", "--stake", 2 * ETHER)
-        self.assertEqual(self.info(SECOND)["l1Weight"], 2)
+        validator(self.net, SECOND, "join", "--stake", 2 * ETHER)
+        self.assertEqual(info(self.net, SECOND)["l1Weight"], 2)
 
     def published(self, batch):
         """A batch's data: the chunks that L1 has recorded for it, from a node."""
-        topics = [topic(RECORDED), None, batch["hash"]]
+        topics = [topic(PUBLISHED), None, batch["hash"]]
         (log,) = self.l1.logs(self.contracts["chain"], *topics)
         words = re.findall("." * 64, log["data"][2:])[2:]  # four for each record, the second its chunk's hash
         chunks = [self.l2("tandem_getChunk", "0x" + word) for word in words[1::4]]
@@ -102,7 +106,7 @@ class Validators(Case):
                     "--gas-price", 10**10, "--priority-gas-price", 1, "-r", self.l2,
                     MESSENGER, "sendToL1(bytes)", "0x" + f"{i + 1:02x}" * 12_000) for i in range(24)]
         sent = [self.l2("eth_sendRawTransaction", tx) for tx in reversed(raw)]
-        receipt = self.wait("the messages", lambda: self.l2("eth_getTransactionReceipt", sent[12]))
+        receipt = wait_for("the messages", lambda: self.l2("eth_getTransactionReceipt", sent[12]))
         batch = self.committed(receipt["blockNumber"])
         self.assertGreater(len(self.published(batch)), 128 * 1024)
         self.assertLess(len(self.published(self.l2("tandem_getBatch", "0x0"))), 128 * 1024)
@@ -120,13 +124,13 @@ class Validators(Case):
 
     def check_withdrawal(self):
         self.l1.pass_time(60)
-        self.assertIn("Locked", self.validator(LEAVER, "exit"))
-        info = self.info(LEAVER)
-        before = self.l1.balance(info["l1Owner"])
-        self.l1("anvil_setStorageAt", self.contracts["chain"], hex(FINAL_EPOCH_SLOT), f"0x{info['l1Epoch']:064x}")
-        self.l1("evm_mine")
-        self.assertIn("paid out", self.validator(LEAVER, "exit"))
-        self.assertGreater(self.l1.balance(info["l1Owner"]), before + ETHER * 9 // 10)
+        self.assertIn("Locked", validator(self.net, LEAVER, "exit"))
+        told = info(self.net, LEAVER)
+        before = self.l1.balance(told["l1Owner"])
+        self.l1.set_storage(self.net.chain, FINAL_EPOCH_SLOT, told["l1Epoch"])
+        self.l1.mine()
+        self.assertIn("paid out", validator(self.net, LEAVER, "exit"))
+        self.assertGreater(self.l1.balance(told["l1Owner"]), before + ETHER * 9 // 10)
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ import sys
 import tempfile
 import time
 
-from tests.prover import blocks
+from tests.lib import blocks
 
 TRANSFERS = [1, 2, 3, 4, 5, 7, 9, 12, 17, 40]  # of the ten blocks
 BATCH_RUNS = 64

@@ -8,13 +8,7 @@ from tests.lib.paths import secret
 from tests.lib.ports import flags
 from tests.lib.process import Process, run, show_logs
 from tests.lib.rpc import Client, fetch
-from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
-
-
-def wait_for(what, look, seconds=600, every=0.2):
-    """A server that does not answer yet counts as false."""
-    return until(what, look, seconds, every, OSError)
 
 
 def percentile(values, share):
@@ -42,7 +36,7 @@ class Node:
         l1 = ["--l1", self.chain.l1.url] if self.chain.l1 else []
         printed = self.command("init", "--light", "--genesis", "genesis.json", "--address", self.address, *l1, *words)
         for self.account in re.findall(r"^L1 account +(0x\w+)", printed, re.M) if l1 else ():
-            self.chain.l1("anvil_setBalance", self.account, hex(10**6 * ETHER))
+            self.chain.l1.set_balance(self.account, 10**6 * ETHER)
 
     def start(self, *words):
         """Starts the node, or with `words` another daemon of its home."""
@@ -113,7 +107,7 @@ class Chain:
         for node, stake in stakes.items():
             self.command("genesis", "add-validator", "--stake", f"{stake}ether", node.home / "registration.json")
         if self.l1:
-            self.l1("anvil_setBalance", re.search(r"^deployer +(0x\w+)", draft, re.M)[1], hex(10**15 * ETHER))
+            self.l1.set_balance(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 10**15 * ETHER)
             self.command("l1", "deploy", "--genesis", "genesis.json", "--sender", deployer, "--l1", self.l1.url,
                          "--l1.confirmations=latest", "--home", next(iter(stakes)).home)
         for node in stakes:

@@ -4,8 +4,8 @@ import re
 import time
 from typing import Any
 
-from tests.bench.node import cpu_s
 from tests.lib.network import PROVER, Network
+from tests.lib.process import cpu_s
 
 
 class Journal:
@@ -35,7 +35,7 @@ class Journal:
         return (f"{len(segments)} segments, {cells / 1e6:,.0f} M cells, {100 - 100 * used / cells:.1f} % padding, "
                 f"{sum(self.facts['cpu'].values()) / 60:.1f} core-minutes")
 
-    def prove(self, height: int) -> str:
+    def finish(self, height: int) -> str:
         """Waits until L1 has finalized that block; returns gas, effort and time for a campaign's last line."""
         state = self.network.wait_finalized(height, self.note)
         last = self.network.reached("finalized")

@@ -4,7 +4,8 @@ import pathlib
 from typing import Any
 
 from tests.lib.browser import SCREENS, Browser
-from tests.lib.network import PATIENCE_S, Account
+from tests.lib.commands import Account
+from tests.lib.network import PATIENCE_S
 from tests.lib.paths import ROOT
 from tests.lib.process import run
 from tests.lib.rpc import Client

@@ -31,7 +31,8 @@ class Project:
     def run(self, *words: Any) -> str:
         return run(*words, cwd=self.folder, timeout=PATIENCE_S).stdout
 
-    def install(self) -> None:
+    def install(self, *scripts: str) -> None:
+        """And compiles these of its examples and tests."""
         pins = json.loads((PACKAGE / "package.json").read_text())["devDependencies"]
         run("npm", "pack", "--ignore-scripts=false", "--pack-destination", self.folder, cwd=PACKAGE,
             timeout=PATIENCE_S)
@@ -40,13 +41,13 @@ class Project:
                  *(f"{name}@{pins[name]}" for name in ("viem", "typescript", "@types/node")))
         for sources in (self.folder / "node_modules/@tandem/viem/examples", PACKAGE / "tests"):
             shutil.copytree(sources, self.folder / "src", dirs_exist_ok=True)
-        self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "src/swap.ts",
-                 "src/actions.ts")
+        self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext",
+                 *(f"src/{script}.ts" for script in scripts))
+
+    def verify(self) -> None:
         (self.folder / "remappings.txt").write_text("@tandem/viem/=node_modules/@tandem/viem/\n")
         (self.folder / "src/Imports.sol").write_text('import "@tandem/viem/contracts/bridge/IL2Bridge.sol";')
         self.run(FORGE, "build", "--root", ".", "--offline", "--use", ROOT / "tools/solc.mjs")
-
-    def verify(self) -> None:
         lines = len((self.folder / "src/swap.ts").read_text().splitlines())
         check(lines <= 30, f"tsc and forge accept the installed package, whose example has {lines} lines")
         check(self.run("node", "src/envelope_vectors.mjs") == (ROOT / "tests/chain/envelopes.json").read_text(),

@@ -1,17 +1,16 @@
 """What the tests of founding share: a scratch folder, the binary, and a chain founded with its commands."""
 import json
 import os
-import pathlib
 import sys
 import unittest
 
 from tests.lib import ports
-from tests.lib.paths import scratch, secret
+from tests.lib.paths import ROOT, scratch, secret
 from tests.lib.process import Process, run
 from tests.lib.rpc import fetch
 
 BINARY = os.path.abspath(sys.argv.pop())
-INPUTS = pathlib.Path(__file__).resolve().parent / "inputs"
+INPUTS = ROOT / "tests/cli/inputs"
 # Examples of EIP-55, and the first with its last digit mistyped.
 ALICE, BOB = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed", "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359"
 MISTYPED = ALICE[:-1] + "e"

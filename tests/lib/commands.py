@@ -1,0 +1,61 @@
+"""Commands of tandem on a local network, and the users who give them."""
+import json
+import subprocess
+import time
+
+from tests.lib import abi
+from tests.lib.paths import secret
+from tests.lib.process import Process
+from tests.lib.waiting import PATIENCE_S
+from tests.lib.wallet import Key, cast
+
+
+class Command(Process):
+    """A process of tandem with its standard output in a file of its own."""
+
+    def __init__(self, net, words, log):
+        self.net, self.out = net, log.with_suffix(".out")
+        log.write_text("")
+        with open(self.out, "w") as out:
+            super().__init__(net.tandem, *words, log=log, stdout=out)
+
+    def text(self) -> str:
+        return self.out.read_text() + super().text()
+
+    def finish(self, code=0, seconds=PATIENCE_S) -> "Command":
+        """L1 makes blocks faster meanwhile, so that the command need not wait for their finality."""
+        began = time.monotonic()
+        while self.poll() is None and time.monotonic() - began < seconds:
+            try:
+                self.wait(0.5)
+            except subprocess.TimeoutExpired:
+                self.net.hurry()
+        assert self.poll() is not None and code in (None, self.poll()), self.report()
+        return self
+
+    def result(self, code=0, seconds=PATIENCE_S):
+        return json.loads(self.finish(code, seconds).out.read_text() or "null")
+
+
+class Account:
+    """A user's key, with a key file and a home of its own."""
+
+    def __init__(self, net, name, key):
+        self.net, self.key, self.address = net, key, Key(key).address
+        self.file, self.home = secret(net.folder / f"key{name}", key[2:] + "\n"), net.folder / f"user{name}"
+
+    def start(self, *words) -> Command:
+        return self.net.start(*words, "--sender", self.file, "--home", self.home, "--l1", self.net.l1,
+                              "--rpc", self.net.l2, "--json")
+
+    def run(self, *words, code=0):
+        return self.start(*words).result(code)
+
+    def send(self, rpc, *words):
+        """`cast send`; the receipt."""
+        receipt = json.loads(cast("send", "--private-key", self.key, "--rpc-url", rpc, "--json", *words))
+        assert receipt["status"] == "0x1", receipt
+        return receipt
+
+    def create(self, rpc, code, *values, value=0):
+        return self.send(rpc, "--value", value, "--create", code + abi.encode(*values).hex())["contractAddress"]
