@@ -1,6 +1,4 @@
 """Many faults on one local network, whose verifier accepts everything."""
-import re
-
 from tests.advice.shell import PATIENCE_S, Operator, pattern_of
 from tests.lib.anvil import build_contracts
 from tests.lib.cli import BINARY
@@ -38,18 +36,14 @@ class Walk(Operator):
 
     def hears(self, process, text):
         """All that it has printed, once that has this text."""
-        pattern = pattern_of(text)
-        self.net.await_l1(text, lambda: re.search(pattern, process.text()) or process.check_alive(), PATIENCE_S)
-        return process.text()
+        return self.net.await_text(process, pattern_of(text), PATIENCE_S)
 
     def completes(self, line, code=0):
         """As type(), while L1 makes blocks faster."""
         return self.ends(self.start_command(line), code)
 
     def ends(self, process, code=0):
-        self.net.await_l1("the command ends", lambda: process.poll() is not None, PATIENCE_S)
-        self.assertEqual(process.returncode, code, process.report())
-        return process.text()
+        return self.net.await_end(process, code, PATIENCE_S)
 
     def before(self, rpc, **answers):
         """The URL of an endpoint that answers these methods itself."""

@@ -8,6 +8,8 @@ from tests.lib.commands import Account
 from tests.lib.counted import check, expect
 from tests.lib.wallet import FRIEND
 
+SUBMIT = "submit(uint8,address,uint256,uint64,bytes)"
+
 
 @functools.cache
 def compile_helpers() -> dict[str, str]:
@@ -39,11 +41,24 @@ def deposit_both(books, saver, ether, holder, tokens):
     books.count(tokens * ETHER, holder.net.token)
 
 
+def submit(user, kind, to=ZERO, wei=0, gas=200_000, data=b"") -> int:
+    """Any request to the inbox, which returns what the fee leaves of an ether. Returns its index."""
+    call = calldata(SUBMIT, kind, to, wei, gas, data)
+    sent = user.send(user.net.l1, "--gas-limit", 500_000, "--value", wei + ETHER, user.net.chain, call)
+    return int(sent["logs"][0]["topics"][1], 16)
+
+
+def await_request(net, index):
+    """What tandem_getRequest says once a block has consumed it."""
+    net.await_l1(f"L2 takes request {index}", lambda: "blockNumber" in (net.l2("tandem_getRequest", hex(index)) or {}))
+    return net.l2("tandem_getRequest", hex(index))
+
+
 def failing_deposit(user, wei):
     """A new contract's, which calls an address without code. Returns the contract and the receipt on L1."""
     net = user.net
     depositor = user.create(net.l1, compile_helpers()["Caller"])
-    call = calldata("submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, wei, 50000, b"\x01")
+    call = calldata(SUBMIT, 0, FRIEND, wei, 50000, b"\x01")
     # Another request in its block changes its gas and its fee. The contract gets back what the fee leaves.
     return depositor, user.send(net.l1, "--gas-limit", 500_000, "--value", wei + ETHER, depositor, "run(address,bytes)",
                                 net.chain, call)

@@ -1,7 +1,5 @@
 """Commands of tandem on a local network, and the users who give them."""
 import json
-import subprocess
-import time
 
 from tests.lib import abi
 from tests.lib.paths import secret
@@ -24,13 +22,7 @@ class Command(Process):
 
     def finish(self, code=0, seconds=PATIENCE_S) -> "Command":
         """L1 makes blocks faster meanwhile, so that the command need not wait for their finality."""
-        began = time.monotonic()
-        while self.poll() is None and time.monotonic() - began < seconds:
-            try:
-                self.wait(0.5)
-            except subprocess.TimeoutExpired:
-                self.net.hurry()
-        assert self.poll() is not None and code in (None, self.poll()), self.report()
+        self.net.await_end(self, code, seconds)
         return self
 
     def result(self, code=0, seconds=PATIENCE_S):

@@ -9,6 +9,7 @@ from tests.lib.rpc import Client
 from tests.lib.waiting import wait_for
 
 MEMBERS = 4
+BYTE_PRICE_SLOT, BYTE_PRICE_BITS = 20, 96  # tests/settlement/l1/layout.txt
 ATTESTED = "DataAttested(uint64,bytes32,uint64,uint256)"
 PUBLISHED = "Recorded(uint64,bytes32,(uint32,bytes32,bytes32,bytes32)[])"
 OFF_CHAIN = "OffChainRecorded(uint64,bytes32,uint256,(uint32,bytes32,bytes32,bytes32)[])"
@@ -38,6 +39,13 @@ def stop_members(net, members, how=signal.SIGTERM):
 def volition(net):
     """The state of off-chain storage; empty before version 3."""
     return net.l2("tandem_status").get("volition", {})
+
+
+def set_byte_price(net, price: int) -> int:
+    """The chain's average of what L1 charges, in 1/256 wei, since local blobs are free. Returns the last one."""
+    rest, last = divmod(net.l1.storage(net.chain, BYTE_PRICE_SLOT), 1 << BYTE_PRICE_BITS)
+    net.l1.set_storage(net.chain, BYTE_PRICE_SLOT, rest << BYTE_PRICE_BITS | price)
+    return last
 
 
 def attesters(net) -> int:

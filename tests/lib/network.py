@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import signal
+import subprocess
 import time
 
 from tests.lib import ports
@@ -240,6 +241,22 @@ class Network(contextlib.ExitStack, Settlement):
     def await_l1(self, what, condition, seconds=PATIENCE_S, every=0.4):
         """While L1 makes blocks faster, so that their finality comes sooner."""
         return until(what, lambda: condition() or self.hurry(), seconds, every)
+
+    def await_text(self, process, pattern, seconds=PATIENCE_S) -> str:
+        """Returns all that it has printed."""
+        self.await_l1(pattern, lambda: re.search(pattern, process.text()) or process.check_alive(), seconds)
+        return process.text()
+
+    def await_end(self, process, code=0, seconds=PATIENCE_S) -> str:
+        """With that exit status; None: any. Returns all that it has printed."""
+        end = time.monotonic() + seconds
+        while process.poll() is None and time.monotonic() < end:
+            try:
+                process.wait(0.5)
+            except subprocess.TimeoutExpired:
+                self.hurry()
+        assert process.poll() is not None and code in (None, process.poll()), process.report()
+        return process.text()
 
     def await_contracts(self):
         self.chain, self.chain_id  # noqa: B018  (kept from now on: tests delete nodes)

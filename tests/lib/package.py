@@ -31,20 +31,21 @@ class Project:
     def run(self, *words: Any) -> str:
         return run(*words, cwd=self.folder, timeout=PATIENCE_S).stdout
 
-    def install(self, *scripts: str) -> None:
-        """And compiles these of its examples and tests."""
+    def install(self, *packages: str) -> None:
+        """With viem and these others, and its examples and tests in src/."""
         pins = json.loads((PACKAGE / "package.json").read_text())["devDependencies"]
         run("npm", "pack", "--ignore-scripts=false", "--pack-destination", self.folder, cwd=PACKAGE,
             timeout=PATIENCE_S)
         (self.folder / "package.json").write_text('{"type": "module"}')
         self.run("npm", "install", "--ignore-scripts", "--prefer-offline", "--no-audit", *self.folder.glob("*.tgz"),
-                 *(f"{name}@{pins[name]}" for name in ("viem", "typescript", "@types/node")))
+                 *(f"{name}@{pins[name]}" for name in ("viem", *packages)))
         for sources in (self.folder / "node_modules/@tandem/viem/examples", PACKAGE / "tests"):
             shutil.copytree(sources, self.folder / "src", dirs_exist_ok=True)
-        self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext",
-                 *(f"src/{script}.ts" for script in scripts))
 
     def verify(self) -> None:
+        """Needs the packages typescript and @types/node, and compiles the scripts."""
+        self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "src/swap.ts",
+                 "src/actions.ts")
         (self.folder / "remappings.txt").write_text("@tandem/viem/=node_modules/@tandem/viem/\n")
         (self.folder / "src/Imports.sol").write_text('import "@tandem/viem/contracts/bridge/IL2Bridge.sol";')
         self.run(FORGE, "build", "--root", ".", "--offline", "--use", ROOT / "tools/solc.mjs")
@@ -65,4 +66,4 @@ class Project:
         return json.loads((self.folder / f"out/{name}.sol/{name}.json").read_text())["bytecode"]["object"]
 
     def start(self, script: str, logs: pathlib.Path, **variables: Any) -> Process:
-        return Process("node", f"src/{script}.js", env=variables, cwd=self.folder, log=logs / f"{script}.log")
+        return Process("node", f"src/{script}", env=variables, cwd=self.folder, log=logs / f"{script}.log")

@@ -6,6 +6,7 @@ from tests.lib.anvil import L1, RETURNS_TRUE
 from tests.lib.waiting import PATIENCE_S, wait_for
 from tests.lib.wallet import DEV_KEYS, Key, unsigned
 
+PROVEN = "Proven(uint64,bytes32)"
 PROVE_GAS = 2_000_000  # it depends on the block that takes the call, so an estimate can fall short
 
 

@@ -14,7 +14,7 @@ from tests.lib.paths import ANVIL, CAST, FORGE, GETH
 
 SWITCH = {"action": "store_true"}
 PATHS = {"tandem": "the program", "old": "the program of the release that makes the network",
-         "folder": "where the network and each command's output stay"}
+         "folder": "where the network and each command's output stay", "wrap_vectors": "the tests' forger of wraps"}
 
 
 def arguments(description, *paths, **flags) -> argparse.Namespace:

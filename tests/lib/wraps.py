@@ -6,10 +6,12 @@ import struct
 from tests.lib.abi import BATCH, calldata, encode
 from tests.lib.crypto import keccak
 from tests.lib.process import run
+from tests.lib.waiting import PATIENCE_S, until
 
 PROVE_WRAPPED = f"proveWrapped(uint64,uint64,{BATCH},{BATCH},address,uint32[9],bytes)"
 CHAIN_DIGEST_SLOT = 11  # tests/settlement/l1/layout.txt
 WRAP_JOB, FINAL_JOB = 6, 4
+DONE, FAILED = 2, 3  # states of a job
 
 
 def hash_of(*values) -> str:
@@ -44,14 +46,22 @@ def job_store(home):
         yield db
 
 
-def waiting_job(home, kind):
-    """Id and input of the oldest."""
+def await_job(home, kind=WRAP_JOB):
+    """Id and input of the oldest that waits."""
+    def oldest():
+        with job_store(home) as db:
+            return db.execute("SELECT id, bytes FROM jobs JOIN artefacts ON hash = input"
+                              " WHERE kind & 255 = ? AND state = 0 ORDER BY id", [kind]).fetchone()
+    return until("a job", oldest, PATIENCE_S, 0.5, sqlite3.Error)
+
+
+def finish_job(wrap_vectors, home, state=DONE, change=bytes) -> int:
+    """Gives the next wrap job a forged result, as a worker would a real one. Returns its id."""
+    job, job_input = await_job(home)
+    fields = struct.unpack_from("<18I8x32s32s32s", job_input)  # the start of a struct node_job
+    proof = change(forge(wrap_vectors, fields[:18], *("0x" + field.hex() for field in fields[18:])).file)
     with job_store(home) as db:
-        return db.execute("SELECT id, bytes FROM jobs JOIN artefacts ON hash = input"
-                          " WHERE kind & 255 = ? AND state = 0 ORDER BY id", [kind]).fetchone()
-
-
-def forge_for_job(wrap_vectors, job_input) -> Wrap:
-    """The input begins with a struct node_job."""
-    fields = struct.unpack_from("<18I8x32s32s32s", job_input)
-    return forge(wrap_vectors, fields[:18], *("0x" + field.hex() for field in fields[18:]))
+        db.execute("INSERT OR IGNORE INTO artefacts VALUES (?, ?)", [keccak(proof), proof])
+        db.execute("UPDATE jobs SET state = ?, proof = ?, attempt = attempt + 1, reason = 'told' WHERE id = ?",
+                   [state, keccak(proof), job])
+    return job

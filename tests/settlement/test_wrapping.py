@@ -3,21 +3,19 @@
 
     test_wrapping.py TANDEM WRAP_VECTORS"""
 import signal
-import sqlite3
 import sys
 import unittest
 
 from tests.lib import wraps
 from tests.lib.abi import calldata, topic
 from tests.lib.counted import run_counted
-from tests.lib.crypto import keccak
 from tests.lib.endpoint import Endpoint, error
 from tests.lib.network import OVERDUE_S, PATIENCE_S, PROVER, SETTLE, Network
 from tests.lib.paths import ROOT
 from tests.lib.waiting import until
+from tests.lib.wraps import DONE, FAILED
 
 TANDEM, VECTORS = sys.argv[1:]
-DONE, FAILED = 2, 3
 
 
 def drop_reason(method, params):
@@ -32,16 +30,10 @@ class Wrapping(unittest.TestCase):
         net.stop("services", PROVER, signal.SIGKILL)
 
     def job(self, kind=wraps.WRAP_JOB):
-        return until("a job", lambda: wraps.waiting_job(self.net.home(), kind), PATIENCE_S, 0.5, sqlite3.Error)
+        return wraps.await_job(self.net.home(), kind)
 
     def finish(self, state=DONE, change=bytes):
-        job, job_input = self.job()
-        proof = change(wraps.forge_for_job(VECTORS, job_input).file)
-        with wraps.job_store(self.net.home()) as db:
-            db.execute("INSERT OR IGNORE INTO artefacts VALUES (?, ?)", [keccak(proof), proof])
-            db.execute("UPDATE jobs SET state = ?, proof = ?, attempt = attempt + 1, reason = 'told' WHERE id = ?",
-                       [state, keccak(proof), job])
-        return job
+        return wraps.finish_job(VECTORS, self.net.home(), state, change)
 
     def expect_gas(self, most):
         """The first proof fills more storage than later ones."""

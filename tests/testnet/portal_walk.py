@@ -13,7 +13,6 @@ from tests.lib.network import FINALITY_S, NODES, PROVER, RELAYER, SETTLE
 from tests.lib.package import Project
 from tests.lib.paths import scratch
 from tests.lib.portal import Portal, build_portal
-from tests.lib.process import Process
 from tests.lib.proofs import CALLDATA, NO_PROVER, finalize, prove
 from tests.lib.two_chains import Pair
 from tests.lib.walk import arguments, network, play
@@ -35,9 +34,6 @@ class Walk:
         self.page.key("Enter")
         self.page.finishes(".item", "")
         self.row(row, *result)
-
-    def prints(self, script: Process, text: str) -> None:
-        self.a.await_l1(text, lambda: text in script.text() or script.check_alive(), every=3)
 
     def fail_deposit(self) -> str:
         self.depositor, receipt = failing_deposit(self.maker, 4 * ETHER)
@@ -140,7 +136,7 @@ class Walk:
                      "FAILED": self.fail_deposit()}
         self.example, self.actions = (
             a.enter_context(self.project.start(script, a.folder / "logs", KEY=key, **variables))
-            for script, key in zip(("swap", "actions"), a.keys[2:]))
+            for script, key in zip(("swap.js", "actions.js"), a.keys[2:]))
 
     def send(self) -> None:
         a, page = self.a, self.page
@@ -168,8 +164,8 @@ class Walk:
 
     def transfer(self) -> None:
         """Behind the scripts' transfers, so that their relays do not cover it."""
-        self.prints(self.example, f" {FINALITY_S}\n")
-        self.prints(self.actions, "waiting for the proof")
+        self.a.await_text(self.example, f" {FINALITY_S}\n")
+        self.a.await_text(self.actions, "waiting for the proof")
         self.page.press("send", "on its way", "1.25")
         self.row("Transfer to testnet 2")
         self.page.photograph("transfer")
@@ -214,8 +210,7 @@ class Walk:
 
     def end_scripts(self) -> None:
         for script in (self.example, self.actions):
-            self.a.await_l1("a script ends", lambda: script.poll() is not None, every=3)
-            assert script.poll() == 0, script.report()
+            self.a.await_end(script)
         expect(self.a.l1.balance(self.a.accounts[2].address, token=self.a.token), 1_000_005 * ETHER, "the swap's gain")
         passed("the package's example deposited, swapped and claimed, and every other action ran")
 
@@ -238,7 +233,7 @@ def main() -> None:
         build_portal(net.tandem)
         compile_helpers()
         project = Project(net.enter_context(scratch()))
-        project.install("swap", "actions")
+        project.install("typescript", "@types/node")
         project.verify()
         net.begin("--data", "volition", "--prover", "cpu", "--second-data", "validium", "--second-profile", "single",
                   settle=[NO_PROVER, CALLDATA], without=[PROVER, RELAYER, *range(SETTLE, SETTLE + NODES)])

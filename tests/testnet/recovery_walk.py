@@ -4,7 +4,7 @@ certificate. After each stage the bridge holds what it should, and every earlier
 It has six proofs."""
 from tests.lib.abi import BATCH, BATCH_FIELDS, ETHER, calldata, encode, topic, word
 from tests.lib.anvil import RETURNS_TRUE
-from tests.lib.bridge import Books, backing, claim, force_withdrawal
+from tests.lib.bridge import SUBMIT, Books, backing, claim, force_withdrawal
 from tests.lib.counted import check, expect
 from tests.lib.crypto import keccak
 from tests.lib.exits import escape, rebuild_anew
@@ -77,8 +77,7 @@ class Walk(Rehearsal):
         net = self.net
         plain = fee = net.read("chain", "requestFee(uint64)", REQUEST_GAS)
         while fee < 2 * plain:
-            net.l1.send(self.stranger.address, net.chain, calldata("submit(uint8,address,uint256,uint64,bytes)", 0,
-                                                                   PAYEE, 0, REQUEST_GAS, b""), fee, 500_000)
+            net.l1.send(self.stranger.address, net.chain, calldata(SUBMIT, 0, PAYEE, 0, REQUEST_GAS, b""), fee, 500_000)
             fee = net.read("chain", "requestFee(uint64)", REQUEST_GAS)
         return net.read("chain", "origin()")
 

@@ -7,7 +7,8 @@ from typing import Any
 
 from tests.lib.abi import ETHER, GWEI, ZERO, calldata
 from tests.lib.bridge import Books, collect, collect_reward, deposit_both, new_user, withdraw
-from tests.lib.committee import MEMBERS, attesters, member_home, member_rpc, start_member, stop_members, volition
+from tests.lib.committee import (MEMBERS, attesters, member_home, member_rpc, set_byte_price, start_member,
+                                 stop_members, volition)
 from tests.lib.counted import check, expect, passed
 from tests.lib.exits import delete_nodes, leave, rebuild, rebuild_anew
 from tests.lib.governance import govern
@@ -21,7 +22,6 @@ from tests.lib.waiting import until, wait_for
 from tests.lib.walk import arguments, network, play
 from tests.lib.wallet import FRIEND, cast
 
-BYTE_PRICE_SLOT, BYTE_PRICE_BITS = 20, 96  # tests/settlement/l1/layout.txt
 MISSING = "the off-chain storage is missing"
 
 
@@ -41,12 +41,6 @@ class Walk:
     def attesters(self) -> int:
         self.net.await_commit(self.net.height())
         return attesters(self.net)
-
-    def set_byte_price(self, price: int) -> int:
-        """The chain's average of what L1 charges, in 1/256 wei, since local blobs are free. Returns the last one."""
-        rest, last = divmod(self.net.l1.storage(self.net.chain, BYTE_PRICE_SLOT), 1 << BYTE_PRICE_BITS)
-        self.net.l1.set_storage(self.net.chain, BYTE_PRICE_SLOT, rest << BYTE_PRICE_BITS | price)
-        return last
 
     # ---- everyday use
 
@@ -84,7 +78,7 @@ class Walk:
 
     def swap(self) -> None:
         expect(int(self.viem("swap")), 997 * 100 * ETHER // 100_997, "what the swap bought")
-        self.usual_price = self.set_byte_price(256 * 80 * GWEI)  # for the next stage
+        self.usual_price = set_byte_price(self.net, 256 * 80 * GWEI)  # for the next stage
         assert self.attesters() >= 3, "the data went to L1"
         passed("one Uniswap transaction sold the twin for the token, and the committee signed for its data")
 
@@ -104,7 +98,7 @@ class Walk:
                 fees.append(paid // GWEI)
             return fees
         fees = until("the twin's gas costs an eighth", at_the_floor, 120, 20)
-        self.set_byte_price(self.usual_price)
+        set_byte_price(self.net, self.usual_price)
         passed("sending the token cost {:,} gwei, and sending its twin {:,}".format(*fees))
 
     def fall_back(self) -> None:

@@ -11,6 +11,7 @@ from tests.lib.load import swaps
 from tests.lib.network import OVERDUE_S, PROVER, SETTLE
 from tests.lib.process import run
 from tests.lib.proofs import finalize
+from tests.lib.settlement import PROVEN
 from tests.lib.upgrades import Rehearsal
 from tests.lib.validators import start_era
 from tests.lib.waiting import wait_for
@@ -38,7 +39,7 @@ class Walk(Rehearsal):
         daemon = net.restart_settle(0, "--upgrade.version=3", *settle)
         finalize(net, worker=("--home", net.home(), *worker))
         net.stop("services", SETTLE)
-        return net.l1.receipt(net.events("Proven(uint64,bytes32)").popitem()[1]["transactionHash"]), daemon
+        return net.l1.receipt(net.events(PROVEN).popitem()[1]["transactionHash"]), daemon
 
     def change_to_pairings(self):
         net = self.net
