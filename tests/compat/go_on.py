@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
 """`make upgrade-stored`: a stored network of each release goes on with this build. A worker does the jobs that it
-left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed.
-The stored L1 is an anvil."""
+left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed."""
 from tests.lib.abi import ETHER
 from tests.lib.anvil import build_contracts
 from tests.lib.bridge import collect
-from tests.lib.counted import check
+from tests.lib.counted import check, skip_unless
 from tests.lib.proofs import prove
 from tests.lib.stored import Stored
 from tests.lib.walk import arguments, play
 
 
 def go_on(options, release, name):
-    with Stored(options.tandem, name, release=release, l1=options.l1, proves=not options.no_proof) as net:
+    with Stored(options.tandem, name, release=release, proves=not options.no_proof) as net:
         net.resume()
         withdrawal = net.l2("tandem_getWithdrawal", net.expected["withdrawal"])
         batch = int(withdrawal["batch"], 16)
@@ -25,5 +24,6 @@ def go_on(options, release, name):
 
 if __name__ == "__main__":
     given = arguments(__doc__)
+    skip_unless(given.l1 == "anvil", "the stored networks' L1 is an anvil")
     build_contracts(given.tandem)
     play(lambda: go_on(given, "0.2", "rollup"), lambda: go_on(given, "0.3", "volition"))

@@ -83,16 +83,16 @@ def force_withdrawal(user, amount, *options):
 
 
 def claim(user, *words, command="claim") -> list[int]:
-    """Or "refund". All that it finds must be paid now; returns the amounts."""
+    """Or "refund". All that it finds must be paid now; returns the amounts, or 0 where the command names none."""
     claims = user.run("bridge", command, *words)["claims"]
     expect({one["status"] for one in claims}, {"claimed"}, "the claims")
-    return [int(one["amount"]) for one in claims]
+    return [int(one.get("amount", 0)) for one in claims]
 
 
 def collect(user, tx, units, to=FRIEND, token=ZERO, command="claim"):
     """Claims one payment, which must bring its recipient exactly so much."""
     before = user.net.l1.balance(to, token=token)
-    expect(claim(user, tx, command=command), [units], "the amounts")
+    expect(len(claim(user, tx, command=command)), 1, "payments")
     expect(user.net.l1.balance(to, token=token) - before, units, f"what {to} received")
 
 

@@ -26,6 +26,7 @@ SAY_S = 30
 # Places in testnet.json's "services" (testnet/network.h): SETTLE is node 0's, MEMBER the first of a committee's four.
 DEPLOY, PROVER, SETTLE = 1, 2, 5
 MEMBER, RELAYER = SETTLE + 64, SETTLE + 64 + 5
+ALL_SETTLE = range(SETTLE, SETTLE + NODES)
 # The development delays that `tandem testnet up` prints, and the registry's pause between two sets.
 FINALITY_S, ESCAPE_FINALITY_S, UPGRADE_S, OVERDUE_S, SEAL_S = 10, 60, 60, 600, 3600
 

@@ -29,6 +29,8 @@ def arguments(description, *paths, **flags) -> argparse.Namespace:
     for name, settings in flags.items():
         parser.add_argument(name if "nargs" in settings else f"--{name}", **settings)
     options = parser.parse_intermixed_args()
+    if "old" in paths and options.l1 != "anvil":
+        parser.error("an earlier release makes this network, and cannot start geth; leave out --l1")
     skip_unless(ANVIL and FORGE and CAST, NO_FOUNDRY)
     skip_unless(GETH or options.l1 != "geth", NO_GETH)
     return options

@@ -15,9 +15,10 @@ from tests.lib.anvil import artifact, compile_contract
 from tests.lib.bridge import claim, collect, failing_deposit, withdraw
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted
+from tests.lib.network import ALL_SETTLE
 from tests.lib.paths import WALLETS
 from tests.lib.process import run
-from tests.lib.proofs import finalize
+from tests.lib.proofs import CALLDATA, finalize
 from tests.lib.waiting import until
 from tests.lib.walk import arguments, network
 from tests.lib.wallet import FIRST_KEY, Key, cast, unsigned
@@ -35,7 +36,7 @@ class Bridge(unittest.TestCase):
     def setUpClass(cls):
         cls.net = net = cls.enterClassContext(network(OPTIONS, proves=False))
         net.prover = Key(FIRST_KEY)  # account 8 must send nothing
-        net.begin("--prover", "off", "--block-interval", 250)
+        net.begin("--prover", "off", "--block-interval", 250, settle=[CALLDATA], without=ALL_SETTLE)
         net.mock_verifier()
 
     def requests_of(self, account):

@@ -9,7 +9,7 @@ from tests.lib.commands import Account
 from tests.lib.committee import volition
 from tests.lib.counted import expect, passed
 from tests.lib.governance import council_sends, implementation
-from tests.lib.network import FINALITY_S, NODES, PROVER, RELAYER, SETTLE
+from tests.lib.network import ALL_SETTLE, FINALITY_S, PROVER, RELAYER, SETTLE
 from tests.lib.package import Project
 from tests.lib.paths import scratch
 from tests.lib.portal import Portal, build_portal
@@ -236,7 +236,7 @@ def main() -> None:
         project.install("typescript", "@types/node")
         project.verify()
         net.begin("--data", "volition", "--prover", "cpu", "--second-data", "validium", "--second-profile", "single",
-                  settle=[NO_PROVER, CALLDATA], without=[PROVER, RELAYER, *range(SETTLE, SETTLE + NODES)])
+                  settle=[NO_PROVER, CALLDATA], without=[PROVER, RELAYER, *ALL_SETTLE])
         walk = Walk(net, project)
         play(walk.prepare, walk.arrive, walk.pay_in, walk.hostile, walk.announce, walk.start_scripts, walk.send,
              walk.transfer, walk.wait, walk.pay_out, walk.end_scripts, walk.freeze)
