@@ -2,7 +2,7 @@
  *
  *     tip of a block     if it is full, the median of its transactions' tips by gas used; else 0
  *     suggestion         the median of the newest five blocks' tips, at least 1 wei
- *     gas price          the next block's base fee and that tip
+ *     gas price          the next block's base fee and that tip, or a margin for rises if more
  *
  * Wallets pay what they are told, and what they pay is read here again.  So only competition for
  * space may raise an answer, and no answer exceeds TIP_MAX. */
@@ -22,6 +22,11 @@
 /* Foundry and others average the rewards of eth_feeHistory and skip empty blocks, so they would
  * copy one overpayer for ever.  In a block with room, tips above this are left out. */
 #define TIP_UNCONTESTED_MAX (10u * GWEI)
+/* Rises of the base fee that a gas price survives.  One block may pass before the transaction is
+ * sent, and the next is being ordered already.  A legacy transaction pays its whole margin, so it
+ * gets more only while the fee does rise. */
+#define RISES_AT_REST 2u
+#define RISES_WHILE_RISING 4u
 
 struct tip {
     struct exec_u256 wei;
@@ -143,16 +148,17 @@ static struct exec_u256 next_base_fee(struct node_rpc_call *c)
     return fee;
 }
 
-/* The next block's, and not below the newest one's: what a price is asked for is simulated on that
- * one (eth_estimateGas), whose base fee is the higher where it falls. */
-static struct exec_u256 base_fee_to_pay(struct node_rpc_call *c)
+/* The most that a base fee can be after so many blocks, unless L1 raises its floor. */
+static struct exec_u256 risen(struct exec_u256 fee, uint32_t blocks)
 {
-    struct exec_u256 fee = next_base_fee(c);
-    struct node_block latest;
-    uint64_t height = c->rpc->backend.heads(c->rpc->backend.self).latest;
-    if (node_rpc_load(c, height, false, false, &latest) == TD_OK &&
-        exec_u256_cmp(&latest.base_fee, &fee) > 0)
-        fee = latest.base_fee;
+    for (uint32_t i = 0; i < blocks; i++) {
+        struct exec_u256 step, sum;
+        exec_u256_shr(&step, &fee, 3);
+        if (exec_u256_is_zero(&step))
+            step = exec_u256_of(1);
+        if (!exec_u256_add(&sum, &fee, &step))
+            fee = sum;
+    }
     return fee;
 }
 
@@ -168,13 +174,21 @@ static void gas_price(struct node_rpc_call *c)
 {
     if (!node_rpc_params(c, 0, 0))
         return;
-    struct exec_u256 price = suggest_tip(c), base_fee = base_fee_to_pay(c);
-    if (c->request->encrypted) { /* it runs a block later, at a base fee that may have risen */
-        const struct exec_u256 margin = exec_u256_of(exec_u256_u64_or_max(&base_fee) / 4u + 1u);
-        (void)exec_u256_add(&price, &price, &margin);
-    }
-    if (exec_u256_add(&price, &price, &base_fee))
-        price = base_fee;
+    const uint64_t height = c->rpc->backend.heads(c->rpc->backend.self).latest;
+    const struct exec_u256 next = next_base_fee(c);
+    struct node_block latest;
+    if (node_rpc_load(c, height, false, false, &latest) != TD_OK)
+        latest.base_fee = next;
+    const bool rising = exec_u256_cmp(&next, &latest.base_fee) > 0;
+    const uint32_t delay = c->request->encrypted ? 1u : 0u; /* an envelope opens a block later */
+    const struct exec_u256 covered =
+        risen(next, (rising ? RISES_WHILE_RISING : RISES_AT_REST) + delay);
+    /* eth_estimateGas tries the price on the newest block, so a falling fee counts as that one's.
+     * The margin is paid as a tip and read again: added to the tip, it would feed on itself. */
+    struct exec_u256 price = suggest_tip(c);
+    if (exec_u256_add(&price, &price, rising ? &next : &latest.base_fee) ||
+        exec_u256_cmp(&price, &covered) < 0)
+        price = covered;
     node_rpc_answer_u256(c, &price);
 }
 

@@ -159,6 +159,18 @@ Test(rpc_version, a_transaction_over_a_cap_is_refused_with_its_name)
     expect_part(hand_in(2, 2000000, TD_TX_DATA_BYTES_MAX), "\"result\":\"0x");
 }
 
+static uint64_t gas_price_percent(uint64_t base_fee)
+{
+    return 100u * number_after(rpc_call(&w, 0, "eth_gasPrice", "%s", ""), "\"0x") / base_fee;
+}
+
+Test(rpc_version, the_gas_price_of_an_idle_chain_survives_two_rises)
+{
+    rpc_world_block(&w);
+    cr_expect_eq(gas_price_percent(number_after(rpc_call(&w, 0, "eth_baseFee", "%s", ""), "\"0x")),
+                 126);
+}
+
 /* 700 new accounts are 15 M gas, EIP-1559's target, and more than twice the target of bytes. */
 Test(rpc_version, fees_are_those_of_the_new_rule)
 {
@@ -174,7 +186,7 @@ Test(rpc_version, fees_are_those_of_the_new_rule)
     const uint64_t next = number_after(rpc_call(&w, 0, "eth_getBlockByNumber", "\"pending\",false"),
                                        "\"baseFeePerGas\":\"0x");
     cr_expect_gt(next, fee);
-    cr_expect_eq(number_after(rpc_call(&w, 0, "eth_gasPrice", "%s", ""), "\"0x"), next + 1u);
+    cr_expect_eq(gas_price_percent(next), 160, "four rises of an eighth");
     snprintf(want, sizeof want, "\"baseFeePerGas\":[\"0x%llx\",\"0x%llx\"]",
              (unsigned long long)fee, (unsigned long long)next);
     expect_part(rpc_call(&w, 0, "eth_feeHistory", "\"0x1\",\"latest\""), want);
