@@ -179,6 +179,12 @@ static bool report_outcome(struct l1_session *s, const struct bridge_entry *entr
         return true;
     }
     session_put_number(s->result, "l2Block", height);
+    if (strcmp(status, "skipped") != 0 && entry->op.kind == EXEC_INBOX_RAW) {
+        char text[TD_HASH_TEXT_BYTES];
+        td_hash_print(text, &entry->hash);
+        session_put_text(s->result, "l2Transaction", text);
+        session_say(s, "its block and its receipt name it %s", text);
+    }
     if (strcmp(status, "executed") == 0) {
         session_say(s, "executed in block %" PRIu64 " of L2", height);
         return true;
@@ -205,8 +211,10 @@ static void report_entry(struct l1_session *s, const struct bridge_entry *entry,
 {
     char text[TD_HASH_TEXT_BYTES];
     struct td_hash l2_tx = entry->hash;
-    if (entry->op.kind == EXEC_INBOX_RAW)
+    if (entry->op.kind == EXEC_INBOX_RAW) {
         td_keccak256(&l2_tx, entry->op.data.ptr, entry->op.data.len);
+        session_put_hash(s->result, "signedHash", &l2_tx);
+    }
     session_put_text(s->result, "status", "waiting");
     session_put_hash(s->result, "l1Transaction", l1_tx);
     session_put_number(s->result, "request", entry->op.index);

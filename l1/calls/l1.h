@@ -151,6 +151,8 @@ struct node_shell_l1 {
     void (*standing)(void *ctx, struct node_l1_standing *out);
     /* The entry that an OP Stack client knows by this hash.  From any thread; may be NULL. */
     bool (*op_deposit)(void *ctx, const struct td_hash *hash, uint64_t *index);
+    /* The reverse of op_deposit, under the same rules. */
+    bool (*op_hash)(void *ctx, uint64_t index, struct td_hash *hash);
     /* Both may be NULL, and are read from the first question on.  True: *known was out of date and
      * is replaced. */
     bool (*newest_set)(void *ctx, struct node_l1_newest *known);

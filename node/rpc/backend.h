@@ -59,7 +59,7 @@ struct node_rpc_backend {
     struct node_chain *chain;
     const char *database;           /* path, for readers */
     const char *archive;            /* chain/batch/archive.h; NULL: none */
-    const struct node_shell_l1 *l1; /* [loop], but for op_deposit, contracts; or NULL */
+    const struct node_shell_l1 *l1; /* [loop], but for op_*, contracts; or NULL */
     const struct td_secp *secp;
     const char *js_program; /* path of tandem-js; NULL: JavaScript tracers are off */
     struct td_clock clock;

@@ -233,7 +233,7 @@ void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
     node_text_close(t, '}');
 }
 
-/* keccak(rlp([sender, nonce])): as in go-ethereum, also of a creation that failed. */
+/* keccak(rlp([sender, nonce])): go-ethereum names it also for a creation that failed. */
 static struct td_addr creation_address(const struct exec_tx *tx)
 {
     uint8_t bytes[2u + TD_ADDR_BYTES + TD_RLP_HEADER_BYTES_MAX];
@@ -265,17 +265,19 @@ static void put_logs(struct node_text *t, const struct node_rpc_site *site,
     node_text_hex(t, bloom.b, sizeof bloom.b);
 }
 
-void node_rpc_put_receipt_members(struct node_text *t, const struct exec_tx *tx,
-                                  const struct node_rpc_site *site,
+void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_backend *b,
+                                  const struct node_block *block, const struct exec_tx *tx,
                                   const struct node_receipt *receipt, bool logs)
 {
+    const struct node_rpc_site site = node_rpc_site_of(block);
+    struct td_hash alias;
     struct exec_u256 price;
-    node_rpc_gas_price(&price, tx, site->base_fee);
+    node_rpc_gas_price(&price, tx, site.base_fee);
     (void)exec_u256_sub(&price, &price, &receipt->rebate);
     put_hash(t, "transactionHash", &receipt->hash);
     put_quantity(t, "transactionIndex", receipt->tx_index);
-    put_hash(t, "blockHash", site->block_hash);
-    put_quantity(t, "blockNumber", site->height);
+    put_hash(t, "blockHash", site.block_hash);
+    put_quantity(t, "blockNumber", site.height);
     put_addr(t, "from", &receipt->sender);
     if (tx->is_create)
         put_null(t, "to");
@@ -284,14 +286,17 @@ void node_rpc_put_receipt_members(struct node_text *t, const struct exec_tx *tx,
     put_quantity(t, "cumulativeGasUsed", receipt->cumulative_gas);
     put_quantity(t, "gasUsed", receipt->gas_used);
     put_u256(t, "effectiveGasPrice", &price);
-    if (tx->is_create) {
+    /* A deposit's nonce is not stored, so the address that a failed one aimed at is unknown. */
+    if (tx->is_create && receipt->success) {
+        put_addr(t, "contractAddress", &receipt->created);
+    } else if (tx->is_create && tx->type != EXEC_TX_DEPOSIT) {
         const struct td_addr created = creation_address(tx);
         put_addr(t, "contractAddress", &created);
     } else {
         put_null(t, "contractAddress");
     }
     if (logs) {
-        put_logs(t, site, receipt);
+        put_logs(t, &site, receipt);
     } else {
         put_null(t, "logs");
         put_null(t, "logsBloom");
@@ -304,20 +309,23 @@ void node_rpc_put_receipt_members(struct node_text *t, const struct exec_tx *tx,
     put_quantity(t, "pubdataBytes", receipt->pubdata_bytes);
     node_text_key(t, "outcome");
     node_text_cstring(t, exec_status_text((enum exec_status)receipt->status));
+    const char *alias_name =
+        node_rpc_request_alias(b, &alias, block->payload[receipt->payload_index]);
+    if (alias_name != NULL)
+        put_hash(t, alias_name, &alias);
     node_text_close(t, '}');
 }
 
-enum td_error node_rpc_put_block_receipt(struct node_text *t, const struct node_genesis *g,
+enum td_error node_rpc_put_block_receipt(struct node_text *t, const struct node_rpc_backend *b,
                                          const struct node_block *block,
                                          const struct node_receipt *receipt, struct td_arena *arena)
 {
-    const struct node_rpc_site site = node_rpc_site_of(block);
     const struct td_arena_mark mark = td_arena_mark(arena);
     struct exec_tx tx;
-    const enum td_error err = node_rpc_block_tx(&tx, g, block, receipt, arena);
+    const enum td_error err = node_rpc_block_tx(&tx, b->genesis, block, receipt, arena);
     if (err == TD_OK) {
         node_text_open(t, '{');
-        node_rpc_put_receipt_members(t, &tx, &site, receipt, true);
+        node_rpc_put_receipt_members(t, b, block, &tx, receipt, true);
         node_text_close(t, '}');
     }
     td_arena_rewind(arena, mark);
@@ -336,7 +344,23 @@ static void put_constants(struct node_text *t, uint64_t gas_limit)
     put_quantity(t, "gasLimit", gas_limit);
 }
 
-static void put_extras(struct node_text *t, const struct node_block *b)
+static void put_mints(struct node_text *t, const struct node_rpc_mints *mints)
+{
+    node_text_key(t, "mints");
+    node_text_open(t, '[');
+    for (uint32_t i = 0; i < mints->count; i++) {
+        node_text_item(t);
+        node_text_open(t, '{');
+        put_hash(t, "entryHash", &mints->items[i].entry);
+        put_addr(t, "to", &mints->items[i].to);
+        put_u256(t, "value", &mints->items[i].wei);
+        node_text_close(t, '}');
+    }
+    node_text_close(t, ']');
+}
+
+static void put_extras(struct node_text *t, const struct node_block *b,
+                       const struct node_rpc_mints *mints)
 {
     const struct bft_result *r = &b->exec.result;
     node_text_key(t, "tandem");
@@ -354,6 +378,8 @@ static void put_extras(struct node_text *t, const struct node_block *b)
     put_hash(t, "messagesRoot", &r->messages_root);
     put_hash(t, "daCommitment", &r->da_commitment);
     put_quantity(t, "l1Block", b->header.origin.number);
+    if (mints != NULL && mints->count > 0)
+        put_mints(t, mints);
     node_text_close(t, '}');
 }
 
@@ -401,26 +427,26 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
 }
 
 static void put_head_members(struct node_text *t, const struct node_genesis *g,
-                             const struct node_block *b)
+                             const struct node_block *b, const struct node_rpc_mints *mints)
 {
     struct node_rpc_header header;
     node_rpc_header_of(&header, g, b);
     node_rpc_put_header(t, &b->hash, &header);
-    put_extras(t, b);
+    put_extras(t, b, mints);
 }
 
 void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
                        const struct node_block *block)
 {
     node_text_open(t, '{');
-    put_head_members(t, g, block);
+    put_head_members(t, g, block, NULL);
     node_text_close(t, '}');
 }
 
 void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
-                                const struct node_block *block)
+                                const struct node_block *block, const struct node_rpc_mints *mints)
 {
-    put_head_members(t, g, block);
+    put_head_members(t, g, block, mints);
     put_quantity(t, "size", BFT_HEADER_BYTES + (uint64_t)block->header.payload_bytes);
 }
 
@@ -447,6 +473,8 @@ enum td_error node_rpc_block_tx(struct exec_tx *out, const struct node_genesis *
         if (op.kind != EXEC_INBOX_RAW) {
             exec_inbox_tx(out, &op, &receipt->hash);
             out->chain_id = g->chain_id;
+            if (!node_rpc_deposit_minted(&op, receipt))
+                out->mint = exec_u256_of(0);
             return TD_OK;
         }
         raw = op.data;
@@ -459,11 +487,12 @@ enum td_error node_rpc_block_tx(struct exec_tx *out, const struct node_genesis *
 }
 
 enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis *g,
-                                 const struct node_block *block, bool full, struct td_arena *arena)
+                                 const struct node_block *block, bool full,
+                                 const struct node_rpc_mints *mints, struct td_arena *arena)
 {
     const struct node_rpc_site site = node_rpc_site_of(block);
     node_text_open(t, '{');
-    node_rpc_put_block_members(t, g, block);
+    node_rpc_put_block_members(t, g, block, mints);
     node_text_key(t, "transactions");
     node_text_open(t, '[');
     for (uint32_t i = 0; i < block->receipt_count && !t->failed; i++) {

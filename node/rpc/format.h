@@ -3,7 +3,7 @@
 #pragma once
 
 #include "executor/receipt.h"
-#include "node/rpc/rpc_internal.h"
+#include "node/rpc/requests.h"
 
 /* keccak of an empty list of uncles; the root of a trie with nothing in it. */
 extern const struct td_hash NODE_RPC_NO_UNCLES, NODE_RPC_EMPTY_TRIE;
@@ -20,13 +20,13 @@ void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
                      const struct node_rpc_site *site, const struct node_receipt *receipt);
 /* `block` with payload; `arena` is scratch.  TD_E_CORRUPT, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_rpc_put_block_receipt(struct node_text *t,
-                                                       const struct node_genesis *g,
+                                                       const struct node_rpc_backend *b,
                                                        const struct node_block *block,
                                                        const struct node_receipt *receipt,
                                                        struct td_arena *arena);
 /* As members of an open object.  Without `logs`, those and their bloom are null. */
-void node_rpc_put_receipt_members(struct node_text *t, const struct exec_tx *tx,
-                                  const struct node_rpc_site *site,
+void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_backend *b,
+                                  const struct node_block *block, const struct exec_tx *tx,
                                   const struct node_receipt *receipt, bool logs);
 void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
                       const struct node_receipt *receipt, uint32_t log);
@@ -49,13 +49,14 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
 /* What newHeads sends.  `block` with receipts. */
 void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
                        const struct node_block *block);
-/* The same and the size, as members of an open object. */
+/* The same and the size, as members of an open object; `mints` may be NULL. */
 void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
-                                const struct node_block *block);
+                                const struct node_block *block, const struct node_rpc_mints *mints);
 /* `full`: transactions whole instead of their hashes; `block` then with payload, too.  Errors:
  * TD_E_CORRUPT, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis *g,
                                                const struct node_block *block, bool full,
+                                               const struct node_rpc_mints *mints,
                                                struct td_arena *arena);
 /* The block after `block` (with receipts), were it made now: no transactions, no hash. */
 void node_rpc_put_pending(struct node_text *t, const struct node_genesis *g,

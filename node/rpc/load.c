@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "chain/blocks/requests.h"
+#include "node/rpc/requests.h"
 
 static struct node_rpc_heads heads_of(const struct node_rpc_call *c)
 {
@@ -62,74 +62,29 @@ enum td_error node_rpc_load_ref(struct node_rpc_call *c, const struct node_rpc_b
     return err != TD_OK ? err : node_rpc_load(c, height, payload, receipts, out);
 }
 
-/* A copy of the receipt with another of its transaction's hashes. */
-static enum td_error rename_receipt(struct node_rpc_call *c, const struct node_receipt **receipt,
-                                    const struct td_hash *hash)
-{
-    struct node_receipt *copy = TD_ARENA_NEW(&c->worker->arena, struct node_receipt, 1);
-    if (copy == NULL) {
-        node_rpc_fail_error(c, TD_E_NOSPACE, "receipt");
-        return TD_E_NOSPACE;
-    }
-    *copy = **receipt;
-    copy->hash = *hash;
-    *receipt = copy;
-    return TD_OK;
-}
-
-/* The block that the index of transactions names under `key`, and the place that it gives. */
-static enum td_error load_indexed(struct node_rpc_call *c, const struct td_hash *key,
-                                  struct node_block *block, uint32_t *place)
-{
-    uint64_t height;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK) {
-        err = store_chain_tx(r, key, &height, place);
-        if (err == TD_E_NOTFOUND || (err == TD_OK && height > heads_of(c).latest))
-            return TD_E_NOTFOUND;
-    }
-    node_rpc_fail_error(c, err, "database");
-    return err == TD_OK ? node_rpc_load(c, height, true, true, block) : err;
-}
-
-static enum td_error find_op_deposit(struct node_rpc_call *c, const struct td_hash *hash,
-                                     struct node_block *block, const struct node_receipt **receipt)
-{
-    const struct node_shell_l1 *l1 = c->rpc->backend.l1;
-    struct td_hash key;
-    uint64_t index;
-    uint32_t place = 0;
-    if (l1 == NULL || l1->op_deposit == NULL || !l1->op_deposit(l1->ctx, hash, &index))
-        return TD_E_NOTFOUND;
-    node_request_key(&key, index);
-    const enum td_error err = load_indexed(c, &key, block, &place);
-    for (uint32_t i = 0; err == TD_OK && i < block->receipt_count; i++) {
-        *receipt = &block->receipts[i];
-        if ((*receipt)->payload_index == place)
-            return rename_receipt(c, receipt, hash);
-    }
-    return err == TD_OK ? TD_E_NOTFOUND : err;
-}
-
 enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *hash,
                                struct node_block *block, const struct node_receipt **receipt)
 {
-    struct td_hash forced;
-    uint32_t place = 0;
-    const enum td_error err = load_indexed(c, hash, block, &place);
-    if (err != TD_OK)
-        return err == TD_E_NOTFOUND ? find_op_deposit(c, hash, block, receipt) : err;
-    for (uint32_t i = 0; i < block->receipt_count; i++) {
-        *receipt = &block->receipts[i];
-        if (td_hash_eq(&(*receipt)->hash, hash))
+    struct td_hash key = *hash, alias;
+    uint64_t height = 0;
+    uint32_t place;
+    enum td_error err = node_rpc_request_locate(c, &key, &height, &place);
+    if (err != TD_E_NOTFOUND)
+        node_rpc_fail_error(c, err, "database");
+    if (err == TD_OK)
+        err = node_rpc_load(c, height, true, true, block);
+    for (uint32_t i = 0; err == TD_OK && i < block->receipt_count; i++) {
+        const struct node_receipt *r = *receipt = &block->receipts[i];
+        if (td_hash_eq(&r->hash, hash))
             return TD_OK;
-        if (i == place &&
-            node_request_signed_hash(&forced, block->payload[(*receipt)->payload_index]) &&
-            td_hash_eq(&forced, hash))
-            return rename_receipt(c, receipt, hash);
+        /* The place is among the receipts or in the payload, depending on the key. */
+        if ((i == place || r->payload_index == place) &&
+            node_rpc_request_alias(&c->rpc->backend, &alias, block->payload[r->payload_index]) !=
+                NULL &&
+            td_hash_eq(&alias, hash))
+            return TD_OK;
     }
-    return TD_E_NOTFOUND;
+    return err == TD_OK ? TD_E_NOTFOUND : err;
 }
 
 const char *node_rpc_keeps(const struct node_rpc_call *c)

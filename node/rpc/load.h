@@ -16,8 +16,8 @@ TD_MUST_CHECK enum td_error node_rpc_load_ref(struct node_rpc_call *c,
                                               bool receipts, struct node_block *out);
 
 /* Where a transaction with receipt is: *block with payload and receipts, its receipt in it.
- * TD_E_NOTFOUND also for one that was ordered but invalid.  An inbox entry is found by either
- * hash, and *receipt has the one that was asked for; block->receipts has the entry's. */
+ * TD_E_NOTFOUND also for one that was ordered but invalid.  An inbox entry is also found by its
+ * alias (requests.h), but *receipt has the entry's hash. */
 TD_MUST_CHECK enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *hash,
                                              struct node_block *block,
                                              const struct node_receipt **receipt);

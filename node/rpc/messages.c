@@ -4,6 +4,7 @@
 
 #include "chain/blocks/messages.h"
 #include "node/rpc/batches.h"
+#include "node/rpc/requests.h"
 
 /* ---- batches */
 
@@ -54,10 +55,9 @@ static enum td_error locate(struct node_rpc_call *c, uint64_t *height, uint64_t 
     struct node_block block;
     struct td_bytes list;
     uint32_t place;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK)
-        err = store_chain_tx(r, tx, height, &place);
+    struct td_hash key = *tx;
+    enum td_error err = node_rpc_request_locate(c, &key, height, &place);
+    struct store_chain_reader *r = c->worker->reader;
     if (err == TD_E_NOTFOUND)
         return err;
     if (err == TD_OK)
@@ -73,7 +73,7 @@ static enum td_error locate(struct node_rpc_call *c, uint64_t *height, uint64_t 
     }
     err = node_rpc_find_tx(c, tx, &block, &receipt);
     if (err == TD_OK)
-        *tx = block.receipts[receipt->tx_index].hash;
+        *tx = receipt->hash;
     return err == TD_E_NOTFOUND ? TD_OK : err; /* an entry may have no receipt */
 }
 

@@ -75,6 +75,7 @@ static void answer_pending(struct node_rpc_call *c)
 static void answer_block(struct node_rpc_call *c, const struct node_rpc_block_ref *ref)
 {
     struct node_block block;
+    struct node_rpc_mints mints;
     bool full = node_rpc_param_bool(c, 1);
     if (c->done)
         return;
@@ -85,8 +86,9 @@ static void answer_block(struct node_rpc_call *c, const struct node_rpc_block_re
     enum td_error err = node_rpc_load_ref(c, ref, full, true, &block);
     if (err == TD_E_NOTFOUND) {
         node_rpc_answer_null(c);
-    } else if (err == TD_OK) {
-        err = node_rpc_put_block(&c->out, c->rpc->backend.genesis, &block, full, &c->worker->arena);
+    } else if (err == TD_OK && node_rpc_block_mints(c, &mints, &block)) {
+        err = node_rpc_put_block(&c->out, c->rpc->backend.genesis, &block, full, &mints,
+                                 &c->worker->arena);
         node_rpc_fail_error(c, err, "block");
         node_rpc_answer(c);
     }
@@ -217,8 +219,8 @@ static void block_receipts(struct node_rpc_call *c)
     node_text_open(&c->out, '[');
     for (uint32_t i = 0; i < block.receipt_count && err == TD_OK && !c->out.failed; i++) {
         node_text_item(&c->out);
-        err = node_rpc_put_block_receipt(&c->out, c->rpc->backend.genesis, &block,
-                                         &block.receipts[i], &c->worker->arena);
+        err = node_rpc_put_block_receipt(&c->out, &c->rpc->backend, &block, &block.receipts[i],
+                                         &c->worker->arena);
     }
     node_text_close(&c->out, ']');
     node_rpc_fail_error(c, err, "receipts");

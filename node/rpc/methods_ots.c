@@ -114,7 +114,8 @@ static void put_pair(struct node_rpc_call *c, struct node_text *receipts,
     node_rpc_put_tx(&c->out, &tx, &site, &block->receipts[index]);
     node_text_item(receipts);
     node_text_open(receipts, '{');
-    node_rpc_put_receipt_members(receipts, &tx, &site, &block->receipts[index], !brief);
+    node_rpc_put_receipt_members(receipts, &c->rpc->backend, block, &tx, &block->receipts[index],
+                                 !brief);
     put_decimal(receipts, "timestamp", site.timestamp_s);
     node_text_close(receipts, '}');
 }
@@ -160,7 +161,7 @@ static void begin_block(struct node_rpc_call *c, const char *name, const struct 
 {
     node_text_open(&c->out, '{');
     begin(&c->out, name, '{');
-    node_rpc_put_block_members(&c->out, c->rpc->backend.genesis, block);
+    node_rpc_put_block_members(&c->out, c->rpc->backend.genesis, block, NULL);
     put_decimal(&c->out, "transactionCount", block->receipt_count);
     begin(&c->out, "uncles", '[');
     node_text_close(&c->out, ']');

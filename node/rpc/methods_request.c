@@ -2,11 +2,9 @@
  * that the node has read from L1 and no block has consumed. */
 #include <string.h>
 
-#include "chain/blocks/messages.h"
 #include "chain/blocks/requests.h"
 #include "node/rpc/batches.h"
-
-#define FAILURE_MESSAGE 0x02u
+#include "node/rpc/requests.h"
 
 /* An entry that waits, copied for a worker. */
 struct waiting {
@@ -45,38 +43,13 @@ static void finish(struct node_rpc_call *c, const char *status)
     node_rpc_answer(c);
 }
 
-/* Whether the block reports the failure of the entry `hash` to L1. */
-static bool is_refundable(struct node_rpc_call *c, struct store_chain_reader *r,
-                          const struct node_block *block, const struct td_hash *hash)
-{
-    static const struct td_addr SYSTEM_BRIDGE = {{[18] = 0x80, 0x01}};
-    struct td_bytes bytes = td_bytes_of(NULL, 0);
-    struct node_message m;
-    struct td_reader list;
-    uint64_t batch;
-    enum td_error err =
-        node_messages_load(&bytes, &batch, r, block->header.height, &c->worker->arena);
-    if (err == TD_E_NOTFOUND)
-        err = node_messages_of(&bytes, block, &c->worker->arena);
-    node_rpc_fail_error(c, err, "messages");
-    td_reader_init(&list, bytes.ptr, bytes.len);
-    while (err == TD_OK && node_message_next(&list, &m)) {
-        const struct td_bytes p = m.message.payload;
-        if (td_addr_eq(&m.message.sender, &SYSTEM_BRIDGE) && p.len == 1u + TD_HASH_BYTES &&
-            p.ptr[0] == FAILURE_MESSAGE && memcmp(p.ptr + 1, hash->b, TD_HASH_BYTES) == 0)
-            return true;
-    }
-    return false;
-}
-
-static void answer_consumed(struct node_rpc_call *c, struct store_chain_reader *r,
-                            const struct node_block *block, uint32_t place,
+static void answer_consumed(struct node_rpc_call *c, const struct node_block *block, uint32_t place,
                             const struct exec_inbox_op *op)
 {
     const char *status = "skipped";
     struct td_hash hash;
     exec_inbox_hash(&hash, op, c->rpc->backend.genesis->chain_id);
-    const bool refundable = is_refundable(c, r, block, &hash);
+    const bool refundable = node_rpc_request_is_refunded(c, block, &hash);
     if (c->done)
         return;
     for (uint32_t i = 0; i < block->receipt_count; i++)
@@ -101,26 +74,23 @@ static bool is_named(const struct node_rpc_call *c, const struct td_hash *key,
 }
 
 /* Leaves the call unanswered if no block up to `newest` that this node keeps has the entry. */
-static void look_in_chain(struct node_rpc_call *c, const struct td_hash *key, uint64_t newest)
+static void look_in_chain(struct node_rpc_call *c, struct td_hash key, uint64_t newest)
 {
     struct exec_inbox_op op;
     struct node_block block;
     uint64_t height;
     uint32_t place;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK)
-        err = store_chain_tx(r, key, &height, &place);
+    enum td_error err = node_rpc_request_locate(c, &key, &height, &place);
     if (err == TD_OK)
         err = height > newest ? TD_E_NOTFOUND
-                              : node_block_load(c->rpc->backend.genesis, r, height, true, true,
-                                                &c->worker->arena, &block);
+                              : node_block_load(c->rpc->backend.genesis, c->worker->reader, height,
+                                                true, true, &c->worker->arena, &block);
     if (err != TD_E_NOTFOUND)
         node_rpc_fail_error(c, err, "database");
     for (uint32_t i = 0; err == TD_OK && !c->done && i < block.payload_count; i++)
         if (exec_inbox_decode(&op, block.payload[i]) == TD_OK &&
-            is_named(c, key, &op, block.payload[i]))
-            answer_consumed(c, r, &block, i, &op);
+            is_named(c, &key, &op, block.payload[i]))
+            answer_consumed(c, &block, i, &op);
 }
 
 static void request_prepare(struct node_rpc_call *c)
@@ -136,7 +106,7 @@ static void request_prepare(struct node_rpc_call *c)
         return;
     if (!by_hash)
         node_request_key(&key, index);
-    look_in_chain(c, &key, newest.cursor.number);
+    look_in_chain(c, key, newest.cursor.number);
     if (c->done)
         return;
     if (by_hash) {

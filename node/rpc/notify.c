@@ -210,6 +210,16 @@ static enum td_error tell_logs(struct tell *k, const struct node_block *block,
     return err;
 }
 
+static bool wants_receipt(const struct tell *k, const struct listener *l,
+                          const struct node_block *block, const struct node_receipt *r)
+{
+    struct td_hash alias;
+    return node_rpc_hash_matches(l->criteria, &r->hash) ||
+           (node_rpc_request_alias(&k->rpc->backend, &alias, block->payload[r->payload_index]) !=
+                NULL &&
+            node_rpc_hash_matches(l->criteria, &alias));
+}
+
 /* One message with all of the block's receipts that are wanted, or none. */
 static enum td_error tell_receipts(struct tell *k, const struct node_block *block,
                                    const struct listener *l, struct td_arena *arena)
@@ -217,15 +227,15 @@ static enum td_error tell_receipts(struct tell *k, const struct node_block *bloc
     const size_t from = k->logs.len;
     enum td_error err = TD_OK;
     for (uint32_t i = 0; i < block->receipt_count && err == TD_OK && !k->logs.failed; i++) {
-        if (!node_rpc_hash_matches(l->criteria, &block->receipts[i].hash))
+        if (!wants_receipt(k, l, block, &block->receipts[i]))
             continue;
         if (k->logs.len == from) {
             begin_push(&k->logs, &l->id);
             node_text_open(&k->logs, '[');
         }
         node_text_item(&k->logs);
-        err = node_rpc_put_block_receipt(&k->logs, k->rpc->backend.genesis, block,
-                                         &block->receipts[i], arena);
+        err = node_rpc_put_block_receipt(&k->logs, &k->rpc->backend, block, &block->receipts[i],
+                                         arena);
     }
     if (err != TD_OK || k->logs.len == from)
         return err;

@@ -64,3 +64,15 @@ bool node_l1_op_hashes_find(const struct node_l1_op_hashes *h, uint64_t *index,
     }
     return false;
 }
+
+bool node_l1_op_hashes_get(const struct node_l1_op_hashes *h, struct td_hash *op, uint64_t index)
+{
+    for (size_t age = 0; age < NODE_L1_OP_HASHES && age < h->count; age++) {
+        const size_t at = (h->count - 1u - age) % NODE_L1_OP_HASHES;
+        if (h->index[at] == index) {
+            *op = h->op[at];
+            return true;
+        }
+    }
+    return false;
+}

@@ -27,3 +27,5 @@ void node_l1_op_hashes_add(struct node_l1_op_hashes *h, struct td_bytes entry,
                            const struct td_hash *l1_block, uint64_t log_index);
 bool node_l1_op_hashes_find(const struct node_l1_op_hashes *h, uint64_t *index,
                             const struct td_hash *op);
+/* Sets *op to the hash of the entry `index`, or returns false if that is not kept. */
+bool node_l1_op_hashes_get(const struct node_l1_op_hashes *h, struct td_hash *op, uint64_t index);

@@ -415,6 +415,15 @@ static bool op_deposit(void *ctx, const struct td_hash *hash, uint64_t *index)
     return known;
 }
 
+static bool op_hash(void *ctx, uint64_t index, struct td_hash *hash)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    const bool known = node_l1_op_hashes_get(&w->op_hashes, hash, index);
+    pthread_mutex_unlock(&w->mutex);
+    return known;
+}
+
 static void standing(void *ctx, struct node_l1_standing *out)
 {
     struct node_l1_watch *w = ctx;
@@ -451,6 +460,7 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                       .started = started,
                                       .standing = standing,
                                       .op_deposit = op_deposit,
+                                      .op_hash = op_hash,
                                       .newest_set = watch_era_newest_set,
                                       .era = watch_era_news,
                                       .committed = watch_committed,

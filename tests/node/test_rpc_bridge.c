@@ -48,10 +48,30 @@ static void get_standing(void *ctx, struct node_l1_standing *out)
     *out = standing;
 }
 
+/* What clients of the OP Stack call the first entry. */
+static const struct td_hash OP_HASH = {{0x09}};
+
+static bool get_op_deposit(void *ctx, const struct td_hash *hash, uint64_t *index)
+{
+    (void)ctx;
+    *index = 0;
+    return td_hash_eq(hash, &OP_HASH);
+}
+
+static bool get_op_hash(void *ctx, uint64_t index, struct td_hash *hash)
+{
+    (void)ctx;
+    *hash = OP_HASH;
+    return index == 0;
+}
+
 static void begin(void)
 {
-    static const struct node_shell_l1 L1 = {
-        .entry = get_entry, .contracts = get_contracts, .standing = get_standing};
+    static const struct node_shell_l1 L1 = {.entry = get_entry,
+                                            .contracts = get_contracts,
+                                            .standing = get_standing,
+                                            .op_deposit = get_op_deposit,
+                                            .op_hash = get_op_hash};
     rpc_world_open(&w, NULL);
     w.rpc->backend.l1 = &L1;
 }
@@ -80,7 +100,7 @@ static struct td_hash request(uint8_t kind, const struct td_addr *to, struct td_
     td_put_u8(&out, kind);
     td_put_addr(&out, &ALICE);
     td_put_addr(&out, to);
-    td_put_hash(&out, &(struct td_hash){{[31] = kind == EXEC_INBOX_RAW ? 0 : 5}});
+    td_put_hash(&out, &(struct td_hash){{[31] = 5}});
     td_put_u64(&out, kind == EXEC_INBOX_RAW ? 0 : 200000);
     td_put_u64(&out, 9);
     if (data.len > 0)
@@ -116,6 +136,7 @@ static void block(bool ends_batch)
     bed_commit(&w.bed, &e);
     w.heads.latest = e.height;
     node_executed_free(&e);
+    node_rpc_block(w.rpc, w.heads.latest);
 }
 
 static void put_selector(uint8_t *out, const char *function)
@@ -221,12 +242,13 @@ static void check_forced_transaction(void)
     for (unsigned i = 0; i < 2; i++) {
         const struct td_hash *hash = i == 0 ? &own : &entry;
         ask_of("eth_getTransactionReceipt", hash);
-        EXPECT("transactionHash", HEX(*hash));
+        EXPECT("transactionHash", HEX(entry));
+        cr_expect_str_eq(text_of(json_object_get(answer, "tandem"), "signedHash"), HEX(own));
         EXPECT("status", "0x1");
         EXPECT("transactionIndex", "0x1");
         cr_expect_eq(strtoull(text_of(answer, "blockNumber"), NULL, 16), height);
         ask_of("eth_getTransactionByHash", hash);
-        EXPECT("hash", HEX(*hash));
+        EXPECT("hash", HEX(entry));
         EXPECT("value", "0x3");
         ask_of("tandem_getRequest", hash);
         EXPECT("index", "0x1");
@@ -239,17 +261,107 @@ static void check_forced_transaction(void)
     cr_expect(json_is_null(answer));
 }
 
-Test(rpc_bridge, a_forced_transaction_has_its_receipt_under_both_hashes)
+Test(rpc_bridge, a_forced_transaction_has_one_receipt_under_both_hashes)
 {
     check_forced_transaction();
 }
 
-Test(rpc_bridge, a_forced_transaction_has_both_receipts_after_the_upgrade)
+Test(rpc_bridge, a_forced_transaction_has_one_receipt_after_the_upgrade)
 {
     block(true);
     w.bed.raise = true;
     block(false);
     check_forced_transaction();
+}
+
+/* The next block holds the withdrawal `entry`. */
+static void check_alias(const struct td_hash *entry, const struct td_hash *alias, const char *name)
+{
+    static const char *const METHODS[] = {"eth_getTransactionByHash", "trace_transaction",
+                                          "tandem_getRequest", "tandem_getWithdrawal",
+                                          "eth_getTransactionReceipt"};
+    (void)rpc_call(&w, 6, "eth_subscribe",
+                   "\"transactionReceipts\",{\"transactionHashes\":[\"%s\"]}", HEX(*alias));
+    block(true);
+    for (size_t i = 0; i < sizeof METHODS / sizeof *METHODS; i++) {
+        ask_of(METHODS[i], entry);
+        json_t *by_entry = json_incref(answer);
+        ask_of(METHODS[i], alias);
+        cr_expect(json_equal(answer, by_entry), "%s", METHODS[i]);
+        cr_expect_not_null(strstr(rpc_call(&w, 0, METHODS[i], "\"%s\"", HEX(*alias)), HEX(*entry)),
+                           "%s", METHODS[i]);
+        json_decref(by_entry);
+    }
+    cr_expect_str_eq(text_of(json_object_get(answer, "tandem"), name), HEX(*alias));
+    rpc_world_await(&w, 1);
+    cr_expect_not_null(strstr(rpc_pushes[0].text, HEX(*entry)));
+}
+
+Test(rpc_bridge, a_signed_hash_gets_the_answers_of_its_entry)
+{
+    const struct td_hash own = withdraw(&ALICE, 1);
+    const struct td_hash entry = include(EXEC_INBOX_RAW, &BOB, take_back());
+    check_alias(&entry, &own, "signedHash");
+}
+
+Test(rpc_bridge, an_op_stack_hash_gets_the_answers_of_its_entry)
+{
+    uint8_t data[EXEC_INBOX_SPEND_PREFIX_BYTES + 36] = {[31] = 1};
+    put_selector(data + EXEC_INBOX_SPEND_PREFIX_BYTES, "withdraw(address)");
+    w.bed.raise = true;
+    const struct td_hash entry =
+        include(EXEC_INBOX_SPEND, &SYSTEM_BRIDGE, td_bytes_of(data, sizeof data));
+    check_alias(&entry, &OP_HASH, "opHash");
+}
+
+/* The init code ends with the opcode `last` on the single byte `code`. */
+static struct td_hash include_creation(uint8_t code, uint8_t last)
+{
+    const uint8_t data[] = {[32] = 1, 0x60, code, 0x5f, 0x53, 0x60, 1, 0x5f, last};
+    return include(EXEC_INBOX_SPEND, &BOB, td_bytes_of(data, sizeof data));
+}
+
+static const char *code_created_by(const struct td_hash *hash)
+{
+    ask_of("eth_getTransactionReceipt", hash);
+    return rpc_call(&w, 0, "eth_getCode", "\"%s\",\"latest\"", text_of(answer, "contractAddress"));
+}
+
+Test(rpc_bridge, a_creation_through_l1_names_its_own_contract_or_none)
+{
+    enum { RETURN = 0xf3, REVERT = 0xfd };
+    w.bed.raise = true;
+    const struct td_hash first = include_creation(0xaa, RETURN),
+                         failed = include_creation(0xbb, REVERT),
+                         third = include_creation(0xcc, RETURN);
+    block(false);
+    cr_expect_str_eq(code_created_by(&first), "\"0xaa\"");
+    cr_expect_str_eq(code_created_by(&third), "\"0xcc\"");
+    ask_of("eth_getTransactionReceipt", &failed);
+    cr_expect(json_is_null(json_object_get(answer, "contractAddress")));
+}
+
+static const json_t *newest_mints(void)
+{
+    ask("eth_getBlockByNumber", "\"latest\",true");
+    return json_object_get(json_object_get(answer, "tandem"), "mints");
+}
+
+Test(rpc_bridge, ether_that_comes_with_forced_transactions_is_listed_once)
+{
+    (void)bed_transfer(&w.bed, 0, &BOB, 3);
+    (void)include(EXEC_INBOX_RAW, &BOB, take_back());
+    const struct td_hash skipped = include(EXEC_INBOX_RAW, &BOB, td_bytes_of_text("invalid"));
+    block(false);
+    const json_t *mints = newest_mints(), *second = json_array_get(mints, 1);
+    cr_expect_eq(json_array_size(mints), 2);
+    cr_expect_str_eq(text_of(second, "entryHash"), HEX(skipped));
+    cr_expect_str_eq(text_of(second, "to"), HEX(ALICE));
+    cr_expect_str_eq(text_of(second, "value"), "0x5");
+    bed_entry(&w.bed, entries[1]);
+    block(false);
+    cr_expect_null(newest_mints());
+    cr_expect_str_eq(rpc_call(&w, 0, "eth_getBalance", "\"%s\",\"latest\"", HEX(ALICE)), "\"0xa\"");
 }
 
 Test(rpc_bridge, a_request_is_unknown_then_waits_then_is_consumed)
@@ -288,6 +400,8 @@ Test(rpc_bridge, a_failed_deposit_of_a_contract_has_a_message_that_outlives_its_
     cr_expect(json_is_true(json_object_get(answer, "refundable")));
     ask_of("eth_getTransactionReceipt", &hash);
     EXPECT("status", "0x0");
+    ask_of("eth_getTransactionByHash", &hash);
+    EXPECT("mint", "0x0");
     block(true);
     block(false);
     prune_first_block();

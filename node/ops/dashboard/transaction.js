@@ -54,6 +54,8 @@ export async function transactionPage(status, hash) {
     progressCard(status, height, batch),
     card("", facts(
       ["Hash", code(tx.hash)],
+      receipt?.tandem.signedHash && ["Signed as", code(receipt.tandem.signedHash)],
+      receipt?.tandem.opHash && ["OP Stack hash", code(receipt.tandem.opHash)],
       ["Result", resultOf(receipt)],
       reason && ["Reverted with", reason],
       receipt && ["Block", [blockLink(height), dim(` · position ${count(receipt.transactionIndex)}`)]],
