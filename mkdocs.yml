@@ -24,7 +24,8 @@ nav:
   - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
   - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md,
           use/encrypted.md, use/volition.md,
-          use/programs.md, use/tools.md, use/portal.md, use/typescript.md, use/other-rollups.md]
+          use/programs.md, use/tools.md, use/portal.md, use/typescript.md, use/other-rollups.md,
+          use/libraries.md, use/exchanges.md]
   - Operate:
       - operate/operations.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,
