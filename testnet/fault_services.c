@@ -52,7 +52,8 @@ static int reorg(const struct testnet *t, uint32_t depth, const struct node_cli 
     struct node_http_client l1;
     testnet_rpc_init_l1(&l1, t);
     bool good = testnet_rpc_do(&l1, "anvil_reorg", "[%" PRIu32 ",[]]", depth) &&
-                testnet_rpc_do(&l1, "evm_increaseTime", "[%" PRIu32 "]", depth) &&
+                (testnet_l1_is(t, TESTNET_GETH) ||
+                 testnet_rpc_do(&l1, "evm_increaseTime", "[%" PRIu32 "]", depth)) &&
                 testnet_rpc_do(&l1, "anvil_dropAllTransactions", "[]");
     int code =
         good ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1: %s", l1.why);
@@ -140,14 +141,14 @@ static int harm_prover(struct testnet *t, const struct testnet_fault *f, bool bo
 int testnet_service_fault_begin(struct testnet *t, const struct testnet_fault *f,
                                 const struct node_cli *cli, FILE *err, bool bound)
 {
-    if ((is(f, "reorg") || f->kind == TESTNET_FAULT_FORGE) && !testnet_l1_is(t, TESTNET_ANVIL))
+    if ((is(f, "reorg") || f->kind == TESTNET_FAULT_FORGE) && testnet_l1_is(t, TESTNET_HARDHAT))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "%s needs a reorg, and Hardhat's node has none\nUse anvil: tandem "
                              "testnet up --fresh --faults --l1 anvil --dir %s",
                              f->word, t->dir);
     if (is(f, "reprice") && t->l1_profile == TESTNET_PROFILE_GLAMSTERDAM)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "this L1 has those prices already");
-    if (is(f, "reprice") && !testnet_l1_is(t, TESTNET_ANVIL))
+    if (is(f, "reprice") && testnet_l1_is(t, TESTNET_HARDHAT))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "reprice needs anvil's tracer\nHardhat has the prices itself: tandem "
                              "testnet up --fresh --l1-profile glamsterdam --dir %s",

@@ -1,7 +1,7 @@
 /* `tandem testnet gateway`: an L1 endpoint for each node, so that each can have limits and faults
  * of its own.  One request at a time: L1 is on this machine.
  *
- *     node i ──▶ base + 10 i + 8 ──profile and faults.json──▶ anvil or Hardhat
+ *     node i ──▶ base + 10 i + 8 ──profile and faults.json──▶ anvil, Hardhat or geth
  *
  * A GET of an endpoint returns its counts of requests and of refusals, and how many blocks its
  * `finalized` is behind its head. */
@@ -31,7 +31,7 @@ struct gateway {
     struct testnet net;
     struct testnet_faults faults;
     struct td_clock clock;
-    struct node_http_client l1;
+    struct node_http_client l1, control;
     bool ready;      /* L1 has the blocks that its profile begins with */
     bool head_fresh; /* read since the last tick */
     uint64_t head;
@@ -134,7 +134,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     g->head_fresh = false;
-    g->ready = g->ready || testnet_l1_prepare(&g->net, &g->l1);
+    g->ready = g->ready || testnet_l1_prepare(&g->net, &g->control);
     if (!g->ready || testnet_faults_load(&g->faults, g->net.dir) != TD_OK)
         return;
     for (uint32_t i = 0; i < testnet_count(&g->net); i++) {
@@ -144,8 +144,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     /* Each empty block lowers the base fee by an eighth: a high one has to be held up.  anvil has
      * this method under Hardhat's name too. */
     if (gwei > 0)
-        (void)testnet_rpc_do(&g->l1, "hardhat_setNextBlockBaseFeePerGas", "[\"0x%" PRIx64 "\"]",
-                             gwei * GWEI);
+        (void)testnet_rpc_do(&g->control, "hardhat_setNextBlockBaseFeePerGas",
+                             "[\"0x%" PRIx64 "\"]", gwei * GWEI);
 }
 
 /* Until a signal. */
@@ -158,7 +158,8 @@ static int serve(struct gateway *g, FILE *err)
     TD_ASSERT(tick != NULL && event_add(tick, &(struct timeval){.tv_usec = TICK_US}) == 0);
     signal(SIGPIPE, SIG_IGN);
     g->clock = td_clock_system();
-    testnet_rpc_init_l1(&g->l1, &g->net);
+    node_http_client_init(&g->l1, "127.0.0.1", testnet_l1_port(&g->net), TESTNET_L1_TIMEOUT_MS);
+    testnet_rpc_init_l1(&g->control, &g->net);
     for (uint32_t i = 0; i < testnet_count(&g->net) && code == NODE_EXIT_OK; i++) {
         g->doors[i] = (struct door){.g = g, .endpoint = {.forward = forward, .ctx = g, .draws = i}};
         g->doors[i].endpoint.takes_overrides = testnet_l1_is(&g->net, TESTNET_ANVIL);

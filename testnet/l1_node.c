@@ -2,6 +2,7 @@
 #include "testnet/l1_node.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,13 +13,14 @@
 /* Of a block, as on mainnet. */
 #define GAS_LIMIT "60000000"
 
-enum { PORT, BLOCK_SECONDS, EPOCH_SLOTS, FIRST_BLOCK, FIRST_TIME };
+enum { PORT, CONTROL_PORT, BLOCK_SECONDS, EPOCH_SLOTS, FIRST_BLOCK, FIRST_TIME };
 
 static void begin_command(struct testnet_l1_command *c, const struct testnet *t)
 {
     const struct testnet_profile *p = testnet_profile(t->l1_profile);
     struct td_clock clock = td_clock_system();
     const uint64_t values[] = {[PORT] = testnet_l1_port(t),
+                               [CONTROL_PORT] = testnet_l1_control_port(t),
                                [BLOCK_SECONDS] = p->block_seconds,
                                [EPOCH_SLOTS] = p->epoch_slots,
                                [FIRST_BLOCK] = p->first_block,
@@ -90,6 +92,25 @@ bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct tes
     add(out, "--hardfork", testnet_profile(t->l1_profile)->hardfork);
     add(out, "--block-time", out->numbers[BLOCK_SECONDS]);
     add(out, "--gas-limit", GAS_LIMIT);
+    return true;
+}
+
+bool testnet_l1_geth_command(struct testnet_l1_command *out, const struct testnet *t)
+{
+    char root[NODE_PATH_BYTES], path[NODE_PATH_BYTES];
+    const char *named = getenv("GETH");
+    begin_command(out, t);
+    if (!node_npm_root(root) || !join(path, root, "tests/lib/geth_control.py") ||
+        !(named != NULL && named[0] != '\0' ? access(named, X_OK) == 0
+                                            : join(path, root, "build-tools/bin/geth")))
+        return false;
+    snprintf(out->program, sizeof out->program, "/usr/bin/env");
+    snprintf(out->paths[0], sizeof out->paths[0], "PYTHONPATH=%.4080s", root);
+    (void)join(out->paths[1], t->dir, "l1/geth");
+    add(out, "env", out->paths[0]);
+    add(out, "python3", "-Pm"); /* -P: no module comes from the current folder */
+    add(out, "tests.lib.geth_control", out->paths[1]);
+    add(out, out->numbers[PORT], out->numbers[CONTROL_PORT]);
     return true;
 }
 

@@ -1,5 +1,5 @@
-/* The development node that is a local network's own L1, anvil or Hardhat: its command line for a
- * profile, and the blocks that it is told to make. */
+/* The development node that is a local network's own L1, anvil, Hardhat or geth: its command line
+ * for a profile, and the blocks that it is told to make. */
 #pragma once
 
 #include "testnet/rpc.h"
@@ -10,7 +10,7 @@
 struct testnet_l1_command {
     char program[NODE_PATH_BYTES];
     char *argv[TESTNET_L1_ARGS_MAX + 1u];
-    char paths[2][NODE_PATH_BYTES], numbers[5][24];
+    char paths[2][NODE_PATH_BYTES], numbers[6][24];
 };
 
 /* `anvil`: the program's path. */
@@ -18,6 +18,9 @@ void testnet_l1_anvil_command(struct testnet_l1_command *out, const struct testn
                               const char *anvil);
 /* False when Hardhat is not installed in a checkout (`make npm-hardhat`). */
 bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct testnet *t);
+/* The command is the tests' driver, which runs geth and stands in for its consensus client.  False
+ * outside a checkout, or when geth is neither at $GETH nor in build-tools/bin. */
+bool testnet_l1_geth_command(struct testnet_l1_command *out, const struct testnet *t);
 
 /* Give a new L1 the backlog of its profile.  False while the node does not answer; call again. */
 bool testnet_l1_prepare(const struct testnet *t, struct node_http_client *l1);

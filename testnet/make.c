@@ -344,6 +344,9 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             snprintf(url, sizeof url, "http://127.0.0.1:%u",
                      (unsigned)testnet_gateway_port(t, node));
         fprintf(f, "\n[l1]\nendpoints = [\"%s\"]\nresubmit_after = \"5s\"\n", url);
+        if (testnet_l1_is(t, TESTNET_GETH))
+            fprintf(f, "beacon = [\"http://127.0.0.1:%u\"]\n",
+                    (unsigned)testnet_l1_control_port(t));
         if (t->lag_blocks != 0)
             fprintf(f, "max_lag_blocks = %" PRIu32 "\n", t->lag_blocks);
     }

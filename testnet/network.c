@@ -50,7 +50,8 @@ bool testnet_l1_is(const struct testnet *t, const char *node)
 
 bool testnet_owns_l1(const struct testnet *t)
 {
-    return testnet_l1_is(t, TESTNET_ANVIL) || testnet_l1_is(t, TESTNET_HARDHAT);
+    return testnet_l1_is(t, TESTNET_ANVIL) || testnet_l1_is(t, TESTNET_HARDHAT) ||
+           testnet_l1_is(t, TESTNET_GETH);
 }
 
 bool testnet_has_gateway(const struct testnet *t)
@@ -61,6 +62,11 @@ bool testnet_has_gateway(const struct testnet *t)
 uint16_t testnet_l1_port(const struct testnet *t)
 {
     return (uint16_t)(t->base_port + 9u);
+}
+
+uint16_t testnet_l1_control_port(const struct testnet *t)
+{
+    return (uint16_t)(testnet_l1_port(t) + (testnet_l1_is(t, TESTNET_GETH) ? 10u : 0u));
 }
 
 void testnet_path(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t node,

@@ -8,7 +8,8 @@
  *     DIR/links.log           the link proxy's standard streams
  *
  * 1. Node i listens at http base + 10 i, ws one higher, ops 1000 higher, p2p 22000 higher; an L1 of
- *    the network's own at base + 9, and node i's gateway to it at base + 10 i + 8.
+ *    the network's own at base + 9, and node i's gateway to it at base + 10 i + 8.  geth's
+ *    control port is base + 19.
  * 2. A process is named by its id and the time it started at, so that an id used again is not taken
  *    for ours. */
 #pragma once
@@ -32,10 +33,11 @@
 /* The development nodes that can be a network's own L1. */
 #define TESTNET_ANVIL "anvil"
 #define TESTNET_HARDHAT "hardhat"
+#define TESTNET_GETH "geth"
 
 /* What runs beside the nodes. */
 enum testnet_service {
-    TESTNET_L1,     /* anvil or Hardhat */
+    TESTNET_L1,     /* anvil, Hardhat, or what drives geth */
     TESTNET_DEPLOY, /* puts the contracts there, then ends */
     TESTNET_PROVER,
     TESTNET_GATEWAY, /* between nodes and L1, where there are faults: testnet/gateway.c */
@@ -116,8 +118,11 @@ uint16_t testnet_ws_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_ops_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_p2p_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_l1_port(const struct testnet *t);
+/* The port that takes anvil's development methods too.  It is L1's own, except for geth, whose
+ * driver serves those and a beacon API. */
+uint16_t testnet_l1_control_port(const struct testnet *t);
 uint16_t testnet_gateway_port(const struct testnet *t, uint32_t node);
-/* Whether its L1 is that development node; whether it is either of them. */
+/* Whether its L1 is that development node; whether it is any of them. */
 bool testnet_l1_is(const struct testnet *t, const char *node);
 bool testnet_owns_l1(const struct testnet *t);
 /* Whether nodes reach L1 through the gateway: with faults, or with a profile other than dev. */

@@ -7,8 +7,6 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 
-#define L1_TIMEOUT_MS 20000u
-
 void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint32_t node,
                       uint32_t timeout_ms)
 {
@@ -17,7 +15,7 @@ void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint3
 
 void testnet_rpc_init_l1(struct node_http_client *c, const struct testnet *t)
 {
-    node_http_client_init(c, "127.0.0.1", testnet_l1_port(t), L1_TIMEOUT_MS);
+    node_http_client_init(c, "127.0.0.1", testnet_l1_control_port(t), TESTNET_L1_TIMEOUT_MS);
 }
 
 bool testnet_rpc_do(struct node_http_client *c, const char *method, const char *params, ...)

@@ -6,6 +6,8 @@
 #include "common/http/client.h"
 #include "testnet/network.h"
 
+#define TESTNET_L1_TIMEOUT_MS 20000u
+
 /* As node/rpc takes them. */
 #define TESTNET_BATCH_MAX 100u
 

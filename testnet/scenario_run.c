@@ -303,7 +303,8 @@ static bool ports_free(const struct testnet *t)
             !node_port_free("127.0.0.1", testnet_p2p_port(t, i)) ||
             (t->has_l1 && !node_port_free("127.0.0.1", testnet_gateway_port(t, i))))
             return false;
-    return !t->has_l1 || node_port_free("127.0.0.1", testnet_l1_port(t));
+    return !t->has_l1 || (node_port_free("127.0.0.1", testnet_l1_port(t)) &&
+                          node_port_free("127.0.0.1", testnet_l1_control_port(t)));
 }
 
 static int choose_ports(struct scenario_run *r)
@@ -339,7 +340,7 @@ static int make_network(struct scenario_run *r)
     r->net.batch_blocks = r->s.batch;
     r->net.lag_blocks = r->s.max_lag;
     r->net.l1_profile = r->s.l1_profile;
-    const char *node = testnet_profile(r->s.l1_profile)->node;
+    const char *node = r->l1_node != NULL ? r->l1_node : testnet_profile(r->s.l1_profile)->node;
     int code = testnet_services_choose(&r->net, &r->cli, r->out, r->err,
                                        !r->s.l1       ? "off"
                                        : node != NULL ? node
@@ -532,12 +533,13 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_flag flags[] = {
         {.name = "--seed", .value = &r->seed_text}, {.name = "--junit", .value = &r->junit},
         {.name = "--dir", .value = &r->dir},        {.name = "--base-port", .value = &r->base},
-        {.name = "--keep", .seen = &r->keep},
+        {.name = "--keep", .seen = &r->keep},       {.name = "--l1", .value = &r->l1_node},
     };
     const struct node_cli_spec spec = {
         .command = "testnet run",
         .usage = "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
-                 "[--base-port P] [--keep]\n\n"
+                 "[--base-port P] [--keep]\n"
+                 "                          [--l1 anvil|geth]\n\n"
                  "Makes a network, does to it what the scenario says, and checks what must come of "
                  "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
                  "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.",
@@ -555,6 +557,9 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !r->cli.help && r->seed_text != NULL &&
         !node_cli_number(&r->seed, r->seed_text, 0, INT64_MAX))
         code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE, "--seed: a whole number");
+    if (code == NODE_EXIT_OK && !r->cli.help && r->l1_node != NULL &&
+        strcmp(r->l1_node, TESTNET_ANVIL) != 0 && strcmp(r->l1_node, TESTNET_GETH) != 0)
+        code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE, "--l1: anvil or geth");
     r->random = r->seed;
     char own[NODE_PATH_BYTES];
     r->file = node_asset_resolve(own, NODE_ASSET_SCENARIO,

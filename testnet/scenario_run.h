@@ -81,7 +81,7 @@ struct scenario_run {
     struct scenario s;
     struct testnet net;
     uint64_t seed, random; /* random: the generator's state, from seed */
-    const char *file, *dir, *base, *junit, *seed_text;
+    const char *file, *dir, *base, *junit, *seed_text, *l1_node;
     bool keep;
     struct td_clock clock;
     int signals;

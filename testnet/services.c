@@ -133,6 +133,8 @@ static const char *obstacle(const struct testnet *t, const char *l1, FILE *progr
     if (strcmp(l1, TESTNET_HARDHAT) == 0 && !testnet_l1_hardhat_command(&command, t))
         return "Hardhat is missing: run `make npm npm-hardhat` in a checkout, and use its "
                "build/tandem";
+    if (strcmp(l1, TESTNET_GETH) == 0 && !testnet_l1_geth_command(&command, t))
+        return "geth is missing: run tools/geth.sh in a checkout, and use its build/tandem";
     if (!has_contracts())
         return "its contracts are not compiled: make npm, then tandem l1 build";
     if (!has_image)
@@ -155,6 +157,9 @@ static int check_l1_node(const struct testnet *t, const struct node_cli *cli, FI
                              "%s holds a network already, and Hardhat keeps no chain between runs\n"
                              "Start anew: --fresh; or go on without L1: --l1 off",
                              t->dir);
+    if (made && !off && (strcmp(wanted, TESTNET_GETH) == 0) != testnet_l1_is(t, TESTNET_GETH))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "%s holds a network on another L1\nStart anew: --fresh", t->dir);
     return NODE_EXIT_OK;
 }
 
@@ -169,7 +174,8 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
         return node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "--queue: a postgresql:// address, percent-encoded");
     if (l1 != NULL && (l1[0] == '\0' || strlen(l1) >= sizeof t->l1))
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--l1: anvil, hardhat, an address, or off");
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--l1: anvil, hardhat, geth, an address, or off");
     if (l1 == NULL) /* a profile is as good as asking for its node */
         l1 = testnet_profile(t->l1_profile)->node;
     if (made && t->l1[0] == '\0' && l1 != NULL && strcmp(l1, "off") != 0)
@@ -260,8 +266,9 @@ int testnet_l1_start(struct testnet *t, bool bound)
     struct testnet_l1_command command;
     if (!t->has_l1 || !testnet_owns_l1(t))
         return 0;
-    if (testnet_l1_is(t, TESTNET_ANVIL) ? !node_anvil_find(anvil)
-                                        : !testnet_l1_hardhat_command(&command, t))
+    if (testnet_l1_is(t, TESTNET_ANVIL)  ? !node_anvil_find(anvil)
+        : testnet_l1_is(t, TESTNET_GETH) ? !testnet_l1_geth_command(&command, t)
+                                         : !testnet_l1_hardhat_command(&command, t))
         return -1;
     if (testnet_l1_is(t, TESTNET_ANVIL))
         testnet_l1_anvil_command(&command, t, anvil);

@@ -246,8 +246,10 @@ static int check_ports(struct up *u)
         if (code != NODE_EXIT_OK)
             return code;
     }
-    return u->net.has_l1 && testnet_owns_l1(&u->net) ? check_port(u, testnet_l1_port(&u->net), "L1")
-                                                     : NODE_EXIT_OK;
+    if (!u->net.has_l1 || !testnet_owns_l1(&u->net))
+        return NODE_EXIT_OK;
+    const int code = check_port(u, testnet_l1_port(&u->net), "L1");
+    return code == NODE_EXIT_OK ? check_port(u, testnet_l1_control_port(&u->net), "L1") : code;
 }
 
 static int make_folders(struct up *u)
@@ -811,8 +813,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --block-interval MS  1000; 0: as fast as possible\n"
             "  --gas-limit GAS      of a block, when the network is made; 30000000\n"
             "  --l1 L1              anvil: one of its own (if npm's packages are there); "
-            "hardhat:\n"
-            "                       the same with Hardhat's node; the address of another; off\n"
+            "hardhat,\n"
+            "                       geth: the same with that node; the address of another; off\n"
             "  --l1-profile NAME    of its own L1, when the network is made.  dev: 1 s blocks, no "
             "limits;\n"
             "                       mainnet: 12 s blocks, real finality, pruning, a provider's "

@@ -74,6 +74,12 @@ class L1(Client):
         self("anvil_reorg", depth, [])
         self("anvil_dropAllTransactions")
 
+    def snapshot(self):
+        return self("evm_snapshot")
+
+    def revert(self, snapshot) -> bool:
+        return self("evm_revert", snapshot)
+
     def set_code(self, contract, code):
         self("anvil_setCode", contract, code)
 

@@ -1,7 +1,13 @@
 """A real geth as an L1 with mainnet's rules, and with the interface of anvil.py."""
+import argparse
+import json
+import sys
+
 from tests.lib.anvil import L1
+from tests.lib.crypto import rlp
 from tests.lib.geth_control import Control
 from tests.lib.rpc import Client
+from tests.lib.wallet import unsigned
 
 CONTROLLED = ("anvil_", "evm_", "control_", "eth_accounts", "eth_sendTransaction")
 
@@ -65,6 +71,28 @@ class GethL1(GethClient):
 
     def __exit__(self, *_):
         self.running.close()
+
+
+def take_l1_option() -> str:
+    """Removes `--l1 anvil|geth` from the program's arguments."""
+    parser = argparse.ArgumentParser(add_help=False)
+    parser.add_argument("--l1", choices=("anvil", "geth"), default="anvil")
+    options, sys.argv[1:] = parser.parse_known_args()
+    return options.l1
+
+
+def history_of(state_file):
+    """Control's `history` from what an anvil has saved. Its transactions must be signed, and of type 2."""
+    def raw(tx):
+        nonce, value, gas, chain, tip, cap, *signature = (int(tx[name], 16) for name in (
+            "nonce", "value", "gas", "chainId", "maxPriorityFeePerGas", "maxFeePerGas", "yParity", "r", "s"))
+        fields = unsigned(nonce, tx.get("to"), value, gas, bytes.fromhex(tx["input"][2:]), chain, tip, cap)
+        return "0x02" + rlp(fields + signature).hex()
+    blocks = {}
+    for block in sorted(json.loads(state_file.read_text())["blocks"], key=lambda b: int(b["header"]["timestamp"], 16)):
+        blocks.setdefault(int(block["header"]["number"], 16), block)  # each start of anvil adds a later block 0
+    return [(int(block["header"]["timestamp"], 16), [raw(one["transaction"]) for one in block["transactions"]])
+            for _, block in sorted(blocks.items())]
 
 
 def local_l1(kind, base) -> L1:

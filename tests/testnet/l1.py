@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A local network with an L1 of its own: the contracts' deployment is killed half way and goes on, they say what the genesis says,
-a request there arrives here, a batch arrives there, and everything ends with the network. Usage: l1.py TANDEM"""
+a request there arrives here, a batch arrives there, and everything ends with the network. Usage: l1.py [--l1 geth] TANDEM"""
 import json
 import signal
 import sys
@@ -9,13 +9,15 @@ import unittest
 from tests.lib.abi import ETHER, address_of, calldata, words
 from tests.lib.anvil import NO_FOUNDRY, RETURNS_TRUE, build_contracts
 from tests.lib.counted import run_counted
+from tests.lib.geth_l1 import take_l1_option
 from tests.lib.network import DEPLOY, NODES, PATIENCE_S, Network
 from tests.lib.paths import ANVIL, CONTRACTS, FORGE
 from tests.lib.process import is_alive, run
 from tests.lib.waiting import until
 
+L1 = take_l1_option()
 BINARY = sys.argv.pop()
-OPTIONS = ("--l1", "anvil", "--prover", "off", "--block-interval", 250)
+OPTIONS = ("--prover", "off", "--block-interval", 250)
 STARTED = 19  # words of IChain.Started
 
 
@@ -23,7 +25,7 @@ STARTED = 19  # words of IChain.Started
 class Settlement(unittest.TestCase):
     def setUp(self):
         build_contracts(BINARY)
-        self.net = net = self.enterContext(Network(BINARY))
+        self.net = net = self.enterContext(Network(BINARY, l1=L1))
         self.dir, self.l1, self.homes = net.dir, net.l1, [net.home(node) for node in range(NODES)]
         net.up(*OPTIONS)
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [NAME…|all|l1]; without names four short ones, and
-what the commands around them refuse. Names are files of testnet/scenarios."""
+"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [--l1 geth] [NAME…|all|l1]; without names four
+short ones, and what the commands around them refuse. Names are files of testnet/scenarios."""
 import json
 import pathlib
 import sys
@@ -10,10 +10,12 @@ import unittest
 import xml.etree.ElementTree
 
 from tests.lib.counted import run_counted
+from tests.lib.geth_l1 import take_l1_option
 from tests.lib.paths import ROOT, scratch
 from tests.lib.process import run
 
 SCENARIOS = ROOT / "testnet/scenarios"
+L1 = take_l1_option()
 BINARY, *NAMES = sys.argv[1:]
 SHORT = ["kill_all", "split_2_2", "disk_full", "byz_equivocate"]
 EVERY = sorted(path.stem for path in SCENARIOS.glob("*.toml"))
@@ -31,13 +33,15 @@ class Scenarios(unittest.TestCase):
 
 def add(name):
     def case(self):
+        if L1 == "geth" and "l1_profile" in (SCENARIOS / f"{name}.toml").read_text():
+            self.skipTest("its L1 profile runs on another node")
         if name == "l1_repriced" and not (ROOT / "tests/hardhat/node_modules/hardhat").exists():
             self.skipTest("no Hardhat here (make npm-hardhat)")
         with tempfile.TemporaryDirectory() as folder:
             junit = pathlib.Path(folder) / "out.xml"
             began = time.monotonic()
             done = tandem("testnet", "run", SCENARIOS / f"{name}.toml", "--seed", 7, "--junit", junit,
-                          timeout=2400 if name in GROUPS["l1"] else 300)
+                          *["--l1", L1] * (L1 == "geth"), timeout=2400 if name in GROUPS["l1"] else 300)
             print(f"{name}: exit {done.returncode} in {time.monotonic() - began:.1f} s;",
                   *(line.strip() for line in done.stdout.splitlines() if "stall  " in line or "recovery  " in line),
                   flush=True)
@@ -107,6 +111,8 @@ class Refusals(unittest.TestCase):
         bad.write_text('[network]\n[[fault]]\nkind = "melt"\n')
         self.refused(78, f"{bad}:3:8: kind", "testnet", "run", bad)
         self.refused(66, "missing.toml", "testnet", "run", self.dir / "missing.toml")
+        self.refused(64, "--l1: anvil or geth", "testnet", "run", "l1_views", "--l1", "off")
+        self.refused(64, "runs on anvil", "testnet", "run", SCENARIOS / "l1_mainnet.toml", "--l1", "geth")
         self.refused(64, "usage: tandem testnet run", "testnet", "run")
 
 
