@@ -44,6 +44,7 @@ class Engine:
         blobs = []
         if self.file.exists():
             self.chain, self.safe, self.final, self.ahead_s, blobs = json.loads(self.file.read_text())
+        assert geth.height() <= self.head, f"{self.file} lacks blocks, since its writer was killed: start anew"
         self.blobs = [Blob(*blob) for blob in blobs]
         self.choose()
 

@@ -20,6 +20,8 @@ from tests.lib.wallet import DEV_KEYS, Key, unsigned
 BALANCE = 10_000 * abi.ETHER  # of a development account, as on anvil
 CODE_KEY = "0x63"  # geth's database keeps code under "c" and its hash
 TX_GAS_MAX = 1 << 24
+# On a short chain the index of logs only costs time, most of all at a stop.
+FLAGS = ("--engine.maxreorgdepth=0", "--history.logs.disable", "--verbosity=2")
 
 
 def creation(code) -> str:
@@ -57,7 +59,7 @@ class Control(contextlib.ExitStack):
         self.keys = {key.address: key for key in map(Key, DEV_KEYS)}
         (began, _), *blocks = history or [(int(time.time()) - 1, []), (None, [])]
         self.geth = self.enter_context(Geth(mainnet_genesis(dict.fromkeys(self.keys, BALANCE), began),
-                                            "--engine.maxreorgdepth=0", "--verbosity=2", *flags, **options))
+                                            *FLAGS, *flags, **options))
         self.engine = engine = Engine(self.geth, lag)
         self.callback(engine.save)
         for timestamp, transactions in blocks:
@@ -127,6 +129,12 @@ class Control(contextlib.ExitStack):
     def stop(self, kill=False):
         self.is_fed = False
         self.geth.stop(kill)
+        # For a moment after its first answers geth does not catch SIGTERM yet, and so saves nothing.
+        while self.geth.process.returncode == -signal.SIGTERM:
+            self.geth.start()
+            self.engine.feed()
+            time.sleep(1)
+            self.geth.stop()
 
     def start(self):
         self.geth.start()
