@@ -121,9 +121,15 @@ static bool pin_block(struct gateway_call *c, uint64_t *number, size_t index)
     return name != BLOCK_UNKNOWN;
 }
 
-static bool beyond_head(const struct gateway_call *c, uint64_t number)
+/* The view's head is up to a tick old, so a backend that does not lag looks again. */
+static bool beyond_head(struct gateway_call *c, uint64_t number)
 {
-    return c->view.lags && number > c->view.head;
+    if (number > c->view.head && !c->view.lags) {
+        json_t *head = gateway_call_ask(c, "eth_blockNumber", json_array());
+        (void)testnet_quantity(&c->view.head, head);
+        json_decref(head);
+    }
+    return number > c->view.head;
 }
 
 static json_t *refuse_pruned(struct gateway_call *c, uint64_t number)
@@ -176,8 +182,9 @@ static json_t *answer_fee_history(struct gateway_call *c)
 {
     uint64_t number;
     if (pin_block(c, &number, 1) && beyond_head(c, number))
-        return gateway_call_refuse(c, GATEWAY_UNKNOWN_BLOCK,
-                                   (struct gateway_figures){.block = number});
+        return gateway_call_refuse(
+            c, GATEWAY_FEES_BEYOND_HEAD,
+            (struct gateway_figures){.block = number, .limit = c->view.head});
     return gateway_call_forward(c);
 }
 
@@ -188,9 +195,9 @@ static json_t *refuse_state(struct gateway_call *c, size_t index)
     if (!pin_block(c, &number, index) ||
         (!beyond_head(c, number) && number >= c->view.oldest_state))
         return NULL;
-    return gateway_call_refuse(
-        c, beyond_head(c, number) ? GATEWAY_UNKNOWN_BLOCK : GATEWAY_PRUNED_STATE,
-        (struct gateway_figures){.block = number});
+    return gateway_call_refuse(c,
+                               number > c->view.head ? GATEWAY_UNKNOWN_BLOCK : GATEWAY_PRUNED_STATE,
+                               (struct gateway_figures){.block = number});
 }
 
 static json_t *answer_account(struct gateway_call *c)
@@ -326,9 +333,11 @@ static json_t *answer_one(struct gateway_call *c, json_t *request)
 /* Its members have their own errors, and the whole has status 200. */
 static json_t *answer_batch(struct gateway_call *c, json_t *batch)
 {
-    if (json_array_size(batch) == 0 || json_array_size(batch) > GATEWAY_BATCH_MAX)
-        return error_response(NULL, INVALID_REQUEST,
-                              json_array_size(batch) == 0 ? "empty batch" : "batch too large");
+    if (json_array_size(batch) == 0)
+        return error_response(NULL, INVALID_REQUEST, "empty batch");
+    if (json_array_size(batch) > GATEWAY_BATCH_MAX)
+        return json_pack(
+            "[o]", error_response(json_array_get(batch, 0), INVALID_REQUEST, "batch too large"));
     json_t *answers = json_array();
     for (size_t i = 0; i < json_array_size(batch); i++) {
         if (json_array_append_new(answers, answer_one(c, json_array_get(batch, i))) != 0) {

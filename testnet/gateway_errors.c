@@ -9,22 +9,27 @@
 #include "base/core/hex.h"
 
 #define CENT_OF_ETHER_DIGITS 16u
+#define HALF_CENT_OF_ETHER UINT64_C(5000000000000000)
 
 static const char *const NAMES[GATEWAY_CLIENTS] = {"alchemy", "reth",       "quicknode", "besu",
                                                    "geth",    "nethermind", "infura",    "erigon"};
 
 /* In a text, $L $B $G $F $T are limit, block, gas, from and to in decimal, $b $f $t in hex;
- * $H stands for a hash; $W and $E are the fee in wei and in ether. */
+ * $H stands for a hash; $W and $E are the fee in wei and in ether; $D is the limit as
+ * the distance from the first block to the last; $X is the detail. */
 static const struct wording {
     int status, code;
     const char *text;
 } WORDINGS[GATEWAY_CLIENTS][GATEWAY_REFUSALS] = {
     [GATEWAY_GETH] =
         {
-            [GATEWAY_LOG_RANGE] = {200, -32000, "exceed maximum block range: $L"},
+            [GATEWAY_LOG_RANGE] = {200, -32602, "exceed maximum block range $D"},
+            /* Of providers in front of it: geth has no such limit. */
             [GATEWAY_LOG_RESULTS] = {200, -32005, "query returned more than $L results"},
             [GATEWAY_LOGS_BEYOND_HEAD] = {200, -32602,
                                           "block range extends beyond current head block"},
+            [GATEWAY_FEES_BEYOND_HEAD] = {200, -32000,
+                                          "request beyond head block: requested $B, head $L"},
             [GATEWAY_RATE] = {429, 0, "Too Many Requests"}, /* of a proxy in front of it */
             [GATEWAY_PRUNED_HISTORY] = {200, 4444, "pruned history unavailable"},
             [GATEWAY_PRUNED_STATE] = {200, -32000, "historical state $H is not available"},
@@ -37,9 +42,9 @@ static const struct wording {
             [GATEWAY_INTRINSIC_GAS] = {200, -32000,
                                        "intrinsic gas too low: gas $G, minimum needed $L"},
             [GATEWAY_KNOWN_TX] = {200, -32000, "already known"},
-            [GATEWAY_NONCE_TOO_LOW] = {200, -32000, "nonce too low"},
+            [GATEWAY_NONCE_TOO_LOW] = {200, -32000, "nonce too low$X"},
             [GATEWAY_UNDERPRICED] = {200, -32000, "replacement transaction underpriced"},
-            [GATEWAY_NO_FUNDS] = {200, -32000, "insufficient funds for gas * price + value"},
+            [GATEWAY_NO_FUNDS] = {200, -32000, "insufficient funds for gas * price + value$X"},
             [GATEWAY_TIMEOUT] = {200, -32002, "request timed out"},
             [GATEWAY_UNAVAILABLE] = {503, 0, "Service Unavailable"},
             [GATEWAY_BAD_GATEWAY] = {502, 0, "Bad Gateway"},
@@ -135,11 +140,12 @@ bool gateway_client_find(enum gateway_client *out, const char *name)
     return false;
 }
 
-/* Ether with two decimals, cut off. */
+/* Ether with two decimals, rounded. */
 static void print_ether(char *out, size_t cap, const struct td_wei *wei)
 {
     char digits[TD_WEI_TEXT_BYTES];
-    td_wei_print(digits, wei);
+    struct td_wei rounded = td_wei_of_u64(HALF_CENT_OF_ETHER);
+    td_wei_print(digits, td_wei_add(&rounded, &rounded, wei) == TD_OK ? &rounded : wei);
     const int cents = (int)strlen(digits) - (int)CENT_OF_ETHER_DIGITS;
     if (cents > 2)
         snprintf(out, cap, "%.*s.%.2s", cents - 2, digits, digits + cents - 2);
@@ -151,11 +157,12 @@ static void print_ether(char *out, size_t cap, const struct td_wei *wei)
                  cents > 0 ? cents : 0, digits);
 }
 
-static void print_figure(char out[TD_WEI_TEXT_BYTES + 4u], char letter,
+static void print_figure(char out[GATEWAY_DETAIL_BYTES], char letter,
                          const struct gateway_figures *f)
 {
-    const size_t cap = TD_WEI_TEXT_BYTES + 4u;
+    const size_t cap = GATEWAY_DETAIL_BYTES;
     const uint64_t value = letter == 'L'                    ? f->limit
+                           : letter == 'D'                  ? f->limit - 1u
                            : letter == 'G'                  ? f->gas
                            : letter == 'F' || letter == 'f' ? f->from
                            : letter == 'T' || letter == 't' ? f->to
@@ -164,6 +171,8 @@ static void print_figure(char out[TD_WEI_TEXT_BYTES + 4u], char letter,
         td_wei_print(out, &f->fee);
     else if (letter == 'E')
         print_ether(out, cap, &f->fee);
+    else if (letter == 'X')
+        memcpy(out, f->detail, cap);
     else if (letter == 'H')
         snprintf(out, cap, "%064" PRIx64, value);
     else if (letter >= 'a')
@@ -180,7 +189,7 @@ void gateway_error_of(struct gateway_error *out, enum gateway_client client,
         w = &WORDINGS[GATEWAY_GETH][refusal];
     *out = (struct gateway_error){.status = w->status, .code = w->code};
     for (const char *at = w->text; *at != '\0'; at++) {
-        char piece[TD_WEI_TEXT_BYTES + 4u] = {*at};
+        char piece[GATEWAY_DETAIL_BYTES] = {*at};
         const size_t len = strlen(out->message);
         if (*at == '$')
             print_figure(piece, *++at, figures);
@@ -195,6 +204,7 @@ bool gateway_pool_refusal(enum gateway_refusal *out, const char *message)
         enum gateway_refusal refusal;
     } KNOWN[] = {
         {"transaction already imported", GATEWAY_KNOWN_TX},
+        {"already known", GATEWAY_KNOWN_TX},
         {"known transaction", GATEWAY_KNOWN_TX},
         {"nonce too low", GATEWAY_NONCE_TOO_LOW},
         {"replacement transaction underpriced", GATEWAY_UNDERPRICED},

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/core/hex.h"
 #include "base/core/types.h"
 
 /* Node i of a network gets the errors of number i modulo GATEWAY_CLIENTS, so four nodes meet two
@@ -25,6 +26,7 @@ enum gateway_refusal {
     GATEWAY_LOG_RANGE,        /* limit, from, to, block: how many were asked for */
     GATEWAY_LOG_RESULTS,      /* limit, from, to */
     GATEWAY_LOGS_BEYOND_HEAD, /* block, limit: the head */
+    GATEWAY_FEES_BEYOND_HEAD, /* likewise */
     GATEWAY_RATE,             /* limit */
     GATEWAY_PRUNED_HISTORY,   /* block, limit: the oldest block */
     GATEWAY_PRUNED_STATE,     /* block */
@@ -33,20 +35,24 @@ enum gateway_refusal {
     GATEWAY_FLOOR_GAS,        /* gas, limit: what it needs */
     GATEWAY_INTRINSIC_GAS,    /* gas, limit: what it needs */
     GATEWAY_KNOWN_TX,
-    GATEWAY_NONCE_TOO_LOW,
+    GATEWAY_NONCE_TOO_LOW, /* detail */
     GATEWAY_UNDERPRICED,
-    GATEWAY_NO_FUNDS,
+    GATEWAY_NO_FUNDS, /* detail */
     GATEWAY_TIMEOUT,
     GATEWAY_UNAVAILABLE,
     GATEWAY_BAD_GATEWAY,
     GATEWAY_REFUSALS,
 };
 
+/* Three amounts of wei, and their names. */
+#define GATEWAY_DETAIL_BYTES (3u * TD_WEI_TEXT_BYTES + 32u)
+
 /* What a message may name; enum gateway_refusal says which. */
 struct gateway_figures {
     uint64_t limit, block, gas;
     uint64_t from, to; /* a range of blocks that would be served */
     struct td_wei fee;
+    char detail[GATEWAY_DETAIL_BYTES]; /* what geth adds about the sender; may be empty */
 };
 
 struct gateway_error {
@@ -61,5 +67,5 @@ void gateway_error_of(struct gateway_error *out, enum gateway_client client,
 /* "geth", "besu", …; false when it is none of them. */
 bool gateway_client_find(enum gateway_client *out, const char *name);
 
-/* Which refusal of a transaction pool anvil or Hardhat means by `message`; false: another error. */
+/* Which refusal of a transaction pool the node behind means by `message`; false: another error. */
 bool gateway_pool_refusal(enum gateway_refusal *out, const char *message);

@@ -2,6 +2,7 @@
  * transactions, the pool's errors in a real client's words, geth's base fee in calls, and
  * Glamsterdam's prices in front of an Osaka node. */
 #define _POSIX_C_SOURCE 200809L
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -176,63 +177,126 @@ static json_t *refuse_decoded(struct gateway_call *c, struct exec_tx *tx)
                                          : NULL;
 }
 
-/* The executor does not read blob transactions, so of the rules only their loss applies. */
-static json_t *lose_blobs(struct gateway_call *c, struct td_bytes sent)
+/* The sender's balance or nonce at the head. */
+static bool ask_sender(struct gateway_call *c, struct td_wei *out, const char *method,
+                       struct exec_tx *tx)
+{
+    char from[TD_ADDR_TEXT_BYTES];
+    if (exec_tx_recover(tx) != EXEC_TX_OK)
+        return false;
+    td_addr_print(from, &tx->sender);
+    json_t *result = gateway_call_ask(c, method, json_pack("[s,s]", from, "latest"));
+    const bool known =
+        json_is_string(result) &&
+        td_quantity_parse(out, json_string_value(result), json_string_length(result)) == TD_OK;
+    json_decref(result);
+    return known;
+}
+
+/* Leaves `out` as it is where geth adds nothing, or the figures cannot be had. */
+static void print_detail(struct gateway_call *c, char out[GATEWAY_DETAIL_BYTES],
+                         enum gateway_refusal refusal, struct exec_tx *tx)
+{
+    char text[3][TD_WEI_TEXT_BYTES];
+    struct td_wei has, cost, value, missing;
+    if (refusal == GATEWAY_NONCE_TOO_LOW && ask_sender(c, &has, "eth_getTransactionCount", tx))
+        snprintf(out, GATEWAY_DETAIL_BYTES, ": next nonce %" PRIu64 ", tx nonce %" PRIu64,
+                 has.limb[0], tx->nonce);
+    memcpy(cost.limb, tx->fee_cap.w, sizeof cost.limb);
+    memcpy(value.limb, tx->value.w, sizeof value.limb);
+    if (refusal != GATEWAY_NO_FUNDS || !ask_sender(c, &has, "eth_getBalance", tx) ||
+        td_wei_mul_u64(&cost, &cost, tx->gas_limit, 0) != TD_OK ||
+        td_wei_add(&cost, &cost, &value) != TD_OK || td_wei_sub(&missing, &cost, &has) != TD_OK)
+        return;
+    td_wei_print(text[0], &has);
+    td_wei_print(text[1], &cost);
+    td_wei_print(text[2], &missing);
+    snprintf(out, GATEWAY_DETAIL_BYTES, ": balance %s, tx cost %s, overshot %s", text[0], text[1],
+             text[2]);
+}
+
+/* The development node decides, in the client's words.  `tx` is NULL if it was not decoded. */
+static json_t *offer(struct gateway_call *c, struct exec_tx *tx)
+{
+    enum gateway_refusal refusal;
+    struct gateway_figures figures = {0};
+    json_t *answer = gateway_call_forward(c);
+    if (!gateway_pool_refusal(&refusal, gateway_text(json_object_get(answer, "error"), "message")))
+        return answer;
+    json_decref(answer);
+    if (tx != NULL)
+        print_detail(c, figures.detail, refusal, tx);
+    return gateway_call_refuse(c, refusal, figures);
+}
+
+static json_t *lose(struct gateway_call *c, const struct td_hash *hash)
 {
     char text[TD_HASH_TEXT_BYTES];
+    td_hash_print(text, hash);
+    return gateway_call_result(c, json_string(text));
+}
+
+static json_t *send_decoded(struct gateway_call *c, struct exec_tx *tx)
+{
+    json_t *refusal = refuse_decoded(c, tx);
+    return refusal != NULL              ? refusal
+           : c->endpoint->rules.drop_tx ? lose(c, &tx->hash)
+                                        : offer(c, tx);
+}
+
+/* `fields` are a blob transaction's.  As in geth, the fee for blob gas does not count. */
+static bool blobs_exceed_cap(struct td_wei *fee, struct td_bytes fields)
+{
+    struct td_rlp_reader r;
+    struct td_wei fee_cap;
+    td_rlp_reader_init(&r, fields);
+    for (int i = 0; i < 3; i++) /* chain id, nonce and tip */
+        (void)td_rlp_get_item(&r);
+    td_rlp_get_wei(&r, &fee_cap);
+    const uint64_t gas = td_rlp_get_u64(&r);
+    return td_rlp_reader_more(&r) && gateway_fee_exceeds_cap(fee, gas, &fee_cap);
+}
+
+/* Bytes that the executor does not read: a blob transaction, which is not repriced, or none. */
+static json_t *send_undecoded(struct gateway_call *c, struct td_bytes sent)
+{
+    struct gateway_figures figures = {0};
     struct td_rlp_item wrapper, body;
     struct td_keccak k;
     struct td_hash hash;
-    if (!c->endpoint->rules.drop_tx || sent.len == 0 || sent.ptr[0] != BLOB_TX_TYPE ||
+    if (sent.len == 0 || sent.ptr[0] != BLOB_TX_TYPE ||
         td_rlp_item_decode(&wrapper, td_bytes_of(sent.ptr + 1, sent.len - 1)) != TD_OK ||
         td_rlp_item_decode(&body, wrapper.payload) != TD_OK)
-        return NULL;
+        return offer(c, NULL);
+    if (c->endpoint->rules.fee_cap && blobs_exceed_cap(&figures.fee, body.payload))
+        return gateway_call_refuse(c, GATEWAY_FEE_CAP, figures);
+    if (!c->endpoint->rules.drop_tx)
+        return offer(c, NULL);
     td_keccak_init(&k);
     td_keccak_update(&k, sent.ptr, 1);
     td_keccak_update(&k, body.whole.ptr, body.whole.len);
     td_keccak_final(&k, &hash);
-    td_hash_print(text, &hash);
-    return gateway_call_result(c, json_string(text));
-}
-
-/* NULL: the development node decides, also about bytes that are no transaction. */
-static json_t *intercept(struct gateway_call *c, const char *hex)
-{
-    const size_t cap = strlen(hex) / 2u, list_bytes = EXEC_TX_ARENA_BYTES(cap);
-    uint8_t *memory = malloc(list_bytes + cap);
-    char hash[TD_HASH_TEXT_BYTES];
-    struct td_arena arena;
-    struct exec_tx tx;
-    size_t len;
-    json_t *answer = NULL;
-    if (memory == NULL)
-        return NULL;
-    td_arena_init(&arena, memory, list_bytes);
-    uint8_t *bytes = memory + list_bytes;
-    if (td_hex_decode(bytes, cap, &len, TD_HEX_PREFIXED, hex, strlen(hex)) != TD_OK)
-        len = 0;
-    if (len > 0 && exec_tx_decode(&tx, &arena, td_bytes_of(bytes, len), 0) == EXEC_TX_OK) {
-        answer = refuse_decoded(c, &tx);
-        td_hash_print(hash, &tx.hash);
-        if (answer == NULL && c->endpoint->rules.drop_tx)
-            answer = gateway_call_result(c, json_string(hash));
-    } else {
-        answer = lose_blobs(c, td_bytes_of(bytes, len));
-    }
-    free(memory);
-    return answer;
+    return lose(c, &hash);
 }
 
 json_t *gateway_call_send(struct gateway_call *c)
 {
-    enum gateway_refusal refusal;
     const char *hex = json_string_value(json_array_get(c->params, 0));
-    json_t *answer = hex == NULL ? NULL : intercept(c, hex);
-    if (answer != NULL)
-        return answer;
-    answer = gateway_call_forward(c);
-    if (!gateway_pool_refusal(&refusal, gateway_text(json_object_get(answer, "error"), "message")))
-        return answer;
-    json_decref(answer);
-    return gateway_call_refuse(c, refusal, (struct gateway_figures){0});
+    const size_t cap = hex == NULL ? 0 : strlen(hex) / 2u, list_bytes = EXEC_TX_ARENA_BYTES(cap);
+    uint8_t *memory = hex == NULL ? NULL : malloc(list_bytes + cap);
+    struct td_arena arena;
+    struct exec_tx tx;
+    size_t len;
+    if (memory == NULL)
+        return offer(c, NULL);
+    td_arena_init(&arena, memory, list_bytes);
+    uint8_t *bytes = memory + list_bytes;
+    if (td_hex_decode(bytes, cap, &len, TD_HEX_PREFIXED, hex, strlen(hex)) != TD_OK)
+        len = 0;
+    json_t *answer =
+        len > 0 && exec_tx_decode(&tx, &arena, td_bytes_of(bytes, len), 0) == EXEC_TX_OK
+            ? send_decoded(c, &tx)
+            : send_undecoded(c, td_bytes_of(bytes, len));
+    free(memory);
+    return answer;
 }

@@ -17,7 +17,7 @@ static const struct testnet_profile PROFILES[TESTNET_PROFILES] = {
                                  .first_block = 24000000,
                                  .backlog = 160,
                                  .faults = {"log-range 10", "log-results 10000", "rate-limit 25",
-                                            "pruned-state 128", "fee-cap"}},
+                                            "pruned-state 129", "fee-cap"}},
     /* Amsterdam is Glamsterdam's execution layer: EIP-8037 and EIP-7976. */
     [TESTNET_PROFILE_GLAMSTERDAM] = {.name = "glamsterdam",
                                      .node = "hardhat",

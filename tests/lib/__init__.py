@@ -7,6 +7,7 @@ ports     free ports                                                anvil     an
 process   run() a command; Process for a daemon                     endpoint  mock HTTP and JSON-RPC servers
 rpc       the HTTP, JSON-RPC and WebSocket client                   network   `tandem testnet`
 home      one validator's key and genesis file                      browser, postgres
+geth      a geth without peers; geth_errors has its texts           geth_l1   as an L1, by engine and geth_control
 
 Scenarios on a network, of which a walk is made:
 

@@ -1,7 +1,8 @@
 """Sources of blobs on 127.0.0.1, with the routes and refusals of the real ones. Slot n is at time 1 + n."""
 import collections
 
-from tests.lib.endpoint import Server, error
+from tests.lib.endpoint import Server
+from tests.lib.geth_errors import no_method
 
 Blob = collections.namedtuple("Blob", "hash data time block")
 KEPT_S = 4096 * 32 * 12
@@ -17,7 +18,7 @@ def blobs_on(l1):
 
 def without_anvil_blobs(method, _):
     """A quirk of an Endpoint."""
-    return method == "anvil_getBlobByHash" and error("Method not found", -32601)
+    return method == "anvil_getBlobByHash" and no_method(method)
 
 
 def beacon_root(block):

@@ -4,8 +4,11 @@ import json
 import sys
 
 from tests.lib.anvil import L1
+from tests.lib.counted import skip_unless
 from tests.lib.crypto import rlp
+from tests.lib.geth import NO_GETH
 from tests.lib.geth_control import Control
+from tests.lib.paths import GETH
 from tests.lib.rpc import Client
 from tests.lib.wallet import unsigned
 
@@ -74,10 +77,11 @@ class GethL1(GethClient):
 
 
 def take_l1_option() -> str:
-    """Removes `--l1 anvil|geth` from the program's arguments."""
+    """Removes `--l1 anvil|geth` from the program's arguments. Skips the program if that geth is missing."""
     parser = argparse.ArgumentParser(add_help=False)
     parser.add_argument("--l1", choices=("anvil", "geth"), default="anvil")
     options, sys.argv[1:] = parser.parse_known_args()
+    skip_unless(GETH or options.l1 != "geth", NO_GETH)
     return options.l1
 
 

@@ -185,10 +185,11 @@ Test(gateway, too_many_logs_name_the_range_that_fits)
 
 Test(gateway, every_refusal_has_words_in_every_client)
 {
-    struct gateway_figures most = {UINT64_MAX, UINT64_MAX, UINT64_MAX,
-                                   UINT64_MAX, UINT64_MAX, {{0}}};
+    struct gateway_figures most = {UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX,
+                                   UINT64_MAX, {{0}},      ""};
     struct gateway_error e;
     memset(&most.fee, 0xff, sizeof most.fee);
+    memset(most.detail, '9', sizeof most.detail - 1u);
     for (uint32_t client = 0; client < GATEWAY_CLIENTS; client++) {
         for (uint32_t refusal = 0; refusal < GATEWAY_REFUSALS; refusal++) {
             gateway_error_of(&e, (enum gateway_client)client, (enum gateway_refusal)refusal, &most);
@@ -321,7 +322,7 @@ Test(gateway, mainnet_finalizes_by_epochs_and_has_no_block_zero)
     cr_expect_eq(block("finalized"), endpoint.head - 64u);
     cr_expect_str_eq(ask("eth_getBlockByNumber", "[\"0x0\",false]"), "pruned history unavailable");
     cr_expect(p->block_seconds == 12 && endpoint.rules.fee_cap &&
-              endpoint.rules.state_blocks == 128 && endpoint.rules.log_range_blocks == 10 &&
+              endpoint.rules.state_blocks == 129 && endpoint.rules.log_range_blocks == 10 &&
               endpoint.rules.rate_per_second == 25);
 }
 
