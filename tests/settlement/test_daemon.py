@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`tandem settle` on the contracts of protocol version 2: data, freezes, competing proofs and rewards.
 
-    test_daemon.py TANDEM L1_BATCHES [TEST...]
+    test_daemon.py TANDEM L1_BATCHES [--l1 geth] [TEST...]
 
 The chain is that of upgraded.py. The class Proving has a new local network instead, and one real proof."""
 import json
@@ -15,11 +15,13 @@ from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.blobs import Beacon, blobs_on, without_anvil_blobs
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
+from tests.lib.geth_l1 import GethL1
 from tests.lib.network import PROOF_S, PROVER, Network
 from tests.lib.paths import ANVIL, CONTRACTS
 from tests.lib.process import Process, run
 from tests.lib.waiting import until
-from tests.settlement.upgraded import BATCHES, CHAIN, CHOSEN, CHUNK, DAY_S, DEPLOYER, PATIENCE_S, STRANGER, TANDEM, Case
+from tests.settlement.upgraded import (BATCHES, CHAIN, CHOSEN, CHUNK, DAY_S, DEPLOYER, L1, PATIENCE_S, STRANGER, TANDEM,
+                                       Case)
 
 
 class Osaka(Case):
@@ -175,8 +177,7 @@ class Osaka(Case):
         self.committed()
         self.stop()
         commit, = self.sent("commit")
-        self.l1("anvil_reorg", 1, [])
-        self.l1("anvil_dropAllTransactions")
+        self.l1.reorg(1)
         self.assertEqual((commit.blobs, self.l1.read(CHAIN, "status()")[0]), (1, 3))
         self.settle()
         self.committed()
@@ -322,7 +323,7 @@ class Osaka(Case):
         for number in (3, 4):
             self.add(400)
             if number == 3:
-                self.settle()
+                self.settle(*self.l1.blob_flags)
             else:
                 (self.home / f"data/l1/cursors/{number:020}").unlink()  # then it comes from L1
             self.committed()
@@ -336,6 +337,7 @@ class Osaka(Case):
         self.assertNotIn("would refuse", self.process.text())
 
 
+@unittest.skipIf(L1 == "geth", "this geth takes blobs only with Osaka's proofs")
 class Prague(Case):
     FORK = "prague"
 
@@ -357,7 +359,7 @@ class Proving(Case):
     def setUpClass(cls):
         """Runs a network without a prover until two batches follow the one that consumes a request and the
         fee floor, which the first commit requests."""
-        net = cls.enterClassContext(Network(TANDEM))
+        net = cls.enterClassContext(Network(TANDEM, l1=L1))
         cls.net, l2 = net.dir, net.l2
 
         def consumer():
@@ -378,7 +380,8 @@ class Proving(Case):
         before, after = (int(l2("tandem_getBatch", hex(cls.consumer + n))["lastBlock"], 16) for n in (0, 2))
         cls.blocks_of_two = after - before
         net.testnet("down")
-        cls.l1 = cls.enterClassContext(Anvil(*ETHEREUM, "--no-mining", "--load-state", cls.net / "l1/state.json"))
+        cls.l1 = cls.enterClassContext(GethL1(folder=cls.net / "l1/geth", period=0) if L1 == "geth" else
+                                       Anvil(*ETHEREUM, "--no-mining", "--load-state", cls.net / "l1/state.json"))
 
     def setUp(self):
         self.home, self.process = self.net / "n0", None

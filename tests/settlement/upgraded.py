@@ -1,6 +1,6 @@
-"""An anvil with the chain that release 0.1 left behind, upgraded once for all tests of a class, and `tandem settle`.
+"""An L1 with the chain that release 0.1 left behind, upgraded once for all tests of a class, and `tandem settle`.
 It has three batches, one of them final. Later ones are made by batches.c, and a mock verifier accepts any proof.
-Blocks come when a test asks. The tests' arguments are TANDEM L1_BATCHES [TEST...]."""
+Blocks come when a test asks. The tests' arguments are TANDEM L1_BATCHES [--l1 geth] [TEST...]."""
 import contextlib
 import json
 import sys
@@ -9,11 +9,13 @@ import unittest
 from tests.lib.abi import BATCH, calldata
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.endpoint import Endpoint
+from tests.lib.geth_l1 import GethL1, history_of, take_l1_option
 from tests.lib.network import Network
 from tests.lib.paths import CONTRACTS, scratch, unpack_network
 from tests.lib.process import Process, run
 from tests.lib.rpc import Refused
 
+L1 = take_l1_option()
 TANDEM, BATCHES, *CHOSEN = sys.argv[1:]
 CHAIN = "0xe1aa25618fa0c7a1cfdab5d6b456af611873b629"
 STRANGER = "0x70997970c51812dc3a010c7d01b50e0d17dc79c8"
@@ -33,8 +35,10 @@ class Case(unittest.TestCase):
     def setUpClass(cls):
         net = unpack_network(cls.enterClassContext(scratch()))
         cls.ports = cls.enterClassContext(Network(TANDEM, name=""))  # for a gateway
-        cls.l1 = cls.enterClassContext(Anvil("--hardfork", cls.FORK, *ETHEREUM[2:],
-                                             "--load-state", net / "l1/state.json", port=cls.ports.base + 9))
+        state, port = net / "l1/state.json", cls.ports.base + 9
+        cls.l1 = cls.enterClassContext(  # geth would keep one test's "local" transactions, and add them in the next
+            GethL1("--txpool.nolocals", history=history_of(state), port=port) if L1 == "geth" else
+            Anvil("--hardfork", cls.FORK, *ETHEREUM[2:], "--load-state", state, port=port))
         cls.l1("anvil_addBalance", DEPLOYER, hex(10**23 * cls.BACKED))
         for _ in range(2):
             done = run(TANDEM, "l1", "upgrade", "--contracts", CONTRACTS, "--json", "--home", net / "n3", "--l1",
@@ -42,17 +46,17 @@ class Case(unittest.TestCase):
                        *["--back"] * cls.BACKED)
             cls.l1("anvil_mine", "0x2", hex(100))
         cls.l1("anvil_setCode", json.loads(done.stdout)["verifier"], RETURNS_TRUE)
-        with contextlib.suppress(Refused):  # anvil loads the trusted setup, for longer than the daemon waits
+        with contextlib.suppress(Refused):  # L1 loads the trusted setup, for longer than the daemon waits
             cls.l1("eth_call", {"to": f"0x{10:040x}", "data": "0x" + INFINITY_OPENING}, "latest")
-        cls.l1("evm_setAutomine", False)
+        cls.l1("evm_setIntervalMining", 0)
 
     def setUp(self):
         self.net = unpack_network(self.enterContext(scratch()))
         self.home, self.process, self.count = self.net / "n3", None, 3
         for path in (*(self.home / "l1").glob("*.db*"), self.home / "data/l1/status.json"):
             path.unlink()
-        self.addCleanup(self.l1, "evm_revert", self.l1("evm_snapshot"))
         self.addCleanup(self.l1, "anvil_dropAllTransactions")
+        self.addCleanup(self.l1, "evm_revert", self.l1("evm_snapshot"))
         self.endpoint = self.enterContext(Endpoint(self.l1.url))
         self.addCleanup(self.stop)
 
@@ -106,6 +110,7 @@ class Case(unittest.TestCase):
 
     def fetch(self, *sources, number=None, url=None):
         number = self.count - 1 if number is None else number
+        sources = sources if url else (*self.l1.blob_flags[1:], *sources)
         return run(BATCHES, "fetch", self.net, number, url or self.l1.url, *sources, code=None)
 
     def assert_published(self, data, *sources, **where):
