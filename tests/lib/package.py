@@ -32,18 +32,20 @@ class Project:
         return run(*words, cwd=self.folder, timeout=PATIENCE_S).stdout
 
     def install(self, *packages: str) -> None:
-        """With viem and these others, and its examples and tests in src/."""
+        """With these others, and its examples and tests in src/. Without others viem is only linked, which is quick."""
         pins = json.loads((PACKAGE / "package.json").read_text())["devDependencies"]
         run("npm", "pack", "--ignore-scripts=false", "--pack-destination", self.folder, cwd=PACKAGE,
             timeout=PATIENCE_S)
         (self.folder / "package.json").write_text('{"type": "module"}')
         self.run("npm", "install", "--ignore-scripts", "--prefer-offline", "--no-audit", *self.folder.glob("*.tgz"),
-                 *(f"{name}@{pins[name]}" for name in ("viem", *packages)))
+                 *[f"{name}@{pins[name]}" for name in packages] or ["--legacy-peer-deps"])
+        if not packages:
+            (self.folder / "node_modules/viem").symlink_to(PACKAGE / "node_modules/viem")
         for sources in (self.folder / "node_modules/@tandem/viem/examples", PACKAGE / "tests"):
             shutil.copytree(sources, self.folder / "src", dirs_exist_ok=True)
 
     def verify(self) -> None:
-        """Needs the packages typescript and @types/node, and compiles the scripts."""
+        """Needs the packages viem, typescript and @types/node, and compiles the scripts."""
         self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "src/swap.ts",
                  "src/actions.ts")
         (self.folder / "remappings.txt").write_text("@tandem/viem/=node_modules/@tandem/viem/\n")

@@ -233,7 +233,7 @@ def main() -> None:
         build_portal(net.tandem)
         compile_helpers()
         project = Project(net.enter_context(scratch()))
-        project.install("typescript", "@types/node")
+        project.install("viem", "typescript", "@types/node")
         project.verify()
         net.begin("--data", "volition", "--prover", "cpu", "--second-data", "validium", "--second-profile", "single",
                   settle=[NO_PROVER, CALLDATA], without=[PROVER, RELAYER, *ALL_SETTLE])

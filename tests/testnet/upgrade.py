@@ -92,7 +92,8 @@ class Walk:
         follower.stop()
 
     def end_version_1(self) -> None:
-        prove(self.net, self.height)
+        batch = self.net.l2("tandem_getBatch", {"blockNumber": hex(self.height)})
+        prove(self.net, batches=int(batch["number"], 16) + 1)
         state = self.net.wait_finalized(self.height)
         check(self.l1("status")["finalized"] >= 3, f"L1 has finalized both versions, up to the state {state}")
         wait_for("version 1 is disabled", lambda: self.l1_upgrade()["next"] == "nothing")

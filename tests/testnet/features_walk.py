@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""The features of release 0.3 on one network of four validators, with @tandem/viem from its tarball.
+
+No proof is made. The guest runs all blocks, and L1's own verifier takes a wrap that is forged with the development
+set-up's public secret."""
+from tests.lib import programs, wraps
+from tests.lib.abi import ETHER, ZERO, address_of, calldata
+from tests.lib.balances import check_balances
+from tests.lib.bridge import Books, collect, new_user
+from tests.lib.committee import attesters, volition
+from tests.lib.counted import check, expect, passed
+from tests.lib.governance import govern
+from tests.lib.network import ALL_SETTLE, EPOCH, FINALITY_S, NODES, PROVER
+from tests.lib.package import Project
+from tests.lib.paths import scratch
+from tests.lib.portal import Portal, build_portal
+from tests.lib.proofs import CALLDATA, NO_PROVER, planner
+from tests.lib.rpc import Client
+from tests.lib.settlement import PROVEN
+from tests.lib.validators import signatures, start_era, validator
+from tests.lib.waiting import wait_for
+from tests.lib.walk import arguments, network, play
+from tests.lib.wallet import FRIEND, PAYEE, cast, pay
+
+CAPACITY, INTERVAL_MS = 80_000_000, 250
+ARB_SYS, ENVELOPES = address_of(0x64), address_of(0x8005)
+HALTED_S = 400  # more than a halt takes, and less than a request's deadline
+
+
+class Walk:
+    def __init__(self, net, wrap_vectors):
+        self.net, self.wrap_vectors, self.project = net, wrap_vectors, Project(net.enter_context(scratch()))
+        build_portal(net.tandem)  # which installs what packing needs
+        self.project.install()
+        self.counter = programs.build(net.tandem, net.folder / "counter", {})
+
+    def begin(self):
+        net = self.net
+        net.begin("--data", "volition", "--proofs", "pairing", "--prover", "cpu", "--block-interval", INTERVAL_MS,
+                  settle=[NO_PROVER, CALLDATA], without=[PROVER, *ALL_SETTLE])
+        self.books, self.user = Books(net), net.accounts[2]
+        govern(net, ["set-capacity", CAPACITY])
+        net.await_l1("off-chain storage opens", lambda: volition(net).get("open"))
+        net.await_l1("the target", lambda: net.protocol("nativeTarget") == CAPACITY * INTERVAL_MS // 2000)
+        wait_for("a key list", lambda: not net.l2.refusal("tandem_getEnvelopeKeys"))
+        check(net.protocol() == 3 and "takes pairing proofs" in net.run_at(0, "l1", "verify").text(),
+              "the chain has raised to version 3, and its target follows the capacity that the timelock set")
+
+    def package(self):
+        net = self.net
+        self.script = net.enter_context(self.project.start("features.mjs", net.folder / "logs", RPC=net.l2, L1=net.l1,
+                                                           KEY=new_user(net, "package").key, FRIEND=FRIEND))
+        net.await_text(self.script, "waiting for the proof")
+        self.books.count(10 * ETHER)
+        passed("the package deposited, paid in an envelope, moved ether off chain and back, and withdrew")
+
+    def program(self):
+        net, user = self.net, self.user
+        self.counter = user.create(net.l2, self.counter)
+        self.call = user.send(net.l2, self.counter, "increment()")["transactionHash"]
+        user.run("force", "--to", self.counter, "--data", calldata("increment()"))
+        check(net.l2.read(self.counter, "number()") == [2], "a program in C counted a call and a forced call")
+
+    def twin(self):
+        net, twin = self.net, self.net.l2("tandem_getTwin", ZERO)["address"]
+        self.user.run("volition", "in", "3ether")
+        self.user.send(net.l2, twin, "transfer(address,uint256)", PAYEE, ETHER)
+        check([net.l2.balance(who, token=twin) for who in (self.user.address, PAYEE)] == [2 * ETHER, ETHER],
+              "`tandem volition` moved ether to its twin, which paid off chain")
+
+    def envelopes(self):
+        net, payer = self.net, self.net.accounts[3]
+        signed = cast("mktx", "--private-key", self.user.key, "--rpc-url", net.l2, self.counter, "increment()")
+        sealed = net.run("encrypt", signed, "--sender", payer.file, "--rpc", net.l2).out.read_text().strip()
+        assert self.counter[2:] not in sealed, sealed
+        net.l2("eth_sendRawTransaction", sealed)
+        for tx in (cast("keccak", signed), pay(Client(f"{net.l2}/encrypted"), PAYEE, 5)):
+            net.l2.receipt(tx)
+        check((net.l2.read(self.counter, "number()"), net.l2.balance(PAYEE)) == ([3], 5),
+              "envelopes of `tandem encrypt` and of /encrypted were opened, one with a call of the program")
+
+    def explorer(self):
+        l2, script = self.net.l2, "{fault() {}, result(ctx) { return toHex(ctx.to); }}"
+        flat, named = (l2("debug_traceTransaction", self.call, {"tracer": one}) for one in ("flatCallTracer", script))
+        expect([l2("trace_transaction", self.call)[0]["action"]["to"], flat[0]["action"]["to"], named],
+               [self.counter] * 3, "the callee in three traces")
+        wait_for("the index", lambda: len(l2("ots_searchTransactionsBefore", self.counter, 0, 25)["txs"]) == 4)
+        check(l2("ots_getContractCreator", self.counter)["creator"] == self.user.address,
+              "tracers name the program, and the address index has its creator and its four transactions")
+
+    def exits(self):
+        net, user = self.net, self.user
+        assert "lost" in net.l2.refusal("eth_estimateGas", {"from": user.address, "to": ENVELOPES, "value": "0x1"})
+        sent = user.send(net.l2, "--value", 2 * ETHER, ARB_SYS, "withdrawEth(address)", PAYEE)
+        with Portal(user, "withdrawal") as portal:
+            portal.install_wallet()
+            portal.fill("recipient", PAYEE)
+            portal.press("send", "on its way", "2")
+        self.withdrawals = sent["transactionHash"], *portal.sent
+        passed("ether that would be lost was refused; Arbitrum's entry point and the portal withdrew")
+
+    def wrap(self):
+        net, batches = self.net, self.net.await_commit(self.net.height())
+        assert attesters(net) >= 3, "the off-chain data went to L1"
+        with planner(net, 0):
+            while (proven := net.status()["proven"]) < batches:
+                wraps.finish_job(self.wrap_vectors, net.home())
+                net.await_l1("the wrap is on L1", lambda: net.status()["proven"] > proven)
+        receipt = net.l1.receipt(net.events(PROVEN).popitem()[1]["transactionHash"])
+        net.warp(FINALITY_S)
+        net.await_end(self.script)
+        for tx in self.withdrawals:
+            collect(self.user, tx, 2 * ETHER, PAYEE)
+        self.books.count(-5 * ETHER)
+        check(receipt["to"] != net.chain and net.l1.balance(FRIEND) == ETHER,
+              f"a wrap of {int(receipt['gasUsed'], 16):,} gas finalized {batches} batches; three withdrawals are paid")
+
+    def restart(self):
+        """Two validators stop inside a batch. They come back once the others have left the era."""
+        net = self.net
+        wait_for("the start of a batch", lambda: 2 < net.height() % EPOCH < EPOCH // 4, every=0.1)
+        receipt = net.l2.receipt(pay(net.l2, PAYEE, 1))
+        net.stop_nodes(2, 3)
+        net.await_commit(net.height() // EPOCH * EPOCH)
+        net.warp(HALTED_S)
+        signatures(net, range(2), "endorse", "--yes")
+        for node in (2, 3):
+            net.restart_node(node)
+        wait_for("equal heights", lambda: len({net.height(node) for node in range(NODES)}) == 1)
+        last = net.height()
+        validator(net, 0, "endorse", "--send", *signatures(net, range(3), "endorse", "--yes"))
+        net.await_commit(last)
+        start_era(net, range(3), says="  0 blocks that this node holds")
+        net.await_l1("the new era", lambda: net.head() > last + 3)
+        check(net.l2.receipt(receipt["transactionHash"]) == receipt and net.read("chain", "era()") == 1,
+              "the chain halted; three validators endorsed its last blocks, and started an era that keeps them")
+
+    def budget(self):
+        net = self.net
+        net.restart_settle(0, NO_PROVER, CALLDATA, "--l1.daily_budget_gwei=1")
+        net.await_l1("the budget is spent", lambda: net.settling().get("budgetUntil"))
+        check("spent until" in net.run_at(0, "l1", "status").text(), "`tandem settle` rests when its budget is spent")
+
+    def audit(self):
+        check_balances(self.net.l2, self.net.home() / "genesis.json")
+        passed("blocks, receipts and traces explain every balance")
+
+
+def main():
+    options = arguments(__doc__, "tandem", "wrap_vectors")
+    with network(options, proves=False) as net:
+        walk = Walk(net, options.wrap_vectors)
+        play(walk.begin, walk.package, walk.program, walk.twin, walk.envelopes, walk.explorer, walk.exits, walk.wrap,
+             walk.restart, walk.budget, walk.audit, after_each=lambda: walk.books.check())
+
+
+if __name__ == "__main__":
+    main()
