@@ -75,7 +75,7 @@ class Engine:
             transactions, None)
 
     def add_block(self, transactions=None, timestamp=None, gifts=()):
-        """With these raw transactions, or else the pools'. `gifts` pairs addresses with wei, which arrive as validators'
+        """With these raw transactions, or else the pools'. `gifts` pairs addresses with wei, which arrive as
         withdrawals. A block is at least a second after its parent, so many at once run ahead of the clock."""
         timestamp = max(timestamp or int(time.time()) + self.ahead_s, self.head_time + 1)
         built = self.build([] if self.hold and transactions is None else transactions, timestamp, gifts)

@@ -46,7 +46,8 @@ class ControlServer(Beacon):
     def handle(self, request):
         if request.call is None:
             return super().handle(request)
-        return request.reply(response(request.call, self.control.answer(request.call["method"], request.call["params"])))
+        members = self.control.answer(request.call["method"], request.call["params"])
+        return request.reply(response(request.call, members))
 
 
 class Control(contextlib.ExitStack):

@@ -29,7 +29,7 @@ class GethClient(L1):
         self("control_hurry")
 
     def drop(self, tx):
-        """And all others: geth can only empty its pools. A minute later it adds again what it was sent without blobs."""
+        """And all others: geth can only empty its pools. Within a minute it takes back those without blobs."""
         self("anvil_dropAllTransactions")
 
     def reorg(self, depth, fate="drop"):

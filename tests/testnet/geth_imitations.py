@@ -85,7 +85,7 @@ class Imitations(unittest.TestCase):
 
     def test_gateway_prunes_state(self):
         newest_pruned = self.geth.height() - STATES
-        until("the gateway has the head", lambda: "error" in self.gateway.reply("eth_getCode", NOBODY, hex(newest_pruned)))
+        until("its next tick", lambda: "error" in self.gateway.reply("eth_getCode", NOBODY, hex(newest_pruned)))
         for pruned, kept in zip(self.state_requests(newest_pruned), self.state_requests(newest_pruned + 1)):
             self.same(pruned, "historical state")
             self.same(kept)
@@ -135,13 +135,14 @@ class Imitations(unittest.TestCase):
                 self.assertEqual(answer(self.geth, request(*call))[1]["error"], mocked["error"])
 
     def test_pools_replace_by_the_rules_of_the_outboxs_model(self):
-        """tests/settlement/outbox_world.c: every fee a tenth higher, or with blobs doubled, and never the other kind."""
+        """tests/settlement/outbox_world.c: every fee a tenth higher, or with blobs doubled, and the same kind."""
         plain = {"tip": GWEI, "cap": 10 * GWEI}
         for fees, percent, other_kind in ((plain, 110, GWEI), (plain | {"blob_cap": GWEI}, 200, None)):
             key, raised = next(KEYS), {name: wei * percent // 100 for name, wei in fees.items()}
             self.assertEqual(self.refusal(sending(key, **fees)), "")
             for name, wei in raised.items():
-                self.assertIn("replacement transaction underpriced", self.refusal(sending(key, **raised | {name: wei - 1})))
+                too_low = sending(key, **raised | {name: wei - 1})
+                self.assertIn("replacement transaction underpriced", self.refusal(too_low))
             self.assertEqual(self.refusal(sending(key, **raised | {"blob_cap": other_kind})), geth_errors.RESERVED)
             self.assertEqual(self.refusal(sending(key, **raised)), "")
 
