@@ -57,6 +57,7 @@ class Geth(Client, contextlib.ExitStack):
     def start(self):
         servers = [word for kind in ("http", "ws") for word in (
             f"--{kind}", f"--{kind}.addr=127.0.0.1", f"--{kind}.port={self.port}", f"--{kind}.api={APIS}")]
+        servers.append("--http.corsdomain=http://127.0.0.1:*,http://localhost:*")  # for the portal
         self.process = _LAUNCHER.submit(
             Process, *self.command, "--config", self.folder / "geth.toml", "--nodiscover", "--maxpeers=0", "--nat=none",
             "--ipcdisable", "--syncmode=full", "--datadir.minfreedisk=0", *servers, "--authrpc.addr=127.0.0.1",
