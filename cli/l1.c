@@ -65,6 +65,14 @@ int l1_open(struct l1_command *c)
     return code;
 }
 
+int l1_open_to_sign(struct l1_command *c)
+{
+    const int code = l1_open(c);
+    return code == NODE_EXIT_OK && !node_l1_await_fresh(c->prover.err, c->rpc)
+               ? node_l1_fail_behind(&c->prover.cli, c->prover.err, c->rpc)
+               : code;
+}
+
 int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr *out)
 {
     struct td_secp *secp = td_secp_new();

@@ -223,7 +223,7 @@ static int deploy(struct deploying *d)
     if (code != NODE_EXIT_OK)
         return code;
     say(d, "asking L1");
-    code = l1_open(d->c);
+    code = l1_open_to_sign(d->c);
     d->on = (struct node_l1_deployment){&d->c->prover.cli, d->c->prover.out, d->c->prover.err,
                                         d->c->rpc, &d->c->genesis};
     if (code == NODE_EXIT_OK)

@@ -38,6 +38,8 @@ int l1_genesis(struct l1_command *c);
 /* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'.  After
  * it has succeeded, it does nothing. */
 int l1_open(struct l1_command *c);
+/* The same, and then node_l1_await_fresh. */
+int l1_open_to_sign(struct l1_command *c);
 /* The address of a secret key. */
 int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr *out);
 

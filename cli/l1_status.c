@@ -98,6 +98,8 @@ static void print(const struct l1_command *c, const struct status *s)
             s->chain.frozen        ? ", frozen: two proofs contradicted each other"
             : s->chain.epochs == 0 ? ", not started"
                                    : "");
+    if (l1_rpc_behind(c->rpc) != NULL)
+        fprintf(out, "outdated    %s\n", l1_rpc_behind(c->rpc));
     row(out, "committed", s->chain.committed, s->chain.last_block);
     row(out, "proven", s->chain.proven,
         s->here.batches.proven == s->chain.proven ? blocks->proven : 0);
@@ -161,6 +163,8 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
         here == NULL ? json_null() : here, "versions", versions);
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
+    if (l1_rpc_behind(c->rpc) != NULL)
+        json_object_set_new(root, "behind", json_string(l1_rpc_behind(c->rpc)));
     json_dumpf(root, c->prover.out, JSON_COMPACT);
     fputc('\n', c->prover.out);
     json_decref(root);
@@ -177,12 +181,15 @@ int l1_status(struct l1_command *c)
     node_cli_home_path(path, &c->prover.cli, "data/l1/status.json");
     s.settles = node_settling_read(&s.here, path) == TD_OK;
     s.at.rpc = c->rpc;
+    l1_rpc_freshness(c->rpc)->warn = NULL; /* it is part of the status */
     enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &s.at.head);
     if (err == TD_OK)
         err = read_chain(c, &s);
     if (err == TD_OK)
         err = read_account(c, &s);
     td_addr_print(contract, &c->genesis.contract);
+    if (err != TD_OK && l1_rpc_behind(c->rpc) != NULL)
+        return node_l1_fail_behind(&c->prover.cli, c->prover.err, c->rpc);
     if (err == TD_E_NOTFOUND)
         return node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_CHECK_FAILED,
                              "no chain at %s\n`tandem l1 deploy` puts it there", contract);

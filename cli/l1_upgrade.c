@@ -22,7 +22,7 @@ int l1_upgrade(struct l1_command *c)
             node_l1_choices_read(&choices, &c->prover.cli, c->prover.err, &c->choices, &c->genesis);
     choices.gatekeeper = (struct td_addr){{0}};
     if (code == NODE_EXIT_OK)
-        code = l1_open(c);
+        code = l1_open_to_sign(c);
     if (code == NODE_EXIT_OK)
         code = l1_wrap_key(c, &choices, &wrap_key);
     if (code == NODE_EXIT_OK)

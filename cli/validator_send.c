@@ -7,7 +7,7 @@
 int validator_open(struct validator_command *v)
 {
     struct l1_command *c = &v->l1;
-    int code = l1_open(c);
+    int code = l1_open_to_sign(c);
     const struct l1_txmgr_config config = {.cli = &c->prover.cli,
                                            .err = c->prover.err,
                                            .role = L1_ROLE_VALIDATOR,

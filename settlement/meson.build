@@ -11,7 +11,7 @@ bindings = custom_target('bindings', input: '../tools/bindings.py', output: ['bi
 l1_deps = [base_host, storage, l1_kzg, common_http, jansson]
 l1_lib = static_library('l1', bindings, 'client/abi.c', 'client/cause.c', 'client/pace.c', 'client/range.c',
   'client/inputs.c', 'client/outbox.c', 'client/questions.c', 'client/rpc.c',
-  'client/proof.c', 'client/sender.c', 'client/tx.c',
+  'client/proof.c', 'client/sender.c', 'client/tx.c', 'client/freshness.c',
   'client/account.c', 'client/any_method.c', 'client/checkpoints.c', 'client/inclusion.c',
   'client/nonces.c', 'client/outbox_file.c', 'client/sender_gas.c', 'client/sender_step.c', 'client/submit.c',
   'client/blobs.c', 'client/history.c', 'client/inspect.c', 'client/revert.c', 'client/scan.c', 'client/sidecar.c',

@@ -47,7 +47,8 @@ struct store_outbox_tx {
     uint64_t intent;         /* 0: none */
     uint64_t cap, tip, blob; /* wei per gas */
     uint64_t gas;            /* the limit; 0, from version 1: the one in the intent's content */
-    bool cancels;            /* an empty transfer in place of that content */
+    bool cancels; /* an empty transfer in place of that content; with a blob fee, it has one blob of
+                     zeros */
     struct td_hash hash;
 };
 

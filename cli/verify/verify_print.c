@@ -4,6 +4,7 @@
 #include "cli/verify/verify.h"
 #include "common/exit_codes.h"
 #include "l1/deploy/factory.h"
+#include "l1/session/client.h"
 
 struct printing {
     FILE *out;
@@ -50,6 +51,8 @@ int node_l1_verify_print(const struct node_l1_verify *config, const struct node_
         node_l1_addresses_write(out, &found, false);
     }
     json_decref(p.checks);
+    if ((e != TD_OK || p.failed > 0) && l1_rpc_behind(c.rpc) != NULL)
+        return node_l1_fail_behind(cli, err, c.rpc);
     if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_CHECK_FAILED,
                              "the chain is not on L1\n`%s` puts it there",

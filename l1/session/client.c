@@ -7,6 +7,7 @@
 
 #include "common/exit_codes.h"
 #include "home/home.h"
+#include "l1/session/waiting.h"
 
 #define TIMEOUT_MS 10000u
 
@@ -25,6 +26,21 @@ enum td_error node_l1_rpc_new(struct l1_rpc **out, const struct node_config *con
     return l1.count == 0 ? TD_E_NOTFOUND : l1_rpc_new(out, &l1, why);
 }
 
+static void warn_behind(void *err, const char *why)
+{
+    l1_print_line(err, "warning: L1: ", why);
+}
+
+static void enable_freshness(struct l1_freshness *f, const struct node_cli *cli, FILE *err)
+{
+    const int64_t age_ns = node_config_number(&cli->config, NODE_OPT_L1_MAX_HEAD_AGE);
+    *f = (struct l1_freshness){.enabled = true,
+                               .max_age_s = ((uint64_t)age_ns + 999999999u) / 1000000000u,
+                               .warn = warn_behind,
+                               .ctx = err};
+    node_cli_home_path(f->folder, cli, "l1");
+}
+
 int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, struct l1_rpc **out)
 {
     char why[160];
@@ -32,10 +48,35 @@ int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, stru
     if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "no node of L1 is named: [l1] endpoints = [\"https://…\"]");
+    if (e == TD_OK && cli->loaded)
+        enable_freshness(l1_rpc_freshness(*out), cli, err);
     if (e == TD_OK)
         return NODE_EXIT_OK;
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "[l1] %s",
                          why[0] == '\0' ? "out of memory" : why);
+}
+
+int node_l1_fail_behind(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc)
+{
+    return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                         "L1: %s\nRun this again once they and their consensus clients are synced",
+                         l1_rpc_behind(rpc));
+}
+
+bool node_l1_await_fresh(FILE *err, struct l1_rpc *rpc)
+{
+    const uint64_t until_s = l1_now_s() + L1_PATIENCE_S;
+    struct l1_head head;
+    l1_rpc_freshness(rpc)->required = true;
+    for (bool first = true;
+         l1_rpc_head(rpc, L1_LATEST, &head) != TD_OK && l1_rpc_behind(rpc) != NULL; first = false) {
+        if (l1_now_s() >= until_s)
+            return false;
+        if (first)
+            l1_print_line(err, "waiting for L1: ", l1_rpc_behind(rpc));
+        sleep(1);
+    }
+    return true;
 }
 
 enum l1_tag node_l1_final(const struct node_config *config)

@@ -73,8 +73,17 @@ bool session_address_option(struct l1_session *s, const char *name, const char *
 
 /* ---- questions */
 
+static bool behind(struct l1_session *s)
+{
+    session_put_text(s->result, "error", l1_rpc_behind(s->l1));
+    s->code = node_l1_fail_behind(s->cli, s->err, s->l1);
+    return false;
+}
+
 static bool silent(struct l1_session *s, struct l1_rpc *rpc)
 {
+    if (l1_rpc_behind(rpc) != NULL)
+        return behind(s);
     return session_fail(s, NODE_EXIT_UNAVAILABLE, "%s does not answer: %s\n%s",
                         rpc == s->l1 ? "L1" : "the L2 node", l1_rpc_why(rpc),
                         s->run[0] != '\0' ? "Run the same command again: it continues"
@@ -84,7 +93,10 @@ static bool silent(struct l1_session *s, struct l1_rpc *rpc)
 
 bool session_retry(struct l1_session *s, struct l1_rpc *rpc)
 {
-    const uint64_t waited_s = session_wait(s, "%s to answer", rpc == s->l1 ? "L1" : "the L2 node");
+    const uint64_t waited_s =
+        l1_rpc_behind(rpc) != NULL
+            ? session_wait(s, "L1's endpoints, which are behind")
+            : session_wait(s, "%s to answer", rpc == s->l1 ? "L1" : "the L2 node");
     const bool running = s->run[0] != '\0' && !s->o->no_wait;
     return waited_s < (running ? L1_STALL_S : FIRST_ANSWER_S) || silent(s, rpc);
 }
@@ -269,6 +281,8 @@ static bool need_chain(struct l1_session *s)
     if (!session_try_call(s, s->l1, L1_LATEST, &s->chain, abi_chain_epochs(&epochs), &answered))
         return false;
     td_addr_print(address, &s->chain);
+    if (!(answered && epochs > 0) && l1_rpc_behind(s->l1) != NULL)
+        return behind(s);
     /* Starting the chain opens its first epoch; until then the contract refuses every request. */
     return (answered && epochs > 0) ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
@@ -277,7 +291,7 @@ static bool need_chain(struct l1_session *s)
                         answered ? "is not started" : "is not", address);
 }
 
-static bool open_chain(struct l1_session *s)
+static bool open_chain(struct l1_session *s, bool signs)
 {
     uint64_t wanted, l1_chain_id;
     struct td_addr bridge;
@@ -292,6 +306,8 @@ static bool open_chain(struct l1_session *s)
                             "the L1 node serves chain %" PRIu64 ", and this rollup is on %" PRIu64
                             "\nName another: --l1 URL",
                             l1_chain_id, wanted);
+    if (signs && !node_l1_await_fresh(s->err, s->l1))
+        return behind(s);
     if (!need_chain(s) ||
         !session_try_call(s, s->l1, L1_LATEST, &s->chain, abi_chain_bridge(&bridge), &upgraded))
         return false;
@@ -313,7 +329,7 @@ int session_run(bool (*run)(struct l1_session *s), bool with_key,
     s->out = out;
     s->err = err;
     s->result = json_object();
-    if (connect_both(s) && (!with_key || session_load_key(s)) && open_chain(s))
+    if (connect_both(s) && (!with_key || session_load_key(s)) && open_chain(s, with_key))
         (void)run(s);
     if (cli->json && json_object_size(s->result) > 0) {
         (void)json_dumpf(s->result, out, JSON_COMPACT);

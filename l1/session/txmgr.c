@@ -165,14 +165,18 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         .daemon = ROLES[c->role].daemon,
         .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS, .may_cancel = c->role == L1_ROLE_SETTLE},
         .need = c->need != NULL ? c->need : need_awaited,
+        .trace = c->trace,
         .ctx = c->need != NULL ? c->ctx : m};
     int code =
         c->secret != NULL ? NODE_EXIT_OK : node_l1_secret(c->cli, c->err, c->key_file, secret);
     m->config.secret = c->secret != NULL ? c->secret : secret;
     m->progress_s = l1_now_s();
     if (code == NODE_EXIT_OK && c->l2_chain_id == 0) {
+        l1_rpc_freshness(c->rpc)->required = true;
         config.final = node_l1_final(options);
         config.outbox.max_fee = (uint64_t)node_config_number(options, NODE_OPT_L1_MAX_FEE);
+        config.outbox.blobs_only =
+            strcmp(node_config_text(options, NODE_OPT_L1_DATA), "blobs") == 0;
         config.min_tip = (uint64_t)node_config_number(options, NODE_OPT_L1_MIN_TIP);
         config.outbox.resubmit_ms =
             (uint64_t)node_config_number(options, NODE_OPT_L1_RESUBMIT_AFTER) / 1000000u;

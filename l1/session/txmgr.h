@@ -9,6 +9,7 @@
  *    one allocation (settlement/client/nonces.h, docs/adr/0049-one-way-to-send.md).
  * 2. Whatever ends a command, what it has signed stays in the file, and the next run continues.
  * 3. Waits follow waiting.h: no progress for L1_STALL_S is NODE_EXIT_UNAVAILABLE.
+ * 4. On L1, opening makes `rpc` refuse a head that is behind (settlement/client/freshness.h).
  *
  * Functions return an exit code.  The reason of a failure is in `error`, and a command's is printed
  * too. */
@@ -50,6 +51,8 @@ struct l1_txmgr_config {
     bool waits_for_funds; /* else an account that cannot pay is NODE_EXIT_CHECK_FAILED */
     /* As in struct l1_sender_config.  NULL: only tries of the name that is sent or awaited. */
     enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at);
+    /* As there; may be NULL, and is so without `need`. */
+    void (*trace)(void *ctx, const struct l1_outbox_action *action, const char *key);
     void *ctx;
 };
 

@@ -9,6 +9,7 @@
 
 #include "common/codes.h"
 #include "node/watch/watch_internal.h"
+#include "settlement/client/freshness.h"
 
 /* Blocks between two heads whose origins are read as well, since another node may name them.  Where
  * the head jumps further, as with Ethereum's epochs, it does so for all nodes alike. */
@@ -446,6 +447,9 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
+    /* Final blocks stay true however old the head is, which watch_check_progress reports. */
+    l1_rpc_freshness(config->rpc)->required = true;
+    l1_rpc_freshness(config->rpc)->max_age_s = 0;
     w->shell = (struct node_shell_l1){.ctx = w,
                                       .newest = newest,
                                       .is = is,

@@ -6,6 +6,7 @@
 
 #include "common/codes.h"
 #include "node/watch/watch_internal.h"
+#include "settlement/client/freshness.h"
 
 /* A failure that the next few requests get over is not reported. */
 #define GRACE_MS 10000u
@@ -15,8 +16,6 @@
 #define STILL_MS 15000u
 /* Three missed slots in a row; with the check's own delay, under a minute. */
 #define HEAD_OLD_S 45u
-/* Ethereum's finalized block is 64 to 95 blocks behind its head; geth keeps 128 states. */
-#define UNFINALIZED_MAX 128u
 
 _Static_assert(NODE_L1_ENDPOINTS_MAX == L1_ENDPOINTS_MAX, "every endpoint is shown");
 
@@ -46,7 +45,8 @@ void watch_outcome(struct node_l1_watch *w, enum watch_task task, enum td_error 
     if (err == TD_OK)
         w->problems[task].cause = NULL;
     else if (err != TD_E_CANCELLED)
-        watch_held_up(w, task, l1_cause_text(cause), l1_cause_hint(cause), "%s%s", WHAT[task],
+        watch_held_up(w, task, l1_cause_text(cause),
+                      l1_failure_hint(cause, l1_rpc_why(w->config.rpc)), "%s%s", WHAT[task],
                       said == L1_CAUSE_NONE ? td_error_text(err) : l1_rpc_why(w->config.rpc));
 }
 
@@ -61,8 +61,11 @@ void watch_check_progress(struct node_l1_watch *w)
     if (now < w->latest_due_ms)
         return;
     w->latest_due_ms = now + STILL_MS;
-    if (l1_rpc_head(w->config.rpc, L1_LATEST, &latest) != TD_OK)
-        return; /* the request for the final head reports it */
+    const enum td_error err = l1_rpc_head(w->config.rpc, L1_LATEST, &latest);
+    if (l1_rpc_behind(w->config.rpc) != NULL)
+        watch_outcome(w, WATCH_PROGRESS, err);
+    if (err != TD_OK)
+        return; /* the request for the final head reports other failures */
     const bool moved = latest.number > w->latest.number;
     if (moved)
         w->latest = latest;
@@ -72,11 +75,11 @@ void watch_check_progress(struct node_l1_watch *w)
         w->latest_due_ms = now + (HEAD_OLD_S - age_s) * 1000u;
     if (!moved && age_s >= HEAD_OLD_S)
         watch_held_up(w, WATCH_PROGRESS, "stale", l1_cause_hint(L1_CAUSE_BEHIND),
-                      "the endpoints' newest block, %" PRIu64 ", is %" PRIu64 " s old",
+                      "the endpoints are behind: their newest block, %" PRIu64 ", is %" PRIu64
+                      " s old",
                       w->latest.number, age_s);
-    else if (w->latest.number > final + UNFINALIZED_MAX)
-        watch_held_up(w, WATCH_PROGRESS, "not_finalizing",
-                      "if other sources show L1 finalizing, check the endpoint's consensus client",
+    else if (w->latest.number > final + L1_UNFINALIZED_MAX)
+        watch_held_up(w, WATCH_PROGRESS, "not_finalizing", L1_UNFINALIZED_HINT,
                       "L1's finality is stalled at block %" PRIu64 ", %" PRIu64 " behind its head",
                       final, w->latest.number - final);
     else

@@ -55,8 +55,10 @@ static int run(struct daemon *d, const struct node_cli *cli, FILE *err, const ch
     int code = node_l1_connect(cli, err, NULL, &d->rpc);
     if (code == NODE_EXIT_OK)
         code = node_l1_secret(cli, err, key, d->secret);
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK) {
+        l1_rpc_freshness(d->rpc)->required = true;
         code = serve(d, cli, err);
+    }
     td_secret_wipe(d->secret, sizeof d->secret);
     l1_rpc_free(d->rpc);
     return code;

@@ -321,6 +321,8 @@ static int set_goal(struct escape *e)
     enum td_error err = l1_rpc_head(e->l1.rpc, L1_LATEST, &e->l1.head);
     if (err == TD_OK)
         err = node_escape_facts_read(&e->facts, &e->l1, &e->genesis.params);
+    if (err != TD_OK && l1_rpc_behind(e->l1.rpc) != NULL)
+        return node_l1_fail_behind(e->o.cli, e->o.err, e->l1.rpc);
     if (err == TD_E_NOTFOUND)
         return FAIL(e, NODE_EXIT_CHECK_FAILED,
                     "the chain's contracts are not on this L1, or are those of release 0.1\n"
@@ -433,6 +435,8 @@ static int run(struct escape *e)
     const pid_t worker = e->o.own_worker && local && !e->o.status ? start_worker(cli) : 0;
     int code = worker < 0 ? FAIL(e, NODE_EXIT_INTERNAL, "no prover worker: %s", strerror(errno))
                           : node_l1_connect(cli, e->o.err, e->o.url, &e->l1.rpc);
+    if (code == NODE_EXIT_OK && !e->o.status && !node_l1_await_fresh(e->o.err, e->l1.rpc))
+        code = node_l1_fail_behind(cli, e->o.err, e->l1.rpc);
     if (code == NODE_EXIT_OK)
         code = set_goal(e);
     if (code == NODE_EXIT_OK && e->o.status)

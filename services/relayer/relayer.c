@@ -115,7 +115,9 @@ static int open_layer(struct relayer *r, struct relayer_layer *at, uint64_t id)
                                            .ctx = at};
     const int code = l1_txmgr_open(&at->txmgr, &config);
     if (code == NODE_EXIT_UNAVAILABLE)
-        (void)relayer_trouble(at, "no answer: %s", at->txmgr.error);
+        (void)relayer_trouble(
+            at, "%s%s",
+            l1_rpc_cause(at->rpc) == L1_CAUSE_BEHIND ? "" : "no answer: ", at->txmgr.error);
     return code == NODE_EXIT_OK || code == NODE_EXIT_UNAVAILABLE
                ? NODE_EXIT_OK
                : FAIL(r, code, "%s", at->txmgr.error);

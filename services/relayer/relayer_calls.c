@@ -33,7 +33,9 @@ bool relayer_trouble(struct relayer_layer *at, const char *format, ...)
 static bool silent(struct relayer_layer *at)
 {
     at->up = false;
-    return relayer_trouble(at, "no answer: %s", l1_rpc_why(at->rpc));
+    return relayer_trouble(
+        at, "%s%s",
+        l1_rpc_cause(at->rpc) == L1_CAUSE_BEHIND ? "" : "no answer: ", l1_rpc_why(at->rpc));
 }
 
 bool relayer_read(struct relayer_layer *at, const struct td_addr *to, struct l1_view view)
@@ -184,8 +186,9 @@ void relayer_look(struct relayer *r, struct relayer_layer *at)
     if (state->obstacle != L1_OBSTACLE_NONE)
         (void)relayer_trouble(at, "%s", at->txmgr.error);
     /* An endpoint that lags would show the account's last transaction as not made. */
-    at->idle = at->up && state->obstacle != L1_OBSTACLE_ENDPOINT && state->looked &&
-               state->open == 0 && state->nonces == 0 && at->head.number >= state->final.number;
+    at->idle = at->up && state->obstacle != L1_OBSTACLE_ENDPOINT &&
+               state->obstacle != L1_OBSTACLE_BEHIND && state->looked && state->open == 0 &&
+               state->nonces == 0 && at->head.number >= state->final.number;
     at->hindered = at->trouble[0] != '\0';
     r->busy = r->busy || (!at->idle && !at->hindered);
     r->hurry = r->hurry || (!at->idle && !at->hindered && at != &r->l1);

@@ -99,6 +99,27 @@ static void log_failure(void *self, const char *key, const char *text, bool reve
         settle_warn(self, NODE_T_TX_REJECTED, "L1 rejects a transaction", why);
 }
 
+static void log_cancellation(void *self, const struct l1_outbox_action *a, const char *key)
+{
+    static const char *const REASONS[L1_CANCEL_REASONS] = {
+        [L1_CANCEL_REJECTED] = "no endpoint takes it",
+        [L1_CANCEL_FAILS] = "it would fail by now",
+        [L1_CANCEL_RESERVED] = "the pools hold a later transaction of the account, as after a "
+                               "reorg, and take no blobs beside it",
+        [L1_CANCEL_PRICED_OUT] = "it is priced out",
+        [L1_CANCEL_DEPENDS] = "it builds on a call that is cancelled"};
+    struct settle *s = self;
+    struct l1_sender_state state;
+    char why[SETTLE_TEXT_BYTES];
+    if (a->reason == L1_CANCEL_NONE)
+        return;
+    snprintf(why, sizeof why, "%.60s: %s", key, REASONS[a->reason]);
+    settle_warn(s, NODE_T_TX_CANCELLED, "a call is cancelled", why);
+    l1_sender_state(s->txmgr.sender, &state);
+    if (a->reason == L1_CANCEL_REJECTED)
+        settle_note_rejection(s, &state);
+}
+
 static void log_waits(struct settle *s)
 {
     static const struct {
@@ -113,7 +134,8 @@ static void log_waits(struct settle *s)
         [L1_OBSTACLE_TOO_LARGE] = {NODE_T_SEND_TOO_LARGE, "cannot send: transaction too large"},
         [L1_OBSTACLE_REJECTED] = {NODE_T_SEND_REJECTED, "cannot send: pools reject it"},
         [L1_OBSTACLE_REVERTS] = {NODE_T_SEND_REVERTS, "cannot send: the call reverts"},
-        [L1_OBSTACLE_UNMINED] = {NODE_T_SEND_UNMINED, "no block takes a transaction"}};
+        [L1_OBSTACLE_UNMINED] = {NODE_T_SEND_UNMINED, "no block takes a transaction"},
+        [L1_OBSTACLE_BEHIND] = {NODE_T_SEND_BEHIND, "cannot send: the endpoints are behind"}};
     const uint64_t now = settle_now_ms();
     /* An endpoint's words carry numbers that change with every block. */
     const bool news = s->obstacle == L1_OBSTACLE_NONE
@@ -211,6 +233,7 @@ static int round_of(struct settle *s)
                                                .rpc = s->l1.rpc,
                                                .secret = s->config.secret,
                                                .need = settle_need,
+                                               .trace = log_cancellation,
                                                .ctx = s};
         const int code = l1_txmgr_open(&s->txmgr, &config);
         const char *why = s->txmgr.error;
@@ -222,6 +245,11 @@ static int round_of(struct settle *s)
             return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : stop(s, code, why);
         l1_sender_on_failure(s->txmgr.sender, log_failure, s);
     }
+    /* A call is built anew in the round that finds its cancellation in a block. */
+    const int code =
+        s->txmgr.state.cancelling > 0 ? l1_txmgr_step(&s->txmgr, &s->view.head) : NODE_EXIT_OK;
+    if (code != NODE_EXIT_OK)
+        return stop(s, code, s->txmgr.error);
     act(s, committed);
     if (settle_is_upgraded(s) && s->now.frozen == 0)
         settle_evict(s);
@@ -299,6 +327,7 @@ int node_settle_open(struct settle **out, const struct node_settle_config *confi
         return NODE_EXIT_INTERNAL;
     s->config = *config;
     s->l1.rpc = config->rpc;
+    l1_rpc_freshness(config->rpc)->required = true;
     s->c.config = (struct node_worker_config){.options = config->options,
                                               .home = config->home,
                                               .log = config->log,

@@ -45,6 +45,16 @@ static void note_blobs_refused(struct settle *s, uint32_t refusals, const char *
                 why);
 }
 
+void settle_note_rejection(struct settle *s, const struct l1_sender_state *l1)
+{
+    struct settle_carriers *c = &s->carriers;
+    if (l1->counts.blobs_cancelled != c->blobs_cancelled && !c->lowered) {
+        note_blobs_refused(s, c->blob_refusals + 1u, l1->rejection);
+        c->lowered = true;
+    }
+    c->blobs_cancelled = l1->counts.blobs_cancelled;
+}
+
 static enum node_l1_carrier carrier_of(const struct settle *s, const struct l1_sender_state *l1,
                                        size_t length)
 {
@@ -63,11 +73,9 @@ bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint
     struct settle_carriers *c = &s->carriers;
     struct l1_sender_state l1;
     l1_sender_state(s->txmgr.sender, &l1);
+    c->lowered = false;
     if (s->hurry || settle_now_ms() - c->refused_ms >= REFUSED_MS)
         *c = (struct settle_carriers){.blobs_cancelled = c->blobs_cancelled};
-    if (l1.counts.blobs_cancelled != c->blobs_cancelled)
-        note_blobs_refused(s, c->blob_refusals + 1u, "a transaction with blobs was cancelled");
-    c->blobs_cancelled = l1.counts.blobs_cancelled;
     for (uint32_t i = 0; i < count; i++)
         if (chunks[i].carrier != NODE_L1_BY_REFERENCE)
             chunks[i].carrier = carrier_of(s, &l1, chunks[i].bytes.len);

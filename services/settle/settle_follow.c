@@ -186,6 +186,8 @@ bool settle_follow(struct settle *s)
         poll_head(s);
     else if (v->trouble[0] != '\0')
         settle_wait(s, "%s", v->trouble);
+    if (!v->has_head && l1_rpc_behind(s->l1.rpc) != NULL)
+        settle_obstruct(s, L1_OBSTACLE_BEHIND, "L1: %s", l1_rpc_behind(s->l1.rpc));
     if (!v->has_status)
         return false;
     if (s->now.epochs == 0)

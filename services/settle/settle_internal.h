@@ -168,6 +168,7 @@ struct settle_carriers {
     size_t calldata_refused; /* bytes of a chunk; 0: none was */
     uint64_t refused_ms;
     uint64_t blobs_cancelled; /* the sender's count, as last seen */
+    bool lowered;             /* blob_refusals has counted the transactions of the last choice */
 };
 
 struct settle_validium {
@@ -400,6 +401,8 @@ void settle_reward_close(struct settle *s);
 bool settle_find_published(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
 /* Blob or calldata for each of the others, by l1.data, the prices and what the endpoints take. */
 bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+/* A call that no endpoint takes was cancelled: if it had blobs, the next ones get fewer. */
+void settle_note_rejection(struct settle *s, const struct l1_sender_state *l1);
 /* Compute the openings that those carried by blob lack. */
 bool settle_open_chunks(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
 uint32_t settle_blobs_max(const struct settle *s);

@@ -32,8 +32,28 @@ const char *l1_cause_hint(enum l1_cause cause)
     return CAUSES[cause < L1_CAUSES ? cause : L1_CAUSE_OTHER].hint;
 }
 
+const char *l1_failure_hint(enum l1_cause cause, const char *why)
+{
+    static const struct {
+        const char *words, *hint;
+    } KNOWN[] = {
+        {"invalid host specified",
+         "add this host name to geth's --http.vhosts, or use its IP address"},
+        {"401: missing token",
+         "this is the port of the Engine API: name the endpoint's JSON-RPC port"},
+        {"indexing is in progress", "wait until the endpoint has indexed its transactions"},
+        {"eth_chainId: HTTP status 404",
+         "no JSON-RPC is served there: check the URL's port and path"},
+    };
+    for (size_t i = 0; i < sizeof KNOWN / sizeof KNOWN[0]; i++)
+        if (strstr(why, KNOWN[i].words) != NULL)
+            return KNOWN[i].hint;
+    return l1_cause_hint(cause);
+}
+
 /* Lower case; the phrases of a list are separated by '|'. */
 static const char BEHIND[] =
+    "beyond head|"
     "beyond current head|beyond the latest|beyond latest|header not found|header for hash not|"
     "block not found|unknown block|could not be found|not found with number|indexing|"
     "fully indexed|not indexed|not synced|not yet|still in progress|syncing|future block|"

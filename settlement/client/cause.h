@@ -27,6 +27,14 @@ enum l1_cause {
 const char *l1_cause_text(enum l1_cause cause);
 /* What an operator can do about it, as one sentence without a full stop.  Static. */
 const char *l1_cause_hint(enum l1_cause cause);
+/* The same, unless the endpoint's words in `why` point to one of its own settings. */
+const char *l1_failure_hint(enum l1_cause cause, const char *why);
+
+/* Ethereum's finalized block is 64 to 95 blocks behind its head, and geth keeps 128 states.  Beyond
+ * that finality has stalled. */
+#define L1_UNFINALIZED_MAX 128u
+#define L1_UNFINALIZED_HINT                                                                        \
+    "if other sources show L1 finalizing, check the endpoint's consensus client"
 
 struct l1_refusal {
     long status;      /* HTTP */

@@ -15,6 +15,9 @@
 /* Times resubmit_ms for which an unrecognized rejection lasts before the call is cancelled. */
 #define CANCEL_AFTER 10u
 #define CANCEL_BLOBS_AFTER 2u /* calldata can take their place */
+/* Blocks after which a pool that is reserved for plain transactions is not merely slow to drop one
+ * that was mined. */
+#define RESERVED_BLOCKS 2u
 /* The least first offer for blob gas.  Its price moves by orders of magnitude from a few wei, and a
  * replacement has to double the other fees too. */
 #define BLOB_FEE_LEAST UINT64_C(1000000000)
@@ -132,6 +135,16 @@ bool l1_outbox_blobs_too_dear(const struct l1_outbox *o)
     return o->look.blob_fee - o->look.blob_spread > most_of(o->config.max_fee / 2, 1);
 }
 
+static struct l1_fees highest_fees(struct l1_fees a, struct l1_fees b)
+{
+    return (struct l1_fees){most_of(a.cap, b.cap), most_of(a.tip, b.tip), most_of(a.blob, b.blob)};
+}
+
+static uint64_t cancel_fee_max(const struct l1_outbox *o)
+{
+    return times(o->config.max_fee, L1_CANCEL_FACTOR);
+}
+
 /* Higher fees for the slot; false when the limit leaves no room for a replacement.  The last
  * possible one takes all of the limit, and a tip that will do later too. */
 static bool raise_fees(const struct l1_outbox *o, struct l1_slot *s)
@@ -139,7 +152,9 @@ static bool raise_fees(const struct l1_outbox *o, struct l1_slot *s)
     struct l1_fees now = s->fees, want = market_fees(o, s->blobs);
     if (s->verdict == L1_TX_UNDERPRICED && pays(o, s)) /* the pool wants a higher tip than blocks */
         want.tip = plus(now.tip, now.tip);
-    uint64_t most = least_of(o->config.max_fee, capped_fee(o, s->gas)),
+    /* While gas is too dear for other calls, a cancellation has nothing to make way for. */
+    const bool urgent = s->cancels && s->blobs && !l1_outbox_too_dear(o);
+    uint64_t most = least_of(urgent ? cancel_fee_max(o) : o->config.max_fee, capped_fee(o, s->gas)),
              cap = replacement(now.cap, s->blobs),
              tip = most_of(replacement(now.tip, s->blobs), want.tip),
              blob = s->blobs ? replacement(now.blob, true) : 0;
@@ -260,6 +275,8 @@ static void keep(struct l1_slot *s, struct l1_outbox_actions *out)
     a->gas = s->gas;
     a->cancels = s->cancels;
     s->again = s->taken = false;
+    if (!s->cancels)
+        s->offered = highest_fees(s->offered, s->fees);
 }
 
 static void send_newest(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_actions *out)
@@ -279,20 +296,36 @@ static bool is_vague(enum l1_verdict v)
     return v == L1_TX_POOL_FULL || v == L1_TX_OTHER;
 }
 
-/* In no block.  What no node has is sent at every look.  What a node has is given time, and blocks:
- * an L1 that stands still is no reason to pay more. */
+/* What a node has is given time, and blocks: an L1 that stands still is no reason to pay more. */
+static bool has_waited(const struct l1_outbox *o, const struct l1_slot *s, uint64_t now_ms)
+{
+    if (s->taken)
+        return now_ms - s->sent_ms >= o->config.resubmit_ms && o->look.block >= s->block + 2;
+    return is_vague(s->verdict) &&
+           now_ms - most_of(s->sent_ms, s->rejected_ms) >= o->config.resubmit_ms;
+}
+
+/* Invariant 8.  Sent now, it could reserve a pool against the one that has to go first. */
+static bool follows_other_kind(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    for (const struct l1_slot *before = o->slots; before < s; before++)
+        if (before->nonce >= o->look.nonce && before->blobs != s->blobs)
+            return true;
+    return false;
+}
+
+/* In no block.  What no node has is sent at every look. */
 static void tend(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
                  struct l1_outbox_actions *out)
 {
-    if (s->taken && (now_ms - s->sent_ms < o->config.resubmit_ms || o->look.block < s->block + 2))
+    if (follows_other_kind(o, s) || (s->taken && !has_waited(o, s, now_ms)))
         return;
     bool next = s->nonce == o->look.nonce, paid = pays(o, s),
          usual = s->fees.tip / TIP_FACTOR_MAX < most_of(o->look.tip, 1);
     bool cheap = !paid || s->verdict == L1_TX_UNDERPRICED;
     /* A full pool rejects its cheapest transaction, in whatever words. */
-    bool evicted = is_vague(s->verdict) &&
-                   (!paid || (s->verdict == L1_TX_POOL_FULL && next && usual)) &&
-                   now_ms - most_of(s->sent_ms, s->rejected_ms) >= o->config.resubmit_ms;
+    bool evicted = !s->taken && has_waited(o, s, now_ms) &&
+                   (!paid || (s->verdict == L1_TX_POOL_FULL && next && usual));
     if ((evicted || (s->taken && (cheap || (next && s->again && usual)))) && raise_fees(o, s)) {
         s->sent_ms = now_ms;
         keep(s, out);
@@ -310,8 +343,140 @@ static void open_slot(struct l1_outbox *o, uint64_t nonce, const struct l1_outbo
     s->blobs = what != NULL && what->blobs;
     s->gas = gas;
     s->fees = l1_outbox_first_fees(o, s->blobs, gas);
+    s->builds_below = o->look.nonce;
     keep(s, out);
     send_newest(o, s, out);
+}
+
+static void sign_again(struct l1_outbox *o, struct l1_slot *s, uint64_t gas, struct l1_fees fees,
+                       struct l1_outbox_actions *out)
+{
+    fees.cap = least_of(fees.cap, capped_fee(o, gas));
+    fees.tip = least_of(fees.tip, fees.cap);
+    s->gas = gas;
+    s->fees = fees;
+    o->counts.revised++;
+    keep(s, out);
+    send_newest(o, s, out);
+}
+
+/* ---- cancelling */
+
+static bool may_cancel(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    return o->config.may_cancel && !s->cancels && s->intent != 0 && s->nonce >= o->look.nonce &&
+           s->variants < L1_VARIANTS_MAX && s->verdict != L1_TX_HELD;
+}
+
+/* The last variant is left to a plain transfer, which passes once the pools drop the blobs. */
+static bool may_cancel_by_blob(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    return s->offered.blob != 0 && s->variants + 1 < L1_VARIANTS_MAX &&
+           o->look.blob_fee <= cancel_fee_max(o);
+}
+
+static void sign_cancellation(struct l1_outbox *o, struct l1_slot *s, bool blob,
+                              struct l1_outbox_actions *out)
+{
+    struct l1_fees fees = l1_outbox_first_fees(o, false, TRANSFER_GAS);
+    if (blob || s->accepted)
+        fees = highest_fees(fees, (struct l1_fees){.cap = replacement(s->offered.cap, blob),
+                                                   .tip = replacement(s->offered.tip, blob)});
+    fees.cap = least_of(fees.cap, cancel_fee_max(o));
+    if (blob)
+        fees.blob = most_of(replacement(s->offered.blob, true), times(o->look.blob_fee, 2));
+    if (fees.blob > cancel_fee_max(o) / 2) /* no pool would take a replacement */
+        fees.blob = cancel_fee_max(o);
+    s->blobs = blob;
+    s->cancels = s->revised = true;
+    s->verdict = L1_TX_NO_ANSWER;
+    sign_again(o, s, TRANSFER_GAS, fees, out);
+}
+
+/* `reserved`: the pools hold the account's plain transactions, and so none of its blobs. */
+static void cancel_now(struct l1_outbox *o, struct l1_slot *s, bool reserved,
+                       struct l1_outbox_actions *out)
+{
+    const uint32_t kept = out->count;
+    const bool refused = s->due == L1_CANCEL_REJECTED;
+    o->counts.blobs_cancelled += s->blobs && refused;
+    sign_cancellation(o, s, s->accepted && !reserved && !refused && may_cancel_by_blob(o, s), out);
+    out->list[kept].reason = s->due;
+    s->due = L1_CANCEL_NONE;
+}
+
+static bool is_dependent(const struct l1_outbox *o, const struct l1_slot *s,
+                         const struct l1_slot *on)
+{
+    return s->builds_below > on->nonce && may_cancel(o, s);
+}
+
+/* False where the slot has to keep its call.  With dependents it waits for the next look: the shell
+ * may not have carried out what the last one said about them. */
+static bool cancel(struct l1_outbox *o, struct l1_slot *s, enum l1_cancel_reason reason,
+                   struct l1_outbox_actions *out)
+{
+    if (!may_cancel(o, s))
+        return false;
+    s->due = reason;
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        if (is_dependent(o, &o->slots[i], s))
+            return true;
+    cancel_now(o, s, reason == L1_CANCEL_RESERVED, out);
+    return true;
+}
+
+bool l1_outbox_wants_look(const struct l1_outbox *o)
+{
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        if (o->slots[i].due != L1_CANCEL_NONE)
+            return true;
+    return false;
+}
+
+static bool precedes_plain(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    while (++s < o->slots + o->slot_count)
+        if (!s->blobs)
+            return true;
+    return false;
+}
+
+/* Whether no fee that it may offer gets it into a block, while a plain call could take its place.
+ */
+static bool should_give_way(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    const struct l1_outbox_look *l = &o->look;
+    struct l1_slot raised = *s;
+    (void)raise_fees(o, &raised);
+    bool wanted = (s->blobs && !o->config.blobs_only) || precedes_plain(o, s);
+    for (uint32_t i = 0; i < o->intent_count; i++)
+        wanted = wanted || (!o->intents[i].has_nonce && !o->intents[i].what.blobs);
+    return wanted && !l1_outbox_too_dear(o) &&
+           (raised.fees.cap < l->base_fee ||
+            (s->blobs &&
+             (raised.fees.blob < l->blob_fee - l->blob_spread || raised.fees.tip < l->tip)));
+}
+
+/* From the highest nonce down (invariant 9).  After a crash on the way, the reason is still there.
+ */
+static void cancel_what_is_due(struct l1_outbox *o, uint64_t now_ms, struct l1_outbox_actions *out)
+{
+    const struct l1_slot *first = NULL;
+    for (struct l1_slot *s = o->slots; s < o->slots + o->slot_count; s++) {
+        if (!may_cancel(o, s))
+            s->due = L1_CANCEL_NONE;
+        else if (first != NULL && is_dependent(o, s, first))
+            s->due = L1_CANCEL_DEPENDS;
+        else if (s->due == L1_CANCEL_NONE && has_waited(o, s, now_ms) && should_give_way(o, s))
+            s->due = L1_CANCEL_PRICED_OUT;
+        if (first == NULL && s->due != L1_CANCEL_NONE)
+            first = s;
+    }
+    const bool reserved = first != NULL && (first->due == L1_CANCEL_RESERVED || !first->blobs);
+    for (uint32_t i = o->slot_count; i-- > 0;)
+        if (o->slots[i].due != L1_CANCEL_NONE)
+            cancel_now(o, &o->slots[i], reserved, out);
 }
 
 /* ---- a look at L1 */
@@ -324,23 +489,34 @@ static void find(const struct l1_slot *s, bool final, struct l1_outbox_actions *
     a->final = final;
 }
 
+/* Pools drop blobs behind a gap, so all that follows an undone transaction is in doubt too. */
+static void reopen_slots(struct l1_outbox *o)
+{
+    bool undone = false;
+    for (struct l1_slot *s = o->slots; s < o->slots + o->slot_count; s++) {
+        if (s->nonce >= o->look.nonce && s->state != L1_SLOT_OPEN) {
+            o->counts.reopened++;
+            s->state = L1_SLOT_OPEN;
+            s->misses = 0;
+            undone = true;
+        }
+        s->taken = s->taken && !undone;
+        s->revised = false;
+    }
+}
+
 static void look_at_slots(struct l1_outbox *o, uint64_t now_ms, struct l1_outbox_actions *out)
 {
+    reopen_slots(o);
+    cancel_what_is_due(o, now_ms, out);
     for (uint32_t i = 0; i < o->slot_count; i++) {
         struct l1_slot *s = &o->slots[i];
-        s->revised = false;
         if (s->nonce < o->look.nonce_final) {
             find(s, true, out);
         } else if (s->nonce < o->look.nonce) {
-            if (s->state != L1_SLOT_MINED) /* the receipt may only have been late */
+            if (s->state != L1_SLOT_MINED || o->look.reorged) /* a receipt may be late, or undone */
                 find(s, false, out);
-        } else {
-            if (s->state != L1_SLOT_OPEN) {
-                o->counts.reopened++;
-                s->state = L1_SLOT_OPEN;
-                s->taken = false;
-                s->misses = 0;
-            }
+        } else if (!s->revised) {
             tend(o, s, now_ms, out);
         }
     }
@@ -538,41 +714,36 @@ static void learn(struct l1_outbox *o, const struct l1_slot *s, const struct l1_
     o->limits.learned_ms = e->now_ms;
 }
 
-static void sign_again(struct l1_outbox *o, struct l1_slot *s, uint64_t gas, struct l1_fees fees,
-                       struct l1_outbox_actions *out)
+/* Why no pool will take the blobs of the account's next transaction, if that is so.  After a reorg
+ * a pool may hold a later one without blobs, ours or another program's, and then refuses the blobs
+ * for as long as it does. */
+static enum l1_cancel_reason why_blobs_are_stuck(const struct l1_outbox *o, const struct l1_slot *s,
+                                                 bool conflict, uint64_t now_ms)
 {
-    fees.cap = least_of(fees.cap, capped_fee(o, gas));
-    fees.tip = least_of(fees.tip, fees.cap);
-    s->gas = gas;
-    s->fees = fees;
-    o->counts.revised++;
-    keep(s, out);
-    send_newest(o, s, out);
+    const bool lasts = now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_BLOBS_AFTER);
+    if (!s->blobs || s->nonce != o->look.nonce || !is_vague(s->verdict))
+        return L1_CANCEL_NONE;
+    const bool mixed = precedes_plain(o, s);
+    if (conflict ? mixed || lasts || o->look.block >= s->rejected_block + RESERVED_BLOCKS
+                 : mixed && lasts)
+        return L1_CANCEL_RESERVED;
+    return s->verdict == L1_TX_OTHER && lasts ? L1_CANCEL_REJECTED : L1_CANCEL_NONE;
 }
 
-/* False where the slot has to keep its call. */
-static bool cancel(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_actions *out)
+/* Answers a rejection that is about the kind of transaction; false if it is not.  Only the pools
+ * know whether they have the call's blobs, so a cancellation may have to change its kind. */
+static bool change_kind(struct l1_outbox *o, struct l1_slot *s, const struct l1_outbox_event *e,
+                        struct l1_outbox_actions *out)
 {
-    if (!o->config.may_cancel || s->cancels || s->intent == 0)
+    const enum l1_cancel_reason stuck = why_blobs_are_stuck(o, s, e->u.sent.conflict, e->now_ms);
+    if (!s->cancels)
+        return stuck != L1_CANCEL_NONE && cancel(o, s, stuck, out);
+    const bool needs_blob = !s->blobs && s->nonce == o->look.nonce && may_cancel_by_blob(o, s) &&
+                            (e->u.sent.conflict || s->verdict == L1_TX_OUTBID);
+    if (s->revised || s->variants == L1_VARIANTS_MAX || (stuck == L1_CANCEL_NONE && !needs_blob))
         return false;
-    o->counts.blobs_cancelled += s->blobs;
-    s->blobs = false;
-    s->cancels = true;
-    sign_again(o, s, TRANSFER_GAS, l1_outbox_first_fees(o, false, TRANSFER_GAS), out);
+    sign_cancellation(o, s, needs_blob, out);
     return true;
-}
-
-/* Whether the account's next transaction has blobs that no pool will take.  After a reorg a pool
- * may hold a later one without blobs, ours or another program's, and then refuses the blobs for as
- * long as it does. */
-static bool are_blobs_stuck(const struct l1_outbox *o, const struct l1_slot *s, bool mixed,
-                            uint64_t now_ms)
-{
-    for (uint32_t i = 0; i < o->slot_count; i++)
-        mixed = mixed || (o->slots[i].nonce > s->nonce && !o->slots[i].blobs);
-    return s->blobs && s->nonce == o->look.nonce &&
-           (s->verdict == L1_TX_OTHER || (s->verdict == L1_TX_POOL_FULL && mixed)) &&
-           now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_BLOBS_AFTER);
 }
 
 static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
@@ -582,8 +753,10 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
     struct l1_slot *s = find_slot(o, e->u.sent.nonce);
     if (s == NULL)
         return;
-    if (v != s->verdict)
+    if (v != s->verdict) {
         s->rejected_ms = e->now_ms;
+        s->rejected_block = o->look.block;
+    }
     s->verdict = v;
     s->accepted = s->accepted || v <= L1_TX_OUTBID;
     o->counts.rejected += v > L1_TX_NONCE_USED && v != L1_TX_NO_ANSWER;
@@ -594,8 +767,7 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
         s->block = o->look.block;
     }
     learn(o, s, e);
-    if (s->variants < L1_VARIANTS_MAX && are_blobs_stuck(o, s, e->u.sent.conflict, e->now_ms) &&
-        cancel(o, s, out))
+    if (change_kind(o, s, e, out))
         return;
     if (v < L1_TX_FUNDS || v == L1_TX_NO_ANSWER || s->revised || s->variants == L1_VARIANTS_MAX)
         return;
@@ -603,7 +775,7 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
     /* What one backend has accepted, another one's size limit does not undo at once. */
     const bool stuck = (v == L1_TX_OTHER || v == L1_TX_OVERSIZED) && s->nonce == o->look.nonce &&
                        e->now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_AFTER);
-    if (((v == L1_TX_OVERSIZED && !s->accepted) || stuck) && cancel(o, s, out))
+    if (((v == L1_TX_OVERSIZED && !s->accepted) || stuck) && cancel(o, s, L1_CANCEL_REJECTED, out))
         return;
     struct l1_outbox_action *a = put(out, L1_DO_ESTIMATE);
     a->intent = s->intent;
@@ -633,11 +805,12 @@ static void on_estimated(struct l1_outbox *o, const struct l1_outbox_event *e,
     /* The call of a later nonce may fail only because the earlier ones are in no block yet. */
     const bool futile = (e->u.estimated.fails && s->nonce == o->look.nonce) ||
                         (s->verdict == L1_TX_GAS_HIGH && estimate >= s->gas);
-    if (futile && cancel(o, s, out))
+    if (futile && cancel(o, s, e->u.estimated.fails ? L1_CANCEL_FAILS : L1_CANCEL_REJECTED, out))
         return;
     const uint64_t gas = revised_gas(o, s, estimate);
     const struct l1_fees market = l1_outbox_first_fees(o, s->blobs, gas);
-    if (s->verdict == L1_TX_FUNDS && market.cap < s->fees.cap - s->fees.cap / 4)
+    if (s->verdict == L1_TX_FUNDS && !(s->cancels && s->blobs) &&
+        market.cap < s->fees.cap - s->fees.cap / 4)
         sign_again(o, s, gas, market, out);
     else if (gas != s->gas || s->fees.cap > capped_fee(o, gas))
         sign_again(o, s, gas, s->fees, out);
@@ -686,7 +859,7 @@ static void on_resubmit(struct l1_outbox *o, struct l1_outbox_actions *out)
         o->limits.fee_wei = 0;
     for (uint32_t i = 0; i < o->slot_count && o->looked; i++) {
         struct l1_slot *s = &o->slots[i];
-        if (s->nonce < o->look.nonce)
+        if (s->nonce < o->look.nonce || follows_other_kind(o, s))
             continue;
         s->revised = false;
         if ((s->taken || (is_vague(s->verdict) && !pays(o, s))) && raise_fees(o, s)) {
@@ -710,10 +883,17 @@ bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uin
                        const struct l1_fees *fees, uint64_t gas, bool cancels)
 {
     uint32_t i = find_intent(o, intent);
-    if (o->slot_count == L1_SLOTS_MAX || find_slot(o, nonce) != NULL || variants == 0 || gas == 0 ||
-        variants > L1_VARIANTS_MAX || (intent != 0 && (i == NO_INDEX || o->intents[i].has_nonce)))
+    struct l1_slot *s = find_slot(o, nonce);
+    const bool fits = s != NULL ? s->intent == intent && s->variants < variants
+                                : o->slot_count < L1_SLOTS_MAX &&
+                                      (intent == 0 || (i != NO_INDEX && !o->intents[i].has_nonce));
+    if (!fits || variants == 0 || variants > L1_VARIANTS_MAX || gas == 0)
         return false;
-    struct l1_slot *s = add_slot(o, nonce);
+    if (s == NULL)
+        s = add_slot(o, nonce);
+    if (!cancels)
+        s->offered = highest_fees(s->offered, *fees);
+    s->builds_below = nonce; /* the disk does not say */
     s->intent = intent;
     s->variants = variants;
     s->fees = *fees;
@@ -722,7 +902,7 @@ bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uin
     s->accepted = true;
     if (intent != 0) {
         o->intents[i].has_nonce = true;
-        s->blobs = o->intents[i].what.blobs && !cancels;
+        s->blobs = o->intents[i].what.blobs && (!cancels || fees->blob != 0);
     }
     return true;
 }

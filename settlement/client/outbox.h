@@ -21,8 +21,9 @@
  * where there is none either way, the intent ends as L1_UNKNOWN and its owner decides.
  *  3. KEEP comes before the first SEND of what it keeps.  The shell stops at an action that fails
  *     and starts anew from its disk, which holds all that matters.
- *  4. No fee is above max_fee, a first one not above half of it.  A variant that follows one which
- *     an endpoint accepted satisfies the pools' rules for replacement.
+ *  4. No fee of a call is above max_fee, a first one not above half of it.  A variant that follows
+ *     one which an endpoint accepted satisfies the pools' rules for replacement, and for that a
+ *     cancellation may offer up to L1_CANCEL_FACTOR times max_fee.
  *  5. A new nonce is the lowest above ours that no other program is using.  Where that program's
  *     transaction vanishes and the gap lasts, an empty transfer to the account itself fills it.
  *  6. A variant that every endpoint rejects for its fee or gas limit is estimated and signed again,
@@ -30,6 +31,11 @@
  *     replaces the call so that later nonces go on.  Rejected variants stay on disk, since an
  *     endpoint that did not answer may have one.
  *  7. A nonce that another program's transaction holds (L1_TX_HELD) is never outbid or cancelled.
+ *  8. A pool holds an account's transactions with blobs or those without, never both.  So nothing
+ *     is sent behind an open transaction of the other kind, and blobs that a pool has are cancelled
+ *     by a transfer with one empty blob.
+ *  9. A call builds on those that were in a block when it was estimated.  If one of them is
+ *     cancelled after a reorg, so is the call, and first, before it can run and revert.
  *
  * Final means what the looks call so.  Where they call the newest block final, a reorg can undo
  * what was finished; the outbox then goes on from there, and does not repeat it.
@@ -52,6 +58,9 @@
  * factor of 6,000; the rest is left for answers to rejections. */
 #define L1_VARIANTS_MAX 64u
 #define L1_RAISES_MAX 40u
+/* A transfer with one blob is 152,072 gas of both kinds.  At so many times max_fee it costs less
+ * than one blob's bytes as calldata, 5.1 million gas, may cost. */
+#define L1_CANCEL_FACTOR 32u
 /* How long a limit that was learned from a rejection is believed: an operator may lift it. */
 #define L1_LIMITS_MS 3600000u
 
@@ -72,6 +81,17 @@ enum l1_verdict {
     L1_TX_NO_ANSWER,
 };
 
+/* Why an empty transfer takes the place of a call. */
+enum l1_cancel_reason {
+    L1_CANCEL_NONE,
+    L1_CANCEL_REJECTED,   /* no endpoint takes it */
+    L1_CANCEL_FAILS,      /* ... and it would fail by now */
+    L1_CANCEL_RESERVED,   /* a later transaction without blobs keeps its blobs out of the pools */
+    L1_CANCEL_PRICED_OUT, /* it may not offer what blocks take */
+    L1_CANCEL_DEPENDS,    /* invariant 9 */
+    L1_CANCEL_REASONS,
+};
+
 /* Wei per gas. */
 struct l1_fees {
     uint64_t cap;  /* maxFeePerGas */
@@ -84,6 +104,8 @@ struct l1_outbox_config {
     uint64_t
         resubmit_ms; /* what a node has for so long and no block took is sent again, or raised */
     bool may_cancel; /* invariant 6; not where addresses depend on nonces */
+    bool blobs_only; /* calldata is no substitute: blobs that are priced out give way only to others
+                      */
 };
 
 /* ---- events */
@@ -120,6 +142,7 @@ struct l1_outbox_look {
     uint64_t blob_fee;    /* as base_fee, for blob gas */
     uint64_t blob_spread; /* how much of blob_fee only half of the endpoints report */
     bool held;            /* where l1_outbox_is_behind: another program is using `nonce` */
+    bool reorged;         /* a block of an earlier look was replaced: receipts are read again */
 };
 
 struct l1_outbox_event {
@@ -178,7 +201,7 @@ enum l1_outcome {
     L1_REVERTED,   /* ... where it had no effect */
     L1_NOT_NEEDED, /* nothing was sent */
     L1_BLOCKED,    /* nothing was sent: what it came after was reverted */
-    L1_CANCELLED,  /* no endpoint accepted it; an empty transfer used its nonce */
+    L1_CANCELLED,  /* an empty transfer used its nonce */
     L1_UNKNOWN,    /* its nonce is used for good, and L1 no longer tells by what */
     L1_OUTCOMES,
 };
@@ -193,6 +216,7 @@ struct l1_outbox_action {
     struct l1_fees fees; /* KEEP */
     uint64_t gas;        /* KEEP: the limit */
     bool cancels;        /* KEEP, ESTIMATE: an empty transfer in place of the intent's call */
+    enum l1_cancel_reason reason; /* KEEP of the first variant that cancels */
     enum l1_outcome outcome;
 };
 
@@ -215,24 +239,28 @@ struct l1_slot {
     uint64_t nonce;
     uint64_t intent; /* 0: a filler */
     enum l1_slot_state state;
-    bool blobs;
+    bool blobs;       /* the newest variant has some */
     bool success;     /* MINED */
     uint32_t variant; /* MINED: which */
     bool taken;       /* a node took the newest variant since it was last in doubt */
     bool again;       /* ... and got it a second time */
     uint32_t variants;
-    struct l1_fees fees;     /* of the newest */
-    uint64_t sent_ms, block; /* when that was, and the newest block then */
-    uint64_t gas;            /* limit of the newest */
-    enum l1_verdict verdict; /* on the newest */
-    uint64_t rejected_ms;    /* since when every answer was that one */
-    bool accepted;           /* some variant was, or may have been before a restart */
-    bool revised;            /* since the last look */
-    bool cancels;            /* the newest variant is an empty transfer */
-    bool cancelled;          /* MINED: such a variant is */
-    uint64_t mined_block;    /* MINED */
-    uint32_t misses;         /* final looks in a row that found no variant in a block */
-    uint64_t missed_ms;      /* the first of them */
+    struct l1_fees fees;       /* of the newest */
+    uint64_t sent_ms, block;   /* when that was, and the newest block then */
+    uint64_t gas;              /* limit of the newest */
+    enum l1_verdict verdict;   /* on the newest */
+    uint64_t rejected_ms;      /* since when every answer was that one */
+    uint64_t rejected_block;   /* ... and the newest block then */
+    struct l1_fees offered;    /* the highest of the variants that have the call */
+    uint64_t builds_below;     /* the call builds on the nonces below this */
+    enum l1_cancel_reason due; /* it is to be cancelled at the next look */
+    bool accepted;             /* some variant was, or may have been before a restart */
+    bool revised;              /* since the last look */
+    bool cancels;              /* the newest variant is an empty transfer */
+    bool cancelled;            /* MINED: such a variant is */
+    uint64_t mined_block;      /* MINED */
+    uint32_t misses;           /* final looks in a row that found no variant in a block */
+    uint64_t missed_ms;        /* the first of them */
 };
 
 struct l1_outbox_counts {
@@ -268,8 +296,9 @@ struct l1_outbox {
 
 void l1_outbox_init(struct l1_outbox *o, const struct l1_outbox_config *config);
 
-/* After init and the ADD of every open intent: a nonce that is on disk, with its newest variant.
- * intent 0: a filler.  False when it contradicts what is there: a damaged disk. */
+/* After init and the ADD of every open intent: each variant that is on disk, the oldest first;
+ * `variants` counts it too.  intent 0: a filler.  False when it contradicts what is there: a
+ * damaged disk. */
 bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uint32_t variants,
                        const struct l1_fees *fees, uint64_t gas, bool cancels);
 
@@ -279,6 +308,9 @@ void l1_outbox_step(struct l1_outbox *o, const struct l1_outbox_event *e,
                     struct l1_outbox_actions *out);
 
 bool l1_outbox_has_room(const struct l1_outbox *o);
+
+/* Whether a cancellation waits for the next look, which should then follow at once. */
+bool l1_outbox_wants_look(const struct l1_outbox *o);
 
 /* Whether a YES would get a nonce now: no use in finding out what takes long, if not. */
 bool l1_outbox_has_nonce(const struct l1_outbox *o, bool blobs);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "settlement/client/freshness.h"
 #include "settlement/client/inclusion.h"
 
 #define ID_DIGITS 8
@@ -118,7 +119,8 @@ static enum td_error search_folder(const struct search *s, enum match *best, cha
 
 static enum td_error unanswered(struct l1_rpc *rpc, struct store_error *error)
 {
-    snprintf(error->text, sizeof error->text, "L1 does not answer: %.175s", l1_rpc_why(rpc));
+    snprintf(error->text, sizeof error->text, "L1%s: %.175s",
+             l1_rpc_behind(rpc) != NULL ? "" : " does not answer", l1_rpc_why(rpc));
     return TD_E_BUSY;
 }
 

@@ -118,7 +118,7 @@ static int by_number(const void *a, const void *b)
 
 /* Some are ahead of others, and one may make up a number: the quorum's last in line has a block
  * that all of them should know.  They are asked for it by number unless they have said enough. */
-enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out)
+enum td_error l1_rpc_ask_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out)
 {
     static const char *const PARAMS[] = {[L1_FINALIZED] = "[\"finalized\",false]",
                                          [L1_SAFE] = "[\"safe\",false]",

@@ -14,6 +14,7 @@
 #include "base/host/log.h"
 #include "common/http/client.h"
 #include "common/http/redact.h"
+#include "settlement/client/freshness.h"
 #include "settlement/client/rpc_internal.h"
 
 #define GRACE_MS 500u
@@ -47,6 +48,7 @@ struct l1_rpc {
     bool skipped;   /* `cause` is that of a resting endpoint, which was not asked */
     enum l1_cause cause;
     char why[240];
+    struct l1_freshness freshness;
     struct endpoint endpoints[L1_ENDPOINTS_MAX];
 };
 
@@ -105,6 +107,11 @@ enum l1_cause l1_rpc_cause(const struct l1_rpc *r)
 const char *l1_rpc_why(const struct l1_rpc *r)
 {
     return r->why;
+}
+
+struct l1_freshness *l1_rpc_freshness(struct l1_rpc *r)
+{
+    return &r->freshness;
 }
 
 uint32_t l1_rpc_quorum(const struct l1_rpc *r)

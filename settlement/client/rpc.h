@@ -94,7 +94,8 @@ struct l1_head {
 
 enum l1_tag { L1_FINALIZED, L1_SAFE, L1_LATEST };
 
-/* The newest block of this kind that `quorum` endpoints have, and agree on. */
+/* The newest block of this kind that `quorum` endpoints have, and agree on.  freshness.h may refuse
+ * it. */
 TD_MUST_CHECK enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out);
 /* TD_E_NOTFOUND: they agree that they have none; it may be pruned, or not there yet. */
 TD_MUST_CHECK enum td_error l1_rpc_block(struct l1_rpc *r, uint64_t number, struct l1_head *out);

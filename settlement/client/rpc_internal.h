@@ -67,5 +67,7 @@ void l1_rpc_exclude(struct l1_rpc *r, uint32_t endpoints);
 uint32_t l1_rpc_quorum(const struct l1_rpc *r);
 uint32_t l1_rpc_count(const struct l1_rpc *r);
 
+/* l1_rpc_head without the rules of freshness.h. */
+TD_MUST_CHECK enum td_error l1_rpc_ask_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out);
 /* The median of the endpoints' newest blocks.  TD_E_IO: fewer than `quorum` answer. */
 TD_MUST_CHECK enum td_error l1_rpc_gas_limit(struct l1_rpc *r, uint64_t *out);

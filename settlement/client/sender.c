@@ -115,6 +115,7 @@ static enum td_error walk_tries(struct l1_sender *s, const char *name,
                                 char key[STORE_OUTBOX_KEY_BYTES], struct l1_progress *last)
 {
     enum td_error found = TD_E_NOTFOUND;
+    uint32_t reverts = 0;
     for (uint32_t try = 1;; try++) {
         struct l1_progress is;
         snprintf(key, STORE_OUTBOX_KEY_BYTES, "%.60s, try %" PRIu32, name, try);
@@ -122,7 +123,10 @@ static enum td_error walk_tries(struct l1_sender *s, const char *name,
         if (err != TD_OK)
             return err == TD_E_NOTFOUND ? found : err;
         if (is.outcome != L1_NOT_NEEDED) {
+            reverts += is.outcome == L1_REVERTED ||
+                       (is.stage == L1_STAGE_MINED && !is.success && !is.cancelled);
             *last = is;
+            last->reverts = reverts;
             found = TD_OK;
         }
     }
@@ -135,18 +139,22 @@ enum td_error l1_sender_last_try(struct l1_sender *s, const char *name, struct l
 }
 
 /* A failed try need not be final for the next to begin, since finality may stall.  The pause after
- * a revert bounds what a call costs that passes its estimate and fails in every block. */
-static bool is_over(const struct l1_sender *s, const struct l1_progress *try)
+ * a revert bounds what a call costs that passes its estimate and fails in every block.  One revert
+ * may be a reorg's doing, so an owner that builds its calls from L1's state goes on at once. */
+static bool is_over(const struct l1_sender *s, const char *name, const struct l1_progress *try)
 {
+    const struct l1_failure *failure = l1_sender_failure(s, name);
+    const bool excused = try->cancelled || (s->config.outbox.may_cancel && try->reverts == 1 &&
+                                            failure != NULL && !failure->out_of_gas);
     return try->stage == L1_STAGE_FINISHED ||
            (try->stage == L1_STAGE_MINED && !try->success &&
-            (try->cancelled || s->view.head.number >= try->block + L1_PRESUMED_DEPTH));
+            (excused || s->view.head.number >= try->block + L1_PRESUMED_DEPTH));
 }
 
 bool l1_sender_may_try(struct l1_sender *s, const char *name)
 {
     struct l1_progress last;
-    return l1_sender_last_try(s, name, &last) != TD_OK || is_over(s, &last);
+    return l1_sender_last_try(s, name, &last) != TD_OK || is_over(s, name, &last);
 }
 
 enum td_error l1_sender_try(struct l1_sender *s, const char *name, const struct l1_call *call)
@@ -156,20 +164,21 @@ enum td_error l1_sender_try(struct l1_sender *s, const char *name, const struct 
     enum td_error err = walk_tries(s, name, key, &last);
     if (err != TD_OK && err != TD_E_NOTFOUND)
         return err;
-    return is_over(s, &last) ? l1_sender_add(s, key, NULL, call) : TD_E_EXISTS;
+    return is_over(s, name, &last) ? l1_sender_add(s, key, NULL, call) : TD_E_EXISTS;
 }
 
 enum td_error l1_sender_resubmit(struct l1_sender *s)
 {
     s->refused_count = 0;
     s->changed = true;
+    if (l1_rpc_behind(s->config.rpc) != NULL)
+        return TD_OK;
     return l1_sender_run(
         s, &(struct l1_outbox_event){.kind = L1_EV_RESUBMIT, .now_ms = l1_sender_now_ms(s)});
 }
 
 /* ---- opening */
 
-/* A nonce's newest variant. */
 static enum td_error restore_tx(struct l1_sender *s, const struct store_outbox_tx *tx)
 {
     const struct l1_fees fees = {.cap = tx->cap, .tip = tx->tip, .blob = tx->blob};
@@ -186,24 +195,20 @@ static enum td_error restore_tx(struct l1_sender *s, const struct store_outbox_t
 
 static enum td_error restore_txs(struct l1_sender *s)
 {
-    struct store_outbox_tx page[PAGE], last = {.nonce = 0};
+    struct store_outbox_tx page[PAGE];
+    uint64_t nonce = 0;
+    uint32_t variant = 0;
     size_t count = PAGE;
-    bool some = false;
-    while (count == PAGE) {
-        enum td_error err = store_outbox_txs(s->store, last.nonce, some ? last.variant + 1 : 0,
-                                             page, PAGE, &count, &s->error);
-        if (err != TD_OK)
-            return err;
-        for (size_t i = 0; i <= count; i++) {
-            bool ends = i < count ? page[i].nonce != last.nonce : count < PAGE;
-            if (some && ends && (err = restore_tx(s, &last)) != TD_OK)
-                return err;
-            if (i < count)
-                last = page[i];
-            some = some || i < count;
+    enum td_error err = TD_OK;
+    while (err == TD_OK && count == PAGE) {
+        err = store_outbox_txs(s->store, nonce, variant, page, PAGE, &count, &s->error);
+        for (size_t i = 0; err == TD_OK && i < count; i++) {
+            err = restore_tx(s, &page[i]);
+            nonce = page[i].nonce;
+            variant = page[i].variant + 1;
         }
     }
-    return TD_OK;
+    return err;
 }
 
 static enum td_error restore(struct l1_sender *s)
@@ -370,6 +375,8 @@ void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out)
     out->waiting = 0;
     for (uint32_t i = 0; i < s->outbox.intent_count; i++)
         out->waiting += !s->outbox.intents[i].has_nonce;
+    for (uint32_t i = 0; i < s->outbox.slot_count; i++)
+        out->cancelling += s->outbox.slots[i].cancels && s->outbox.slots[i].state == L1_SLOT_OPEN;
     out->refused = s->refused_count;
     out->nonces = s->outbox.slot_count;
     out->too_dear = s->state.looked && l1_outbox_too_dear(&s->outbox);

@@ -17,10 +17,12 @@
  * is final, and the call gets another.
  * 5. A call that reverts in its block is run again to find out why.  Unless the contract gives a
  * reason, later calls of that function get more gas.
+ * 6. Nothing is signed or sent while l1_rpc_behind holds.
  *
  * Threads: one at a time.  Calls take as long as L1's nodes; the node's event loop is no place. */
 #pragma once
 
+#include "settlement/client/freshness.h"
 #include "settlement/client/submit.h"
 #include "settlement/client/tx.h"
 #include "storage/outbox.h"
@@ -106,6 +108,7 @@ struct l1_progress {
     bool cancelled;      /* SENT, MINED: an empty transfer has taken its place */
     bool nonce_used;     /* SENT: by a transaction in a block that is not known to be this one */
     enum l1_verdict verdict; /* SENT: what endpoints last said to it */
+    uint32_t reverts;        /* of all tries of its name; set by l1_sender_last_try only */
 };
 /* TD_E_NOTFOUND: no such key, or finished long ago. */
 TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
@@ -115,6 +118,7 @@ TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
 struct l1_failure {
     char key[STORE_OUTBOX_KEY_BYTES];
     bool by_contract; /* else it lacked gas, or may have */
+    bool out_of_gas;  /* it did */
     char text[L1_REVERT_TEXT_BYTES];
 };
 /* The newest of the intent with the key `name`, or of a try of that name; valid until the next
@@ -131,7 +135,8 @@ TD_MUST_CHECK enum td_error l1_sender_calldata(struct l1_sender *s, const char *
 TD_MUST_CHECK enum td_error l1_sender_last_try(struct l1_sender *s, const char *name,
                                                struct l1_progress *out);
 /* Add the next try, unless one is open: TD_E_EXISTS.  One that was cancelled in a block, or
- * reverted L1_PRESUMED_DEPTH blocks ago, is not waited for.  Other errors as l1_sender_add. */
+ * reverted L1_PRESUMED_DEPTH blocks ago, is not waited for; with may_cancel, neither is the first
+ * that reverted with gas to spare.  Other errors as l1_sender_add. */
 TD_MUST_CHECK enum td_error l1_sender_try(struct l1_sender *s, const char *name,
                                           const struct l1_call *call);
 
@@ -157,6 +162,7 @@ enum l1_obstacle {
     L1_OBSTACLE_REJECTED,  /* by the pools, for any other reason */
     L1_OBSTACLE_REVERTS,   /* again and again, in estimates */
     L1_OBSTACLE_UNMINED,   /* endpoints accept it, and no block takes it */
+    L1_OBSTACLE_BEHIND,    /* the endpoints' head is stale or rewound (freshness.h) */
     L1_OBSTACLES,
 };
 
@@ -166,6 +172,7 @@ struct l1_sender_state {
     uint64_t looked_ms;              /* when that was, on the monotonic clock */
     uint32_t open, waiting, refused; /* intents; those without a nonce; those L1 would revert */
     uint32_t nonces;                 /* that are not final */
+    uint32_t cancelling;             /* of those, cancellations that are in no block */
     uint64_t fee;                    /* wei per gas that a transaction now costs */
     bool too_dear, poor;             /* more than half of max_fee; the account cannot pay */
     uint64_t blob_fee;               /* wei per blob gas; 0: the endpoints name none */

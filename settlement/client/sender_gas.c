@@ -121,9 +121,10 @@ static void explain(struct l1_sender *s, struct l1_failure *out, const struct l1
     const bool exhausted = s->receipt.gas_used >= limit - limit / 16;
     out->by_contract = answered && e.result == L1_ESTIMATE_REVERTS &&
                        (l1_revert_has_reason(e.reason) || !exhausted);
+    out->out_of_gas = !out->by_contract && (exhausted || (answered && e.gas > limit));
     if (out->by_contract)
         l1_revert_text(out->text, e.reason);
-    else if (exhausted || (answered && e.gas > limit))
+    else if (out->out_of_gas)
         snprintf(out->text, sizeof out->text,
                  "out of gas at a limit of %" PRIu64 "; the next try gets more", limit);
     else

@@ -43,6 +43,7 @@ struct l1_sender {
     void (*told)(void *ctx, const char *key, const char *text, bool reverted);
     void *told_ctx;
     bool changed;       /* by the owner, since the last step */
+    bool reorged;       /* since the last look */
     enum td_error last; /* result of the last step */
     uint64_t stepped_ms, stepped_block, anchored_ms, moved_ms;
     struct {

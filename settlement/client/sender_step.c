@@ -27,6 +27,8 @@
  * it.  More than outbox.c takes to cancel blobs. */
 #define LOCK_PATIENCE 3u
 #define ANCHOR_MS 3600000u
+/* In place of an intent, as the owner of a converted sidecar. */
+#define EMPTY_BLOB UINT64_MAX
 
 /* The first one of a step counts. */
 __attribute__((format(printf, 3, 4))) static void obstruct(struct l1_sender *s, enum l1_obstacle by,
@@ -87,6 +89,22 @@ enum td_error l1_sender_load_call(struct l1_sender *s, uint64_t intent, struct l
     return err;
 }
 
+/* What a variant carries: as l1_sender_load_call, unless it `cancels`. */
+static enum td_error load_variant(struct l1_sender *s, uint64_t intent, bool cancels,
+                                  const struct l1_fees *fees, struct l1_call *out)
+{
+    struct td_writer w;
+    const enum td_error err = l1_sender_load_call(s, cancels ? 0 : intent, out);
+    if (!cancels || fees->blob == 0)
+        return err;
+    td_writer_init(&w, td_arena_get(&s->room, L1_EMPTY_SIDECAR_BYTES, 8), L1_EMPTY_SIDECAR_BYTES);
+    out->blob_count = 1;
+    out->blobs = l1_sidecar_put_empty(&w);
+    TD_ASSERT(w.err == TD_OK);
+    out->sidecar = td_bytes_of(w.ptr, w.len);
+    return err;
+}
+
 /* The last conversion is kept, since it takes as long as the proofs did. */
 static enum td_error use_prague_sidecar(struct l1_sender *s, uint64_t intent, struct l1_call *call)
 {
@@ -108,9 +126,9 @@ static enum td_error sign(struct l1_sender *s, const struct store_outbox_tx *tx,
     struct td_writer w;
     const struct l1_fees fees = {.cap = tx->cap, .tip = tx->tip, .blob = tx->blob};
     const struct l1_signer by = {.secp = s->secp, .key = &s->key, .chain_id = s->config.chain_id};
-    enum td_error err = l1_sender_load_call(s, tx->cancels ? 0 : tx->intent, call);
+    enum td_error err = load_variant(s, tx->intent, tx->cancels, &fees, call);
     if (err == TD_OK && for_prague && call->blob_count > 0)
-        err = use_prague_sidecar(s, tx->intent, call);
+        err = use_prague_sidecar(s, tx->cancels ? EMPTY_BLOB : tx->intent, call);
     if (err != TD_OK)
         return err;
     if (tx->gas != 0)
@@ -620,7 +638,7 @@ static void note_pool_cost(struct l1_sender *s, const struct l1_slot *last)
     struct l1_call call;
     for (const struct l1_slot *slot = s->outbox.slots; slot <= last; slot++) {
         if (slot->nonce < s->outbox.look.nonce ||
-            l1_sender_load_call(s, slot->cancels ? 0 : slot->intent, &call) != TD_OK)
+            load_variant(s, slot->intent, slot->cancels, &slot->fees, &call) != TD_OK)
             continue;
         (void)!td_wei_add(&call.value, &call.value, &sum);
         sum = l1_tx_cost(&call.value, slot->gas, call.blob_count, &slot->fees);
@@ -685,7 +703,9 @@ static void begin_step(struct l1_sender *s)
 
 static enum td_error unanswered(struct l1_sender *s, enum td_error err)
 {
-    obstruct(s, L1_OBSTACLE_ENDPOINT, "%s", l1_rpc_why(s->config.rpc));
+    const char *behind = l1_rpc_behind(s->config.rpc);
+    obstruct(s, behind != NULL ? L1_OBSTACLE_BEHIND : L1_OBSTACLE_ENDPOINT, "%s",
+             behind != NULL ? behind : l1_rpc_why(s->config.rpc));
     return s->last = err == TD_E_CANCELLED ? err : TD_E_BUSY;
 }
 
@@ -697,6 +717,22 @@ static bool is_held(struct l1_sender *s, uint64_t nonce)
            (l1_nonce_is_locked(s->locks, nonce) && honours_lock(s, nonce));
 }
 
+/* Whether `head` is seen not to descend from `before`; a gap between them hides that. */
+static bool replaces(const struct l1_head *head, const struct l1_head *before)
+{
+    return !td_hash_eq(&head->hash, &before->hash) && head->number <= before->number + 1 &&
+           !td_hash_eq(&head->parent, &before->hash);
+}
+
+static enum td_error look(struct l1_sender *s)
+{
+    struct l1_outbox_event e = {
+        .kind = L1_EV_LOOK, .now_ms = l1_sender_now_ms(s), .u.look = s->view.look};
+    e.u.look.reorged = s->reorged;
+    s->reorged = false;
+    return l1_sender_run(s, &e);
+}
+
 static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)
 {
     /* A lower head is that of an endpoint that lags, unless it lasts. */
@@ -704,13 +740,14 @@ static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)
                       l1_sender_now_ms(s) - s->moved_ms < s->config.outbox.resubmit_ms;
     const struct l1_head head = lags ? s->view.head : *newest;
     s->stepped_block = newest->number;
-    enum td_error err = check_chain(s);
+    enum td_error err = l1_rpc_behind(s->config.rpc) != NULL ? TD_E_BUSY : check_chain(s);
     if (err == TD_OK)
         err = l1_account_update(&s->view, &head, &s->outbox);
     if (err != TD_OK)
         return unanswered(s, err);
     if (!lags)
         s->moved_ms = l1_sender_now_ms(s);
+    s->reorged = s->reorged || replaces(&head, &s->state.head);
     s->state.head = head;
     s->state.looked = true;
     s->state.looked_ms = l1_sender_now_ms(s);
@@ -718,9 +755,9 @@ static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)
         l1_outbox_is_behind(&s->outbox, s->view.look.nonce) && is_held(s, s->view.look.nonce);
     err = renew_anchor(s);
     if (err == TD_OK)
-        err = l1_sender_run(s, &(struct l1_outbox_event){.kind = L1_EV_LOOK,
-                                                         .now_ms = l1_sender_now_ms(s),
-                                                         .u.look = s->view.look});
+        err = look(s);
+    if (err == TD_OK && l1_outbox_wants_look(&s->outbox))
+        err = look(s);
     find_obstacles(s);
     watch_pending(s);
     return s->last = err;
@@ -758,8 +795,11 @@ enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head)
     const uint64_t blocks = urgent                     ? 1
                             : s->outbox.slot_count > 0 ? FINALITY_BLOCKS
                                                        : L1_SLOW_BLOCKS;
-    if (s->state.looked && s->last == TD_OK)
+    if (s->state.looked && s->last == TD_OK) {
+        if (moved && head->number >= s->state.head.number && replaces(head, &s->state.head))
+            s->reorged = s->changed = true;
         s->state.head = *head;
+    }
     if (!s->changed && s->stepped_ms != 0 &&
         !(moved && head->number - s->stepped_block >= blocks) &&
         !(urgent && l1_sender_now_ms(s) - s->stepped_ms >= RETRY_MS))

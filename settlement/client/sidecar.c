@@ -62,6 +62,30 @@ enum td_error l1_sidecar_new(uint8_t **out, size_t *len, const struct td_bytes *
     return hand_over(out, len, &w, err);
 }
 
+/* The zero polynomial's commitment and proofs are all the point at infinity. */
+static void put_infinities(struct td_writer *w, size_t count)
+{
+    static const struct l1_kzg_point POINT = {{0xc0}};
+    td_rlp_put_list(w, count * POINT_ITEM_BYTES);
+    for (size_t i = 0; i < count; i++)
+        td_rlp_put_bytes(w, POINT.b, sizeof POINT.b);
+}
+
+const struct td_hash *l1_sidecar_put_empty(struct td_writer *w)
+{
+    static const struct td_hash HASH = {{0x01, 0x06, 0x57, 0xf3, 0x75, 0x54, 0xc7, 0x81,
+                                         0x40, 0x2a, 0x22, 0x91, 0x7d, 0xee, 0x2f, 0x75,
+                                         0xde, 0xf7, 0xab, 0x96, 0x6d, 0x7b, 0x77, 0x09,
+                                         0x05, 0x39, 0x8e, 0xba, 0x3c, 0x44, 0x40, 0x14}};
+    static const uint8_t ZEROS[L1_BLOB_BYTES];
+    td_rlp_put_u64(w, WRAPPER_VERSION);
+    td_rlp_put_list(w, BLOB_ITEM_BYTES);
+    td_rlp_put_bytes(w, ZEROS, sizeof ZEROS);
+    put_infinities(w, 1);
+    put_infinities(w, L1_KZG_CELLS);
+    return &HASH;
+}
+
 static enum td_error put_prague(struct td_writer *w, struct td_bytes osaka)
 {
     struct td_rlp_reader all, blobs, commitments;

@@ -19,9 +19,9 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "base/core/rlp.h"
 #include "settlement/client/inputs.h"
 #include "settlement/client/sender.h"
+#include "settlement/client/sidecar.h"
 
 #define NEEDS_MAX 16u
 #define LINE_BYTES (1u << 20)
@@ -70,31 +70,13 @@ static void set_need(const char *key, const char *word)
     puts("ok");
 }
 
-/* A blob of zeros is the zero polynomial: commitment and proofs are the point at infinity, which
- * needs no trusted setup. */
 static void add_blob(struct l1_call *call)
 {
-    static const struct td_hash HASH = {{0x01, 0x06, 0x57, 0xf3, 0x75, 0x54, 0xc7, 0x81,
-                                         0x40, 0x2a, 0x22, 0x91, 0x7d, 0xee, 0x2f, 0x75,
-                                         0xde, 0xf7, 0xab, 0x96, 0x6d, 0x7b, 0x77, 0x09,
-                                         0x05, 0x39, 0x8e, 0xba, 0x3c, 0x44, 0x40, 0x14}};
-    static const uint8_t INFINITY_POINT[48] = {0xc0};
-    static uint8_t room[1u << 18], zeros[1u << 17];
+    static uint8_t room[L1_EMPTY_SIDECAR_BYTES];
     struct td_writer w;
     td_writer_init(&w, room, sizeof room);
-    td_rlp_put_u64(&w, 1);
-    size_t list = td_rlp_list_begin(&w);
-    td_rlp_put_bytes(&w, zeros, sizeof zeros);
-    td_rlp_list_end(&w, list);
-    for (size_t count = 1; count <= 128;
-         count += 127) { /* a commitment, and a proof for each cell */
-        list = td_rlp_list_begin(&w);
-        for (size_t i = 0; i < count; i++)
-            td_rlp_put_bytes(&w, INFINITY_POINT, sizeof INFINITY_POINT);
-        td_rlp_list_end(&w, list);
-    }
     call->blob_count = 1;
-    call->blobs = &HASH;
+    call->blobs = l1_sidecar_put_empty(&w);
     call->sidecar = td_bytes_of(room, w.len);
 }
 

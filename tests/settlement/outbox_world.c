@@ -52,26 +52,53 @@ static void unpool(struct world *w, struct world_tx *tx)
     *tx = w->pool[--w->pool_count];
 }
 
-/* geth's rule: both fees a tenth higher. */
+/* geth's rule: both fees a tenth higher, or with blobs all three twice as high. */
 static bool replaces(const struct l1_fees *now, const struct l1_fees *before)
 {
-    return now->cap >= before->cap + before->cap / 10 && now->cap > before->cap &&
-           now->tip >= before->tip + before->tip / 10 && now->tip > before->tip;
+    const uint64_t part = before->blob != 0 ? 1 : 10;
+    return now->cap >= before->cap + before->cap / part && now->cap > before->cap &&
+           now->tip >= before->tip + before->tip / part && now->tip > before->tip &&
+           now->blob >= 2 * before->blob;
 }
 
-/* True when the pool has it, or something better. */
-static bool offer(struct world *w, const struct world_tx *tx)
+/* geth has a pool for blobs and one for the rest, and an account is in only one of them. */
+static bool is_reserved(const struct world *w, const struct l1_fees *fees)
 {
+    return w->pool_count > 0 && (w->pool[0].fees.blob != 0) != (fees->blob != 0);
+}
+
+/* The pool for blobs keeps nothing behind a missing nonce. */
+static bool is_gapped(struct world *w, const struct world_tx *tx)
+{
+    for (uint64_t nonce = nonce_at(w, w->head); tx->fees.blob != 0 && nonce < tx->nonce; nonce++)
+        if (pooled(w, nonce) == NULL)
+            return true;
+    return false;
+}
+
+static void drop_gapped(struct world *w)
+{
+    for (uint32_t i = w->pool_count; i-- > 0;)
+        if (is_gapped(w, &w->pool[i]))
+            unpool(w, &w->pool[i]);
+}
+
+static enum l1_verdict offer(struct world *w, const struct world_tx *tx)
+{
+    drop_gapped(w);
     struct world_tx *there = pooled(w, tx->nonce);
     if (tx->nonce < nonce_at(w, w->head))
-        return false;
-    if (there == NULL && w->pool_count == WORLD_POOL)
-        return false;
+        return L1_TX_NONCE_USED;
+    if (is_reserved(w, &tx->fees) || is_gapped(w, tx) ||
+        (there == NULL && w->pool_count == WORLD_POOL))
+        return L1_TX_POOL_FULL;
     if (there == NULL)
         w->pool[w->pool_count++] = *tx;
     else if (replaces(&tx->fees, &there->fees))
         *there = *tx;
-    return true;
+    else if (memcmp(&tx->fees, &there->fees, sizeof tx->fees) != 0)
+        return L1_TX_OUTBID;
+    return L1_TX_ACCEPTED;
 }
 
 static void mine(struct world *w)
@@ -85,7 +112,8 @@ static void mine(struct world *w)
                         stranger = {.nonce = nonce, .intent = WORLD_STRANGER};
         if (one_in(w, 400)) {
             b->txs[b->count++] = stranger;
-        } else if (tx != NULL && tx->fees.cap >= w->base_fee + w->tip && tx->fees.tip >= w->tip) {
+        } else if (tx != NULL && tx->fees.cap >= w->base_fee + w->tip && tx->fees.tip >= w->tip &&
+                   (tx->fees.blob == 0 || tx->fees.blob >= w->blob_fee)) {
             b->txs[b->count] = *tx;
             b->txs[b->count++].success = td_rng_below(&w->rng, 12) != 0;
         } else {
@@ -127,6 +155,10 @@ static void market(struct world *w)
     w->base_fee = td_rng_range(&w->rng, GWEI, 10 * GWEI) * factor;
     w->tip = td_rng_range(&w->rng, GWEI / 10, w->calm ? GWEI / 2 : 3 * GWEI);
     w->blob_fee = td_rng_range(&w->rng, 1, GWEI) * factor;
+    if (one_in(w, 100))
+        w->blobs_dear_until = w->seed % 5 == 0 ? UINT64_MAX : w->now_ms + 300000;
+    if (w->now_ms < w->blobs_dear_until)
+        w->blob_fee = td_rng_range(&w->rng, 2 * MAX_FEE, 20 * MAX_FEE);
 }
 
 static void pass_time(struct world *w)
@@ -158,7 +190,8 @@ static void keep(struct world *w, const struct l1_outbox_action *a)
 {
     struct world_kept *k = &w->kept[a->nonce];
     MUST(a->nonce < WORLD_NONCES);
-    MUST(a->fees.cap <= MAX_FEE && a->fees.tip <= a->fees.cap && a->fees.blob <= MAX_FEE);
+    const uint64_t most = a->cancels ? L1_CANCEL_FACTOR * MAX_FEE : MAX_FEE;
+    MUST(a->fees.cap <= most && a->fees.tip <= a->fees.cap && a->fees.blob <= most);
     if (!k->used) {
         MUST(a->variant == 0);
         for (uint32_t i = 0; i < WORLD_NONCES && a->intent != 0; i++)
@@ -167,16 +200,17 @@ static void keep(struct world *w, const struct l1_outbox_action *a)
     }
     MUST(k->intent == a->intent && k->variants == a->variant);
     MUST(a->variant < L1_VARIANTS_MAX && (a->cancels || !k->cancels));
-    MUST(!a->cancels || k->rejected);
+    MUST((a->reason != L1_CANCEL_NONE) == (a->cancels && !k->cancels));
+    MUST(a->reason != L1_CANCEL_REJECTED || k->rejected);
+    w->reasons[a->reason]++;
     k->gas = a->gas;
     k->cancels = a->cancels;
-    if (a->variant > 0 && !k->rejected) {
-        const struct l1_fees *before = &k->fees[a->variant - 1];
+    k->calls += !a->cancels;
+    const struct l1_fees *before = &k->fees[a->variant - (a->variant > 0)];
+    /* A plain cancellation of what no endpoint is known to have offers the market's fees. */
+    if (a->variant > 0 && !k->rejected && (a->fees.blob != 0) == (before->blob != 0) &&
+        (a->reason == L1_CANCEL_NONE || a->fees.blob != 0))
         MUST(replaces(&a->fees, before));
-        if (a->intent != 0 && w->intents[a->intent].blobs)
-            MUST(a->fees.cap >= 2 * before->cap && a->fees.tip >= 2 * before->tip &&
-                 a->fees.blob >= 2 * before->blob);
-    }
     k->fees[k->variants++] = a->fees;
 }
 
@@ -202,10 +236,10 @@ static enum l1_verdict send(struct world *w, const struct l1_outbox_action *a)
         return rejection;
     if (w->seed % 2 == 0 && fees->cap < w->base_fee)
         return L1_TX_UNDERPRICED; /* some nodes refuse what the next block cannot take */
-    bool taken =
+    const enum l1_verdict verdict =
         offer(w, &(struct world_tx){
                      .nonce = a->nonce, .intent = a->intent, .fees = *fees, .cancels = k->cancels});
-    return taken && !one_in(w, 10) ? L1_TX_ACCEPTED : L1_TX_NO_ANSWER;
+    return one_in(w, 10) ? L1_TX_NO_ANSWER : verdict;
 }
 
 static void finish(struct world *w, const struct l1_outbox_action *a)
@@ -267,6 +301,8 @@ static bool act(struct world *w, const struct l1_outbox_action *a, struct l1_out
         answer->kind = L1_EV_SENT;
         answer->u.sent.nonce = a->nonce;
         answer->u.sent.verdict = send(w, a);
+        answer->u.sent.conflict = answer->u.sent.verdict == L1_TX_POOL_FULL &&
+                                  is_reserved(w, &w->kept[a->nonce].fees[a->variant]);
         answer->u.sent.cap_wei = w->seed % 4 < 2 ? w->fee_cap_wei : 0;
         return true;
     case L1_DO_FIND:
@@ -320,10 +356,9 @@ static void start(struct world *w)
                            &(struct l1_outbox_event){.kind = L1_EV_ADD, .u.add = w->intents[id]},
                            &none);
     for (uint32_t i = 0; i < WORLD_NONCES; i++)
-        if (w->kept[i].used)
-            MUST(l1_outbox_restore(&w->outbox, i, w->kept[i].intent, w->kept[i].variants,
-                                   &w->kept[i].fees[w->kept[i].variants - 1], w->kept[i].gas,
-                                   w->kept[i].cancels));
+        for (uint32_t v = 0; w->kept[i].used && v < w->kept[i].variants; v++)
+            MUST(l1_outbox_restore(&w->outbox, i, w->kept[i].intent, v + 1, &w->kept[i].fees[v],
+                                   w->kept[i].gas, v >= w->kept[i].calls));
 }
 
 /* False when the process died on the way: before or after an action, at random. */

@@ -29,7 +29,7 @@ struct world_block {
 struct world_kept {
     bool used;
     uint64_t intent;
-    uint32_t variants;
+    uint32_t variants, calls; /* all; the first ones, which do not cancel */
     struct l1_fees fees[L1_VARIANTS_MAX];
     uint64_t gas;  /* of the newest */
     bool cancels;  /* ... */
@@ -47,6 +47,7 @@ struct world {
     uint64_t head, final; /* numbers */
     uint64_t base_fee, tip, blob_fee;
     uint64_t dear_until, down_until; /* ms */
+    uint64_t blobs_dear_until;       /* blob gas costs more than max_fee; it may for ever */
     uint64_t fee_cap_wei;            /* of the endpoint; 0: none */
     uint64_t repriced_ms;            /* from then on every call needs twice the gas */
     uint32_t pool_count;
@@ -61,6 +62,7 @@ struct world {
     bool oversized[WORLD_INTENTS + 1];
     struct world_kept kept[WORLD_NONCES];
     uint32_t crashes, reorgs, blocked, cancelled;
+    uint32_t reasons[L1_CANCEL_REASONS];
     struct l1_outbox_counts counts; /* of all lives */
 };
 

@@ -14,6 +14,7 @@ Test(l1_cause, refusals_of_clients_and_providers)
         /* geth */
         {{200, -32602, "exceed maximum block range 10000", true}, L1_CAUSE_TOO_LARGE},
         {{200, -32602, "block range extends beyond current head block", true}, L1_CAUSE_BEHIND},
+        {{200, -32000, "request beyond head block: requested 9, head 8", false}, L1_CAUSE_BEHIND},
         {{200, 4444, "pruned history unavailable", true}, L1_CAUSE_PRUNED},
         {{200, -32000, "missing trie node 1f3a (path )", false}, L1_CAUSE_PRUNED},
         {{200, -32000, "historical state 1f3a is not available", false}, L1_CAUSE_PRUNED},

@@ -16,7 +16,7 @@ Test(l1_outbox, random_worlds)
 {
     static struct world w;
     struct l1_outbox_counts c = {0};
-    uint64_t crashes = 0, reorgs = 0, blocked = 0, cancelled = 0;
+    uint64_t crashes = 0, reorgs = 0, blocked = 0, cancelled = 0, reasons[L1_CANCEL_REASONS] = {0};
     const char *one = getenv("L1_SEED");
     uint64_t first = one == NULL ? 1 : strtoull(one, NULL, 10), count = one == NULL ? SEEDS : 1;
     for (uint64_t seed = first; seed < first + count; seed++) {
@@ -31,8 +31,12 @@ Test(l1_outbox, random_worlds)
         blocked += w.blocked;
         cancelled += w.cancelled;
         c.revised += w.counts.revised;
+        for (size_t i = 0; i < L1_CANCEL_REASONS; i++)
+            reasons[i] += w.reasons[i];
     }
     /* Worlds in which nothing happens would prove nothing. */
+    for (size_t i = L1_CANCEL_RESERVED; i < L1_CANCEL_REASONS; i++)
+        cr_assert(one != NULL || reasons[i] > SEEDS / 10, "reason %zu: %lu", i, reasons[i]);
     cr_assert(one != NULL || (cancelled > SEEDS / 2 && c.revised > cancelled + SEEDS),
               "cancelled %lu revised %lu", cancelled, c.revised);
     cr_assert(one != NULL || (c.sent > 40 * SEEDS && c.raised > 5 * SEEDS &&
@@ -246,7 +250,7 @@ static void estimated(uint64_t gas)
 /* Intent 1 at nonce 7 with an estimate of 12 million, signed at a base fee of 45 gwei. */
 static void one_signed(bool may_cancel)
 {
-    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, may_cancel});
+    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, .may_cancel = may_cancel});
     add(1, 0);
     look(1000, 10, 7, 7, 45 * GWEI);
     answer(1000, L1_EV_NEED, 1, true);
@@ -377,7 +381,7 @@ Test(l1_outbox, what_was_accepted_outlasts_one_size_rejection)
 /* Intent 1, with blobs, at nonce 7. */
 static void blobs_signed(void)
 {
-    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, true});
+    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, .may_cancel = true});
     l1_outbox_step(&box,
                    &(struct l1_outbox_event){.kind = L1_EV_ADD, .u.add = {.id = 1, .blobs = true}},
                    &did);
@@ -416,17 +420,124 @@ Test(l1_outbox, after_a_reorg_blobs_do_not_wait_for_a_pool_that_holds_a_later_pl
     look(32000, 11, 7, 7, 10 * GWEI);
     reject(32000, L1_TX_POOL_FULL, 0);
     reject(52000, L1_TX_POOL_FULL, 0);
+    look(52000, 11, 7, 7, 10 * GWEI);
     cr_assert(cancels());
+}
+
+/* geth's "address already reserved". */
+static void reserved(uint64_t now_ms)
+{
+    const struct l1_outbox_event e = {
+        .kind = L1_EV_SENT,
+        .now_ms = now_ms,
+        .u.sent = {.nonce = 7, .verdict = L1_TX_POOL_FULL, .conflict = true}};
+    l1_outbox_step(&box, &e, &did);
 }
 
 Test(l1_outbox, blobs_do_not_wait_for_a_pool_that_holds_another_programs_plain_transaction)
 {
-    const struct l1_outbox_event conflict = {
-        .kind = L1_EV_SENT,
-        .now_ms = 21000,
-        .u.sent = {.nonce = 7, .verdict = L1_TX_POOL_FULL, .conflict = true}};
     blobs_signed();
-    reject(1000, L1_TX_POOL_FULL, 0);
-    l1_outbox_step(&box, &conflict, &did);
+    reserved(1000);
+    cr_assert_not(cancels(), "the pool may not have seen the last block yet");
+    look(3000, 12, 7, 7, 10 * GWEI);
+    reserved(3000);
     cr_assert(cancels());
+}
+
+Test(l1_outbox, what_builds_on_undone_blobs_is_cancelled_at_once_and_first)
+{
+    blobs_signed();
+    answer(1000, L1_EV_SENT, 7, true);
+    add(2, 0);
+    look(2000, 11, 8, 7, 10 * GWEI);
+    answer(2000, L1_EV_FOUND, 7, true);
+    answer(2000, L1_EV_NEED, 2, true);
+    answer(2000, L1_EV_SENT, 8, true);
+    look(3000, 11, 7, 7, GWEI);
+    cr_assert(did.count == 1 && did.list[0].nonce == 7, "nothing is sent behind the blobs");
+    reserved(3000);
+    cr_assert(did.count == 0 && l1_outbox_wants_look(&box));
+    look(3000, 11, 7, 7, GWEI);
+    const struct l1_outbox_action *later = &did.list[0], *blobs = &did.list[2];
+    cr_assert(did.count == 4 && later->nonce == 8 && later->reason == L1_CANCEL_DEPENDS);
+    cr_assert(later->fees.cap > 231 * GWEI / 10 && later->fees.tip > 11 * GWEI / 10);
+    cr_assert(blobs->nonce == 7 && blobs->reason == L1_CANCEL_RESERVED && blobs->fees.blob == 0);
+    cr_assert_eq(box.counts.blobs_cancelled, 0, "the endpoints do take blobs");
+}
+
+Test(l1_outbox, a_call_that_was_estimated_without_the_cancelled_one_stays)
+{
+    one_signed(true);
+    add(2, 0);
+    answer(1000, L1_EV_NEED, 2, true);
+    reject(1000, L1_TX_OVERSIZED, 0);
+    cr_assert(cancels());
+    look(2000, 11, 7, 7, 45 * GWEI);
+    cr_assert_not(box.slots[1].cancels);
+}
+
+Test(l1_outbox, receipts_are_read_again_after_a_reorg)
+{
+    one_sent();
+    look(2000, 11, 8, 7, 10 * GWEI);
+    answer(2000, L1_EV_FOUND, 7, true);
+    struct l1_outbox_event e = {.kind = L1_EV_LOOK, .now_ms = 3000, .u.look = box.look};
+    e.u.look.reorged = true;
+    l1_outbox_step(&box, &e, &did);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_FIND);
+}
+
+/* A block a second, with nonce 7 still open. */
+static void blobs_cost(uint64_t second, uint64_t gwei, uint64_t spread_gwei)
+{
+    struct l1_outbox_event e = {.kind = L1_EV_LOOK, .now_ms = second * 1000, .u.look = box.look};
+    e.u.look.block = 10 + second;
+    e.u.look.blob_fee = gwei * GWEI;
+    e.u.look.blob_spread = spread_gwei * GWEI;
+    l1_outbox_step(&box, &e, &did);
+}
+
+Test(l1_outbox, pooled_blobs_that_are_priced_out_are_replaced_by_an_empty_one)
+{
+    static const struct {
+        uint64_t price, spread;
+        bool blobs_only, proof_waits, cancels;
+        uint64_t offer;
+    } CASES[] = {
+        {150, 0, false, true, false, 200},   /* a raise will do */
+        {500, 0, false, false, true, 1000},  /* for calldata */
+        {500, 0, true, true, true, 1000},    /* for the proof */
+        {500, 0, true, false, false, 200},   /* nothing would gain */
+        {500, 499, false, true, false, 200}, /* one endpoint of two says so */
+        {5000, 0, false, true, true, 6400},  /* the limit of a cancellation */
+        {7000, 0, false, true, true, 0},     /* beyond it, for a pool that drops the blobs */
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        blobs_signed();
+        box.config.blobs_only = CASES[i].blobs_only;
+        answer(1000, L1_EV_SENT, 7, true);
+        if (CASES[i].proof_waits)
+            add(2, 0);
+        blobs_cost(10, CASES[i].price, CASES[i].spread);
+        cr_assert_eq(did.count, 0, "case %zu: before its time", i);
+        blobs_cost(11, CASES[i].price, CASES[i].spread);
+        const struct l1_outbox_action *a = &did.list[0];
+        cr_assert(a->kind == L1_DO_KEEP && a->cancels == CASES[i].cancels &&
+                      a->fees.blob == CASES[i].offer * GWEI,
+                  "case %zu", i);
+        cr_assert(a->fees.blob == 0 || (a->fees.cap >= 42 * GWEI && a->fees.tip >= 2 * GWEI));
+    }
+}
+
+/* As a file of release 0.3 may have it. */
+Test(l1_outbox, a_stored_plain_cancellation_of_pooled_blobs_gets_a_blob)
+{
+    blobs_signed();
+    cr_assert(l1_outbox_restore(&box, 7, 1, 2, &(struct l1_fees){90 * GWEI, 4 * GWEI, 8 * GWEI},
+                                99000, false));
+    cr_assert(l1_outbox_restore(&box, 7, 1, 3, &(struct l1_fees){21 * GWEI, GWEI, 0}, 21000, true));
+    reserved(2000);
+    const struct l1_fees *fees = &did.list[0].fees;
+    cr_assert(did.count == 2 && did.list[0].cancels && did.list[0].variant == 3);
+    cr_assert(fees->cap == 180 * GWEI && fees->tip == 8 * GWEI && fees->blob == 16 * GWEI);
 }
