@@ -71,12 +71,12 @@ static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_
                enough ? "" : needs);
 }
 
-/* Whether a quorum answers, for the genesis' L1. */
+/* Whether a quorum answers, for the genesis' L1 as it is now. */
 static bool check_quorum(struct doctor *d, struct l1_rpc *rpc)
 {
     struct l1_head head;
     uint64_t id;
-    if (l1_rpc_chain_id(rpc, &id) != TD_OK || l1_rpc_head(rpc, L1_FINALIZED, &head) != TD_OK) {
+    if (l1_rpc_chain_id(rpc, &id) != TD_OK) {
         doctor_say(d, "L1", DOCTOR_FAIL, "%s", l1_rpc_why(rpc));
         return false;
     }
@@ -84,6 +84,12 @@ static bool check_quorum(struct doctor *d, struct l1_rpc *rpc)
         doctor_say(d, "L1", DOCTOR_FAIL,
                    "[l1] endpoints are of chain %" PRIu64 ", genesis wants %" PRIu64, id,
                    d->genesis->l1_chain_id);
+        return false;
+    }
+    if (l1_rpc_head(rpc, L1_LATEST, &head) != TD_OK || l1_rpc_behind(rpc) != NULL ||
+        l1_rpc_head(rpc, L1_FINALIZED, &head) != TD_OK) {
+        doctor_say(d, "L1", DOCTOR_FAIL, "%s",
+                   l1_rpc_behind(rpc) != NULL ? l1_rpc_behind(rpc) : l1_rpc_why(rpc));
         return false;
     }
     doctor_say(d, "L1", DOCTOR_PASS, "chain %" PRIu64 ", block %" PRIu64 " is final", id,
@@ -96,22 +102,49 @@ static void say_probed(void *d, bool ok, const char *text)
     doctor_say(d, "L1 endpoint", ok ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
 }
 
-static void check_endpoints(struct doctor *d, struct l1_rpc *rpc)
+static void warn_probed(void *d, const char *text)
+{
+    doctor_say(d, "L1 endpoint", DOCTOR_WARN, "%s", text);
+}
+
+/* Without a genesis an operator is choosing an endpoint, for any role. */
+static void probe_endpoints(struct doctor *d, const struct l1_freshness *freshness)
+{
+    struct node_l1_probe probe = {.config = &d->cli.config,
+                                  .sends = d->genesis == NULL ||
+                                           doctor_option(d, NODE_OPT_L1_KEYSTORE)[0] != '\0',
+                                  .freshness = freshness,
+                                  .report = say_probed,
+                                  .warn = warn_probed,
+                                  .ctx = d};
+    if (d->genesis != NULL) {
+        probe.chain_id = d->genesis->l1_chain_id;
+        probe.contract = d->genesis->contract;
+    }
+    node_l1_probe(&probe);
+}
+
+/* Returns what check_quorum does. */
+static bool check_endpoints(struct doctor *d, struct l1_rpc *rpc)
 {
     struct l1_endpoint endpoints[L1_ENDPOINTS_MAX];
-    if (doctor_has_l1(d)) {
-        node_l1_probe(&(struct node_l1_probe){.config = &d->cli.config,
-                                              .chain_id = d->genesis->l1_chain_id,
-                                              .contract = d->genesis->contract,
-                                              .report = say_probed,
-                                              .ctx = d});
-        return;
+    const bool needed = d->genesis == NULL || doctor_has_l1(d);
+    l1_rpc_freshness(rpc)->enabled = needed;
+    l1_rpc_freshness(rpc)->warn = NULL;
+    const struct l1_freshness rules = *l1_rpc_freshness(rpc);
+    const bool answers = check_quorum(d, rpc);
+    if (needed) {
+        probe_endpoints(d, &rules);
+        return answers;
     }
+    warn_probed(d,
+                "state, logs and sending were not tested, since this chain has no contract on L1");
     const uint32_t count = l1_rpc_endpoints(rpc, endpoints);
     for (uint32_t i = 0; i < count; i++)
         if (endpoints[i].why[0] != '\0')
             doctor_say(d, "L1 endpoint", DOCTOR_FAIL, "%s: %s", endpoints[i].name,
                        endpoints[i].why);
+    return answers;
 }
 
 static void say_verified(void *d, const char *check, enum node_l1_verdict verdict, const char *text)
@@ -221,8 +254,7 @@ void doctor_check_l1(struct doctor *d)
             doctor_say(d, "L1", DOCTOR_WARN,
                        "no endpoint in l1.endpoints: `safe` and `finalized` will not advance");
     } else if (doctor_result(d, "L1", node_l1_connect(&d->cli, d->err, NULL, &rpc))) {
-        answers = check_quorum(d, rpc);
-        check_endpoints(d, rpc);
+        answers = check_endpoints(d, rpc);
     }
     doctor_check_blobs(d, answers ? rpc : NULL);
     if (answers && doctor_has_l1(d))

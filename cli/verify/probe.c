@@ -8,6 +8,7 @@
 #include "base/host/log.h"
 #include "l1/calls/calls.h"
 #include "l1/session/client.h"
+#include "settlement/client/any_method.h"
 #include "settlement/client/range.h"
 #include "settlement/client/submit.h"
 
@@ -21,7 +22,8 @@ struct trial {
     const struct node_l1_probe *probe;
     struct l1_rpc *rpc; /* of this endpoint alone */
     char name[L1_NAME_BYTES];
-    struct l1_head latest, final; /* final.number 0: not known */
+    struct l1_head latest, final;
+    bool has_final, stalled;
     uint64_t chain_id;
     uint32_t range; /* blocks of eth_getLogs that it served */
     bool failed, contract_missing, history_missing;
@@ -51,9 +53,9 @@ static bool serves(struct trial *t, const char *what, enum td_error err)
     const char *why = seen[0].cause != L1_CAUSE_NONE ? seen[0].why
                       : cause != L1_CAUSE_NONE       ? l1_rpc_why(t->rpc)
                                                      : td_error_text(err);
-    const bool has_hint = cause != L1_CAUSE_NONE && cause != L1_CAUSE_OTHER;
-    say(t, false, "no %s (%s)%s%s", what, why, has_hint ? "; " : "",
-        has_hint ? l1_cause_hint(cause) : "");
+    const char *hint = l1_failure_hint(cause, why);
+    const bool has_hint = hint[0] != '\0' && hint != l1_cause_hint(L1_CAUSE_OTHER);
+    say(t, false, "no %s (%s)%s%s", what, why, has_hint ? "; " : "", has_hint ? hint : "");
     /* One refusal must not make the next check fail unasked. */
     l1_rpc_wake(t->rpc);
     return false;
@@ -67,7 +69,6 @@ static bool try_heads(struct trial *t)
                                          [L1_LATEST] = "`latest` block"};
     const enum l1_tag tag = node_l1_final(t->probe->config);
     const struct td_clock clock = td_clock_system();
-    struct l1_head final;
     if (!serves(t, "answer", l1_rpc_chain_id(t->rpc, &t->chain_id)))
         return false;
     if (t->probe->chain_id != 0 && t->chain_id != t->probe->chain_id) {
@@ -79,10 +80,17 @@ static bool try_heads(struct trial *t)
         return false;
     const uint64_t now_s = td_clock_wall_ms(&clock) / 1000u;
     if (now_s > HEAD_OLD_S && t->latest.time < now_s - HEAD_OLD_S)
-        say(t, false, "its newest block, %" PRIu64 ", is %" PRIu64 " s old; %s", t->latest.number,
-            now_s - t->latest.time, l1_cause_hint(L1_CAUSE_BEHIND));
-    if (serves(t, BLOCKS[tag], l1_rpc_head(t->rpc, tag, &final)))
-        t->final = final;
+        say(t, false, "it is behind: its newest block, %" PRIu64 ", is %" PRIu64 " s old; %s",
+            t->latest.number, now_s - t->latest.time, l1_cause_hint(L1_CAUSE_BEHIND));
+    else if (l1_rpc_behind(t->rpc) != NULL)
+        say(t, false, "%s; %s", l1_rpc_behind(t->rpc), l1_cause_hint(L1_CAUSE_BEHIND));
+    t->has_final = serves(t, BLOCKS[tag], l1_rpc_head(t->rpc, tag, &t->final));
+    t->stalled = t->has_final && t->latest.number > t->final.number + L1_UNFINALIZED_MAX;
+    if (t->stalled)
+        say(t, false,
+            "L1's finality is stalled at block %" PRIu64 ", %" PRIu64
+            " behind its head (not_finalizing); " L1_UNFINALIZED_HINT,
+            t->final.number, t->latest.number - t->final.number);
     return true;
 }
 
@@ -120,21 +128,85 @@ static void try_logs(struct trial *t)
 }
 
 /* An empty call between two accounts that nobody owns. */
-static void try_sending(struct trial *t)
+static const struct l1_rpc_call EMPTY_CALL = {.from.b = {0x7a, 1}, .to.b = {0x7a, 2}};
+
+static void try_estimates(struct trial *t)
 {
-    const struct l1_rpc_call call = {.from.b = {0x7a, 1}, .to.b = {0x7a, 2}};
-    const struct td_hash unknown = {{0x7a}};
     struct l1_estimate estimate;
-    struct l1_receipt receipt;
-    uint64_t nonce;
-    if (serves(t, "gas estimates", l1_rpc_estimate(t->rpc, &call, &t->latest, &estimate)) &&
+    if (serves(t, "gas estimates", l1_rpc_estimate(t->rpc, &EMPTY_CALL, &t->latest, &estimate)) &&
         estimate.gas == 0)
         say(t, false, "no gas estimates (eth_estimateGas refuses an empty transfer)");
-    if (node_config_text(t->probe->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
+}
+
+/* A transfer of zeros without a signature: a node rejects it, and a filter refuses the method. */
+static void try_submitting(struct trial *t)
+{
+    static const char UNSIGNED[] = "[\"0x02cc8080808080808080c0808080\"]";
+    json_t *answer;
+    if (!serves(t, "sending", l1_rpc_any(t->rpc, "eth_sendRawTransaction", UNSIGNED, &answer)))
         return;
-    (void)serves(t, "nonces", l1_rpc_nonce(t->rpc, &call.from, &t->latest, &nonce));
+    const json_t *error = json_object_get(answer, "error");
+    const char *text = json_string_value(json_object_get(error, "message"));
+    const struct l1_refusal refusal = {.code = json_integer_value(json_object_get(error, "code")),
+                                       .text = text != NULL ? text : ""};
+    if (l1_cause_of(&refusal) == L1_CAUSE_UNSUPPORTED)
+        say(t, false, "no sending (eth_sendRawTransaction: %.120s); %s", refusal.text,
+            l1_cause_hint(L1_CAUSE_UNSUPPORTED));
+    json_decref(answer);
+}
+
+static void try_sending(struct trial *t)
+{
+    const struct td_hash unknown = {{0x7a}};
+    struct l1_receipt receipt;
+    uint64_t nonce;
+    (void)serves(t, "nonces", l1_rpc_nonce(t->rpc, &EMPTY_CALL.from, &t->latest, &nonce));
     const enum td_error err = l1_rpc_receipt(t->rpc, &unknown, &receipt, NULL);
     (void)serves(t, "receipts", err == TD_E_NOTFOUND ? TD_OK : err);
+    try_submitting(t);
+}
+
+static void warn_unless(struct trial *t, bool served, const char *lack)
+{
+    char text[TEXT_BYTES];
+    (void)snprintf(text, sizeof text, "%s: %s", t->name, lack);
+    if (!served)
+        t->probe->warn(t->probe->ctx, text);
+    l1_rpc_wake(t->rpc);
+}
+
+static bool has_result(struct trial *t, const char *method, const char *params)
+{
+    json_t *answer;
+    const bool has = l1_rpc_any(t->rpc, method, params, &answer) == TD_OK &&
+                     json_object_get(answer, "result") != NULL;
+    json_decref(answer);
+    return has;
+}
+
+/* What a sender can do without, at a price. */
+static void try_extras(struct trial *t)
+{
+    const struct td_hash blob = {{1}};
+    struct l1_rpc_call call = EMPTY_CALL;
+    struct l1_estimate estimate;
+    struct l1_prices prices;
+    char account[64], hash[80];
+    (void)snprintf(account, sizeof account, "[\"0x7a%038d\",\"pending\"]", 0);
+    (void)snprintf(hash, sizeof hash, "[\"0x7a%062d\"]", 0);
+    warn_unless(t,
+                has_result(t, "eth_getTransactionCount", account) &&
+                    has_result(t, "eth_getTransactionByHash", hash),
+                "it does not show its pool, so no other program should send from the account");
+    const bool priced = l1_rpc_prices(t->rpc, &t->latest, &prices) == TD_OK;
+    warn_unless(t, priced, "no eth_feeHistory, so tips are guessed and data goes as calldata");
+    call.blob_count = 1;
+    call.blobs = &blob;
+    if (priced)
+        warn_unless(t,
+                    prices.blob_fee != 0 &&
+                        l1_rpc_estimate(t->rpc, &call, &t->latest, &estimate) == TD_OK,
+                    "it does not price or estimate blobs, so data goes as calldata");
 }
 
 /* With the first endpoint that has a final block, at the lower of their two. */
@@ -153,10 +225,14 @@ static void try_endpoint(struct trial *t, struct trial *first)
 {
     if (!try_heads(t))
         return;
-    if (t->final.number > 0)
+    if (t->has_final && !t->stalled) /* no full node has that state then */
         try_state(t);
     try_logs(t);
-    try_sending(t);
+    try_estimates(t);
+    if (t->probe->sends)
+        try_sending(t);
+    if (t->probe->sends && !t->failed)
+        try_extras(t);
     if (t->final.number > 0 && first->rpc != NULL)
         compare(t, first);
     if (!t->failed)
@@ -182,6 +258,8 @@ void node_l1_probe(const struct node_l1_probe *probe)
             say(&t, false, "%s", why[0] != '\0' ? why : "out of memory");
             continue;
         }
+        if (probe->freshness != NULL)
+            *l1_rpc_freshness(t.rpc) = *probe->freshness;
         try_endpoint(&t, &first);
         if (first.rpc == NULL && t.final.number > 0)
             first = t;
