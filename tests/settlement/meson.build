@@ -51,3 +51,8 @@ l1_batches = executable('l1_batches', 'batches.c', dependencies: [l1_data, l1_de
 test('settlement_shared_account', find_program('python3'),
   args: [files('test_shared_account.py'), tandem, l1_batches],
   suite: ['e2e', 'settlement'], env: test_env, timeout: 400)
+test('settlement_geth_endpoint', find_program('python3'), args: [files('test_geth_endpoint.py'), tandem],
+  suite: ['e2e', 'geth'], env: test_env, timeout: 400)
+test('settlement_geth_faults', find_program('python3'),
+  args: [files('test_geth_faults.py'), tandem, l1_batches, '--l1', 'geth'],
+  suite: ['e2e', 'geth', 'campaign'], env: test_env, timeout: 1200)
