@@ -40,7 +40,7 @@ class Engine:
         self.file = geth.folder / "engine.json"
         self.chain = [(geth.block(0)["hash"], geth.time())]  # hash and time, by number
         self.payloads = {}  # the arguments of engine_newPayload, by number
-        self.safe = self.final = self.ahead_s = self.held_fee = 0
+        self.safe = self.final = self.ahead_s = self.wanted_fee = 0
         blobs = []
         if self.file.exists():
             self.chain, self.safe, self.final, self.ahead_s, blobs = json.loads(self.file.read_text())
@@ -74,20 +74,20 @@ class Engine:
             "suggestedFeeRecipient": BUILDER.address, "parentBeaconBlockRoot": beacon_root(self.head)},
             transactions, None)
 
-    def add_block(self, transactions=None, timestamp=None, gifts=()):
+    def add_block(self, transactions=None, timestamp=None, gifts=(), fee=0):
         """With these raw transactions, or else the pools'. `gifts` pairs addresses with wei, which arrive as
-        withdrawals. A block is at least a second after its parent, so many at once run ahead of the clock."""
+        withdrawals. A block is at least a second after its parent, so many at once run ahead of the clock. One that
+        would be empty is filled to keep the base `fee`."""
         timestamp = max(timestamp or int(time.time()) + self.ahead_s, self.head_time + 1)
         built = self.build([] if self.hold and transactions is None else transactions, timestamp, gifts)
-        if self.held_fee and not built["executionPayload"]["transactions"]:
-            built = self.build(self.fillers(self.held_fee), timestamp, gifts)
+        if fee and not built["executionPayload"]["transactions"]:
+            built = self.build(self.fillers(fee), timestamp, gifts)
         payload, bundle, number = built["executionPayload"], built["blobsBundle"], self.head + 1
         hashes = ["0x01" + hashlib.sha256(bytes.fromhex(one[2:])).hexdigest()[2:] for one in bundle["commitments"]]
         self.payloads[number] = (payload, hashes, beacon_root(self.head), built["executionRequests"])
         self.execute(number)
         self.chain.append((payload["blockHash"], timestamp))
         self.blobs += [Blob(*blob, timestamp, number) for blob in zip(hashes, bundle["blobs"])]
-        self.held_fee = 0
         self.finalize(self.lag)
 
     def finalize(self, lag=0):
@@ -152,8 +152,9 @@ class Engine:
         calls = [(BUILDER, None, 0, gas, b"\xfe")] * FILLERS if gas >= FILLER_GAS_MIN else []
         return sign_many(self.geth, calls, chain=L1_CHAIN_ID, cap=fee + 1)
 
-    def raise_fee(self, wei):
-        """Adds full blocks until the next has at least that base fee. If that one is empty, it keeps the fee up."""
-        while self.next_fee() < wei:
-            self.add_block(self.fillers(wei))
-        self.held_fee = wei
+    def mine(self):
+        """Adds a block from the pools, after the full ones that bring its base fee to `wanted_fee`."""
+        fee, self.wanted_fee = self.wanted_fee, 0
+        while fee and self.next_fee() < fee:
+            self.add_block(self.fillers(fee))
+        self.add_block(fee=fee)

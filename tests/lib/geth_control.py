@@ -74,7 +74,6 @@ class Control(contextlib.ExitStack):
             "anvil_reorg": lambda depth, _: engine.reorg(depth),
             "anvil_setBalance": self.set_balance,
             "anvil_setCode": self.set_code,
-            "anvil_setNextBlockBaseFeePerGas": lambda wei: engine.raise_fee(int(wei, 16)),
             "anvil_setStorageAt": self.set_storage,
             "eth_accounts": lambda: list(self.keys),
             "eth_sendTransaction": self.send,
@@ -92,10 +91,15 @@ class Control(contextlib.ExitStack):
 
     def answer(self, method, params):
         """Other methods are geth's to answer."""
+        if method.endswith("_setNextBlockBaseFeePerGas"):  # the gateway repeats it, and must not wait for blocks
+            self.engine.wanted_fee = int(params[0], 16)
+            return {"result": None}
         own = self.methods.get(method.replace("hardhat_", "anvil_"))
         try:
+            if own is None:
+                return self.geth.reply(method, *params)
             with self.lock:
-                return {"result": own(*params)} if own else self.geth.reply(method, *params)
+                return {"result": own(*params)}
         except (Refused, OSError) as cause:
             return error(str(cause))
 
@@ -105,19 +109,19 @@ class Control(contextlib.ExitStack):
         while not self.ended.wait(self.period - time.time() % self.period if self.period else 0.1):
             with self.lock:
                 if self.period and self.is_fed:
-                    self.engine.add_block()
+                    self.engine.mine()
 
     def mine(self, blocks="0x1", seconds_apart="0x0"):
         for _ in range(int(blocks, 16)):
             self.engine.pass_time(int(seconds_apart, 16))
-            self.engine.add_block()
+            self.engine.mine()
         return hex(self.engine.head)
 
     def hurry(self):
         """Each block moves the clock, so it adds one only where it helps."""
         if self.is_fed:
             if not self.period or self.geth("txpool_status")["pending"] != "0x0":
-                self.engine.add_block()
+                self.engine.mine()
             self.engine.finalize()
 
     def set(self, values):
