@@ -217,6 +217,17 @@ static void check_running(struct doctor *d, char own[NODE_PORT_HOLDER_BYTES])
     node_http_client_free(&client);
 }
 
+static void check_fee_cap(struct doctor *d)
+{
+    const bool serves = doctor_option(d, NODE_OPT_RPC_HTTP)[0] != '\0' ||
+                        doctor_option(d, NODE_OPT_RPC_WS)[0] != '\0';
+    if (serves && node_config_number(&d->cli.config, NODE_OPT_RPC_TX_FEE_CAP) == 0)
+        doctor_say(
+            d, "fee cap", DOCTOR_WARN,
+            "none, so a tip in the wrong unit can cost a user a fortune; for a cap of 1 ether, "
+            "set rpc.tx_fee_cap_gwei = " NODE_TX_FEE_CAP_NEW_GWEI);
+}
+
 void doctor_check_network(struct doctor *d)
 {
     char own[NODE_PORT_HOLDER_BYTES] = "";
@@ -234,4 +245,5 @@ void doctor_check_network(struct doctor *d)
     check_port(d, NODE_OPT_RPC_HTTP, "port http", own);
     check_port(d, NODE_OPT_RPC_WS, "port ws", own);
     check_port(d, NODE_OPT_OPS_LISTEN, "port ops", own);
+    check_fee_cap(d);
 }

@@ -101,6 +101,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(
         RPC_GAS_CAP, "rpc", "gas_cap", "50000000", 21000, 1000000000,
         "most gas of a call or estimate; the default value grows with a block's gas, up to 2^28"),
+    GWEI(RPC_TX_FEE_CAP, "rpc", "tx_fee_cap_gwei", "0", 0, 9000000000 * WEI_PER_GWEI,
+         "most that a transaction may pay above the base fee; 0: no cap; new homes get 1 ether"),
 
     SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
     OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,

@@ -21,6 +21,9 @@
 #define NODE_OPTION_TEXT_MAX 1024u /* bytes of one string */
 #define NODE_OPTION_ITEMS_MAX NODE_TOML_ITEMS_MAX
 
+/* New homes get this rpc.tx_fee_cap_gwei, 1 ether.  The default is none, as in earlier releases. */
+#define NODE_TX_FEE_CAP_NEW_GWEI "1000000000"
+
 enum node_option {
     NODE_OPT_NODE_NAME,
     NODE_OPT_NODE_HOME,
@@ -53,6 +56,7 @@ enum node_option {
     NODE_OPT_RPC_ENVELOPE_PASSWORD_FILE,
     NODE_OPT_RPC_ENVELOPES_PER_MINUTE,
     NODE_OPT_RPC_GAS_CAP,
+    NODE_OPT_RPC_TX_FEE_CAP,
     NODE_OPT_OPS_LISTEN,
     NODE_OPT_OPS_ALLOWED_HOSTS,
     NODE_OPT_OPS_METRICS,

@@ -65,6 +65,7 @@ struct node_rpc_backend {
     struct td_clock clock;
     uint64_t sync_timeout_ms; /* of eth_sendRawTransactionSync, unless the call has one; 0: 20 s */
     uint64_t gas_cap;         /* of a call or simulated transaction; 0: NODE_RPC_GAS_CAP_DEFAULT */
+    uint64_t tx_fee_cap_wei;  /* the most that a transaction may pay above the base fee; 0: any */
     struct node_rpc_heads (*heads)(void *self);
     /* [loop] */
     struct node_mempool *(*mempool)(void *self);

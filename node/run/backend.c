@@ -99,6 +99,7 @@ void run_backend(struct run *r)
     }
     r->backend.address_index = node_config_boolean(r->o.config, NODE_OPT_STORAGE_ADDRESS_INDEX);
     r->backend.gas_cap = (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_GAS_CAP);
+    r->backend.tx_fee_cap_wei = (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_TX_FEE_CAP);
     r->backend.sync_timeout_ms =
         (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_SYNC_TIMEOUT) / 1000000u;
 }

@@ -29,6 +29,12 @@ class Machine(Operator):
             self.type(f"ulimit {limit}; tandem doctor")
             self.works(self.spawn(f"ulimit {limit}; exec tandem start")).stop()
 
+    @follows("for a cap of 1 ether, set rpc.tx_fee_cap_gwei")
+    def test_no_fee_cap(self):
+        self.type("tandem init --rpc.tx_fee_cap_gwei=0")
+        self.set(self.type("tandem doctor"), "rpc.tx_fee_cap_gwei")
+        self.assertNotIn("fee cap", self.type("tandem doctor"))
+
     @follows("is no address of this machine; check [p2p] listen", "cannot listen on …:…: …; check [p2p] listen",
              "set p2p.external_address to an IP address", "no WebSocket at this port; see [rpc] ws")
     def test_addresses_of_this_machine(self):
