@@ -3,12 +3,10 @@
  *
  *     base reader ◀── overlay: state overrides ◀── exec_state ◀── exec_call ──▶ status, output,
  *     (never written)                                  ▲              │          gas, native, bytes
- *                                                fresh each time      ├── exec_estimate: a low
- *                                                                     │   gas limit that succeeds
- *                                                                     └── exec_access_list: what to
- *                                                                         declare (EIP-2930)
+ *                                                fresh each time      └── exec_estimate: a low
+ *                                                                         gas limit that succeeds
  * 1. Rules are those of exec_tx_apply less the signature, the nonce and the sender's code; fees
- * only count where a price is named.  Method of estimate and access list: go-ethereum's, which
+ * only count where a price is named.  Method of the estimate: go-ethereum's, which
  * wallets are written against.
  * 2. A call is bounded by gas alone.  Estimates and access lists run as the transaction would, with
  *    the longest encoding it can have once signed: their gas covers all that it pays.
@@ -86,8 +84,11 @@ struct exec_call_at {
     const struct exec_override *overrides;
     uint32_t override_count;
     uint64_t gas_cap; /* the most that a run gets, whatever the block has; 0: the block's limit */
+    /* Or 0.  A metered run may ask for this much gas, even where `block` was changed to have less.
+     */
+    uint64_t chain_gas_limit;
     struct td_arena *arena, *vm_arena; /* two */
-    const struct exec_tracer *tracer;  /* or NULL; an estimate and an access list run many times */
+    const struct exec_tracer *tracer;  /* or NULL; an estimate runs many times */
     /* Or NULL.  Asked before each message of each run; true ends it with TD_E_CANCELLED.  Between
      * two questions lie the instructions of one frame, or one precompile. */
     bool (*cancelled)(void *self);
@@ -109,8 +110,7 @@ struct exec_call_result {
     bool capped;                 /* it would have had more but for gas_cap */
     bool met_closed;             /* some frame found off-chain storage closed */
     enum exec_missing missing;   /* what it asked for and this EVM lacks */
-    struct exec_halt halt;
-    struct exec_state *state; /* as the call left it */
+    struct exec_state *state;    /* as the call left it */
 };
 
 /* Of `tx`: sender (zero: nobody in particular), to or is_create, gas_limit, fee_cap, tip_cap,
@@ -174,24 +174,3 @@ struct exec_estimate {
  * there is.  For such code more gas may fail where less succeeds.  Errors as exec_call. */
 TD_MUST_CHECK enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx *tx,
                                           struct exec_estimate *out);
-
-/* ---- an access list */
-
-#define EXEC_ACCESS_ROUNDS_MAX 8u
-
-struct exec_access_result {
-    uint32_t count;
-    const struct exec_access *list; /* in vm_arena, in order of first touch */
-    bool settled;                 /* a run with this list touches what is in it, no more, no less */
-    struct exec_call_result call; /* the run with the list: its gas pays for the list, too */
-};
-
-/* Addresses and slots the call touches, in frames that reverted too.  Left out: what is warm
- * without a list (sender, recipient and whom it delegates to, coinbase, precompiles, authorities,
- * contracts created by the call), unless for its slots; EIP-2935's ring where BLOCKHASH read it.
- * Repeated with the list found until it stays the same, since code may behave otherwise with it.
- * A call that needs more gas than a transaction may have runs as exec_call does.
- * tx's own list is where it starts.  call.verdict not OK: no list. */
-TD_MUST_CHECK enum td_error exec_access_list(const struct exec_call_at *at,
-                                             const struct exec_tx *tx,
-                                             struct exec_access_result *out);

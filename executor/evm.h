@@ -78,6 +78,8 @@ struct exec_halt {
     uint32_t pc;
 };
 
+struct exec_frame;
+
 struct exec_outcome {
     enum exec_status status;
     int64_t gas_left;
@@ -86,15 +88,19 @@ struct exec_outcome {
     struct td_addr created; /* of a successful creation */
 #if __STDC_HOSTED__
     struct exec_halt halt;
+    /* Valid only in a tracer's `leave`: the frame as it stopped, or NULL if no code ran. */
+    const struct exec_frame *frame;
 #endif
 };
 
 /* Called before each opcode, a program's host calls included, and at each frame's edges.  Exists
  * natively only: the guest is compiled without EXEC_TRACE and the untraced interpreter is a
- * separate instantiation. */
+ * separate instantiation.  A message that is refused for its depth, value or nonce is entered and
+ * left too, so the depth of those two hooks reaches EXEC_CALL_DEPTH_MAX + 1. */
 struct exec_trace_step {
     uint32_t pc, depth;
     uint8_t opcode;
+    bool is_static;
     int64_t gas, native;
     const struct exec_u256 *stack_top; /* stack_top[-i] is the i-th from the top */
     uint32_t stack_count;
@@ -146,7 +152,6 @@ struct exec_vm {
     void *cancelled_self;
     enum exec_missing missing; /* the last that a run asked for */
     bool met_closed;           /* a frame ended with EXEC_STORAGE_CLOSED */
-    struct exec_halt halt;     /* of the frame that ended last */
 #endif
 };
 

@@ -48,7 +48,7 @@ static void print_source(const struct trying *t, uint32_t pc)
 /* The input is the first `len` of `cap` bytes, and then `hex`. */
 static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap, const char *hex)
 {
-    char reason[NODE_RPC_REASON_BYTES] = "";
+    char panic[NODE_RPC_PANIC_BYTES];
     struct exec_outcome done;
     size_t added = 0;
     uint32_t logs;
@@ -64,13 +64,15 @@ static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap
     exec_state_tx_begin(t->vm.state);
     exec_state_set_nonce(t->vm.state, &t->msg.sender, 1);
     exec_evm_run(&t->vm, &t->msg, &done);
-    if (done.status == EXEC_REVERT)
-        node_rpc_revert_reason(reason, done.output);
-    fprintf(t->out, "%s: %s%s%s; %" PRId64 " gas, %" PRId64 " native units\n",
+    const struct td_bytes reason = done.status == EXEC_REVERT
+                                       ? node_rpc_revert_reason(panic, done.output)
+                                       : td_bytes_of(NULL, 0);
+    fprintf(t->out, "%s: %s%s%.*s; %" PRId64 " gas, %" PRId64 " native units\n",
             len > 0 ? "creation" : "call", exec_status_text(done.status),
-            reason[0] != '\0' ? ": " : "", reason, t->msg.gas - done.gas_left,
+            reason.len > 0 ? ": " : "", (int)reason.len,
+            reason.len > 0 ? (const char *)reason.ptr : "", t->msg.gas - done.gas_left,
             (int64_t)exec_entry_native_max(EXEC_VERSION_MAX) - t->vm.native_left);
-    if (done.output.len > 0 && reason[0] == '\0')
+    if (done.output.len > 0 && reason.len == 0)
         print_bytes(t->out, "output", done.output);
     for (const struct exec_log *log = exec_state_logs(t->vm.state, &logs); logs-- > 0; log++) {
         print_bytes(t->out, "log", log->data);

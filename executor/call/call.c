@@ -52,13 +52,21 @@ uint64_t exec_call_affordable(const struct exec_tx *tx, const struct exec_u256 *
     return exec_u256_u64_or_max(&buys);
 }
 
+uint64_t exec_call_gas_max(const struct exec_call_at *at, uint64_t asked)
+{
+    struct exec_block_env env = *at->block;
+    if (asked != 0 && at->chain_gas_limit > env.gas_limit)
+        env.gas_limit = at->chain_gas_limit;
+    return exec_env_gas_max(&env);
+}
+
 static void choose_gas(struct exec_call_result *out, const struct exec_call_at *at,
                        const struct exec_tx *tx, bool metered)
 {
     const uint64_t block = at->block->gas_limit;
     uint64_t gas = tx->gas_limit == 0 ? UINT64_MAX : tx->gas_limit;
-    if (metered && gas > exec_env_gas_max(at->block)) {
-        gas = exec_env_gas_max(at->block);
+    if (metered && gas > exec_call_gas_max(at, tx->gas_limit)) {
+        gas = exec_call_gas_max(at, tx->gas_limit);
     } else if (tx->gas_limit == 0) { /* a higher cap must not price a sender out */
         gas = exec_call_affordable(tx, &exec_state_get(out->state, &tx->sender)->balance);
         gas = gas > block ? gas : block;
@@ -136,7 +144,6 @@ static enum td_error call(const struct exec_call_at *at, const struct exec_tx *t
         out->verdict = exec_tx_call(&vm, &t, metered, &out->receipt);
     out->missing = vm.missing;
     out->met_closed = vm.met_closed;
-    out->halt = vm.halt;
     price(out, &env.prices);
     return out->receipt.err != TD_OK ? out->receipt.err : exec_state_error(out->state);
 }

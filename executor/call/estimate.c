@@ -55,7 +55,7 @@ static uint64_t highest(const struct exec_call_at *at, const struct exec_tx *tx,
                         const struct exec_account *sender)
 {
     const uint64_t buys = exec_call_affordable(tx, &sender->balance);
-    uint64_t high = exec_env_gas_max(at->block);
+    uint64_t high = exec_call_gas_max(at, tx->gas_limit >= GAS_TRANSFER ? tx->gas_limit : 0);
     if (tx->gas_limit >= GAS_TRANSFER && tx->gas_limit < high)
         high = tx->gas_limit;
     return buys < high ? buys : high;
@@ -173,6 +173,11 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
     s.err = read_accounts(at, tx, &sender, &to);
     if (s.err != TD_OK)
         return s.err;
+    if (!exec_u256_is_zero(&tx->fee_cap) && exec_u256_cmp(&tx->value, &sender.balance) >= 0) {
+        out->verdict = EXEC_ESTIMATE_REFUSED;
+        out->call.verdict = EXEC_TX_INSUFFICIENT_FUNDS;
+        return TD_OK;
+    }
     const uint64_t wanted = highest(at, tx, &sender);
     const uint64_t high = at->gas_cap != 0 && at->gas_cap < wanted ? at->gas_cap : wanted;
     out->highest = high;

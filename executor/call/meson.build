@@ -1,1 +1,1 @@
-executor_native_src += files('access.c', 'call.c', 'estimate.c', 'overlay.c')
+executor_native_src += files('call.c', 'estimate.c', 'overlay.c')

@@ -217,3 +217,11 @@ static inline void exec_interpret_any(struct exec_frame *f)
 
 void exec_addr_of_word(struct td_addr *out, const struct exec_u256 *word);
 void exec_word_of_addr(struct exec_u256 *out, const struct td_addr *addr);
+
+#if __STDC_HOSTED__
+/* Shows the tracer a message of `f` that is refused for its depth, its value or its sender's nonce.
+ * Fills in the address of a creation, and changes no state. */
+void exec_trace_refusal(const struct exec_frame *f, struct exec_message *msg);
+/* Returns the gas that writing `value` would add to the refund, which may be negative. */
+int64_t exec_sstore_refund(const struct exec_slot_view *v, const struct exec_u256 *value);
+#endif

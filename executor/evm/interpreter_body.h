@@ -325,9 +325,9 @@ static void trace(const struct exec_frame *f, const uint8_t *ip, const struct ex
         .pc = (uint32_t)(ip - f->code),
         .depth = f->msg.depth,
         .opcode = *ip,
+        .is_static = f->msg.is_static,
         .gas = gas,
-        /* A call that ran out of gas and native units at once left less than none; this instruction
-         * will not run. */
+        /* A call that ran out of gas and native units at once left less than none. */
         .native = native < 0 ? 0 : native,
         .stack_top = sp,
         .stack_count = (uint32_t)(sp - f->stack),
@@ -341,7 +341,7 @@ static void trace(const struct exec_frame *f, const uint8_t *ip, const struct ex
         step.memory.len = f->memory_cap;
         step.memory_base = EXEC_PROGRAM_MEMORY;
     }
-    if (t->step != NULL && (f->program == NULL || ip == f->code)) /* not the end of its stub */
+    if (f->program == NULL ? f->code_len > 0 : ip == f->code) /* not empty code, or a stub's end */
         t->step(t->self, &step);
 }
 #endif

@@ -152,7 +152,7 @@ enum exec_status exec_op_sload_short(struct exec_frame *f, struct exec_u256 *sp)
 }
 
 /* What writing `value` adds to the refund (EIP-3529). */
-static int64_t sstore_refund(const struct exec_slot_view *v, const struct exec_u256 *value)
+static inline int64_t sstore_refund(const struct exec_slot_view *v, const struct exec_u256 *value)
 {
     int64_t refund = 0;
     if (exec_u256_eq(&v->now, value))
@@ -168,6 +168,13 @@ static int64_t sstore_refund(const struct exec_slot_view *v, const struct exec_u
             exec_u256_is_zero(value) ? EXEC_SSTORE_SET - EXEC_WARM : EXEC_SSTORE_RESET - EXEC_WARM;
     return refund;
 }
+
+#if __STDC_HOSTED__
+int64_t exec_sstore_refund(const struct exec_slot_view *v, const struct exec_u256 *value)
+{
+    return sstore_refund(v, value);
+}
+#endif
 
 enum exec_status exec_op_sstore(struct exec_frame *f, struct exec_u256 *sp)
 {
@@ -304,6 +311,15 @@ enum exec_status exec_op_call(struct exec_frame *f, struct exec_u256 *sp,
         return EXEC_ERROR;
     bool poor = pays && exec_u256_inline_lt(&exec_state_get(state, &f->msg.to)->balance, value);
     if (poor || f->msg.depth >= EXEC_CALL_DEPTH_MAX) {
+#if __STDC_HOSTED__
+        if (f->vm->tracer != NULL) {
+            struct exec_message *refused = &f->run->pending;
+            fill_message(refused, f, kind, &callee, value);
+            refused->gas = gas + stipend;
+            refused->input = td_bytes_of(in_len > 0 ? f->memory + in : NULL, in_len);
+            exec_trace_refusal(f, refused);
+        }
+#endif
         f->gas += stipend; /* the stipend comes back with the child's gas, which was never taken */
         *result = exec_u256_of(0);
         return EXEC_SUCCESS;
@@ -342,6 +358,19 @@ enum exec_status exec_op_create(struct exec_frame *f, struct exec_u256 *sp,
         return EXEC_ERROR;
     if (exec_u256_inline_lt(&self->balance, value) || self->nonce == UINT64_MAX ||
         f->msg.depth >= EXEC_CALL_DEPTH_MAX) {
+#if __STDC_HOSTED__
+        if (f->vm->tracer != NULL) {
+            f->run->pending =
+                (struct exec_message){.input = td_bytes_of(len > 0 ? f->memory + at : NULL, len),
+                                      .kind = kind,
+                                      .depth = f->msg.depth + 1u,
+                                      .gas = f->gas - f->gas / 64,
+                                      .sender = f->msg.to,
+                                      .value = *value,
+                                      .salt = kind == EXEC_CREATE2 ? sp[-3] : exec_u256_of(0)};
+            exec_trace_refusal(f, &f->run->pending);
+        }
+#endif
         *result = exec_u256_of(0);
         return EXEC_SUCCESS;
     }

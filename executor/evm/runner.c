@@ -155,6 +155,26 @@ static void trace_leave(const struct exec_vm *vm, const struct exec_message *msg
 #endif
 }
 
+#if __STDC_HOSTED__
+void exec_trace_refusal(const struct exec_frame *f, struct exec_message *msg)
+{
+    const struct exec_account *sender = exec_state_get(f->vm->state, &f->msg.to);
+    struct exec_outcome out = {.status = EXEC_NONCE_OVERFLOW, .gas_left = msg->gas};
+    if (msg->depth > EXEC_CALL_DEPTH_MAX)
+        out.status = EXEC_CALL_DEPTH;
+    else if (exec_u256_cmp(&sender->balance, &msg->value) < 0)
+        out.status = EXEC_BALANCE;
+    if (msg->kind == EXEC_CREATE2)
+        create2_address(&msg->to, msg);
+    else if (msg->kind == EXEC_CREATE)
+        create_address(&msg->to, &msg->sender, sender->nonce);
+    if (is_creation(msg))
+        msg->code_addr = msg->to;
+    trace_enter(f->vm, msg);
+    trace_leave(f->vm, msg, &out);
+}
+#endif
+
 /* Before each message: may the run go on?  A frame alone is bounded by its gas. */
 static enum exec_status may_start(struct exec_vm *vm, const struct exec_message *msg)
 {
@@ -543,7 +563,7 @@ static void finish(struct exec_frame *f, struct exec_outcome *out)
 #if __STDC_HOSTED__
     if (f->program != NULL && f->status != EXEC_SUCCESS && f->status != EXEC_REVERT)
         out->halt = (struct exec_halt){true, f->program->machine.pc};
-    f->vm->halt = out->halt;
+    out->frame = f;
 #endif
     if (f->status == EXEC_SUCCESS || f->status == EXEC_REVERT) {
         out->gas_left = f->gas;

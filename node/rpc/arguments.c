@@ -145,27 +145,19 @@ static void read_fees(const struct object *o, struct exec_tx *out)
         out->type = 2;
 }
 
+/* `input` goes before `data`, its older name. */
 static void read_data(const struct object *o, struct exec_tx *out)
 {
-    struct td_bytes data;
-    bool input = get_bytes(o, "input", &out->data);
-    if (!get_bytes(o, "data", &data))
-        return;
-    if (input && !td_bytes_eq(out->data, data))
-        node_rpc_fail(o->c, NODE_RPC_SERVER, "both \"data\" and \"input\" are set and not equal");
-    out->data = data;
+    (void)get_bytes(o, "data", &out->data);
+    (void)get_bytes(o, "input", &out->data);
 }
 
-/* The type follows from the other members, so it only has to be one that this chain has. */
-static void read_type(const struct object *o)
+/* `type` is not read: as in go-ethereum, it follows from the other members. */
+static void refuse_blobs(const struct object *o)
 {
     static const char *const BLOBS[] = {"blobVersionedHashes", "blobs", "commitments", "proofs"};
     struct exec_u256 blob_fee_cap; /* any covers no blobs */
-    uint64_t type = 0;
     (void)get_u256(o, "maxFeePerBlobGas", &blob_fee_cap);
-    (void)get_u64(o, "type", &type);
-    if (type > 2u && type != 4u && type != EXEC_TX_DEPOSIT)
-        node_rpc_fail(o->c, NODE_RPC_SERVER, "transaction type not supported: want 0, 1, 2 or 4");
     for (size_t i = 0; i < sizeof BLOBS / sizeof BLOBS[0]; i++)
         if (!node_rpc_is_blank(member(o, BLOBS[i])))
             node_rpc_fail(o->c, NODE_RPC_SERVER,
@@ -182,7 +174,7 @@ bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct
         node_rpc_bad(c, place(&o, NULL), "want a transaction object");
         return false;
     }
-    read_type(&o);
+    refuse_blobs(&o);
     (void)get_addr(&o, "from", &out->sender);
     out->is_create = !get_addr(&o, "to", &out->to);
     (void)get_u64(&o, "gas", &out->gas_limit);
@@ -194,6 +186,8 @@ bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct
     read_data(&o, out);
     if (!c->done)
         read_authorizations(&o, out);
+    if (out->type == 4 && out->is_create)
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s", exec_tx_verdict_text(EXEC_TX_CREATE_NOT_ALLOWED));
     if (!c->done && out->has_chain_id && out->chain_id != c->rpc->backend.genesis->chain_id)
         node_rpc_fail(c, NODE_RPC_SERVER, "chainId does not match node's (have=%llu, want=%llu)",
                       (unsigned long long)out->chain_id,
@@ -202,6 +196,13 @@ bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct
 }
 
 /* ---- state overrides */
+
+void node_rpc_fail_override(struct node_rpc_call *c, const struct td_addr *addr, const char *fault)
+{
+    char name[TD_ADDR_TEXT_BYTES];
+    td_addr_print(name, addr);
+    node_rpc_fail(c, NODE_RPC_SERVER, "account %s %s", name, fault);
+}
 
 static void read_override_slots(const struct object *o, const char *name, struct exec_override *out,
                                 uint32_t *budget)
@@ -238,12 +239,10 @@ static void read_override_slots(const struct object *o, const char *name, struct
 static void read_override(const struct object *o, struct exec_override *out,
                           struct node_rpc_move *move, uint32_t *budget)
 {
-    if (!json_is_object(o->v)) {
+    if (!json_is_object(o->v) && !json_is_null(o->v)) {
         node_rpc_bad(o->c, place(o, NULL), "want an object per account");
         return;
     }
-    (void)node_rpc_known(o->c, place(o, NULL), o->v,
-                         "balance nonce code state stateDiff movePrecompileToAddress");
     move->given = get_addr(o, "movePrecompileToAddress", &move->to);
     out->has_balance = get_u256(o, "balance", &out->balance);
     out->has_nonce = get_u64(o, "nonce", &out->nonce);
@@ -254,7 +253,7 @@ static void read_override(const struct object *o, struct exec_override *out,
         node_rpc_bad(o->c, place(o, "code"), "a system contract cannot be replaced");
     out->whole_state = member(o, "state") != NULL;
     if (out->whole_state && member(o, "stateDiff") != NULL)
-        node_rpc_bad(o->c, place(o, "state"), "state and stateDiff exclude each other");
+        node_rpc_fail_override(o->c, &out->addr, "has both 'state' and 'stateDiff'");
     if (!o->c->done)
         read_override_slots(o, out->whole_state ? "state" : "stateDiff", out, budget);
 }
@@ -309,19 +308,18 @@ bool node_rpc_read_block_overrides(struct node_rpc_call *c, size_t i, const json
     struct exec_u256 difficulty; /* no instruction reads it since the merge */
     struct td_hash randao;
     *out = (struct node_rpc_overridden){.number = false};
-    if (member(&o, "beaconRoot") != NULL)
-        node_rpc_bad(c, place(&o, "beaconRoot"), "this chain has none");
-    if (!node_rpc_is_blank(member(&o, "withdrawals")))
-        node_rpc_bad(c, place(&o, "withdrawals"), "this chain has none; override balances instead");
-    if (!node_rpc_known(c, place(&o, NULL), map,
-                        "number difficulty time gasLimit feeRecipient coinbase prevRandao random "
-                        "baseFeePerGas baseFee blobBaseFee"))
+    const bool beacon = member(&o, "beaconRoot") != NULL;
+    if (beacon || !node_rpc_is_blank(member(&o, "withdrawals")))
+        node_rpc_fail(
+            c, NODE_RPC_SERVER,
+            "block override \"%s\" is not supported for this RPC method: this chain has none",
+            beacon ? "beaconRoot" : "withdrawals");
+    if (!node_rpc_object(c, place(&o, NULL), map))
         return false;
     out->number = get_u64(&o, "number", &env->number);
     (void)get_u256(&o, "difficulty", &difficulty);
     (void)get_u64(&o, "time", &env->timestamp);
-    if (get_u64(&o, "gasLimit", &env->gas_limit) && env->gas_limit == 0)
-        node_rpc_bad(c, place(&o, "gasLimit"), "want 1 or more");
+    (void)get_u64(&o, "gasLimit", &env->gas_limit);
     (void)get_addr(&o, spelling(&o, "feeRecipient", "coinbase"), &env->coinbase);
     const char *name = spelling(&o, "prevRandao", "random");
     if (member(&o, name) != NULL &&

@@ -26,6 +26,9 @@ struct node_rpc_overrides {
 bool node_rpc_read_overrides(struct node_rpc_call *c, size_t i, const json_t *map,
                              struct node_rpc_overrides *out);
 
+/* Answers that the override of `addr` has a fault, which reads like "is not a precompile". */
+void node_rpc_fail_override(struct node_rpc_call *c, const struct td_addr *addr, const char *fault);
+
 /* What block overrides have named. */
 struct node_rpc_overridden {
     bool number; /* block numbers and hashes are no longer the chain's */

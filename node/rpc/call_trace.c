@@ -44,7 +44,6 @@ static struct node_call_frame *add(struct node_call_trace *t)
     if (f == NULL)
         return NULL;
     f->parent = parent;
-    f->log_index = t->log_index;
     if (parent == NULL) {
         t->top = f;
         return f;
@@ -125,14 +124,12 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
     if (t->full || f == NULL || (t->only_top && msg->depth > 0))
         return;
     f->status = out->status;
-    f->halt = out->halt;
+    node_failure_init(&f->failure, msg, out, t->run->upgrades);
     f->gas_used = f->gas - (uint64_t)out->gas_left;
     if (out->status == EXEC_SUCCESS && f->creation)
         f->output = copy(t, exec_state_code(*t->run->state, &out->created));
     else
         f->output = copy(t, out->output);
-    if (out->status != EXEC_SUCCESS)
-        t->log_index = f->log_index; /* they are taken back */
     t->at = f->parent;
 }
 
@@ -151,15 +148,17 @@ static void log_step(void *self, const struct exec_trace_step *s)
     /* 8 gas a byte: one that is longer fails. */
     if (bytes > (uint64_t)s->gas / 8u)
         return;
-    t->log_index++;
     if (t->only_top && s->depth > 0)
         return;
     struct node_call_log *l = take(t, sizeof *l + bytes, FRAME_CHARS + 2u * bytes);
     if (l == NULL)
         return;
     struct node_call_frame *f = t->at;
+    uint32_t earlier; /* logs of this transaction */
+    (void)exec_state_logs(*t->run->state, &earlier);
     *l = (struct node_call_log){.addr = s->to,
-                                .index = t->log_index - 1u,
+                                .index = earlier +
+                                         (t->run->receipt == NULL ? 0 : t->run->receipt->first_log),
                                 .position = f->calls,
                                 .topic_count = topics,
                                 .data = td_bytes_of((uint8_t *)(l + 1), bytes)};
@@ -181,7 +180,6 @@ struct exec_tracer node_call_trace_begin(void *self, const struct node_trace_run
     struct node_call_trace *t = self;
     t->run = run;
     t->left = run->out->max - run->out->len;
-    t->log_index = run->receipt == NULL ? 0 : run->receipt->first_log;
     t->top = t->at = NULL;
     return (struct exec_tracer){.self = t,
                                 .step = t->with_log ? log_step : NULL,
@@ -233,16 +231,15 @@ const struct node_call_frame *node_rpc_call_tree(struct node_rpc_call *c,
 
 static void put_failure(struct node_text *out, const struct node_call_frame *f)
 {
-    char reason[NODE_RPC_REASON_BYTES] = "", status[NODE_RPC_STATUS_BYTES];
-    node_text_key(out, "error");
-    node_text_cstring(out, node_rpc_status_text(status, f->status, f->halt));
+    char panic[NODE_RPC_PANIC_BYTES];
+    node_text_put_string(out, "error", node_call_frame_error(f));
     if (f->status != EXEC_REVERT || f->output.len == 0)
         return;
     node_text_put_hex(out, "output", f->output.ptr, f->output.len);
-    node_rpc_revert_reason(reason, f->output);
-    if (reason[0] != '\0') {
+    const struct td_bytes reason = node_rpc_revert_reason(panic, f->output);
+    if (reason.len > 0) {
         node_text_key(out, "revertReason");
-        node_text_cstring(out, reason);
+        node_text_string(out, (const char *)reason.ptr, reason.len);
     }
 }
 

@@ -3,8 +3,7 @@
  *     tracer: enter, step, leave ─▶ frames in an arena ─▶ put: JSON
  *
  * Spec: go-ethereum, "Built-in tracers", callTracer; its figures at the top are the transaction's:
- * gas limit, and all gas that was paid for.  Where Tandem differs: a CALL that fails for want of
- * balance or depth opens no frame, so it is not in the tree. */
+ * gas limit, and all gas that was paid for. */
 #pragma once
 
 #include "node/rpc/trace_opcode.h"
@@ -23,11 +22,10 @@ struct node_call_frame {
     uint64_t gas, gas_used; /* the EVM's: at the top without intrinsic gas and refund */
     enum exec_status status;
     struct td_bytes input, output; /* a creation's output is the code */
-    struct exec_halt halt;
+    struct node_failure failure;
     struct node_call_log *logs, *last_log;
-    uint32_t calls;     /* children so far */
-    uint32_t log_index; /* where it began */
-    void *extra;        /* for the tracer that sets put_extra */
+    uint32_t calls; /* children so far */
+    void *extra;    /* for the tracer that sets put_extra */
 };
 
 struct node_call_trace {
@@ -40,11 +38,15 @@ struct node_call_trace {
     size_t left; /* characters the answer may still have; then `full` */
     bool full;
     struct node_call_frame *top, *at;
-    uint32_t log_index; /* of the next log in its block */
 };
 
 /* Fills what `msg` says of its frame; the input is borrowed. */
 void node_call_frame_describe(struct node_call_frame *f, const struct exec_message *msg);
+/* Returns why a frame failed; the text lives as long as the frame. */
+static inline const char *node_call_frame_error(const struct node_call_frame *f)
+{
+    return node_failure_text(&f->failure, f->status);
+}
 /* The frame that began next, or NULL. */
 const struct node_call_frame *node_call_frame_next(const struct node_call_frame *f);
 

@@ -10,29 +10,33 @@
 
 /* ---- answers */
 
-static void put_failure(struct node_rpc_call *c, size_t max, const char *message,
+static void put_failure(struct node_rpc_call *c, size_t max, struct td_bytes message,
                         const struct td_bytes *data)
 {
     node_text_free(&c->out);
     node_text_init(&c->out, max);
     node_text_key(&c->out, "message");
-    node_text_cstring(&c->out, message);
+    node_text_string(&c->out, (const char *)message.ptr, message.len);
     if (data != NULL) {
         node_text_key(&c->out, "data");
         node_text_hex(&c->out, data->ptr, data->len);
     }
 }
 
-static void fail(struct node_rpc_call *c, enum node_rpc_code code, const char *message,
-                 const struct td_bytes *data)
+void node_rpc_fail_bytes(struct node_rpc_call *c, enum node_rpc_code code, struct td_bytes message,
+                         const struct td_bytes *data)
 {
     if (c->done)
         return;
     c->done = true;
     c->code = code;
-    /* The result so far is forgotten.  There is always room for the text, escaped; data that the
-     * allowance does not hold is left out. */
-    put_failure(c, c->request->allowance + 6u * MESSAGE_BYTES + 64u, message, data);
+    /* The result so far is forgotten.  There is always room for a short text, escaped. */
+    const size_t room = c->request->allowance + 6u * MESSAGE_BYTES + 64u;
+    put_failure(c, room, message, data);
+    if (c->out.failed && message.len > MESSAGE_BYTES) {
+        message.len = MESSAGE_BYTES;
+        put_failure(c, room, message, data);
+    }
     if (c->out.failed)
         put_failure(c, 6u * MESSAGE_BYTES + 64u, message, NULL);
 }
@@ -44,13 +48,13 @@ void node_rpc_fail(struct node_rpc_call *c, enum node_rpc_code code, const char 
     va_start(args, format);
     vsnprintf(message, sizeof message, format, args);
     va_end(args);
-    fail(c, code, message, NULL);
+    node_rpc_fail_bytes(c, code, td_bytes_of_text(message), NULL);
 }
 
 void node_rpc_fail_data(struct node_rpc_call *c, enum node_rpc_code code, const char *message,
                         struct td_bytes data)
 {
-    fail(c, code, message, &data);
+    node_rpc_fail_bytes(c, code, td_bytes_of_text(message), &data);
 }
 
 void node_rpc_fail_error(struct node_rpc_call *c, enum td_error err, const char *what)
@@ -248,6 +252,21 @@ static json_t *parse_call(const struct node_rpc_part *part)
     return NULL;
 }
 
+/* Of calls that were scanned but not parsed; empty if the first id is no string or number. */
+static struct td_bytes first_id(const struct node_rpc_part *parts, uint32_t count)
+{
+    struct td_bytes id = td_bytes_of(NULL, 0);
+    for (uint32_t i = 0; i < count && id.len == 0; i++)
+        id = parts[i].id;
+    if (id.len == 0 || id.ptr[0] == '[' || id.ptr[0] == '{')
+        return td_bytes_of(NULL, 0);
+    json_t *v =
+        json_loadb((const char *)id.ptr, id.len, JSON_DECODE_INT_AS_REAL | JSON_DECODE_ANY, NULL);
+    id.len = is_id(v) ? id.len : 0;
+    json_decref(v);
+    return id;
+}
+
 void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
     struct node_rpc_part *parts = w->parts;
@@ -255,6 +274,8 @@ void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *
     q->scan = node_rpc_scan(q->body, parts, q->rpc->batch_max, &q->count, &q->batch);
     if (q->scan == NODE_RPC_SCAN_OK && !td_json_affordable(q->body))
         q->scan = NODE_RPC_SCAN_DENSE;
+    if (q->scan == NODE_RPC_SCAN_LONG_BATCH)
+        q->refused_id = first_id(parts, q->count);
     if (q->scan != NODE_RPC_SCAN_OK) {
         q->count = 0;
         return;
@@ -310,15 +331,25 @@ void node_rpc_request_finish(struct node_rpc_request *q, struct node_rpc_worker 
             node_rpc_call_part(&q->calls[i], q->calls[i].method->finish, w);
 }
 
-static void put_error(struct node_text *t, int code, const char *message)
+static void put_error_for(struct node_text *t, struct td_bytes id, int code, const char *message)
 {
     char text[24];
     snprintf(text, sizeof text, "%d", code);
-    node_text_raw(t, "{\"jsonrpc\":\"2.0\",\"id\":null,\"error\":{\"code\":");
+    node_text_raw(t, "{\"jsonrpc\":\"2.0\",\"id\":");
+    if (id.len == 0)
+        node_text_null(t);
+    else
+        node_text_put(t, (const char *)id.ptr, id.len);
+    node_text_raw(t, ",\"error\":{\"code\":");
     node_text_raw(t, text);
     node_text_key(t, "message");
     node_text_cstring(t, message);
     node_text_raw(t, "}}");
+}
+
+static void put_error(struct node_text *t, int code, const char *message)
+{
+    put_error_for(t, td_bytes_of(NULL, 0), code, message);
 }
 
 static void put_call(struct node_text *t, struct node_rpc_call *c)
@@ -357,15 +388,17 @@ static bool put_refusal(struct node_text *out, const struct node_rpc_request *q)
         return true;
     case NODE_RPC_SCAN_DENSE:
         put_error(out, NODE_RPC_PARSE, "parse error: " TD_JSON_TOO_DENSE);
-        break;
+        return true;
     case NODE_RPC_SCAN_EMPTY_BATCH:
         put_error(out, NODE_RPC_REQUEST, "empty batch");
         return true;
     case NODE_RPC_SCAN_LONG_BATCH:
         snprintf(message, sizeof message,
-                 "batch of more than %u calls (rpc.max_batch_calls): send several",
+                 "batch too large: more than %u calls (rpc.max_batch_calls): send several",
                  q->rpc->batch_max);
-        put_error(out, NODE_RPC_LIMIT, message);
+        node_text_open(out, '[');
+        put_error_for(out, q->refused_id, NODE_RPC_REQUEST, message);
+        node_text_close(out, ']');
         return true;
     case NODE_RPC_SCAN_OK:
         break;

@@ -3,8 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
-
 enum table { READS, WRITES, TRANSIENT_READS, TRANSIENT_WRITES, OPCODES, SIZES, EXT_CODE, TABLES };
 
 /* Keyed by slot, opcode or address; in EXT_CODE, a list, by position. */
@@ -12,11 +10,6 @@ struct row {
     struct node_trace_entry entry;
     uint64_t count;         /* in SIZES: the opcode; 0: the row is not shown */
     struct exec_u256 value; /* READS: the first value; SIZES: code bytes; EXT_CODE: the address */
-};
-
-struct preimage {
-    struct node_trace_entry entry;
-    struct td_bytes bytes;
 };
 
 /* A frame's `extra`. */
@@ -54,32 +47,6 @@ static bool is_ext_code(uint8_t op)
     return op == EXEC_OP_EXTCODESIZE || op == EXEC_OP_EXTCODECOPY || op == EXEC_OP_EXTCODEHASH;
 }
 
-static void record_preimage(struct node_erc7562_trace *t, const struct exec_trace_step *s)
-{
-    const struct node_trace_run *run = t->calls.run;
-    const struct node_step_range range = node_step_reads(s);
-    const struct td_bytes known = node_step_memory(s, range);
-    const struct td_arena_mark mark = td_arena_mark(run->arena);
-    struct td_hash hash;
-    struct exec_u256 key;
-    bool fresh;
-    /* A hash may name any length if it is not paid for, or beyond a program's memory. */
-    if (s->memory_base != 0 && known.len < range.len)
-        return;
-    uint8_t *bytes =
-        node_step_cost(s, run) > (uint64_t)s->gas ? NULL : node_trace_alloc(run->c, range.len);
-    if (bytes == NULL)
-        return;
-    memcpy(bytes, known.ptr, known.len);
-    td_keccak256(&hash, bytes, range.len);
-    exec_u256_from_be(&key, hash.b, TD_HASH_BYTES);
-    struct preimage *p = node_trace_map_get(&t->preimages, run->c, &key, sizeof *p, &fresh);
-    if (!fresh)
-        td_arena_rewind(run->arena, mark);
-    else if (reserve(t, 2u * range.len + 32u))
-        p->bytes = td_bytes_of(bytes, range.len);
-}
-
 static void record_operands(struct node_erc7562_trace *t, const struct exec_trace_step *s)
 {
     struct exec_state *state = *t->calls.run->state;
@@ -92,8 +59,6 @@ static void record_operands(struct node_erc7562_trace *t, const struct exec_trac
         row_of(t, WRITES, *s->stack_top)->count++;
     } else if (op == EXEC_OP_TLOAD || op == EXEC_OP_TSTORE) {
         row_of(t, op == EXEC_OP_TLOAD ? TRANSIENT_READS : TRANSIENT_WRITES, *s->stack_top)->count++;
-    } else if (op == EXEC_OP_KECCAK256) {
-        record_preimage(t, s);
     } else if ((is_ext_code(op) || node_opcode_is_call(op)) &&
                node_step_account(s, &t->last_account)) {
         struct exec_u256 key;
@@ -184,7 +149,7 @@ static void put_usage(struct node_text *out, const struct node_call_frame *f)
                 put_row(out, table, (const struct row *)e);
     }
     node_text_raw(out, "],\"outOfGas\":");
-    node_text_bool(out, f->depth > 0 && f->status == EXEC_OUT_OF_GAS);
+    node_text_bool(out, f->depth > 0 && strstr(node_call_frame_error(f), "out of gas") != NULL);
     for (size_t i = 0; i < u->preimage_count; i++) {
         node_text_raw(out, i == 0 ? ",\"keccak\":[" : ",");
         node_text_hex(out, u->preimages[i].ptr, u->preimages[i].len);
@@ -230,26 +195,25 @@ void node_erc7562_trace_read(void *self, struct node_rpc_call *c, size_t i, cons
 struct exec_tracer node_erc7562_trace_begin(void *self, const struct node_trace_run *run)
 {
     struct node_erc7562_trace *t = self;
-    t->preimages = (struct node_trace_map){0};
     t->last_opcode = 0;
-    t->fan = (struct node_trace_fan){
-        2, {node_call_trace_begin(&t->calls, run), {.self = t, .step = step}}};
+    t->fan = (struct node_trace_fan){3,
+                                     {node_call_trace_begin(&t->calls, run),
+                                      node_preimage_trace_begin(&t->preimages, run),
+                                      {.self = t, .step = step}}};
     return node_trace_fan_hooks(&t->fan);
 }
 
 void node_erc7562_trace_end(void *self, const struct node_trace_run *run)
 {
     struct node_erc7562_trace *t = self;
-    size_t count = 0;
-    for (const struct node_trace_entry *e = t->preimages.first; e != NULL; e = e->next)
-        count++;
+    const size_t count = t->preimages.count;
     if (count > 0 && !t->calls.full) {
         struct usage *u = t->calls.top->extra;
         u->preimages = node_trace_alloc(run->c, count * sizeof *u->preimages);
         if (u->preimages == NULL)
             return;
-        for (const struct node_trace_entry *e = t->preimages.first; e != NULL; e = e->next)
-            u->preimages[u->preimage_count++] = ((const struct preimage *)e)->bytes;
+        for (const struct node_trace_entry *e = t->preimages.map.first; e != NULL; e = e->next)
+            u->preimages[u->preimage_count++] = ((const struct node_preimage *)e)->bytes;
         qsort(u->preimages, count, sizeof *u->preimages, compare_bytes);
     }
     node_call_trace_end(&t->calls, run);

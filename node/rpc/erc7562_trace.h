@@ -3,13 +3,13 @@
 #pragma once
 
 #include "node/rpc/call_trace.h"
-#include "node/rpc/trace_map.h"
+#include "node/rpc/preimage_trace.h"
 
 struct node_erc7562_trace {
     struct node_call_trace calls;
     struct node_trace_fan fan;
-    bool ignored[256];               /* opcodes that are not counted */
-    struct node_trace_map preimages; /* by hash */
+    bool ignored[256]; /* opcodes that are not counted */
+    struct node_preimage_trace preimages;
     uint8_t last_opcode;
     struct td_addr last_account; /* that it named */
 };

@@ -1,8 +1,7 @@
 #include "node/rpc/flat_trace.h"
 
 #include <ctype.h>
-
-#include "node/rpc/revert.h"
+#include <string.h>
 
 static const char *const PARITY_ERRORS[] = {
     [EXEC_REVERT] = "Reverted",
@@ -16,6 +15,23 @@ static const char *const PARITY_ERRORS[] = {
     [EXEC_CODE_SIZE] = "Out of gas",
     [EXEC_PRECOMPILE] = "Built-in failed",
 };
+
+static const char *error_of(const struct node_flat_trace *t, const struct node_call_frame *f)
+{
+    const char *text = node_call_frame_error(f);
+    if (!t->parity_errors)
+        return text;
+    if (!t->parity) { /* go-ethereum converts by its own texts, and knows only some of them */
+        if (strstr(text, "gas") != NULL)
+            return PARITY_ERRORS[EXEC_OUT_OF_GAS];
+        if (f->status == EXEC_STATIC_WRITE || f->status == EXEC_CODE_SIZE ||
+            (f->status == EXEC_PRECOMPILE && strcmp(text, "invalid input length") != 0))
+            return text;
+    }
+    const bool known = f->status < sizeof PARITY_ERRORS / sizeof PARITY_ERRORS[0] &&
+                       PARITY_ERRORS[f->status] != NULL;
+    return known ? PARITY_ERRORS[f->status] : text;
+}
 
 static bool is_listed(const struct node_flat_trace *t, const struct node_call_frame *f)
 {
@@ -54,13 +70,9 @@ static void put_action(struct node_text *out, const struct node_call_frame *f)
 static void put_outcome(struct node_text *out, const struct node_flat_trace *t,
                         const struct node_call_frame *f)
 {
-    char text[NODE_RPC_STATUS_BYTES];
     const bool failed = f->status != EXEC_SUCCESS;
-    if (t->parity_errors && f->status < sizeof PARITY_ERRORS / sizeof PARITY_ERRORS[0] &&
-        PARITY_ERRORS[f->status] != NULL)
-        node_text_put_string(out, "error", PARITY_ERRORS[f->status]);
-    else if (failed)
-        node_text_put_string(out, "error", node_rpc_status_text(text, f->status, f->halt));
+    if (failed)
+        node_text_put_string(out, "error", error_of(t, f));
     if (f->opcode == EXEC_OP_SELFDESTRUCT || (failed && f->status != EXEC_REVERT)) {
         if (t->parity && !failed) /* Blockscout cannot read a null beside an error */
             node_text_raw(out, ",\"result\":null");

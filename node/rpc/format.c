@@ -4,6 +4,7 @@
 
 #include "base/core/rlp.h"
 #include "executor/inbox.h"
+#include "node/rpc/raw.h"
 
 const struct td_hash NODE_RPC_NO_UNCLES = {{0x1d, 0xcc, 0x4d, 0xe8, 0xde, 0xc7, 0x5d, 0x7a,
                                             0xab, 0x85, 0xb5, 0x67, 0xb6, 0xcc, 0xd4, 0x1a,
@@ -73,12 +74,13 @@ void node_rpc_gas_price(struct exec_u256 *out, const struct exec_tx *tx,
 static void put_signature(struct node_text *t, const struct exec_tx *tx)
 {
     struct exec_u256 v = exec_u256_of(tx->y_parity);
-    if (tx->type == 0 && tx->has_chain_id) {
+    const bool legacy = tx->type == 0 && !exec_u256_is_zero(&tx->r); /* unsigned, v is 0 too */
+    if (legacy && tx->has_chain_id) {
         struct exec_u256 twice = exec_u256_of(tx->chain_id), more = exec_u256_of(35);
         exec_u256_add(&twice, &twice, &twice);
         exec_u256_add(&more, &more, &twice);
         exec_u256_add(&v, &v, &more);
-    } else if (tx->type == 0) {
+    } else if (legacy) {
         v.w[0] += 27u;
     }
     put_u256(t, "v", &v);
@@ -426,13 +428,15 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
     put_constants(t, h->gas_limit);
 }
 
-static void put_head_members(struct node_text *t, const struct node_genesis *g,
-                             const struct node_block *b, const struct node_rpc_mints *mints)
+static struct node_rpc_header put_head_members(struct node_text *t, const struct node_genesis *g,
+                                               const struct node_block *b,
+                                               const struct node_rpc_mints *mints)
 {
     struct node_rpc_header header;
     node_rpc_header_of(&header, g, b);
     node_rpc_put_header(t, &b->hash, &header);
     put_extras(t, b, mints);
+    return header;
 }
 
 void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
@@ -446,8 +450,11 @@ void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
 void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
                                 const struct node_block *block, const struct node_rpc_mints *mints)
 {
-    put_head_members(t, g, block, mints);
-    put_quantity(t, "size", BFT_HEADER_BYTES + (uint64_t)block->header.payload_bytes);
+    const struct node_rpc_header header = put_head_members(t, g, block, mints);
+    uint64_t tx_bytes = 0;
+    for (uint32_t i = 0; i < block->receipt_count; i++)
+        tx_bytes += node_rpc_listed_tx_bytes(block->payload[block->receipts[i].payload_index]);
+    put_quantity(t, "size", node_rpc_block_size(&header, tx_bytes));
 }
 
 static void put_no_uncles(struct node_text *t)
@@ -542,7 +549,11 @@ void node_rpc_put_pending(struct node_text *t, const struct node_genesis *g,
     node_text_hex(t, EMPTY.b, sizeof EMPTY.b);
     put_hash(t, "mixHash", &randao);
     put_constants(t, g->params.gas_limit);
-    put_quantity(t, "size", BFT_HEADER_BYTES);
+    const struct node_rpc_header sized = {.number = block->header.height + 1u,
+                                          .gas_limit = g->params.gas_limit,
+                                          .timestamp_s = ts_ms / 1000u,
+                                          .base_fee = *base_fee};
+    put_quantity(t, "size", node_rpc_block_size(&sized, 0));
     node_text_key(t, "transactions");
     node_text_open(t, '[');
     node_text_close(t, ']');

@@ -9,7 +9,6 @@
 #include "node/rpc/js_process.h"
 #include "node/rpc/json_syntax.h"
 #include "node/rpc/replay.h"
-#include "node/rpc/revert.h"
 
 /* A batch is sent once it is this long. */
 #define BATCH_BYTES (32u << 10)
@@ -33,7 +32,7 @@ struct node_js_trace {
     const struct node_trace_run *run;
     struct node_call_trace top; /* for ctx */
     struct node_trace_fan fan;
-    struct changed changed[EXEC_CALL_DEPTH_MAX + 1u]; /* by depth */
+    struct changed changed[EXEC_CALL_DEPTH_MAX + 2u]; /* by depth */
 };
 
 /* ---- the conversation */
@@ -145,11 +144,10 @@ static void put_call(struct node_text *out, const struct node_call_frame *f)
 
 static void put_outcome(struct node_text *out, const struct node_call_frame *f)
 {
-    char text[NODE_RPC_STATUS_BYTES];
     node_trace_put_number(out, "gasUsed", f->gas_used);
     node_text_put_hex(out, "output", f->output.ptr, f->output.len);
     if (f->status != EXEC_SUCCESS)
-        node_text_put_string(out, "error", node_rpc_status_text(text, f->status, f->halt));
+        node_text_put_string(out, "error", node_call_frame_error(f));
 }
 
 static void enter(void *self, const struct exec_message *msg)
@@ -172,10 +170,10 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
     struct node_js_trace *t = self;
     struct node_call_frame f = {.gas_used = (uint64_t)(msg->gas - outcome->gas_left),
                                 .output = outcome->output,
-                                .status = outcome->status,
-                                .halt = outcome->halt};
+                                .status = outcome->status};
     if (t->run->c->done)
         return;
+    node_failure_init(&f.failure, msg, outcome, t->run->upgrades);
     if (!td_addr_is_zero(&outcome->created))
         f.output = exec_state_code(*t->run->state, &outcome->created);
     put_outcome(open_event(t, "{\"event\":\"exit\""), &f);
@@ -193,18 +191,6 @@ static void destroy(void *self, const struct exec_message *msg, const struct td_
     (void)send_event(self);
 }
 
-/* The failures that go-ethereum reports to `step`, and not to `fault`. */
-static enum exec_status check(const struct exec_trace_step *s, uint64_t cost)
-{
-    const struct node_opcode *op = &NODE_OPCODES[s->opcode];
-    if (!node_step_has_operands(s))
-        return EXEC_STACK_UNDERFLOW;
-    if (s->stack_count - op->in + op->out > EXEC_STACK_ITEMS)
-        return EXEC_STACK_OVERFLOW;
-    const bool sentry = s->opcode == EXEC_OP_SSTORE && s->gas <= EXEC_CALL_STIPEND; /* EIP-2200 */
-    return cost > (uint64_t)s->gas || sentry ? EXEC_OUT_OF_GAS : EXEC_SUCCESS;
-}
-
 /* May it read or change the state, or end its frame?  Access to the state costs 100 gas or more. */
 static bool ends_batch(uint8_t opcode)
 {
@@ -220,18 +206,12 @@ static void step(void *self, const struct exec_trace_step *s)
         return;
     if (s->memory_base != 0) /* between two host calls a program may change anything */
         *changed = (struct changed){s->stack_count, {s->memory_base, s->memory.len}};
-    const uint64_t cost = node_step_cost(s, t->run);
-    const enum exec_status status = check(s, cost);
+    struct node_step_charge charge;
+    node_step_charge(&charge, s, t->run->upgrades, t->run);
     const struct td_bytes written = node_step_memory(s, changed->memory);
-    const uint64_t numbers[] = {s->pc,
-                                s->opcode,
-                                (uint64_t)s->gas,
-                                cost,
-                                s->refund < 0 ? 0 : (uint64_t)s->refund,
-                                s->stack_count,
-                                s->memory_base,
-                                s->memory.len,
-                                changed->memory.offset};
+    const uint64_t numbers[] = {s->pc,          s->opcode,     (uint64_t)s->gas,
+                                charge.gas,     charge.refund, s->stack_count,
+                                s->memory_base, s->memory.len, changed->memory.offset};
     struct node_text *out = open_event(t, "[");
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         node_text_decimal(out, numbers[i]);
@@ -239,7 +219,7 @@ static void step(void *self, const struct exec_trace_step *s)
     }
     node_text_hex(out, written.ptr, written.len);
     node_text_item(out);
-    node_text_cstring(out, status == EXEC_SUCCESS ? "" : exec_status_text(status));
+    node_text_cstring(out, charge.error);
     for (uint32_t i = 0; i < changed->stack_items; i++) {
         node_text_item(out);
         node_text_u256(out, s->stack_top - i);
@@ -247,7 +227,7 @@ static void step(void *self, const struct exec_trace_step *s)
     node_text_close(out, ']');
     const bool dup = s->opcode >= EXEC_OP_DUP1 && s->opcode <= EXEC_OP_DUP16;
     *changed = (struct changed){dup ? 1u : NODE_OPCODES[s->opcode].out, node_step_writes(s)};
-    if (out->len >= BATCH_BYTES || out->failed || status != EXEC_SUCCESS || ends_batch(s->opcode))
+    if (out->len >= BATCH_BYTES || out->failed || charge.error[0] != '\0' || ends_batch(s->opcode))
         (void)flush(t);
 }
 

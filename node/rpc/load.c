@@ -103,8 +103,10 @@ static bool find_state(struct node_rpc_call *c, const struct node_rpc_block_ref 
     if (ref->pending || ref->latest)
         return true;
     enum td_error err = node_rpc_height(c, ref, number);
-    if (err == TD_E_NOTFOUND)
-        node_rpc_fail(c, NODE_RPC_SERVER, "header not found");
+    if (ref->number > INT64_MAX)
+        node_rpc_fail_no_block(c, ref);
+    else if (err == TD_E_NOTFOUND)
+        node_rpc_fail(c, NODE_RPC_SERVER, "header %snot found", ref->by_hash ? "for hash " : "");
     else if (err == TD_OK && *number < oldest)
         node_rpc_fail(c, NODE_RPC_SERVER,
                       "state of block %" PRIu64 " is not available: this node keeps %s, "

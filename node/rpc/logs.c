@@ -30,7 +30,9 @@ static bool count_words(struct node_rpc_call *c, size_t i, const json_t *v,
     const json_t *address = node_rpc_member(v, "address"), *topics = node_rpc_member(v, "topics");
     size_t count = json_is_array(address) ? json_array_size(address) : address != NULL;
     if (count > NODE_RPC_ADDRESSES_MAX)
-        node_rpc_bad(c, place(i, "address"), "more than 1000 addresses");
+        node_rpc_fail(
+            c, NODE_RPC_SERVER,
+            "exceed max addresses or topics per search position: more than 1000 addresses");
     if (topics != NULL && !json_is_array(topics))
         node_rpc_bad(c, place(i, "topics"), "want an array");
     else if (json_array_size(topics) > NODE_RPC_TOPICS_MAX)
@@ -100,8 +102,7 @@ struct node_rpc_criteria *node_rpc_param_criteria(struct node_rpc_call *c, size_
     struct node_rpc_criteria counts = {.refs = 1};
     if (v != NULL && !json_is_object(v))
         node_rpc_bad(c, place(i, NULL), "want an object of criteria");
-    if (!node_rpc_known(c, place(i, NULL), v, "address topics fromBlock toBlock blockHash") ||
-        !count_words(c, i, v, &counts))
+    if (c->done || !count_words(c, i, v, &counts))
         return NULL;
     struct node_rpc_criteria *k = node_rpc_keep(c, node_rpc_criteria_bytes(&counts));
     if (k == NULL)
@@ -120,11 +121,14 @@ struct node_rpc_criteria *node_rpc_param_hashes(struct node_rpc_call *c, size_t 
                                              .alternatives = {(uint32_t)json_array_size(list)},
                                              .from.latest = true,
                                              .to.latest = true};
-    if ((v != NULL && !json_is_object(v)) || (list != NULL && !json_is_array(list)) ||
-        json_array_size(list) > NODE_RPC_TX_HASHES_MAX) {
+    if ((v != NULL && !json_is_object(v)) || (list != NULL && !json_is_array(list))) {
         node_rpc_bad(c, place(i, "transactionHashes"), "want an array of at most 200 hashes");
+    } else if (json_array_size(list) > NODE_RPC_TX_HASHES_MAX) {
+        node_rpc_fail(c, NODE_RPC_SERVER,
+                      "exceed max number of transaction hashes allowed per transactionReceipts "
+                      "subscription: at most 200 hashes");
     }
-    if (!node_rpc_known(c, place(i, NULL), v, "transactionHashes"))
+    if (c->done)
         return NULL;
     struct node_rpc_criteria *k = node_rpc_keep(c, node_rpc_criteria_bytes(&counts));
     if (k == NULL)

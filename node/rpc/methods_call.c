@@ -1,5 +1,6 @@
 /* Runs that are no transactions: eth_call, eth_estimateGas, eth_createAccessList, and what a
  * transaction would cost. */
+#include "node/rpc/access_list.h"
 #include "node/rpc/format.h"
 #include "node/rpc/loss.h"
 #include "node/rpc/revert.h"
@@ -11,8 +12,42 @@ struct run {
     struct node_rpc_stage stage;
     struct exec_call_result call;
     struct exec_estimate estimate;
-    struct exec_access_result access;
+    struct node_access_list access;
 };
+
+/* For an access list go-ethereum completes the fees, and leaves precompiles in place.  False:
+ * answered. */
+static bool ready_for_list(struct node_rpc_call *c, struct node_rpc_stage *s)
+{
+    struct exec_tx *tx = &s->tx;
+    if (exec_u256_cmp(&tx->tip_cap, &tx->fee_cap) > 0 &&
+        (node_rpc_member(node_rpc_param(c, 0), "maxFeePerGas") != NULL ||
+         exec_u256_add(&tx->fee_cap, &tx->tip_cap, &s->env.base_fee) ||
+         exec_u256_add(&tx->fee_cap, &tx->fee_cap, &s->env.base_fee)))
+        node_rpc_fail(c, NODE_RPC_SERVER, "maxFeePerGas < maxPriorityFeePerGas: %s",
+                      exec_tx_verdict_text(EXEC_TX_TIP_ABOVE_FEE_CAP));
+    if (tx->type >= 2u && !exec_u256_is_zero(&tx->fee_cap) &&
+        exec_u256_cmp(&tx->fee_cap, &s->env.base_fee) < 0)
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s: raise maxFeePerGas",
+                      exec_tx_verdict_text(EXEC_TX_FEE_CAP_TOO_LOW));
+    for (uint32_t i = 0; i < s->overrides.count; i++)
+        if (s->overrides.moves[i].given)
+            node_rpc_fail_override(c, &s->overrides.list[i].addr,
+                                   "is not a precompile that this method can move");
+    s->precompiles.any = false;
+    return !c->done;
+}
+
+/* In go-ethereum's estimates a precompile stays one when its balance, nonce or storage is
+ * overridden. */
+static void keep_precompiles(struct node_rpc_stage *s)
+{
+    for (uint32_t i = 0; i < s->overrides.count; i++) {
+        const uint32_t index = exec_precompile_index(&s->overrides.list[i].addr, s->env.upgrades);
+        if (index != 0 && !s->overrides.list[i].has_code && !s->overrides.moves[i].given)
+            s->precompiles.at[index - 1u].replaced = false;
+    }
+}
 
 /* Arguments: call, block, state overrides, block overrides.  False: answered. */
 static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
@@ -28,17 +63,14 @@ static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
         err = exec_call(&s->at, &s->tx, &run->call);
         break;
     case ESTIMATE:
+        keep_precompiles(s);
         if (!node_rpc_loss_check_estimate(c, &s->at, &s->tx))
             return false;
         err = exec_estimate(&s->at, &s->tx, &run->estimate);
         break;
     case ACCESS_LIST:
-        if (s->precompiles.any) {
-            node_rpc_bad(c, (struct node_rpc_place){.argument = 2},
-                         "an access list cannot be made with a precompile replaced or moved");
-            return false;
-        }
-        err = exec_access_list(&s->at, &s->tx, &run->access);
+        if (ready_for_list(c, s))
+            (void)node_access_list_find(&run->access, c, s);
         run->call = run->access.call;
         break;
     }
@@ -46,21 +78,23 @@ static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
     return !c->done;
 }
 
-static bool judge(struct node_rpc_call *c, enum exec_tx_verdict v)
+static bool judge(struct node_rpc_call *c, const struct exec_tx *tx,
+                  const struct exec_call_result *r)
 {
-    if (v != EXEC_TX_OK)
-        node_rpc_fail(c, NODE_RPC_SERVER, "%s", exec_tx_verdict_text(v));
-    return v == EXEC_TX_OK;
+    if (r->verdict != EXEC_TX_OK)
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s",
+                      node_rpc_verdict_text(r->verdict, tx, r->gas_limit));
+    return r->verdict == EXEC_TX_OK;
 }
 
 static void call(struct node_rpc_call *c)
 {
     struct run run;
-    if (!run_call(c, &run, CALL) || !judge(c, run.call.verdict))
+    if (!run_call(c, &run, CALL) || !judge(c, &run.stage.tx, &run.call))
         return;
     if (!run.call.receipt.success) {
         node_rpc_fail_capped(c, &run.call, run.stage.tx.gas_limit);
-        node_rpc_fail_run(c, &run.call);
+        node_rpc_fail_run(c, &run.call, &run.stage.failure);
         return;
     }
     /* Of a creation, wallets expect the code that would be there. */
@@ -71,6 +105,21 @@ static void call(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
+/* go-ethereum blames the allowance where the failure's text begins with "out of gas". */
+static enum exec_estimate_verdict verdict_of(const struct run *run)
+{
+    const struct exec_estimate *e = &run->estimate;
+    const enum exec_status status = e->call.receipt.status;
+    if (node_rpc_is_below_floor(e->call.verdict, &run->stage.tx, e->highest))
+        return EXEC_ESTIMATE_REFUSED;
+    if (status != EXEC_OUT_OF_GAS && status != EXEC_INITCODE_SIZE &&
+        status != EXEC_RETURN_DATA_RANGE)
+        return e->verdict;
+    return node_failure_is_out_of_gas(node_failure_text(&run->stage.failure, status))
+               ? EXEC_ESTIMATE_ALLOWANCE
+               : EXEC_ESTIMATE_FAILED;
+}
+
 /* False: answered with why not. */
 static bool estimated(struct node_rpc_call *c, const struct run *run)
 {
@@ -79,15 +128,19 @@ static bool estimated(struct node_rpc_call *c, const struct run *run)
         e->cap == EXEC_CAP_NONE ? "" : exec_cap_text(e->cap, exec_env_version(&run->stage.env));
     if (e->cap == EXEC_CAP_NONE && e->call.capped)
         cap = "exceeds this node's rpc.gas_cap";
-    switch (e->verdict) {
+    switch (verdict_of(run)) {
     case EXEC_ESTIMATE_OK:
         return true;
     case EXEC_ESTIMATE_REFUSED:
-        (void)judge(c, e->call.verdict);
+        if (e->call.verdict == EXEC_TX_INSUFFICIENT_FUNDS &&
+            !exec_u256_is_zero(&run->stage.tx.fee_cap))
+            node_rpc_fail(c, NODE_RPC_SERVER, "insufficient funds for transfer: %s",
+                          exec_tx_verdict_text(e->call.verdict));
+        (void)judge(c, &run->stage.tx, &e->call);
         break;
     case EXEC_ESTIMATE_FAILED:
-        if (e->cap == EXEC_CAP_NONE)
-            node_rpc_fail_run(c, &e->call);
+        if (e->cap == EXEC_CAP_NONE || e->cap == EXEC_CAP_GAS)
+            node_rpc_fail_run(c, &e->call, &run->stage.failure);
         else
             node_rpc_fail(c, NODE_RPC_SERVER, "%s: %s", exec_status_text(e->call.receipt.status),
                           cap);
@@ -112,14 +165,17 @@ static void estimate_gas(struct node_rpc_call *c)
 static void create_access_list(struct node_rpc_call *c)
 {
     struct run run;
-    char text[NODE_RPC_RUN_TEXT_BYTES];
-    if (!run_call(c, &run, ACCESS_LIST) || !judge(c, run.call.verdict))
+    if (!run_call(c, &run, ACCESS_LIST) || !judge(c, &run.stage.tx, &run.call))
+        return;
+    run.call.receipt.output.len = 0; /* go-ethereum gives no revert reason here */
+    const struct td_bytes error = node_rpc_run_text(c, "", &run.call, &run.stage.failure);
+    if (c->done)
         return;
     node_text_open(&c->out, '{');
     node_text_key(&c->out, "accessList");
     node_text_open(&c->out, '[');
     for (uint32_t i = 0; i < run.access.count; i++) {
-        const struct exec_access *a = &run.access.list[i];
+        const struct exec_access *a = &run.access.entries[i];
         node_text_item(&c->out);
         node_text_open(&c->out, '{');
         node_text_key(&c->out, "address");
@@ -135,8 +191,8 @@ static void create_access_list(struct node_rpc_call *c)
     }
     node_text_close(&c->out, ']');
     if (!run.call.receipt.success) {
-        node_rpc_run_text(text, &run.call);
-        node_text_put_string(&c->out, "error", text);
+        node_text_key(&c->out, "error");
+        node_text_string(&c->out, (const char *)error.ptr, error.len);
     } else if (!run.access.settled) {
         node_text_put_string(&c->out, "error", "the list is incomplete: each run touches more");
     }

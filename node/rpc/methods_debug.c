@@ -10,17 +10,6 @@
 
 /* ---- options: the last argument of all */
 
-/* `reexec` bounds the blocks that are run to get a state back, and none are. */
-#define OPTIONS                                                                                    \
-    "tracer tracerConfig timeout reexec limit enableMemory disableMemory enableReturnData "        \
-    "disableReturnData disableStack disableStorage"
-#define CALL_OPTIONS OPTIONS " stateOverrides blockOverrides txIndex"
-/* Of all tracers, since clients keep one configuration for all. */
-#define TRACER_OPTIONS                                                                             \
-    "onlyTopCall withLog diffMode disableCode disableStorage includeEmpty disableStack "           \
-    "disableMemory timeout convertParityErrors includePrecompiles ignoredOpcodes "                 \
-    "stackTopItemsSize"
-
 struct config {
     struct node_tracer tracer;
     uint64_t timeout_ns; /* of each transaction */
@@ -57,7 +46,10 @@ static void read_timeout(struct node_rpc_call *c, size_t i, const json_t *v, str
     if (v == NULL)
         return;
     const double ns = json_is_string(v) ? duration_ns(json_string_value(v)) : -1;
-    if (ns < 0)
+    if (ns < 0 && json_is_string(v))
+        node_rpc_fail(c, NODE_RPC_SERVER, "time: invalid duration \"%.64s\": want one such as 10s",
+                      json_string_value(v));
+    else if (ns < 0)
         node_rpc_bad(c, (struct node_rpc_place){i, "timeout"}, "want a duration such as 10s");
     else
         out->timeout_ns = ns < (double)NODE_RPC_REQUEST_NS ? (uint64_t)ns : NODE_RPC_REQUEST_NS;
@@ -169,6 +161,8 @@ static const struct kind NAMED[] = {
      node_erc7562_trace_begin, node_erc7562_trace_end},
     {"4byteTracer", sizeof(struct node_call_trace), NULL, node_call_trace_begin,
      node_call_trace_end_selectors},
+    {"keccak256PreimageTracer", sizeof(struct node_preimage_trace), NULL, node_preimage_trace_begin,
+     node_preimage_trace_end},
     {"noopTracer", sizeof(struct mux), NULL, mux_begin, mux_end},
 };
 
@@ -181,6 +175,17 @@ static struct node_tracer make(struct node_rpc_call *c, size_t i, const struct k
     return (struct node_tracer){.self = self, .begin = kind->begin, .end = kind->end};
 }
 
+static struct node_tracer make_named(struct node_rpc_call *c, size_t i, const struct kind *kind,
+                                     const json_t *own)
+{
+    const bool good = !c->done;
+    (void)node_rpc_object(c, (struct node_rpc_place){i, "tracerConfig"}, own);
+    const struct node_tracer tracer = make(c, i, kind, own);
+    if (good && c->code == NODE_RPC_PARAMS) /* in go-ethereum it is the tracer that fails */
+        c->code = NODE_RPC_SERVER;
+    return tracer;
+}
+
 static struct node_tracer read_tracer(struct node_rpc_call *c, size_t i, const char *name,
                                       const json_t *own, struct config *config)
 {
@@ -189,14 +194,16 @@ static struct node_tracer read_tracer(struct node_rpc_call *c, size_t i, const c
         if (strcmp(name, NAMED[k].name) != 0)
             continue;
         read_timeout(c, i, node_rpc_member(own, "timeout"), config);
-        (void)node_rpc_known(c, (struct node_rpc_place){i, "tracerConfig"}, own, TRACER_OPTIONS);
-        return make(c, i, &NAMED[k], own);
+        return make_named(c, i, &NAMED[k], own);
     }
     if (strchr(name, '{') == NULL)
-        node_rpc_bad(c, at,
-                     "want callTracer, flatCallTracer, prestateTracer, erc7562Tracer, 4byteTracer, "
-                     "noopTracer, a JavaScript object, a muxTracer of these, or none for every "
-                     "instruction");
+        node_rpc_fail(
+            c, NODE_RPC_SERVER, /* go-ethereum takes the name for a script */
+            "%s%.64s is not defined: want callTracer, flatCallTracer, prestateTracer, "
+            "erc7562Tracer, "
+            "4byteTracer, keccak256PreimageTracer, noopTracer, a JavaScript object, a muxTracer of "
+            "these, or none for every instruction",
+            name[0] == '\0' ? "SyntaxError: an empty tracer" : "ReferenceError: ", name);
     else if (config->script != NULL)
         node_rpc_bad(c, at, "want at most one JavaScript tracer");
     else
@@ -224,18 +231,22 @@ static void read_mux(struct node_rpc_call *c, size_t i, const json_t *own, struc
     }
 }
 
-static bool read_config(struct node_rpc_call *c, size_t i, const char *names, struct config *out)
+static bool read_config(struct node_rpc_call *c, size_t i, struct config *out)
 {
     const json_t *o = node_rpc_param(c, i), *tracer = node_rpc_member(o, "tracer"),
                  *own = node_rpc_member(o, "tracerConfig");
     *out = (struct config){.timeout_ns = NODE_RPC_CALL_NS, .result = node_trace_text(c)};
-    if (!node_rpc_known(c, (struct node_rpc_place){.argument = i}, o, names))
+    if (tracer != NULL && !json_is_string(tracer))
+        node_rpc_bad(c, (struct node_rpc_place){i, "tracer"}, "want a name or a script");
+    if (!node_rpc_is_blank(node_rpc_member(o, "overrides")))
+        node_rpc_bad(c, (struct node_rpc_place){i, "overrides"},
+                     "the chain's rules cannot be changed");
+    if (!node_rpc_object(c, (struct node_rpc_place){.argument = i}, o))
         return false;
     const char *name = json_is_string(tracer) ? json_string_value(tracer) : "";
     if (tracer == NULL) {
         out->tracer = make(c, i, &STEPS, o);
         read_timeout(c, i, node_rpc_member(own, "timeout"), out);
-        (void)node_rpc_known(c, (struct node_rpc_place){i, "tracerConfig"}, own, "timeout");
     } else if (strcmp(name, MUX.name) == 0) {
         read_mux(c, i, own, out);
     } else {
@@ -294,7 +305,7 @@ static void trace_transaction(struct node_rpc_call *c)
     struct node_block block;
     const struct node_receipt *receipt;
     if (!node_rpc_params(c, 1, 2) || !node_rpc_param_hash(c, 0, &hash) ||
-        !read_config(c, 1, OPTIONS, &config))
+        !read_config(c, 1, &config))
         return;
     enum td_error err = node_rpc_find_tx(c, &hash, &block, &receipt);
     if (err == TD_E_NOTFOUND)
@@ -307,12 +318,16 @@ static void trace_block(struct node_rpc_call *c, const struct node_rpc_block_ref
 {
     struct config config;
     struct node_block block;
-    if (!read_config(c, 1, OPTIONS, &config))
+    if (!read_config(c, 1, &config))
         return;
-    enum td_error err =
-        ref->pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, ref, true, true, &block);
+    if (ref->pending) { /* it has no transactions */
+        node_text_raw(&config.result, "[]");
+        answer(c, &config);
+        return;
+    }
+    enum td_error err = node_rpc_load_ref(c, ref, true, true, &block);
     if (err == TD_E_NOTFOUND)
-        node_rpc_fail(c, NODE_RPC_SERVER, "block not found");
+        node_rpc_fail_no_block(c, ref);
     else if (err == TD_OK)
         trace(c, &block, NULL, &config);
 }
@@ -333,12 +348,23 @@ static void trace_block_by_hash(struct node_rpc_call *c)
 
 /* ---- calls */
 
+/* False: answered. */
+static bool has_block(struct node_rpc_call *c, size_t i)
+{
+    struct node_rpc_block_ref ref;
+    uint64_t height;
+    if (node_rpc_param_state_block(c, i, &ref) &&
+        node_rpc_height(c, &ref, &height) == TD_E_NOTFOUND)
+        node_rpc_fail_no_block(c, &ref);
+    return !c->done;
+}
+
 static void trace_call(struct node_rpc_call *c)
 {
     struct node_rpc_stage stage;
     struct config config;
     const json_t *o = node_rpc_param(c, 2), *index = node_rpc_member(o, "txIndex");
-    if (!node_rpc_params(c, 1, 3) || !read_config(c, 2, CALL_OPTIONS, &config) ||
+    if (!node_rpc_params(c, 1, 3) || !read_config(c, 2, &config) || !has_block(c, 1) ||
         !node_rpc_stage_init(&stage, c,
                              (struct node_rpc_value){2, node_rpc_member(o, "stateOverrides")},
                              (struct node_rpc_value){2, node_rpc_member(o, "blockOverrides")}))
@@ -346,6 +372,9 @@ static void trace_call(struct node_rpc_call *c)
     const struct node_rpc_place at = {2, "txIndex"};
     uint64_t position;
     stage.state.deadline_ns = td_clock_mono_ns(&stage.state.clock) + config.timeout_ns;
+    if (stage.env.number ==
+        stage.state.number + 1u) /* as the next block, it sees this one's hash */
+        stage.at.parent_hash = &stage.parent;
     if (index == NULL)
         (void)node_rpc_trace_call(c, &stage, config.tracer);
     else if (stage.pending || stage.state.number == 0)

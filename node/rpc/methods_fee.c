@@ -6,6 +6,7 @@
  *
  * Wallets pay what they are told, and what they pay is read here again.  So only competition for
  * space may raise an answer, and no answer exceeds TIP_MAX. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -214,15 +215,24 @@ struct history {
     struct node_text fees, ratios, rewards;
 };
 
-/* A quantity, or a number as some clients send it. */
+/* A number, or a string of decimal or hex digits. */
 static bool read_count(struct node_rpc_call *c, uint64_t *out)
 {
     const json_t *v = node_rpc_param(c, 0);
     *out = 0;
+    if (json_is_string(v)) {
+        const size_t count = node_rpc_key_digits(v), prefix = json_string_length(v) - count;
+        const char *digits = json_string_value(v) + prefix;
+        errno = 0;
+        *out = strtoull(digits, NULL, prefix > 0 ? 16 : 10);
+        if (errno != ERANGE && (count > 0 || prefix == 0) &&
+            strspn(digits, prefix > 0 ? "0123456789abcdefABCDEF" : "0123456789") == count)
+            return true;
+    }
     if (!json_is_number(v))
         return node_rpc_param_u64(c, 0, out);
     double n = json_number_value(v);
-    if (n >= 0 && n <= 1e6)
+    if (n >= 0 && n <= 1e19)
         *out = (uint64_t)n;
     if (n != (double)*out)
         node_rpc_bad(c, (struct node_rpc_place){.argument = 0}, "want a whole number of blocks");
@@ -236,13 +246,18 @@ static bool read_percents(struct node_rpc_call *c, struct history *h)
     if (list == NULL)
         return true;
     if (!json_is_array(list) || json_array_size(list) > PERCENTILES_MAX) {
-        node_rpc_bad(c, at, "want an array of at most 100 percentiles");
+        if (json_is_array(list))
+            node_rpc_fail(c, NODE_RPC_SERVER, "invalid reward percentile: want at most 100");
+        else
+            node_rpc_bad(c, at, "want an array of percentiles");
         return false;
     }
     h->percent_count = (uint32_t)json_array_size(list);
     for (uint32_t i = 0; i < h->percent_count; i++) {
         const json_t *v = json_array_get(list, i);
         double p = json_is_number(v) ? json_number_value(v) : -1;
+        if (!json_is_number(v))
+            node_rpc_bad(c, at, "want numbers");
         if (!(p >= 0 && p <= 100) || (i > 0 && p <= h->percents[i - 1u])) {
             node_rpc_fail(c, NODE_RPC_SERVER,
                           "invalid reward percentile: want 0 to 100, each above the one before");
@@ -260,6 +275,8 @@ static bool read_history(struct node_rpc_call *c, struct history *h)
         !node_rpc_param_block(c, 1, &ref) || !read_percents(c, h))
         return false;
     h->newest = ref.number;
+    if (ref.number > INT64_MAX)
+        node_rpc_fail_no_block(c, &ref);
     if (ref.number > c->rpc->backend.heads(c->rpc->backend.self).latest) {
         node_rpc_fail(c, NODE_RPC_SERVER, "request beyond head block: requested %llu",
                       (unsigned long long)ref.number);
@@ -297,7 +314,7 @@ static void put_rewards(struct node_rpc_call *c, struct history *h, const struct
 static void put_ratio(struct node_text *t, uint64_t used, uint64_t limit)
 {
     char text[32];
-    int len = snprintf(text, sizeof text, "%.9g", (double)used / (double)limit);
+    int len = snprintf(text, sizeof text, "%.17g", (double)used / (double)limit);
     node_text_item(t);
     node_text_put(t, text, (size_t)len);
 }
@@ -350,22 +367,39 @@ static void put_list(struct node_text *t, const char *name, const struct node_te
     t->failed |= items->failed;
 }
 
+static void put_repeated(struct node_text *t, const char *name, const char *item, uint64_t count)
+{
+    node_text_key(t, name);
+    node_text_open(t, '[');
+    for (uint64_t i = 0; i < count; i++) {
+        node_text_item(t);
+        node_text_raw(t, item);
+    }
+    node_text_close(t, ']');
+}
+
 static void fee_history(struct node_rpc_call *c)
 {
     struct history h = {.count = 0};
     if (!read_history(c, &h))
         return;
+    if (h.count == 0) { /* go-ethereum's empty history */
+        node_text_raw(&c->out, "{\"oldestBlock\":\"0x0\",\"gasUsedRatio\":null}");
+        node_rpc_answer(c);
+        return;
+    }
     node_text_init(&h.fees, NODE_RPC_ANSWER_BYTES_MAX);
     node_text_init(&h.ratios, NODE_RPC_ANSWER_BYTES_MAX);
     node_text_init(&h.rewards, NODE_RPC_ANSWER_BYTES_MAX);
-    if (h.count > 0)
-        put_blocks(c, &h);
+    put_blocks(c, &h);
     if (!c->done) {
         node_text_open(&c->out, '{');
         node_text_key(&c->out, "oldestBlock");
         node_text_quantity(&c->out, h.oldest);
         put_list(&c->out, "baseFeePerGas", &h.fees);
         put_list(&c->out, "gasUsedRatio", &h.ratios);
+        put_repeated(&c->out, "baseFeePerBlobGas", "\"0x1\"", h.count + 1u);
+        put_repeated(&c->out, "blobGasUsedRatio", "0", h.count);
         if (h.percent_count > 0)
             put_list(&c->out, "reward", &h.rewards);
         node_text_close(&c->out, '}');

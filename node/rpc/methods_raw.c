@@ -1,7 +1,19 @@
 /* debug_getRawHeader, debug_getRawBlock and debug_getRawReceipts.  For a block that does not exist
  * they answer what go-ethereum does. */
+#include <stdio.h>
+#include <string.h>
+
 #include "node/rpc/load.h"
 #include "node/rpc/raw.h"
+
+/* go-ethereum prints the hash as a list of numbers here. */
+static void fail_unknown(struct node_rpc_call *c, const char *what, const struct td_hash *hash)
+{
+    char list[4u * TD_HASH_BYTES + 1u] = "";
+    for (size_t i = 0; i < TD_HASH_BYTES; i++)
+        snprintf(list + strlen(list), sizeof " 255", " %u", hash->b[i]);
+    node_rpc_fail(c, NODE_RPC_SERVER, "%s #[%s] not found", what, list + 1);
+}
 
 /* The block of argument 0.  False: answered, with `by_number` or `by_hash` if there is no such
  * block (NULL: with an error). */
@@ -15,9 +27,9 @@ static bool load(struct node_rpc_call *c, struct node_block *out, bool payload,
         ref.pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, &ref, payload, true, out);
     if (err != TD_E_NOTFOUND)
         return err == TD_OK;
-    const char *result = ref.by_hash ? by_hash : by_number;
+    const char *result = ref.by_hash || (ref.pending && by_hash != NULL) ? by_hash : by_number;
     if (result == NULL)
-        node_rpc_fail(c, NODE_RPC_SERVER, "block not found");
+        fail_unknown(c, payload ? "block" : "header", &ref.hash);
     else
         node_text_raw(&c->out, result);
     node_rpc_answer(c);

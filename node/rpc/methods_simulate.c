@@ -17,7 +17,7 @@
 struct simulation {
     struct node_rpc_call *c;
     struct node_simulator evm;
-    bool validation, full;
+    bool validation, full, on_pending;
     uint64_t base_number;
     struct exec_cursor cursor; /* after the newest block, real or simulated */
     struct td_addr coinbase;   /* this and the gas limit pass from block to block */
@@ -53,7 +53,7 @@ static bool went_well(struct simulation *s, enum td_error err)
 
 /* ---- calls */
 
-static enum node_rpc_code code_of(enum exec_tx_verdict v)
+static enum node_rpc_code code_of(enum exec_tx_verdict v, const struct exec_tx *tx)
 {
     static const enum node_rpc_code CODES[EXEC_TX_COUNT] = {
         [EXEC_TX_NONCE_TOO_LOW] = NODE_RPC_SIM_NONCE_LOW,
@@ -62,9 +62,11 @@ static enum node_rpc_code code_of(enum exec_tx_verdict v)
         [EXEC_TX_INTRINSIC_GAS] = NODE_RPC_SIM_INTRINSIC_GAS,
         [EXEC_TX_INSUFFICIENT_FUNDS] = NODE_RPC_SIM_FUNDS,
         [EXEC_TX_INITCODE_SIZE] = NODE_RPC_SIM_INITCODE,
-        [EXEC_TX_NONCE_MAX] = NODE_RPC_INTERNAL,
+        [EXEC_TX_TIP_ABOVE_FEE_CAP] = NODE_RPC_PARAMS,
     };
-    return CODES[v] != NODE_RPC_OK ? CODES[v] : NODE_RPC_PARAMS;
+    return CODES[v] == NODE_RPC_OK || node_rpc_is_below_floor(v, tx, tx->gas_limit)
+               ? NODE_RPC_INTERNAL
+               : CODES[v];
 }
 
 /* The call as an unsigned transaction, with what it leaves out filled in.  False: answered. */
@@ -83,7 +85,7 @@ static bool read_call(struct simulation *s, struct exec_tx *tx, const json_t *v,
                       gas_left, tx->gas_limit);
     if (tx->type < 2u && node_rpc_member(v, "gasPrice") == NULL)
         tx->type = 2;
-    tx->has_chain_id = true;
+    tx->has_chain_id = tx->type != 0; /* a legacy transaction has it in its signature */
     tx->chain_id = s->evm.env.chain_id;
     tx->encoded_bytes = exec_tx_longest_bytes(tx);
     return !c->done;
@@ -122,11 +124,14 @@ static bool run_call(struct simulation *s, struct block *b, uint32_t i, const js
                                                : exec_state_error(s->evm.state)))
         return false;
     if (r->verdict != EXEC_TX_OK) {
-        node_rpc_fail(s->c, code_of(r->verdict), "%s (call %u of block %" PRIu64 ")",
-                      exec_tx_verdict_text(r->verdict), i, s->evm.env.number);
+        node_rpc_fail(s->c, code_of(r->verdict, tx), "%s (call %u of block %" PRIu64 ")",
+                      node_rpc_verdict_text(r->verdict, tx, tx->gas_limit), i, s->evm.env.number);
         return false;
     }
     r->run.capped = capped;
+    if (!r->run.receipt.success)
+        r->error = node_rpc_run_text(s->c, r->run.receipt.status == EXEC_REVERT ? "" : HALTED,
+                                     &r->run, &s->evm.failure);
     s->gas_used += r->run.receipt.gas_used;
     if (s->gas_used > total) {
         node_rpc_fail(s->c, NODE_RPC_SIM_LIMIT, "the calls use more than %" PRIu64 " gas in all",
@@ -139,12 +144,13 @@ static bool run_call(struct simulation *s, struct block *b, uint32_t i, const js
     r->receipt.tx_index = i;
     r->receipt.cumulative_gas = b->used.gas;
     b->raw_txs[i] = node_rpc_raw_tx(tx, arena);
+    tx->has_chain_id = true; /* for its JSON */
     b->raw_receipts[i] = node_rpc_raw_receipt(&r->receipt, arena);
     if (b->raw_txs[i].ptr == NULL || b->raw_receipts[i].ptr == NULL)
         return went_well(s, TD_E_NOSPACE);
     td_keccak256(&tx->hash, b->raw_txs[i].ptr, b->raw_txs[i].len);
     r->receipt.hash = tx->hash;
-    return true;
+    return !s->c->done;
 }
 
 /* ---- a block's result */
@@ -170,22 +176,24 @@ static enum td_error seal(struct simulation *s, struct block *b)
     if (err == TD_OK)
         err = td_trie_list_root(&h->receipts_root, b->raw_receipts, b->count, arena);
     const struct td_bytes header = node_rpc_raw_header(h, arena);
-    b->size = node_rpc_raw_block(header, b->raw_txs, b->count, arena).len;
-    if (b->size == 0)
+    uint64_t tx_bytes = 0;
+    for (uint32_t i = 0; i < b->count; i++)
+        tx_bytes += node_rpc_listed_tx_bytes(b->raw_txs[i]);
+    b->size = node_rpc_block_size(h, tx_bytes);
+    if (header.ptr == NULL)
         return TD_E_NOSPACE;
     td_keccak256(&b->hash, header.ptr, header.len);
     return err;
 }
 
-static void put_error(struct node_text *t, const struct exec_call_result *run)
+static void put_error(struct node_text *t, const struct node_simulator_result *r)
 {
-    char text[sizeof HALTED - 1u + NODE_RPC_RUN_TEXT_BYTES] = HALTED;
+    const struct exec_call_result *run = &r->run;
     const bool reverted = run->receipt.status == EXEC_REVERT;
-    node_rpc_run_text(reverted ? text : text + sizeof HALTED - 1u, run);
     node_text_key(t, "error");
     node_text_raw(t, reverted ? "{\"code\":3" : "{\"code\":-32015");
     node_text_key(t, "message");
-    node_text_cstring(t, text);
+    node_text_string(t, (const char *)r->error.ptr, r->error.len);
     if (reverted) {
         node_text_key(t, "data");
         node_text_hex(t, run->receipt.output.ptr, run->receipt.output.len);
@@ -217,7 +225,7 @@ static void put_call(struct node_text *t, const struct node_rpc_site *site,
     }
     node_text_close(t, ']');
     if (!run->success)
-        put_error(t, &r->run);
+        put_error(t, r);
     node_text_close(t, '}');
 }
 
@@ -254,13 +262,21 @@ static void put_block(struct node_text *t, const struct block *b, bool full)
 static bool read_state_overrides(struct simulation *s, struct node_rpc_overrides *o,
                                  const json_t *v)
 {
+    const char *key;
+    json_t *account;
+    json_object_foreach((json_t *)(uintptr_t)v, key, account)
+    {
+        if (json_is_object(account))
+            (void)node_rpc_known(s->c, place(key), account,
+                                 "balance nonce code state stateDiff movePrecompileToAddress");
+    }
     if (!node_rpc_read_overrides(s->c, 0, v, o))
         return false;
     for (uint32_t i = 0; i < o->count; i++)
         for (uint32_t k = 0; k < i; k++)
             if (td_addr_eq(&o->list[i].addr, &o->list[k].addr))
                 node_rpc_bad(s->c, place("stateOverrides"), "an account twice");
-    return node_rpc_precompiles_init(&s->evm.precompiles, s->c, o, s->evm.env.upgrades, true);
+    return node_rpc_precompiles_init(&s->evm.precompiles, s->c, o, s->evm.env.upgrades);
 }
 
 /* The block after the cursor, changed by `overrides` (or NULL), into s->evm.env. */
@@ -274,11 +290,17 @@ static bool read_env(struct simulation *s, const json_t *overrides)
     env->timestamp =
         previous_s + (g->block_interval_ms < 1000u ? 1u : g->block_interval_ms / 1000u);
     env->coinbase = s->coinbase;
+    env->prev_randao = exec_u256_of(0);
     if (!s->validation)
         env->base_fee = exec_u256_of(0);
     env->gas_limit = s->gas_limit;
-    if (!node_rpc_read_block_overrides(s->c, 0, overrides, env, &overridden))
+    if (!node_rpc_read_block_overrides(s->c, 0, overrides, env, &overridden) ||
+        !node_rpc_known(s->c, place(NULL), overrides,
+                        "number difficulty time gasLimit feeRecipient coinbase prevRandao random "
+                        "baseFeePerGas baseFee blobBaseFee"))
         return false;
+    if (env->gas_limit == 0) /* the next base fee is divided by it */
+        node_rpc_bad(s->c, place("gasLimit"), "want 1 or more");
     if (env->timestamp <= previous_s)
         node_rpc_fail(s->c, NODE_RPC_SIM_BLOCK_TIME,
                       "block timestamps must be in order: %" PRIu64 " <= %" PRIu64, env->timestamp,
@@ -362,8 +384,6 @@ static bool check_blocks(struct node_rpc_call *c, const json_t *blocks)
             node_rpc_fail(c, NODE_RPC_SIM_LIMIT,
                           "too many calls: at most %u in a block and %u in all", BLOCK_CALLS_MAX,
                           CALLS_MAX);
-        (void)node_rpc_known(c, place("blockStateCalls"), block,
-                             "blockOverrides stateOverrides calls");
     }
     return !c->done;
 }
@@ -386,17 +406,31 @@ static bool begin(struct simulation *s)
     node_rpc_fail_error(s->c, err, "simulation");
     s->evm.env.timestamp = s->cursor.ts_ms / 1000u;
     s->coinbase = b->genesis->params.fee_vault;
+    s->on_pending = ref.pending;
     s->gas_limit = b->genesis->params.gas_limit;
     return !s->c->done;
+}
+
+/* The pending block comes first and is not shown.  A client that names numbers or times may count
+ * from the latest block, as earlier releases did, so it gets none. */
+static void pass_pending(struct simulation *s, const json_t *blocks)
+{
+    for (size_t i = 0; i < json_array_size(blocks); i++) {
+        const json_t *o = node_rpc_member(json_array_get(blocks, i), "blockOverrides");
+        if (node_rpc_member(o, "number") != NULL || node_rpc_member(o, "time") != NULL)
+            return;
+    }
+    run_block(s, NULL);
+    s->base_number++;
+    if (!s->c->done)
+        s->c->out.len = 0;
 }
 
 static void simulate(struct node_rpc_call *c)
 {
     const json_t *options = node_rpc_param(c, 0),
                  *blocks = node_rpc_member(options, "blockStateCalls");
-    if (!node_rpc_params(c, 1, 2) ||
-        !node_rpc_known(c, place(NULL), options,
-                        "blockStateCalls validation traceTransfers returnFullTransactions") ||
+    if (!node_rpc_params(c, 1, 2) || !node_rpc_object(c, place(NULL), options) ||
         !check_blocks(c, blocks))
         return;
     struct simulation s = {.c = c,
@@ -404,7 +438,9 @@ static void simulate(struct node_rpc_call *c)
                            .full = node_rpc_flag(c, 0, options, "returnFullTransactions")};
     s.evm.trace_transfers = node_rpc_flag(c, 0, options, "traceTransfers");
     s.evm.metered = s.validation;
-    if (!begin(&s))
+    if (begin(&s) && s.on_pending)
+        pass_pending(&s, blocks);
+    if (c->done)
         return;
     node_text_open(&c->out, '[');
     for (size_t i = 0; i < json_array_size(blocks) && !c->done && !c->out.failed; i++)

@@ -79,15 +79,12 @@ static void get_code(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
-static void put_storage(struct node_rpc_call *c, const struct at *at, size_t argument,
-                        const json_t *v)
+static void put_storage(struct node_rpc_call *c, const struct at *at, const struct exec_u256 *slot)
 {
-    struct exec_u256 slot, value;
-    if (!node_rpc_read_slot(c, (struct node_rpc_place){.argument = argument}, v, &slot))
-        return;
+    struct exec_u256 value;
     struct node_chain *chain = c->rpc->backend.chain;
     node_chain_lock(chain);
-    enum td_error err = node_chain_slot_at(chain, at->number, &at->addr, &slot, &value);
+    enum td_error err = node_chain_slot_at(chain, at->number, &at->addr, slot, &value);
     node_chain_unlock(chain);
     node_rpc_fail_error(c, err, "state");
     if (!c->done)
@@ -97,8 +94,10 @@ static void put_storage(struct node_rpc_call *c, const struct at *at, size_t arg
 static void get_storage(struct node_rpc_call *c)
 {
     struct at at;
-    if (node_rpc_params(c, 2, 3) && read_at(c, 2, &at))
-        put_storage(c, &at, 1, node_rpc_param(c, 1));
+    struct exec_u256 slot;
+    if (node_rpc_params(c, 2, 3) && read_at(c, 2, &at) &&
+        node_rpc_read_key(c, (struct node_rpc_place){.argument = 1}, node_rpc_param(c, 1), &slot))
+        put_storage(c, &at, &slot);
     node_rpc_answer(c);
 }
 
@@ -118,18 +117,24 @@ static void get_storage_values(struct node_rpc_call *c)
     json_object_foreach(wanted, key, slots)
     {
         count += json_array_size(slots);
-        if (!json_is_array(slots) || count > PROOF_SLOTS_MAX ||
+        if (count > PROOF_SLOTS_MAX) {
+            node_rpc_fail(c, NODE_RPC_SIM_LIMIT, "too many slots (max %u)", PROOF_SLOTS_MAX);
+            return;
+        }
+        if (!json_is_array(slots) ||
             td_hex_decode_fixed(at.addr.b, TD_ADDR_BYTES, TD_HEX_PREFIXED, key, strlen(key)) !=
                 TD_OK ||
             td_hex_encode(name, sizeof name, TD_HEX_PREFIXED, at.addr.b, TD_ADDR_BYTES) != TD_OK) {
-            node_rpc_bad(c, place, "want an array of slots for each address, 1024 slots at most");
+            node_rpc_bad(c, place, "want an array of slots for each address");
             return;
         }
         node_text_key(&c->out, name);
         node_text_open(&c->out, '[');
         for (size_t i = 0; i < json_array_size(slots); i++) {
             node_text_item(&c->out);
-            put_storage(c, &at, 0, json_array_get(slots, i));
+            struct exec_u256 slot;
+            if (node_rpc_read_slot(c, place, json_array_get(slots, i), &slot))
+                put_storage(c, &at, &slot);
             if (c->done)
                 return;
         }
@@ -219,6 +224,7 @@ struct proof {
     struct td_addr addr;
     uint32_t slot_count;
     struct exec_u256 *slots;
+    const json_t *keys; /* as they were asked for */
     const struct td_clock *clock;
     uint64_t deadline_ns;
     bool keeps_lock;
@@ -257,7 +263,10 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
         node_text_item(t);
         node_text_open(t, '{');
         node_text_key(t, "key");
-        node_text_word(t, &p->slots[i]);
+        if (node_rpc_key_digits(json_array_get(p->keys, i)) >= 63u) /* 32 bytes */
+            node_text_word(t, &p->slots[i]);
+        else
+            node_text_u256(t, &p->slots[i]);
         node_text_key(t, "value");
         node_text_u256(t, &value);
         if (exec_cursor_version(cursor) >= 3u)
@@ -330,7 +339,9 @@ static enum td_error put_account(struct node_text *t, struct node_chain *chain,
     node_text_key(t, "nonce");
     node_text_quantity(t, account.nonce);
     node_text_key(t, "codeHash");
-    node_text_hex(t, account.code_hash.b, TD_HASH_BYTES);
+    const bool exists =
+        account.nonce != 0 || account.code_bytes != 0 || !exec_u256_is_zero(&account.balance);
+    node_text_hex(t, exists ? account.code_hash.b : NONE.b, TD_HASH_BYTES);
     node_text_key(t, "storageHash"); /* accounts have no trees of their own */
     node_text_hex(t, NONE.b, TD_HASH_BYTES);
     node_text_key(t, "accountProof");
@@ -352,12 +363,13 @@ static bool read_slots(struct node_rpc_call *c, struct proof *p)
         node_rpc_bad(c, at, "more than 1024 slots");
     if (c->done)
         return false;
+    p->keys = list;
     p->slot_count = (uint32_t)json_array_size(list);
     p->slots = TD_ARENA_NEW(&c->worker->arena, struct exec_u256, p->slot_count);
     if (p->slots == NULL)
         node_rpc_fail_error(c, TD_E_NOSPACE, "arguments");
     for (uint32_t i = 0; i < p->slot_count && !c->done; i++)
-        (void)node_rpc_read_slot(c, at, json_array_get(list, i), &p->slots[i]);
+        (void)node_rpc_read_key(c, at, json_array_get(list, i), &p->slots[i]);
     return !c->done;
 }
 

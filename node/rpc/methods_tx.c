@@ -7,6 +7,7 @@
 #include "node/rpc/load.h"
 #include "node/rpc/loss.h"
 #include "node/rpc/raw.h"
+#include "node/rpc/revert.h"
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
@@ -28,7 +29,7 @@ struct send {
 };
 
 /* go-ethereum's words where there is a case of its own; wallets match on them. */
-static const char *refusal_text(enum exec_tx_verdict v)
+static const char *refusal_text(enum exec_tx_verdict v, const struct exec_tx *tx)
 {
     if (v == EXEC_TX_BAD_SIGNATURE)
         return "invalid sender";
@@ -36,13 +37,15 @@ static const char *refusal_text(enum exec_tx_verdict v)
         return "invalid sender: invalid chain id for signer";
     if (v == EXEC_TX_MALFORMED)
         return "rlp: malformed transaction";
-    return exec_tx_verdict_text(v);
+    if (v == EXEC_TX_NO_AUTHORIZATIONS)
+        return "set code tx must have at least one authorization tuple";
+    return node_rpc_verdict_text(v, tx, tx->gas_limit);
 }
 
-static bool judge(struct node_rpc_call *c, enum exec_tx_verdict v)
+static bool judge(struct node_rpc_call *c, const struct exec_tx *tx, enum exec_tx_verdict v)
 {
     if (v != EXEC_TX_OK)
-        node_rpc_fail(c, NODE_RPC_SERVER, "%s", refusal_text(v));
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s", refusal_text(v, tx));
     return v == EXEC_TX_OK;
 }
 
@@ -59,6 +62,26 @@ static struct send *keep_raw(struct node_rpc_call *c, struct td_bytes raw)
     return s;
 }
 
+/* rpc.tx_fee_cap_gwei counts only what the sender offers beyond `due`, the wei a gas that everybody
+ * pays, so that it locks nobody out of a congested chain.  False: answered. */
+static bool check_fee(struct node_rpc_call *c, const struct exec_tx *tx,
+                      const struct exec_u256 *due)
+{
+    const uint64_t cap = c->rpc->backend.tx_fee_cap_wei;
+    struct exec_u256 tip;
+    uint64_t fee;
+    node_rpc_gas_price(&tip, tx, due);
+    if (cap == 0 || exec_u256_sub(&tip, &tip, due) ||
+        (!__builtin_mul_overflow(exec_u256_u64_or_max(&tip), tx->gas_limit, &fee) && fee <= cap))
+        return true;
+    double wei = 0;
+    for (int i = 3; i >= 0; i--)
+        wei = wei * 0x1p64 + (double)tip.w[i];
+    node_rpc_fail(c, NODE_RPC_SERVER, "tx fee (%.2f ether) exceeds the configured cap (%.2f ether)",
+                  wei * (double)tx->gas_limit / 1e18, (double)cap / 1e18);
+    return false;
+}
+
 static void read_raw(struct node_rpc_call *c)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
@@ -67,16 +90,23 @@ static void read_raw(struct node_rpc_call *c)
         return;
     node_chain_lock(b->chain);
     const uint32_t version = exec_cursor_version(node_chain_cursor(b->chain));
+    const struct exec_u256 base_fee = node_chain_cursor(b->chain)->base_fee;
     node_chain_unlock(b->chain);
+    if (raw.len == 0 || (raw.len == 1 && raw.ptr[0] < 0x80u)) {
+        node_rpc_fail(c, NODE_RPC_SERVER, "typed transaction too short");
+        return;
+    }
     if (raw.len > exec_tx_bytes_max(version)) {
         node_rpc_fail(c, NODE_RPC_SERVER, "oversized data: transaction size %zu, limit %u", raw.len,
                       exec_tx_bytes_max(version));
         return;
     }
     struct send *s = keep_raw(c, raw);
-    if (s == NULL || !judge(c, exec_tx_decode(&s->tx, &s->arena, s->raw, b->genesis->chain_id)))
+    if (s == NULL ||
+        !judge(c, &s->tx, exec_tx_decode(&s->tx, &s->arena, s->raw, b->genesis->chain_id)))
         return;
-    if (judge(c, exec_tx_admit(&b->genesis->params, version, &s->tx)))
+    if (judge(c, &s->tx, exec_tx_admit(&b->genesis->params, version, &s->tx)) &&
+        check_fee(c, &s->tx, &base_fee))
         c->signed_tx = &s->tx;
 }
 
@@ -86,7 +116,7 @@ static void recover(struct node_rpc_call *c)
     struct node_chain *chain = c->rpc->backend.chain;
     const struct exec_recoverer by = node_chain_recoverer(chain);
     struct exec_account account;
-    if (!judge(c, exec_tx_recover_by(c->signed_tx, &by)) ||
+    if (!judge(c, c->signed_tx, exec_tx_recover_by(c->signed_tx, &by)) ||
         !node_rpc_loss_check_tx(c, c->signed_tx))
         return;
     node_chain_lock(chain);
@@ -138,7 +168,10 @@ static bool submit(struct node_rpc_call *c, enum node_rpc_code unready)
         return submit_encrypted(c, s);
     enum node_mempool_verdict v = node_rpc_stamps_submit(c, &s->tx, s->raw);
     const bool later = v == NODE_MEMPOOL_PAUSED || v == NODE_MEMPOOL_FULL;
-    if (v != NODE_MEMPOOL_OK && v != NODE_MEMPOOL_QUEUED)
+    if (v == NODE_MEMPOOL_UNDERPRICED && exec_u256_is_zero(&s->tx.fee_cap))
+        node_rpc_fail(c, NODE_RPC_SERVER, "transaction gas price below minimum: %s",
+                      node_mempool_text(v));
+    else if (v != NODE_MEMPOOL_OK && v != NODE_MEMPOOL_QUEUED)
         node_rpc_fail(c, later ? unready : NODE_RPC_SERVER, "%s", node_mempool_text(v));
     return !c->done;
 }
@@ -328,8 +361,9 @@ static void lookup_finish(struct node_rpc_call *c)
     }
     const struct pooled *p = c->keep;
     struct exec_tx tx;
-    if (!judge(c, exec_tx_decode(&tx, &c->worker->arena, td_bytes_of(p->raw, p->len),
-                                 c->rpc->backend.genesis->chain_id)))
+    if (!judge(c, &tx,
+               exec_tx_decode(&tx, &c->worker->arena, td_bytes_of(p->raw, p->len),
+                              c->rpc->backend.genesis->chain_id)))
         return;
     tx.sender = p->sender;
     if (!wants_bytes(c))

@@ -1,5 +1,6 @@
 #include "node/rpc/params.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -71,13 +72,19 @@ static bool is_among(const char *names, const char *key)
     return false;
 }
 
+bool node_rpc_object(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v)
+{
+    if (v != NULL && !json_is_object(v))
+        node_rpc_bad(c, at, "want an object");
+    return !c->done;
+}
+
 bool node_rpc_known(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                     const char *names)
 {
     const char *key;
     json_t *value;
-    if (v != NULL && !json_is_object(v))
-        node_rpc_bad(c, at, "want an object");
+    (void)node_rpc_object(c, at, v);
     json_object_foreach((json_t *)(uintptr_t)v, key, value)
     {
         char text[384];
@@ -111,6 +118,11 @@ static const char *text_of(struct node_rpc_call *c, struct node_rpc_place at, co
     return NULL;
 }
 
+static bool has_prefix(const char *text)
+{
+    return strncasecmp(text, "0x", 2) == 0;
+}
+
 static bool read_fixed(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                        const char *want, void *out, size_t bytes)
 {
@@ -119,7 +131,8 @@ static bool read_fixed(struct node_rpc_call *c, struct node_rpc_place at, const 
     memset(out, 0, bytes);
     if (text == NULL)
         return false;
-    if (td_hex_decode_fixed(out, bytes, TD_HEX_PREFIXED, text, len) != TD_OK)
+    if (!has_prefix(text) ||
+        td_hex_decode_fixed(out, bytes, TD_HEX_BARE, text + 2, len - 2u) != TD_OK)
         node_rpc_bad(c, at, want);
     return !c->done;
 }
@@ -144,8 +157,13 @@ bool node_rpc_read_u256(struct node_rpc_call *c, struct node_rpc_place at, const
     struct td_wei wei;
     const char *text = text_of(c, at, v, WANT, &len);
     *out = exec_u256_of(0);
-    if (text == NULL)
-        return false;
+    if (len == 0)
+        return text != NULL;
+    char lower[TD_QUANTITY_TEXT_BYTES];
+    if (len < sizeof lower && strncmp(text, "0X", 2) == 0) {
+        snprintf(lower, sizeof lower, "0x%s", text + 2);
+        text = lower;
+    }
     enum td_error err = td_quantity_parse(&wei, text, len);
     if (err == TD_E_RANGE)
         node_rpc_bad(c, at, "more than 256 bits");
@@ -176,7 +194,7 @@ bool node_rpc_read_bool(struct node_rpc_call *c, struct node_rpc_place at, const
 {
     *out = json_is_true(v);
     if (!c->done && !json_is_boolean(v))
-        node_rpc_bad(c, at, "want true or false");
+        node_rpc_bad(c, at, "want true or false, a json boolean");
     return !c->done;
 }
 
@@ -187,38 +205,54 @@ bool node_rpc_read_bytes(struct node_rpc_call *c, struct node_rpc_place at, cons
     size_t len, got = 0;
     const char *text = text_of(c, at, v, WANT, &len);
     *out = td_bytes_of(NULL, 0);
-    if (text == NULL)
-        return false;
+    if (len == 0)
+        return text != NULL;
     size_t cap = len / 2u;
     uint8_t *bytes = td_arena_get(&c->worker->arena, cap + 1u, 1);
     if (bytes == NULL)
         node_rpc_fail_error(c, TD_E_NOSPACE, "arguments");
-    else if (td_hex_decode(bytes, cap, &got, TD_HEX_PREFIXED, text, len) != TD_OK)
+    else if (!has_prefix(text) ||
+             td_hex_decode(bytes, cap, &got, TD_HEX_BARE, text + 2, len - 2u) != TD_OK)
         node_rpc_bad(c, at, WANT);
     else
         *out = td_bytes_of(bytes, got);
     return !c->done;
 }
 
+static const char WANT_SLOT[] = "want a slot, 0x and 1 to 64 hex digits";
+
+size_t node_rpc_key_digits(const json_t *v)
+{
+    const size_t len = json_string_length(v);
+    return len >= 2u && has_prefix(json_string_value(v)) ? len - 2u : len;
+}
+
 bool node_rpc_read_slot(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                         struct exec_u256 *out)
 {
-    static const char WANT[] = "want a slot, 0x and 1 to 64 hex digits";
+    const size_t count = node_rpc_key_digits(v);
+    if (json_is_string(v) && (count == 0 || count == json_string_length(v)))
+        node_rpc_bad(c, at, WANT_SLOT);
+    return node_rpc_read_key(c, at, v, out);
+}
+
+bool node_rpc_read_key(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
+                       struct exec_u256 *out)
+{
     char digits[64];
     uint8_t bytes[32];
     size_t len;
-    const char *text = text_of(c, at, v, WANT, &len);
+    const char *text = text_of(c, at, v, WANT_SLOT, &len);
+    const size_t count = node_rpc_key_digits(v);
     *out = exec_u256_of(0);
-    if (text == NULL)
-        return false;
-    if (len < 3u || len > 66u || text[0] != '0' || text[1] != 'x') {
-        node_rpc_bad(c, at, WANT);
+    if (text == NULL || count > sizeof digits) {
+        node_rpc_bad(c, at, WANT_SLOT);
         return false;
     }
     memset(digits, '0', sizeof digits);
-    memcpy(digits + sizeof digits - (len - 2u), text + 2, len - 2u);
+    memcpy(digits + sizeof digits - count, text + len - count, count);
     if (td_hex_decode_fixed(bytes, 32, TD_HEX_BARE, digits, sizeof digits) != TD_OK)
-        node_rpc_bad(c, at, WANT);
+        node_rpc_bad(c, at, WANT_SLOT);
     else
         exec_u256_from_be(out, bytes, 32);
     return !c->done;
@@ -289,6 +323,18 @@ bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, cons
     return !c->done;
 }
 
+void node_rpc_fail_no_block(struct node_rpc_call *c, const struct node_rpc_block_ref *ref)
+{
+    char hash[TD_HASH_TEXT_BYTES];
+    td_hash_print(hash, &ref->hash);
+    if (ref->by_hash)
+        node_rpc_fail(c, NODE_RPC_SERVER, "block %s not found", hash);
+    else if (ref->number > INT64_MAX)
+        node_rpc_fail(c, NODE_RPC_PARAMS, "block number larger than int64");
+    else
+        node_rpc_fail(c, NODE_RPC_SERVER, "block #%" PRIu64 " not found", ref->number);
+}
+
 uint64_t node_rpc_block_now(const struct node_rpc_block_ref *ref,
                             const struct node_rpc_heads *heads)
 {
@@ -325,7 +371,7 @@ bool node_rpc_param_state_block(struct node_rpc_call *c, size_t i, struct node_r
     if ((hash == NULL) == (number == NULL))
         node_rpc_bad(c, place_of(i), "want one of blockHash and blockNumber");
     (void)node_rpc_flag(c, i, v, "requireCanonical"); /* final blocks all are */
-    if (!node_rpc_known(c, place_of(i), v, "blockHash blockNumber requireCanonical"))
+    if (c->done)
         return false;
     if (hash != NULL)
         return read_hash_ref(c, (struct node_rpc_place){i, "blockHash"}, hash, out);

@@ -3,7 +3,8 @@
  * 1. The first thing wrong answers the call, -32602 with a text that names argument and member;
  *    after it, and where an optional one is left out or null, a reader gives zero and false.  Look
  *    at c->done once, after the last.
- * 2. Quantities have no leading zeros and at most 64 digits; bytes an even number of digits.
+ * 2. Quantities have no leading zeros and at most 64 digits; bytes an even number of digits.  As in
+ *    go-ethereum, "" is zero or no bytes.
  * 3. What has a length is copied into the worker's arena: prepare and finish parts only. */
 #pragma once
 
@@ -31,6 +32,8 @@ bool node_rpc_flag(struct node_rpc_call *c, size_t argument, const json_t *objec
  * pass while they ask for nothing: null, false or empty.  False: answered. */
 bool node_rpc_known(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                     const char *names);
+/* `v` must be an object, or NULL for one that is left out.  False: answered. */
+bool node_rpc_object(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v);
 /* Does it ask for nothing? */
 bool node_rpc_is_blank(const json_t *v);
 
@@ -51,6 +54,12 @@ bool node_rpc_read_bytes(struct node_rpc_call *c, struct node_rpc_place at, cons
 bool node_rpc_read_slot(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                         struct exec_u256 *out);
 
+/* The slot of eth_getStorageAt and eth_getProof, which may also lack 0x or digits. */
+bool node_rpc_read_key(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
+                       struct exec_u256 *out);
+/* Returns the length of that string without its 0x. */
+size_t node_rpc_key_digits(const json_t *v);
+
 /* Arguments that are just one value each; they must be there. */
 bool node_rpc_param_addr(struct node_rpc_call *c, size_t i, struct td_addr *out);
 bool node_rpc_param_hash(struct node_rpc_call *c, size_t i, struct td_hash *out);
@@ -70,6 +79,8 @@ struct node_rpc_block_ref {
 bool node_rpc_param_block(struct node_rpc_call *c, size_t i, struct node_rpc_block_ref *out);
 /* EIP-1898, too: {"blockNumber"|"blockHash": .., "requireCanonical": ..}, or a hash as such. */
 bool node_rpc_param_state_block(struct node_rpc_call *c, size_t i, struct node_rpc_block_ref *out);
+/* Answers that there is no such block, in the words of go-ethereum's tracers. */
+void node_rpc_fail_no_block(struct node_rpc_call *c, const struct node_rpc_block_ref *ref);
 /* The number of a block that was named by tag or number, now; pending is latest. */
 uint64_t node_rpc_block_now(const struct node_rpc_block_ref *ref,
                             const struct node_rpc_heads *heads);

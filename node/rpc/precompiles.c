@@ -7,15 +7,13 @@ static void check_move(const struct node_rpc_precompiles *p, struct node_rpc_cal
 {
     const struct td_addr *to = &o->moves[i].to;
     if (exec_precompile_index(&o->list[i].addr, p->upgrades) == 0)
-        node_rpc_fail(c, NODE_RPC_SERVER,
-                      "movePrecompileToAddress: the account is not a precompile");
+        node_rpc_fail_override(c, &o->list[i].addr, "is not a precompile");
     if (td_addr_eq(to, &o->list[i].addr))
         node_rpc_fail(c, NODE_RPC_SIM_MOVE_SELF,
                       "movePrecompileToAddress: a precompile is moved to itself");
     for (uint32_t k = 0; k < o->count; k++)
         if (td_addr_eq(to, &o->list[k].addr))
-            node_rpc_fail(c, NODE_RPC_SERVER,
-                          "movePrecompileToAddress: the destination is already overridden");
+            node_rpc_fail_override(c, to, "is already overridden");
     for (uint32_t k = 0; k < NODE_RPC_PRECOMPILES; k++)
         if (p->at[k].moved && td_addr_eq(to, &p->at[k].to))
             node_rpc_fail(c, NODE_RPC_SIM_MOVE_TWICE,
@@ -23,7 +21,7 @@ static void check_move(const struct node_rpc_precompiles *p, struct node_rpc_cal
 }
 
 bool node_rpc_precompiles_init(struct node_rpc_precompiles *out, struct node_rpc_call *c,
-                               const struct node_rpc_overrides *o, uint32_t upgrades, bool by_any)
+                               const struct node_rpc_overrides *o, uint32_t upgrades)
 {
     *out = (struct node_rpc_precompiles){.upgrades = upgrades};
     for (uint32_t i = 0; i < o->count && !c->done; i++) {
@@ -31,7 +29,7 @@ bool node_rpc_precompiles_init(struct node_rpc_precompiles *out, struct node_rpc
         const struct node_rpc_move *move = &o->moves[i];
         if (move->given)
             check_move(out, c, o, i);
-        if (index == 0 || !(by_any || move->given || o->list[i].has_code))
+        if (index == 0)
             continue;
         out->any = true;
         out->at[index - 1u] =

@@ -21,10 +21,10 @@ struct node_rpc_precompiles {
     struct node_rpc_precompile at[NODE_RPC_PRECOMPILES]; /* by index - 1 */
 };
 
-/* What `o` does to the precompiles of protocol version upgrades + 1.  Code or a move replaces one,
- * and with `by_any` every override of its account does.  False: answered. */
+/* What `o` does to the precompiles of protocol version upgrades + 1.  Any override of its
+ * account replaces one.  False: answered. */
 bool node_rpc_precompiles_init(struct node_rpc_precompiles *out, struct node_rpc_call *c,
-                               const struct node_rpc_overrides *o, uint32_t upgrades, bool by_any);
+                               const struct node_rpc_overrides *o, uint32_t upgrades);
 /* Where the caller must put the code of the replaced at[i]: an address nobody has a key of. */
 struct td_addr node_rpc_precompile_stand_in(uint32_t i);
 /* From a tracer's `enter`; changes *msg, which is the runner's own. */

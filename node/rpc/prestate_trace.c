@@ -8,7 +8,7 @@ struct node_prestate_entry {
     struct exec_u256 value;      /* of a slot */
     struct exec_account account; /* the rest: of an account */
     struct node_trace_map slots;
-    bool created;
+    bool created, destroyed; /* in this transaction, even if that was reverted */
 };
 
 static const struct node_prestate_entry *first(const struct node_trace_map *map)
@@ -78,11 +78,16 @@ static void step(void *self, const struct exec_trace_step *s)
     struct node_prestate_trace *t = self;
     const uint8_t op = s->opcode;
     struct td_addr addr;
-    if ((op == EXEC_OP_SLOAD || op == EXEC_OP_SSTORE) && s->stack_count > 0)
-        record_slot(t, &s->to, s->stack_top);
-    if (!node_step_account(s, &addr))
+    struct node_step_charge charge;
+    const bool names_slot = op == EXEC_OP_SLOAD || op == EXEC_OP_SSTORE;
+    if (!names_slot && !node_step_account(s, &addr))
         return;
-    if (node_opcode_is_call(op))
+    node_step_charge(&charge, s, t->run->upgrades, t->run);
+    if (charge.error[0] != '\0')
+        return;
+    if (names_slot)
+        record_slot(t, &s->to, s->stack_top);
+    else if (node_opcode_is_call(op))
         record_callee(t, &addr);
     else
         (void)record_account(t, &addr);
@@ -96,9 +101,16 @@ static void enter(void *self, const struct exec_message *msg)
         struct node_prestate_entry *e = record_account(t, &msg->to);
         if (e != NULL)
             e->created = true;
-    } else if (msg->depth == 0) {
-        record_callee(t, &msg->to); /* the transaction may have just set its delegation */
     }
+}
+
+static void destroy(void *self, const struct exec_message *msg, const struct td_addr *heir,
+                    const struct exec_u256 *balance)
+{
+    struct node_prestate_entry *e = record_account(self, &msg->to);
+    (void)heir, (void)balance;
+    if (e != NULL)
+        e->destroyed = e->created; /* EIP-6780 */
 }
 
 struct exec_tracer node_prestate_trace_begin(void *self, const struct node_trace_run *run)
@@ -114,7 +126,7 @@ struct exec_tracer node_prestate_trace_begin(void *self, const struct node_trace
     for (uint32_t i = 0; i < tx->auth_count; i++)
         if (tx->auth[i].has_authority)
             (void)record_account(t, &tx->auth[i].authority);
-    return (struct exec_tracer){.self = t, .step = step, .enter = enter};
+    return (struct exec_tracer){.self = t, .step = step, .enter = enter, .destroy = destroy};
 }
 
 /* ---- JSON */
@@ -198,13 +210,18 @@ static void put_accounts(struct node_text *out, struct node_prestate_trace *t, b
          e = next(e)) {
         const struct td_addr addr = addr_of(&e->entry.key);
         const struct exec_account *now = exec_state_get(*t->run->state, &addr);
-        const bool absent =
-            post ? e->created && is_empty(now) : is_empty(&e->account) && !t->options.with_empty;
-        if (absent || (t->options.diff && !is_modified(t, &addr, e)))
+        /* go-ethereum gives an account that does not exist the code hash 0, and calls that a
+         * change. */
+        const bool missing = post && is_empty(now);
+        const bool hidden =
+            post ? e->destroyed && is_empty(now) : is_empty(&e->account) && !t->options.with_empty;
+        if (hidden || (t->options.diff && !missing && !is_modified(t, &addr, e)))
             continue;
         node_trace_put_key(out, &e->entry.key, TD_ADDR_BYTES);
         node_text_open(out, '{');
         put_members(out, t, post ? now : &e->account, post ? &e->account : NULL);
+        if (missing && e->account.code_bytes == 0)
+            node_text_put_hex(out, "codeHash", &(struct td_hash){{0}}, TD_HASH_BYTES);
         put_storage(out, t, &addr, e, post);
         node_text_close(out, '}');
     }

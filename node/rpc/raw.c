@@ -33,27 +33,32 @@ static void put_u256(struct td_writer *w, const struct exec_u256 *v)
     td_rlp_put_wei(w, &wei);
 }
 
-struct td_bytes node_rpc_raw_header(const struct node_rpc_header *h, struct td_arena *arena)
+static void put_header_fields(struct td_writer *w, const struct node_rpc_header *h)
 {
     static const uint8_t NONCE[8];
+    put_hash(w, &h->parent_hash);
+    put_hash(w, &NODE_RPC_NO_UNCLES);
+    td_rlp_put_bytes(w, h->miner.b, TD_ADDR_BYTES);
+    put_hash(w, &h->state_root);
+    put_hash(w, &h->transactions_root);
+    put_hash(w, &h->receipts_root);
+    td_rlp_put_bytes(w, h->bloom.b, sizeof h->bloom.b);
+    td_rlp_put_u64(w, 0); /* difficulty */
+    td_rlp_put_u64(w, h->number);
+    td_rlp_put_u64(w, h->gas_limit);
+    td_rlp_put_u64(w, h->gas_used);
+    td_rlp_put_u64(w, h->timestamp_s);
+    td_rlp_put_bytes(w, NONCE, 0); /* extraData */
+    put_hash(w, &h->mix_hash);
+    td_rlp_put_bytes(w, NONCE, sizeof NONCE);
+    put_u256(w, &h->base_fee);
+}
+
+struct td_bytes node_rpc_raw_header(const struct node_rpc_header *h, struct td_arena *arena)
+{
     struct td_writer w = writer_in(arena, HEADER_BYTES_MAX);
     const size_t list = td_rlp_list_begin(&w);
-    put_hash(&w, &h->parent_hash);
-    put_hash(&w, &NODE_RPC_NO_UNCLES);
-    td_rlp_put_bytes(&w, h->miner.b, TD_ADDR_BYTES);
-    put_hash(&w, &h->state_root);
-    put_hash(&w, &h->transactions_root);
-    put_hash(&w, &h->receipts_root);
-    td_rlp_put_bytes(&w, h->bloom.b, sizeof h->bloom.b);
-    td_rlp_put_u64(&w, 0); /* difficulty */
-    td_rlp_put_u64(&w, h->number);
-    td_rlp_put_u64(&w, h->gas_limit);
-    td_rlp_put_u64(&w, h->gas_used);
-    td_rlp_put_u64(&w, h->timestamp_s);
-    td_rlp_put_bytes(&w, NONCE, 0); /* extraData */
-    put_hash(&w, &h->mix_hash);
-    td_rlp_put_bytes(&w, NONCE, sizeof NONCE);
-    put_u256(&w, &h->base_fee);
+    put_header_fields(&w, h);
     td_rlp_list_end(&w, list);
     return written(&w);
 }
@@ -81,6 +86,9 @@ struct td_bytes node_rpc_raw_tx(const struct exec_tx *tx, struct td_arena *arena
         put_deposit(&w, tx);
     else
         exec_tx_encode(&w, tx);
+    /* Unsigned, it ends in v, r and s of one byte each, and v is zero like the others. */
+    if (w.err == TD_OK && tx->type == 0 && exec_u256_is_zero(&tx->r))
+        w.ptr[w.len - 3u] = w.ptr[w.len - 1u];
     return written(&w);
 }
 
@@ -131,4 +139,22 @@ struct td_bytes node_rpc_raw_block(struct td_bytes header, const struct td_bytes
     td_rlp_put_list(&w, 0); /* uncles */
     td_rlp_list_end(&w, block);
     return written(&w);
+}
+
+uint64_t node_rpc_listed_tx_bytes(struct td_bytes tx)
+{
+    return tx.ptr[0] >= RLP_LIST_FIRST ? tx.len : td_rlp_bytes_size(tx.ptr, tx.len);
+}
+
+uint64_t node_rpc_block_size(const struct node_rpc_header *h, uint64_t tx_bytes)
+{
+    /* The roots of withdrawals, beacon block and requests, and two zeros for blob gas. */
+    const size_t since_london = 3u * (1u + TD_HASH_BYTES) + 2u;
+    const size_t empty_lists = 2; /* uncles and withdrawals */
+    uint8_t fields[HEADER_BYTES_MAX];
+    struct td_writer w;
+    td_writer_init(&w, fields, sizeof fields);
+    put_header_fields(&w, h);
+    return td_rlp_list_size(td_rlp_list_size(w.len + since_london) + td_rlp_list_size(tx_bytes) +
+                            empty_lists);
 }

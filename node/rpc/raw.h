@@ -16,3 +16,9 @@ struct td_bytes node_rpc_raw_receipt(const struct node_receipt *r, struct td_are
 /* `header` and txs[count] are results of the functions above. */
 struct td_bytes node_rpc_raw_block(struct td_bytes header, const struct td_bytes *txs,
                                    uint32_t count, struct td_arena *arena);
+
+/* Returns the bytes that an encoded transaction, which is not empty, takes in a block's list. */
+uint64_t node_rpc_listed_tx_bytes(struct td_bytes tx);
+/* Returns a block's `size`: its bytes on Ethereum under Osaka's rules, where `tx_bytes` is the sum
+ * of the above. */
+uint64_t node_rpc_block_size(const struct node_rpc_header *h, uint64_t tx_bytes);

@@ -31,37 +31,36 @@ static void panic_text(char *out, size_t cap, const uint8_t word[32])
             snprintf(out, cap, "%s", PANICS[i].text);
             return;
         }
-    snprintf(out, cap, "unknown panic code: 0x%llx",
-             (unsigned long long)exec_u256_u64_or_max(&code));
+    char digits[65];
+    snprintf(digits, sizeof digits, "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "%016" PRIx64,
+             code.w[3], code.w[2], code.w[1], code.w[0]);
+    snprintf(out, cap, "unknown panic code: 0x%s", digits + strspn(digits, "0"));
 }
 
 /* Error(string): offset, then length and bytes there. */
-static void error_text(char *out, size_t cap, struct td_bytes arguments)
+static struct td_bytes error_text(struct td_bytes arguments)
 {
     struct exec_u256 offset, len;
     exec_u256_from_be(&offset, arguments.ptr, 32);
     if (!exec_u256_is_u64(&offset) || offset.w[0] > arguments.len - 32u)
-        return;
+        return td_bytes_of(NULL, 0);
     const uint8_t *at = arguments.ptr + offset.w[0];
     size_t left = arguments.len - (size_t)offset.w[0] - 32u;
     exec_u256_from_be(&len, at, 32);
     if (!exec_u256_is_u64(&len) || len.w[0] > left)
-        return;
-    size_t take = len.w[0] < cap - 1u ? (size_t)len.w[0] : cap - 1u;
-    memcpy(out, at + 32, take);
-    out[take] = '\0';
-    if (take < len.w[0])
-        memcpy(out + take - 3u, "...", sizeof "...");
+        return td_bytes_of(NULL, 0);
+    return td_bytes_of(at + 32, len.w[0]);
 }
 
-void node_rpc_revert_reason(char out[NODE_RPC_REASON_BYTES], struct td_bytes data)
+struct td_bytes node_rpc_revert_reason(char panic[NODE_RPC_PANIC_BYTES], struct td_bytes data)
 {
     static const uint8_t ERROR[4] = {0x08, 0xc3, 0x79, 0xa0}, PANIC[4] = {0x4e, 0x48, 0x7b, 0x71};
-    out[0] = '\0';
-    if (data.len >= 4u + 32u && memcmp(data.ptr, PANIC, 4) == 0)
-        panic_text(out, NODE_RPC_REASON_BYTES, data.ptr + 4);
-    else if (data.len >= 4u + 64u && memcmp(data.ptr, ERROR, 4) == 0)
-        error_text(out, NODE_RPC_REASON_BYTES, td_bytes_of(data.ptr + 4, data.len - 4u));
+    if (data.len >= 4u + 32u && memcmp(data.ptr, ERROR, 4) == 0)
+        return error_text(td_bytes_of(data.ptr + 4, data.len - 4u));
+    if (data.len < 4u + 32u || memcmp(data.ptr, PANIC, 4) != 0)
+        return td_bytes_of(NULL, 0);
+    panic_text(panic, NODE_RPC_PANIC_BYTES, data.ptr + 4);
+    return td_bytes_of_text(panic);
 }
 
 const char *node_rpc_missing_text(enum exec_missing missing)
@@ -79,43 +78,50 @@ const char *node_rpc_missing_text(enum exec_missing missing)
     return "";
 }
 
-const char *node_rpc_status_text(char out[NODE_RPC_STATUS_BYTES], enum exec_status status,
-                                 struct exec_halt halt)
+struct td_bytes node_rpc_run_text(struct node_rpc_call *c, const char *prefix,
+                                  const struct exec_call_result *run,
+                                  const struct node_failure *top)
 {
-    if (status == EXEC_STACK_OVERFLOW) /* without the figure, graph-node retries for ever */
-        return "stack limit reached 1024 (1023)";
-    if (!halt.in_program || status < EXEC_FAULT_PC) /* clients match the other texts */
-        return exec_status_text(status);
-    snprintf(out, NODE_RPC_STATUS_BYTES, "%s, at pc 0x%08" PRIx32, exec_status_text(status),
-             halt.pc);
-    return out;
-}
-
-void node_rpc_run_text(char out[NODE_RPC_RUN_TEXT_BYTES], const struct exec_call_result *run)
-{
-    char reason[NODE_RPC_REASON_BYTES] = "", cap[80] = "", status[NODE_RPC_STATUS_BYTES];
+    const size_t words_max = 320; /* all but the reason */
+    char panic[NODE_RPC_PANIC_BYTES], cap[96] = "";
+    struct td_bytes reason = td_bytes_of(NULL, 0);
     if (run->capped && exec_call_exhausted(run))
         snprintf(cap, sizeof cap,
                  " (used %" PRIu64 " of the %" PRIu64 " gas that rpc.gas_cap allows)",
                  run->receipt.gas_used, run->gas_limit);
     if (run->receipt.status == EXEC_REVERT)
-        node_rpc_revert_reason(reason, run->receipt.output);
-    snprintf(out, NODE_RPC_RUN_TEXT_BYTES, "%s%s%s%s%s",
-             node_rpc_status_text(status, run->receipt.status, run->halt),
-             reason[0] == '\0' ? "" : ": ", reason, cap,
+        reason = node_rpc_revert_reason(panic, run->receipt.output);
+    char *text = td_arena_get(&c->worker->arena, reason.len + words_max, 1);
+    if (text == NULL) {
+        node_rpc_fail_error(c, TD_E_NOSPACE, "revert reason");
+        return td_bytes_of("", 0);
+    }
+    snprintf(text, words_max, "%s%s%s", prefix, node_failure_text(top, run->receipt.status),
+             reason.ptr == NULL ? "" : ": ");
+    const size_t head = strlen(text);
+    char *tail = text + head + reason.len;
+    if (reason.ptr != NULL)
+        memcpy(text + head, reason.ptr, reason.len);
+    snprintf(tail, words_max - head, "%s%s", cap,
              run->met_closed && run->receipt.status != EXEC_STORAGE_CLOSED
                  ? NODE_RPC_MET_CLOSED
                  : node_rpc_missing_text(run->missing));
+    return td_bytes_of(text, head + reason.len + strlen(tail));
 }
 
-void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *run)
+void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *run,
+                       const struct node_failure *top)
 {
-    char text[NODE_RPC_RUN_TEXT_BYTES];
-    node_rpc_run_text(text, run);
+    const struct td_bytes text = node_rpc_run_text(c, "", run, top);
     if (run->receipt.status == EXEC_REVERT)
-        node_rpc_fail_data(c, NODE_RPC_REVERTED, text, run->receipt.output);
+        node_rpc_fail_bytes(c, NODE_RPC_REVERTED, text, &run->receipt.output);
+    else if (run->receipt.status == EXEC_OUT_OF_GAS &&
+             strstr(node_failure_text(top, EXEC_OUT_OF_GAS), "out of gas") == NULL)
+        /* Without these words graph-node retries for ever. */
+        node_rpc_fail(c, NODE_RPC_SERVER, "%.*s: out of gas", (int)text.len,
+                      (const char *)text.ptr);
     else
-        node_rpc_fail(c, NODE_RPC_SERVER, "%s", text);
+        node_rpc_fail_bytes(c, NODE_RPC_SERVER, text, NULL);
 }
 
 void node_rpc_fail_capped(struct node_rpc_call *c, const struct exec_call_result *run,
@@ -126,4 +132,17 @@ void node_rpc_fail_capped(struct node_rpc_call *c, const struct exec_call_result
                       "gas required exceeds allowance (%" PRIu64 "): the call asks for %" PRIu64
                       ", more than this node's rpc.gas_cap",
                       run->gas_limit, asked);
+}
+
+bool node_rpc_is_below_floor(enum exec_tx_verdict v, const struct exec_tx *tx, uint64_t gas)
+{
+    return v == EXEC_TX_INTRINSIC_GAS && gas >= exec_tx_intrinsic_gas(tx);
+}
+
+const char *node_rpc_verdict_text(enum exec_tx_verdict v, const struct exec_tx *tx, uint64_t gas)
+{
+    /* Clients of earlier releases match on the second phrase. */
+    return node_rpc_is_below_floor(v, tx, gas)
+               ? "insufficient gas for floor data gas cost: intrinsic gas too low"
+               : exec_tx_verdict_text(v);
 }

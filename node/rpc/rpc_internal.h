@@ -142,6 +142,7 @@ struct node_rpc_request {
     uint32_t count;
     struct node_rpc_call *calls; /* [count] */
     enum node_rpc_scan scan;
+    struct td_bytes refused_id; /* in `body`: the first id of a batch that is too long, or empty */
     bool nomem;
     size_t allowance;                        /* bytes of answers left */
     size_t copied;                           /* bytes, by node_rpc_keep_copy */
@@ -191,6 +192,10 @@ node_rpc_fail(struct node_rpc_call *c, enum node_rpc_code code, const char *form
 /* With "data": hex. */
 void node_rpc_fail_data(struct node_rpc_call *c, enum node_rpc_code code, const char *message,
                         struct td_bytes data);
+/* With a message of any bytes, and data unless that is NULL.  Beyond the allowance the message is
+ * cut, and then the data is left out. */
+void node_rpc_fail_bytes(struct node_rpc_call *c, enum node_rpc_code code, struct td_bytes message,
+                         const struct td_bytes *data);
 /* By what a store, an arena or a run said; TD_OK does nothing. */
 void node_rpc_fail_error(struct node_rpc_call *c, enum td_error err, const char *what);
 /* c->out holds the result.  Beyond the allowance it becomes an error. */

@@ -102,6 +102,7 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
     if (out->status != EXEC_SUCCESS)
         s->newest = s->before[msg->depth];
     if (msg->depth == 0) {
+        node_failure_init(&s->failure, msg, out, s->env.upgrades);
         s->gas_left = (uint64_t)out->gas_left;
         s->run_env.base_fee = s->base_fee_paid;
     }
@@ -198,12 +199,12 @@ enum td_error node_simulator_call(struct node_simulator *s, struct node_simulato
     s->run_env.base_fee = s->base_fee_paid;
     s->newest = NULL;
     s->gas_left = 0;
+    s->failure.status = EXEC_SUCCESS;
     td_arena_reset(vm.arena);
     *out = (struct node_simulator_result){.run.gas_limit = tx->gas_limit};
     out->verdict = exec_tx_call(&vm, tx, s->metered, &out->run.receipt);
     out->run.missing = vm.missing;
     out->run.met_closed = vm.met_closed;
-    out->run.halt = vm.halt;
     enum td_error err = out->run.receipt.err != TD_OK ? out->run.receipt.err : s->err;
     if (err == TD_OK && out->verdict == EXEC_TX_OK)
         err = keep_results(s, out, tx);

@@ -6,6 +6,7 @@
  * in its arena. */
 #pragma once
 
+#include "node/rpc/failure.h"
 #include "node/rpc/precompiles.h"
 #include "node/rpc/state.h"
 
@@ -19,6 +20,7 @@ struct node_simulator {
     struct exec_block_env env;
     struct node_rpc_precompiles precompiles;
     struct exec_state *state;
+    struct node_failure failure; /* of the last call's top frame */
     /* The rest is the simulator's own. */
     struct node_rpc_worker *worker;
     struct node_rpc_state source;
@@ -36,6 +38,7 @@ struct node_simulator_result {
     struct exec_call_result run;  /* its receipt, with the output; a creation's is the code */
     uint64_t gas_peak;            /* gas used before the refund */
     struct node_receipt receipt;  /* type, success and logs */
+    struct td_bytes error;        /* the message of a failed call, which the caller fills */
     uint32_t shown_count;
     const struct node_log *shown; /* the logs, and among them transfers if they are traced */
 };

@@ -3,7 +3,8 @@
 #include "executor/volition.h"
 
 /* As the transactions of block `number` saw it. */
-static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exec_block_env *out)
+static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exec_block_env *out,
+                            struct td_hash *hash)
 {
     const struct node_genesis *g = c->rpc->backend.genesis;
     struct node_block block;
@@ -16,6 +17,7 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
     td_arena_rewind(&c->worker->arena, mark);
     if (err != TD_OK)
         return err;
+    *hash = block.hash;
     const struct exec_header h = {.version = bft_header_version(&block.header),
                                   .number = number,
                                   .ts_ms = block.header.ts_ms,
@@ -52,13 +54,12 @@ static enum td_error env_next(struct node_rpc_call *c, struct node_rpc_stage *s)
     return TD_OK;
 }
 
-/* ---- replaced precompiles */
+/* ---- hooks: they replace precompiles, keep the failure, and pass all on to the watcher */
 
 static void step(void *self, const struct exec_trace_step *at)
 {
     const struct exec_tracer *w = ((const struct node_rpc_stage *)self)->watcher;
-    if (w != NULL && w->step != NULL)
-        w->step(w->self, at);
+    w->step(w->self, at);
 }
 
 static void enter(void *self, const struct exec_message *msg)
@@ -66,12 +67,16 @@ static void enter(void *self, const struct exec_message *msg)
     const struct node_rpc_stage *s = self;
     if (s->watcher != NULL && s->watcher->enter != NULL)
         s->watcher->enter(s->watcher->self, msg);
-    node_rpc_precompiles_redirect(&s->precompiles, msg);
+    if (s->precompiles.any)
+        node_rpc_precompiles_redirect(&s->precompiles, msg);
 }
 
 static void leave(void *self, const struct exec_message *msg, const struct exec_outcome *out)
 {
-    const struct exec_tracer *w = ((const struct node_rpc_stage *)self)->watcher;
+    struct node_rpc_stage *s = self;
+    const struct exec_tracer *w = s->watcher;
+    if (msg->depth == 0)
+        node_failure_init(&s->failure, msg, out, s->env.upgrades);
     if (w != NULL && w->leave != NULL)
         w->leave(w->self, msg, out);
 }
@@ -87,9 +92,10 @@ static void destroy(void *self, const struct exec_message *msg, const struct td_
 void node_rpc_stage_watch(struct node_rpc_stage *s, const struct exec_tracer *watcher)
 {
     s->watcher = watcher;
-    s->redirector = (struct exec_tracer){
-        .self = s, .step = step, .enter = enter, .leave = leave, .destroy = destroy};
-    s->at.tracer = s->precompiles.any ? &s->redirector : watcher;
+    s->hooks = (struct exec_tracer){.self = s, .enter = enter, .leave = leave, .destroy = destroy};
+    if (watcher != NULL && watcher->step != NULL) /* a run without it gets the fast interpreter */
+        s->hooks.step = step;
+    s->at.tracer = &s->hooks;
 }
 
 static enum td_error add_stand_ins(struct node_rpc_stage *s, struct td_arena *arena)
@@ -133,12 +139,13 @@ bool node_rpc_stage_init_at(struct node_rpc_stage *out, struct node_rpc_call *c,
         !node_rpc_read_overrides(c, state_overrides.argument, state_overrides.v, &out->overrides))
         return false;
     out->pending = ref.pending;
+    out->failure = (struct node_failure){.status = EXEC_SUCCESS};
     node_rpc_state_init(&out->state, &c->rpc->backend, &w->state_arena, number);
-    enum td_error err = ref.pending ? env_next(c, out) : env_of(c, number, &out->env);
+    enum td_error err = ref.pending ? env_next(c, out) : env_of(c, number, &out->env, &out->parent);
     node_rpc_fail_error(c, err, "block");
     if (!node_rpc_read_block_overrides(c, block_overrides.argument, block_overrides.v, &out->env,
                                        &out->overridden) ||
-        !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades, false))
+        !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades))
         return false;
     out->reader = node_rpc_state_reader(&out->state);
     out->at = (struct exec_call_at){
@@ -148,6 +155,7 @@ bool node_rpc_stage_init_at(struct node_rpc_stage *out, struct node_rpc_call *c,
         .overrides = out->overrides.list,
         .override_count = out->overrides.count,
         .gas_cap = c->rpc->backend.gas_cap,
+        .chain_gas_limit = c->rpc->backend.genesis->params.gas_limit,
         .arena = &w->state_arena,
         .vm_arena = &w->vm_arena,
         .cancelled = node_rpc_state_late,

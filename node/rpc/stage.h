@@ -2,6 +2,7 @@
  * the state that stood there. */
 #pragma once
 
+#include "node/rpc/failure.h"
 #include "node/rpc/precompiles.h"
 #include "node/rpc/state.h"
 
@@ -14,10 +15,11 @@ struct node_rpc_stage {
     struct node_rpc_overridden overridden;
     struct node_rpc_precompiles precompiles;
     const struct exec_tracer *watcher; /* or NULL */
-    struct exec_tracer redirector;     /* at.tracer where precompiles are replaced */
+    struct exec_tracer hooks;          /* at.tracer */
+    struct node_failure failure;       /* of the last run's top frame */
     struct node_rpc_state state;
     struct exec_reader reader;
-    struct td_hash parent;
+    struct td_hash parent; /* of the block after the state */
 };
 
 /* An argument, or a member of one. */

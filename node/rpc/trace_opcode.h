@@ -11,10 +11,8 @@ struct node_opcode {
 };
 extern const struct node_opcode NODE_OPCODES[256];
 
-static inline const char *node_opcode_name(uint8_t opcode)
-{
-    return NODE_OPCODES[opcode].name == NULL ? "INVALID" : NODE_OPCODES[opcode].name;
-}
+/* Returns go-ethereum's name of any byte, as a static text. */
+const char *node_opcode_name(uint8_t opcode);
 
 static inline bool node_opcode_is_call(uint8_t opcode)
 {
@@ -27,7 +25,7 @@ static inline bool node_step_has_operands(const struct exec_trace_step *s)
     return s->stack_count >= NODE_OPCODES[s->opcode].in;
 }
 
-/* Bytes of a frame's memory; both figures stop at 2^32, which no gas pays for. */
+/* Bytes of a frame's memory; both figures stop at 2^40, which no gas pays for. */
 struct node_step_range {
     uint64_t offset, len;
 };
@@ -39,6 +37,17 @@ struct node_step_range node_step_writes(const struct exec_trace_step *s);
 struct td_bytes node_step_memory(const struct exec_trace_step *s, struct node_step_range range);
 /* The account that the instruction names; false if it names none. */
 bool node_step_account(const struct exec_trace_step *s, struct td_addr *out);
-/* Its gas as go-ethereum reports it: a call's includes what it passes on, a creation's does not.
- * The surcharge for reading a long program is left out. */
-uint64_t node_step_cost(const struct exec_trace_step *s, const struct node_trace_run *run);
+
+/* An instruction as go-ethereum shows it to tracers, which is after charging for it. */
+struct node_step_charge {
+    /* A call's gas includes what it passes on, a creation's does not.  The surcharge for reading a
+     * long program is left out. */
+    uint64_t gas;
+    uint64_t refund;                     /* the transaction's, with this instruction's part */
+    char error[NODE_FAILURE_TEXT_BYTES]; /* why it cannot begin; empty if it can */
+};
+
+/* Works out the charge under protocol version upgrades + 1.  If `run` is NULL, what depends on the
+ * state is left out. */
+void node_step_charge(struct node_step_charge *out, const struct exec_trace_step *s,
+                      uint32_t upgrades, const struct node_trace_run *run);

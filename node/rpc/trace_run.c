@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/core/hex.h"
 #include "node/rpc/format.h"
 #include "node/rpc/recover.h"
 #include "node/rpc/replay.h"
@@ -259,7 +260,8 @@ bool node_rpc_trace_call(struct node_rpc_call *c, struct node_rpc_stage *stage,
         node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
     node_rpc_fail_stage(c, err);
     if (result.verdict != EXEC_TX_OK)
-        node_rpc_fail(c, NODE_RPC_SERVER, "%s", exec_tx_verdict_text(result.verdict));
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s",
+                      node_rpc_verdict_text(result.verdict, run.tx, result.gas_limit));
     node_rpc_fail_capped(c, &result, run.tx->gas_limit);
     if (c->done)
         return false;
@@ -312,9 +314,12 @@ void node_rpc_trace_midway(struct node_rpc_call *c, struct node_rpc_stage *stage
     if (node_rpc_load(c, stage->state.number, true, true, &block) != TD_OK)
         return;
     if (index > 0 && index >= block.receipt_count) {
+        char hash[TD_HASH_TEXT_BYTES];
+        td_hash_print(hash, &block.hash);
         node_rpc_fail(c, NODE_RPC_SERVER,
-                      "transaction index %" PRIu64 " out of range: the block has %u transactions",
-                      index, block.receipt_count);
+                      "transaction index %" PRIu64
+                      " out of range for block %s: it has %u transactions",
+                      index, hash, block.receipt_count);
         return;
     }
     m.payload_index = block.receipt_count == 0 ? 0 : block.receipts[index].payload_index;

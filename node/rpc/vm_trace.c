@@ -53,12 +53,13 @@ static void step(void *self, const struct exec_trace_step *s)
     struct node_text *out = t->run->out;
     if (out->failed)
         return;
-    const uint64_t cost = node_step_cost(s, t->run);
+    struct node_step_charge charge;
+    node_step_charge(&charge, s, t->run->upgrades, t->run);
     close_pending(out, p, s);
     *p = (struct node_vm_pending){.open = true,
                                   .opcode = s->opcode,
-                                  .cost = cost,
-                                  .gas_left = (uint64_t)s->gas - cost,
+                                  .cost = charge.gas,
+                                  .gas_left = (uint64_t)s->gas - charge.gas,
                                   .memory = s->opcode == EXEC_OP_MLOAD ? node_step_reads(s)
                                                                        : node_step_writes(s)};
     if (s->opcode == EXEC_OP_SSTORE && node_step_has_operands(s)) {
@@ -68,7 +69,8 @@ static void step(void *self, const struct exec_trace_step *s)
     node_text_item(out);
     node_text_open(out, '{');
     node_trace_put_number(out, "pc", s->pc);
-    node_text_put_string(out, "op", node_opcode_name(s->opcode));
+    const char *name = NODE_OPCODES[s->opcode].name;
+    node_text_put_string(out, "op", name != NULL ? name : "INVALID");
 }
 
 static struct td_bytes code_of(const struct node_trace_run *run, const struct exec_message *msg)

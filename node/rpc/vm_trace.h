@@ -21,7 +21,7 @@ struct node_vm_pending {
 struct node_vm_trace {
     const struct node_trace_run *run;
     bool entered;
-    struct node_vm_pending pending[EXEC_CALL_DEPTH_MAX + 1u]; /* by depth */
+    struct node_vm_pending pending[EXEC_CALL_DEPTH_MAX + 2u]; /* by depth */
 };
 
 /* The hooks borrow *t.  Nobody else may write to run->out until node_vm_trace_end. */

@@ -40,12 +40,12 @@ const flatten = (frame) => [frame, ...(frame.calls ?? []).flatMap(flatten)];
 
 // Gives each instruction in the form of structLogs.
 const STEP_SCRIPT = `{
-  all: [], fault() { this.all[this.all.length - 1].failed = true; }, result() { return this.all; },
+  all: [], fault() {}, result() { return this.all; },
   step(log) {
     const stack = [];
     for (let i = log.stack.length(); i--;) stack.push("0x" + log.stack.peek(i).toString(16));
     this.all.push({ pc: log.getPC(), op: log.op.toString(), gas: log.getGas(), gasCost: log.getCost(), depth: log.getDepth(),
-      stack, memory: toHex(log.memory.slice(0, log.memory.length())), failed: log.getError() });
+      stack, memory: toHex(log.memory.slice(0, log.memory.length())) });
   },
 }`;
 
@@ -157,10 +157,9 @@ export const withIndexers = (http) => besideAnvil(http, KEY, async (other, accou
       const seen = await ask("debug_traceTransaction", all, { tracer: STEP_SCRIPT, timeout: "30s" });
       const { structLogs } = await ask("debug_traceTransaction", all, { enableMemory: true });
       assert.equal(seen.length, structLogs.length);
-      seen.forEach(({ failed, gasCost, ...step }, i) => {
-        const { pc, op, gas, depth, stack, memory } = structLogs[i];
-        assert.deepEqual(step, { pc, op, gas, depth, stack, memory: `0x${memory.join("").replaceAll("0x", "")}` });
-        if (!failed && op !== "CREATE2") assert.equal(gasCost, structLogs[i].gasCost, op);
+      seen.forEach((step, i) => {
+        const { pc, op, gas, gasCost, depth, stack, memory = [] } = structLogs[i];
+        assert.deepEqual(step, { pc, op, gas, gasCost, depth, stack, memory: `0x${memory.join("").replaceAll("0x", "")}` });
       });
     }],
   ].filter(Boolean));

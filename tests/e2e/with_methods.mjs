@@ -10,7 +10,7 @@ const KEY = "0xdbda1821b80551c9d65939329250298aa3472ba22feea921c0cf5d620ea67b97"
 
 // Of blobs, withdrawals, beacon chain and requests, which Tandem has not (docs/reference/rpc.md, Blocks).
 const ABSENT = new Set(["blobGasUsed", "excessBlobGas", "parentBeaconBlockRoot", "requestsHash", "withdrawals",
-  "withdrawalsRoot", "baseFeePerBlobGas", "blobGasUsedRatio", "blobGasPrice"]);
+  "withdrawalsRoot", "blobGasPrice"]);
 
 const kind = (v) => Array.isArray(v) ? "list" : v === null ? "null" : typeof v !== "string" ? typeof v : /^0x/.test(v) ? "hex" : "text";
 

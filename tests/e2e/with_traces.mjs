@@ -61,7 +61,8 @@ export const withTraces = (http) => besideAnvil(http, KEY, (other, account, send
         const { error, refund, ...rest } = step;
         // What an instruction would have cost that failed, everybody says differently.
         const ends = theirs.structLogs[i + 1]?.depth < depth && !["RETURN", "STOP", "REVERT", "SELFDESTRUCT"].includes(op);
-        if (ends) assert.deepEqual([step.pc, step.op, step.gas, step.depth], [pc, op, gas, depth], `step ${i}`);
+        // Unlike geth, anvil counts the gas that a creation passes on.
+        if (ends || op.startsWith("CREATE")) assert.deepEqual([step.pc, step.op, step.gas, step.depth], [pc, op, gas, depth], `step ${i}`);
         else assert.deepEqual(rest, { pc, op, gas, gasCost, depth, stack, ...(storage && { storage }) }, `step ${i}`);
       });
     }],

@@ -1,5 +1,5 @@
-/* Each argument and option has its effect or is refused.  Method: a table of calls, each with a
- * part that its answer must have and one that it must not. */
+/* Each argument and option has its effect, or is refused or skipped as in go-ethereum.  Method: a
+ * table of calls, each with a part that its answer must have and one that it must not. */
 #include "node/rpc/filters.h"
 #include "tests/node/rpc_table.h"
 
@@ -82,15 +82,15 @@ Test(rpc_arguments, calls_and_their_overrides)
         {"eth_call", "{'To':'" IDENTITY "','DATA':'0x07'}", "'0x07'", NULL},
         {"eth_call", RUN("0x", ",'hash':'0x1','v':'0x1','type':'0x2','nonce':'0x9'"), "'0x'", NULL},
         {"eth_call", RUN("0x", ",'blobs':[],'maxFeePerBlobGas':'0x1','type':'0x7e'"), "'0x'", NULL},
-        {"eth_call", RUN("0x", ",'type':'0x3'"), "type not supported", NULL},
-        {"eth_call", RUN("0x", ",'type':'0x71'"), "type not supported", NULL},
+        {"eth_call", RUN("0x", ",'type':'0x3'"), "'0x'", NULL},
+        {"eth_call", RUN("0x", ",'type':'0x71'"), "'0x'", NULL},
         {"eth_call", RUN("0x", ",'blobVersionedHashes':['0x01']"), "no blobs", NULL},
         {"eth_call", RUN("0x", ",'blobs':['0x01']"), "no blobs", NULL},
         {"eth_call", RUN("0x", ",'commitments':['0x01']"), "no blobs", NULL},
         {"eth_call", RUN("0x", ",'proofs':['0x01']"), "no blobs", NULL},
         {"eth_call", RUN("0x", ",'maxFeePerBlobGas':1"), "maxFeePerBlobGas: want", NULL},
         {"eth_call", RUN("0x", ",'chainId':'0x1'"), "chainId does not match", NULL},
-        {"eth_call", RUN("0x", ",'data':'0x01','Input':'0x02'"), "not equal", NULL},
+        {"eth_call", "{'to':'" IDENTITY "','data':'0x01','Input':'0x02'}", "'0x02'", NULL},
         {"eth_call", RUN("0x", ",'gasPrice':'0x1','maxPriorityFeePerGas':'0x1'"), "both", NULL},
         {"eth_estimateGas", RUN("0x", ",'accessList':[{'Address':'" B "'}]"), "'0x5b68'", NULL},
 
@@ -106,11 +106,12 @@ Test(rpc_arguments, calls_and_their_overrides)
          "'}}",
          "'0x07'", NULL},
         {"eth_call",
-         "{'to':'" IDENTITY "','data':'0x07'},'latest',{'" IDENTITY "':{'nonce':'0x1'}}", "'0x07'",
+         "{'to':'" IDENTITY "','data':'0x07'},'latest',{'" IDENTITY "':{'nonce':'0x1'}}", "'0x'",
          NULL},
-        {"eth_createAccessList", "{},'latest',{" CODE(IDENTITY, "0x00") "}", "a precompile", NULL},
+        {"eth_createAccessList", "{},'latest',{" CODE(IDENTITY, "0x00") "}", "'accessList':[]",
+         NULL},
         {"eth_call", "{},'latest',{" CODE(BRIDGE, "0x00") "}", "a system contract", NULL},
-        {"eth_call", "{},'latest',{'" A "':{'storage':{'0x1':'0x1'}}}", "member storage", NULL},
+        {"eth_call", "{},'latest',{'" A "':{'storage':{'0x1':'0x1'}}}", "'0x'", NULL},
 
         {"eth_call", RUN(RETURNS("42"), "") ",{'Time':'0x9','BeaconRoot':null}", WORD("09"), NULL},
         {"eth_call", RUN(RETURNS("44"), "") ",{'random':'" WORD("09") "'}", WORD("09"), NULL},
@@ -123,9 +124,9 @@ Test(rpc_arguments, calls_and_their_overrides)
 
         {"eth_simulateV1", "{'BlockStateCalls':[{'Calls':[{}]}],'Validation':true}", "-38012",
          NULL},
-        {"eth_simulateV1", "{'blockStateCalls':[{}],'validate':true}", "member validate", NULL},
-        {"eth_simulateV1", "{'blockStateCalls':[{'stateOverride':{'" A "':{}}}]}",
-         "member stateOverride", NULL},
+        {"eth_simulateV1", "{'blockStateCalls':[{}],'validate':true}", "'calls':[]", NULL},
+        {"eth_simulateV1", "{'blockStateCalls':[{'stateOverride':{'" A "':{}}}]}", "'calls':[]",
+         NULL},
     };
     CHECK(ROWS);
 }
@@ -143,28 +144,27 @@ Test(rpc_arguments, traces)
          WORD("05"), NULL},
         {"debug_traceCall", "{},'pending',{'txIndex':'0x0'}", "txIndex", NULL},
         {"debug_traceCall", "{},'0x0',{'txIndex':'0x0'}", "txIndex", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'txIndex':'0x1'}", "member txIndex", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'stateOverrides':{'" A "':{}}}", "member stateO",
+        {"debug_traceBlockByNumber", "'0x1',{'txIndex':'0x1'}", "structLogs", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{'stateOverrides':{'" A "':{}}}", "structLogs", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{'overrides':{'osakaTime':0}}", "cannot be changed",
          NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'overrides':{'osakaTime':0}}", "member overr", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{" CALLS ",'onlyTopCall':true}", "member onlyT", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{" CALLS ",'tracerConfig':{'withLogs':true}}",
-         "member withLogs", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{" CALLS ",'onlyTopCall':true}", "CREATE", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{" CALLS ",'tracerConfig':{'withLogs':true}}", "CREATE",
+         "'logs'"},
         {"debug_traceBlockByNumber", "'0x1',{" CALLS ",'tracerConfig':'{}'}", "an object", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'tracerConfig':{'withLog':true}}", "member with",
-         NULL},
+        {"debug_traceBlockByNumber", "'0x1',{'tracerConfig':{'withLog':true}}", "structLogs", NULL},
         /* As a Go program writes go-ethereum's own structure. */
         {"debug_traceBlockByNumber",
          "'0x1',{'EnableMemory':false,'Debug':false,'Limit':0,'Tracer':'callTracer','Reexec':128,"
          "'Timeout':'1m30.5s','TracerConfig':{'withLog':true,'diffMode':false}}",
          "'logs'", NULL},
-        {"debug_traceCall", TRACE("0x00", "", "'disableMemory':false"), "'memory'", NULL},
-        {"debug_traceCall", TRACE("0x00", "", "'disableMemory':true"), "STOP", "'memory'"},
+        {"debug_traceCall", TRACE("0x5f51", "", "'disableMemory':false"), "'memory'", NULL},
+        {"debug_traceCall", TRACE("0x5f51", "", "'disableMemory':true"), "STOP", "'memory'"},
         {"debug_traceCall", TRACE("0x00", "", "'timeout':'0s'"), "execution timeout", NULL},
         {"debug_traceBlockByNumber", "'0x1',{'timeout':'0s'}", "execution timeout", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'timeout':'5'}", "timeout: want", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'timeout':'-1s'}", "timeout: want", NULL},
-        {"debug_traceBlockByNumber", "'0x1',{'timeout':'1sx'}", "timeout: want", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{'timeout':'5'}", "invalid duration", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{'timeout':'-1s'}", "invalid duration", NULL},
+        {"debug_traceBlockByNumber", "'0x1',{'timeout':'1sx'}", "invalid duration", NULL},
     };
     CHECK(ROWS);
 }
@@ -191,15 +191,15 @@ Test(rpc_arguments, blocks_logs_and_lists)
     static const struct row ROWS[] = {
         {"eth_getCode", "'" MADE "',{'BlockNumber':'0x0','blockHash':null}", "'0x'", NULL},
         {"eth_getCode", "'" MADE "',{'blockNumber':'0x1','requireCanonical':true}", "'0x36", NULL},
-        {"eth_getCode", "'" MADE "',{'blockNumber':'0x1','txIndex':'0x0'}", "member txIndex", NULL},
+        {"eth_getCode", "'" MADE "',{'blockNumber':'0x1','txIndex':'0x0'}", "'0x36", NULL},
         {"eth_getLogs", "{'FromBlock':'0x1'}", MADE, NULL},
-        {"eth_getLogs", "{'fromBlock':'0x1','addresses':['" A "']}", "member addresses", NULL},
-        {"eth_newFilter", "{'limit':1}", "member limit", NULL},
+        {"eth_getLogs", "{'fromBlock':'0x1','addresses':['" A "']}", MADE, NULL},
+        {"eth_newFilter", "{'limit':1}", "'0x", NULL},
         {"eth_subscribe", "'logs',{'fromBlock':'0x0','toBlock':'latest','filter':{}}", "'0x", NULL},
         {"eth_subscribe", "'logs',{'blockHash':'" WORD("01") "'}", "use eth_getLogs", NULL},
         {"eth_subscribe", "'newHeads',{}", "'0x", NULL},
         {"eth_subscribe", "'newHeads',true", "too many arguments", NULL},
-        {"eth_subscribe", "'transactionReceipts',{'from':'" A "'}", "member from", NULL},
+        {"eth_subscribe", "'transactionReceipts',{'from':'" A "'}", "'0x", NULL},
         {"eth_sendRawTransactionSync", "'0x00',-1", "whole milliseconds", NULL},
         {"tandem_getWithdrawals", "{'from':'" A "'}", "member from", NULL},
         {"tandem_getTransfers", "{'token':'" A "'}", "member token", NULL},
@@ -231,12 +231,12 @@ Test(rpc_arguments, a_pending_filter_tells_what_it_missed)
     check((struct row){"eth_getFilterChanges", id, "['0x", NULL});
 }
 
-Test(rpc_arguments, a_reason_that_is_cut_says_so)
+Test(rpc_arguments, a_long_reason_is_whole)
 {
     /* Error(string) of 512 bytes, of which the first 416 are 0x61. */
     check((struct row){"eth_call",
                        RUN("0x6308c379a05f5260206020526102006040526101ff5b60618153600190038060"
                            "5f1060155750610244601cfd",
                            ""),
-                       "aaa...'", NULL});
+                       "aaa", "..."});
 }

@@ -99,9 +99,9 @@ Test(rpc_calls, batches_up_to_a_thousand)
         if (count == 1000)
             cr_expect_eq(strlen(answer), 1000u * (sizeof(CHAIN_ID("1")) - 1u) + 999u + 2u);
         else
-            cr_expect_str_eq(
-                answer, FAILS("null", "-32005",
-                              "batch of more than 1000 calls (rpc.max_batch_calls): send several"));
+            cr_expect_str_eq(answer, "[" FAILS("1", "-32600",
+                                               "batch too large: more than 1000 calls "
+                                               "(rpc.max_batch_calls): send several") "]");
         free(text);
     }
 }
@@ -139,7 +139,7 @@ Test(rpc_calls, a_first_string_reads_as_any_other)
             (void)snprintf(text[blanks], sizeof *text, "%s", answer);
         }
         cr_expect_str_eq(text[0], text[1], "%zu", i);
-        cr_expect_eq(strstr(text[0], "result") != NULL, i == 0 || i == 2, "%zu: %s", i, text[0]);
+        cr_expect_eq(strstr(text[0], "result") != NULL, i <= 2, "%zu: %s", i, text[0]);
     }
 }
 

@@ -255,10 +255,10 @@ Test(rpc_chain, wrong_arguments_are_named)
          ERROR("-32602", "invalid argument 1: want one of blockHash and blockNumber")},
         {"eth_getBalance", "\"0x7700000000000000000000000000000000000001\",[]",
          ERROR("-32602", "invalid argument 1: want a block's number or tag")},
-        {"eth_getStorageAt", "\"0x7700000000000000000000000000000000000001\",\"0x\"",
+        {"eth_getStorageAt", "\"0x7700000000000000000000000000000000000001\",\"0xg\"",
          ERROR("-32602", "invalid argument 1: want a slot, 0x and 1 to 64 hex digits")},
         {"eth_getBlockByNumber", "\"latest\",1",
-         ERROR("-32602", "invalid argument 1: want true or false")},
+         ERROR("-32602", "invalid argument 1: want true or false, a json boolean")},
         {"eth_getBlockByHash", "\"latest\",false",
          ERROR("-32602", "invalid argument 0: want a hash, 0x and 64 hex digits")},
         {"eth_sendRawTransaction", "\"0x123\"",
@@ -271,11 +271,8 @@ Test(rpc_chain, wrong_arguments_are_named)
                          "leading zeros")},
         {"eth_call", "{},\"latest\",{\"0x1\":{}}",
          ERROR("-32602", "invalid argument 2: want addresses for keys, 0x and 40 hex digits")},
-        {"eth_call", "{},\"latest\",{\"0x7700000000000000000000000000000000000001\":{\"x\":1}}",
-         ERROR("-32602", "invalid argument 2: unknown member x (known: balance nonce code state "
-                         "stateDiff movePrecompileToAddress)")},
-        {"eth_call", "{},\"latest\",{},{\"gasLimit\":\"0x0\"}",
-         ERROR("-32602", "invalid argument 3: gasLimit: want 1 or more")},
+        {"eth_simulateV1", "{\"blockStateCalls\":[{\"blockOverrides\":{\"gasLimit\":\"0x0\"}}]}",
+         ERROR("-32602", "invalid argument 0: gasLimit: want 1 or more")},
         {"eth_feeHistory", "\"0x1\",\"latest\",[50,50]",
          ERROR("-32000", "invalid reward percentile: want 0 to 100, each above the one before")},
         {"eth_feeHistory", "1.5,\"latest\"",
@@ -307,7 +304,7 @@ Test(rpc_chain, fees)
     expect_part(p, "\"oldestBlock\":\"0x0\"");
     cr_expect(strstr(p, "reward") == NULL);
     expect("eth_feeHistory", "\"0x0\",\"latest\"",
-           "{\"oldestBlock\":\"0x5\",\"baseFeePerGas\":[],\"gasUsedRatio\":[]}");
+           "{\"oldestBlock\":\"0x0\",\"gasUsedRatio\":null}");
 }
 
 /* A block with one creation that uses up `gas`. */

@@ -468,7 +468,10 @@ Test(rpc_moments, lookups_of_what_is_not_there)
         {"eth_getRawTransactionByBlockNumberAndIndex", "\"0x1\",\"0x1\"", "\"0x\""},
         {"debug_getRawTransaction", NONE, "\"0x\""},
         {"debug_getRawHeader", "\"0x2\"", "\"0x\""},
-        {"debug_getRawBlock", NONE, ERROR("-32000", "block not found")},
+        {"debug_getRawBlock", NONE,
+         ERROR(
+             "-32000",
+             "block #[1 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0] not found")},
         {"debug_getRawReceipts", "\"0x0\"", "[]"},
         {"debug_getRawReceipts", "\"0x2\"", "null"},
         {"eth_getStorageValues", "{}", ERROR("-32602", "invalid argument 0: empty request")},

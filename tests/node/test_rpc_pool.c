@@ -95,7 +95,7 @@ Test(rpc_pool, refusals_in_the_words_that_wallets_know)
     tx.value = (struct exec_u256){{0, 0, 1, 0}};
     expect(hand_in(0, tx), ERROR("insufficient funds for gas * price + value"));
     expect(rpc_call(&w, 0, "eth_sendRawTransaction", "\"0x\""),
-           ERROR("rlp: malformed transaction"));
+           ERROR("typed transaction too short"));
     expect(rpc_call(&w, 0, "eth_sendRawTransaction", "\"0x03c0\""),
            ERROR("transaction type not supported"));
     expect(rpc_call(&w, 0, "eth_sendRawTransaction", "\"0xc0\""),

@@ -78,9 +78,9 @@ Test(rpc_run, failures)
            "\"data\":\"0x4e487b71"
            "0000000000000000000000000000000000000000000000000000000000000011\"}");
     expect(run("eth_call", "\"data\":\"0x04\"", "", "null"),
-           "{\"code\":-32000,\"message\":\"invalid opcode\"}");
+           "{\"code\":-32000,\"message\":\"invalid opcode: INVALID\"}");
     expect(run("eth_estimateGas", "\"data\":\"0x04\"", "", "null"),
-           "{\"code\":-32000,\"message\":\"invalid opcode\"}");
+           "{\"code\":-32000,\"message\":\"invalid opcode: INVALID\"}");
     expect(run("eth_call", "\"data\":\"0x06\",\"gas\":\"0x100000\"", "", "null"),
            "{\"code\":-32000,\"message\":\"out of gas\"}");
     expect_part(run("eth_estimateGas", "\"data\":\"0x06\"", "", "null"), "(txNativeMax)");
@@ -98,10 +98,6 @@ Test(rpc_run, failures)
         "specified\"}");
     expect(rpc_call(&w, 0, "eth_call", "{\"chainId\":\"0x1\"}"),
            "{\"code\":-32000,\"message\":\"chainId does not match node's (have=1, want=271828)\"}");
-    expect(rpc_call(&w, 0, "eth_call", "{\"data\":\"0x01\",\"input\":\"0x02\"}"),
-           "{\"code\":-32000,\"message\":\"both \\u0022data\\u0022 and \\u0022input\\u0022 are set "
-           "and "
-           "not equal\"}");
     expect(rpc_call(&w, 0, "eth_call", "{\"to\":\"" AT "\",\"gas\":\"0x1\"}"),
            "{\"code\":-32000,\"message\":\"intrinsic gas too low\"}");
 }
@@ -156,7 +152,7 @@ Test(rpc_run, estimates)
     p = run("eth_createAccessList", "\"data\":\"0x01\"", "", "null");
     expect_part(p, "{\"accessList\":[{\"address\":\"" AT "\",\"storageKeys\":[\"" ONE "\"]}]");
     p = run("eth_createAccessList", "\"data\":\"0x02\"", "", "null");
-    expect_part(p, "\"error\":\"execution reverted: no ya\\ufffd\"");
+    expect_part(p, "\"error\":\"execution reverted\"");
     expect(rpc_call(&w, 0, "eth_estimateGas",
                     "{\"from\":\"" RICH "\",\"to\":\"" AT
                     "\",\"data\":\"0x00\",\"gas\":\"0x5208\"}"),

@@ -109,6 +109,32 @@ class Served(unittest.TestCase):
         genesis = bytes.fromhex(self.rpc.block("0x0")["hash"][2:])
         self.assertEqual(self.rpc("eth_config")["current"]["forkId"], f"0x{zlib.crc32(genesis):08x}")
 
+    def test_a_new_home_caps_what_is_paid_above_the_base_fee(self):
+        def offer(nonce, tip, cap=10**17):
+            return Key(KEY).signed(unsigned(nonce, ADDRESS, 0, gas=50_000, tip=tip, cap=cap))
+        self.start()
+        most, dear = 10**18 // 50_000, offer(0, 10**15)
+        refusal = {"code": -32000, "message": "tx fee (50.00 ether) exceeds the configured cap (1.00 ether)"}
+        for method in "eth_sendRawTransaction", "eth_sendRawTransactionSync":
+            for reply in (self.rpc.reply(method, dear), Client(f"{self.rpc}/encrypted").reply(method, dear),
+                          *over_websocket(self.ports["rpc.ws"], "localhost", request(method, dear))[1]):
+                self.assertEqual(reply.get("error"), refusal)
+        for tx in offer(0, most + 1), offer(0, 2**255, 2**255):
+            self.assertIn("configured cap", str(self.rpc.reply("eth_sendRawTransaction", tx)))
+        price = most + int(self.rpc("eth_baseFee"), 16)
+        taken = self.rpc.many("eth_sendRawTransaction", [[offer(0, most)], [offer(1, price, price)]])
+        self.assertEqual(self.known(taken), [True, True])
+
+    def test_an_existing_home_gets_no_fee_cap(self):
+        config = self.home / "tandem.toml"
+        for make_old in lambda: config.write_text(""), config.unlink:
+            make_old()
+            self.run_ok("init", "--node.name=old")
+            self.assertNotIn("\ntx_fee_cap_gwei", config.read_text())
+        self.start()
+        dear = Key(KEY).signed(unsigned(0, ADDRESS, 0, tip=10**15, cap=10**15))
+        self.assertEqual(self.known([self.rpc("eth_sendRawTransaction", dear)]), [True])
+
     def test_by_default_a_call_gets_at_least_what_release_0_2_gave(self):
         for block, cap in ((30_000_000, 50_000_000), (80_000_000, 80_000_000), (10**9, 2**28)):
             self.home = self.folder / str(block)

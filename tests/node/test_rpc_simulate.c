@@ -191,7 +191,7 @@ Test(rpc_simulate, errors_have_the_specifications_codes)
     } CASES[] = {
         {"false", "", "-32602"},
         {"false", "{'calls':7}", "-32602"},
-        {"false", "{'blockOverrides':{'withdrawals':[{}]}}", "-32602"},
+        {"false", "{'blockOverrides':{'withdrawals':[{}]}}", "-32000"},
         {"true",
          "{'stateOverrides':{'" A "':{'nonce':'0x1'}},'calls':[{'from':'" A "','nonce':'0x0'}]}",
          "-38010"},
@@ -223,7 +223,8 @@ Test(rpc_simulate, errors_have_the_specifications_codes)
     }
     ask("eth_simulateV1",
         "{'blockStateCalls':[{'blockOverrides':{'number':'0x101'},'calls':[{'input':'0xfe'}]}]}");
-    expect("255/calls/0/error", "{'code':-32015,'message':'vm execution error: invalid opcode'}");
+    expect("255/calls/0/error",
+           "{'code':-32015,'message':'vm execution error: invalid opcode: INVALID'}");
 }
 
 /* ---- prestateTracer */

@@ -125,7 +125,7 @@ Test(rpc_version, a_call_is_bounded_by_gas_and_an_estimate_names_the_cap)
 Test(rpc_version, a_halt_keeps_its_reason)
 {
     static const char *const CASES[][2] = {
-        {"fe", "\"invalid opcode\""},
+        {"fe", "\"invalid opcode: INVALID\""},
         {"5f56", "\"invalid jump destination\""},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {

@@ -1,4 +1,4 @@
-foreach unit : ['access', 'call', 'estimate', 'overlay']
+foreach unit : ['call', 'estimate', 'overlay']
   test('executor_call_' + unit,
     executable('test_executor_call_' + unit, 'test_' + unit + '.c', link_with: evm_world,
       dependencies: [executor, criterion]),

@@ -235,11 +235,11 @@ Test(executor_estimate, the_balance_bounds_the_limit)
     struct exec_estimate e = estimate(&tx);
     cr_expect_eq(e.highest, 30000);
     cr_expect_eq(e.verdict, EXEC_ESTIMATE_ALLOWANCE);
-    tx.value = exec_u256_of(300015); /* nothing left for gas */
+    tx.value = exec_u256_of(300014); /* too little left for one gas */
     e = estimate(&tx);
     cr_expect_eq(e.highest, 0);
     cr_expect_eq(e.verdict, EXEC_ESTIMATE_ALLOWANCE);
-    tx.value = exec_u256_of(300016);
+    tx.value = exec_u256_of(300015);
     e = estimate(&tx);
     cr_expect_eq(e.verdict, EXEC_ESTIMATE_REFUSED);
 }
