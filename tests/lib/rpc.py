@@ -139,9 +139,12 @@ class Client:
 
 @contextlib.contextmanager
 def websocket(address, call, path="/", host=None, binary=False, timeout=None):
-    """Sends one short call to (host, port). Yields the upgrade's HTTP status and an iterator of the messages."""
+    """Sends a call to (host, port). Yields the upgrade's HTTP status and a generator of the messages,
+    whose send() makes a further call."""
     def send(opcode, payload):
-        length = bytes([0x80 | len(payload)]) if len(payload) < 126 else b"\xfe" + len(payload).to_bytes(2)
+        size = len(payload)
+        length = (bytes([0x80 | size]) if size < 126 else b"\xfe" + size.to_bytes(2) if size < 2**16 else
+                  b"\xff" + size.to_bytes(8))
         s.sendall(bytes([0x80 | opcode]) + length + bytes(4) + payload)
 
     def messages():
@@ -154,8 +157,8 @@ def websocket(address, call, path="/", host=None, binary=False, timeout=None):
             assert head[0] in (0x81, 0x89), "neither text nor a ping"
             if head[0] == 0x89:
                 send(10, payload)
-            else:
-                yield json.loads(payload)
+            elif further := (yield json.loads(payload)):
+                send(1, json.dumps(further).encode())
 
     with socket.create_connection(address, timeout) as s, s.makefile("rb") as stream:
         s.sendall(f"GET {path} HTTP/1.1\r\nHost: {host or address[0]}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
