@@ -15,5 +15,6 @@ walk        its command line, network and stages         proofs      prove and f
 commands    a command, and a user's account              bridge      deposit, withdraw, claim; the bridge's books
 settlement  the contracts' state, the mock verifier      exits       rebuild and escape
 governance  the timelock and the council                 validators  joining, signing together, eras
+balances    every balance, recomputed as by an exchange
 committee, tee, two_chains, portal, package, load        stored, upgrades  networks of earlier releases
 """

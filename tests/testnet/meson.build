@@ -32,6 +32,8 @@ test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'),
 # The same with SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
+test('testnet-exchange', find_program('python3'), args: [files('exchange.py'), tandem],
+  suite: ['e2e', 'testnet', 'campaign'], timeout: 1200, env: test_env)
 # The contracts take minutes to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem],
