@@ -5,8 +5,9 @@ from tests.differential.calls import A_CALL, CALL_TRACER, simulation
 from tests.differential.chains import NO_HASH
 from tests.differential.contracts import BOMB, DELEGATED, ENV, STORE
 from tests.lib import abi
+from tests.lib.rpc import request
 
-PLAIN = {"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}
+PLAIN = {name: value for name, value in request("eth_chainId").items() if name != "params"}
 BODIES = {
     "no params": PLAIN,
     **{f"without {left_out}": {name: PLAIN[name] for name in PLAIN if name != left_out} for left_out in PLAIN},

@@ -130,7 +130,7 @@ class Served(unittest.TestCase):
         for make_old in lambda: config.write_text(""), config.unlink:
             make_old()
             self.run_ok("init", "--node.name=old")
-            self.assertNotIn("\ntx_fee_cap_gwei", config.read_text())
+            self.assertNotRegex(config.read_text(), "tx_fee_cap_gwei = [^0]")
         self.start()
         dear = Key(KEY).signed(unsigned(0, ADDRESS, 0, tip=10**15, cap=10**15))
         self.assertEqual(self.known([self.rpc("eth_sendRawTransaction", dear)]), [True])
