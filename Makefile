@@ -23,7 +23,7 @@ SEED ?= 1
 DEVICE ?= 0
 # Of `make gpu` and `make gpu-emulated`: fast, plain, kernels, block, blocks, final, figures, sanitizer.
 PARTS ?=
-# Options of the script behind `make upgrade`, `make large` and `make throughput`, such as --no-proof.
+# Options of the script behind a campaign, such as --no-proof or "--l1 geth".
 ARGS ?=
 # What `make test` leaves to `make test-long`.
 LONG_SUITES := long once shell e2e
@@ -190,7 +190,7 @@ tutorial: tutorial-deps ## the tutorial's commands, with one proof (ARGS=--no-pr
 	@python3 tests/testnet/tutorial.py $(ARGS) $(BUILD)/tandem
 
 main-job: programs ## `make testnet` until a transfer and a large call are finalized on L1
-	@tools/main_job.sh $(BUILD)
+	@tools/main_job.sh $(BUILD) $(ARGS)
 
 geth-job: programs geth npm-dapps ## four validators on geth, through a reorg and a crash, to a claim; ARGS=--no-proof
 	@python3 tests/testnet/geth_job.py $(ARGS) $(BUILD)/tandem

@@ -15,7 +15,7 @@ OLD ?=
 # `make release-check` runs every described target above "Measure", so that a new one cannot be forgotten.
 DESCRIBED := sed -nE '/^\#\#@ Measure/q; s/^([a-z0-9-]+):[^\#]*\#\# .*/\1/p' tests/campaigns.mk
 # `ci` or another campaign does all that these do.
-COVERED := found-job model upgrade workloads
+COVERED := features-walk found-job model upgrade workloads
 CAMPAIGNS ?= ci geth-job tutorial tidy $(filter-out $(COVERED),$(shell $(DESCRIBED)))
 
 ##@ Test as users do
@@ -35,7 +35,7 @@ large: programs ## a 2^24-gas transaction and a 30 M block, finalized; resumes i
 
 bridge: programs ## bridge commands under L1 reorgs and interruptions; no proofs
 	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e
-	@python3 tests/testnet/bridge.py $(BUILD)/tandem
+	@python3 tests/testnet/bridge.py $(ARGS) $(BUILD)/tandem
 
 exit-walk: programs ## every way out for money, with three proofs; logs in build/exit-walk
 	@tools/npm.sh exit-walk . && tools/npm.sh exit-walk tests/e2e
@@ -51,7 +51,7 @@ chains-walk: programs ## two chains, a validium and a TEE, with four proofs (ARG
 
 validium: programs ## a committee's faults, the TEE factor and an escape from one member; no proofs
 	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
-	@python3 tests/testnet/validium.py $(BUILD)/tandem $(BUILD)/validium
+	@python3 tests/testnet/validium.py $(ARGS) $(BUILD)/tandem $(BUILD)/validium
 
 advice: deps build ## the troubleshooting page and the errors' hints, followed to a working node (35 minutes)
 	@tools/npm.sh advice . && tools/npm.sh advice tests/e2e
@@ -101,10 +101,13 @@ wrap-vectors: programs
 	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tandem tests/prover/wrap/wrap_vectors
 
+features-walk: wrap-vectors deps-all npm-dapps ## every optional feature and the npm package on one network; no proofs
+	@python3 tests/testnet/features_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/tests/prover/wrap/wrap_vectors
+
 wrap-job: wrap-vectors npm-dapps ## release 0.2 changes to pairing proofs and back; a wrap and three hash proofs
 	@tools/npm.sh wrap-job . && tools/npm.sh wrap-job tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); \
-		python3 tests/testnet/wrap_job.py "$$old" $(BUILD)/tandem $(BUILD)/tests/prover/wrap/wrap_vectors
+		python3 tests/testnet/wrap_job.py $(ARGS) "$$old" $(BUILD)/tandem $(BUILD)/tests/prover/wrap/wrap_vectors
 
 l1-wraps: wrap-vectors ## settle with forged wraps: fallbacks, and gas at Osaka's and Glamsterdam's prices
 	@tools/npm.sh l1-wraps . && { tools/hardhat.sh l1-wraps || [ $$? = 77 ]; }
@@ -116,7 +119,7 @@ recovery-walk: programs ## release 0.2 upgraded, then overload, a halt, a repair
 
 upgrade-stored: programs ## stored networks of releases 0.2 and 0.3, up to a proof on L1 and a withdrawal
 	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e
-	@python3 tests/compat/go_on.py $(BUILD)/tandem
+	@python3 tests/compat/go_on.py $(ARGS) $(BUILD)/tandem
 
 ##@ Test consensus and the node
 
@@ -167,7 +170,7 @@ long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned an
 
 snapshot-join: build ## a new validator begins with a snapshot, with an L1 (6 minutes)
 	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
-	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem
+	@python3 tests/testnet/snapshot_l1.py $(ARGS) $(BUILD)/tandem
 
 # Every source by the other compiler. Without nvcc: the ordinary build has it, where there is one.
 SANITIZED = --no-suite once $(or $(ARGS),--suite unit --suite shell --suite vectors)
@@ -218,15 +221,15 @@ l1-daemon: programs ## settle on anvil, with one proof (10 minutes); ARGS names 
 
 old-blobs: programs ## rebuild a chain older than 18 days from an archive of blobs (1 minute)
 	@tools/npm.sh old-blobs . && tools/npm.sh old-blobs tests/e2e
-	@python3 tests/testnet/old_blobs.py $(BUILD)/tandem
+	@python3 tests/testnet/old_blobs.py $(ARGS) $(BUILD)/tandem
 
 validators: build ## validators join, leave and are slashed (8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
-	@python3 tests/testnet/validators.py $(BUILD)/tandem
+	@python3 tests/testnet/validators.py $(ARGS) $(BUILD)/tandem
 
 eras: programs ## halt, eviction, escape and new eras; PROVE=1 adds a proof (10 minutes)
 	@tools/npm.sh eras . && tools/npm.sh eras tests/e2e
-	@python3 tests/testnet/eras.py $(BUILD)/tandem $(if $(PROVE),--prove)
+	@python3 tests/testnet/eras.py $(ARGS) $(BUILD)/tandem $(if $(PROVE),--prove)
 
 final: deps build ## a block of transfers, proven and accepted by the contract (6 minutes)
 	@tools/final.sh $(BUILD)

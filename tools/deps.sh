@@ -63,6 +63,9 @@ zsh|has_command zsh
 nginx-light|has_command nginx || [ -x /usr/sbin/nginx ]
 flake8|has_command flake8
 gcovr|has_command gcovr
+golang-go|has_command gofmt
+checkstyle|has_command checkstyle
+rustfmt|has_command rustfmt
 mypy|has_command mypy
 rust-clippy|has_command /usr/bin/clippy-driver
 rustc|has_command /usr/bin/rustc
