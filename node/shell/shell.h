@@ -140,7 +140,7 @@ void node_shell_announce(struct node_shell *s, struct td_bytes raw);
 
 /* Exit code once the shell has broken the loop by itself; 0 before.  NODE_SHELL_AGAIN: free it and
  * make it anew, with the same options: it has got itself another database (node/shell/snapshot.h),
- * or has learnt its validator address from a remote signer.
+ * has learnt its validator address from a remote signer, or has synced to its sign guard's epoch.
  */
 #define NODE_SHELL_AGAIN (-1)
 /* In node_shell_error: the sign guard is of a later era than the genesis is in. */

@@ -76,9 +76,8 @@ static bool epoch_agrees(struct node_shell *s)
         return true;
     if (s->view.epoch < s->sole->lost_epoch)
         say_guard_is_ahead(s, voted_height(s));
-    else
-        (void)snprintf(s->sole->why, sizeof s->sole->why,
-                       "it has synced to the sign guard's epoch; restart this node to continue");
+    else if (s->written >= s->epoch_serial) /* or it would open in the earlier epoch again */
+        shell_again(s, "starting again in the sign guard's epoch");
     return false;
 }
 

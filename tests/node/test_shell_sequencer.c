@@ -280,6 +280,26 @@ Test(sequencer, an_old_backup_signs_nothing_even_after_it_has_synced)
     cr_expect(after.vote.height == before.vote.height && after.vote.round == before.vote.round);
 }
 
+/* Runs until the follower has that block, and opens the sequencer again when its shell asks for
+ * that, as node_run does.  Returns how often it asked. */
+static uint32_t recover_to(uint64_t goal)
+{
+    uint32_t reopened = 0;
+    for (; reopened < 2; reopened++) {
+        const struct node_shell *s = bed.node[0].shell;
+        SHELL_BED_UNTIL(&bed, SECONDS,
+                        shell_bed_head(&bed, FOLLOWER) >= goal || node_shell_exit_code(s) != 0);
+        if (node_shell_exit_code(s) == 0)
+            break;
+        cr_assert_eq(node_shell_exit_code(s), NODE_SHELL_AGAIN);
+        shell_bed_stop(&bed, 0);
+        shell_bed_start(&bed, 0);
+    }
+    cr_expect_null(status(0).start_error);
+    cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
+    return reopened;
+}
+
 Test(sequencer, with_the_current_guard_it_takes_the_blocks_from_its_follower_and_goes_on)
 {
     struct bft_guard guard;
@@ -287,8 +307,7 @@ Test(sequencer, with_the_current_guard_it_takes_the_blocks_from_its_follower_and
     backup(bed.node[0].database, true);
     shell_bed_guard(&bed, 0, &guard);
     shell_bed_start(&bed, 0);
-    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) > guard.vote.height + 3u);
-    cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
+    cr_expect_leq(recover_to(guard.vote.height + 4u), 1);
 }
 
 static bool says_guard_is_ahead(void)
@@ -324,35 +343,19 @@ static uint64_t lose_blocks(uint64_t height)
     return top;
 }
 
-static bool asks_for_a_restart(void)
+static uint32_t expect_recovery(uint64_t height)
 {
-    const char *why = status(0).start_error;
-    return why != NULL && strstr(why, "restart") != NULL;
-}
-
-/* A restart is needed if the blocks were of two epochs. */
-static void expect_recovery(uint64_t height)
-{
-    const uint64_t goal = lose_blocks(height) + UINT64_C(2) * TD_ATTEST_WINDOW;
-    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, FOLLOWER) >= goal || asks_for_a_restart());
-    if (asks_for_a_restart()) {
-        cr_expect_gt(status(0).view.epoch, 0);
-        shell_bed_stop(&bed, 0);
-        shell_bed_start(&bed, 0);
-    }
-    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, FOLLOWER) >= goal);
-    cr_expect_null(status(0).start_error);
-    cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
+    return recover_to(lose_blocks(height) + UINT64_C(2) * TD_ATTEST_WINDOW);
 }
 
 Test(sequencer, it_says_that_blocks_are_lost_until_a_follower_brings_them)
 {
-    expect_recovery(36);
+    cr_expect_leq(expect_recovery(36), 1);
 }
 
-Test(sequencer, it_says_what_to_do_if_the_lost_blocks_were_of_two_epochs)
+Test(sequencer, it_opens_again_by_itself_if_the_lost_blocks_were_of_two_epochs)
 {
-    expect_recovery(70);
+    cr_expect_eq(expect_recovery(70), 1);
 }
 
 Test(sequencer, it_says_so_too_if_only_a_few_blocks_are_lost)
