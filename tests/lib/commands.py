@@ -43,9 +43,14 @@ class Account:
     def run(self, *words, code=0):
         return self.start(*words).result(code)
 
+    def cast(self, rpc, *words) -> str:
+        """`cast send`, on L1 at the node's price: after empty blocks cast would tip one wei, less than geth takes."""
+        fees = ["--legacy"] if str(rpc) == str(self.net.l1) else []
+        return cast("send", "--private-key", self.key, "--rpc-url", rpc, *fees, *words)
+
     def send(self, rpc, *words):
-        """`cast send`; the receipt."""
-        receipt = json.loads(cast("send", "--private-key", self.key, "--rpc-url", rpc, "--json", *words))
+        """Returns the receipt, which must be of a success."""
+        receipt = json.loads(self.cast(rpc, "--json", *words))
         assert receipt["status"] == "0x1", receipt
         return receipt
 

@@ -10,7 +10,6 @@ from tests.lib.paths import ROOT
 from tests.lib.process import run
 from tests.lib.rpc import Client
 from tests.lib.waiting import until
-from tests.lib.wallet import cast
 
 WALLET = """{
   window.asked = [];
@@ -79,9 +78,9 @@ class Portal(Browser):
                                                                      self.user.address), asked
         if self.declines:
             raise WalletError(DECLINED)
-        self.sent.append(cast("send", "--async", "--private-key", self.user.key, "--rpc-url", self.chains[self.chain],
-                              "--gas-limit", int(asked["gas"], 16), "--value", int(asked.get("value", "0"), 16),
-                              asked["to"], asked.get("data", "0x")))
+        self.sent.append(self.user.cast(self.chains[self.chain], "--async", "--gas-limit", int(asked["gas"], 16),
+                                        "--value", int(asked.get("value", "0"), 16), asked["to"],
+                                        asked.get("data", "0x")))
         return self.sent[-1]
 
     def read(self, selector: str) -> list[str]:
