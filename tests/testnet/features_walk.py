@@ -115,11 +115,15 @@ class Walk:
         check(receipt["to"] != net.chain and net.l1.balance(FRIEND) == ETHER,
               f"a wrap of {int(receipt['gasUsed'], 16):,} gas finalized {batches} batches; three withdrawals are paid")
 
+    def audit(self):
+        """No transaction comes after this."""
+        check_balances(self.net.l2, self.net.home() / "genesis.json")
+        passed("blocks, receipts and traces explain every balance")
+
     def restart(self):
         """Two validators stop inside a batch. They come back once the others have left the era."""
         net = self.net
         wait_for("the start of a batch", lambda: 2 < net.height() % EPOCH < EPOCH // 4, every=0.1)
-        receipt = net.l2.receipt(pay(net.l2, PAYEE, 1))
         net.stop_nodes(2, 3)
         net.await_commit(net.height() // EPOCH * EPOCH)
         net.warp(HALTED_S)
@@ -127,12 +131,12 @@ class Walk:
         for node in (2, 3):
             net.restart_node(node)
         wait_for("equal heights", lambda: len({net.height(node) for node in range(NODES)}) == 1)
-        last = net.height()
+        last, kept = net.height(), net.l2.block()["hash"]
         validator(net, 0, "endorse", "--send", *signatures(net, range(3), "endorse", "--yes"))
         net.await_commit(last)
         start_era(net, range(3), says="  0 blocks that this node holds")
         net.await_l1("the new era", lambda: net.head() > last + 3)
-        check(net.l2.receipt(receipt["transactionHash"]) == receipt and net.read("chain", "era()") == 1,
+        check(net.l2.block(last)["hash"] == kept and net.read("chain", "era()") == 1,
               "the chain halted; three validators endorsed its last blocks, and started an era that keeps them")
 
     def budget(self):
@@ -141,17 +145,13 @@ class Walk:
         net.await_l1("the budget is spent", lambda: net.settling().get("budgetUntil"))
         check("spent until" in net.run_at(0, "l1", "status").text(), "`tandem settle` rests when its budget is spent")
 
-    def audit(self):
-        check_balances(self.net.l2, self.net.home() / "genesis.json")
-        passed("blocks, receipts and traces explain every balance")
-
 
 def main():
     options = arguments(__doc__, "tandem", "wrap_vectors")
     with network(options, proves=False) as net:
         walk = Walk(net, options.wrap_vectors)
         play(walk.begin, walk.package, walk.program, walk.twin, walk.envelopes, walk.explorer, walk.exits, walk.wrap,
-             walk.restart, walk.budget, walk.audit, after_each=lambda: walk.books.check())
+             walk.audit, walk.restart, walk.budget, after_each=lambda: walk.books.check())
 
 
 if __name__ == "__main__":
