@@ -21,8 +21,7 @@ BALANCE = 10_000 * abi.ETHER  # of a development account, as on anvil
 CODE_KEY = "0x63"  # geth's database keeps code under "c" and its hash
 TX_GAS_MAX = 1 << 24
 # On a short chain the index of logs only costs time, most of all at a stop.
-# After empty blocks cast tips 1 wei, which geth by default takes into its pool and into no block.
-FLAGS = ("--miner.gasprice=1", "--engine.maxreorgdepth=0", "--history.logs.disable", "--verbosity=2")
+FLAGS = ("--engine.maxreorgdepth=0", "--history.logs.disable", "--verbosity=2")
 
 
 def creation(code) -> str:
