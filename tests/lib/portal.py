@@ -1,4 +1,5 @@
 """A node's /portal in Chromium, with a wallet that knows no chain at first, and signs whatever the page asks for."""
+import functools
 import json
 import pathlib
 from typing import Any
@@ -31,6 +32,7 @@ class WalletError(Exception):
     """With the code of EIP-1193."""
 
 
+@functools.cache
 def build_portal(tandem: pathlib.Path) -> None:
     run(ROOT / "tools/portal.sh", tandem.parent, timeout=PATIENCE_S)
 

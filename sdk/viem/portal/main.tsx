@@ -21,6 +21,7 @@ function Main({ session }: { session: Session }): JSX.Element {
     [hash, setHash] = useState(location.hash);
   useEffect(() => {
     onhashchange = () => setHash(location.hash);
+    setHash(location.hash); // a click may have come before this effect
   }, []);
   const offered = {
     deposit: site.hasBridge,
