@@ -13,6 +13,7 @@ from tests.lib.abi import encode
 from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
+from tests.lib.geth_errors import REVERTED, above_allowance
 from tests.lib.paths import ANVIL, CONTRACTS, scratch, unpack_network
 from tests.lib.process import Process, run
 
@@ -162,7 +163,7 @@ class Settle(Settling):
         if method == "eth_call" and params[0]["data"] == STATUS:
             return {"result": "0x" + encode(1, 1, 1, 30, 0, 0, 1, 0).hex()}
         if method == "eth_call" and params[0]["data"] == COUNCIL:  # release 0.1 has none
-            return error("execution reverted", 3)
+            return REVERTED
         return method == "eth_estimateGas" and params[0]["data"].startswith(COMMIT) and {"result": hex(150_000)}
 
     def test_data_is_cut_to_what_l1_and_the_endpoint_take(self):
@@ -170,7 +171,7 @@ class Settle(Settling):
         def quirk(method, params):
             gas = method == "eth_estimateGas" and 21000 + 64 * (len(params[0]["data"]) // 2 - 1)
             if gas > 500_000:
-                return {"result": hex(gas)} if gas < 6_000_000 else error("gas required exceeds allowance (6000000)")
+                return {"result": hex(gas)} if gas < 6_000_000 else above_allowance(6_000_000)
             return self.lacks_batch_1(method, params)
 
         self.start_own_l1("--no-mining")
@@ -316,7 +317,7 @@ class Commands(Case):
     def test_a_used_account_and_a_low_gas_cap_are_found_before_anything_is_spent(self):
         def quirk(method, params):
             return method == "eth_estimateGas" and len(params[0]["data"]) > 40_000 and \
-                error("gas required exceeds allowance (25000000)")
+                above_allowance(25_000_000)
 
         self.start_l1()
         with Endpoint(self.l1.url, quirk) as endpoint:

@@ -12,11 +12,10 @@ from tests.lib.abi import ETHER, GWEI, calldata
 from tests.lib.anvil import NO_ANVIL
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
+from tests.lib.geth_errors import NO_HEADER, NO_STATE, RESERVED, REVERTED
 from tests.lib.paths import ANVIL
 from tests.lib.waiting import until
 from tests.settlement.drive import FINAL, Case, Chain, Drive, data
-
-NO_STATE = error("historical state 0x12 is not available")
 
 
 class Sending(Case):
@@ -79,7 +78,7 @@ class Sending(Case):
         def quirk(method, params):
             if method == "eth_estimateGas":
                 asked.append(params[0])
-                return error("header not found") if len(params) > 1 else error("execution reverted", 3)
+                return NO_HEADER if len(params) > 1 else REVERTED
 
         self.connect(quirk).add(self.chain, "one", 1, "-", "blob")
         self.assertIn("from another block", self.drive.ask("step"))
@@ -307,7 +306,7 @@ class Sending(Case):
     def test_an_estimate_from_before_the_contract_is_not_believed(self):
         def quirk(method, params):
             if method == "eth_estimateGas":
-                return error("header not found") if len(params) > 1 else {"result": hex(22000)}
+                return NO_HEADER if len(params) > 1 else {"result": hex(22000)}
 
         self.connect(quirk).add(self.chain, "one", 1)
         self.drive.step()
@@ -316,7 +315,7 @@ class Sending(Case):
     def test_a_revert_from_an_older_block_is_not_believed(self):
         def quirk(method, params):
             if method == "eth_estimateGas":
-                return error("header not found") if len(params) > 1 else error("execution reverted", 3)
+                return NO_HEADER if len(params) > 1 else REVERTED
 
         self.connect(quirk).add(self.chain, "one", 1)
         self.drive.ask("step")
@@ -504,7 +503,7 @@ class Sending(Case):
         self.lands("one")
 
     def test_blobs_that_a_queued_plain_transaction_keeps_out_are_cancelled(self):
-        self.connect(refuse=lambda tx: tx.blobs and "address already reserved", L1_MAY_CANCEL="1")
+        self.connect(refuse=lambda tx: tx.blobs and RESERVED, L1_MAY_CANCEL="1")
         self.chain("eth_sendTransaction", {"from": self.chain.sender, "to": self.chain.other, "nonce": "0x1"})
         self.endpoint.quirk = lambda method, _: method == "eth_estimateGas" and {"result": hex(50_000)}
         self.drive.add(self.chain, "blobs", 1, "-", "blob")
