@@ -15,6 +15,7 @@ from tests.lib.wallet import Key, sign_many
 
 L1_CHAIN_ID = 31337  # anvil's
 BLOCK_GAS = 60_000_000
+RETRIES = 6
 BUILDER = Key(0xb01d)  # gets the tips, and pays for filling blocks
 FILLERS, FILLER_GAS_MIN = 4, 60_000  # four transactions can fill a block under the cap of 2^24 gas
 
@@ -54,22 +55,32 @@ class Engine:
     head = property(lambda self: len(self.chain) - 1)
     head_time = property(lambda self: self.chain[-1][1])
 
+    def ask(self, *call):
+        """Asks again after geth's 30 seconds: on a busy machine, a block waits longer for the KZG setup to load."""
+        for _ in range(RETRIES):
+            try:
+                return self.geth(*call)
+            except Refused as refusal:
+                if "request timed out" not in str(refusal):
+                    raise
+        return self.geth(*call)
+
     def choose(self, head=None):
         head = self.head if head is None else head
         numbers = {"headBlockHash": head, "safeBlockHash": self.safe, "finalizedBlockHash": self.final}
         hashes = {name: self.chain[min(number, head)][0] for name, number in numbers.items()}
-        answer = self.geth("engine_forkchoiceUpdatedV3", hashes, None)
+        answer = self.ask("engine_forkchoiceUpdatedV3", hashes, None)
         assert answer["payloadStatus"]["status"] == "VALID", answer
 
     def execute(self, number):
-        answer = self.geth("engine_newPayloadV4", *self.payloads[number])
+        answer = self.ask("engine_newPayloadV4", *self.payloads[number])
         assert answer["status"] == "VALID", answer
 
     def build(self, transactions, timestamp, gifts):
         """engine_getPayload would give an empty block when asked too early; this method waits for the full one."""
         withdrawals = [{"index": "0x0", "validatorIndex": "0x0", "address": who, "amount": hex(-(-wei // GWEI))}
                        for who, wei in gifts]
-        return self.geth("testing_buildBlockV1", self.chain[-1][0], {
+        return self.ask("testing_buildBlockV1", self.chain[-1][0], {
             "timestamp": hex(timestamp), "prevRandao": "0x" + os.urandom(32).hex(), "withdrawals": withdrawals,
             "suggestedFeeRecipient": BUILDER.address, "parentBeaconBlockRoot": beacon_root(self.head)},
             transactions, None)
