@@ -59,7 +59,8 @@ int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, stru
 int node_l1_fail_behind(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc)
 {
     return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
-                         "L1: %s\nRun this again once they and their consensus clients are synced",
+                         "L1: %s\nRun this again once they are synced; if they are, see "
+                         "docs/operate/l1-endpoints.md",
                          l1_rpc_behind(rpc));
 }
 

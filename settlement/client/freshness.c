@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/host/clock.h"
@@ -15,6 +16,9 @@
 
 #define FILE_BYTES_MAX 256u
 #define PATH_BYTES 4096u
+/* A finalized block that is dated further ahead is not believed: it would stop signing until then.
+ */
+#define AHEAD_MAX_S 3600u
 /* The default chain ids of geth --dev, and of anvil and Hardhat. */
 #define GETH_DEV_CHAIN 1337u
 #define ANVIL_CHAIN 31337u
@@ -86,6 +90,12 @@ static bool identify(struct l1_freshness *f, struct l1_rpc *r)
 
 /* ---- the finalized block */
 
+static uint64_t wall_s(void)
+{
+    const struct td_clock clock = td_clock_system();
+    return td_clock_wall_ms(&clock) / 1000u;
+}
+
 static void path_of(char out[PATH_BYTES], const struct l1_freshness *f)
 {
     (void)snprintf(out, PATH_BYTES, "%.4000s/" L1_FINALIZED_FILE, f->folder);
@@ -101,7 +111,8 @@ static bool is_foreign(const struct l1_freshness *f, const struct l1_finalized *
 static bool advance(struct l1_freshness *f, struct l1_finalized block)
 {
     const bool newer = block.number > f->final.number || block.time > f->final.time;
-    if (is_foreign(f, &block) || !(newer || is_foreign(f, &f->final)))
+    if (is_foreign(f, &block) || block.time > wall_s() + AHEAD_MAX_S ||
+        !(newer || is_foreign(f, &f->final)))
         return false;
     f->final = block;
     return true;
@@ -137,6 +148,7 @@ static void store(struct l1_freshness *f)
 {
     char path[PATH_BYTES];
     struct td_file_draft draft;
+    (void)mkdir(f->folder, 0700);
     const int folder = open(f->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0)
         return;
@@ -174,8 +186,7 @@ static bool is_rewound(struct l1_freshness *f, struct l1_rpc *r, const struct l1
 
 static bool is_stale(struct l1_freshness *f, struct l1_rpc *r, const struct l1_head *head)
 {
-    const struct td_clock clock = td_clock_system();
-    const uint64_t now_s = td_clock_wall_ms(&clock) / 1000u;
+    const uint64_t now_s = wall_s();
     return f->max_age_s != 0 && now_s > head->time && now_s - head->time >= f->max_age_s &&
            !(identify(f, r) && f->development);
 }
@@ -185,7 +196,7 @@ static enum td_error judge(struct l1_freshness *f, struct l1_rpc *r, const struc
     if (is_rewound(f, r, head))
         (void)snprintf(f->behind, sizeof f->behind,
                        "the endpoints are behind: their newest block is %" PRIu64
-                       ", and block %" PRIu64 " was finalized",
+                       ", and block %" PRIu64 " was finalized (l1/" L1_FINALIZED_FILE ")",
                        head->number, f->final.number);
     else if (is_stale(f, r, head))
         (void)snprintf(f->behind, sizeof f->behind,

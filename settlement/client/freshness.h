@@ -23,7 +23,7 @@ struct l1_freshness {
      * L1_CAUSE_BEHIND, and writes the file.  Otherwise it returns the head and calls `warn`. */
     bool required;
     uint64_t max_age_s; /* 0: any age */
-    char folder[4096];  /* of the file, which is written only if the folder exists */
+    char folder[4096];  /* of the file; made if its parent exists */
     /* Called for the first such head; may be NULL. */
     void (*warn)(void *ctx, const char *why);
     void *ctx;

@@ -140,9 +140,32 @@ static struct l1_fees highest_fees(struct l1_fees a, struct l1_fees b)
     return (struct l1_fees){most_of(a.cap, b.cap), most_of(a.tip, b.tip), most_of(a.blob, b.blob)};
 }
 
-static uint64_t cancel_fee_max(const struct l1_outbox *o)
+static bool precedes_plain(const struct l1_outbox *o, const struct l1_slot *s)
 {
-    return times(o->config.max_fee, L1_CANCEL_FACTOR);
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        if (o->slots[i].nonce > s->nonce && !o->slots[i].blobs)
+            return true;
+    return false;
+}
+
+/* Whether a call without blobs could go to L1 but for this slot. */
+static bool holds_up_plain(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    bool waits = precedes_plain(o, s);
+    for (uint32_t i = 0; i < o->intent_count; i++)
+        waits = waits || (!o->intents[i].has_nonce && !o->intents[i].what.blobs);
+    return waits && !l1_outbox_too_dear(o);
+}
+
+static uint64_t cancel_fee_max(const struct l1_outbox *o, const struct l1_slot *s)
+{
+    return times(o->config.max_fee, holds_up_plain(o, s) ? most_of(o->config.cancel_factor, 1) : 1);
+}
+
+/* The price of blob gas that one endpoint of two cannot raise. */
+static uint64_t agreed_blob_fee(const struct l1_outbox *o)
+{
+    return o->look.blob_fee - o->look.blob_spread;
 }
 
 /* Higher fees for the slot; false when the limit leaves no room for a replacement.  The last
@@ -152,9 +175,11 @@ static bool raise_fees(const struct l1_outbox *o, struct l1_slot *s)
     struct l1_fees now = s->fees, want = market_fees(o, s->blobs);
     if (s->verdict == L1_TX_UNDERPRICED && pays(o, s)) /* the pool wants a higher tip than blocks */
         want.tip = plus(now.tip, now.tip);
-    /* While gas is too dear for other calls, a cancellation has nothing to make way for. */
-    const bool urgent = s->cancels && s->blobs && !l1_outbox_too_dear(o);
-    uint64_t most = least_of(urgent ? cancel_fee_max(o) : o->config.max_fee, capped_fee(o, s->gas)),
+    const bool empty_blob = s->cancels && s->blobs;
+    if (empty_blob)
+        want.blob = l1_blob_fee_offer(agreed_blob_fee(o));
+    uint64_t most = least_of(empty_blob ? cancel_fee_max(o, s) : o->config.max_fee,
+                             capped_fee(o, s->gas)),
              cap = replacement(now.cap, s->blobs),
              tip = most_of(replacement(now.tip, s->blobs), want.tip),
              blob = s->blobs ? replacement(now.blob, true) : 0;
@@ -305,9 +330,12 @@ static bool has_waited(const struct l1_outbox *o, const struct l1_slot *s, uint6
            now_ms - most_of(s->sent_ms, s->rejected_ms) >= o->config.resubmit_ms;
 }
 
-/* Invariant 8.  Sent now, it could reserve a pool against the one that has to go first. */
+/* Invariant 8.  Sent now, it could reserve a pool against the one that has to go first.  A plain
+ * call's cancellation is exempt, for invariant 9. */
 static bool follows_other_kind(const struct l1_outbox *o, const struct l1_slot *s)
 {
+    if (s->cancels && s->offered.blob == 0)
+        return false;
     for (const struct l1_slot *before = o->slots; before < s; before++)
         if (before->nonce >= o->look.nonce && before->blobs != s->blobs)
             return true;
@@ -372,21 +400,36 @@ static bool may_cancel(const struct l1_outbox *o, const struct l1_slot *s)
 static bool may_cancel_by_blob(const struct l1_outbox *o, const struct l1_slot *s)
 {
     return s->offered.blob != 0 && s->variants + 1 < L1_VARIANTS_MAX &&
-           o->look.blob_fee <= cancel_fee_max(o);
+           agreed_blob_fee(o) <= cancel_fee_max(o, s) &&
+           replacement(most_of(s->offered.cap, s->offered.blob), true) <= cancel_fee_max(o, s);
 }
 
-static void sign_cancellation(struct l1_outbox *o, struct l1_slot *s, bool blob,
-                              struct l1_outbox_actions *out)
+/* The least that replaces the call in a pool, and that the next block takes. */
+static struct l1_fees least_cancel_fees(const struct l1_outbox *o, const struct l1_slot *s,
+                                        bool blob)
 {
     struct l1_fees fees = l1_outbox_first_fees(o, false, TRANSFER_GAS);
     if (blob || s->accepted)
         fees = highest_fees(fees, (struct l1_fees){.cap = replacement(s->offered.cap, blob),
                                                    .tip = replacement(s->offered.tip, blob)});
-    fees.cap = least_of(fees.cap, cancel_fee_max(o));
     if (blob)
-        fees.blob = most_of(replacement(s->offered.blob, true), times(o->look.blob_fee, 2));
-    if (fees.blob > cancel_fee_max(o) / 2) /* no pool would take a replacement */
-        fees.blob = cancel_fee_max(o);
+        fees.blob =
+            most_of(replacement(s->offered.blob, true), l1_next_base_fee_max(agreed_blob_fee(o)));
+    fees.cap = least_of(fees.cap, cancel_fee_max(o, s));
+    fees.blob = least_of(fees.blob, cancel_fee_max(o, s));
+    return fees;
+}
+
+static void sign_cancellation(struct l1_outbox *o, struct l1_slot *s, bool blob,
+                              struct l1_outbox_actions *out)
+{
+    struct l1_fees fees = least_cancel_fees(o, s, blob);
+    if (blob)
+        fees.blob = most_of(fees.blob, times(agreed_blob_fee(o), 2));
+    if (fees.blob > cancel_fee_max(o, s) / 2) /* the last possible one, as in raise_fees */
+        fees = (struct l1_fees){.cap = most_of(fees.cap, o->config.max_fee),
+                                .tip = most_of(fees.tip, times(o->look.tip, TIP_FACTOR_MAX)),
+                                .blob = cancel_fee_max(o, s)};
     s->blobs = blob;
     s->cancels = s->revised = true;
     s->verdict = L1_TX_NO_ANSWER;
@@ -405,10 +448,11 @@ static void cancel_now(struct l1_outbox *o, struct l1_slot *s, bool reserved,
     s->due = L1_CANCEL_NONE;
 }
 
+/* A cancellation that no pool is known to have, as after a restart, has not replaced its call. */
 static bool is_dependent(const struct l1_outbox *o, const struct l1_slot *s,
                          const struct l1_slot *on)
 {
-    return s->builds_below > on->nonce && may_cancel(o, s);
+    return s->builds_below > on->nonce && (may_cancel(o, s) || (s->cancels && !s->taken));
 }
 
 /* False where the slot has to keep its call.  With dependents it waits for the next look: the shell
@@ -434,28 +478,17 @@ bool l1_outbox_wants_look(const struct l1_outbox *o)
     return false;
 }
 
-static bool precedes_plain(const struct l1_outbox *o, const struct l1_slot *s)
-{
-    while (++s < o->slots + o->slot_count)
-        if (!s->blobs)
-            return true;
-    return false;
-}
-
 /* Whether no fee that it may offer gets it into a block, while a plain call could take its place.
  */
 static bool should_give_way(const struct l1_outbox *o, const struct l1_slot *s)
 {
     const struct l1_outbox_look *l = &o->look;
     struct l1_slot raised = *s;
-    (void)raise_fees(o, &raised);
-    bool wanted = (s->blobs && !o->config.blobs_only) || precedes_plain(o, s);
-    for (uint32_t i = 0; i < o->intent_count; i++)
-        wanted = wanted || (!o->intents[i].has_nonce && !o->intents[i].what.blobs);
-    return wanted && !l1_outbox_too_dear(o) &&
-           (raised.fees.cap < l->base_fee ||
-            (s->blobs &&
-             (raised.fees.blob < l->blob_fee - l->blob_spread || raised.fees.tip < l->tip)));
+    /* The pools may keep an earlier variant that a fee cap leaves no room to replace. */
+    const bool outbid = !raise_fees(o, &raised) && s->verdict == L1_TX_OUTBID;
+    return holds_up_plain(o, s) &&
+           (outbid || raised.fees.cap < l->base_fee ||
+            (s->blobs && (raised.fees.blob < agreed_blob_fee(o) || raised.fees.tip < l->tip)));
 }
 
 /* From the highest nonce down (invariant 9).  After a crash on the way, the reason is still there.
@@ -795,6 +828,17 @@ static uint64_t revised_gas(const struct l1_outbox *o, const struct l1_slot *s, 
     return estimate > s->gas || gas < s->gas - s->gas / 8 ? gas : s->gas;
 }
 
+/* The account cannot pay for the empty blob.  Large steps down spare the variants. */
+static void cheapen_cancellation(struct l1_outbox *o, struct l1_slot *s,
+                                 struct l1_outbox_actions *out)
+{
+    const struct l1_fees least = least_cancel_fees(o, s, true);
+    if (!may_cancel_by_blob(o, s))
+        sign_cancellation(o, s, false, out);
+    else if (least.blob <= s->fees.blob / 8 * 5)
+        sign_again(o, s, s->gas, least, out);
+}
+
 static void on_estimated(struct l1_outbox *o, const struct l1_outbox_event *e,
                          struct l1_outbox_actions *out)
 {
@@ -807,10 +851,13 @@ static void on_estimated(struct l1_outbox *o, const struct l1_outbox_event *e,
                         (s->verdict == L1_TX_GAS_HIGH && estimate >= s->gas);
     if (futile && cancel(o, s, e->u.estimated.fails ? L1_CANCEL_FAILS : L1_CANCEL_REJECTED, out))
         return;
+    if (s->verdict == L1_TX_FUNDS && s->cancels && s->blobs) {
+        cheapen_cancellation(o, s, out);
+        return;
+    }
     const uint64_t gas = revised_gas(o, s, estimate);
     const struct l1_fees market = l1_outbox_first_fees(o, s->blobs, gas);
-    if (s->verdict == L1_TX_FUNDS && !(s->cancels && s->blobs) &&
-        market.cap < s->fees.cap - s->fees.cap / 4)
+    if (s->verdict == L1_TX_FUNDS && market.cap < s->fees.cap - s->fees.cap / 4)
         sign_again(o, s, gas, market, out);
     else if (gas != s->gas || s->fees.cap > capped_fee(o, gas))
         sign_again(o, s, gas, s->fees, out);

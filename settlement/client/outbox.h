@@ -23,7 +23,7 @@
  *     and starts anew from its disk, which holds all that matters.
  *  4. No fee of a call is above max_fee, a first one not above half of it.  A variant that follows
  *     one which an endpoint accepted satisfies the pools' rules for replacement, and for that a
- *     cancellation may offer up to L1_CANCEL_FACTOR times max_fee.
+ *     cancellation may offer up to cancel_factor times max_fee while a plain call waits for it.
  *  5. A new nonce is the lowest above ours that no other program is using.  Where that program's
  *     transaction vanishes and the gap lasts, an empty transfer to the account itself fills it.
  *  6. A variant that every endpoint rejects for its fee or gas limit is estimated and signed again,
@@ -58,9 +58,6 @@
  * factor of 6,000; the rest is left for answers to rejections. */
 #define L1_VARIANTS_MAX 64u
 #define L1_RAISES_MAX 40u
-/* A transfer with one blob is 152,072 gas of both kinds.  At so many times max_fee it costs less
- * than one blob's bytes as calldata, 5.1 million gas, may cost. */
-#define L1_CANCEL_FACTOR 32u
 /* How long a limit that was learned from a rejection is believed: an operator may lift it. */
 #define L1_LIMITS_MS 3600000u
 
@@ -104,8 +101,7 @@ struct l1_outbox_config {
     uint64_t
         resubmit_ms; /* what a node has for so long and no block took is sent again, or raised */
     bool may_cancel; /* invariant 6; not where addresses depend on nonces */
-    bool blobs_only; /* calldata is no substitute: blobs that are priced out give way only to others
-                      */
+    uint32_t cancel_factor; /* invariant 4; 0 counts as 1 */
 };
 
 /* ---- events */

@@ -10,6 +10,7 @@
 
 #define GWEI UINT64_C(1000000000)
 #define MAX_FEE (200 * GWEI)
+#define CANCEL_FACTOR 32u
 #define RESUBMIT_MS 36000u
 #define FINAL_DEPTH 8u
 #define STORM_LOOKS 500u
@@ -156,7 +157,7 @@ static void market(struct world *w)
     w->tip = td_rng_range(&w->rng, GWEI / 10, w->calm ? GWEI / 2 : 3 * GWEI);
     w->blob_fee = td_rng_range(&w->rng, 1, GWEI) * factor;
     if (one_in(w, 100))
-        w->blobs_dear_until = w->seed % 5 == 0 ? UINT64_MAX : w->now_ms + 300000;
+        w->blobs_dear_until = w->now_ms + 600000;
     if (w->now_ms < w->blobs_dear_until)
         w->blob_fee = td_rng_range(&w->rng, 2 * MAX_FEE, 20 * MAX_FEE);
 }
@@ -190,7 +191,7 @@ static void keep(struct world *w, const struct l1_outbox_action *a)
 {
     struct world_kept *k = &w->kept[a->nonce];
     MUST(a->nonce < WORLD_NONCES);
-    const uint64_t most = a->cancels ? L1_CANCEL_FACTOR * MAX_FEE : MAX_FEE;
+    const uint64_t most = a->cancels ? CANCEL_FACTOR * MAX_FEE : MAX_FEE;
     MUST(a->fees.cap <= most && a->fees.tip <= a->fees.cap && a->fees.blob <= most);
     if (!k->used) {
         MUST(a->variant == 0);
@@ -349,7 +350,8 @@ static void start(struct world *w)
     add_counts(w);
     l1_outbox_init(&w->outbox, &(struct l1_outbox_config){.max_fee = MAX_FEE,
                                                           .resubmit_ms = RESUBMIT_MS,
-                                                          .may_cancel = true});
+                                                          .may_cancel = true,
+                                                          .cancel_factor = CANCEL_FACTOR});
     for (uint32_t id = 1; id <= w->added; id++)
         if (w->outcomes[id] == L1_OPEN)
             l1_outbox_step(&w->outbox,

@@ -47,7 +47,7 @@ struct world {
     uint64_t head, final; /* numbers */
     uint64_t base_fee, tip, blob_fee;
     uint64_t dear_until, down_until; /* ms */
-    uint64_t blobs_dear_until;       /* blob gas costs more than max_fee; it may for ever */
+    uint64_t blobs_dear_until;       /* blob gas costs more than max_fee */
     uint64_t fee_cap_wei;            /* of the endpoint; 0: none */
     uint64_t repriced_ms;            /* from then on every call needs twice the gas */
     uint32_t pool_count;

@@ -76,7 +76,8 @@ class Stale(unittest.TestCase):
     def test_a_finalized_block_counts_only_for_its_own_l1(self):
         seen = {"chainId": 31337, "block": 2, "time": self.then + 1}
         for change, behind in (({}, True), ({"block": 1}, False), ({"chainId": 1}, False),
-                               ({"time": self.then - 1}, False), ({"block": "damaged"}, False)):
+                               ({"time": self.then - 1}, False), ({"block": "damaged"}, False),
+                               ({"time": self.then + 86_400}, False)):
             (self.net / "n3/l1/finalized.json").write_text(json.dumps(seen | change))
             self.assertEqual(self.is_behind("--l1.max_head_age", "0s"), behind, change)
 

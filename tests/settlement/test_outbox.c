@@ -381,7 +381,8 @@ Test(l1_outbox, what_was_accepted_outlasts_one_size_rejection)
 /* Intent 1, with blobs, at nonce 7. */
 static void blobs_signed(void)
 {
-    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, .may_cancel = true});
+    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, .may_cancel = true,
+                                                    .cancel_factor = 32});
     l1_outbox_step(&box,
                    &(struct l1_outbox_event){.kind = L1_EV_ADD, .u.add = {.id = 1, .blobs = true}},
                    &did);
@@ -501,20 +502,22 @@ Test(l1_outbox, pooled_blobs_that_are_priced_out_are_replaced_by_an_empty_one)
 {
     static const struct {
         uint64_t price, spread;
-        bool blobs_only, proof_waits, cancels;
+        uint32_t factor;
+        bool proof_waits, cancels;
         uint64_t offer;
     } CASES[] = {
-        {150, 0, false, true, false, 200},   /* a raise will do */
-        {500, 0, false, false, true, 1000},  /* for calldata */
-        {500, 0, true, true, true, 1000},    /* for the proof */
-        {500, 0, true, false, false, 200},   /* nothing would gain */
-        {500, 499, false, true, false, 200}, /* one endpoint of two says so */
-        {5000, 0, false, true, true, 6400},  /* the limit of a cancellation */
-        {7000, 0, false, true, true, 0},     /* beyond it, for a pool that drops the blobs */
+        {150, 0, 32, true, false, 200},    /* a raise will do */
+        {500, 0, 32, true, true, 1000},    /* for the proof */
+        {500, 0, 32, false, false, 200},   /* nothing waits */
+        {500, 499, 32, true, false, 200},  /* one endpoint of two says so */
+        {7000, 6700, 32, true, true, 600}, /* ... or exaggerates */
+        {5000, 0, 32, true, true, 6400},   /* the limit of a cancellation */
+        {7000, 0, 32, true, true, 0},      /* beyond it, for a pool that drops the blobs */
+        {500, 0, 1, true, true, 0},        /* the operator's hard limit */
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         blobs_signed();
-        box.config.blobs_only = CASES[i].blobs_only;
+        box.config.cancel_factor = CASES[i].factor;
         answer(1000, L1_EV_SENT, 7, true);
         if (CASES[i].proof_waits)
             add(2, 0);
@@ -527,6 +530,36 @@ Test(l1_outbox, pooled_blobs_that_are_priced_out_are_replaced_by_an_empty_one)
                   "case %zu", i);
         cr_assert(a->fees.blob == 0 || (a->fees.cap >= 42 * GWEI && a->fees.tip >= 2 * GWEI));
     }
+}
+
+Test(l1_outbox, an_empty_blob_follows_the_price_down_to_what_the_account_can_pay)
+{
+    blobs_signed();
+    answer(1000, L1_EV_SENT, 7, true);
+    add(2, 0);
+    blobs_cost(11, 1700, 0);
+    const struct l1_fees *fees = &did.list[0].fees;
+    cr_assert(fees->blob == 6400 * GWEI && fees->cap == 200 * GWEI && fees->tip == 8 * GWEI,
+              "there will be no raise");
+    for (uint64_t price = 1600, second = 12; price >= 16; price /= 10, second++) {
+        blobs_cost(second, price, 0);
+        reject(second * 1000, L1_TX_FUNDS, 0);
+        estimated(21000);
+        cr_assert(did.count == 2 && fees->blob / GWEI == price * 9 / 8 && fees->cap == 42 * GWEI);
+    }
+}
+
+Test(l1_outbox, a_dependents_stored_cancellation_is_sent_before_the_blobs_are_cancelled)
+{
+    blobs_signed();
+    add(2, 0);
+    cr_assert(l1_outbox_restore(&box, 8, 2, 2, &(struct l1_fees){30 * GWEI, GWEI, 0}, 21000, true));
+    look(2000, 11, 7, 7, 10 * GWEI);
+    cr_assert(did.count == 2 && did.list[1].kind == L1_DO_SEND && did.list[1].nonce == 8);
+    reserved(2000);
+    cr_assert_eq(did.count, 0);
+    look(2000, 11, 7, 7, 10 * GWEI);
+    cr_assert(cancels() && did.list[0].nonce == 7);
 }
 
 /* As a file of release 0.3 may have it. */
