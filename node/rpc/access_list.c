@@ -125,6 +125,7 @@ bool node_access_list_find(struct node_access_list *out, struct node_rpc_call *c
     const struct exec_call_at *at = &stage->at;
     const struct td_arena_mark mark = td_arena_mark(at->arena),
                                vm_mark = td_arena_mark(at->vm_arena);
+    struct node_access_list before = {.settled = false};
     bool metered = true;
     *out = (struct node_access_list){.settled = false};
     for (uint32_t i = 0; i < tx.access_count; i++)
@@ -138,6 +139,11 @@ bool node_access_list_find(struct node_access_list *out, struct node_rpc_call *c
         tx.access_count = out->count;
         s.grown = false;
         node_rpc_fail_stage(c, (metered ? exec_call_metered : exec_call)(at, &tx, &out->call));
+        if (run > 1 && out->call.verdict != EXEC_TX_OK) { /* the list has outgrown the gas */
+            *out = before;
+            break;
+        }
+        before = *out;
         if (metered && outgrows_a_transaction(&tx, &out->call))
             metered = false;
         else

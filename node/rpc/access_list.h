@@ -11,7 +11,7 @@ struct node_access_list {
     uint32_t count;
     const struct exec_access *entries; /* in the worker's arena; addresses and slots ascend */
     bool settled;                      /* a run with this list names nothing else */
-    struct exec_call_result call;      /* the last run, whose gas pays for its list too */
+    struct exec_call_result call;      /* with the list, whose price is in its gas; no views */
 };
 
 /* Runs stage->tx with its own list, and again while that grows.  It runs as a transaction would,

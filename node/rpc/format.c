@@ -451,9 +451,8 @@ void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *
                                 const struct node_block *block, const struct node_rpc_mints *mints)
 {
     const struct node_rpc_header header = put_head_members(t, g, block, mints);
-    uint64_t tx_bytes = 0;
-    for (uint32_t i = 0; i < block->receipt_count; i++)
-        tx_bytes += node_rpc_listed_tx_bytes(block->payload[block->receipts[i].payload_index]);
+    /* The exact figure would need the payload, which polling for blocks should not load. */
+    const uint64_t tx_bytes = block->receipt_count == 0 ? 0 : block->header.payload_bytes;
     put_quantity(t, "size", node_rpc_block_size(&header, tx_bytes));
 }
 

@@ -49,11 +49,10 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
 /* What newHeads sends.  `block` with receipts. */
 void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
                        const struct node_block *block);
-/* The same and the size of `block` with payload, as members of an open object; `mints` may be NULL.
- */
+/* The same and the size, as members of an open object; `mints` may be NULL. */
 void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
                                 const struct node_block *block, const struct node_rpc_mints *mints);
-/* `full`: transactions whole instead of their hashes; `block` with payload, too.  Errors:
+/* `full`: transactions whole instead of their hashes; `block` then with payload, too.  Errors:
  * TD_E_CORRUPT, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis *g,
                                                const struct node_block *block, bool full,

@@ -38,17 +38,6 @@ static bool ready_for_list(struct node_rpc_call *c, struct node_rpc_stage *s)
     return !c->done;
 }
 
-/* In go-ethereum's estimates a precompile stays one when its balance, nonce or storage is
- * overridden. */
-static void keep_precompiles(struct node_rpc_stage *s)
-{
-    for (uint32_t i = 0; i < s->overrides.count; i++) {
-        const uint32_t index = exec_precompile_index(&s->overrides.list[i].addr, s->env.upgrades);
-        if (index != 0 && !s->overrides.list[i].has_code && !s->overrides.moves[i].given)
-            s->precompiles.at[index - 1u].replaced = false;
-    }
-}
-
 /* Arguments: call, block, state overrides, block overrides.  False: answered. */
 static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
 {
@@ -60,10 +49,10 @@ static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
         return false;
     switch (kind) {
     case CALL:
+        node_rpc_precompiles_replace_funded(&s->precompiles, &s->overrides, &s->tx.sender);
         err = exec_call(&s->at, &s->tx, &run->call);
         break;
     case ESTIMATE:
-        keep_precompiles(s);
         if (!node_rpc_loss_check_estimate(c, &s->at, &s->tx))
             return false;
         err = exec_estimate(&s->at, &s->tx, &run->estimate);

@@ -75,7 +75,7 @@ static void answer_pending(struct node_rpc_call *c)
 static void answer_block(struct node_rpc_call *c, const struct node_rpc_block_ref *ref)
 {
     struct node_block block;
-    struct node_rpc_mints mints = {0};
+    struct node_rpc_mints mints;
     bool full = node_rpc_param_bool(c, 1);
     if (c->done)
         return;
@@ -83,10 +83,10 @@ static void answer_block(struct node_rpc_call *c, const struct node_rpc_block_re
         answer_pending(c);
         return;
     }
-    enum td_error err = node_rpc_load_ref(c, ref, true, true, &block);
+    enum td_error err = node_rpc_load_ref(c, ref, full, true, &block);
     if (err == TD_E_NOTFOUND) {
         node_rpc_answer_null(c);
-    } else if (err == TD_OK && (!full || node_rpc_block_mints(c, &mints, &block))) {
+    } else if (err == TD_OK && node_rpc_block_mints(c, &mints, &block)) {
         err = node_rpc_put_block(&c->out, c->rpc->backend.genesis, &block, full, &mints,
                                  &c->worker->arena);
         node_rpc_fail_error(c, err, "block");

@@ -375,6 +375,7 @@ static void trace_call(struct node_rpc_call *c)
     if (stage.env.number ==
         stage.state.number + 1u) /* as the next block, it sees this one's hash */
         stage.at.parent_hash = &stage.parent;
+    node_rpc_precompiles_replace_funded(&stage.precompiles, &stage.overrides, &stage.tx.sender);
     if (index == NULL)
         (void)node_rpc_trace_call(c, &stage, config.tracer);
     else if (stage.pending || stage.state.number == 0)

@@ -276,7 +276,7 @@ static bool read_state_overrides(struct simulation *s, struct node_rpc_overrides
         for (uint32_t k = 0; k < i; k++)
             if (td_addr_eq(&o->list[i].addr, &o->list[k].addr))
                 node_rpc_bad(s->c, place("stateOverrides"), "an account twice");
-    return node_rpc_precompiles_init(&s->evm.precompiles, s->c, o, s->evm.env.upgrades);
+    return node_rpc_precompiles_init(&s->evm.precompiles, s->c, o, s->evm.env.upgrades, true);
 }
 
 /* The block after the cursor, changed by `overrides` (or NULL), into s->evm.env. */

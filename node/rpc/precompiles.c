@@ -21,7 +21,7 @@ static void check_move(const struct node_rpc_precompiles *p, struct node_rpc_cal
 }
 
 bool node_rpc_precompiles_init(struct node_rpc_precompiles *out, struct node_rpc_call *c,
-                               const struct node_rpc_overrides *o, uint32_t upgrades)
+                               const struct node_rpc_overrides *o, uint32_t upgrades, bool by_any)
 {
     *out = (struct node_rpc_precompiles){.upgrades = upgrades};
     for (uint32_t i = 0; i < o->count && !c->done; i++) {
@@ -29,13 +29,24 @@ bool node_rpc_precompiles_init(struct node_rpc_precompiles *out, struct node_rpc
         const struct node_rpc_move *move = &o->moves[i];
         if (move->given)
             check_move(out, c, o, i);
-        if (index == 0)
+        if (index == 0 || !(by_any || move->given || o->list[i].has_code))
             continue;
         out->any = true;
         out->at[index - 1u] =
             (struct node_rpc_precompile){.replaced = true, .moved = move->given, .to = move->to};
     }
     return !c->done;
+}
+
+void node_rpc_precompiles_replace_funded(struct node_rpc_precompiles *p,
+                                         const struct node_rpc_overrides *o,
+                                         const struct td_addr *sender)
+{
+    for (uint32_t i = 0; i < o->count; i++) {
+        const uint32_t index = exec_precompile_index(&o->list[i].addr, p->upgrades);
+        if (index != 0 && o->list[i].has_balance && !td_addr_eq(&o->list[i].addr, sender))
+            p->any = p->at[index - 1u].replaced = true;
+    }
 }
 
 struct td_addr node_rpc_precompile_stand_in(uint32_t i)

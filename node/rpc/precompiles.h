@@ -21,10 +21,15 @@ struct node_rpc_precompiles {
     struct node_rpc_precompile at[NODE_RPC_PRECOMPILES]; /* by index - 1 */
 };
 
-/* What `o` does to the precompiles of protocol version upgrades + 1.  Any override of its
- * account replaces one.  False: answered. */
+/* What `o` does to the precompiles of protocol version upgrades + 1.  Code or a move replaces one,
+ * and with `by_any` every override of its account does.  False: answered. */
 bool node_rpc_precompiles_init(struct node_rpc_precompiles *out, struct node_rpc_call *c,
-                               const struct node_rpc_overrides *o, uint32_t upgrades);
+                               const struct node_rpc_overrides *o, uint32_t upgrades, bool by_any);
+/* Also replaces those whose balance `o` sets, as go-ethereum's calls and traces do.  One that is
+ * funded as the call's `sender` goes on working, since clients use 0x01 as a stand-in sender. */
+void node_rpc_precompiles_replace_funded(struct node_rpc_precompiles *p,
+                                         const struct node_rpc_overrides *o,
+                                         const struct td_addr *sender);
 /* Where the caller must put the code of the replaced at[i]: an address nobody has a key of. */
 struct td_addr node_rpc_precompile_stand_in(uint32_t i);
 /* From a tracer's `enter`; changes *msg, which is the runner's own. */

@@ -5,9 +5,9 @@
 #include "base/core/keccak.h"
 #include "node/rpc/trace_opcode.h"
 
-/* A hash that is not paid for may name any range.  go-ethereum follows it this far beyond the
- * memory. */
-#define PADDING_BYTES_MAX (1u << 20)
+/* go-ethereum records a hash that runs out of gas too, up to about this size.  Since no gas bounds
+ * that work, here it is the most for all of a run. */
+#define UNPAID_BYTES_MAX (1u << 20)
 
 static void step(void *self, const struct exec_trace_step *s)
 {
@@ -17,9 +17,15 @@ static void step(void *self, const struct exec_trace_step *s)
         return;
     const struct node_step_range range = node_step_reads(s);
     const struct td_bytes known = node_step_memory(s, range);
-    if (s->memory_base != 0 ? known.len < range.len
-                            : range.offset + range.len > s->memory.len + PADDING_BYTES_MAX)
+    struct node_step_charge charge;
+    node_step_charge(&charge, s, run->upgrades, run);
+    const bool unpaid = charge.error[0] != '\0';
+    if (s->memory_base != 0 && known.len < range.len) /* beyond a program's memory */
         return;
+    if (unpaid && (range.len > UNPAID_BYTES_MAX - t->unpaid_bytes ||
+                   range.offset > s->memory_base + s->memory.len + UNPAID_BYTES_MAX))
+        return;
+    t->unpaid_bytes += unpaid ? range.len : 0;
     const struct td_arena_mark mark = td_arena_mark(run->arena);
     uint8_t *bytes = node_trace_alloc(run->c, range.len);
     struct td_hash hash;

@@ -13,7 +13,8 @@ struct node_preimage_trace {
     const struct node_trace_run *run;
     struct node_trace_map map; /* of node_preimage, in the run's arena */
     size_t count;
-    size_t chars; /* that they will take in the answer, which bounds their memory */
+    uint64_t unpaid_bytes; /* hashed for instructions that lacked the gas */
+    size_t chars;          /* that they will take in the answer, which bounds their memory */
 };
 
 /* These two are a node_tracer whose self is a node_preimage_trace.  The run's text fails when the

@@ -101,6 +101,8 @@ static void enter(void *self, const struct exec_message *msg)
         struct node_prestate_entry *e = record_account(t, &msg->to);
         if (e != NULL)
             e->created = true;
+    } else if (msg->depth == 0) {
+        record_callee(t, &msg->to); /* the transaction may have just set its delegation */
     }
 }
 

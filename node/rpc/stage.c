@@ -145,7 +145,7 @@ bool node_rpc_stage_init_at(struct node_rpc_stage *out, struct node_rpc_call *c,
     node_rpc_fail_error(c, err, "block");
     if (!node_rpc_read_block_overrides(c, block_overrides.argument, block_overrides.v, &out->env,
                                        &out->overridden) ||
-        !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades))
+        !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades, false))
         return false;
     out->reader = node_rpc_state_reader(&out->state);
     out->at = (struct exec_call_at){

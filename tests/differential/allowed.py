@@ -3,7 +3,7 @@ import re
 from typing import Callable, NamedTuple
 
 from tests.differential.comparison import ABSENT, Difference
-from tests.differential.contracts import ENV_WORDS
+from tests.differential.contracts import ENV_WORDS, STORE
 from tests.lib import abi
 
 
@@ -97,6 +97,8 @@ FOR_THE_PROTOCOL = [
 FOR_A_BOUND = [
     refused("proofs of earlier blocks", "eth_getProof", "block: .*", "keeps no archive"),
     refused_otherwise("proofs of earlier blocks", "eth_getProof", "block: (safe|finalized)", "keeps no archive"),
+    Rule("`size` of a block with transactions", "eth_getBlockBy.*", "whole block|block's hash|block: number",
+         "result.size", lambda found: abs(int(found.ours, 16) / int(found.theirs, 16) - 1) < 0.05),
     refused("a nonce far ahead", SEND, "far nonce", "nonce too high"),
     Rule("a call that uses up `rpc.gas_cap`", "eth_createAccessList", "burns all", "result.error",
          lambda found: found.ours.startswith(f"{found.theirs} (used")),
@@ -131,6 +133,10 @@ FOR_EARLIER_RELEASES = [
     accepted("a call's `gas` or price of 0", "eth_createAccessList", ANY, "must be non-zero"),
     accepted("`difficulty` in a simulation", SIMULATE, "override: difficulty", "not allowed"),
     Rule("`chainId` of a simulated legacy call", SIMULATE, "simulation: legacy price", "result.transactions.chainId"),
+    Rule("an override of a precompile's nonce or storage, or of its balance as the sender", "eth_call",
+         "state: a precompile as the sender", "result", lambda found: found.ours == "0x12"),
+    Rule("the prestate of a call that sets its recipient's delegation", "debug_trace.*", "delegation|block",
+         f"(result.)+{STORE}", lambda found: found.theirs == ABSENT),
     accepted("the trace of block 0", "debug_traceBlockBy.*", GENESIS, "not traceable"),
     Rule("`limit` of step logs", ANY, "options: limit", "result.structLogs", lambda found: len(found.ours) == 3),
     Rule("`disableMemory`, `disableReturnData`", ANY, "options: disable(Memory|ReturnData)",

@@ -135,6 +135,8 @@ def state_overrides(_):
         yield name, "eth_simulateV1", simulation(call, stateOverrides=state), "latest"
     recover = abi.address_of(1)
     yield "state: a dear precompile's nonce", "eth_estimateGas", {"to": recover}, "latest", {recover: {"nonce": "0x1"}}
+    yield ("state: a precompile as the sender", "eth_call", {"from": IDENTITY, "to": IDENTITY, "data": "0x12"},
+           "latest", STATES["precompile's balance"][1])
     yield "state: moved onto an override", "eth_call", A_CALL, "latest", STATES["moved precompile"][1] | {MOVED: {}}
 
 

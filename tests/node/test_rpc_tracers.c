@@ -78,6 +78,10 @@ Test(rpc_tracers, validation_rules)
         {DEBUG("5f3b15303b50", "", ERC7562), "'extCodeAccessInfo':['" A "']", NULL},
         {DEBUG("60025f2060015f2060025f205f195f20", "", ERC7562), "'keccak':['0x00','0x0000']",
          NULL},
+        /* Twenty calls with 50 to 70 gas, each of which names about 1 MB of another length. */
+        {DEBUG("60145b5f5f5f5f60bb60981b85603201fa50600190038060025700", "5a620f0000015f20",
+               ERC7562),
+         "'type':'CALL'", NULL},
         {DEBUG(CALL_B, "63ffffffff51", ERC7562), "'outOfGas':true", NULL},
         {DEBUG("5f42", "", ERC7562 ",'tracerConfig':{'ignoredOpcodes':['0x42']}"),
          "{'0x5f':1,'0x0':1}", NULL},
