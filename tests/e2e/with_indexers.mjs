@@ -127,7 +127,9 @@ export const withIndexers = (http) => besideAnvil(http, KEY, async (other, accou
       const mux = await ask("debug_traceTransaction", all, { tracer: "muxTracer", tracerConfig });
       assert.notDeepEqual(mux["4byteTracer"], {});
       assert.deepEqual(mux["4byteTracer"], await rpc(other, "debug_traceTransaction", [all, { tracer: "4byteTracer" }]));
-      assert.deepEqual(mux.flatCallTracer.slice(1).map(portable), traces.slice(1).map(portable));
+      // geth counts an SSTORE in a static call as a lack of gas.
+      const asGeth = (trace) => portable({ ...trace, error: trace.error?.replace(/^Mutable Call.*/, "Out of gas") });
+      assert.deepEqual(mux.flatCallTracer.slice(1).map(portable), traces.slice(1).map(asGeth));
     }],
     ["changes of the state are anvil's", async () => {
       const diffs = await Promise.all([http, other].map(async (url) => {

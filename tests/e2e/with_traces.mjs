@@ -9,7 +9,7 @@ const KEY = "0x2a871d0798f97d79848a013d4936a73bf4cc922c825d33c1cf7073dff6d409c6"
 
 // Of the transaction itself Tandem says what go-ethereum says, its gas limit and all it paid for;
 // anvil what the EVM got and took.  Failed frames have no logs (go-ethereum), and words of their own.
-const WORDS = { "write protection": "StateChangeDuringStaticCall", "out of gas": "OutOfGas" };
+const WORDS = { "out of gas: write protection": "StateChangeDuringStaticCall", "out of gas": "OutOfGas" };
 function comparable(frame, top = true) {
   const { gas, gasUsed, logs, calls, error, ...rest } = frame;
   if (!top) Object.assign(rest, { gas, gasUsed });
