@@ -85,6 +85,8 @@ class Network(unittest.TestCase):
             # A node shows a batch as committed once `tandem settle` has read L1.
             if method in ("tandem_getBatch", "tandem_getWithdrawal"):
                 until("settle has read L1", lambda: chain.l2(method, *params)["stage"] == stored["stage"], PATIENCE_S)
+            if method == "eth_getBlockByNumber":  # releases up to 0.3 gave the size of another encoding than geth
+                stored = {name: value for name, value in stored.items() if name != "size"}
             self.assertEqual(as_far_as(chain.l2(method, *params), stored), stored, (method, params))
 
     def check_blocks(self, chain):
