@@ -209,7 +209,7 @@ bench: build ## figures of this machine; ARGS names some, such as prover-peers a
 ci: ## all that a change must pass: .ci/run
 	@.ci/run
 
-release-check: ## every campaign, or CAMPAIGNS="NAME…", with a table at the end; resumes
+release-check: deps-ci ## every campaign, or CAMPAIGNS="NAME…", with a table at the end; resumes
 	@python3 tools/release_check.py --folder $(BUILD)/release-check $(CAMPAIGNS)
 
 include tests/campaigns.mk

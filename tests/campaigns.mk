@@ -123,7 +123,7 @@ upgrade-stored: programs ## stored networks of releases 0.2 and 0.3, up to a pro
 
 ##@ Test consensus and the node
 
-test-campaigns: test-build ## reproducible guests, the Promela model, fleets of workers, and kills at random moments
+test-campaigns: test-build ## reproducible guests, the Promela model, fleets of workers, random kills, faults of geth
 	@$(RUN_TESTS) --suite campaign
 
 swarm: build ## 1000 seeds of thirty minutes: the long campaign
@@ -218,6 +218,12 @@ l1-daemon: programs ## settle on anvil, with one proof (10 minutes); ARGS names 
 	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tests/settlement/l1_batches
 	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches $(ARGS)
+
+l1-daemon-geth: geth ## the same on geth
+	@$(MAKE) l1-daemon ARGS="--l1 geth $(ARGS)"
+
+l1-faults-geth: geth ## the scenarios with faults of L1, on geth
+	@$(MAKE) scenarios SCENARIOS="l1 --l1 geth"
 
 old-blobs: programs ## rebuild a chain older than 18 days from an archive of blobs (1 minute)
 	@tools/npm.sh old-blobs . && tools/npm.sh old-blobs tests/e2e

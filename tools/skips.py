@@ -14,6 +14,7 @@ ACCEPTED = re.compile("|".join((
     # The case does not apply to Tandem, to this run or to this user.
     r"blob transaction \(type 3\)", r"calls precompile 0x", r"not asked for", r"not chosen", r"scenarios were named",
     r"under ASan", r"root may read everything", r"no small file system here",
+    r"its L1 profile runs on another node", r"this geth takes blobs only",
 )))
 
 
