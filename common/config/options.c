@@ -195,7 +195,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     /* A transfer with a blob is 152,072 gas of both kinds; a blob's bytes as calldata, 33 times
        that. */
     INTEGER(L1_CANCEL_FEE_FACTOR, "l1", "cancel_fee_factor", "32", 1, 1000,
-            "times max_fee_gwei that cancelling blobs may pay while a proof waits; 1: never more"),
+            "times max_fee_gwei that cancelling blobs may pay while a call waits; 1: never more"),
     INTEGER(L1_MAX_LAG_BLOCKS, "l1", "max_lag_blocks", "10800", 0, 100000000,
             "uncommitted blocks at which no transactions are taken; 0: no limit"),
     TEXT(L1_CONTRACT, "l1", "contract", "", "no effect: the genesis file names the contract"),

@@ -175,6 +175,8 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         l1_rpc_freshness(c->rpc)->required = true;
         config.final = node_l1_final(options);
         config.outbox.max_fee = (uint64_t)node_config_number(options, NODE_OPT_L1_MAX_FEE);
+        config.outbox.blobs_only =
+            strcmp(node_config_text(options, NODE_OPT_L1_DATA), "blobs") == 0;
         config.outbox.cancel_factor =
             (uint32_t)node_config_number(options, NODE_OPT_L1_CANCEL_FEE_FACTOR);
         config.min_tip = (uint64_t)node_config_number(options, NODE_OPT_L1_MIN_TIP);

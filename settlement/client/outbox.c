@@ -148,10 +148,11 @@ static bool precedes_plain(const struct l1_outbox *o, const struct l1_slot *s)
     return false;
 }
 
-/* Whether a call without blobs could go to L1 but for this slot. */
+/* Whether a call without blobs could go to L1 but for this slot.  Its own data as calldata counts:
+ * a batch that is not committed cannot be proven. */
 static bool holds_up_plain(const struct l1_outbox *o, const struct l1_slot *s)
 {
-    bool waits = precedes_plain(o, s);
+    bool waits = (s->offered.blob != 0 && !o->config.blobs_only) || precedes_plain(o, s);
     for (uint32_t i = 0; i < o->intent_count; i++)
         waits = waits || (!o->intents[i].has_nonce && !o->intents[i].what.blobs);
     return waits && !l1_outbox_too_dear(o);

@@ -102,6 +102,7 @@ struct l1_outbox_config {
         resubmit_ms; /* what a node has for so long and no block took is sent again, or raised */
     bool may_cancel; /* invariant 6; not where addresses depend on nonces */
     uint32_t cancel_factor; /* invariant 4; 0 counts as 1 */
+    bool blobs_only;        /* calldata may not take the place of blobs */
 };
 
 /* ---- events */

@@ -157,7 +157,7 @@ static void market(struct world *w)
     w->tip = td_rng_range(&w->rng, GWEI / 10, w->calm ? GWEI / 2 : 3 * GWEI);
     w->blob_fee = td_rng_range(&w->rng, 1, GWEI) * factor;
     if (one_in(w, 100))
-        w->blobs_dear_until = w->now_ms + 600000;
+        w->blobs_dear_until = w->seed % 5 == 0 ? UINT64_MAX : w->now_ms + 600000;
     if (w->now_ms < w->blobs_dear_until)
         w->blob_fee = td_rng_range(&w->rng, 2 * MAX_FEE, 20 * MAX_FEE);
 }

@@ -195,6 +195,13 @@ class DearBlobs(GethCase):
         self.assertRegex(self.process.text(), "T1420.*priced out")
         self.assertNotIn("T1425", self.process.text())
 
+    def test_it_changes_to_calldata_also_if_nothing_else_waits(self):
+        data = self.price_out_a_commit()
+        self.settle(*ANY_AGE, *self.options)
+        self.committed()
+        self.assertEqual(self.blobs("commit")[-2:], [1, 0])
+        self.assert_published(data)
+
     def test_where_only_blobs_may_carry_data_they_still_make_way(self):
         self.price_out_a_commit()
         self.prove(self.count - 2)

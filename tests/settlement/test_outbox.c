@@ -518,6 +518,7 @@ Test(l1_outbox, pooled_blobs_that_are_priced_out_are_replaced_by_an_empty_one)
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         blobs_signed();
         box.config.cancel_factor = CASES[i].factor;
+        box.config.blobs_only = true;
         answer(1000, L1_EV_SENT, 7, true);
         if (CASES[i].proof_waits)
             add(2, 0);
@@ -530,6 +531,15 @@ Test(l1_outbox, pooled_blobs_that_are_priced_out_are_replaced_by_an_empty_one)
                   "case %zu", i);
         cr_assert(a->fees.blob == 0 || (a->fees.cap >= 42 * GWEI && a->fees.tip >= 2 * GWEI));
     }
+}
+
+Test(l1_outbox, blobs_that_are_priced_out_make_way_for_their_own_calldata)
+{
+    blobs_signed();
+    answer(1000, L1_EV_SENT, 7, true);
+    blobs_cost(10, 500, 0);
+    blobs_cost(11, 500, 0);
+    cr_assert(did.count > 0 && did.list[0].cancels && did.list[0].fees.blob == 1000 * GWEI);
 }
 
 Test(l1_outbox, an_empty_blob_follows_the_price_down_to_what_the_account_can_pay)
