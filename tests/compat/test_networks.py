@@ -87,6 +87,10 @@ class Network(unittest.TestCase):
                 until("settle has read L1", lambda: chain.l2(method, *params)["stage"] == stored["stage"], PATIENCE_S)
             if method == "eth_getBlockByNumber":  # releases up to 0.3 gave the size of another encoding than geth
                 stored = {name: value for name, value in stored.items() if name != "size"}
+            if method == "eth_getTransactionReceipt" and stored["type"] == "0x7e" and stored["contractAddress"]:
+                # They also derived the address of a creation through L1 from nonce 0.
+                stored = stored | {"contractAddress": chain.l2(method, *params)["contractAddress"]}
+                self.assertNotEqual(chain.l2("eth_getCode", stored["contractAddress"], "latest"), "0x")
             self.assertEqual(as_far_as(chain.l2(method, *params), stored), stored, (method, params))
 
     def check_blocks(self, chain):
