@@ -218,6 +218,7 @@ static void report_entry(struct l1_session *s, const struct bridge_entry *entry,
     session_put_text(s->result, "status", "waiting");
     session_put_hash(s->result, "l1Transaction", l1_tx);
     session_put_number(s->result, "request", entry->op.index);
+    session_put_hash(s->result, "entryHash", &entry->hash);
     session_put_hash(s->result, "l2Transaction", &l2_tx);
     td_hash_print(text, &l2_tx);
     session_say(s, "it is request %" PRIu64 ", and transaction %s on L2", entry->op.index, text);

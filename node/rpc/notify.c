@@ -210,24 +210,31 @@ static enum td_error tell_logs(struct tell *k, const struct node_block *block,
     return err;
 }
 
-static bool wants_receipt(const struct tell *k, const struct listener *l,
-                          const struct node_block *block, const struct node_receipt *r)
+/* For each receipt its alias, or else its hash; NULL if the arena is full.  An alias can cost a
+ * hash of 16 KiB, so all listeners share them. */
+static const struct td_hash *aliases_of(const struct tell *k, const struct node_block *block,
+                                        struct td_arena *arena)
 {
-    struct td_hash alias;
-    return node_rpc_hash_matches(l->criteria, &r->hash) ||
-           (node_rpc_request_alias(&k->rpc->backend, &alias, block->payload[r->payload_index]) !=
-                NULL &&
-            node_rpc_hash_matches(l->criteria, &alias));
+    struct td_hash *aliases = TD_ARENA_NEW(arena, struct td_hash, block->receipt_count);
+    for (uint32_t i = 0; aliases != NULL && i < block->receipt_count; i++) {
+        const struct node_receipt *r = &block->receipts[i];
+        if (!k->payload || node_rpc_request_alias(&k->rpc->backend, &aliases[i],
+                                                  block->payload[r->payload_index]) == NULL)
+            aliases[i] = r->hash;
+    }
+    return aliases;
 }
 
 /* One message with all of the block's receipts that are wanted, or none. */
 static enum td_error tell_receipts(struct tell *k, const struct node_block *block,
-                                   const struct listener *l, struct td_arena *arena)
+                                   const struct td_hash *aliases, const struct listener *l,
+                                   struct td_arena *arena)
 {
     const size_t from = k->logs.len;
     enum td_error err = TD_OK;
     for (uint32_t i = 0; i < block->receipt_count && err == TD_OK && !k->logs.failed; i++) {
-        if (!wants_receipt(k, l, block, &block->receipts[i]))
+        if (!node_rpc_hash_matches(l->criteria, &block->receipts[i].hash) &&
+            !node_rpc_hash_matches(l->criteria, &aliases[i]))
             continue;
         if (k->logs.len == from) {
             begin_push(&k->logs, &l->id);
@@ -254,13 +261,16 @@ static void tell_work(struct node_rpc_job *job, struct node_rpc_worker *w)
                                  &block);
     if (k->err != TD_OK)
         return;
+    const struct td_hash *aliases = aliases_of(k, &block, &w->arena);
+    if (aliases == NULL)
+        k->err = TD_E_NOSPACE;
     if (k->heads)
         node_rpc_put_head(&k->head, w->rpc->backend.genesis, &block);
     while (k->listener_at < k->listener_count && k->err == TD_OK && k->logs.len < ROUND_BYTES) {
         const struct listener *l = &k->listeners[k->listener_at];
         bool whole = true;
-        k->err =
-            l->receipts ? tell_receipts(k, &block, l, &w->arena) : tell_logs(k, &block, l, &whole);
+        k->err = l->receipts ? tell_receipts(k, &block, aliases, l, &w->arena)
+                             : tell_logs(k, &block, l, &whole);
         if (whole) {
             k->listener_at++;
             k->log_at = 0;

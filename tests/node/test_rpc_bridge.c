@@ -50,6 +50,7 @@ static void get_standing(void *ctx, struct node_l1_standing *out)
 
 /* What clients of the OP Stack call the first entry. */
 static const struct td_hash OP_HASH = {{0x09}};
+static _Atomic unsigned op_hash_lookups;
 
 static bool get_op_deposit(void *ctx, const struct td_hash *hash, uint64_t *index)
 {
@@ -61,6 +62,7 @@ static bool get_op_deposit(void *ctx, const struct td_hash *hash, uint64_t *inde
 static bool get_op_hash(void *ctx, uint64_t index, struct td_hash *hash)
 {
     (void)ctx;
+    op_hash_lookups++;
     *hash = OP_HASH;
     return index == 0;
 }
@@ -312,6 +314,20 @@ Test(rpc_bridge, an_op_stack_hash_gets_the_answers_of_its_entry)
     const struct td_hash entry =
         include(EXEC_INBOX_SPEND, &SYSTEM_BRIDGE, td_bytes_of(data, sizeof data));
     check_alias(&entry, &OP_HASH, "opHash");
+}
+
+Test(rpc_bridge, subscribers_share_the_lookup_of_an_alias)
+{
+    w.bed.raise = true;
+    (void)include(EXEC_INBOX_SPEND, &BOB, td_bytes_of(NULL, 0));
+    for (uint8_t i = 0; i <= OP_HASH.b[0]; i++) {
+        const struct td_hash wanted = {{i}};
+        (void)rpc_call(&w, 6, "eth_subscribe",
+                       "\"transactionReceipts\",{\"transactionHashes\":[\"%s\"]}", HEX(wanted));
+    }
+    block(false);
+    rpc_world_await(&w, 1);
+    cr_expect(op_hash_lookups == 2, "one for all subscribers, and one for the receipt");
 }
 
 /* The init code ends with the opcode `last` on the single byte `code`. */

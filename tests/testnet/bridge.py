@@ -129,6 +129,7 @@ class Bridge(unittest.TestCase):
         done = payer.run("force", raw)
         receipt = json.loads(cast("receipt", cast("keccak", raw), "--rpc-url", net.l2, "--json"))
         self.assertEqual((receipt["status"], receipt["transactionHash"]), ("0x1", done["l2Transaction"]))
+        self.assertEqual((done["entryHash"], done["signedHash"]), (receipt["transactionHash"], cast("keccak", raw)))
         again = payer.start("force", raw)
         payer.run("bridge", "claim", cast("keccak", raw), code=1)
         self.assertEqual(again.result(1)["status"], "skipped")
