@@ -67,6 +67,14 @@ class NewCode(unittest.TestCase):
         self.assertEqual(self.failures({"tsconfig.json": project, "new.ts": "export let x: any;\n"}), ["eslint"])
         self.assertEqual(self.failures({"new.ts": "export const same = (x) => x;\n"}), ["tsc"])
 
+    def test_go_java_and_cargo_packages_are_linted(self):
+        (self.root / "src").mkdir()
+        good = {"Cargo.toml": "", "src/main.rs": "use absent::main;\n", "new.go": "package main\n",
+                "New.java": "class New {}\n"}
+        self.assertEqual(self.failures(good), [])
+        self.assertEqual(self.failures({name: " " + text for name, text in good.items()}),
+                         ["rustfmt", "gofmt", "checkstyle"])
+
     def test_scripts_are_linted(self):
         self.assertEqual(self.failures({"new.mjs": "console.log(1);\n"}), [])
         self.assertEqual(self.failures({"new.mjs": "console.log(nowhere);\n"}), ["eslint"])

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Linters and the type checker over the files that release 0.1 did not have: clang-tidy for C, flake8 and mypy for
 Python, ESLint for JavaScript and TypeScript, tsc, ShellCheck for shell scripts, `forge fmt` for Solidity, Clippy for
-Rust. Tests are linted but need no type annotations.
+Rust, gofmt for Go, Checkstyle for Java. Tests are linted but need no type annotations. A Cargo package gets rustfmt
+here: Clippy and `go vet` need the libraries, so they run where `make tools-walk` has installed those.
 
 Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N]"""
 import argparse
@@ -64,6 +65,10 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
                 if name.endswith((".ts", ".tsx")) and not name.startswith("tests/")}
     shell = [name for name in files if is_shell(root / name)]
     solidity = [name for name in files if name.endswith(".sol")]
+    go = [name for name in files if name.endswith(".go")]
+    java = [name for name in files if name.endswith(".java")]
+    rust = [name for name in files if name.endswith("/main.rs")]
+    packages = [name for name in rust if ((root / name).parents[1] / "Cargo.toml").exists()]
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
     own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
@@ -79,7 +84,11 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
                            for name in c_files if name.startswith("sdk/")],
         # Debian's, whatever toolchain rustup has chosen.
         "clippy": [["/usr/bin/clippy-driver", "--sysroot=/usr", "--edition=2021", "--crate-type=lib", "--emit=metadata",
-                    "-Dwarnings", f"--out-dir={build}", name] for name in files if name.endswith("/main.rs")],
+                    "-Dwarnings", f"--out-dir={build}", name] for name in rust if name not in packages],
+        "rustfmt": [["rustfmt", "--check", "--edition=2021", *packages]] if packages else [],
+        # Older releases of gofmt exit 0 whatever they find.
+        "gofmt": [["sh", "-c", 'gofmt -s "$0" | diff -u "$0" -', name] for name in go],
+        "checkstyle": [["checkstyle", "-c", str(HERE / "checkstyle.xml"), *java]] if java else [],
         "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
         "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names]
                  for names in typed.values()],
