@@ -22,6 +22,7 @@ from tests.lib.network import PATIENCE_S, Network
 from tests.lib.paths import ROOT, WALLETS
 from tests.lib.process import Process, enter_namespaces, run, show_logs
 from tests.lib.rpc import Client, fetch
+from tests.tools import libraries
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGES = HERE / "node_modules"
@@ -212,7 +213,7 @@ def schema(walk: Walk, checkout: pathlib.Path | None) -> str:
 TOOLS = {"viem": viem, "ignition": ignition, "create2": create2, "openzeppelin": openzeppelin, "ponder": ponder,
          "alto": alto, "blockscout": functools.partial(replay, "indexers", "both|Blockscout"),
          "graph-node": functools.partial(replay, "indexers", "both|graph-node"),
-         "otterscan": functools.partial(replay, "otterscan", "")}
+         "otterscan": functools.partial(replay, "otterscan", ""), **libraries.STEPS}
 
 
 def main() -> int:
@@ -231,13 +232,16 @@ def main() -> int:
         parser.error(f"{args.keep} exists; name a new folder")
     if not ALTO.exists():
         parser.error("the tools are not installed; run `make tools-walk`")
+    steps = {name: step for name, step in TOOLS.items() if name in (args.tools or TOOLS)}
+    chosen_libraries = [name for name in steps if name in libraries.STEPS]
+    for name in [] if args.inside else chosen_libraries:  # while the registries can still be reached
+        libraries.install(name)
     enter_namespaces(args.inside, ROOT / "build-nodejs/bin")
     run("ip", "link", "set", "lo", "up")
-    steps = {name: step for name, step in TOOLS.items() if name in (args.tools or TOOLS)}
     steps["schema"] = functools.partial(schema, checkout=args.schema)
     failed = 0
     with Network(args.tandem, args.keep) as net:
-        walk = Walk(net, with_l1="viem" in steps)
+        walk = Walk(net, with_l1="viem" in steps or bool(chosen_libraries))
         for name, step in steps.items():
             try:
                 say(f"ok   {name}: {step(walk)}")

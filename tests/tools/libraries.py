@@ -1,0 +1,118 @@
+"""The walk's part for libraries in Python, Java, Rust and Go, whose programs are in clients/.
+
+A program gets RPC_URL, PRIVATE_KEY, PAYEE, WEI and the number of a BLOCK that deposits WEI. It pays, and prints the
+payment's hash, the block's hash, and the hash and sender of each of the block's transactions. It also fails if its
+library no longer stumbles where docs/use/libraries.md says so.
+"""
+import fcntl
+import functools
+import os
+import pathlib
+import re
+import shutil
+import sys
+import typing
+
+from tests.lib import abi
+from tests.lib.bridge import await_request, submit
+from tests.lib.counted import expect, say
+from tests.lib.paths import ROOT
+from tests.lib.process import run
+from tests.lib.wallet import Key, unsigned
+
+SOURCES = ROOT / "tests/tools/clients"
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "tandem/clients"
+MANUAL = ROOT / "docs/use/libraries.md"
+WEI = 12345
+# By folder. The linters that need the libraries run here; Clippy stands in for rustc, so nothing is compiled twice.
+BUILDS = {
+    "python": ["python3 -m venv venv", "venv/bin/pip install --no-compile --requirement requirements.txt"],
+    "java": ["rm -rf lib",
+             "mvn -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies -DoutputDirectory=lib",
+             "javac -Xlint:all,-path -Werror -cp lib/* Client.java"],
+    "rust": ["cargo build --target-dir target --config build.rustc-workspace-wrapper='clippy-driver'"],
+    "go": ["go build -o client", "go vet"],
+}
+
+
+class Library(typing.NamedTuple):
+    heading: str  # in the manual
+    folder: str
+    source: str
+    command: str
+
+
+LIBRARIES = {
+    "web3.py": Library("web3.py", "python", "with_web3.py", "venv/bin/python with_web3.py"),
+    "titanoboa": Library("Vyper and titanoboa", "python", "with_boa.py", "venv/bin/python with_boa.py"),
+    "web3j": Library("web3j", "java", "Client.java", "java -cp .:lib/* Client"),
+    "alloy": Library("alloy", "rust", "src/main.rs", "target/debug/client"),
+    "ethclient": Library("Go's ethclient", "go", "main.go", "./client"),
+}
+
+
+def install(name: str) -> None:
+    """Builds a copy of the library's folder in the cache, unless that was built from the same files and commands."""
+    folder = LIBRARIES[name].folder
+    copy, stamp = CACHE / folder, CACHE / folder / "built-from"
+    inputs = repr(BUILDS[folder] + [path.read_text() for path in sorted((SOURCES / folder).rglob("*"))
+                                    if path.is_file() and path.suffix != ".pyc"])
+    copy.mkdir(parents=True, exist_ok=True)
+    with open(copy / "lock", "w") as lock:  # another checkout may be at it
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if stamp.exists() and stamp.read_text() == inputs:
+            return
+        say(f"installing {name} in {copy}")
+        stamp.unlink(missing_ok=True)
+        shutil.copytree(SOURCES / folder, copy, copy_function=shutil.copy, dirs_exist_ok=True)
+        for words in map(str.split, BUILDS[folder]):
+            if not shutil.which(words[0]) and not (copy / words[0]).exists():
+                sys.exit(f"{name} needs `{words[0]}`: install that, or name only other tools")
+            run(*words, cwd=copy, timeout=None)
+        stamp.write_text(inputs)
+
+
+def check_recipe(library: Library) -> None:
+    """Each piece of code in its section of the manual must be part of the program, apart from white space."""
+    section = MANUAL.read_text().split(f"\n## {library.heading}\n")[1].split("\n## ")[0]
+    pieces = [piece for code in re.findall(r"(?s)```\w+\n(.*?)```", section) for piece in code.split("\n\n")]
+    program = "".join((SOURCES / library.folder / library.source).read_text().split())
+    assert pieces, f"{MANUAL.name} has no recipe for {library.heading}"
+    expect([piece for piece in pieces if "".join(piece.split()) not in program], [], "the manual's untested code")
+
+
+@functools.cache
+def deposit_block(net) -> dict:
+    """It also has a forced transaction, unless L1's finality happens to fall between the two."""
+    user = net.accounts[5]
+    forced = Key(user.key).signed(unsigned(net.l2.nonce(user.address), user.address, 1))
+    submit(user, 1, gas=0, data=bytes.fromhex(forced[2:]))
+    return net.l2.block(await_request(net, submit(user, 0, user.address, WEI))["blockNumber"], True)
+
+
+def run_program(name: str, walk, **env) -> tuple[str, list[str]]:
+    """Returns a payee of its own, and the lines that it has printed."""
+    library, payee = LIBRARIES[name], abi.topic(name)[:42]
+    check_recipe(library)
+    done = run(*library.command.split(), cwd=CACHE / library.folder, env=walk.env | {"PAYEE": payee, "WEI": WEI} | env)
+    return payee, done.stdout.lower().splitlines()
+
+
+def pay_and_read(name: str, walk) -> str:
+    block = deposit_block(walk.net)
+    payee, (sent, *read) = run_program(name, walk, BLOCK=int(block["number"], 16))
+    payment = walk.rpc("eth_getTransactionByHash", sent)
+    expect((payment["to"], payment["chainId"], walk.rpc.balance(payee)), (payee, hex(walk.net.chain_id), WEI),
+           "the payment")
+    expect(read, [block["hash"], *(f"{tx['hash']} {tx['from']}" for tx in block["transactions"])], "the block")
+    return f"it pays, and reads a block with {len(block['transactions'])} requests from L1, by the manual's recipe"
+
+
+def titanoboa(walk) -> str:
+    payee, _ = run_program("titanoboa", walk)
+    logs = walk.rpc.logs(abi.address_of(0x8001), None, None, "0x" + abi.word(payee).hex())
+    expect([int(log["data"], 16) for log in logs], [WEI, WEI], "the withdrawals")
+    return "a Vyper contract is deployed and withdraws; the manual's recipe removes the false error"
+
+
+STEPS = {name: functools.partial(pay_and_read, name) for name in LIBRARIES} | {"titanoboa": titanoboa}
