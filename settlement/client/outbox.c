@@ -421,16 +421,23 @@ static struct l1_fees least_cancel_fees(const struct l1_outbox *o, const struct 
     return fees;
 }
 
+/* An empty blob whose fee cannot be doubled is the last variant, so it offers enough for gas. */
+static struct l1_fees with_headroom(const struct l1_outbox *o, const struct l1_slot *s,
+                                    struct l1_fees fees)
+{
+    const struct l1_fees last = {o->config.max_fee, times(o->look.tip, TIP_FACTOR_MAX), 0};
+    return fees.blob > cancel_fee_max(o, s) / 2 ? highest_fees(fees, last) : fees;
+}
+
 static void sign_cancellation(struct l1_outbox *o, struct l1_slot *s, bool blob,
                               struct l1_outbox_actions *out)
 {
     struct l1_fees fees = least_cancel_fees(o, s, blob);
     if (blob)
         fees.blob = most_of(fees.blob, times(agreed_blob_fee(o), 2));
-    if (fees.blob > cancel_fee_max(o, s) / 2) /* the last possible one, as in raise_fees */
-        fees = (struct l1_fees){.cap = most_of(fees.cap, o->config.max_fee),
-                                .tip = most_of(fees.tip, times(o->look.tip, TIP_FACTOR_MAX)),
-                                .blob = cancel_fee_max(o, s)};
+    if (fees.blob > cancel_fee_max(o, s) / 2)
+        fees.blob = cancel_fee_max(o, s);
+    fees = with_headroom(o, s, fees);
     s->blobs = blob;
     s->cancels = s->revised = true;
     s->verdict = L1_TX_NO_ANSWER;
@@ -833,10 +840,11 @@ static uint64_t revised_gas(const struct l1_outbox *o, const struct l1_slot *s, 
 static void cheapen_cancellation(struct l1_outbox *o, struct l1_slot *s,
                                  struct l1_outbox_actions *out)
 {
-    const struct l1_fees least = least_cancel_fees(o, s, true);
+    const struct l1_fees least = with_headroom(o, s, least_cancel_fees(o, s, true));
+    const bool lowest = least.blob == replacement(s->offered.blob, true);
     if (!may_cancel_by_blob(o, s))
         sign_cancellation(o, s, false, out);
-    else if (least.blob <= s->fees.blob / 8 * 5)
+    else if (least.blob <= s->fees.blob / 8 * 5 || (lowest && least.blob < s->fees.blob))
         sign_again(o, s, s->gas, least, out);
 }
 
