@@ -7,10 +7,10 @@ l1_kzg = declare_dependency(include_directories: root, dependencies: l1_kzg_deps
 bindings = custom_target('bindings', input: '../tools/bindings.py', output: ['bindings.h', 'bindings.c'],
   depfile: 'bindings.d', command: [find_program('python3'), '@INPUT@', 'generate', '@OUTDIR@'])
 
-# The client that drives L1.  outbox.c is pure.
+# The client that drives L1.  outbox.c and outbox_fees.c are pure.
 l1_deps = [base_host, storage, l1_kzg, common_http, jansson]
 l1_lib = static_library('l1', bindings, 'client/abi.c', 'client/cause.c', 'client/pace.c', 'client/range.c',
-  'client/inputs.c', 'client/outbox.c', 'client/questions.c', 'client/rpc.c',
+  'client/inputs.c', 'client/outbox.c', 'client/outbox_fees.c', 'client/questions.c', 'client/rpc.c',
   'client/proof.c', 'client/sender.c', 'client/tx.c', 'client/freshness.c',
   'client/account.c', 'client/any_method.c', 'client/checkpoints.c', 'client/inclusion.c',
   'client/nonces.c', 'client/outbox_file.c', 'client/sender_gas.c', 'client/sender_step.c', 'client/submit.c',

@@ -3,13 +3,9 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "settlement/client/outbox_fees_internal.h"
 
-/* A transaction that pays the market and is not taken is raised, but only while its tip is below so
- * many times the usual one: then it is not the fee that keeps it out. */
-#define TIP_FACTOR_MAX 8u
 #define NO_INDEX UINT32_MAX
-/* Of an empty transfer, which is signed without an estimate; a rejection corrects it. */
-#define TRANSFER_GAS 21000u
 /* The default fee cap of geth, reth and Erigon: the first guess where an endpoint names none. */
 #define ETHER UINT64_C(1000000000000000000)
 /* Times resubmit_ms for which an unrecognized rejection lasts before the call is cancelled. */
@@ -18,193 +14,8 @@
 /* Blocks after which a pool that is reserved for plain transactions is not merely slow to drop one
  * that was mined. */
 #define RESERVED_BLOCKS 2u
-/* The least first offer for blob gas.  Its price moves by orders of magnitude from a few wei, and a
- * replacement has to double the other fees too. */
-#define BLOB_FEE_LEAST UINT64_C(1000000000)
 /* Looks at final blocks without a receipt before its intent ends as unknown. */
 #define MISSES_MIN 4u
-
-/* ---- fees */
-
-static uint64_t plus(uint64_t a, uint64_t b)
-{
-    return a > UINT64_MAX - b ? UINT64_MAX : a + b;
-}
-
-static uint64_t least_of(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t most_of(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static uint64_t times(uint64_t a, uint64_t b)
-{
-    return b != 0 && a > UINT64_MAX / b ? UINT64_MAX : a * b;
-}
-
-uint64_t l1_gas_limit(uint64_t estimate)
-{
-    return plus(estimate, estimate / 12);
-}
-
-/* Without the margin where that is known to be too much. */
-static uint64_t limit_for(const struct l1_outbox *o, uint64_t estimate)
-{
-    const uint64_t gas = l1_gas_limit(estimate);
-    return o->limits.gas != 0 && gas >= o->limits.gas ? estimate : gas;
-}
-
-/* The highest fee per gas that the endpoints' cap leaves to this gas limit. */
-static uint64_t capped_fee(const struct l1_outbox *o, uint64_t gas)
-{
-    return o->limits.fee_wei == 0 ? UINT64_MAX : most_of(o->limits.fee_wei / gas, 1);
-}
-
-enum l1_verdict l1_outbox_admits(const struct l1_outbox *o, uint64_t estimate, uint64_t bytes)
-{
-    if (o->limits.bytes != 0 && bytes >= o->limits.bytes)
-        return L1_TX_OVERSIZED;
-    if (o->limits.gas != 0 && estimate >= o->limits.gas)
-        return L1_TX_GAS_HIGH;
-    return capped_fee(o, limit_for(o, estimate)) < plus(o->look.base_fee, o->look.tip)
-               ? L1_TX_FEE_CAP
-               : L1_TX_ACCEPTED;
-}
-
-/* The least that a pool takes in place of `fee`: a tenth more, with blobs twice as much. */
-static uint64_t replacement(uint64_t fee, bool blobs)
-{
-    return plus(fee, blobs ? most_of(fee, 1) : fee / 10 + 1);
-}
-
-uint64_t l1_next_base_fee_max(uint64_t base_fee)
-{
-    return plus(base_fee, base_fee / 8 + (base_fee > 0));
-}
-
-uint64_t l1_blob_fee_offer(uint64_t blob_fee)
-{
-    return most_of(times(blob_fee, 2), BLOB_FEE_LEAST);
-}
-
-/* What a wallet would offer: twice the next block's base fee outlives five full blocks. */
-static struct l1_fees market_fees(const struct l1_outbox *o, bool blobs)
-{
-    const struct l1_outbox_look *l = &o->look;
-    return (struct l1_fees){.cap = plus(plus(l->base_fee, l->base_fee), most_of(l->tip, 1)),
-                            .tip = most_of(l->tip, 1),
-                            .blob = blobs ? l1_blob_fee_offer(l->blob_fee) : 0};
-}
-
-/* Half of what is allowed stays for replacements: with the first variant at the limit, a pool would
- * take no second one, however cheap gas became and however small the missing tip. */
-struct l1_fees l1_outbox_first_fees(const struct l1_outbox *o, bool blobs, uint64_t gas)
-{
-    struct l1_fees f = market_fees(o, blobs);
-    uint64_t most = most_of(o->config.max_fee / 2, 1);
-    f.cap = least_of(least_of(f.cap, most), capped_fee(o, gas));
-    f.tip = least_of(f.tip, f.cap);
-    f.blob = least_of(f.blob, most);
-    return f;
-}
-
-uint64_t l1_outbox_next_nonce(const struct l1_outbox *o)
-{
-    return most_of(o->look.nonce, o->slot_count == 0 ? 0 : o->slots[o->slot_count - 1].nonce + 1);
-}
-
-/* Whether the next block would take it. */
-static bool pays(const struct l1_outbox *o, const struct l1_slot *s)
-{
-    const struct l1_outbox_look *l = &o->look;
-    return s->fees.cap >= plus(l->base_fee, l->tip) && s->fees.tip >= l->tip &&
-           (!s->blobs || s->fees.blob >= l->blob_fee);
-}
-
-bool l1_outbox_too_dear(const struct l1_outbox *o)
-{
-    return plus(o->look.base_fee, o->look.tip) > most_of(o->config.max_fee / 2, 1);
-}
-
-bool l1_outbox_blobs_too_dear(const struct l1_outbox *o)
-{
-    return o->look.blob_fee - o->look.blob_spread > most_of(o->config.max_fee / 2, 1);
-}
-
-static struct l1_fees highest_fees(struct l1_fees a, struct l1_fees b)
-{
-    return (struct l1_fees){most_of(a.cap, b.cap), most_of(a.tip, b.tip), most_of(a.blob, b.blob)};
-}
-
-static bool precedes_plain(const struct l1_outbox *o, const struct l1_slot *s)
-{
-    for (uint32_t i = 0; i < o->slot_count; i++)
-        if (o->slots[i].nonce > s->nonce && !o->slots[i].blobs)
-            return true;
-    return false;
-}
-
-/* Whether a call without blobs could go to L1 but for this slot.  Its own data as calldata counts:
- * a batch that is not committed cannot be proven. */
-static bool holds_up_plain(const struct l1_outbox *o, const struct l1_slot *s)
-{
-    bool waits = (s->offered.blob != 0 && !o->config.blobs_only) || precedes_plain(o, s);
-    for (uint32_t i = 0; i < o->intent_count; i++)
-        waits = waits || (!o->intents[i].has_nonce && !o->intents[i].what.blobs);
-    return waits && !l1_outbox_too_dear(o);
-}
-
-static uint64_t cancel_fee_max(const struct l1_outbox *o, const struct l1_slot *s)
-{
-    return times(o->config.max_fee, holds_up_plain(o, s) ? most_of(o->config.cancel_factor, 1) : 1);
-}
-
-/* The price of blob gas that one endpoint of two cannot raise. */
-static uint64_t agreed_blob_fee(const struct l1_outbox *o)
-{
-    return o->look.blob_fee - o->look.blob_spread;
-}
-
-/* Higher fees for the slot; false when the limit leaves no room for a replacement.  The last
- * possible one takes all of the limit, and a tip that will do later too. */
-static bool raise_fees(const struct l1_outbox *o, struct l1_slot *s)
-{
-    struct l1_fees now = s->fees, want = market_fees(o, s->blobs);
-    if (s->verdict == L1_TX_UNDERPRICED && pays(o, s)) /* the pool wants a higher tip than blocks */
-        want.tip = plus(now.tip, now.tip);
-    const bool empty_blob = s->cancels && s->blobs;
-    if (empty_blob)
-        want.blob = l1_blob_fee_offer(agreed_blob_fee(o));
-    uint64_t most = least_of(empty_blob ? cancel_fee_max(o, s) : o->config.max_fee,
-                             capped_fee(o, s->gas)),
-             cap = replacement(now.cap, s->blobs),
-             tip = most_of(replacement(now.tip, s->blobs), want.tip),
-             blob = s->blobs ? replacement(now.blob, true) : 0;
-    if (s->variants >= L1_RAISES_MAX || cap > most || blob > most)
-        return false;
-    cap = most_of(most_of(cap, want.cap), plus(o->look.base_fee, tip));
-    cap = least_of(most_of(cap, plus(now.cap, now.cap / 4)), most);
-    blob = least_of(most_of(blob, want.blob), most);
-    if (replacement(cap, s->blobs) > most || (s->blobs && replacement(blob, true) > most)) {
-        cap = most;
-        blob = s->blobs ? most : 0;
-        tip = most_of(tip, times(most_of(o->look.tip, 1), TIP_FACTOR_MAX));
-    }
-    s->fees = (struct l1_fees){.cap = cap, .tip = least_of(tip, cap), .blob = blob};
-    return true;
-}
-
-bool l1_outbox_priced_out(const struct l1_outbox *o, const struct l1_slot *s, bool *by_cap)
-{
-    struct l1_slot trial = *s;
-    *by_cap = capped_fee(o, s->gas) < o->config.max_fee;
-    return (s->fees.cap < o->look.base_fee || (s->blobs && s->fees.blob < o->look.blob_fee)) &&
-           !raise_fees(o, &trial);
-}
 
 /* ---- tables */
 
@@ -276,6 +87,11 @@ bool l1_outbox_is_behind(const struct l1_outbox *o, uint64_t nonce)
     return false;
 }
 
+uint64_t l1_outbox_next_nonce(const struct l1_outbox *o)
+{
+    return most_of(o->look.nonce, o->slot_count == 0 ? 0 : o->slots[o->slot_count - 1].nonce + 1);
+}
+
 bool l1_outbox_has_room(const struct l1_outbox *o)
 {
     return o->intent_count < L1_INTENTS_MAX;
@@ -302,7 +118,7 @@ static void keep(struct l1_slot *s, struct l1_outbox_actions *out)
     a->cancels = s->cancels;
     s->again = s->taken = false;
     if (!s->cancels)
-        s->offered = highest_fees(s->offered, s->fees);
+        s->offered = outbox_highest_fees(s->offered, s->fees);
 }
 
 static void send_newest(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_actions *out)
@@ -349,13 +165,14 @@ static void tend(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
 {
     if (follows_other_kind(o, s) || (s->taken && !has_waited(o, s, now_ms)))
         return;
-    bool next = s->nonce == o->look.nonce, paid = pays(o, s),
+    bool next = s->nonce == o->look.nonce, paid = outbox_pays(o, s),
          usual = s->fees.tip / TIP_FACTOR_MAX < most_of(o->look.tip, 1);
     bool cheap = !paid || s->verdict == L1_TX_UNDERPRICED;
     /* A full pool rejects its cheapest transaction, in whatever words. */
     bool evicted = !s->taken && has_waited(o, s, now_ms) &&
                    (!paid || (s->verdict == L1_TX_POOL_FULL && next && usual));
-    if ((evicted || (s->taken && (cheap || (next && s->again && usual)))) && raise_fees(o, s)) {
+    if ((evicted || (s->taken && (cheap || (next && s->again && usual)))) &&
+        outbox_raise_fees(o, s)) {
         s->sent_ms = now_ms;
         keep(s, out);
         o->counts.raised++;
@@ -380,7 +197,7 @@ static void open_slot(struct l1_outbox *o, uint64_t nonce, const struct l1_outbo
 static void sign_again(struct l1_outbox *o, struct l1_slot *s, uint64_t gas, struct l1_fees fees,
                        struct l1_outbox_actions *out)
 {
-    fees.cap = least_of(fees.cap, capped_fee(o, gas));
+    fees.cap = least_of(fees.cap, outbox_capped_fee(o, gas));
     fees.tip = least_of(fees.tip, fees.cap);
     s->gas = gas;
     s->fees = fees;
@@ -397,47 +214,15 @@ static bool may_cancel(const struct l1_outbox *o, const struct l1_slot *s)
            s->variants < L1_VARIANTS_MAX && s->verdict != L1_TX_HELD;
 }
 
-/* The last variant is left to a plain transfer, which passes once the pools drop the blobs. */
-static bool may_cancel_by_blob(const struct l1_outbox *o, const struct l1_slot *s)
-{
-    return s->offered.blob != 0 && s->variants + 1 < L1_VARIANTS_MAX &&
-           agreed_blob_fee(o) <= cancel_fee_max(o, s) &&
-           replacement(most_of(s->offered.cap, s->offered.blob), true) <= cancel_fee_max(o, s);
-}
-
-/* The least that replaces the call in a pool, and that the next block takes. */
-static struct l1_fees least_cancel_fees(const struct l1_outbox *o, const struct l1_slot *s,
-                                        bool blob)
-{
-    struct l1_fees fees = l1_outbox_first_fees(o, false, TRANSFER_GAS);
-    if (blob || s->accepted)
-        fees = highest_fees(fees, (struct l1_fees){.cap = replacement(s->offered.cap, blob),
-                                                   .tip = replacement(s->offered.tip, blob)});
-    if (blob)
-        fees.blob =
-            most_of(replacement(s->offered.blob, true), l1_next_base_fee_max(agreed_blob_fee(o)));
-    fees.cap = least_of(fees.cap, cancel_fee_max(o, s));
-    fees.blob = least_of(fees.blob, cancel_fee_max(o, s));
-    return fees;
-}
-
-/* An empty blob whose fee cannot be doubled is the last variant, so it offers enough for gas. */
-static struct l1_fees with_headroom(const struct l1_outbox *o, const struct l1_slot *s,
-                                    struct l1_fees fees)
-{
-    const struct l1_fees last = {o->config.max_fee, times(o->look.tip, TIP_FACTOR_MAX), 0};
-    return fees.blob > cancel_fee_max(o, s) / 2 ? highest_fees(fees, last) : fees;
-}
-
 static void sign_cancellation(struct l1_outbox *o, struct l1_slot *s, bool blob,
                               struct l1_outbox_actions *out)
 {
-    struct l1_fees fees = least_cancel_fees(o, s, blob);
+    struct l1_fees fees = outbox_least_cancel_fees(o, s, blob);
     if (blob)
-        fees.blob = most_of(fees.blob, times(agreed_blob_fee(o), 2));
-    if (fees.blob > cancel_fee_max(o, s) / 2)
-        fees.blob = cancel_fee_max(o, s);
-    fees = with_headroom(o, s, fees);
+        fees.blob = most_of(fees.blob, times(outbox_agreed_blob_fee(o), 2));
+    if (fees.blob > outbox_cancel_fee_max(o, s) / 2)
+        fees.blob = outbox_cancel_fee_max(o, s);
+    fees = outbox_with_headroom(o, s, fees);
     s->blobs = blob;
     s->cancels = s->revised = true;
     s->verdict = L1_TX_NO_ANSWER;
@@ -451,7 +236,8 @@ static void cancel_now(struct l1_outbox *o, struct l1_slot *s, bool reserved,
     const uint32_t kept = out->count;
     const bool refused = s->due == L1_CANCEL_REJECTED;
     o->counts.blobs_cancelled += s->blobs && refused;
-    sign_cancellation(o, s, s->accepted && !reserved && !refused && may_cancel_by_blob(o, s), out);
+    sign_cancellation(o, s, s->accepted && !reserved && !refused && outbox_may_cancel_by_blob(o, s),
+                      out);
     out->list[kept].reason = s->due;
     s->due = L1_CANCEL_NONE;
 }
@@ -493,10 +279,11 @@ static bool should_give_way(const struct l1_outbox *o, const struct l1_slot *s)
     const struct l1_outbox_look *l = &o->look;
     struct l1_slot raised = *s;
     /* The pools may keep an earlier variant that a fee cap leaves no room to replace. */
-    const bool outbid = !raise_fees(o, &raised) && s->verdict == L1_TX_OUTBID;
-    return holds_up_plain(o, s) &&
+    const bool outbid = !outbox_raise_fees(o, &raised) && s->verdict == L1_TX_OUTBID;
+    return outbox_holds_up_plain(o, s) &&
            (outbid || raised.fees.cap < l->base_fee ||
-            (s->blobs && (raised.fees.blob < agreed_blob_fee(o) || raised.fees.tip < l->tip)));
+            (s->blobs &&
+             (raised.fees.blob < outbox_agreed_blob_fee(o) || raised.fees.tip < l->tip)));
 }
 
 /* From the highest nonce down (invariant 9).  After a crash on the way, the reason is still there.
@@ -764,7 +551,7 @@ static enum l1_cancel_reason why_blobs_are_stuck(const struct l1_outbox *o, cons
     const bool lasts = now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_BLOBS_AFTER);
     if (!s->blobs || s->nonce != o->look.nonce || !is_vague(s->verdict))
         return L1_CANCEL_NONE;
-    const bool mixed = precedes_plain(o, s);
+    const bool mixed = outbox_precedes_plain(o, s);
     if (conflict ? mixed || lasts || o->look.block >= s->rejected_block + RESERVED_BLOCKS
                  : mixed && lasts)
         return L1_CANCEL_RESERVED;
@@ -779,7 +566,8 @@ static bool change_kind(struct l1_outbox *o, struct l1_slot *s, const struct l1_
     const enum l1_cancel_reason stuck = why_blobs_are_stuck(o, s, e->u.sent.conflict, e->now_ms);
     if (!s->cancels)
         return stuck != L1_CANCEL_NONE && cancel(o, s, stuck, out);
-    const bool needs_blob = !s->blobs && s->nonce == o->look.nonce && may_cancel_by_blob(o, s) &&
+    const bool needs_blob = !s->blobs && s->nonce == o->look.nonce &&
+                            outbox_may_cancel_by_blob(o, s) &&
                             (e->u.sent.conflict || s->verdict == L1_TX_OUTBID);
     if (s->revised || s->variants == L1_VARIANTS_MAX || (stuck == L1_CANCEL_NONE && !needs_blob))
         return false;
@@ -827,7 +615,7 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
 /* The gas limit of the variant that answers the slot's rejection. */
 static uint64_t revised_gas(const struct l1_outbox *o, const struct l1_slot *s, uint64_t estimate)
 {
-    const uint64_t gas = estimate == 0 ? s->gas : limit_for(o, estimate);
+    const uint64_t gas = estimate == 0 ? s->gas : outbox_limit_for(o, estimate);
     if (s->verdict == L1_TX_GAS_LOW) /* a pool may apply the rules of the next fork */
         return gas > s->gas || estimate == 0 ? gas : plus(s->gas, s->gas / 4);
     if (s->verdict == L1_TX_GAS_HIGH)
@@ -840,9 +628,9 @@ static uint64_t revised_gas(const struct l1_outbox *o, const struct l1_slot *s, 
 static void cheapen_cancellation(struct l1_outbox *o, struct l1_slot *s,
                                  struct l1_outbox_actions *out)
 {
-    const struct l1_fees least = with_headroom(o, s, least_cancel_fees(o, s, true));
-    const bool lowest = least.blob == replacement(s->offered.blob, true);
-    if (!may_cancel_by_blob(o, s))
+    const struct l1_fees least = outbox_with_headroom(o, s, outbox_least_cancel_fees(o, s, true));
+    const bool lowest = least.blob == outbox_replacement(s->offered.blob, true);
+    if (!outbox_may_cancel_by_blob(o, s))
         sign_cancellation(o, s, false, out);
     else if (least.blob <= s->fees.blob / 8 * 5 || (lowest && least.blob < s->fees.blob))
         sign_again(o, s, s->gas, least, out);
@@ -868,7 +656,7 @@ static void on_estimated(struct l1_outbox *o, const struct l1_outbox_event *e,
     const struct l1_fees market = l1_outbox_first_fees(o, s->blobs, gas);
     if (s->verdict == L1_TX_FUNDS && market.cap < s->fees.cap - s->fees.cap / 4)
         sign_again(o, s, gas, market, out);
-    else if (gas != s->gas || s->fees.cap > capped_fee(o, gas))
+    else if (gas != s->gas || s->fees.cap > outbox_capped_fee(o, gas))
         sign_again(o, s, gas, s->fees, out);
 }
 
@@ -897,7 +685,7 @@ static void on_need(struct l1_outbox *o, const struct l1_outbox_event *e,
         TD_ASSERT(e->u.need.gas > 0);
         o->intents[i].has_nonce = true;
         open_slot(o, most_of(l1_outbox_next_nonce(o), e->u.need.nonce), what,
-                  limit_for(o, e->u.need.gas), out);
+                  outbox_limit_for(o, e->u.need.gas), out);
     }
 }
 
@@ -909,7 +697,8 @@ static void on_resubmit(struct l1_outbox *o, struct l1_outbox_actions *out)
     bool binds = true;
     for (uint32_t i = 0; i < o->slot_count; i++)
         if (o->slots[i].nonce >= o->look.nonce)
-            binds = binds && capped_fee(o, o->slots[i].gas) < plus(o->look.base_fee, o->look.tip);
+            binds = binds &&
+                    outbox_capped_fee(o, o->slots[i].gas) < plus(o->look.base_fee, o->look.tip);
     o->limits.gas = o->limits.bytes = 0;
     if (binds)
         o->limits.fee_wei = 0;
@@ -918,7 +707,7 @@ static void on_resubmit(struct l1_outbox *o, struct l1_outbox_actions *out)
         if (s->nonce < o->look.nonce || follows_other_kind(o, s))
             continue;
         s->revised = false;
-        if ((s->taken || (is_vague(s->verdict) && !pays(o, s))) && raise_fees(o, s)) {
+        if ((s->taken || (is_vague(s->verdict) && !outbox_pays(o, s))) && outbox_raise_fees(o, s)) {
             keep(s, out);
             o->counts.raised++;
         }
@@ -948,7 +737,7 @@ bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uin
     if (s == NULL)
         s = add_slot(o, nonce);
     if (!cancels)
-        s->offered = highest_fees(s->offered, *fees);
+        s->offered = outbox_highest_fees(s->offered, *fees);
     s->builds_below = nonce; /* the disk does not say */
     s->intent = intent;
     s->variants = variants;
