@@ -562,10 +562,6 @@ Test(l1_outbox, an_empty_blob_follows_the_price_down_to_what_the_account_can_pay
 /* The fees after the account could not pay for a cancellation at that price of blob gas. */
 static struct l1_fees cheapened_at(uint64_t price)
 {
-    blobs_signed();
-    answer(1000, L1_EV_SENT, 7, true);
-    blobs_cost(11, 150, 0); /* raises the call to the limit */
-    answer(11000, L1_EV_SENT, 7, true);
     blobs_cost(22, price, 0);
     blobs_cost(23, price, 0); /* a look signs one variant */
     reject(23000, L1_TX_FUNDS, 0);
@@ -576,11 +572,17 @@ static struct l1_fees cheapened_at(uint64_t price)
 
 Test(l1_outbox, an_empty_blob_is_lowered_to_the_least_replacement)
 {
+    blobs_signed();
+    answer(1000, L1_EV_SENT, 7, true);
+    blobs_cost(11, 150, 0); /* raises the call to the limit */
+    answer(11000, L1_EV_SENT, 7, true);
     cr_assert_eq(cheapened_at(300).blob, 400 * GWEI);
 }
 
 Test(l1_outbox, a_lowered_blob_that_cannot_be_raised_offers_enough_for_gas)
 {
+    blobs_signed();
+    answer(1000, L1_EV_SENT, 7, true);
     const struct l1_fees fees = cheapened_at(3000);
     cr_assert(fees.blob / GWEI == 3375 && fees.cap >= 200 * GWEI && fees.tip >= 8 * GWEI);
 }
