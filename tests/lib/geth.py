@@ -14,7 +14,7 @@ from tests.lib.ports import free_port
 from tests.lib.process import Process, run
 from tests.lib.rpc import Client, exchange, request
 
-NO_GETH = "no geth: run tools/geth.sh, or name one in $GETH"
+NO_GETH = "no geth: run `make geth`, or name one in $GETH"
 APIS = "eth,net,web3,txpool,debug,testing"
 START_S = 300
 # Only a file can turn off the socket for peers: any --port, even 0, listens on every interface.

@@ -62,7 +62,9 @@ class Settlement(unittest.TestCase):
 
     def check_start(self, contract):
         genesis, status = json.loads((self.homes[0] / "genesis.json").read_text()), self.status()
-        self.assertEqual((status["epochs"], status["set"], status["frozen"]), (1, 0, False))
+        self.assertEqual((status["set"], status["frozen"]), (0, False))
+        # The daemons may have opened the epochs that began during a slow deployment.
+        self.assertIn(status["epochs"] - 1, range(self.net.height() // genesis["epochLength"] + 1))
         self.assertEqual((status["chainId"], status["contract"]), (31337, contract))
         self.assertEqual(genesis["l1"], {"chainId": 31337, "contract": contract.lower()})
         (said,) = [words(log["data"]) for log in self.l1.logs(contract) if len(words(log["data"])) == STARTED]
