@@ -104,8 +104,8 @@ static void log_cancellation(void *self, const struct l1_outbox_action *a, const
     static const char *const REASONS[L1_CANCEL_REASONS] = {
         [L1_CANCEL_REJECTED] = "no endpoint takes it",
         [L1_CANCEL_FAILS] = "it would fail by now",
-        [L1_CANCEL_RESERVED] = "the pools hold a later transaction of the account, as after a "
-                               "reorg, and take no blobs beside it",
+        [L1_CANCEL_RESERVED] = ("the pools hold a later transaction of the account, as after a "
+                                "reorg, and take no blobs beside it"),
         [L1_CANCEL_PRICED_OUT] = "it is priced out",
         [L1_CANCEL_DEPENDS] = "it builds on a call that is cancelled"};
     struct settle *s = self;
