@@ -24,8 +24,10 @@ bool l1_pace_seen(struct l1_pace *p, uint64_t now_ms, const struct l1_head *head
         (!p->seen || head->number > p->head.number ||
          (head->number == p->head.number && !td_hash_eq(&head->hash, &p->head.hash)));
     if (moved) {
+        /* The estimate at most doubles, so that one late block does not hide the next ones. */
+        const uint64_t most_ms = p->block_ms == 0 ? UINT64_MAX : 2u * p->block_ms;
         if (p->seen && head->number > p->head.number)
-            p->block_ms = block_time(p, now_ms, head);
+            p->block_ms = min_of(block_time(p, now_ms, head), most_ms);
         p->head = *head;
         p->seen = true;
         p->moved_ms = now_ms;

@@ -10,7 +10,7 @@ test('settlement_formats',
   args: files('l1/formats.json'), suite: ['unit', 'settlement'], env: test_env, timeout: 60)
 
 test('settlement_outbox',
-  executable('test_settlement_outbox', 'test_outbox.c', 'outbox_world.c', dependencies: [l1, criterion]),
+  executable('test_settlement_outbox', 'test_outbox.c', 'test_pace.c', 'outbox_world.c', dependencies: [l1, criterion]),
   suite: ['unit', 'settlement'], env: test_env, timeout: 120)
 
 test('settlement_tx',
