@@ -44,6 +44,10 @@ static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint6
     if (err != TD_OK || *next >= proofs.count)
         return err;
     err = node_l1_view(&s->l1, chain, abi_chain_proof_of(*next, &proof));
+    /* The two answers may be of different blocks, from an endpoint that is asked by number or is
+     * mining.  Believing this one would leave the proof unpaid until the next one is final. */
+    if (err == TD_OK && !proof.finalized && proof.end <= s->now.finalized)
+        return TD_E_MALFORMED;
     if (err == TD_OK && proof.finalized)
         *end = proof.end;
     /* Until the node has followed an escape, its archive has another batch under that number. */

@@ -318,6 +318,26 @@ class Osaka(Case):
         self.wait("the reward", lambda: self.l1.read(rewards, "burned(uint64)", chain_id) == [4 * GWEI])
         self.assertTrue(failed)
 
+    def test_a_reward_follows_although_the_status_was_a_block_ahead_of_the_proof(self):
+        """While anvil mines, it may answer a call at the previous block from the new state."""
+        proof_of, finalized_at, lagged = calldata("proofOf(uint64)"), 2 + 6 * 64 - 1, []
+
+        def lag_once(method, params):
+            if method == "eth_call" and params[0]["data"].startswith(proof_of) and not lagged:
+                proof = self.endpoint.forward(method, params)["result"]
+                if proof[finalized_at] == "1":
+                    lagged.append(proof)
+                    return {"result": proof[:finalized_at] + "0" + proof[finalized_at + 1:]}
+        missing, = self.l1.read(self.peer("bridge"), "unbacked(uint64)", 271828)
+        self.send(calldata("payIn(uint64)", 271828), to=self.peer("bridge"), value=missing)
+        self.endpoint.quirk = lag_once
+        self.add(400)
+        self.settle("--l1.data", "calldata")
+        self.committed()
+        self.prove(3)
+        self.wait("the wrong answer", lambda: lagged)
+        self.wait("the reward", lambda: self.l1.read(self.peer("rewards"), "burned(uint64)", 271828) == [3 * GWEI])
+
     def test_rewards_get_the_cursor_of_a_finalized_proof_once_the_chain_is_backed(self):
         chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
         for number in (3, 4):
