@@ -5,9 +5,11 @@
 #include "executor/crypto/blake2f.h"
 #include "executor/crypto/bn254.h"
 #include "executor/crypto/host.h"
+#include "executor/crypto/modexp.h"
 
 enum {
-    BN254_ADD = 6,
+    MODEXP = 5,
+    BN254_ADD,
     BN254_MUL,
     BN254_PAIRING,
     BLAKE2F,
@@ -145,4 +147,23 @@ const char *node_precompile_failure(uint32_t index, struct td_bytes input)
         why = input.len != bytes ? BAD_LENGTH : check_bls_elements(input.ptr, bytes);
     }
     return why != NULL ? why : "";
+}
+
+/* go-ethereum charges EIP-7883's price before it checks EIP-7823's sizes.  The executor never
+ * prices such an input.  A double is exact for any price that a call can pay. */
+const char *node_precompile_out_of_gas(uint32_t index, struct td_bytes input, int64_t gas)
+{
+    if (index != MODEXP || exec_modexp_gas_osaka(input) != UINT64_MAX)
+        return "";
+    const struct exec_modexp_work w = exec_modexp_count(input);
+    double exponent_bytes = 0;
+    for (size_t at = 32; at < 64; at++)
+        exponent_bytes = 256 * exponent_bytes + (at < input.len ? input.ptr[at] : 0);
+    /* w counts 8 iterations for each byte after the 32nd, and Osaka 16. */
+    const double iterations =
+        (double)w.iterations + (exponent_bytes > 32 ? 8 * (exponent_bytes - 32) : 0);
+    const double each = w.base_bytes <= 32 && w.modulus_bytes <= 32 ? 16 : 2 * (double)w.products;
+    return each * iterations <= (double)gas
+               ? "one or more of base/exponent/modulus length exceeded 1024 bytes"
+               : "";
 }

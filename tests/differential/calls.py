@@ -189,3 +189,8 @@ def refused_by_precompiles(_):
         outside_the_subgroup = (2).to_bytes(128).ljust(length, b"\0")[:length]  # of BLS12-381's G1
         for data in b"\1" * (length + 1), outside_the_subgroup, *((element * 8)[:length] for element in elements):
             yield f"precompile {number}", "eth_call", {"to": abi.address_of(number), "data": "0x" + data.hex()}
+    # MODEXP's price, here 33,282 or 254,208, is checked before its sizes.
+    for sizes in (1025, 0, 1), (1, 32, 1025), (1, 1025, 1), (1, 1024, 1), (0, 1 << 64, 0), (1 << 255, 1, 1):
+        for gas in 54_000, 55_000, 275_000, 276_000:
+            call = {"to": abi.address_of(5), "data": "0x" + abi.encode(*sizes).hex(), "gas": hex(gas)}
+            yield from ((f"MODEXP of {sizes}", method, call) for method in ("eth_call", "eth_estimateGas"))
