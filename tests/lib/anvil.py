@@ -13,6 +13,7 @@ from tests.lib.rpc import Client
 # As on Ethereum, but a block is final after FINALITY_BLOCKS more, as on a local network's L1.
 ETHEREUM = ("--hardfork", "osaka", "--gas-limit", 60_000_000, "--slots-in-an-epoch", 4)
 FINALITY_BLOCKS = 8
+TX_GAS_MAX = 1 << 24
 RETURNS_TRUE = "0x60015f5260205ff3"  # code that answers every call so
 NO_ANVIL = "no anvil for this machine among npm's packages (make npm)"
 NO_FOUNDRY = "no anvil, forge and cast for this machine among npm's packages (make npm)"
@@ -93,8 +94,10 @@ class L1(Client):
         """From any address, which is given the ether for it. Returns the hash."""
         self("anvil_impersonateAccount", sender)
         self("anvil_addBalance", sender, hex(value + abi.ETHER))
-        return self("eth_sendTransaction", {"from": sender, "to": to, "data": data, "value": hex(value),
-                                            **({"gas": hex(gas)} if gas else {})})
+        call = {"from": sender, "to": to, "data": data, "value": hex(value)}
+        # anvil's own limit has no margin, and a call that stores the time costs more in the next block.
+        gas = gas or min(2 * int(self("eth_estimateGas", call), 16), TX_GAS_MAX)
+        return self("eth_sendTransaction", call | {"gas": hex(gas)})
 
     def send(self, *transaction, **options):
         """As submit(); returns the receipt, which must be of a success."""

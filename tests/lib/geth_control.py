@@ -7,7 +7,7 @@ import threading
 import time
 
 from tests.lib import abi
-from tests.lib.anvil import FINALITY_BLOCKS
+from tests.lib.anvil import FINALITY_BLOCKS, TX_GAS_MAX
 from tests.lib.blobs import Beacon
 from tests.lib.endpoint import error, response
 from tests.lib.engine import BUILDER, L1_CHAIN_ID, Engine, mainnet_genesis
@@ -19,7 +19,6 @@ from tests.lib.wallet import DEV_KEYS, Key, unsigned
 
 BALANCE = 10_000 * abi.ETHER  # of a development account, as on anvil
 CODE_KEY = "0x63"  # geth's database keeps code under "c" and its hash
-TX_GAS_MAX = 1 << 24
 # On a short chain the index of logs only costs time, most of all at a stop.
 FLAGS = ("--engine.maxreorgdepth=0", "--history.logs.disable", "--verbosity=2")
 
