@@ -112,6 +112,7 @@ class Engine:
     def feed(self) -> int:
         """Gives a restarted geth the blocks that it has lost. Returns how many."""
         lost = range(self.geth.height() + 1, self.head + 1)
+        self.choose(lost.start - 1)  # until its own head is confirmed, geth does not move to a block that it has kept
         for number in lost:
             self.execute(number)
             self.choose(number)  # 128 blocks past its head, geth would drop the head's state

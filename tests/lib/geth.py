@@ -6,6 +6,7 @@ import hmac
 import json
 import os
 import pathlib
+import shutil
 import signal
 import time
 
@@ -50,9 +51,14 @@ class Geth(Client, contextlib.ExitStack):
         (self.folder / "geth.toml").write_text(NO_PEERS)
         if not (self.folder / "geth").exists():
             (self.folder / "genesis.json").write_text(json.dumps(genesis))
-            run(*self.command, "init", self.folder / "genesis.json")
+            self.reset()
         self.start()
         self.callback(self.stop, kill=folder is None)
+
+    def reset(self):
+        """Leaves the stopped geth only the genesis."""
+        shutil.rmtree(self.folder / "geth", ignore_errors=True)
+        run(*self.command, "init", self.folder / "genesis.json")
 
     def start(self):
         servers = [word for kind in ("http", "ws") for word in (

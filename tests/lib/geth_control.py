@@ -142,6 +142,10 @@ class Control(contextlib.ExitStack):
 
     def start(self):
         self.geth.start()
+        if self.geth.height() == 0:  # with later blocks on its disk, it would wait for peers to finish a snap sync
+            self.geth.stop(kill=True)
+            self.geth.reset()
+            self.geth.start()
 
     def feed(self):
         lost, self.is_fed = self.engine.feed(), True

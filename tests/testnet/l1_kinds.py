@@ -66,12 +66,18 @@ class OnGeth(Both, unittest.TestCase):
         self.l1 = self.enterContext(GethL1("--txpool.nolocals", period=0))
 
     def test_a_killed_geth_is_behind_until_it_is_fed(self):
-        for _ in range(2):
+        """It is back at the genesis or at a clean stop, and may have the later blocks without their state."""
+        for saved, keeps in (False, True), (False, False), (True, False), (True, True):
+            if saved:
+                self.l1.stop()
+                self.l1.start()
+            self.l1.set(stall=keeps)  # geth drops all later blocks once it has moved final ones to its freezer
             self.l1.mine(20)
             head, final = self.l1.block(), self.l1.block("finalized")
+            self.l1("debug_chaindbCompact")  # writes them to the disk
             self.l1.stop(kill=True)
             self.l1.start(feed=False)
-            self.assertLess(self.l1.height(), int(final["number"], 16))
+            self.assertLess(self.l1.height(), int((head if keeps else final)["number"], 16))
             self.l1.feed()
             self.assertEqual((self.l1.block(), self.l1.block("finalized")), (head, final))
 
