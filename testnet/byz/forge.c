@@ -24,6 +24,7 @@
 #define ACCOUNT 8u /* of the development accounts: pays */
 #define GAS 8000000u
 #define FEE UINT64_C(100000000000)
+#define TIP UINT64_C(1000000000) /* geth builds no block with a tip of a few wei */
 #define LOOK_NS 100000000L
 #define LOOKS 600u
 #define UNDO_MAX 4u /* blocks of L1 */
@@ -122,7 +123,7 @@ static void send_call(const char *what, const char *wanted)
     uint64_t nonce, cap_wei;
     td_writer_init(&tx, f.tx, sizeof f.tx);
     need(l1_rpc_nonce(f.l1.rpc, &f.account, &f.l1.head, &nonce) == TD_OK &&
-             l1_tx_sign(&tx, &hash, &by, nonce, &(struct l1_fees){.cap = FEE, .tip = 1}, &call) ==
+             l1_tx_sign(&tx, &hash, &by, nonce, &(struct l1_fees){.cap = FEE, .tip = TIP}, &call) ==
                  TD_OK &&
              l1_rpc_submit(f.l1.rpc, td_bytes_of(tx.ptr, tx.len), &cap_wei) == L1_TX_ACCEPTED,
          "L1 takes no transaction");
