@@ -53,7 +53,7 @@ validium: programs ## a committee's faults, the TEE factor and an escape from on
 	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
 	@python3 tests/testnet/validium.py $(ARGS) $(BUILD)/tandem $(BUILD)/validium
 
-advice: deps build ## the troubleshooting page and the errors' hints, followed to a working node (35 minutes)
+advice: deps build geth ## the troubleshooting page and the errors' hints, followed to a working node (35 minutes)
 	@tools/npm.sh advice . && tools/npm.sh advice tests/e2e
 	@tools/hardhat.sh advice || [ $$? = 77 ]
 	@TD_VECTORS=$(VECTORS) python3 tests/advice/follow.py $(ARGS) $(BUILD)/tandem

@@ -1,3 +1,3 @@
 # The cases themselves run in `make advice`.
-test('advice-remedies', find_program('python3'), args: [files('follow.py'), 'every_remedy', tandem],
+test('advice-remedies', find_program('python3'), args: [files('follow.py'), 'every_remedy', 'each_hint', tandem],
   suite: ['unit', 'cli'], timeout: 180, env: test_env)

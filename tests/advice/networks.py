@@ -7,7 +7,8 @@ from tests.advice.shell import PATIENCE_S, follows
 from tests.lib import ports
 from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
-from tests.lib.paths import ROOT
+from tests.lib.geth import NO_GETH
+from tests.lib.paths import GETH, ROOT
 from tests.lib.rpc import Client
 from tests.lib.waiting import until
 
@@ -47,6 +48,17 @@ class Testnet(OnL1):
         self.obey(screen, "tandem testnet fault")
         gateway = Client(re.search(r"(http\S+) +as n0 sees it", screen)[1])
         until("it is final", lambda: int(gateway("eth_getBlockByNumber", "finalized", False)["number"], 16) >= newest)
+
+    @follows("holds a network on another L1")
+    def test_between_anvil_and_geth(self):
+        if not GETH:
+            self.skipTest(NO_GETH)
+        self.type(self.up)
+        for l1 in "geth", "anvil":
+            self.down()
+            up = f"{self.up} --l1 {l1} "
+            self.type(up + self.quote(self.type(up, 78), "--fresh"))
+            self.assertIn(l1, until("L1", lambda: self.net.l1("web3_clientVersion"), ignore=OSError).lower())
 
     @follows("with faults and an L1 of its own", "Clear some: tandem testnet fault clear ID")
     def test_faults_of_l1(self):
