@@ -28,7 +28,7 @@ class Descriptors(unittest.TestCase):
     def start(self, *limits):
         (self.net.home() / "log").write_text("")
         node = self.net.start_node(0, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, limits))
-        self.enterContext(node).says(" ready ")
+        self.enterContext(node).says("node ready")
         return node
 
     def test_the_soft_limit_is_raised(self):
