@@ -29,7 +29,7 @@ foreach name, row : {
   'prune': [[], [node_fixtures], ['shell', 'long'], 300],
   'snapshot': [[], [node_fixtures], ['shell', 'long'], 300],
   'snapshot_l1': [[], [node_fixtures], ['shell', 'long'], 300],
-  'snapshot_parts': [[], [node_fixtures], 'shell', 300],
+  'snapshot_parts': [[], [node_fixtures], ['shell', 'heavy'], 300],
 }
   test('node-' + name.replace('shell_sequencer', 'sequencer').replace('_', '-'),
     executable('test_node_' + name, 'test_' + name + '.c', row[0], dependencies: [row[1], criterion]),

@@ -30,7 +30,7 @@ if libpq.found()
   test('storage_jobs_postgres', find_program('python3'),
     args: [files('../lib/postgres.py'), executable('test_storage_jobs_postgres', 'test_jobs_postgres.c',
       link_whole: jobs_rules, dependencies: [storage, libpq, criterion])],
-    suite: ['unit', 'storage'], env: test_env, timeout: 240)
+    suite: ['unit', 'storage', 'heavy'], env: test_env, timeout: 240)
 else
   test('storage_jobs_postgres', find_program('sh'),
     args: ['-c', 'echo "SKIP: built without libpq; the fleet is not tested"; exit 77'],

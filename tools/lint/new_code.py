@@ -76,9 +76,11 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
     # The program itself: npm's wrapper around it always exits 0.
     forge = str(next(HERE.parents[1].glob("node_modules/@foundry-rs/forge-*/bin/forge"), "forge"))
     return {
-        # The path-sensitive analyzer takes ten times as long, and is left to `make tidy`.
-        "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*", "--header-filter=.",
-                        f"--line-filter={own_lines}", name] for name in c_files if root / name in built],
+        # Left to `make tidy`: the path-sensitive analyzer, which takes ten times as long, and the check of a literal's
+        # lower-case suffix, which takes a fifth of the rest.
+        "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*,-cert-dcl16-c",
+                        "--header-filter=.", f"--line-filter={own_lines}", name]
+                       for name in c_files if root / name in built],
         "clang-tidy-sdk": [["clang-tidy", "--quiet", "--checks=-clang-analyzer-*", "--header-filter=sdk", name, "--",
                             "--target=riscv32", "-ffreestanding", "-Isdk"]
                            for name in c_files if name.startswith("sdk/")],
