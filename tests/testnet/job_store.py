@@ -18,6 +18,7 @@ from tests.lib.waiting import until
 TANDEM = sys.argv.pop()
 SERVER = Postgres(tls=True)
 EXECUTION, FOR_L1 = 5, 4  # kinds of jobs, in the low byte
+RANGE_UNITS_MIN = 320_000_000  # services/settle/settle_prove.c
 
 
 def sql(statement):
@@ -26,6 +27,11 @@ def sql(statement):
 
 def fail(condition):
     sql(f"INSERT INTO failures SELECT id, 'a', 4, 4 FROM jobs WHERE {condition}; UPDATE jobs SET state = 3 WHERE {condition}")
+
+
+def refuse_jobs(condition):
+    sql("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';"
+        f"CREATE TRIGGER no_room BEFORE INSERT ON jobs FOR EACH ROW WHEN ({condition}) EXECUTE FUNCTION refuse()")
 
 
 def last_jobs():
@@ -145,8 +151,8 @@ class Backlog(Case):
 
     @classmethod
     def prepare(cls):
-        cls.net.testnet("load", "--tps", 110, "--accounts", 300, "--seconds", 45)
-        until("four batches are committed", lambda: cls.status()["committed"] >= 4, 400)
+        cls.net.testnet("load", "--tps", 330, "--accounts", 300, "--seconds", 45)  # over 1.5 times RANGE_UNITS_MIN
+        cls.net.await_commit(cls.net.height())
 
     def l1_has_proven(self, count):
         """As if anybody's proofs had been accepted: the second of Chain.sol's Counts, the first of which is known."""
@@ -186,11 +192,19 @@ class Backlog(Case):
         until("the second is begun", lambda: (self.batches() or [0])[0] == 1)
         return self.batches()[1]
 
+    def units_up_to(self, batch):
+        """The native units from batch 1 on."""
+        first, last = (int(self.net.l2("tandem_getBatch", hex(number))["lastBlock"], 16) for number in (0, batch))
+        blocks = self.net.l2.many("eth_getBlockByNumber", [(hex(n + 1), False) for n in range(first, last)])
+        return sum(int(block["tandem"]["nativeUsed"], 16) for block in blocks)
+
     def test_fast_provers_get_long_proofs(self):
-        self.assertGreaterEqual(self.after_a_first_proof_of(1), 3)
+        self.assertGreater(self.units_up_to(self.after_a_first_proof_of(1)), RANGE_UNITS_MIN)
 
     def test_slow_provers_get_short_proofs(self):
-        self.assertLess(self.after_a_first_proof_of(60000), 3)
+        last = self.after_a_first_proof_of(60000)
+        self.assertLessEqual(self.units_up_to(last), RANGE_UNITS_MIN)
+        self.assertGreater(self.units_up_to(last + 1), RANGE_UNITS_MIN)
 
     def test_batches_without_witnesses_are_left_out_and_leave_no_jobs(self):
         block = self.memory.with_name("blocks") / f"{self.status()['lastBlock']['committed']:020}"
@@ -207,11 +221,17 @@ class Backlog(Case):
         self.assertEqual(self.batches(), [committed - 2, committed - 2])
 
     def test_planning_that_was_cut_short_goes_on_with_the_same_batches(self):
+        self.begin(100000, 1)  # for the tables
+        self.stop()
+        sql("TRUNCATE jobs, needs CASCADE")
+        self.memory.unlink()
+        refuse_jobs(f"NEW.kind = {FOR_L1}")
         self.l1_has_proven(1)
         self.settle = self.start("settle", "--prover.batch_blocks=1")
-        until("some of its jobs are there", lambda: sql("SELECT to_regclass('jobs')") and sql("SELECT id FROM jobs"))
+        until("some of its jobs are there", lambda: sql("SELECT id FROM jobs"))
         self.stop()
         self.assertFalse(last_jobs())
+        sql("DROP TRIGGER no_room ON jobs")
         self.start("settle", "--prover.batch_blocks=100000")
         until("all are there", last_jobs)
         self.rounds(3)
@@ -255,8 +275,7 @@ class Backlog(Case):
     def test_a_next_proof_without_room_does_not_hold_up_the_first(self):
         self.begin(100000, 1)
         self.stop()
-        sql("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';"
-            "CREATE TRIGGER no_room BEFORE INSERT ON jobs EXECUTE FUNCTION refuse()")
+        refuse_jobs("true")
         self.start("settle", "--prover.batch_blocks=1")
         until("it is refused", lambda: "53100" in (self.dir / "settle.log").read_text())
         self.rounds(4)
