@@ -337,6 +337,7 @@ class Osaka(Case):
         self.prove(3)
         self.wait("the wrong answer", lambda: lagged)
         self.wait("the reward", lambda: self.l1.read(self.peer("rewards"), "burned(uint64)", 271828) == [3 * GWEI])
+        self.assertIn("its answers do not fit together", self.process.text())
 
     def test_rewards_get_the_cursor_of_a_finalized_proof_once_the_chain_is_backed(self):
         chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
