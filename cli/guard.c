@@ -84,20 +84,24 @@ static int begin(struct context *c, const struct node_cli_spec *spec, FILE *out,
 static int run_new(FILE *out, FILE *err, int argc, char **argv)
 {
     const char *key = NULL;
-    const struct node_cli_flag flags[] = {{.name = "--key", .value = &key}};
+    bool never_signed = false;
+    const struct node_cli_flag flags[] = {{.name = "--key", .value = &key},
+                                          {.name = "--never-signed", .seen = &never_signed}};
     const struct node_cli_spec spec = {
         .command = "guard new",
-        .usage = "usage: tandem guard new [--key NAME]\n\n"
-                 "An empty guard, for a key that has never signed.  For one that has, first read\n"
-                 "docs/operate/troubleshooting.md, \"Lost sign guard\".",
+        .usage = "usage: tandem guard new [--key NAME] [--never-signed]\n\n"
+                 "An empty guard.  On a running chain the node signs from the next epoch on,\n"
+                 "unless the quorum needs it.  If the key has signed, first read\n"
+                 "docs/operate/troubleshooting.md, \"Lost sign guard\".\n\n"
+                 "  --never-signed  the key has signed nothing on this chain: do not wait",
         .flags = flags,
-        .flag_count = 1};
+        .flag_count = 2};
     struct context c;
     struct store_error why;
     int code = begin(&c, &spec, out, err, argc, argv, &key, true);
     if (code == NODE_EXIT_OK && !c.cli.help) {
         enum td_error e =
-            node_home_guard_new(c.path, &c.identity.validator, &c.identity.genesis, &why);
+            (never_signed ? node_home_guard_new : node_home_guard_replace)(c.path, &c.identity.validator, &c.identity.genesis, &why);
         struct store_guard *there = NULL;
         /* One that was made for an earlier draft of the genesis, and is still empty, follows. */
         if (e == TD_E_EXISTS && store_guard_open(&there, c.path, &c.identity, &why) == TD_E_RANGE &&

@@ -170,7 +170,7 @@ static int import_key(const struct node_cli *cli, FILE *out, FILE *err, const st
         node_cli_warn(
             cli, err,
             "to sign blocks, this key needs a sign guard\nBring its history: tandem guard import "
-            "FILE --home %s\nIf it has never signed: tandem guard new --home %s",
+            "FILE --home %s\nIf it has never signed: tandem guard new --never-signed --home %s",
             cli->home, cli->home);
     return code;
 }

@@ -202,6 +202,7 @@ void bft_guard_keep(struct bft_guard *g, const struct bft_signed *m, uint64_t pa
 {
     struct bft_signed copy = *m;
     TD_ASSERT(bft_guard_admit(g, &copy) == BFT_GUARD_OK);
+    g->replaces_lost = false;
     switch (m->kind) {
     case BFT_SIGNED_PROPOSE:
         g->propose = m->u.propose;
@@ -238,8 +239,10 @@ void bft_guard_keep(struct bft_guard *g, const struct bft_signed *m, uint64_t pa
 bool bft_guard_enter_era(struct bft_guard *g, uint64_t era)
 {
     if (era > g->era) {
+        const bool replaces_lost = g->replaces_lost;
         bft_guard_init(g);
         g->era = era;
+        g->replaces_lost = replaces_lost;
     }
     return g->era == era;
 }
@@ -290,7 +293,8 @@ size_t bft_guard_encode_hashed(uint8_t *out, size_t cap, struct td_hash *hash,
         td_put_u8(&w, g->present[i]);
     bft_propose_encode(&w, &g->propose);
     bft_vote_encode(&w, &g->vote);
-    td_put_u64(&w, g->vote_parent_round);
+    /* Without a vote no release reads this word, so the mark needs no new format. */
+    td_put_u64(&w, holds(g, BFT_SIGNED_VOTE) ? g->vote_parent_round : g->replaces_lost);
     bft_commit_encode(&w, &g->commit);
     bft_timeout_encode(&w, &g->timeout);
     for (uint32_t i = 0; i < BFT_GUARD_ATTESTS; i++)
@@ -360,7 +364,9 @@ enum td_error bft_guard_decode(struct bft_guard *g, const uint8_t *buf, size_t l
         g->present[i] = td_get_bool(&r);
     bft_propose_decode(&r, &g->propose);
     bft_vote_decode(&r, &g->vote);
-    g->vote_parent_round = td_get_u64(&r);
+    const uint64_t round_or_mark = td_get_u64(&r);
+    g->vote_parent_round = holds(g, BFT_SIGNED_VOTE) ? round_or_mark : 0;
+    g->replaces_lost = !holds(g, BFT_SIGNED_VOTE) && round_or_mark != 0;
     bft_commit_decode(&r, &g->commit);
     bft_timeout_decode(&r, &g->timeout);
     for (uint32_t i = 0; i < BFT_GUARD_ATTESTS; i++)

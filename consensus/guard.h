@@ -37,6 +37,8 @@ struct bft_guard {
     struct bft_batch_attest batch[BFT_GUARD_BATCHES];
     uint64_t batch_height; /* newest; 0 = none */
     uint32_t batch_next;   /* ring cursor */
+    /* It is empty, but was made later than its key, which may have signed.  [P-10.5] */
+    bool replaces_lost;
 };
 
 enum bft_guard_verdict {

@@ -3,6 +3,8 @@
 
 #include "base/core/memory.h"
 
+#define FINALS_LOST_MAX 24u /* final blocks that a crash can take from a peer  [P-10.9] */
+
 static const struct td_addr no_addr;
 
 /* Recompute signer indices after the set changed, and move what was seen along by address. */
@@ -239,10 +241,39 @@ static bool certified_beyond_guard(const struct bft_replica *r)
            bft_bitmap_has(&high->signers, r->self);
 }
 
+/* [P-10.5] To sign in the next epoch, the key needed a quorum that had finalized this one.  An
+ * honest member of that quorum is in every other, and reports a height at this epoch's end. */
+static void bound_lost_guard(struct bft_replica *r)
+{
+    const uint64_t last = bft_epoch_base(bft_epochs_of(&r->cfg), r->epoch + 1u);
+    struct bft_bitmap who = {{0}};
+    bool at_end = false;
+    for (uint32_t i = 0; i < r->peer_high; i++) {
+        const struct bft_peer *p = &r->peer[i];
+        if (!p->up || !p->heard || p->signer == BFT_NO_SIGNER || p->signer == r->self ||
+            p->epoch > r->epoch)
+            continue;
+        bft_bitmap_add(&who, p->signer);
+        at_end = at_end || p->final_height >= last - FINALS_LOST_MAX;
+    }
+    if (bft_set_weight(r->set_cur, &who) >= r->set_cur->quorum)
+        r->lost_guard_epoch = r->epoch + at_end;
+}
+
+/* [P-10.5] An epoch that needs this member would never end, so only its operator can wait. */
+static bool waits_for_lost_guard(const struct bft_replica *r)
+{
+    const struct bft_set *set = r->set_cur;
+    return r->guard.replaces_lost && r->epoch <= r->lost_guard_epoch &&
+           set->total - set->v[r->self].stake >= set->quorum;
+}
+
 /* [P-10.4] Status counts only from peers that have not left this epoch: the newest messages of a
  * later one cannot be judged here, and a node that far behind has to catch up first. */
 void bft_start_try(struct bft_replica *r)
 {
+    if (r->guard.replaces_lost && r->lost_guard_epoch == UINT64_MAX)
+        bound_lost_guard(r);
     if (r->mode != BFT_MODE_STARTING)
         return;
     if (r->self == BFT_NO_SIGNER) {
@@ -268,9 +299,10 @@ void bft_start_try(struct bft_replica *r)
     if (!enough && !BFT_PLANT(BFT_PLANT_START_AT_ONCE))
         return;
     bool after = r->epoch > r->passive_after;
-    if (BFT_PLANT(BFT_PLANT_START_AT_ONCE) ||
-        (!r->dirty_start && !certified_beyond_guard(r) && (r->had_guard || fresh || after))) {
-        if (after)
+    bool clean =
+        !r->dirty_start && !certified_beyond_guard(r) && (fresh || !waits_for_lost_guard(r));
+    if (BFT_PLANT(BFT_PLANT_START_AT_ONCE) || (clean && (r->had_guard || fresh || after))) {
+        if (after || r->epoch > r->lost_guard_epoch)
             r->trusted_from_epoch = r->epoch;
         begin(r);
         return;

@@ -354,7 +354,7 @@ enum td_error bft_init(struct bft_replica **out, void *region, const struct bft_
     init_guard(r, restore);
     bft_batch_restore(r, restore->batch_certified);
     r->mode = BFT_MODE_STARTING;
-    r->passive_after = UINT64_MAX;
+    r->passive_after = r->lost_guard_epoch = UINT64_MAX;
     *out = r;
     return TD_OK;
 }

@@ -459,17 +459,34 @@ bool node_home_has_guard(const struct node_cli *cli)
     return access(path, F_OK) == 0 || errno != ENOENT;
 }
 
+static struct td_bytes empty_record(uint8_t room[BFT_GUARD_BYTES_MAX], bool replaces_lost)
+{
+    struct bft_guard empty;
+    bft_guard_init(&empty);
+    empty.replaces_lost = replaces_lost;
+    const size_t len = bft_guard_encode(room, BFT_GUARD_BYTES_MAX, &empty);
+    TD_ASSERT(len > 0);
+    return td_bytes_of(room, len);
+}
+
+static enum td_error create_guard(const char *path, const struct store_guard_identity *identity,
+                                  bool replaces_lost, struct store_error *error)
+{
+    uint8_t record[BFT_GUARD_BYTES_MAX];
+    const struct store_guard_item item = {.slot = 0, .bytes = empty_record(record, replaces_lost)};
+    return store_guard_create(path, identity, &item, 1, error);
+}
+
 enum td_error node_home_guard_new(const char *path, const struct td_addr *validator,
                                   const struct td_hash *genesis, struct store_error *error)
 {
-    uint8_t record[BFT_GUARD_BYTES_MAX];
-    struct bft_guard empty;
-    struct store_guard_identity identity = {.validator = *validator, .genesis = *genesis};
-    bft_guard_init(&empty);
-    size_t len = bft_guard_encode(record, sizeof record, &empty);
-    TD_ASSERT(len > 0);
-    struct store_guard_item item = {.slot = 0, .bytes = td_bytes_of(record, len)};
-    return store_guard_create(path, &identity, &item, 1, error);
+    return create_guard(path, &(struct store_guard_identity){*validator, *genesis}, false, error);
+}
+
+enum td_error node_home_guard_replace(const char *path, const struct td_addr *validator,
+                                      const struct td_hash *genesis, struct store_error *error)
+{
+    return create_guard(path, &(struct store_guard_identity){*validator, *genesis}, true, error);
 }
 
 enum td_error node_home_guard_rebind(const char *path, const struct td_addr *validator,
@@ -477,11 +494,12 @@ enum td_error node_home_guard_rebind(const char *path, const struct td_addr *val
                                      struct store_error *error)
 {
     uint8_t record[BFT_GUARD_BYTES_MAX];
-    struct bft_guard empty;
     const struct store_guard_identity identity = {.validator = *validator, .genesis = *genesis};
-    bft_guard_init(&empty);
-    const size_t len = bft_guard_encode(record, sizeof record, &empty);
-    return store_guard_rebind(path, &identity, td_bytes_of(record, len), dry, error);
+    const enum td_error err =
+        store_guard_rebind(path, &identity, empty_record(record, false), dry, error);
+    return err != TD_E_EXISTS
+               ? err
+               : store_guard_rebind(path, &identity, empty_record(record, true), dry, error);
 }
 
 const char *node_guard_advice(enum td_error e)

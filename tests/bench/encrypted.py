@@ -27,7 +27,7 @@ def start(net, target):
         (home / "genesis.json").write_text(json.dumps(genesis | {"nativeTarget": target}))
         shutil.rmtree(home / "data")
         (home / "guard.db").unlink()
-        run(net.tandem, "guard", "new", "--home", home)
+        run(net.tandem, "guard", "new", "--never-signed", "--home", home)
     for node in range(NODES):
         net.start_node(node)
     until("blocks", lambda: net.head() > 0)

@@ -316,6 +316,64 @@ Test(replica_review, a_joiner_that_lost_its_guard_stays_silent_in_the_epoch_it_s
     cl_free(&c);
 }
 
+static const struct bft_guard *replaced_guard(void)
+{
+    static struct bft_guard guard;
+    uint8_t record[BFT_GUARD_BYTES_MAX];
+    bft_guard_init(&guard);
+    guard.replaces_lost = true;
+    cr_assert_eq(bft_guard_decode(&guard, record, bft_guard_encode(record, sizeof record, &guard)),
+                 TD_OK);
+    return &guard;
+}
+
+/* The peers have restarted, and hold no signature that would give the key away. */
+Test(replica_review, a_replaced_guard_signs_nothing_in_the_epoch_of_its_loss)
+{
+    cl_init_with(&c, 4, NULL, fast, true);
+    until_epoch(3, 1);
+    cl_run(&c, 500);
+    cr_assert_eq(c.node[3].guard.vote.epoch, 1);
+    c.node[3].no_sign = true;
+    cr_assert(goes_on(0x7, 4, 60000));
+    for (uint32_t i = 0; i < 3; i++)
+        cl_restart(&c, i, true);
+    cl_restart_empty(&c, 3, replaced_guard());
+    c.node[3].no_sign = false;
+    cl_connect_all(&c);
+    const uint32_t signs = c.node[3].fx[BFT_FX_SIGN];
+    for (uint32_t i = 0; i < 6000 && cl_view(&c, 3).epoch <= 1; i++) {
+        cr_assert_eq(c.node[3].fx[BFT_FX_SIGN], signs, "signs at %u", i);
+        cl_run(&c, 20);
+    }
+    cr_expect_gt(c.node[3].alarms[BFT_ALARM_PASSIVE], 0);
+    until_epoch(3, 3);
+    cr_expect(goes_on(ALL, 12, 30000));
+    cr_expect(cl_view(&c, 3).mode == BFT_MODE_ACTIVE && !c.node[3].guard.replaces_lost);
+    no_halts();
+    cl_free(&c);
+}
+
+Test(replica_review, a_replaced_guard_does_not_wait_where_that_is_of_no_use)
+{
+    /* A joiner, which has seen the epoch before from outside. */
+    cl_init_with(&c, 4, NULL, node_3_joins, false);
+    cl_restart_empty(&c, 3, replaced_guard());
+    cl_connect_all(&c);
+    until_epoch(3, 1);
+    cl_run(&c, 12000);
+    cr_expect_eq(c.node[3].alarms[BFT_ALARM_PASSIVE], 0);
+    cr_expect_eq(c.node[3].guard.vote.epoch, 1);
+    cl_free(&c);
+    /* A founder, before the first block. */
+    cl_init_with(&c, 4, NULL, fast, false);
+    cl_restart_empty(&c, 3, replaced_guard());
+    cl_connect_all(&c);
+    cr_expect(goes_on(ALL, 4, 30000));
+    cr_expect_eq(cl_view(&c, 3).mode, BFT_MODE_ACTIVE);
+    cl_free(&c);
+}
+
 static void node_3_is_away_for_an_epoch(struct bft_config *cfg)
 {
     pick_members(&c.sets[0], &sets[0], 0, ALL);

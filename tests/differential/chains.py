@@ -89,7 +89,7 @@ class Chains(contextlib.ExitStack):
             (home / "data").mkdir(0o700)
             for file in home.glob("guard.db*"):
                 file.unlink()
-            run(net.tandem, "guard", "new", "--home", home)
+            run(net.tandem, "guard", "new", "--never-signed", "--home", home)
         return genesis
 
     head = property(lambda self: len(self.blocks) - 1)

@@ -64,19 +64,20 @@ class LostGuard(unittest.TestCase):
         self.assertIsNone(self.nodes[3].poll())
         self.assertNotIn("code=T1101", self.net.log(0), "it signed against itself")
 
-    def test_it_signs_at_once_after_waiting_for_the_next_epoch(self):
+    def test_it_waits_by_itself_when_no_peer_has_its_signatures(self):
         for i in range(NODES):
             self.start(i)
         until("votes", self.votes)
         self.nodes[3].stop()
         final = until("status", self.net.node_status)["final"]
         until("new blocks", lambda: self.net.node_status()["final"] >= final + MARGIN)
-        epoch = self.net.node_status()["epoch"]
-        until("the next epoch", lambda: self.net.node_status()["epoch"] > epoch, 180)
+        for i in range(3):
+            self.nodes[i].stop()
         self.lose_guard(3)
-        self.start(3)
-        until("votes", self.votes)
-        self.assertNotIn("code=T1110", self.net.log(3))
+        for i in range(NODES):
+            self.start(i)
+        until("its warning", lambda: "code=T1110" in self.net.log(3))
+        until("votes", self.votes, 180)
         self.assertNotIn("code=T1101", self.net.log(0))
 
 
