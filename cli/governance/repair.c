@@ -226,7 +226,7 @@ static bool is_shared(struct l1_session *s, const struct repair *r, uint64_t ent
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, entry, &own)))
         return false;
     for (size_t i = 0; i < versions->count && entry != 0 && !*out; i++) {
-        if (versions->items[i] < NODE_L1_PROVEN_VERSION)
+        if (versions->items[i] < NODE_L1_PROVEN_VERSION || listed[i] == 0)
             continue;
         *out = listed[i] == entry;
         if (!*out && (!own.disabled || entry == r->flawed) &&
@@ -237,10 +237,38 @@ static bool is_shared(struct l1_session *s, const struct repair *r, uint64_t ent
     return true;
 }
 
+/* A version has ended when its entry is disabled and the chain has left it behind.  Its entry in
+ * `listed` becomes 0, so that the repair does not make its batches provable again. */
+static bool drop_ended(struct l1_session *s, const struct repair *r,
+                       const struct abi_uint64_list *versions, uint64_t listed[VERSIONS_MAX])
+{
+    uint64_t proven, ended = 0;
+    bool in_use = false;
+    if (!gov_call(s, &s->chain, abi_chain_proven_version(&proven)))
+        return false;
+    for (size_t i = 0; i < versions->count; i++) {
+        struct node_l1_program program;
+        if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, listed[i], &program)))
+            return false;
+        if (program.disabled && versions->items[i] < proven) {
+            ended = listed[i] == r->flawed ? versions->items[i] : ended;
+            listed[i] = 0;
+        }
+        in_use |= listed[i] == r->flawed;
+    }
+    if (!in_use && ended != 0)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "version %" PRIu64 " has ended, and this would list it again\nEntry "
+                            "%" PRIu64 " proves nothing any more, so it needs no repair",
+                            ended, r->flawed);
+    return in_use || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                  "no version is proven by entry %" PRIu64, r->flawed);
+}
+
 static bool replace_entry(struct l1_session *s, struct repair *r)
 {
     uint64_t room[VERSIONS_MAX], entry = 0, listed[VERSIONS_MAX] = {0};
-    bool in_use = false, shared;
+    bool shared;
     struct abi_uint64_list versions;
     struct node_l1_program flawed;
     if (!answered(s, node_l1_read_hub_entry(&r->at, &r->hub, r->flawed, &flawed)))
@@ -250,15 +278,11 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
     if (!add_entry(s, r, &flawed, &entry) ||
         !gov_call(s, &r->council, abi_council_versions(&versions, L1_ABI_ROOM(room))))
         return false;
-    for (size_t i = 0; i < versions.count; i++) {
+    for (size_t i = 0; i < versions.count; i++)
         if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed[i])))
             return false;
-        in_use |= listed[i] == r->flawed;
-    }
-    if (!in_use)
-        return session_fail(s, NODE_EXIT_CHECK_FAILED, "no version is proven by entry %" PRIu64,
-                            r->flawed);
-    if (!is_shared(s, r, r->flawed, &versions, listed, &shared))
+    if (!drop_ended(s, r, &versions, listed) ||
+        !is_shared(s, r, r->flawed, &versions, listed, &shared))
         return false;
     for (size_t i = 0; i < versions.count; i++) {
         bool replaced = listed[i] == r->flawed;

@@ -500,6 +500,7 @@ class NewChain(Case):
         said = self.govern("repair", 5, self.chain, "--print")
         self.assertNotIn(calldata("setVersion(uint64,uint64)", 1, 7)[2:], said, "version 1 has ended")
         self.assertIn("equals entry 4, which was disabled", said)
+        self.assertIn("version 1 has ended", self.govern("repair", 6, self.chain, "--print", code=1))
 
     def test_the_manual_has_the_cost_of_an_idle_day(self):
         self.start_l1()
