@@ -3,13 +3,16 @@
 #define _GNU_SOURCE /* environ */
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "cli/l1_internal.h"
 #include "common/exit_codes.h"
 #include "home/assets.h"
@@ -67,6 +70,63 @@ static int await(pid_t pid)
     return status;
 }
 
+static json_t *load_artifact(char path[NODE_PATH_BYTES], const char *root, const char *name)
+{
+    snprintf(path, NODE_PATH_BYTES, "%s/build/forge/out/%s.sol/%s.json", root, name, name);
+    return json_load_file(path, 0, NULL);
+}
+
+static bool same_member(const json_t *a, const json_t *b, const char *name)
+{
+    const json_t *x = json_object_get(a, name), *y = json_object_get(b, name);
+    return x == y || json_equal(x, y);
+}
+
+/* The names of parameters are no part of a signature. */
+static bool same_types(const json_t *a, const json_t *b)
+{
+    bool same = json_array_size(a) == json_array_size(b);
+    for (size_t i = 0; same && i < json_array_size(a); i++) {
+        const json_t *x = json_array_get(a, i), *y = json_array_get(b, i);
+        same = same_member(x, y, "type") &&
+               same_types(json_object_get(x, "components"), json_object_get(y, "components"));
+    }
+    return same;
+}
+
+static bool declares(const json_t *abi, const json_t *entry)
+{
+    for (size_t i = 0; i < json_array_size(abi); i++) {
+        const json_t *own = json_array_get(abi, i);
+        if (same_member(own, entry, "type") && same_member(own, entry, "name") &&
+            same_types(json_object_get(own, "inputs"), json_object_get(entry, "inputs")))
+            return true;
+    }
+    return false;
+}
+
+/* A chain's address answers its whole interface, but the compiler lists under the contract's name
+ * only what its own code has, and not what it delegates.  Programs load the ABI by that name. */
+static bool complete_abi(const char *root, const char *name)
+{
+    char path[NODE_PATH_BYTES];
+    json_t *interface = load_artifact(path, root, "IChain4");
+    json_t *artifact = load_artifact(path, root, name), *abi = json_object_get(artifact, "abi");
+    const json_t *whole = json_object_get(interface, "abi");
+    const size_t before = json_array_size(abi);
+    for (size_t i = 0; abi != NULL && i < json_array_size(whole); i++)
+        if (!declares(abi, json_array_get(whole, i)))
+            json_array_append(abi, json_array_get(whole, i));
+    bool good = json_array_size(abi) == before;
+    char *text = good ? NULL : json_dumps(artifact, JSON_COMPACT);
+    if (text != NULL)
+        good = td_file_replace(path, 0644, (struct td_bytes[]){td_bytes_of_text(text)}, 1) == 0;
+    free(text);
+    json_decref(artifact);
+    json_decref(interface);
+    return good;
+}
+
 static int build_contracts(struct l1_command *c, const char *root)
 {
     struct node_cli *cli = &c->prover.cli;
@@ -82,6 +142,9 @@ static int build_contracts(struct l1_command *c, const char *root)
     if (pid == 0)
         become(forge, root);
     int status = pid < 0 ? -1 : await(pid);
+    if (status == 0 && !(complete_abi(root, "Chain") && complete_abi(root, "Inbox")))
+        return node_cli_fail(cli, c->prover.err, NODE_EXIT_CANT_CREATE,
+                             "cannot write to %s/build/forge/out: %s", root, strerror(errno));
     return status == 0 ? NODE_EXIT_OK
                        : node_cli_fail(cli, c->prover.err, NODE_EXIT_CHECK_FAILED,
                                        "forge could not compile the contracts of %s", root);

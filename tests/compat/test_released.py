@@ -3,6 +3,7 @@
 Usage: test_released.py TANDEM"""
 import hashlib
 import json
+import lzma
 import re
 import sys
 import tarfile
@@ -61,6 +62,15 @@ class Released(unittest.TestCase):
             for name, old in artifacts(release).items():
                 with self.subTest(name, release=release):
                     self.assertEqual(interface(old) - interface(json.loads((CONTRACTS / name).read_text())), set())
+
+    @unittest.skipUnless(FORGE, NO_FOUNDRY)
+    def test_each_contract_has_what_its_name_had_in_release_0_2(self):
+        build_contracts(sys.argv[1])
+        released = json.loads(lzma.decompress((FIXTURES / "release-0.2/abi.json.xz").read_bytes()))
+        self.assertIn("Chain.sol/Chain.json", released)
+        for name, old in released.items():
+            with self.subTest(name):
+                self.assertEqual(interface(old) - interface(json.loads((CONTRACTS / name).read_text())), set())
 
 
 if __name__ == "__main__":
