@@ -70,8 +70,9 @@ struct l1_blobs {
 
     /* Of the search under way. */
     const struct l1_blob_query *query;
-    bool root_known, offered; /* offered: the last answer had blobs */
-    struct td_hash root;      /* zero: there is none */
+    bool l1_answered, offered; /* offered: the last answer had blobs */
+    uint64_t slot;             /* as L1 names it; zero: it does not */
+    struct td_hash root;       /* the same, where it names no slot */
     char why[L1_BLOBS_WHY_BYTES];
     uint8_t blob[L1_BLOB_BYTES];
 };
@@ -285,31 +286,40 @@ static const struct slot_clock *clock_for(struct l1_blobs *b, struct source *s)
     return NULL;
 }
 
+/* Asks L1, once for each search, for the slot of the query's block, or else for its beacon root. */
+static void ask_l1(struct l1_blobs *b, struct source *s)
+{
+    const struct l1_blob_query *q = b->query;
+    if (b->l1_answered || q->rpc == NULL)
+        return;
+    enum td_error err = l1_rpc_slot(q->rpc, q->block.number, &b->slot);
+    if (err == TD_E_NOTFOUND)
+        err = l1_rpc_beacon_root(q->rpc, q->block.number, &b->root);
+    b->l1_answered = err == TD_OK || err == TD_E_NOTFOUND;
+    if (!b->l1_answered) {
+        note(s, UNANSWERED, 0, "L1 does not tell the beacon block's slot or root");
+        s->retries = s->unanswered ? s->retries : 1u;
+        s->unanswered = true;
+    }
+}
+
 /* How a beacon API names the query's block.  False: that is not known. */
 static bool name_block(char out[TD_HASH_TEXT_BYTES], struct l1_blobs *b, struct source *s,
                        bool by_root)
 {
-    const struct l1_blob_query *q = b->query;
-    if (!by_root) {
-        const struct slot_clock *c = clock_for(b, s);
-        if (c != NULL)
-            snprintf(out, TD_HASH_TEXT_BYTES, "%" PRIu64,
-                     q->block.time > c->genesis_s
-                         ? (q->block.time - c->genesis_s) * 1000u / c->slot_ms
-                         : 0);
-        return c != NULL;
+    const uint64_t time_s = b->query->block.time;
+    const struct slot_clock *c = by_root ? NULL : clock_for(b, s);
+    if (c != NULL) {
+        snprintf(out, TD_HASH_TEXT_BYTES, "%" PRIu64,
+                 time_s > c->genesis_s ? (time_s - c->genesis_s) * 1000u / c->slot_ms : 0);
+        return true;
     }
-    if (!b->root_known && q->rpc != NULL) {
-        const enum td_error err = l1_rpc_beacon_root(q->rpc, q->block.number, &b->root);
-        b->root_known = err == TD_OK || err == TD_E_NOTFOUND;
-        if (!b->root_known) {
-            note(s, UNANSWERED, 0, "L1 does not tell the beacon block's root");
-            s->retries = s->unanswered ? s->retries : 1u;
-            s->unanswered = true;
-        }
-    }
-    td_hash_print(out, &b->root);
-    return !td_hash_is_zero(&b->root);
+    ask_l1(b, s);
+    if (by_root)
+        td_hash_print(out, &b->root);
+    else
+        snprintf(out, TD_HASH_TEXT_BYTES, "%" PRIu64, b->slot);
+    return by_root ? !td_hash_is_zero(&b->root) : b->slot != 0;
 }
 
 static bool take_answer(struct l1_blobs *b, struct source *s, const struct node_http_client *http)
@@ -398,7 +408,8 @@ static enum td_error search(struct l1_blobs *b, const struct l1_blob_query *quer
     uint32_t wanted = sources;
     b->query = query;
     b->root = (struct td_hash){{0}};
-    b->root_known = false;
+    b->slot = 0;
+    b->l1_answered = false;
     while (wanted != 0 && !b->stop) {
         for (uint32_t n = 0; n < b->count; n++) {
             const uint32_t i = (b->first + n) % b->count, bit = 1u << i;

@@ -1,8 +1,8 @@
 /* Blobs from a list of sources, over common/http/client.h.  A source's kind need not be told:
  *
  *     a beacon node    /eth/v1/beacon/blobs/SLOT, or blob_sidecars/SLOT
- *     a blob-archiver  the same, but it cannot tell a time's slot.  Another source tells that, or
- *                      the beacon block's root stands for the slot
+ *     a blob-archiver  the same, but it cannot tell a time's slot.  Another source or L1's block
+ *                      tells that; for a block without a slot, the beacon block's root stands
  *     Blobscan's API   /blobs/HASH/data, or the storage that /blobs/HASH names
  *
  * 1. No source is trusted: a blob counts only if its commitment has the versioned hash.
@@ -28,7 +28,7 @@ typedef bool (*l1_blob_taker)(void *ctx, const uint8_t blob[L1_BLOB_BYTES]);
 struct l1_blob_query {
     struct td_hash versioned_hash;
     struct l1_head block; /* that has the blob: its number and time */
-    struct l1_rpc *rpc;   /* is asked for the beacon block's root; may be NULL */
+    struct l1_rpc *rpc;   /* is asked for the block's slot or root; may be NULL */
     /* Sees each blob before the commitment, which costs far more, is checked, and refuses those
      * that it knows to be others.  After TD_OK the last one was the blob.  May be NULL. */
     l1_blob_taker take;

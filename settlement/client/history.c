@@ -79,6 +79,17 @@ static bool read_beacon_root(struct l1_buffer *out, const json_t *result, const 
     return read_bytes(out, root != NULL ? root : json_null(), error);
 }
 
+static bool read_slot(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    const json_t *member = json_object_get(result, "slotNumber");
+    const char *text = json_string_value(member);
+    struct td_wei slot;
+    if (member == NULL || json_is_null(member))
+        return read_bytes(out, json_null(), error);
+    return text != NULL && td_quantity_parse(&slot, text, strlen(text)) == TD_OK &&
+           td_wei_is_u64(&slot) && l1_buffer_put(out, &slot.limb[0], sizeof(uint64_t), L1_ANSWER_BYTES_MAX);
+}
+
 bool l1_sent_next(struct l1_sent_list *list, struct l1_sent *out)
 {
     struct sent_head head;
@@ -144,6 +155,12 @@ enum td_error l1_rpc_first_blob(struct l1_rpc *r, uint64_t block, struct td_hash
     struct l1_sent_list answer;
     return take_bytes(out->b, sizeof out->b, &answer,
                       ask_block(r, block, true, read_first_blob, &answer));
+}
+
+enum td_error l1_rpc_slot(struct l1_rpc *r, uint64_t block, uint64_t *out)
+{
+    struct l1_sent_list answer;
+    return take_bytes(out, sizeof *out, &answer, ask_block(r, block, false, read_slot, &answer));
 }
 
 enum td_error l1_rpc_beacon_root(struct l1_rpc *r, uint64_t block, struct td_hash *out)

@@ -27,7 +27,10 @@ TD_MUST_CHECK enum td_error l1_rpc_sent_in_block(struct l1_rpc *r, uint64_t bloc
 /* The versioned hash of a block's first blob.  TD_E_NOTFOUND: it has none. */
 TD_MUST_CHECK enum td_error l1_rpc_first_blob(struct l1_rpc *r, uint64_t block,
                                               struct td_hash *out);
-/* The root of the beacon block that carried `block`, which the next block names (EIP-4788).
+/* Reads the beacon chain's slot of `block` (EIP-7843).  TD_E_NOTFOUND: the block names none. */
+TD_MUST_CHECK enum td_error l1_rpc_slot(struct l1_rpc *r, uint64_t block, uint64_t *out);
+/* The root of the beacon block that carried `block`, which the next block names (EIP-4788).  Under
+ * ePBS (EIP-7732) that may be a later beacon block without a payload, so use the slot there.
  * TD_E_NOTFOUND: there is no next block, or it names none. */
 TD_MUST_CHECK enum td_error l1_rpc_beacon_root(struct l1_rpc *r, uint64_t block,
                                                struct td_hash *out);
