@@ -11,7 +11,7 @@
 #include "consensus/sharing.h"
 #include "sim/frame.h"
 
-#define SIM_NODES_MAX 192u
+#define SIM_NODES_MAX 384u /* BFT_SIGNERS_MAX, and twins of a third of them */
 #define SIM_NODE_WORDS (SIM_NODES_MAX / 64u)
 #define SIM_TXS_MAX 4u
 

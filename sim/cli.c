@@ -9,7 +9,7 @@
 #include "sim/run.h"
 #include "sim/sim.h"
 
-#define NODES_MAX 128u
+#define NODES_MAX BFT_SIGNERS_MAX
 #define MINUTES_MAX 10080u
 #define DAYS_MAX 90u
 #define OVERLOAD_BLOCKS_MAX 300000 /* the checker keeps every block and certificate in memory */
