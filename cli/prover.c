@@ -435,11 +435,12 @@ static int keys(struct prover_command *c)
 {
     if (c->wrap || c->setup_name != NULL)
         return prover_wrap_keys(c);
-    if (c->guest == NULL && c->elf_path == NULL)
-        prover_choose_guest(c);
+    int code = c->guest == NULL && c->elf_path == NULL ? prover_choose_guest(c) : NODE_EXIT_OK;
+    if (code != NODE_EXIT_OK)
+        return code;
     if (!wants_set_b(c) || (c->elf_path == NULL && c->set_name == NULL))
         return prover_whitelist(c);
-    int code = prover_load(&c->w);
+    code = prover_load(&c->w);
     if (code == NODE_EXIT_OK)
         prover_print_digest(c->out, &c->w.prover.key.key.id);
     return code;
@@ -555,9 +556,10 @@ static int configure(struct prover_command *c)
         if (++to->guest == NODE_GUEST_COUNT)
             return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
                                  "--guest is 0.3 or 0.2, not \"%.20s\"", c->guest);
-    bool good = flag_number(c, &to->threads, "--threads", c->threads, 1, 256, false) &&
-                flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, true) &&
-                flag_number(c, &to->device, "--device", c->device, 0, 255, false);
+    bool good =
+        flag_number(c, &to->threads, "--threads", c->threads, 1, TD_POOL_THREADS_MAX + 1u, false) &&
+        flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, true) &&
+        flag_number(c, &to->device, "--device", c->device, 0, 255, false);
     return good ? prover_verifier(c, &c->verifier_address) : NODE_EXIT_USAGE;
 }
 

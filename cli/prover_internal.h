@@ -35,8 +35,9 @@ void prover_print_run(const struct prover_command *c, const struct node_proof *p
 void prover_print_digest(FILE *to, const struct td_p2_digest *digest);
 
 int prover_final(struct prover_command *c);
-/* In the home of a chain with L1 endpoints, selects the guest that it proves with.  Only warns. */
-void prover_choose_guest(struct prover_command *c);
+/* In the home of a chain with L1 endpoints, selects the guest that it proves with.  Returns an
+ * exit code: it fails if L1 does not tell. */
+int prover_choose_guest(struct prover_command *c);
 int prover_whitelist(struct prover_command *c);
 /* `tandem prover verify` for the proof of a circuit, and --onchain.  An exit code. */
 int prover_verify_aggregate(struct prover_command *c, struct td_bytes proof);

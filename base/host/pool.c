@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 
@@ -61,6 +62,14 @@ static void *worker(void *arg)
     }
     pthread_mutex_unlock(&pool->lock);
     return NULL;
+}
+
+size_t td_processor_count(void)
+{
+    const long online = sysconf(_SC_NPROCESSORS_ONLN);
+    return online < 1                           ? 1u
+           : online > (long)TD_POOL_THREADS_MAX ? TD_POOL_THREADS_MAX + 1u
+                                                : (size_t)online;
 }
 
 struct td_pool *td_pool_new(size_t threads)

@@ -13,9 +13,13 @@
 
 #include <stddef.h>
 
-#define TD_POOL_THREADS_MAX 256u /* beyond any machine this runs on; a typing error, not a wish */
+#define TD_POOL_THREADS_MAX                                                                        \
+    8191u /* Linux has at most 8,192 processors, and the caller is a thread too */
 
 struct td_pool;
+
+/* Counts the processors that are online: 1 to TD_POOL_THREADS_MAX + 1. */
+size_t td_processor_count(void);
 
 /* Start `threads` workers (0 .. TD_POOL_THREADS_MAX; the caller of run works too).  NULL when the
  * system refuses memory or a thread, or `threads` is out of range; nothing is left behind then. */

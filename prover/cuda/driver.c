@@ -200,9 +200,9 @@ static enum td_error identify(struct driver *d, struct gpu_port *port, char *tex
         return TD_E_IO;
     snprintf(port->name, sizeof port->name, "%s, sm_%d%d, CUDA %d.%d", name, major, minor,
              d->version / 1000, d->version % 1000 / 10);
-    if (major >= 8)
+    if (10 * major + minor >= 75)
         return TD_OK;
-    snprintf(text, GPU_TEXT_BYTES, "%s is too old: sm_80 or later is needed", port->name);
+    snprintf(text, GPU_TEXT_BYTES, "%s is too old: sm_75 or later is needed", port->name);
     return TD_E_UNSUPPORTED;
 }
 

@@ -93,9 +93,11 @@ static bool fits(struct gpu_proof *w, const struct prv_key *key, const struct pr
     if (gpu_plan_init(&w->plan, key, shape, log_bytes, g->port.arena, g->port.arena_bytes))
         return true;
     snprintf(g->text, sizeof g->text,
-             "this proof needs %" PRIu64 " MiB on the device and has %" PRIu64
-             "; allow more with prover.mem_limit",
-             (w->plan.least_bytes >> 20) + 1, g->port.arena_bytes >> 20);
+             "this proof needs %" PRIu64 " MiB on the device and has %" PRIu64 "; %s",
+             (w->plan.least_bytes >> 20) + 1, g->port.arena_bytes >> 20,
+             g->port.arena_bytes < gpu_arena_bytes(g->mem_limit_bytes)
+                 ? "the card has no more, so lower prover.mem_limit where proofs are planned"
+                 : "allow more with prover.mem_limit");
     return false;
 }
 

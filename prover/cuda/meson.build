@@ -4,11 +4,11 @@ prover_cuda_src = files('check.c', 'columns.c', 'commit.c', 'device.c', 'driver.
 prover_cuda_args = []
 if nvcc.found()
   # One PTX serves all architectures, later ones too.
-  nvcc_code = 'sm_80,sm_90'
+  nvcc_code = get_option('gpu_code') == 'all' ? 'sm_75,sm_80,sm_90' : 'sm_80,sm_90'
   if get_option('gpu_code') == 'all' and nvcc_release.version_compare('>=12.8')
     nvcc_code += ',sm_100,sm_120'
   endif
-  nvcc_command = [nvcc, '-fatbin', '-gencode', 'arch=compute_80,code=[@0@,compute_80]'.format(nvcc_code),
+  nvcc_command = [nvcc, '-fatbin', '-gencode', 'arch=compute_75,code=[@0@,compute_75]'.format(nvcc_code),
     get_option('werror') ? ['-Werror', 'all-warnings'] : [],
     '-I', meson.project_source_root(), '-MMD', '-MF', '@DEPFILE@', '-o', '@OUTPUT@', '@INPUT@']
   embed_command = [find_program('python3'), files('embed.py'), '@INPUT@', '@OUTPUT@']

@@ -16,8 +16,8 @@
 #include "prover/cuda/check.h"
 #include "prover/cuda/driver.h"
 
-#define WORKERS_MAX 64u /* eight devices, each eight times */
-#define RESTARTS_MAX 3u /* in a row; then the CPU proves until an hour is over */
+#define WORKERS_MAX NODE_OPTION_ITEMS_MAX /* of prover.devices */
+#define RESTARTS_MAX 3u                   /* in a row; then the CPU proves until an hour is over */
 #define MINUTE_NS UINT64_C(60000000000)
 #define HOUR_NS (60 * MINUTE_NS)
 #define PROBE_BYTES (2 * GPU_CHECK_BYTES) /* the doctor takes nothing from a worker that runs */

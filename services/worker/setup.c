@@ -185,7 +185,7 @@ enum td_error node_setup_derive_key(struct plonk_key *out, const struct node_set
     struct td_arena arena;
     if (job != NULL)
         return derive(out, setup, *job, text);
-    struct td_pool *pool = td_pool_new((size_t)sysconf(_SC_NPROCESSORS_ONLN) - 1);
+    struct td_pool *pool = td_pool_new(td_processor_count() - 1);
     if (td_mem_arena_new(&arena, WRAP_ARENA_BYTES) == TD_OK) /* else it is empty */
         td_mem_arena_dense(&arena);
     const enum td_error err =

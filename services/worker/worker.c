@@ -75,7 +75,7 @@ void prover_tell(const struct node_worker *c, FILE *to, const char *message, con
 
 size_t prover_pool_threads(const struct node_worker *c)
 {
-    return (c->config.threads != 0 ? c->config.threads : (size_t)sysconf(_SC_NPROCESSORS_ONLN)) - 1;
+    return (c->config.threads != 0 ? c->config.threads : td_processor_count()) - 1;
 }
 
 int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **elf, size_t *len,
