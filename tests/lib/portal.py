@@ -66,6 +66,8 @@ class Portal(Browser):
         if method == "wallet_watchAsset":
             self.watched.append(params["options"]["address"].lower())
             return True
+        if method == "eth_getBlockByNumber":
+            return Client(self.chains[self.chain])(method, *params)
         asked = params[0]
         if method == "wallet_addEthereumChain":
             assert Client(asked["rpcUrls"][0])("eth_chainId") == asked["chainId"] and asked["chainName"], asked

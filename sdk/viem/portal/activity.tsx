@@ -1,6 +1,6 @@
-import { formatDuration, getTokenMetadata } from "@tandem/viem";
+import { NotInBlockError, followTransaction, formatDuration, getTokenMetadata } from "@tandem/viem";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
 import { type History, type Item, keyOf } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
@@ -13,15 +13,44 @@ type Props = { session: Session; history: History };
 /** Each unfinished row polls both chains. */
 const PAGE_ROWS = 10;
 
+/** Until a block has the item's transaction, which may have been sent before the page was opened. Returns its fate. */
+function useFate({ session, history }: Props, item: Item, isMissing: boolean): string | undefined {
+  const [fate, setFate] = useState<string>();
+  useEffect(() => {
+    const { client, others } = session,
+      source = item.type === "deposit" ? client.l1 : [client, ...others].find(({ chain }) => chain.id === item.chain);
+    if (!isMissing || !source || !("hash" in item.id)) return;
+    const { id } = item,
+      leaving = new AbortController();
+    setFate("Waiting for it to be in a block");
+    followTransaction(source, { hash: id.hash, signal: leaving.signal }).then(
+      ({ receipt, cancelled }) => {
+        setFate(cancelled ? "Cancelled in your wallet" : undefined);
+        if (cancelled || receipt.transactionHash === id.hash.toLowerCase()) return;
+        history.add({ ...item, id: { ...id, hash: receipt.transactionHash } });
+        history.remove(item);
+      },
+      (error: unknown) => leaving.signal.aborted || setFate(explain(error)),
+    );
+    return () => leaving.abort();
+  }, [isMissing]);
+  return isMissing ? fate : undefined;
+}
+
 function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
   const { client, others, site } = session,
     task = useTask(),
     [redirect, setRedirect] = useState("");
-  const { value: view, error } = useLoaded(
+  const {
+    value: view,
+    error,
+    cause,
+  } = useLoaded(
     () => viewOf(session, item),
     [client, others.length],
     ({ done, steps }) => done < steps.length,
   );
+  const fate = useFate({ session, history }, item, cause instanceof NotInBlockError);
   const token = useLoaded(
     async () => view && getTokenMetadata(client.l1, { address: view.token }),
     [view?.token],
@@ -56,7 +85,7 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
       )}
       <div class="spread">
         <span class="stage" aria-live="polite">
-          {view?.text ?? error ?? "Looking it up…"}
+          {view?.text ?? fate ?? error ?? "Looking it up…"}
         </span>
         {view && view.secondsLeft > 0 && !view.blocked && (
           <small>

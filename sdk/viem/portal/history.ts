@@ -52,7 +52,7 @@ export function useHistory({ site: { chain }, user }: Session): History {
         next(step);
         if (step.name !== type || !step.hash) return;
         if (last) remove(last);
-        add((last = { type, chain: chain.id, id: { hash: step.hash } }));
+        if (!step.cancelled) add((last = { type, chain: chain.id, id: { hash: step.hash } }));
       };
     },
   };

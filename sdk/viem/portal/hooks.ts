@@ -2,7 +2,7 @@ import type { Step } from "@tandem/viem";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { explain } from "./text.js";
 
-export type Loaded<T> = { value?: T; error?: string };
+export type Loaded<T> = { value?: T; error?: string; cause?: unknown };
 const REFRESH_MS = 4000;
 const changes = new EventTarget();
 
@@ -24,8 +24,8 @@ export function useLoaded<T>(
       clearTimeout(timer);
       const own = ++run,
         found = await load().then(
-          (value) => ({ value, error: undefined }),
-          (error: unknown) => ({ error: explain(error) }),
+          (value) => ({ value, error: undefined, cause: undefined }),
+          (error: unknown) => ({ error: explain(error), cause: error }),
         );
       if (done || own !== run) return;
       setState((last) => ({ ...(last.key === key && last), ...found, key }));

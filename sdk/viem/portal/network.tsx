@@ -1,11 +1,11 @@
 // Getting started: the chain's settings for a wallet, and the faucet.
-import { type ChainMode, selectChain } from "@tandem/viem";
+import { type ChainMode, selectChain, walletsAccept } from "@tandem/viem";
 import type { JSX } from "preact";
 import { getAddress } from "viem";
 import { modeText } from "./bridge.js";
 import type { History } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
-import { Button, Facts, Outcome, userOf } from "./parts.js";
+import { Button, Facts, Notice, Outcome, userOf } from "./parts.js";
 import type { Session } from "./settings.js";
 
 export function Network({
@@ -46,10 +46,15 @@ export function Network({
       {contracts && (
         <small>Compare these with what your wallet shows. Tokens that you send to them directly are lost.</small>
       )}
+      {!walletsAccept(site.rpc) && (
+        <Notice text="Wallets take only an https address from a page, so enter this network in yours by hand. The operator can set portal.rpc to one." />
+      )}
       <div class="pair">
-        <Button id="add" task={task} work={add}>
-          Add to my wallet
-        </Button>
+        {walletsAccept(site.rpc) && (
+          <Button id="add" task={task} work={add}>
+            Add to my wallet
+          </Button>
+        )}
         {site.development && site.hasBridge && (
           <Button id="faucet" task={task} work={fund}>
             Get test funds

@@ -1,11 +1,16 @@
 import { type Address, type Chain, createClient, http } from "viem";
 import { getCode } from "viem/actions";
+import { formatters } from "./formatters.js";
 import { GAS_PRICE_ORACLE, withAdvice } from "./op-stack.js";
 import { rpc } from "./rpc.js";
 
 const nativeCurrency = { name: "Ether", symbol: "ETH", decimals: 18 };
 const L1_NAMES: Record<number, string> = { 1: "Ethereum", 31337: "Local L1", 560048: "Hoodi", 11155111: "Sepolia" };
 
+const MULTICALL3: Address = "0xcA11bde05977b3631167028862bE2a173976CA11";
+
+/** viem gives its blocks, deposits and receipts Tandem's members. */
+export type TandemChain = Chain & { formatters: typeof formatters };
 export type ChainParameters = {
   id: number;
   name: string;
@@ -16,14 +21,34 @@ export type ChainParameters = {
   contract?: Address;
   /** Whether it has the predeploy that viem's OP Stack actions ask for fees. */
   gasPriceOracle?: boolean;
+  /** Whether it has Multicall3 at the usual address, which viem's `multicall` and wagmi use. */
+  multicall3?: boolean;
 };
 
-export function defineTandemChain({ id, name, rpc, sourceId, contract, gasPriceOracle }: ChainParameters): Chain {
+export function defineTandemChain({
+  id,
+  name,
+  rpc,
+  sourceId,
+  contract,
+  gasPriceOracle,
+  multicall3,
+}: ChainParameters): TandemChain {
   const contracts = withAdvice({
     ...(contract && { tandem: sourceId ? { [sourceId]: { address: contract } } : { address: contract } }),
     ...(gasPriceOracle && { gasPriceOracle: { address: GAS_PRICE_ORACLE } }),
+    ...(multicall3 && { multicall3: { address: MULTICALL3 } }),
   });
-  return { id, name, nativeCurrency, rpcUrls: { default: { http: [rpc] } }, blockTime: 1000, sourceId, contracts };
+  return {
+    id,
+    name,
+    nativeCurrency,
+    rpcUrls: { default: { http: [rpc] } },
+    blockTime: 1000,
+    sourceId,
+    contracts,
+    formatters,
+  };
 }
 
 export function defineL1(id: number, rpc: string): Chain {
@@ -33,16 +58,18 @@ export function defineL1(id: number, rpc: string): Chain {
     nativeCurrency,
     rpcUrls: { default: { http: [rpc] } },
     blockTime: id === 31337 ? 1000 : 12_000,
+    ...(id in L1_NAMES && id !== 31337 && { contracts: { multicall3: { address: MULTICALL3 } } }),
   };
 }
 
 /** The chain that a node serves. */
-export async function fetchChain(url: string, contract?: Address): Promise<Chain> {
+export async function fetchChain(url: string, contract?: Address): Promise<TandemChain> {
   const node = createClient({ transport: http(url) });
-  const [status, l1, oracle] = await Promise.all([
+  const [status, l1, oracle, multicall3] = await Promise.all([
     rpc(node, "tandem_status"),
     rpc(node, "tandem_l1Contracts"),
     getCode(node, { address: GAS_PRICE_ORACLE }),
+    getCode(node, { address: MULTICALL3 }),
   ]);
   const id = Number(status.chainId),
     sourceId = l1 ? Number(l1.l1ChainId) : undefined;
@@ -53,11 +80,12 @@ export async function fetchChain(url: string, contract?: Address): Promise<Chain
     sourceId,
     contract: contract ?? l1?.chain,
     gasPriceOracle: oracle !== undefined,
+    multicall3: multicall3 !== undefined,
   });
 }
 
 /** The same chain at /encrypted, where the node reads each transaction, encrypts it and pays for the envelope. */
-export function withEncryption(chain: Chain): Chain {
+export function withEncryption<C extends Chain>(chain: C): C {
   const urls = chain.rpcUrls.default.http.map((url) => url.replace(/(\/encrypted)?\/*(?=\?|$)/, "/encrypted"));
   return { ...chain, rpcUrls: { default: { http: urls } } };
 }
@@ -70,10 +98,12 @@ export const localChain = defineTandemChain({
   rpc: "http://127.0.0.1:8645",
   sourceId: 31337,
   gasPriceOracle: true,
+  multicall3: true,
 });
 export const localSecondChain = defineTandemChain({
   id: 271829,
   name: "Tandem local 2",
   rpc: "http://127.0.0.1:8745",
   sourceId: 31337,
+  multicall3: true,
 });

@@ -14,9 +14,11 @@ import {
   publicActions,
 } from "viem";
 import * as actions from "./actions.js";
-import { defineL1, fetchChain } from "./chains.js";
+import { type TandemChain, defineL1, fetchChain } from "./chains.js";
 import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
+import { formatters } from "./formatters.js";
+import type { TandemRpcSchema } from "./rpc.js";
 import { walletTransport } from "./wallet.js";
 
 type Bound<Action> = Action extends (client: never, ...rest: infer Rest) => infer Result
@@ -40,11 +42,15 @@ export function tandemActions<L1 extends ChainClient>({
   };
 }
 
-type FullClient<A extends Account | undefined> = Client<Transport, Chain, A> &
-  PublicActions<Transport, Chain, A> &
-  WalletActions<Chain, A>;
-export type TandemClient<A extends Account | undefined = Account> = FullClient<A> &
-  TandemActions & { l1: FullClient<A> };
+type FullClient<C extends Chain, A extends Account | undefined> = Client<Transport, C, A> &
+  PublicActions<Transport, C, A> &
+  WalletActions<C, A>;
+export type TandemClient<A extends Account | undefined = Account> = Pick<
+  Client<Transport, TandemChain, A, TandemRpcSchema>,
+  "request"
+> &
+  FullClient<TandemChain, A> &
+  TandemActions & { l1: FullClient<Chain, A> };
 export type ConnectParameters<A> = ({ rpc: string; contract?: Address } | { chain: Chain }) & {
   /** Only the bridge needs it. */
   l1Rpc?: string;
@@ -59,7 +65,8 @@ export async function connect<A extends Account | Address | undefined = undefine
 ): Promise<TandemClient<ParseAccount<A>>> {
   const { l1Rpc = "", provider } = parameters,
     account: Account | Address | undefined = parameters.account;
-  const chain = "chain" in parameters ? parameters.chain : await fetchChain(parameters.rpc, parameters.contract);
+  const chain =
+    "chain" in parameters ? { formatters, ...parameters.chain } : await fetchChain(parameters.rpc, parameters.contract);
   // With CCIP-Read, any token could have the client fetch a URL.
   const clientOf = (
     chain: Chain,

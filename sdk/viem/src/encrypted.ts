@@ -1,6 +1,7 @@
 // Transactions that no node can read before their place is final. Sizes, gas and fees are rounded as in
 // chain/envelope/enclose.c, so that an envelope does not show which program made it.
 import {
+  type Address,
   type Hash,
   type Hex,
   type LocalAccount,
@@ -12,14 +13,30 @@ import {
   parseTransaction,
   recoverTransactionAddress,
 } from "viem";
-import { estimateMaxPriorityFeePerGas, getTransactionCount, sendRawTransaction } from "viem/actions";
+import {
+  estimateMaxPriorityFeePerGas,
+  getBalance,
+  getBlockNumber,
+  getTransactionCount,
+  getTransactionReceipt,
+  sendRawTransaction,
+} from "viem/actions";
 import type { ChainClient } from "./contracts.js";
 import { type KeyList, encrypt, envelopeBytes, listHash } from "./envelope.js";
 import { TandemError } from "./errors.js";
+import { PATIENCE_MS } from "./follow.js";
 import { rpc } from "./rpc.js";
-import { type Call, accountOf } from "./send.js";
+import { type Call, accountOf, nextNonce } from "./send.js";
+import { afterOwnWrites, inTurn, lagOf, remember, sleep } from "./writes.js";
 
-export type EnvelopeKeys = { hash: Hash; list: KeyList; gasMax: bigint; baseFeeNext: bigint; lastHeight: number };
+export type EnvelopeKeys = {
+  hash: Hash;
+  list: KeyList;
+  gasMax: bigint;
+  baseFeeNext: bigint;
+  backlogTip: bigint;
+  lastHeight: number;
+};
 export type EnvelopeOptions = {
   /** Pays for the envelope, in public; by default the client's account. */
   payer?: LocalAccount;
@@ -32,12 +49,17 @@ export type EnvelopeOptions = {
 const ENVELOPES = "0x0000000000000000000000000000000000008005";
 const PADDED_MIN = 128,
   PADDED_MAX = 8192,
-  SHARES_MAX = 512;
+  SHARES_MAX = 512,
+  PENDING_MS = 60_000;
 
 const min = (a: bigint, b: bigint) => (a < b ? a : b);
+const max = (a: bigint, b: bigint) => (a > b ? a : b);
 /** The bits below the two most significant ones. */
 const lowBits = (value: bigint) => ((1n << BigInt(value.toString(2).length)) - 1n) >> 2n;
 const roundDown = (value: bigint) => value & ~lowBits(value);
+
+/** By EIP-7623's floor, which no call's ordinary price exceeds. */
+const intrinsicGas = (data: Hex = "0x") => hexToBytes(data).reduce((gas, byte) => gas + (byte ? 40n : 10n), 21_000n);
 
 function signerOf(client: ChainClient): LocalAccount {
   const account = accountOf(client);
@@ -66,6 +88,7 @@ export async function getEnvelopeKeys(client: ChainClient): Promise<EnvelopeKeys
     list,
     gasMax: BigInt(offer.gasMax),
     baseFeeNext: BigInt(offer.baseFeeNext),
+    backlogTip: BigInt(offer.backlogTip ?? 0),
     lastHeight: Number(offer.lastHeight),
   };
 }
@@ -84,18 +107,20 @@ export async function encryptTransaction(
   const serializedTransaction = parameters.serializedTransaction as TransactionSerialized;
   const tx = parseTransaction(serializedTransaction),
     plaintext = hexToBytes(serializedTransaction);
-  const nonce = await getTransactionCount(client, { address: payer.address, blockTag: "pending" });
+  const nonce = await nextNonce(client, payer.address);
   const declarable = (padded: number) => 8n * (21_000n + 38n * BigInt(envelopeBytes(list, padded)));
   const gasMax = min(offer.gasMax, declarable(PADDED_MAX)),
-    feeMin = (offer.baseFeeNext * 9n) / 8n + 1n;
+    feeMin = (offer.baseFeeNext * 9n) / 8n + 1n + offer.backlogTip;
   const limit = tx.gas ?? 0n,
-    cap = tx.maxFeePerGas ?? tx.gasPrice ?? 0n;
+    cap = tx.maxFeePerGas ?? tx.gasPrice ?? 0n,
+    tip = tx.maxPriorityFeePerGas ?? tx.gasPrice ?? 0n;
   const need = (holds: boolean, what: string) => {
     if (!holds) throw new TandemError(`An encrypted transaction needs ${what}.`);
   };
   need(tx.chainId === chainId && tx.r !== undefined, `a signature for chain ${chainId}`);
   need(plaintext.length <= PADDED_MAX - 2, `a size of at most ${PADDED_MAX - 2} bytes`);
   need(limit >= 21_000n && limit <= gasMax, `a gas limit from 21000 to ${gasMax}`);
+  need(tip >= offer.backlogTip, `a priority fee per gas of at least ${offer.backlogTip} wei`);
   need(cap >= feeMin, `a max fee per gas of at least ${feeMin} wei`);
   need(
     tx.nonce === nonce + 1 ||
@@ -118,35 +143,72 @@ export async function encryptTransaction(
     to: ENVELOPES,
     data: bytesToHex(envelope),
     gas: 21_000n + 40n * BigInt(envelope.length),
-    maxFeePerGas: fee > feeMin ? fee : feeMin,
-    maxPriorityFeePerGas: roundDown(min(tx.maxPriorityFeePerGas ?? tx.gasPrice ?? 0n, feeMin)),
+    maxFeePerGas: max(fee, feeMin),
+    maxPriorityFeePerGas: max(roundDown(min(tip, feeMin + offer.backlogTip)), offer.backlogTip),
   });
 }
 
-/** Returns the transaction's own hash, without waiting. `gas` is required, since an estimate would show the node the call. */
+/** The account's nonce once none of its transactions is pending. An envelope that overtook one would open in vain. */
+async function settledNonce(client: ChainClient, address: Address): Promise<number> {
+  for (const end = Date.now() + PENDING_MS; Date.now() < end; await sleep(client.pollingInterval)) {
+    const next = await nextNonce(client, address);
+    if ((await getTransactionCount(client, { address })) >= next) return next;
+  }
+  throw new TandemError("An earlier transaction of this account is still pending. Nothing was sent.");
+}
+
+/** Waits for the plaintext's receipt, which comes in the block after its envelope's, or never. */
+async function awaitOpening(client: ChainClient, envelope: Hash, hash: Hash, lastHeight: number): Promise<void> {
+  const receiptOf = (hash: Hash) => getTransactionReceipt(client, { hash }).catch(() => undefined);
+  for (let end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(client.pollingInterval)) {
+    if (await receiptOf(hash)) return;
+    const last = (await receiptOf(envelope))?.blockNumber ?? BigInt(lastHeight);
+    if ((await getBlockNumber(client, { cacheTime: 0 }).catch(() => 0n)) > last)
+      end = Math.min(end, Date.now() + lagOf(client));
+  }
+  throw new TandemError(
+    `The encrypted transaction ${hash} has not run: its envelope ${envelope} has expired, lapsed or still waits. ` +
+      "Look it up before you try again.",
+  );
+}
+
+/**
+ * Returns the transaction's own hash once a block has it. Until then no node knows its nonce, so the account's later
+ * transactions wait. `gas` is required, since an estimate would show the node the call.
+ */
 export async function sendEncryptedTransaction(
   client: ChainClient,
   parameters: Call & { gas: bigint } & EnvelopeOptions,
 ): Promise<Hash> {
   const account = signerOf(client),
-    { to, data, value, gas, payer = account } = parameters;
-  const [{ baseFeeNext }, tip, next] = await Promise.all([
-    getEnvelopeKeys(client),
-    estimateMaxPriorityFeePerGas(client),
-    getTransactionCount(client, { address: account.address, blockTag: "pending" }),
-  ]);
-  const serializedTransaction = await account.signTransaction({
-    chainId: client.chain.id,
-    to,
-    data,
-    value,
-    gas,
-    nonce: isAddressEqual(payer.address, account.address) ? next + 1 : next,
-    maxFeePerGas: 2n * baseFeeNext + tip + 1n,
-    maxPriorityFeePerGas: tip,
+    { address } = account,
+    { to, data, value = 0n, gas, payer = account } = parameters,
+    paysItself = isAddressEqual(payer.address, address);
+  return inTurn(client, "sender", address, async () => {
+    const nonce = (await settledNonce(client, address)) + (paysItself ? 1 : 0);
+    const [offer, tip] = await Promise.all([getEnvelopeKeys(client), estimateMaxPriorityFeePerGas(client)]);
+    const { lastHeight = offer.lastHeight } = parameters,
+      maxFeePerGas = 2n * offer.baseFeeNext + tip + 1n;
+    // What execution would skip must not be paid for and revealed.
+    const intrinsic = intrinsicGas(data);
+    if (gas < intrinsic) throw new TandemError(`This transaction needs a gas limit of at least ${intrinsic}.`);
+    const fields = { chainId: client.chain.id, to, data, value, gas, nonce, maxFeePerGas, maxPriorityFeePerGas: tip };
+    const serializedTransaction = await account.signTransaction(fields),
+      hash = keccak256(serializedTransaction);
+    const envelope = await inTurn(client, "payer", payer.address, async () => {
+      const sealed = await encryptTransaction(client, { ...parameters, lastHeight, serializedTransaction }),
+        outer = parseTransaction(sealed as TransactionSerialized);
+      const cost = value + gas * maxFeePerGas + (paysItself ? (outer.gas ?? 0n) * (outer.maxFeePerGas ?? 0n) : 0n);
+      await afterOwnWrites(client, async () => {
+        if (cost > (await getBalance(client, { address })))
+          throw new TandemError(`The account has insufficient funds for gas and value, which take ${cost} wei.`);
+      });
+      const sent = await sendRawTransaction(client, { serializedTransaction: sealed });
+      remember(client, `nonce ${payer.address}`, BigInt((outer.nonce ?? 0) + 1));
+      return sent;
+    });
+    await awaitOpening(client, envelope, hash, lastHeight);
+    remember(client, `nonce ${address}`, BigInt(nonce + 1));
+    return hash;
   });
-  await sendRawTransaction(client, {
-    serializedTransaction: await encryptTransaction(client, { ...parameters, serializedTransaction }),
-  });
-  return keccak256(serializedTransaction);
 }

@@ -14,6 +14,9 @@ export class TandemError extends Error {
   }
 }
 
+/** The node has no block with that transaction: it is pending, was replaced, or the node lags. */
+export class NotInBlockError extends TandemError {}
+
 const ADVICE: Record<string, string> = {
   AlreadyClaimed: "It has been claimed already.",
   AlreadyDelivered: "It has been delivered already.",

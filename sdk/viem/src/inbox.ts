@@ -16,7 +16,8 @@ import { type BridgeClient, type ChainClient, getContracts } from "./contracts.j
 import { TandemError } from "./errors.js";
 import { checkEscape } from "./risks.js";
 import { type Call, type SendOptions, accountOf, estimate, isContractAccount, recipientOf, send } from "./send.js";
-import { type Asset, approve, checkAmount, checkNotToken, isToken } from "./tokens.js";
+import { type Asset, checkAmount, checkNotToken, isToken, sendWithAllowance } from "./tokens.js";
+import { recall, remember } from "./writes.js";
 
 /** `maxFee` bounds the wei that a transaction pays the inbox; by default 0.05 ether. */
 export type FeeOptions = SendOptions & { maxFee?: bigint };
@@ -116,7 +117,7 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
     return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);
   }
   const value = await feeBudget(client, await bridgeRequest(client, "DEPOSIT_GAS"), parameters);
-  if (!(await hasL2Bridge(client))) {
+  if (recall(l1, `bridge ${id}`) === undefined && !(await hasL2Bridge(client))) {
     await send(
       l1,
       "bridge creation",
@@ -129,10 +130,10 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
     ).catch(async (error: unknown) => {
       if (!(await hasL2Bridge(client))) throw error; // else somebody was faster
     });
+    remember(l1, `bridge ${id}`);
   }
-  await approve(l1, token, bridge.address, amount, parameters);
   const data = encodeFunctionData({ ...bridge, functionName: "depositToken", args: [id, token, to, amount] });
-  return send(l1, "deposit", { to: bridge.address, data, value }, parameters);
+  return sendWithAllowance(l1, "deposit", { to: bridge.address, data, value }, { ...parameters, token });
 }
 
 /** Calls as the L1 client's account on L2, and takes `value` from its balance there. */

@@ -29,6 +29,8 @@ export type MessageStatus<Stage> = Progress<BatchStage | Stage> & {
 export const paramsOf = (id: MessageId): unknown[] =>
   "batch" in id ? [{ batch: toHex(id.batch), index: toHex(id.index) }] : [id.hash, toHex(id.index ?? 0)];
 
+export const hashOf = (id: MessageId): Hash | undefined => ("batch" in id ? undefined : id.hash);
+
 export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
   if (!proof) throw new TandemError("Its batch is not final on L1 yet.", "MessageNotFinal");
   return proof;
@@ -36,7 +38,9 @@ export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
 
 /** Seconds until L1 finalizes a block, by default the newest, if it keeps its pace. */
 export async function secondsToFinality(l1: ChainClient, blockNumber?: bigint): Promise<number> {
-  const [block, final] = await Promise.all([getBlock(l1, { blockNumber }), getBlock(l1, { blockTag: "finalized" })]);
+  // A lagging node may lack a block that another one has shown.
+  const named = getBlock(l1, { blockNumber }).catch(() => getBlock(l1));
+  const [block, final] = await Promise.all([named, getBlock(l1, { blockTag: "finalized" })]);
   return Math.max(0, Number(block.timestamp - final.timestamp));
 }
 
@@ -54,7 +58,7 @@ export async function payoutBlock(client: BridgeClient, ether: boolean): Promise
 
 export const FAULT_FREEZE = "The chain is frozen after a fault in its proofs, until governance has repaired it.";
 
-/** The stage is L1's, since a node knows it only with `tandem settle` beside it. */
+/** The stage is read from L1, which a node may follow a few blocks later. */
 export async function messageStatus(
   client: BridgeClient,
   message: RpcMessage,

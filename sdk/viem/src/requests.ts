@@ -16,11 +16,12 @@ import {
 import { getTransactionReceipt } from "viem/actions";
 import type { bridgeAbi } from "./abi.js";
 import { type BridgeClient, getContracts } from "./contracts.js";
-import { TandemError } from "./errors.js";
+import { NotInBlockError, TandemError } from "./errors.js";
 import { type Progress, proofOf, secondsToFinality } from "./messages.js";
 import { rpc } from "./rpc.js";
 import { type WaitOptions, poll, send } from "./send.js";
 import { type Asset, checkNotToken } from "./tokens.js";
+import { onceShown } from "./writes.js";
 import { type ClaimOptions, type ClaimStatus, checkRecipientOnL1, claimStatus } from "./withdrawals.js";
 
 /** A transaction on L1 and which of its requests to this chain, by default the first. */
@@ -44,11 +45,13 @@ const NO_SUCH_MESSAGE = -32000;
 async function readRequest(client: BridgeClient, { hash, index = 0 }: RequestId) {
   const { chain, bridge } = await getContracts(client),
     chainId = BigInt(client.chain.id);
-  const receipt = await getTransactionReceipt(client.l1, { hash }).catch((error: unknown) => {
-    throw error instanceof TransactionReceiptNotFoundError
-      ? new TandemError("No block of L1 has that transaction yet.")
-      : error;
-  });
+  const receipt = await onceShown(client.l1, hash, () => getTransactionReceipt(client.l1, { hash })).catch(
+    (error: unknown) => {
+      throw error instanceof TransactionReceiptNotFoundError
+        ? new NotInBlockError("No block of L1 has that transaction yet.")
+        : error;
+    },
+  );
   const from = (address: Address) => receipt.logs.filter((log) => isAddressEqual(log.address, address));
   const entry = parseEventLogs({ abi: chain.abi, eventName: "Requested", logs: from(chain.address) })[index]?.args;
   if (!entry) throw new TandemError(`That transaction has failed, or made no such request to ${client.chain.name}.`);
@@ -91,12 +94,12 @@ export async function waitForRequest(
   client: BridgeClient,
   parameters: RequestId & WaitOptions<RequestStatus>,
 ): Promise<RequestStatus> {
-  const status = await poll(
-    client.l1,
-    () => getRequestStatus(client, parameters),
-    ["executed", "failed", "skipped", "consumed"],
-    parameters,
-  );
+  const status = await poll([client.l1, client.l1], parameters, (id) => getRequestStatus(client, id), [
+    "executed",
+    "failed",
+    "skipped",
+    "consumed",
+  ]);
   if (status.stage === "executed" || status.stage === "consumed") return status;
   throw new TandemError(
     `Request ${status.entry.index} has failed on L2. ` +

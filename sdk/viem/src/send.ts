@@ -1,8 +1,10 @@
 // Sending and waiting, for all actions.
 import { type Account, type Address, type Hash, type Hex, zeroAddress } from "viem";
-import { estimateGas, getCode, sendTransaction, waitForTransactionReceipt } from "viem/actions";
+import { estimateGas, getCode, getTransactionCount, sendTransaction } from "viem/actions";
 import type { ChainClient } from "./contracts.js";
-import { TandemError, decodeRevert } from "./errors.js";
+import { NotInBlockError, TandemError, decodeRevert } from "./errors.js";
+import { followTransaction } from "./follow.js";
+import { afterOwnWrites, inTurn, lagOf, recall, remember, sleep } from "./writes.js";
 
 export type Call = { to: Address; data?: Hex; value?: bigint };
 export type StepName =
@@ -20,12 +22,10 @@ export type StepName =
   | "delivery"
   | "return"
   | "move";
-/** Reported before a transaction is signed, with `hash` once it is sent, and again if the wallet speeds it up. */
-export type Step = { name: StepName; hash?: Hash };
+/** Reported before a transaction is signed, with `hash` once it is sent, and again if the wallet replaces it. */
+export type Step = { name: StepName; hash?: Hash; cancelled?: true };
 export type SendOptions = { onStep?: (step: Step) => void };
 export type WaitOptions<Status> = { onStatus?: (status: Status) => void; signal?: AbortSignal };
-
-const RECEIPT_MS = 30 * 60_000;
 
 export function accountOf(client: ChainClient): Account {
   if (!client.account) throw new TandemError(`The client of ${client.chain.name} needs an account.`);
@@ -62,47 +62,68 @@ export async function estimate(
   });
 }
 
-/** Returns the hash under which it has succeeded. */
-export async function send(client: ChainClient, name: StepName, call: Call, { onStep }: SendOptions): Promise<Hash> {
+/** Counts the account's pending transactions, and those of this program that the node may not show yet. */
+export async function nextNonce(client: ChainClient, address: Address): Promise<number> {
+  const shown = await getTransactionCount(client, { address, blockTag: "pending" });
+  return Math.max(shown, Number(recall(client, `nonce ${address}`) ?? 0));
+}
+
+/** As `send`, for a caller that has the account's turn. */
+export async function sendNow(client: ChainClient, name: StepName, call: Call, { onStep }: SendOptions): Promise<Hash> {
   // The inbox's gas depends on the block that takes the call.
   const account = accountOf(client),
-    gas = ((await estimate(client, account.address, call)) * 5n) / 4n;
+    gas = ((await afterOwnWrites(client, () => estimate(client, account.address, call))) * 5n) / 4n;
   onStep?.({ name });
-  const hash = await sendTransaction(client, { account, ...call, gas });
+  const nonce =
+    account.type === "local" && !account.nonceManager ? await nextNonce(client, account.address) : undefined;
+  const hash = await sendTransaction(client, { account, ...call, gas, nonce });
   onStep?.({ name, hash });
-  let cancelled = false;
-  const receipt = await waitForTransactionReceipt(client, {
-    hash,
-    timeout: RECEIPT_MS,
-    onReplaced({ reason, transaction }) {
-      cancelled = reason !== "repriced";
-      if (!cancelled) onStep?.({ name, hash: transaction.hash });
-    },
-  }).catch((cause: unknown) => {
-    throw new TandemError(
-      `The ${name} ${hash} was sent, and may still succeed. Look it up before you try again.`,
-      undefined,
-      cause,
-    );
-  });
-  if (cancelled) throw new TandemError(`The ${name} was cancelled in the wallet.`);
+  const { receipt, cancelled } = await followTransaction(client, { hash, isSent: true });
+  remember(client, receipt.transactionHash);
+  if (nonce !== undefined) remember(client, `nonce ${account.address}`, BigInt(nonce + 1));
+  if (cancelled) {
+    onStep?.({ name, hash, cancelled });
+    throw new TandemError(`The ${name} was cancelled in the wallet.`);
+  }
+  if (receipt.transactionHash !== hash) onStep?.({ name, hash: receipt.transactionHash });
   if (receipt.status !== "success")
     throw new TandemError(`The ${name} ${receipt.transactionHash} failed, and cost only its gas.`);
   return receipt.transactionHash;
 }
 
-/** `onStatus` hears of each new stage. */
-export async function poll<Status extends { stage: string }>(
-  client: ChainClient,
-  look: () => Promise<Status>,
+/** Returns the hash under which it has succeeded. A browser wallet orders its transactions itself. */
+export function send(client: ChainClient, name: StepName, call: Call, options: SendOptions): Promise<Hash> {
+  const { type, address } = accountOf(client),
+    work = () => sendNow(client, name, call, options);
+  return type === "local" ? inTurn(client, "sender", address, work) : work();
+}
+
+/**
+ * Asks `look` until the stage is one of `ends`; `onStatus` hears of each new one. The transaction that `id` names on
+ * `source` may be pending, or be sped up meanwhile.
+ */
+export async function poll<Id extends object, Status extends { stage: string }>(
+  [source, paced]: [source: ChainClient, paced: ChainClient],
+  id: Id & WaitOptions<Status>,
+  look: (id: Id) => Promise<Status>,
   ends: Status["stage"][],
-  { onStatus, signal }: WaitOptions<Status>,
 ): Promise<Status> {
-  for (let last; ;) {
+  const { onStatus, signal } = id;
+  for (let last, seenMs: number | undefined; ; await sleep(paced.pollingInterval)) {
     signal?.throwIfAborted();
-    const status = await look();
-    if (status.stage !== last) onStatus?.(status);
-    if (ends.includes((last = status.stage))) return status;
-    await new Promise((resolve) => setTimeout(resolve, client.pollingInterval));
+    try {
+      const status = await look(id);
+      seenMs = undefined;
+      if (status.stage !== last) onStatus?.(status);
+      if (ends.includes((last = status.stage))) return status;
+    } catch (error) {
+      // A transaction that is in a block and stays without a status is of another kind.
+      if (!(error instanceof NotInBlockError && "hash" in id) || Date.now() > (seenMs ?? Infinity) + lagOf(source))
+        throw error;
+      const { receipt, cancelled } = await followTransaction(source, { hash: id.hash as Hash, signal });
+      if (cancelled) throw new TandemError("The transaction was cancelled in the wallet.");
+      id = { ...id, hash: receipt.transactionHash };
+      seenMs ??= Date.now();
+    }
   }
 }

@@ -1,8 +1,17 @@
-import { type Address, encodeFunctionData, erc20Abi, erc20Abi_bytes32, hexToString, zeroAddress } from "viem";
+import {
+  type Address,
+  type Hash,
+  encodeFunctionData,
+  erc20Abi,
+  erc20Abi_bytes32,
+  hexToString,
+  zeroAddress,
+} from "viem";
 import { getBalance, getCode, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
-import { type SendOptions, accountOf, send } from "./send.js";
+import { type Call, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
+import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 /** Anybody can give a token any name: show its address too. */
 export type TokenMetadata = { name: string; symbol: string; decimals: number };
@@ -67,27 +76,41 @@ export async function getAssetBalance(
 }
 
 export async function checkAmount(client: ChainClient, { token, amount }: Asset): Promise<void> {
-  if (amount <= 0n || amount > (await getAssetBalance(client, { token }))) {
-    throw new TandemError(`The amount must be above zero and within your balance on ${client.chain.name}.`);
-  }
+  const refusal = new TandemError(`The amount must be above zero and within your balance on ${client.chain.name}.`);
+  if (amount <= 0n) throw refusal;
+  await afterOwnWrites(client, async () => {
+    if (amount > (await getAssetBalance(client, { token }))) throw refusal;
+  });
 }
 
-/** Never more than the amount. */
-export async function approve(
+/** Sends a call that takes `amount` of the token, after approving its recipient for no more than that. */
+export function sendWithAllowance(
   client: ChainClient,
-  token: Address,
-  spender: Address,
-  amount: bigint,
-  options: SendOptions,
-): Promise<void> {
-  const args = [accountOf(client).address, spender] as const;
-  const allowed = await readContract(client, { address: token, abi: erc20Abi, functionName: "allowance", args });
-  if (allowed >= amount) return;
-  const call = (value: bigint) => ({
+  name: StepName,
+  call: Call,
+  parameters: { token: Address; amount: bigint } & SendOptions,
+): Promise<Hash> {
+  const { token, amount } = parameters,
+    owner = accountOf(client).address,
+    fact = `allowance ${token} ${owner} ${call.to}`;
+  const approval = (value: bigint) => ({
     to: token,
-    data: encodeFunctionData({ abi: erc20Abi, functionName: "approve", args: [spender, value] }),
+    data: encodeFunctionData({ abi: erc20Abi, functionName: "approve", args: [call.to, value] }),
   });
-  // Some tokens change an allowance only from or to zero.
-  if (allowed > 0n) await send(client, "approval reset", call(0n), options);
-  await send(client, "approval", call(amount), options);
+  return inTurn(client, "sender", owner, async () => {
+    const shown = await readContract(client, {
+        address: token,
+        abi: erc20Abi,
+        functionName: "allowance",
+        args: [owner, call.to],
+      }),
+      left = recall(client, fact) ?? shown,
+      allowed = left < shown ? left : shown;
+    // Some tokens change an allowance only from or to zero.
+    if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), parameters);
+    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters);
+    const hash = await sendNow(client, name, call, parameters);
+    remember(client, fact, allowed > amount ? allowed - amount : 0n);
+    return hash;
+  });
 }

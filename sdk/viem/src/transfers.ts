@@ -2,14 +2,23 @@
 import { type Address, type Hash, type Hex, encodeFunctionData, isAddressEqual, zeroAddress, zeroHash } from "viem";
 import { getBlock, getCode, readContract } from "viem/actions";
 import { type BridgeClient, getContracts } from "./contracts.js";
-import { TandemError } from "./errors.js";
+import { NotInBlockError, TandemError } from "./errors.js";
 import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
-import { type MessageId, type MessageStatus, messageStatus, paramsOf, proofOf, secondsToFinality } from "./messages.js";
+import {
+  type MessageId,
+  type MessageStatus,
+  hashOf,
+  messageStatus,
+  paramsOf,
+  proofOf,
+  secondsToFinality,
+} from "./messages.js";
 import { checkEscape } from "./risks.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, type WaitOptions, poll, recipientOf, send } from "./send.js";
 import { type Asset, checkAmount, checkNotToken, isToken, l2TokenOf } from "./tokens.js";
 import type { ClaimOptions } from "./withdrawals.js";
+import { onceShown } from "./writes.js";
 
 export type TransferParameters = Asset &
   SendOptions & {
@@ -52,10 +61,12 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   return send(client, "transfer", { to: l2Bridge.address, data, value: isToken(token) ? 0n : amount }, parameters);
 }
 
-async function readTransfer(client: BridgeClient, id: MessageId) {
-  const message = await rpc(client, "tandem_getTransfer", ...paramsOf(id));
-  if (message?.type !== "transfer") throw new TandemError(`No block of ${client.chain.name} has that transfer yet.`);
-  return message;
+function readTransfer(client: BridgeClient, id: MessageId) {
+  return onceShown(client, hashOf(id), async () => {
+    const message = await rpc(client, "tandem_getTransfer", ...paramsOf(id));
+    if (message?.type === "transfer") return message;
+    throw new NotInBlockError(`No block of ${client.chain.name} has that transfer yet.`);
+  });
 }
 
 /** Its chain id. */
@@ -105,12 +116,11 @@ export function waitForTransfer(
   client: BridgeClient,
   parameters: TransferId & WaitOptions<TransferStatus> & { until?: TransferStage[] },
 ): Promise<TransferStatus> {
-  return poll(
-    client.l1,
-    () => getTransferStatus(client, parameters),
-    ["delivered", "returned", ...(parameters.until ?? [])],
-    parameters,
-  );
+  return poll([client, client.l1], parameters, (id) => getTransferStatus(client, id), [
+    "delivered",
+    "returned",
+    ...(parameters.until ?? []),
+  ]);
 }
 
 /** For a `relayable` transfer, in place of a relayer. Returns the hash on L1 of a request to the destination. */

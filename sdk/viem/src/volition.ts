@@ -17,7 +17,8 @@ import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, accountOf, send } from "./send.js";
-import { type Asset, approve, checkAmount, isToken } from "./tokens.js";
+import { type Asset, checkAmount, isToken, sendWithAllowance } from "./tokens.js";
+import { afterOwnWrites, inTurn } from "./writes.js";
 
 /** Show `risks` and `members` before money moves. While it is not `open`, none can. */
 export type Volition = { open: boolean; quorum: number; members: Address[]; risks: string[] };
@@ -67,16 +68,21 @@ export async function moveOffChain(client: ChainClient, parameters: Asset & Send
   const { token, amount } = parameters,
     { address, creation } = await openTwin(client, token);
   await checkAmount(client, parameters);
-  if (!(await getCode(client, { address })))
-    await send(client, "twin creation", { to: FACTORY, data: creation }, parameters);
+  await inTurn(client, "creation", address, async () => {
+    if (await getCode(client, { address })) return;
+    // It fails if somebody was faster, or if the node has only lagged.
+    const failure = await send(client, "twin creation", { to: FACTORY, data: creation }, parameters).then(
+      () => new TandemError("The node does not show the twin yet. Try again."),
+      (error: unknown) => error,
+    );
+    // Without the code, ether would be lost, and the estimate would be that of a plain transfer.
+    await afterOwnWrites(client, async () => {
+      if (!(await getCode(client, { address }))) throw failure;
+    });
+  });
   if (!isToken(token)) return send(client, "move", { to: address, value: amount }, parameters);
-  await approve(client, token, address, amount, parameters);
-  return send(
-    client,
-    "move",
-    { to: address, data: encodeFunctionData({ abi: twinAbi, args: [accountOf(client).address, amount] }) },
-    parameters,
-  );
+  const data = encodeFunctionData({ abi: twinAbi, args: [accountOf(client).address, amount] });
+  return sendWithAllowance(client, "move", { to: address, data }, { ...parameters, token });
 }
 
 /** From the twin back to savings. */

@@ -1,6 +1,6 @@
 // Browser wallets, which are on one chain at a time.
-import { type Chain, type EIP1193Provider, type Transport, createClient, custom, http, toHex } from "viem";
-import { addChain, getChainId, switchChain } from "viem/actions";
+import { type Chain, type Client, type EIP1193Provider, type Transport, createClient, custom, http, toHex } from "viem";
+import { addChain, getBlock, getChainId, switchChain } from "viem/actions";
 import { TandemError } from "./errors.js";
 
 export type Wallet = { id: string; name: string; provider: EIP1193Provider };
@@ -21,18 +21,45 @@ export function watchWallets(onChange: (wallets: Wallet[]) => void): () => void 
   return () => removeEventListener("eip6963:announceProvider", announced);
 }
 
-/** Switches the wallet to the chain, which is added first if the wallet lacks it (EIP-3085). */
+/** Whether a page may offer this URL to a wallet. MetaMask takes plain HTTP only for the user's own machine. */
+export function walletsAccept(url: string): boolean {
+  return /^(https:|http:\/\/(localhost|127\.0\.0\.1)(:\d+)?([/?]|$))/i.test(url);
+}
+
+/** Anybody can use any chain id, and 271828 is even registered to another chain. So a block must match too. */
+async function readsSameChain(wallet: Client, chain: Chain): Promise<boolean> {
+  // Some wallets pass on no reads at all.
+  const theirs = await getBlock(wallet).catch(() => undefined);
+  if (!theirs) return true;
+  const node = createClient({ chain, transport: http() }),
+    ours = await getBlock(node);
+  // Either may lag, and the newest block of L1 may be reorganized: so the parent of the lower head is compared.
+  const [lower, higher] = ours.number < theirs.number ? [ours, wallet] : [theirs, node];
+  const [blockNumber, hash] = lower.number > 0n ? [lower.number - 1n, lower.parentHash] : [0n, lower.hash];
+  return (await getBlock(higher, { blockNumber }).catch(() => undefined))?.hash === hash;
+}
+
+/** Switches the wallet to the chain, which is added first if the wallet lacks it or has another with its id (EIP-3085). */
 export async function selectChain(provider: EIP1193Provider, chain: Chain): Promise<void> {
-  const wallet = createClient({ transport: custom(provider, { retryCount: 0 }) });
+  const wallet = createClient({ transport: custom(provider, { retryCount: 0 }) }),
+    [url = ""] = chain.rpcUrls.default.http;
   const selected = async () => (await getChainId(wallet)) === chain.id;
-  if (await selected()) return;
-  await switchChain(wallet, chain).catch(async (error: { code?: number }) => {
-    // Wallets disagree on the code for an unknown chain.
-    if (error.code === USER_REJECTED) throw error;
-    await addChain(wallet, { chain });
-    if (!(await selected())) await switchChain(wallet, chain);
-  });
+  if (!(await selected())) {
+    await switchChain(wallet, chain).catch((error: { code?: number }) => {
+      // Wallets disagree on the code for an unknown chain.
+      if (error.code === USER_REJECTED) throw error;
+    });
+  }
+  if ((await selected()) && (await readsSameChain(wallet, chain))) return;
+  if (!walletsAccept(url))
+    throw new TandemError(`Wallets take only an https address from a page. Add chain ${chain.id} with ${url} by hand.`);
+  await addChain(wallet, { chain });
+  if (!(await selected())) await switchChain(wallet, chain);
   if (!(await selected())) throw new TandemError(`Switch your wallet to ${chain.name}, chain ${chain.id}.`);
+  if (!(await readsSameChain(wallet, chain)))
+    throw new TandemError(
+      `Your wallet's chain ${chain.id} is not ${chain.name}. In the wallet, set its RPC address to ${url}.`,
+    );
 }
 
 /** Reads from the chain's own URL, and switches the wallet to the chain for each signature. */

@@ -2,12 +2,13 @@ import { type Address, type Hash, encodeFunctionData, zeroAddress } from "viem";
 import { readContract } from "viem/actions";
 import { systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
-import { TandemError } from "./errors.js";
+import { NotInBlockError } from "./errors.js";
 import { type RequestOptions, forceCall } from "./inbox.js";
-import { type MessageId, type MessageStatus, messageStatus, paramsOf, proofOf } from "./messages.js";
+import { type MessageId, type MessageStatus, hashOf, messageStatus, paramsOf, proofOf } from "./messages.js";
 import { type RpcMessage, rpc } from "./rpc.js";
 import { type Call, type SendOptions, type WaitOptions, estimate, poll, recipientOf, send } from "./send.js";
 import { type Asset, checkAmount, checkNotToken, isToken, l2TokenOf } from "./tokens.js";
+import { onceShown } from "./writes.js";
 
 /** `token` is its address on L1. */
 export type WithdrawParameters = Asset & SendOptions & { to?: Address };
@@ -63,9 +64,11 @@ export async function claimStatus(client: BridgeClient, message: RpcMessage, tok
 }
 
 export async function getWithdrawalStatus(client: BridgeClient, id: MessageId): Promise<WithdrawalStatus> {
-  const message = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
-  if (!message || !("amount" in message))
-    throw new TandemError(`No block of ${client.chain.name} has that withdrawal yet.`);
+  const message = await onceShown(client, hashOf(id), async () => {
+    const found = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
+    if (found && "amount" in found) return found;
+    throw new NotInBlockError(`No block of ${client.chain.name} has that withdrawal yet.`);
+  });
   const token = message.token ?? zeroAddress;
   return { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
 }
@@ -75,7 +78,7 @@ export function waitForWithdrawal(
   client: BridgeClient,
   parameters: MessageId & WaitOptions<WithdrawalStatus>,
 ): Promise<WithdrawalStatus> {
-  return poll(client.l1, () => getWithdrawalStatus(client, parameters), ["claimable", "claimed"], parameters);
+  return poll([client, client.l1], parameters, (id) => getWithdrawalStatus(client, id), ["claimable", "claimed"]);
 }
 
 export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {

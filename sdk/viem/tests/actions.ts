@@ -8,6 +8,7 @@ import {
   getAssetBalance,
   localChain,
   localL1,
+  type ChainClient,
   localSecondChain,
   tandemActions,
   withEncryption,
@@ -41,7 +42,7 @@ const client = await connect({ rpc: RPC, l1Rpc: L1, account }),
 const { chain, bridge, l2Bridge, gateway } = await client.getContracts(),
   { l2 } = await client.getBridgedToken({ address: token });
 const someone = () => privateKeyToAccount(keccak256(toHex(String(Math.random()))));
-const arrives = async (address: Address, where: typeof client.l1, token?: Address) =>
+const arrives = async (address: Address, where: ChainClient, token?: Address) =>
   assert.equal(await getAssetBalance(where, { address, token }), amount);
 const fees = { chainId: client.chain.id, gas: 21_000n, maxFeePerGas: 10n ** 10n };
 
