@@ -14,7 +14,7 @@
 #include "testnet/rpc.h"
 #include "testnet/services.h"
 
-#define STAKE "1000000000000000000" /* as much as each validator of the genesis has */
+#define STAKE "1000000000000000000" /* one unit of the registry */
 #define FORGE_LINES 16u
 
 static bool is(const struct testnet_fault *f, const char *word)

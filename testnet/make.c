@@ -107,7 +107,7 @@ static int make_validator(const struct testnet *t, const struct node_cli *home, 
         return code;
     td_secp_pub_encode(secp, &out->key, &pub);
     td_secp_pub_addr(secp, &out->addr, &pub);
-    out->stake = 1;
+    out->stake = t->founder_stake > 0 ? t->founder_stake : 1u;
     if (!t->has_l1)
         return NODE_EXIT_OK;
     node_cli_home_path(path, home, "l1");

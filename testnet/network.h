@@ -60,6 +60,8 @@ struct testnet_process {
 struct testnet {
     char dir[NODE_PATH_BYTES];      /* absolute */
     uint32_t validators, followers; /* nodes 0 .. validators - 1 sign */
+    bool backs;             /* the deployment that this process started pays the backing in */
+    uint32_t founder_stake; /* of each validator in a new genesis; 0 means 1 */
     uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
     uint64_t interval_ms;

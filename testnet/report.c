@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "common/exit_codes.h"
@@ -10,6 +12,8 @@
 #include "testnet/live.h"
 
 #define RPC_TIMEOUT_MS 5000u
+#define START_S 15u
+#define LOOK_NS 100000000L
 #define BLOCKS_MAX TESTNET_BATCH_MAX
 
 struct block {
@@ -111,11 +115,26 @@ static void print_rhythm(FILE *out, const struct report *r, uint32_t node)
     fputc('\n', out);
 }
 
+/* A node that `fault clear` or `fault restart` has just started opens its database first. */
+static bool any_is_starting(const struct report *r)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
+        const struct testnet_process *node = &r->net.nodes[i];
+        if (!r->live.answers[i] && testnet_alive(node) &&
+            (uint64_t)now.tv_sec < node->start / (uint64_t)sysconf(_SC_CLK_TCK) + START_S)
+            return true;
+    }
+    return false;
+}
+
 static int report(struct report *r, const struct node_cli *cli, FILE *out, FILE *err)
 {
     uint64_t least = UINT64_MAX;
     uint32_t first = UINT32_MAX;
-    testnet_live_look(&r->live);
+    for (testnet_live_look(&r->live); any_is_starting(r); testnet_live_look(&r->live))
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         if (!r->live.answers[i])
             continue;

@@ -294,10 +294,9 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
         argv[n++] = "--source";
         argv[n++] = root;
     }
-    if (testnet_owns_l1(t)) {
-        testnet_backing_give(t, key);
+    t->backs = testnet_backing_give(t, key);
+    if (t->backs)
         argv[n++] = "--back";
-    }
     if (testnet_has_committee(t)) {
         argv[n++] = t->volition ? "--data=volition" : "--data=validium";
         argv[n++] = "--committee=development";

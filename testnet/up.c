@@ -102,6 +102,9 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "-n, --spare and --follower: 1 to %u nodes together",
                              TESTNET_NODES_MAX);
+    /* A newcomer has no envelope key yet, so its one unit must be at most a tenth of the set. */
+    if (t->spares > 0 && t->validators > 1)
+        t->founder_stake = (9u + t->validators - 1u) / t->validators;
     if (!option(&t->base_port, u->base, TESTNET_BASE_PORT, 1, TESTNET_BASE_PORT_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--base-port: 1 to %u; nodes use it and ports 22000 above",
