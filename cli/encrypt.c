@@ -62,6 +62,8 @@ static void read_offer(struct encrypting *e, struct node_json *j, const json_t *
                                        .gas_max = node_json_u64(j, result, "gasMax"),
                                        .base_fee = node_json_u64(j, result, "baseFeeNext"),
                                        .last_height = node_json_u64(j, result, "lastHeight")};
+    if (json_object_get(result, "backlogTip") != NULL) /* a node of release 0.3 asks none */
+        e->offer.tip = node_json_u64(j, result, "backlogTip");
     node_json_hash(j, result, "domain", &e->list.domain);
     for (uint32_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);

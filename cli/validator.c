@@ -198,6 +198,7 @@ static const char USAGE[] =
     "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
+    "  --at-once       join in one step, even if that turns encryption off for an epoch\n"
     "  --registry ADDR join: a successor that waits; exit: only the registry that was replaced\n"
     "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
     "Interrupted, each goes on when it is run again.\n"
@@ -209,7 +210,7 @@ static const struct {
     size_t first_flag, flag_count; /* of dispatch's */
 } COMMANDS[] = {
     {"info", "validator info", run_info, 5, 1},
-    {"join", "validator join", validator_join, 5, 5},
+    {"join", "validator join", validator_join, 5, 6},
     {"exit", "validator exit", validator_exit, 5, 3},
     {"slash", "validator slash", validator_slash, 5, 2},
     {"evict", "validator evict", validator_evict, 3, 4},
@@ -234,6 +235,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--registry", .value = &v->l1.registry},
         {.name = "--stake", .value = &v->stake},
         {.name = "--replace", .value = &v->replace},
+        {.name = "--at-once", .seen = &v->at_once},
     };
     const struct node_cli_spec spec = {.command = COMMANDS[which].command,
                                        .usage = USAGE,

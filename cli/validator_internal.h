@@ -18,7 +18,7 @@
 struct validator_command {
     struct l1_command l1; /* options, streams, genesis, L1's nodes */
     const char *stake, *replace, *out_file;
-    bool send, yes, discard, force;
+    bool send, yes, discard, force, at_once;
     char refusal_text[L1_REVERT_TEXT_BYTES]; /* of the last refusal, with what to do */
     struct node_key_file key;
     struct node_stakes stakes;
@@ -36,6 +36,16 @@ int validator_slash(struct validator_command *v);
 int validator_evict(struct validator_command *v);
 int validator_endorse(struct validator_command *v);
 int validator_restart(struct validator_command *v);
+/* Fails unless the sender has more than `value` wei. */
+int validator_check_funds(struct validator_command *v, const struct td_wei *value);
+/* Raises the own key's stake to `total` wei.  `weaker` is the member to replace, or zero.  *refusal
+ * is as validator_send's. */
+int validator_raise_stake(struct validator_command *v, const char **refusal, struct td_wei total,
+                          const struct td_addr *weaker);
+/* Returns once the own key can have `total` wei without turning encryption off, or waiting is of no
+ * use.  It may stake a part of that, and wait for some epochs. */
+int validator_await_envelope_key(struct validator_command *v, struct td_wei total,
+                                 const struct td_addr *weaker);
 /* Seal a set if the registry has changed. */
 int validator_seal(struct validator_command *v);
 

@@ -234,7 +234,7 @@ static int send_register(struct validator_command *v, const char **refusal, stru
 }
 
 /* L1's nodes do not try out a call whose value is not there. */
-static int check_funds(struct validator_command *v, const struct td_wei *value)
+int validator_check_funds(struct validator_command *v, const struct td_wei *value)
 {
     char shortfall[L1_SHORTFALL_BYTES];
     const struct td_addr *account = l1_sender_account(v->txmgr.sender);
@@ -285,22 +285,22 @@ static int use_successor(struct validator_command *v, bool *waiting)
 }
 
 /* Whether a key that has left may return is for the registry to say. */
-static int raise_stake(struct validator_command *v, struct td_wei total,
+int validator_raise_stake(struct validator_command *v, const char **refusal, struct td_wei total,
                        const struct td_addr *weaker)
 {
     const bool active = v->own.state == NODE_STAKE_ACTIVE;
-    const char *refusal = NULL;
     struct td_wei more;
+    *refusal = NULL;
     if (td_wei_sub(&more, &total, active ? &v->own.amount : &v->own.present.amount) != TD_OK)
         more = td_wei_of_u64(0);
     if (active && td_wei_is_zero(&more))
         return NODE_EXIT_OK;
-    int code = check_funds(v, &more);
+    int code = validator_check_funds(v, &more);
     if (code == NODE_EXIT_OK)
-        code = active ? send_own(v, &refusal, &v->own.present.registry, "stake", abi_registry_stake,
+        code = active ? send_own(v, refusal, &v->own.present.registry, "stake", abi_registry_stake,
                                  more)
-                      : send_register(v, &refusal, more, weaker);
-    return code == NODE_EXIT_OK && refusal != NULL ? refused(v, refusal) : code;
+                      : send_register(v, refusal, more, weaker);
+    return code;
 }
 
 int validator_join(struct validator_command *v)
@@ -308,6 +308,7 @@ int validator_join(struct validator_command *v)
     struct td_wei stake;
     struct td_addr weaker = {{0}};
     bool waiting = false;
+    const char *refusal = NULL;
     const struct node_cli *cli = &v->l1.prover.cli;
     int code = node_cli_amount(cli, v->l1.prover.err, "--stake", v->stake, &stake);
     if (code == NODE_EXIT_OK && td_wei_is_zero(&stake))
@@ -321,8 +322,12 @@ int validator_join(struct validator_command *v)
         code = begin(v);
     if (code == NODE_EXIT_OK && v->l1.registry != NULL)
         code = use_successor(v, &waiting);
+    if (code == NODE_EXIT_OK && v->l1.registry == NULL && !v->at_once)
+        code = validator_await_envelope_key(v, stake, &weaker);
     if (code == NODE_EXIT_OK)
-        code = raise_stake(v, stake, &weaker);
+        code = validator_raise_stake(v, &refusal, stake, &weaker);
+    if (code == NODE_EXIT_OK && refusal != NULL)
+        return refused(v, refusal);
     if (code == NODE_EXIT_OK && waiting)
         fputs("the stake counts once the timelock has replaced the registry\n", v->l1.prover.out);
     return code == NODE_EXIT_OK && !waiting ? end(v) : code;

@@ -72,10 +72,21 @@ struct exec_message {
     struct exec_u256 salt; /* CREATE2 */
 };
 
+enum exec_fault_cause {
+    EXEC_CAUSE_NONE,
+    EXEC_CAUSE_STACK_OVERFLOW,
+    EXEC_CAUSE_NULL_POINTER,
+    EXEC_CAUSE_MISALIGNED,
+    EXEC_CAUSE_OUTSIDE,
+};
+
 /* Where a native program came to an exceptional halt. */
 struct exec_halt {
     bool in_program;
     uint32_t pc;
+    uint32_t return_pc;          /* register ra: after a wild call, the instruction behind it */
+    enum exec_fault_cause cause; /* these two: of EXEC_FAULT_ACCESS */
+    uint32_t address;
 };
 
 struct exec_frame;

@@ -1,4 +1,4 @@
-//! Host calls, ABI words and storage slots for a native program of Tandem. A panic reverts.
+//! Host calls, ABI words and storage slots for a native program of Tandem. A panic reverts with its line.
 
 /// A word of the EVM, lowest limb first.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -84,9 +84,19 @@ pub fn abi_return(word: U256) -> ! {
     }
 }
 
+/// Reverts with Solidity's `Error("panic at FILE:LINE")`. Formatting the message would double a small program.
 #[panic_handler]
-fn panic(_: &core::panic::PanicInfo) -> ! {
+fn panic(info: &core::panic::PanicInfo) -> ! {
+    const TEXT: usize = 68; // behind the selector, the offset and the length
+    let (file, line) = info.location().map_or(("", 0), |at| (at.file(), at.line()));
+    let name = file.as_bytes().rsplit(|&byte| byte == b'/').next().unwrap_or(&[]);
+    let digits = (0..=line.checked_ilog10().unwrap_or(0)).rev().map(|n| b'0' + (line / 10u32.pow(n) % 10) as u8);
+    let text = b"panic at ".iter().chain(name.iter().take(32)).chain(b":").copied().chain(digits);
+    let mut error = [0u8; TEXT + 64];
+    error[..4].copy_from_slice(&[0x08, 0xc3, 0x79, 0xa0]);
+    error[35] = 32;
+    error[TEXT - 1] = error[TEXT..].iter_mut().zip(text).map(|(to, byte)| *to = byte).count() as u8;
     loop {
-        evm(Op::REVERT, range(&()));
+        evm(Op::REVERT, range(&error));
     }
 }

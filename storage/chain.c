@@ -299,3 +299,13 @@ uint64_t store_chain_file_bytes(const char *path)
     struct stat st;
     return (stat(path, &st) == 0 ? (uint64_t)st.st_size : 0) + store_log_bytes(path);
 }
+
+uint64_t store_chain_free_bytes(struct store_chain *c)
+{
+    int64_t pages = 0, page_bytes = 0;
+    TD_ASSERT(!c->open);
+    if (c->dead || store_sql_number(c->db, "PRAGMA freelist_count", &pages) != SQLITE_OK ||
+        store_sql_number(c->db, "PRAGMA page_size", &page_bytes) != SQLITE_OK)
+        return 0;
+    return (uint64_t)(pages * page_bytes);
+}

@@ -62,6 +62,9 @@ TD_MUST_CHECK enum td_error store_chain_commit(struct store_chain *c, struct sto
  * on, the writer lives, and the same puts may be begun again.  A crash before that may find the
  * whole transaction there after all, as with any commit that nobody was told of. */
 bool store_chain_full(const struct store_chain *c);
+/* Gives the bytes of the file that hold no rows and are used before it grows, or 0 after an error.
+ * Between commits only. */
+uint64_t store_chain_free_bytes(struct store_chain *c);
 
 /* A singleton by number (the caller's enum), replaced by every put; empty bytes remove it. */
 #define STORE_CHAIN_ITEMS 64u

@@ -9,6 +9,7 @@
  *     DIR/proofs/NUMBER     the proof that covers this batch: one file, a name for each batch
  *     DIR/chunks/HASH       data of a batch on L1 that was not executed here (l1/rebuild/keeper.h)
  *     DIR/kept, DIR/proven  how far that has come, and L1's proofs (mark.h)
+ *     DIR/progress          how far L1 has settled, as the node last read it (mark.h)
  *     DIR/status.json       written by `tandem settle` while it runs
  *
  * 1. A file is there whole or not at all.  A node that executes a block again writes the same.

@@ -5,7 +5,7 @@
 
 #include "base/core/types.h"
 
-#define NODE_MARK_NUMBERS_MAX 4u
+#define NODE_MARK_NUMBERS_MAX 8u
 
 /* Replaces the file atomically.  False with errno. */
 bool node_mark_write(const char *path, const struct td_addr *contract, const uint64_t *numbers,

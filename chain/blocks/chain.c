@@ -84,6 +84,7 @@ void node_chain_close(struct node_chain *c)
     node_committer_free(c->committer);
     node_pack_close(&c->pack);
     node_paranoid_free(c->paranoid);
+    node_past_journal_close(&c->journal);
     node_past_free(&c->past);
     node_state_close(c->state);
     node_state_close(c->off_state);

@@ -241,12 +241,17 @@ TD_MUST_CHECK enum td_error node_chain_proof_at(const struct node_chain *c, uint
                                                 struct exec_tree_place *place,
                                                 struct td_p2_digest siblings[EXEC_TREE_DEPTH]);
 
-/* Over a restart in order: a file of its own, written whole or not at all, which the next load
- * takes and removes.  Format: past_file.c.  Neither is needed for anything else, so that whoever
- * cannot write or read it goes on without.  No other thread may use the chain.  Save (nothing when
- * nothing is known): TD_E_IO. Load, of a chain that has executed nothing since it was opened:
- * TD_E_NOTFOUND; TD_E_CORRUPT: damaged, or not of this state; TD_E_NOMEM. */
-TD_MUST_CHECK enum td_error node_chain_save_past(const struct node_chain *c, const char *path);
+#define NODE_PAST_JOURNAL_SUFFIX ".window" /* after the database's path */
+/* Loads the state of earlier blocks from the journal at `path`, and from then on appends each
+ * executed block to it, so that the window outlives a crash (past_journal.c).  It does nothing on
+ * an archive of all blocks.  Call it before anything is executed.  Nothing else needs the journal:
+ * what cannot be read or written only shortens the window. */
+void node_chain_keep_past(struct node_chain *c, const char *path);
+/* Removes the journal at `path`, of a chain that is not open. */
+void node_chain_remove_past(const char *path);
+/* Takes and removes the file in which releases up to 0.3 saved the window (past_file.c).  Call it
+ * before node_chain_keep_past.  TD_E_NOTFOUND; TD_E_CORRUPT: damaged, or not of this state;
+ * TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_chain_load_past(struct node_chain *c, const char *path);
 
 /* Newest executed height at open and from then on (atomic; any thread). */

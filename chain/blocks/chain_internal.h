@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 
 #include "base/host/pool.h"
 #include "chain/batch/closed.h"
@@ -76,6 +77,18 @@ struct node_past {
     uint64_t secret[8];
 };
 
+/* Where the past is written (past_journal.c); the exec thread's. */
+struct node_past_journal {
+    char *path; /* malloc'ed; NULL: there is none */
+    FILE *file; /* NULL: a write has failed, and the next block tries a new file */
+    uint32_t blocks;
+    size_t bytes;
+};
+/* Appends the newest block of c->past, if there is a journal. */
+void node_past_journal_add(struct node_chain *c);
+/* Closes it and frees its path. */
+void node_past_journal_close(struct node_past_journal *j);
+
 struct node_chain {
     const struct node_genesis *genesis;
     struct td_pool *pool;
@@ -86,6 +99,7 @@ struct node_chain {
     struct node_state *off_state; /* NULL: the node lacks the off-chain tree */
     uint64_t history_from; /* oldest block of the history on disk; UINT64_MAX: none is kept */
     struct node_past past; /* under the lock, too */
+    struct node_past_journal journal;
     pthread_rwlock_t lock; /* writer-preferring; for writing only while a block is kept */
     _Atomic uint64_t executed;
     struct node_recovered recovered;

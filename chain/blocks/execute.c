@@ -176,6 +176,8 @@ static enum td_error keep(struct node_chain *c, struct node_state_delta *delta,
     pthread_rwlock_unlock(&c->lock);
     if (err != TD_OK)
         free(before);
+    else
+        node_past_journal_add(c);
     return err;
 }
 

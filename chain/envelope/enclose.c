@@ -51,13 +51,17 @@ bool envelope_plan(struct envelope_plan *out, char why[ENVELOPE_WHY_BYTES],
                    const struct envelope_offer *offer, const struct exec_tx *tx)
 {
     const uint64_t gas_max = least(offer->gas_max, declarable(offer->list, ENVELOPE_PADDED_MAX));
-    const uint64_t needed = envelope_fee_bound(offer->base_fee);
+    const uint64_t bound = envelope_fee_bound(offer->base_fee);
+    const uint64_t needed = bound + least(offer->tip, UINT64_MAX - bound);
+    const uint64_t tip = exec_u256_u64_or_max(&tx->tip_cap);
     const uint64_t cap = exec_u256_u64_or_max(&tx->fee_cap);
     if (tx->encoded_bytes > ENVELOPE_PADDED_MAX - ENVELOPE_LENGTH_BYTES)
         return refuse(why, "a size in bytes of at most",
                       ENVELOPE_PADDED_MAX - ENVELOPE_LENGTH_BYTES);
     if (tx->gas_limit > gas_max)
         return refuse(why, "a gas limit of at most", gas_max);
+    if (tip < offer->tip)
+        return refuse(why, "a priority fee per gas, in wei, of at least", offer->tip);
     if (cap < needed)
         return refuse(why, "a max fee per gas, in wei, of at least", needed);
 
@@ -68,12 +72,15 @@ bool envelope_plan(struct envelope_plan *out, char why[ENVELOPE_WHY_BYTES],
         padded *= 2u;
     /* Rounding takes up to a third, and wallets leave as little as a fifth. */
     const uint64_t rounded = round_down(cap / FEE_HEADROOM < needed ? cap : FEE_HEADROOM * needed);
+    /* Twice the tip that is asked, if the sender offers it, since the backlog may grow. */
+    const uint64_t tip_rounded =
+        round_down(least(tip, needed + least(offer->tip, UINT64_MAX - needed)));
     *out = (struct envelope_plan){
         .terms = {.last_height = offer->last_height,
                   .declared_gas = (uint32_t)gas,
                   .padded_bytes = padded},
         .fees = {.cap = rounded > needed ? rounded : needed,
-                 .tip = round_down(least(exec_u256_u64_or_max(&tx->tip_cap), needed))},
+                 .tip = tip_rounded > offer->tip ? tip_rounded : offer->tip},
         .gas_limit = TX_GAS + BYTE_GAS * envelope_bytes(offer->list, padded)};
     return true;
 }

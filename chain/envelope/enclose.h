@@ -14,6 +14,7 @@ struct envelope_offer {
     const struct envelope_list *list; /* borrowed */
     uint64_t gas_max;                 /* that one block opens */
     uint64_t base_fee;                /* of the next block, in wei; saturated */
+    uint64_t tip;                     /* that leaders ask, in wei; usually 0 */
     uint64_t last_height;             /* to name */
 };
 

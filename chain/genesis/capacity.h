@@ -24,5 +24,13 @@ uint64_t node_capacity_target(const struct node_genesis *g, uint64_t capacity);
  * none, and only then does the default of prover.max_lag_units count. */
 uint64_t node_capacity_bound(uint64_t capacity, uint64_t max_lag_units);
 
+/* Gives the unproven native units above which leaders ask a tip.  A quarter of the bound holds
+ * three hours of load at the target, which covers batches of an hour, their proof and L1's
+ * finality, and a burst on top. */
+static inline uint64_t node_capacity_tip_start(uint64_t bound)
+{
+    return bound / 4u;
+}
+
 /* Adds a finding for each parameter that does not fit a named capacity. */
 void node_capacity_review(const struct node_genesis *g, struct node_genesis_report *report);

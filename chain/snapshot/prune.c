@@ -48,14 +48,18 @@ static enum td_error find_batch(struct planning *k, const struct node_prune_rang
     struct node_settling told;
     char path[PATH_BYTES];
     snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, p->archive);
-    if (node_settling_read(&told, path) != TD_OK)
+    const enum td_error daemon = node_settling_read(&told, path);
+    if (daemon != TD_OK && daemon != TD_E_NOTFOUND)
         return TD_E_NOTFOUND;
     for (uint32_t i = 0; p->batch < range->batches; i++, p->batch++) {
         if (i == BATCHES_PER_STEP)
             return TD_E_BUSY;
         enum td_error err = node_archive_batch(p->archive, p->batch, &k->batch);
-        if (err == TD_OK && !is_settled(p->archive, &told, &k->batch.closed))
+        if (err == TD_OK && !(daemon == TD_OK ? is_settled(p->archive, &told, &k->batch.closed)
+                                              : k->batch.closed.last_block < range->settled))
             return TD_E_NOTFOUND;
+        if (err == TD_OK && daemon != TD_OK) /* it has never run here to do that */
+            node_archive_drop(p->archive, &k->batch);
         if (err == TD_OK && k->batch.closed.last_block >= range->from)
             return TD_OK;
         if (err == TD_OK)

@@ -25,6 +25,7 @@ struct node_prune_range {
     uint64_t from, end; /* from the lowest stored block; `end` itself stays */
     uint64_t base;      /* snapshots of this block and later ones stay possible; above `end` */
     uint64_t batches;   /* that have ended on this node */
+    uint64_t settled;   /* the last block that the contract has finalized in a final block of L1 */
 };
 
 struct node_prune_step {

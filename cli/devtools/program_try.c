@@ -7,12 +7,14 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "base/host/escape.h"
 #include "base/host/mem.h"
 #include "chain/genesis/genesis.h"
 #include "cli/devtools/program.h"
 #include "cli/devtools/world.h"
 #include "common/exit_codes.h"
 #include "executor/block.h"
+#include "executor/program/format.h"
 #include "node/rpc/revert.h"
 
 struct trying {
@@ -30,14 +32,19 @@ static void print_bytes(FILE *to, const char *label, struct td_bytes bytes)
     fputc('\n', to);
 }
 
+static void print_piece(void *to, const char *bytes, size_t len)
+{
+    (void)fwrite(bytes, 1, len, to);
+}
+
 /* The tool comes with the cross compiler.  Without it the pc has to do. */
-static void print_source(const struct trying *t, uint32_t pc)
+static void print_source(const struct trying *t, const char *label, uint32_t pc)
 {
     char address[16], *argv[] = {"riscv64-unknown-elf-addr2line", "-Cfipe",
                                  (char *)(uintptr_t)t->cli->words[0], address, NULL};
     pid_t child;
     snprintf(address, sizeof address, "0x%08" PRIx32, pc);
-    fprintf(t->out, "  at pc %s: ", address);
+    fprintf(t->out, "  %s pc %s: ", label, address);
     fflush(t->out);
     if (posix_spawnp(&child, argv[0], NULL, NULL, argv, environ) == 0)
         waitpid(child, NULL, 0);
@@ -48,7 +55,7 @@ static void print_source(const struct trying *t, uint32_t pc)
 /* The input is the first `len` of `cap` bytes, and then `hex`. */
 static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap, const char *hex)
 {
-    char panic[NODE_RPC_PANIC_BYTES];
+    char panic[NODE_RPC_PANIC_BYTES], cause[NODE_FAILURE_CAUSE_BYTES];
     struct exec_outcome done;
     size_t added = 0;
     uint32_t logs;
@@ -67,10 +74,12 @@ static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap
     const struct td_bytes reason = done.status == EXEC_REVERT
                                        ? node_rpc_revert_reason(panic, done.output)
                                        : td_bytes_of(NULL, 0);
-    fprintf(t->out, "%s: %s%s%.*s; %" PRId64 " gas, %" PRId64 " native units\n",
-            len > 0 ? "creation" : "call", exec_status_text(done.status),
-            reason.len > 0 ? ": " : "", (int)reason.len,
-            reason.len > 0 ? (const char *)reason.ptr : "", t->msg.gas - done.gas_left,
+    node_failure_cause(cause, &done.halt);
+    fprintf(t->out, "%s: %s%s%s", len > 0 ? "creation" : "call", exec_status_text(done.status),
+            cause, reason.len > 0 ? ": " : "");
+    td_json_escape(print_piece, t->out, reason,
+                   TD_ESCAPE_SHORT); /* the program chooses its bytes */
+    fprintf(t->out, "; %" PRId64 " gas, %" PRId64 " native units\n", t->msg.gas - done.gas_left,
             (int64_t)exec_entry_native_max(EXEC_VERSION_MAX) - t->vm.native_left);
     if (done.output.len > 0 && reason.len == 0)
         print_bytes(t->out, "output", done.output);
@@ -80,7 +89,11 @@ static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap
             print_bytes(t->out, " topic", td_bytes_of(log->topic[i].b, TD_HASH_BYTES));
     }
     if (done.halt.in_program)
-        print_source(t, done.halt.pc);
+        print_source(t, "at", done.halt.pc);
+    if (done.status == EXEC_FAULT_PC && done.halt.return_pc > EXEC_PROGRAM_TEXT)
+        print_source(t, "last call", done.halt.return_pc - 4u);
+    if (done.halt.cause == EXEC_CAUSE_STACK_OVERFLOW)
+        fputs("  raise STACK in the Makefile\n", t->out);
     exec_state_tx_end(t->vm.state);
     if (len > 0)
         t->msg.to = t->msg.code_addr = done.created;

@@ -80,6 +80,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "let debug methods run callers' JavaScript, each in a sandbox of up to 256 MiB"),
     BYTES(RPC_MAX_BODY_BYTES, "rpc", "max_body_bytes", "2097152", 1024, GIB,
           "size of one request or batch"),
+    BYTES(RPC_MAX_ANSWER_BYTES, "rpc", "max_answer_bytes", "16777216", 16 * MIB, TIB,
+          "size of the answer to one request or batch, which is built in memory; a block's trace "
+          "gets 5 s for each 16 MiB"),
     INTEGER(RPC_MAX_CONNS, "rpc", "max_conns", "1024", 1, 1000000,
             "connections for HTTP, and again for WebSocket; a remote address gets a quarter"),
     INTEGER(RPC_RATE_PER_IP, "rpc", "rate_per_ip", "1000", 0, 10000000,

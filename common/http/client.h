@@ -22,7 +22,7 @@
 #include "base/core/error.h"
 #include "base/core/types.h"
 
-#define NODE_HTTP_BODY_MAX (16u << 20) /* what node/rpc answers at most */
+#define NODE_HTTP_BODY_MAX (16u << 20) /* what node/rpc answers at most by default */
 
 enum node_http_outcome {
     NODE_HTTP_ANSWERED, /* with any status */

@@ -79,9 +79,12 @@ static void hold_out(struct node_http_conn *c, size_t n)
 static bool room_out(struct node_http_conn *c, size_t more)
 {
     hold_out(c, node_conn_unsent(c));
-    return c->out_held + more <= NODE_HTTP_QUEUE_BYTES_MAX &&
-           c->http->out_bytes + more <= NODE_HTTP_OUT_BYTES_MAX &&
-           c->peer->out_bytes + more <= NODE_HTTP_OUT_BYTES_MAX / 2u;
+    const size_t named = c->http->options.max_answer_bytes;
+    const size_t answer =
+        named > NODE_HTTP_ANSWER_BYTES_LEAST ? named : NODE_HTTP_ANSWER_BYTES_LEAST;
+    return c->out_held + more <= NODE_HTTP_QUEUE_ANSWERS * answer &&
+           c->http->out_bytes + more <= NODE_HTTP_OUT_ANSWERS * answer &&
+           c->peer->out_bytes + more <= NODE_HTTP_OUT_ANSWERS / 2u * answer;
 }
 
 /* What the socket takes at once saves a turn of the loop. */

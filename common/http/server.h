@@ -51,6 +51,7 @@ struct node_http_options {
     bool websocket;   /* accept Upgrade */
     uint32_t max_conns;
     uint64_t max_body_bytes;
+    size_t max_answer_bytes;  /* that the caller sends; the queues grow if it is above 16 MiB */
     uint32_t rate_per_ip;     /* 0: no limit */
     const char *const *hosts; /* borrowed: names that Host may have beside addresses, localhost */
     uint32_t host_count;

@@ -29,10 +29,11 @@
 /* Requests being received or answered, all clients: 10,000 connections with 2 KiB each plus this
  * stay below 64 MiB.  Never less than four whole bodies. */
 #define NODE_HTTP_IN_BYTES_MAX ((size_t)32u << 20)
-/* Answers that clients did not take yet, all clients: sixteen of 16 MiB. */
-#define NODE_HTTP_OUT_BYTES_MAX ((size_t)256u << 20)
-/* Of one connection. */
-#define NODE_HTTP_QUEUE_BYTES_MAX ((size_t)64u << 20)
+/* What clients did not take yet, in answers of the largest size: all clients, and one connection.
+ */
+#define NODE_HTTP_OUT_ANSWERS 16u
+#define NODE_HTTP_QUEUE_ANSWERS 4u
+#define NODE_HTTP_ANSWER_BYTES_LEAST ((size_t)16u << 20)
 /* Read ahead of a request under way. */
 #define NODE_HTTP_AHEAD_BYTES 4096u
 /* Fewer bytes than this within a deadline is no progress. */

@@ -562,7 +562,7 @@ static void finish(struct exec_frame *f, struct exec_outcome *out)
     *out = (struct exec_outcome){.status = f->status};
 #if __STDC_HOSTED__
     if (f->program != NULL && f->status != EXEC_SUCCESS && f->status != EXEC_REVERT)
-        out->halt = (struct exec_halt){true, f->program->machine.pc};
+        out->halt = exec_program_halt(f);
     out->frame = f;
 #endif
     if (f->status == EXEC_SUCCESS || f->status == EXEC_REVERT) {

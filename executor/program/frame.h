@@ -25,6 +25,11 @@ enum exec_status exec_program_open(struct exec_frame *f, const struct exec_code 
                                    bool constructs);
 /* Until the frame stops (status set) or yields. */
 void exec_program_run(struct exec_frame *f);
+
+#if __STDC_HOSTED__
+/* Tells where and why the frame's program has come to an exceptional halt. */
+struct exec_halt exec_program_halt(const struct exec_frame *f);
+#endif
 /* *at is the offset of a range in f->memory.  EXEC_FAULT_ACCESS unless it lies there. */
 enum exec_status exec_program_range(const struct exec_frame *f, uint64_t address, uint64_t len,
                                     size_t *at);

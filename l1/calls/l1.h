@@ -116,6 +116,16 @@ struct node_l1_proofs {
     uint64_t capacity; /* native units a second; 0: none is declared */
 };
 
+/* How far L1 has settled the batches that this node has executed to the same hashes. */
+struct node_l1_progress {
+    bool known;                            /* false: nothing was ever read, and the rest is 0 */
+    uint64_t committed, proven, finalized; /* batches in L1's latest block; a reorg lowers them */
+    uint64_t committed_block;              /* the last block of those that are committed */
+    /* These never fall.  The last block that is proven in L1's latest block, the same in its
+     * finalized block, and the last one that the contract has finalized there. */
+    uint64_t safe_block, final_block, settled_block;
+};
+
 /* So many entries beyond those consumed are read before reading waits for the chain. */
 #define NODE_L1_ENTRIES_AHEAD 768u
 
@@ -172,4 +182,7 @@ struct node_shell_l1 {
     /* Whether a final block has shown a volition committee.  Read from the first question on.  May
      * be NULL. */
     bool (*volition)(void *ctx);
+    /* Gives the last reading, also one from before a restart.  L1 is read from the first question
+     * on.  From any thread; may be NULL. */
+    struct node_l1_progress (*progress)(void *ctx);
 };

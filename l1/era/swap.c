@@ -229,6 +229,7 @@ static enum td_error replace(struct swap *s)
                                 !s->tip.lacks_off_tree && node_chain_lacks_off_tree(next.reader);
     node_era_database_close(&next);
     (void)unlink(beside(path, s->copy.source, ".past"));
+    node_chain_remove_past(beside(path, s->copy.source, NODE_PAST_JOURNAL_SUFFIX));
     if (err != TD_OK)
         return err;
     struct stat file;

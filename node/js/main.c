@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -33,14 +34,16 @@
 /* Twice the longest timeout, for a process whose node died just as it started. */
 #define CPU_SECONDS 60u
 
-extern const unsigned char node_js_big_integer[], node_js_syntax[], node_js_runtime[];
-extern const size_t node_js_big_integer_bytes, node_js_syntax_bytes, node_js_runtime_bytes;
+extern const unsigned char node_js_big_integer[], node_js_library[], node_js_syntax[],
+    node_js_runtime[];
+extern const size_t node_js_big_integer_bytes, node_js_library_bytes, node_js_syntax_bytes,
+    node_js_runtime_bytes;
 
 #define ALLOW(name)                                                                                \
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##name, 0, 1),                                         \
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 
-static bool confine(void)
+static bool confine(rlim_t scale)
 {
     struct sock_filter rules[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
@@ -64,8 +67,8 @@ static bool confine(void)
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
     };
     const struct sock_fprog filter = {sizeof rules / sizeof rules[0], rules};
-    const struct rlimit memory = {ADDRESS_SPACE_BYTES, ADDRESS_SPACE_BYTES};
-    const struct rlimit cpu = {CPU_SECONDS, CPU_SECONDS};
+    const struct rlimit memory = {scale * ADDRESS_SPACE_BYTES, scale * ADDRESS_SPACE_BYTES};
+    const struct rlimit cpu = {scale * CPU_SECONDS, scale * CPU_SECONDS};
     return ARCHITECTURE != 0 && setrlimit(RLIMIT_AS, &memory) == 0 &&
            prctl(PR_SET_DUMPABLE, 0L) == 0 && prctl(PR_SET_PDEATHSIG, (long)SIGKILL) == 0 &&
            setrlimit(RLIMIT_CPU, &cpu) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
@@ -107,7 +110,8 @@ static duk_ret_t receive_message(duk_context *js)
     return 1;
 }
 
-int main(void)
+/* The argument multiplies the limits (node_rpc_scale). */
+int main(int argc, char **argv)
 {
     struct stat input;
     if (fstat(STDIN_FILENO, &input) != 0 || !S_ISSOCK(input.st_mode)) {
@@ -118,7 +122,7 @@ int main(void)
     duk_context *js = duk_create_heap_default();
     if (js == NULL)
         return 1;
-    if (!confine()) {
+    if (!confine(argc > 1 ? strtoul(argv[1], NULL, 10) : 1u)) {
         (void)receive_message(js);
         duk_push_string(
             js, "!tandem-js cannot confine itself: the node's system must allow seccomp filters");
@@ -126,6 +130,7 @@ int main(void)
         return 1;
     }
     duk_eval_lstring_noresult(js, (const char *)node_js_big_integer, node_js_big_integer_bytes);
+    duk_eval_lstring_noresult(js, (const char *)node_js_library, node_js_library_bytes);
     duk_eval_lstring(js, (const char *)node_js_runtime, node_js_runtime_bytes);
     duk_push_c_function(js, send_message, 1);
     duk_push_c_function(js, receive_message, 0);

@@ -183,6 +183,8 @@
   /** @type {(event: any[]) => void} */
   function onStep(event) {
     var stack = frame.stack, at = event[STACK_SIZE] - 1 + TOP;
+    // The executor runs empty init code as a STOP, where go-ethereum runs nothing.
+    if (frame.input === "0x" && frame.type.startsWith("CREATE")) return;
     step = frame.step = event;
     for (var i = event.length - 1; i >= TOP; i--) stack[at - i] = event[i];
     if (event[WRITTEN] !== "0x") {

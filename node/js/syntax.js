@@ -99,7 +99,7 @@
     var name = tokens[of - 1].text, keyword = tokens[0].text === "var" ? "var " + name + ", " : "";
     var prefix = scope(tokens, ["$items", "$index"]);
     head.inner = [{ space: "", text: keyword + "$index = 0, $items =" + write(tokens.slice(of + 1)) +
-      "; $index < $items.length && (" + name + " = $items[$index], true); $index++" }];
+      ", $items = $items.$items ? $items.$items() : $items; $index < $items.length && (" + name + " = $items[$index], true); $index++" }];
     return prefix;
   }
 
@@ -108,18 +108,28 @@
     return textAt(tokens, index - 1) === "(" && !CONTROL.test(textAt(tokens, index - 2));
   }
 
+  /** @type {(tokens: Token[], index: number) => boolean} Before a statement, any other colon ends a case. */
+  function isLabel(tokens, index) {
+    return textAt(tokens, index + 1) === ":" && /^(?!default$)[a-z_$]/i.test(textAt(tokens, index)) &&
+           textAt(tokens, index - 1) !== "case" && /^([;:({]|[\w$]*)$/.test(textAt(tokens, index - 1));
+  }
+
   /** @type {(tokens: Token[]) => string} */
   function write(tokens) {
-    for (var i = 0, out = []; i < tokens.length; i++) {
+    for (var i = 0, out = [], starts = []; i < tokens.length; i++) {
       var token = tokens[i], next = textAt(tokens, i + 1), prefix;
-      out.push(token.space);
+      starts[i] = out.push(token.space);
       if (next === "=>") {
         var block = textAt(tokens, i + 2) === "{" && tokens[i + 2], end = block ? i + 3 : expressionEnd(tokens, i + 2);
         var body = block ? write(block.inner) + block.end : "return (" + write(tokens.slice(i + 2, end)) + ")}";
         out.push("function (", token.inner ? write(token.inner) + token.end : token.text + ")", "{", body, ".bind(this)");
         i = end - 1;
       } else if (token.text === "for" && next === "(") {
-        out.push(loopScope(tokens[i + 1]), "for");
+        // `continue` needs its label on the loop itself, so the scope goes before that.
+        var first = i;
+        while (isLabel(tokens, first - 2)) first -= 2;
+        out.splice(starts[first], 0, loopScope(tokens[i + 1]));
+        out.push("for");
       } else if (token.text === "switch" && textAt(tokens, i + 2) === "{") {
         out.push(scope(tokens[i + 2].inner, []), "switch");
       } else if (token.inner) {

@@ -259,11 +259,11 @@ static void refresh(struct node_mempool *m, struct mempool_account *a)
             mempool_sum_add(&a->cost, &e->cost);
             run = run && e->nonce == a->next &&
                   (e->holds > 0 || (mempool_sum_within(&a->cost, &a->balance) &&
-                                    node_mempool_covers(m, &e->fee_cap)));
+                                    node_mempool_covers(m, &e->fee_cap, &e->tip_cap)));
             if (run) {
                 a->next++;
                 a->stalled =
-                    a->stalled || (e->holds == 0 && mempool_below_base_fee(m, &e->fee_cap));
+                    a->stalled || (e->holds == 0 && mempool_underpays(m, &e->fee_cap, &e->tip_cap));
             }
         }
         behind_newcomer = behind_newcomer || e == m->arrival.newcomer;

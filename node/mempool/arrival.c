@@ -86,14 +86,15 @@ void node_mempool_restamp(struct node_mempool *m, struct mempool_entry *e,
 
 /* ---- the base fee */
 
-bool node_mempool_covers(const struct node_mempool *m, const struct exec_u256 *fee_cap)
+bool node_mempool_covers(const struct node_mempool *m, const struct exec_u256 *fee_cap,
+                         const struct exec_u256 *tip_cap)
 {
-    return !m->options.by_arrival || !mempool_below_base_fee(m, fee_cap);
+    return !m->options.by_arrival || !mempool_underpays(m, fee_cap, tip_cap);
 }
 
 void node_mempool_note_cap(struct node_mempool *m, const struct exec_u256 *fee_cap)
 {
-    if (mempool_below_base_fee(m, fee_cap)) {
+    if (mempool_below_price(m, fee_cap)) {
         if (exec_u256_cmp(fee_cap, &m->cap_below) > 0)
             m->cap_below = *fee_cap;
     } else if (exec_u256_cmp(fee_cap, &m->cap_above) < 0) {
@@ -107,15 +108,20 @@ static int newest_first(const void *a, const void *b)
     return (x->arrival < y->arrival) - (x->arrival > y->arrival);
 }
 
-void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
-                               uint64_t now_ns)
+static void set_prices(struct node_mempool *m, struct exec_u256 base_fee, uint64_t tip_min,
+                       uint64_t now_ns)
 {
-    const struct exec_u256 before = m->base_fee;
+    const struct exec_u256 price_before = m->price_min, tip = exec_u256_of(tip_min);
+    const uint64_t tip_before = m->tip_min;
     uint32_t count = 0;
-    m->base_fee = *base_fee;
+    m->base_fee = base_fee;
+    m->tip_min = tip_min;
+    if (exec_u256_add(&m->price_min, &base_fee, &tip))
+        m->price_min = base_fee;
     if (now_ns > m->now_ns)
         m->now_ns = now_ns;
-    if (!mempool_below_base_fee(m, &m->cap_above) && mempool_below_base_fee(m, &m->cap_below))
+    if (tip_min == tip_before && !mempool_below_price(m, &m->cap_above) &&
+        mempool_below_price(m, &m->cap_below))
         return;
     m->cap_below = exec_u256_of(0);
     m->cap_above = (struct exec_u256){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
@@ -125,8 +131,9 @@ void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *b
         for (uint32_t i = 0; i < a->count; i++) {
             const struct mempool_entry *e = a->tx[a->start + i];
             node_mempool_note_cap(m, &e->fee_cap);
-            if (crossed ||
-                mempool_below_base_fee(m, &e->fee_cap) == (exec_u256_cmp(&e->fee_cap, &before) < 0))
+            const bool underpaid = exec_u256_cmp(&e->fee_cap, &price_before) < 0 ||
+                                   exec_u256_u64_or_max(&e->tip_cap) < tip_before;
+            if (crossed || mempool_underpays(m, &e->fee_cap, &e->tip_cap) == underpaid)
                 continue;
             crossed = true;
             m->picks[count++] = (struct mempool_pick){.arrival = e->arrival, .slot = slot};
@@ -137,6 +144,18 @@ void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *b
     for (uint32_t i = 0; i < count; i++)
         node_mempool_dirty(m, m->accounts[m->picks[i].slot]);
     node_mempool_flush(m, false, false);
+}
+
+void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
+                               uint64_t now_ns)
+{
+    set_prices(m, *base_fee, m->tip_min, now_ns);
+}
+
+void node_mempool_set_tip_min(struct node_mempool *m, uint64_t wei, uint64_t now_ns)
+{
+    if (wei != m->tip_min)
+        set_prices(m, m->base_fee, wei, now_ns);
 }
 
 /* ---- inversions */

@@ -5,7 +5,7 @@
  *
  * 1. Every entry has a stamp.  take returns a prefix of the executable entries in the order of
  *    their stamps, and stops before a reservation that is still open.
- * 2. Executable also means that the fee cap covers the base fee.
+ * 2. Executable also means that the fees cover the base fee and the least tip.
  * 3. An entry that becomes executable gets a new stamp: that of the transaction which closed its
  *    gap, else the next free one.  Stamps never fall along a sender's nonces.
  * 4. An executable newcomer evicts the newest entries that are not executable, and nothing else

@@ -66,7 +66,7 @@ struct node_mempool *node_mempool_new(const struct node_mempool_options *options
     if (m == NULL)
         return NULL;
     m->options = *options;
-    m->base_fee = m->priced_at = options->base_fee_min;
+    m->base_fee = m->price_min = m->priced_at = options->base_fee_min;
     if (m->options.version == 0)
         m->options.version = 1;
     if (m->options.ttl_ns == 0)
@@ -191,6 +191,12 @@ static uint32_t run_max(const struct node_mempool_options *o)
     return most > o->per_account ? most : o->per_account;
 }
 
+bool node_mempool_outbids(const struct exec_tx *tx, const struct exec_u256 *fee_cap,
+                          const struct exec_u256 *tip_cap)
+{
+    return raised(fee_cap, &tx->fee_cap) && raised(tip_cap, &tx->tip_cap);
+}
+
 /* For a newcomer that would be the account's transaction number `at`. */
 static bool at_limit(const struct node_mempool *m, const struct adding *a, uint32_t at)
 {
@@ -200,7 +206,8 @@ static bool at_limit(const struct node_mempool *m, const struct adding *a, uint3
     const uint32_t most = m->slack ? loose : o->per_account;
     if (acc->count >= most && o->has_code != NULL && o->has_code(o->accounts_self, &acc->addr))
         return true;
-    if (acc->count >= loose && (acc->stalled || mempool_below_base_fee(m, &a->tx->fee_cap)))
+    if (acc->count >= loose &&
+        (acc->stalled || mempool_underpays(m, &a->tx->fee_cap, &a->tx->tip_cap)))
         return true;
     if (a->executable)
         return false;
@@ -219,8 +226,7 @@ static enum node_mempool_verdict find_place(const struct node_mempool *m, struct
         a->replaced = acc->tx[acc->start + at];
         if (a->replaced->holds > 0)
             return NODE_MEMPOOL_HELD;
-        return raised(&a->replaced->fee_cap, &a->tx->fee_cap) &&
-                       raised(&a->replaced->tip_cap, &a->tx->tip_cap)
+        return node_mempool_outbids(a->tx, &a->replaced->fee_cap, &a->replaced->tip_cap)
                    ? NODE_MEMPOOL_OK
                    : NODE_MEMPOOL_REPLACE_UNDERPRICED;
     }
@@ -267,8 +273,8 @@ static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
         return NODE_MEMPOOL_NONCE_FAR;
     if (tx->nonce - a->nonce > run_max(&m->options))
         return tx->nonce > next ? NODE_MEMPOOL_NONCE_FAR : NODE_MEMPOOL_ACCOUNT_LIMIT;
-    a->executable = tx->nonce <= next && node_mempool_covers(m, &tx->fee_cap);
-    a->stalled = a->executable && mempool_below_base_fee(m, &tx->fee_cap);
+    a->executable = tx->nonce <= next && node_mempool_covers(m, &tx->fee_cap, &tx->tip_cap);
+    a->stalled = a->executable && mempool_underpays(m, &tx->fee_cap, &tx->tip_cap);
     const enum node_mempool_verdict v = a->account == NULL ? NODE_MEMPOOL_OK : find_place(m, a);
     if (v != NODE_MEMPOOL_OK)
         return v;

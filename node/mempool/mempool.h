@@ -15,10 +15,10 @@
  *    (rounded up), as go-ethereum's pool has it.  It may leave per_account + NODE_MEMPOOL_SLACK of
  *    its successors without funds, and no more.
  * 3. take orders by effective tip at the given base fee, first come first served among equal tips,
- *    nonces of one sender in order.  One whose fee cap is below the base fee waits, and so do its
- *    successors: these are stalled, though they count as executable.  Where one came back from a
- *    block and its successor is still held, the sender's later ones wait too: that successor will
- *    be skipped, and so would they.
+ *    nonces of one sender in order.  One that pays less than the base fee and the least tip waits,
+ *    and so do its successors: these are stalled, though they count as executable.  Where one came
+ * back from a block and its successor is still held, the sender's later ones wait too: that
+ * successor will be skipped, and so would they.
  * 4. What is in a block proposed and not yet executed is held: neither taken nor evicted nor
  *    replaced, and `pending` nonces count it.  Ordering runs up to 3 heights ahead of execution.
  * 5. One thread.  Accounts are asked of the caller's port, never cached beyond settle.
@@ -115,6 +115,9 @@ void node_mempool_allow_slack(struct node_mempool *m, bool allowed);
 void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
                                uint64_t now_ns);
 
+/* Sets the tip, in wei a gas, below which transactions wait.  A change looks at all entries. */
+void node_mempool_set_tip_min(struct node_mempool *m, uint64_t wei, uint64_t now_ns);
+
 /* Counts one that the caller refused without offering it. */
 void node_mempool_count_refused(struct node_mempool *m, enum node_mempool_verdict v);
 
@@ -140,6 +143,13 @@ struct node_mempool_tx {
 };
 bool node_mempool_find(const struct node_mempool *m, const struct td_hash *hash,
                        struct node_mempool_tx *out);
+
+/* Finds the sender's transaction with this nonce; false if the pool has none. */
+bool node_mempool_find_nonce(const struct node_mempool *m, const struct td_addr *sender,
+                             uint64_t nonce, struct node_mempool_tx *out);
+/* Tells whether `tx` pays enough to replace a transaction with these fees (rule 2). */
+bool node_mempool_outbids(const struct exec_tx *tx, const struct exec_u256 *fee_cap,
+                          const struct exec_u256 *tip_cap);
 
 /* Next nonce of an account counting what waits executable or is held (beyond a gap, too: who made
  * the block knows what fills it): eth_getTransactionCount "pending".  If the account cannot

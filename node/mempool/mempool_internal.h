@@ -12,8 +12,8 @@
  * 3. Whoever changes an account's transactions marks it dirty; node_mempool_flush restores 1, 2 and
  *    4 and the heads, and frees accounts without transactions.  It walks from the lowest nonce that
  *    changed, so a change at the end of a long run is cheap.
- * 4. entry.stalled <=> it is executable, and its fee cap or a predecessor's is below the base fee
- *    (held ones' do not count).  By arrival none is: the run ends there. */
+ * 4. entry.stalled <=> it is executable, and it or a predecessor underpays (held ones do not
+ *    count).  By arrival none is: the run ends there. */
 #pragma once
 
 #include "base/core/limits.h"
@@ -152,7 +152,9 @@ struct node_mempool {
     struct node_mempool_options options;
     bool paused, slack;
     struct exec_u256 base_fee, priced_at;  /* of the next block; when room was last made */
-    struct exec_u256 cap_below, cap_above; /* no fee cap lies between these; the base fee does */
+    uint64_t tip_min;                      /* that leaders ask, in wei a gas */
+    struct exec_u256 price_min;            /* base_fee and tip_min */
+    struct exec_u256 cap_below, cap_above; /* no fee cap lies between these; price_min does */
     struct mempool_index by_hash, by_addr, marks;
     struct mempool_account **accounts;
     struct mempool_head *heads;
@@ -176,9 +178,16 @@ static inline uint32_t mempool_loose(const struct node_mempool *m)
     return m->options.per_account + NODE_MEMPOOL_SLACK;
 }
 
-static inline bool mempool_below_base_fee(const struct node_mempool *m, const struct exec_u256 *cap)
+static inline bool mempool_below_price(const struct node_mempool *m, const struct exec_u256 *cap)
 {
-    return exec_u256_cmp(cap, &m->base_fee) < 0;
+    return exec_u256_cmp(cap, &m->price_min) < 0;
+}
+
+/* Tells whether these fees fall short of the base fee and the least tip. */
+static inline bool mempool_underpays(const struct node_mempool *m, const struct exec_u256 *fee_cap,
+                                     const struct exec_u256 *tip_cap)
+{
+    return mempool_below_price(m, fee_cap) || exec_u256_u64_or_max(tip_cap) < m->tip_min;
 }
 
 /* ---- account.c */
@@ -239,8 +248,9 @@ bool node_mempool_make_room(struct node_mempool *m, const struct mempool_newcome
 bool node_mempool_is_reserved(const struct node_mempool *m, uint64_t stamp);
 /* The first stamp of the oldest open reservation; UINT64_MAX: there is none. */
 uint64_t node_mempool_barrier(const struct node_mempool *m, uint64_t now_ns);
-/* Whether a fee cap covers the base fee.  By tip, all do. */
-bool node_mempool_covers(const struct node_mempool *m, const struct exec_u256 *fee_cap);
+/* Whether these fees make a transaction executable.  By tip, all do. */
+bool node_mempool_covers(const struct node_mempool *m, const struct exec_u256 *fee_cap,
+                         const struct exec_u256 *tip_cap);
 /* An entry with this fee cap is in the pool. */
 void node_mempool_note_cap(struct node_mempool *m, const struct exec_u256 *fee_cap);
 /* Rule 3 of arrival.h for an entry of the run, before it is marked executable.  `before`: its

@@ -61,7 +61,7 @@ static void down(struct taking *t, uint32_t i, struct mempool_pick p)
     h[i] = p;
 }
 
-/* Effective tip, saturated; false: it waits for a lower base fee. */
+/* Effective tip, saturated; false: it waits for a lower base fee, or a lower least tip. */
 static bool tip_of(const struct taking *t, const struct mempool_head *head, uint64_t *tip)
 {
     if (head->fee_cap != UINT64_MAX) {
@@ -69,13 +69,13 @@ static bool tip_of(const struct taking *t, const struct mempool_head *head, uint
             return false;
         uint64_t left = head->fee_cap - t->base_fee;
         *tip = left < head->tip_cap ? left : head->tip_cap;
-        return true;
+        return *tip >= t->m->tip_min;
     }
     struct exec_u256 v;
     if (!node_mempool_tip(head->entry, &t->want->base_fee, &v))
         return false;
     *tip = node_mempool_saturate(&v);
-    return true;
+    return *tip >= t->m->tip_min;
 }
 
 static void gather(struct taking *t)
@@ -210,6 +210,17 @@ bool node_mempool_find(const struct node_mempool *m, const struct td_hash *hash,
         return false;
     view(e, out);
     out->since_ns = e->since_ns;
+    return true;
+}
+
+bool node_mempool_find_nonce(const struct node_mempool *m, const struct td_addr *sender,
+                             uint64_t nonce, struct node_mempool_tx *out)
+{
+    const struct mempool_account *a = node_mempool_account_find(m, sender);
+    const uint32_t at = a == NULL ? 0 : node_mempool_account_position(a, nonce);
+    if (a == NULL || at == a->count || a->tx[a->start + at]->nonce != nonce)
+        return false;
+    view(a->tx[a->start + at], out);
     return true;
 }
 

@@ -356,7 +356,8 @@ static void mempool(const struct node_ops_view *v, struct node_component_health 
         (e->key == NODE_OWN_KEY_DIFFERS || e->key == NODE_OWN_KEY_UNREADABLE))
         say(h, NODE_AFFECTED, "keys/envelope.key is %s: see docs/use/encrypted.md",
             e->key == NODE_OWN_KEY_DIFFERS ? "not the registered key" : "unusable");
-    else if (e->offer == NODE_OFFER_LAPSED)
+    else if (e->offer == NODE_OFFER_LAPSED ||
+             (e->was_offered && e->offer != NODE_OFFER_OPEN && e->offer != NODE_OFFER_UNKNOWN))
         say(h, NODE_AFFECTED, "%s", node_offer_text(e->offer));
     else if (e->payer_error != NULL)
         say(h, NODE_AFFECTED, "cannot send envelopes: %s", e->payer_error);
@@ -394,18 +395,17 @@ static void settlement(const struct node_ops_view *v, struct node_component_heal
     char problem[NODE_REASON_BYTES];
     if (v->backlog.state != NODE_BACKLOG_OPEN)
         say(h, NODE_AFFECTED, "transactions wait: %s", node_backlog_text(v->backlog.state));
-    if (s == NULL)
-        return;
-    if (node_ops_settle_problem(s, problem))
-        say(h, s->paused ? NODE_NOT_READY : NODE_AFFECTED, "%s", problem);
-    else if (s->data_fallback[0] != '\0')
+    const bool held = s != NULL && node_ops_settle_problem(s, problem);
+    if (held)
+        say(h, v->backlog.paused ? NODE_NOT_READY : NODE_AFFECTED, "%s", problem);
+    else if (s != NULL && s->data_fallback[0] != '\0')
         say(h, NODE_AFFECTED, "the committee is absent, so data goes to L1: %.140s",
             s->data_fallback);
-    if (s->paused && s->age_ms < SETTLE_SILENT_MS)
+    if (v->backlog.paused && (s == NULL || s->age_ms < SETTLE_SILENT_MS))
         say(h, NODE_NOT_READY,
             "no transactions are taken until L1 catches up: of %" PRIu64 " blocks it has %" PRIu64
             ", and %" PRIu64 " proven; %" PRIu64 " native units are unproven",
-            v->latest, s->committed, v->safe, s->unproven_units);
+            v->latest, v->backlog.committed, v->safe, v->backlog.unproven_units);
 }
 
 /* A node that cannot read L1 still serves wallets, until blocks are empty for it. */

@@ -346,22 +346,25 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
         s->budget_overruns);
     one(t, "l1_budget_until_seconds", "gauge", "Unix time up to which that budget is spent.",
         s->budget_until_s);
+    one(t, "prover_queue_blocks", "gauge", "Committed blocks that have no proof yet.",
+        s->committed > s->proven ? s->committed - s->proven : 0);
+    one(t, "l1_batch_lag", "gauge", "Batches that have ended and are not committed.", s->batch_lag);
+}
+
+static void backlog(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    const struct node_backlog *b = &v->backlog;
     one(t, "committed_height", "gauge", "Newest block that L1 has under a quorum's signatures.",
-        s->committed);
+        b->committed);
     one(t, "safe_height", "gauge", "Newest block that L1 has accepted by quorum and proof.",
         v->safe);
     one(t, "proof_lag_blocks", "gauge", "Final blocks whose proof L1 has not accepted.",
         v->latest > v->safe ? v->latest - v->safe : 0);
-    one(t, "proof_lag_units", "gauge", "Native units of those blocks.", s->unproven_units);
-    one(t, "prover_queue_blocks", "gauge", "Committed blocks that have no proof yet.",
-        s->committed > s->proven ? s->committed - s->proven : 0);
-    one(t, "l1_batch_lag", "gauge", "Batches that have ended and are not committed.", s->batch_lag);
+    one(t, "proof_lag_units", "gauge", "Native units of those blocks.", b->unproven_units);
     one(t, "mempool_paused", "gauge", "1: L1 is so far behind that no transactions are taken.",
-        s->paused);
-}
-
-static void backlog(struct node_ops_text *t, const struct node_backlog *b)
-{
+        b->paused);
+    one(t, "backlog_tip_wei", "gauge", "The tip a gas that leaders ask while proofs are behind.",
+        b->tip);
     one(t, "backlog_blocked", "gauge", "1: transactions wait for proofs; /status says why.",
         b->state != NODE_BACKLOG_OPEN);
     if (!b->known)
@@ -420,8 +423,8 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     envelopes(t, &v->envelopes);
     transactions(t, v);
     inversions(t, v);
-    if (v->has_l1)
-        backlog(t, &v->backlog);
+    if (v->has_l1 || v->settling != NULL)
+        backlog(t, v);
     machine(t, v);
     rpc(t, v);
     if (v->index.on)

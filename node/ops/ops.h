@@ -106,8 +106,6 @@ struct node_ops_settling {
     uint64_t final_block;       /* ... that the contract has finalized */
     struct td_hash final_state; /* after that one */
     uint64_t batch_lag;         /* batches that have ended and are not committed */
-    uint64_t unproven_units;    /* native units of the blocks whose proof L1 has not accepted */
-    bool paused;                /* L1 is so far behind that no transactions are taken */
     char stages[NODE_OPS_LIST_BYTES], transactions[NODE_OPS_LIST_BYTES]; /* JSON arrays, or empty */
     bool proving;
     char stage[64];                   /* of the proof being made */
@@ -136,6 +134,11 @@ struct node_backlog {
     uint64_t units;    /* native units that L1's final block has not proven */
     uint64_t bound;    /* 0: none */
     uint64_t capacity; /* native units a second; 0: the chain has none */
+    uint64_t tip;      /* wei a gas that leaders ask for `units` */
+    /* By L1's latest block.  [P-17.4] */
+    uint64_t committed;      /* the last block that it has under a quorum's signatures */
+    uint64_t unproven_units; /* of the blocks whose proof it has not accepted */
+    bool paused;             /* it is so far behind that the mempool takes no transactions */
 };
 
 /* What the next protocol version waits for at this node.  [P-16.3] */
@@ -176,6 +179,8 @@ enum node_own_key {
 struct node_envelopes {
     enum node_offer offer;
     enum node_own_key key;
+    uint64_t keyed_stake;            /* of this epoch's members who have a key in it */
+    bool was_offered;                /* in some epoch since the start */
     uint32_t due;                    /* after the newest executed block */
     uint64_t opened, voided, lapsed; /* since the start; the last two not while it syncs */
     struct td_addr payer;            /* zero: none, nor the rest */

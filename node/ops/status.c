@@ -187,7 +187,7 @@ static void settling(struct node_ops_text *t, const struct node_ops_view *v)
                    ",\"final_state\":",
                    s->committed, s->proven, s->final_block);
     hex(t, s->final_state.b, sizeof s->final_state.b);
-    node_ops_print(t, ",\"unproven_units\":%" PRIu64, s->unproven_units);
+    node_ops_print(t, ",\"unproven_units\":%" PRIu64, v->backlog.unproven_units);
     account(t, v->l1);
     list(t, "transactions", s->transactions);
     node_ops_append(t, ",", 1);
@@ -214,6 +214,7 @@ static void backlog(struct node_ops_text *t, const struct node_backlog *b)
     node_ops_print(
         t, ",\"backlog\":{\"units\":%" PRIu64 ",\"bound\":%" PRIu64 ",\"capacity\":%" PRIu64 ",",
         b->units, b->bound, b->capacity);
+    node_ops_print(t, "\"tip_wei\":%" PRIu64 ",", b->tip);
     string(t, "waits", b->state == NODE_BACKLOG_OPEN ? NULL : node_backlog_text(b->state));
     node_ops_append(t, "}", 1);
 }
@@ -229,8 +230,8 @@ static void envelopes(struct node_ops_text *t, const struct node_envelopes *e)
     string(t, "state", node_offer_text(e->offer));
     node_ops_print(t,
                    ",\"due\":%" PRIu32 ",\"opened\":%" PRIu64 ",\"void\":%" PRIu64
-                   ",\"lapsed\":%" PRIu64 ",",
-                   e->due, e->opened, e->voided, e->lapsed);
+                   ",\"lapsed\":%" PRIu64 ",\"keyed_stake\":%" PRIu64 ",",
+                   e->due, e->opened, e->voided, e->lapsed, e->keyed_stake);
     string(t, "key", KEY[e->key]);
     if (td_addr_is_zero(&e->payer)) {
         node_ops_print(t, ",\"payer\":null}");

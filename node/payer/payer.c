@@ -84,6 +84,21 @@ static uint32_t index_of(const struct node_payer *p, const struct td_addr *sende
     return i;
 }
 
+/* Judges `tx` against a transaction with its nonce that was sent in the clear. */
+static enum node_mempool_verdict against_clear(const struct node_payer *p, const struct exec_tx *tx)
+{
+    struct node_mempool_tx rival;
+    if (!node_mempool_find_nonce(node_shell_mempool(p->o.shell), &tx->sender, tx->nonce, &rival))
+        return NODE_MEMPOOL_OK;
+    if (td_hash_eq(&rival.hash, &tx->hash))
+        return NODE_MEMPOOL_KNOWN;
+    if (rival.held)
+        return NODE_MEMPOOL_HELD;
+    return node_mempool_outbids(tx, &rival.fee_cap, &rival.tip_cap)
+               ? NODE_MEMPOOL_OK
+               : NODE_MEMPOOL_REPLACE_UNDERPRICED;
+}
+
 /* ---- sending */
 
 static void note_error(struct node_payer *p, const char *error)
@@ -138,6 +153,7 @@ static void seal_next(struct node_payer *p)
         /* What execution would skip must not be opened: it would be public and still valid. */
         if (h->opens_by != 0 || !read_account(p, &h->tx.sender, &a) || a.nonce != h->tx.nonce ||
             exec_u256_cmp(&h->cost, &a.balance) > 0 ||
+            against_clear(p, &h->tx) != NODE_MEMPOOL_OK ||
             !envelope_plan(&p->plan, p->why, &offer, &h->tx))
             continue;
         p->plan.terms.payer = p->addr;
@@ -169,29 +185,25 @@ static void on_dropped(struct node_job *job)
     ((struct node_payer *)job)->sealing = NULL;
 }
 
-static bool find_by_nonce(void *ctx, const struct node_mempool_tx *tx)
-{
-    struct node_mempool_tx *wanted = ctx;
-    if (tx->nonce == wanted->nonce && td_addr_eq(&tx->sender, &wanted->sender))
-        *wanted = *tx;
-    return wanted->raw.len == 0;
-}
-
-/* An envelope whose cap the base fee has reached holds up all later ones.  Its cap must not rise
- * above its plaintext's, so an empty transfer takes its nonce. */
+/* An envelope whose fees have fallen behind holds up all later ones.  Its cap must not rise above
+ * its plaintext's, so an empty transfer takes its nonce. */
 static void cancel_underpriced(struct node_payer *p)
 {
-    struct node_mempool_tx first = {.sender = p->addr, .nonce = p->nonce};
+    struct node_mempool_tx first;
     struct envelope_offer offer;
     uint8_t raw[L1_TX_OVERHEAD_BYTES];
     struct td_writer w;
-    if (node_shell_offer(p->o.shell, &offer) != NULL)
+    if (node_shell_offer(p->o.shell, &offer) != NULL ||
+        !node_mempool_find_nonce(node_shell_mempool(p->o.shell), &p->addr, p->nonce, &first))
         return;
-    node_mempool_each(node_shell_mempool(p->o.shell), find_by_nonce, &first);
-    const uint64_t needed = envelope_fee_bound(offer.base_fee);
-    if (first.raw.len == 0 || exec_u256_u64_or_max(&first.fee_cap) >= needed || needed > INT64_MAX)
+    const uint64_t bound = envelope_fee_bound(offer.base_fee);
+    const uint64_t cap = exec_u256_u64_or_max(&first.fee_cap),
+                   tip = exec_u256_u64_or_max(&first.tip_cap);
+    if ((bound | offer.tip | cap | tip) > UINT64_MAX / 8u ||
+        (cap >= bound + offer.tip && tip >= offer.tip))
         return;
-    const struct l1_fees fees = {.cap = 2u * needed, .tip = 2u * first.tip_cap.w[0] + 1u};
+    struct l1_fees fees = {.tip = 2u * (tip > offer.tip ? tip : offer.tip) + 1u};
+    fees.cap = 2u * (cap > bound ? cap : bound) + fees.tip;
     td_writer_init(&w, raw, sizeof raw);
     if (l1_tx_sign(&w, &first.hash, &p->signer, p->nonce, &fees,
                    &(struct l1_call){.to = p->addr, .gas_limit = 21000}) == TD_OK)
@@ -239,12 +251,54 @@ void node_payer_block(struct node_payer *p)
 
 /* ---- admission */
 
+/* False: the cost exceeds 256 bits. */
+static bool cost_of(struct exec_u256 *out, uint64_t gas_limit, const struct exec_u256 *fee_cap,
+                    const struct exec_u256 *value)
+{
+    const struct exec_u256 gas = exec_u256_of(gas_limit);
+    return !exec_u256_mul_checked(out, &gas, fee_cap) && !exec_u256_add(out, out, value);
+}
+
+/* Tells whether the balance covers `cost` after the sender's earlier transactions, on both paths.
+ */
+static bool is_funded(const struct node_payer *p, const struct exec_tx *tx,
+                      const struct exec_account *a, struct exec_u256 cost)
+{
+    for (uint64_t nonce = a->nonce; nonce < tx->nonce; nonce++) {
+        const uint32_t i = index_of(p, &tx->sender, nonce);
+        struct exec_u256 earlier = {{0}};
+        struct node_mempool_tx clear;
+        if (i < p->count)
+            earlier = p->held[i]->cost;
+        else if (node_mempool_find_nonce(node_shell_mempool(p->o.shell), &tx->sender, nonce,
+                                         &clear) &&
+                 !cost_of(&earlier, clear.gas_limit, &clear.fee_cap, &clear.value))
+            return false;
+        if (exec_u256_add(&cost, &cost, &earlier))
+            return false;
+    }
+    return exec_u256_cmp(&cost, &a->balance) <= 0;
+}
+
+static enum node_mempool_verdict against_held(const struct node_payer *p, const struct exec_tx *tx)
+{
+    const uint32_t i = index_of(p, &tx->sender, tx->nonce);
+    if (i == p->count)
+        return p->count < NODE_PAYER_HELD_MAX ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FULL;
+    const struct held *rival = p->held[i];
+    if (td_hash_eq(&rival->tx.hash, &tx->hash))
+        return NODE_MEMPOOL_KNOWN;
+    if (rival->opens_by != 0)
+        return NODE_MEMPOOL_HELD;
+    return node_mempool_outbids(tx, &rival->tx.fee_cap, &rival->tx.tip_cap)
+               ? NODE_MEMPOOL_OK
+               : NODE_MEMPOOL_REPLACE_UNDERPRICED;
+}
+
 /* As the mempool would judge it; fills *cost. */
 static enum node_mempool_verdict judge(const struct node_payer *p, struct exec_u256 *cost,
                                        const struct exec_tx *tx)
 {
-    const uint32_t rival = index_of(p, &tx->sender, tx->nonce);
-    const struct exec_u256 gas = exec_u256_of(tx->gas_limit);
     struct exec_account a;
     if (node_mempool_is_paused(node_shell_mempool(p->o.shell)))
         return NODE_MEMPOOL_PAUSED;
@@ -252,18 +306,14 @@ static enum node_mempool_verdict judge(const struct node_payer *p, struct exec_u
         return NODE_MEMPOOL_UNREADABLE;
     if (tx->nonce - a.nonce >= SENDER_MAX || tx->nonce < a.nonce)
         return tx->nonce < a.nonce ? NODE_MEMPOOL_NONCE_LOW : NODE_MEMPOOL_NONCE_FAR;
-    if (exec_u256_mul_checked(cost, &gas, &tx->fee_cap) || exec_u256_add(cost, cost, &tx->value) ||
-        exec_u256_cmp(cost, &a.balance) > 0)
-        return NODE_MEMPOOL_FUNDS;
-    if (rival == p->count)
-        return p->count < NODE_PAYER_HELD_MAX ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FULL;
-    if (td_hash_eq(&p->held[rival]->tx.hash, &tx->hash))
-        return NODE_MEMPOOL_KNOWN;
-    if (p->held[rival]->opens_by != 0)
-        return NODE_MEMPOOL_HELD;
-    return exec_u256_cmp(&tx->fee_cap, &p->held[rival]->tx.fee_cap) > 0
+    enum node_mempool_verdict v = against_held(p, tx);
+    if (v == NODE_MEMPOOL_OK)
+        v = against_clear(p, tx);
+    if (v != NODE_MEMPOOL_OK)
+        return v;
+    return cost_of(cost, tx->gas_limit, &tx->fee_cap, &tx->value) && is_funded(p, tx, &a, *cost)
                ? NODE_MEMPOOL_OK
-               : NODE_MEMPOOL_REPLACE_UNDERPRICED;
+               : NODE_MEMPOOL_FUNDS;
 }
 
 static bool can_pay(struct node_payer *p, const struct envelope_plan *plan)
@@ -342,9 +392,13 @@ bool node_payer_find(const struct node_payer *p, const struct td_hash *hash,
 
 uint64_t node_payer_nonce(const struct node_payer *p, const struct td_addr *sender, uint64_t nonce)
 {
-    while (index_of(p, sender, nonce) < p->count)
-        nonce++;
-    return nonce;
+    struct node_mempool_tx clear;
+    /* Behind a held one, the pool takes its sender's later ones for queued. */
+    for (bool behind = false;; behind = true, nonce++)
+        if (index_of(p, sender, nonce) == p->count &&
+            !(behind &&
+              node_mempool_find_nonce(node_shell_mempool(p->o.shell), sender, nonce, &clear)))
+            return nonce;
 }
 
 void node_payer_status(const struct node_payer *p, struct node_envelopes *out)

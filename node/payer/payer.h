@@ -42,6 +42,6 @@ void node_payer_block(struct node_payer *p);
 /* Fills `sender` and `raw`, a view until the next call. */
 bool node_payer_find(const struct node_payer *p, const struct td_hash *hash,
                      struct node_mempool_tx *out);
-/* The sender's first nonce from `nonce` on that is not held here. */
+/* The sender's first nonce from `nonce` on that is neither held here nor waits for that. */
 uint64_t node_payer_nonce(const struct node_payer *p, const struct td_addr *sender, uint64_t nonce);
 void node_payer_status(const struct node_payer *p, struct node_envelopes *out);

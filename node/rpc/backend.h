@@ -12,6 +12,7 @@
 #include "node/mempool/mempool.h"
 
 #define NODE_RPC_GAS_CAP_DEFAULT UINT64_C(50000000) /* as go-ethereum */
+#define NODE_RPC_ANSWER_BYTES_DEFAULT (16u << 20)
 
 /* Where a height stands with users: latest = final by quorum and executed here; safe and finalized
  * need L1 (0 until then: genesis). */
@@ -59,14 +60,17 @@ struct node_rpc_backend {
     struct node_chain *chain;
     const char *database;           /* path, for readers */
     const char *archive;            /* chain/batch/archive.h; NULL: none */
-    const struct node_shell_l1 *l1; /* [loop], but for op_*, contracts; or NULL */
+    const struct node_shell_l1 *l1; /* [loop], but for op_*, contracts, progress; or NULL */
     const struct td_secp *secp;
     const char *js_program; /* path of tandem-js; NULL: JavaScript tracers are off */
     struct td_clock clock;
     uint64_t sync_timeout_ms; /* of eth_sendRawTransactionSync, unless the call has one; 0: 20 s */
     uint64_t gas_cap;         /* of a call or simulated transaction; 0: NODE_RPC_GAS_CAP_DEFAULT */
-    uint64_t tx_fee_cap_wei;  /* the most that a transaction may pay above the base fee; 0: any */
+    size_t answer_bytes_max;  /* of a request; 0: NODE_RPC_ANSWER_BYTES_DEFAULT, the least */
+    uint64_t tx_fee_cap_wei;  /* the most that a transaction may pay above what all must; 0: any */
     struct node_rpc_heads (*heads)(void *self);
+    /* As node_shell_backlog_tip; NULL: leaders ask none. */
+    uint64_t (*backlog_tip)(void *self);
     /* [loop] */
     struct node_mempool *(*mempool)(void *self);
     /* [loop] Hand in a raw transaction that was decoded and recovered; gossips it when it is new.
@@ -85,3 +89,9 @@ struct node_rpc_backend {
     struct node_rpc_payer payer;
     bool address_index; /* keep one beside the database (indexer.h) */
 };
+
+/* Gives the tip, in wei a gas, that gets a transaction past the backlog of proofs; usually 0. */
+static inline uint64_t node_rpc_backlog_tip(const struct node_rpc_backend *b)
+{
+    return b->backlog_tip != NULL ? b->backlog_tip(b->self) : 0;
+}

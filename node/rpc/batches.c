@@ -1,9 +1,7 @@
 #include "node/rpc/batches.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "common/json/json.h"
 #include "consensus/message.h"
 
 static uint64_t latest(const struct node_rpc_call *c)
@@ -111,30 +109,28 @@ enum td_error node_rpc_batch_cert(struct node_rpc_call *c, const struct node_arc
     return TD_OK;
 }
 
-static json_t *load_settling(const struct node_rpc_call *c)
+static struct node_l1_progress progress(const struct node_rpc_call *c)
 {
-    char path[4096];
-    snprintf(path, sizeof path, "%s/status.json", c->rpc->backend.archive);
-    return node_json_load_file(path, 0, NULL); /* NULL: all counts read as 0 */
+    const struct node_shell_l1 *l1 = c->rpc->backend.l1;
+    return l1 != NULL && l1->progress != NULL ? l1->progress(l1->ctx)
+                                              : (struct node_l1_progress){.known = false};
 }
 
 uint64_t node_rpc_batches_finalized(const struct node_rpc_call *c)
 {
-    json_t *status = load_settling(c);
-    const json_int_t count = json_integer_value(json_object_get(status, "finalized"));
-    json_decref(status);
-    return count > 0 ? (uint64_t)count : 0;
+    return progress(c).finalized;
 }
 
 const char *node_rpc_batch_stage(struct node_rpc_call *c, const struct node_archive_batch *b)
 {
-    static const char *const ON_L1[] = {"committed", "proven", "finalized"};
+    const struct node_l1_progress on_l1 = progress(c);
+    const uint64_t number = b->closed.number;
     struct bft_batch_cert cert;
-    const char *stage = node_rpc_batch_cert(c, b, &cert) == TD_OK ? "certified" : "closed";
-    json_t *status = load_settling(c);
-    for (size_t i = 0; i < sizeof ON_L1 / sizeof ON_L1[0]; i++)
-        if (json_integer_value(json_object_get(status, ON_L1[i])) > (json_int_t)b->closed.number)
-            stage = ON_L1[i];
-    json_decref(status);
-    return stage;
+    if (number < on_l1.finalized)
+        return "finalized";
+    if (number < on_l1.proven)
+        return "proven";
+    if (number < on_l1.committed)
+        return "committed";
+    return node_rpc_batch_cert(c, b, &cert) == TD_OK ? "certified" : "closed";
 }

@@ -10,7 +10,7 @@
 /* Cursor and open batch after the newest block that users know. */
 bool node_rpc_newest_point(struct node_rpc_call *c, struct node_chain_point *out);
 bool node_rpc_keeps_batches(struct node_rpc_call *c);
-/* As `tandem settle` last saw it; 0 where that does not run. */
+/* Counts the batches that L1's contract has finalized; 0 if L1 was never read. */
 uint64_t node_rpc_batches_finalized(const struct node_rpc_call *c);
 
 /* Argument i: a batch's number, "latest", or one of its blocks as an object of EIP-1898. */
@@ -23,6 +23,6 @@ bool node_rpc_batch_of(struct node_rpc_call *c, uint64_t height, struct node_arc
 TD_MUST_CHECK enum td_error node_rpc_batch_cert(struct node_rpc_call *c,
                                                 const struct node_archive_batch *b,
                                                 struct bft_batch_cert *out);
-/* "closed", "certified"; and by what `tandem settle` last saw in L1's newest block
- * (chain/batch/settling.h), "committed", "proven", "finalized". */
+/* "closed", "certified"; and by L1's newest block that was read, "committed", "proven",
+ * "finalized". */
 const char *node_rpc_batch_stage(struct node_rpc_call *c, const struct node_archive_batch *b);

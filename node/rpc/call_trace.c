@@ -7,9 +7,6 @@
 #include "node/rpc/revert.h"
 #include "node/rpc/trace_map.h"
 
-/* Names, addresses and figures of a frame or a log; what has a length comes on top. */
-#define FRAME_CHARS 512u
-
 struct node_call_log {
     struct node_call_log *next;
     struct td_addr addr;
@@ -20,6 +17,8 @@ struct node_call_log {
 
 /* ---- memory */
 
+/* `chars` of the answer are sure to follow.  Gas bounds the number of frames and logs, but not the
+ * bytes that calls pass on, so a run is given up as soon as those alone are too many. */
 static void *take(struct node_call_trace *t, size_t bytes, size_t chars)
 {
     void *p = t->full || chars > t->left ? NULL : td_arena_get_zeroed(t->run->arena, bytes, 8);
@@ -40,7 +39,7 @@ static struct td_bytes copy(struct node_call_trace *t, struct td_bytes from)
 /* A frame below the one at hand. */
 static struct node_call_frame *add(struct node_call_trace *t)
 {
-    struct node_call_frame *f = take(t, sizeof *f, FRAME_CHARS), *parent = t->at;
+    struct node_call_frame *f = take(t, sizeof *f, 0), *parent = t->at;
     if (f == NULL)
         return NULL;
     f->parent = parent;
@@ -98,7 +97,14 @@ static void enter(void *self, const struct exec_message *msg)
     if (f == NULL)
         return;
     node_call_frame_describe(f, msg);
-    f->input = copy(t, msg->input);
+    f->hidden = t->shows != NULL && !t->shows(t, f);
+    if (!f->hidden) {
+        f->input = copy(t, msg->input);
+    } else if (f->input.len > 0) {
+        memcpy(f->selector, f->input.ptr,
+               f->input.len < sizeof f->selector ? f->input.len : sizeof f->selector);
+        f->input.ptr = f->selector;
+    }
     t->at = f;
 }
 
@@ -115,6 +121,7 @@ static void destroy(void *self, const struct exec_message *msg, const struct td_
     d->to = *heir;
     d->has_value = true;
     d->value = *balance;
+    d->hidden = t->shows != NULL && !t->shows(t, d);
 }
 
 static void leave(void *self, const struct exec_message *msg, const struct exec_outcome *out)
@@ -126,10 +133,10 @@ static void leave(void *self, const struct exec_message *msg, const struct exec_
     f->status = out->status;
     node_failure_init(&f->failure, msg, out, t->run->upgrades);
     f->gas_used = f->gas - (uint64_t)out->gas_left;
-    if (out->status == EXEC_SUCCESS && f->creation)
-        f->output = copy(t, exec_state_code(*t->run->state, &out->created));
-    else
-        f->output = copy(t, out->output);
+    if (!f->hidden)
+        f->output = copy(t, out->status == EXEC_SUCCESS && f->creation
+                                ? exec_state_code(*t->run->state, &out->created)
+                                : out->output);
     t->at = f->parent;
 }
 
@@ -150,7 +157,7 @@ static void log_step(void *self, const struct exec_trace_step *s)
         return;
     if (t->only_top && s->depth > 0)
         return;
-    struct node_call_log *l = take(t, sizeof *l + bytes, FRAME_CHARS + 2u * bytes);
+    struct node_call_log *l = take(t, sizeof *l + bytes, 0);
     if (l == NULL)
         return;
     struct node_call_frame *f = t->at;
@@ -217,14 +224,23 @@ static void end_silently(void *self, const struct node_trace_run *run)
     (void)node_call_trace_finish(self);
 }
 
+static bool shows_none(struct node_call_trace *t, const struct node_call_frame *f)
+{
+    (void)t, (void)f;
+    return false;
+}
+
 const struct node_call_frame *node_rpc_call_tree(struct node_rpc_call *c,
                                                  const struct node_block *block,
-                                                 const struct node_receipt *receipt)
+                                                 const struct node_receipt *receipt,
+                                                 enum node_call_bytes bytes)
 {
-    struct node_call_trace t = {0};
+    struct node_call_trace t = {.only_top = bytes == NODE_CALL_BYTES_TOP,
+                                .shows = bytes == NODE_CALL_BYTES_NONE ? shows_none : NULL};
     struct node_text none = node_trace_text(c);
     const struct node_tracer tracer = {&t, &none, node_call_trace_begin, end_silently};
-    return node_rpc_trace_block(c, block, receipt, tracer, NODE_RPC_CALL_NS) ? t.top : NULL;
+    return node_rpc_trace_block(c, block, receipt, tracer, node_rpc_block_ns(c->rpc)) ? t.top
+                                                                                      : NULL;
 }
 
 /* ---- JSON */
@@ -339,6 +355,12 @@ struct selector {
     struct node_trace_entry entry;
     uint64_t count;
 };
+
+struct exec_tracer node_call_trace_begin_selectors(void *self, const struct node_trace_run *run)
+{
+    ((struct node_call_trace *)self)->shows = shows_none;
+    return node_call_trace_begin(self, run);
+}
 
 void node_call_trace_end_selectors(void *self, const struct node_trace_run *run)
 {

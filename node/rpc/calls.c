@@ -74,8 +74,10 @@ void node_rpc_answer(struct node_rpc_call *c)
     if (c->done)
         return;
     if (c->out.failed) {
-        node_rpc_fail(c, NODE_RPC_LIMIT, "answer exceeds %u bytes: ask for less",
-                      NODE_RPC_ANSWER_BYTES_MAX);
+        node_rpc_fail(
+            c, NODE_RPC_LIMIT,
+            "answer exceeds %zu bytes: ask for less, or raise the node's rpc.max_answer_bytes",
+            c->rpc->backend.answer_bytes_max);
         return;
     }
     c->done = true;
@@ -120,14 +122,14 @@ void *node_rpc_keep(struct node_rpc_call *c, size_t bytes)
 
 void *node_rpc_keep_copy(struct node_rpc_call *c, size_t bytes)
 {
-    if (bytes <= NODE_RPC_ANSWER_BYTES_MAX - c->request->copied) {
+    if (bytes <= c->rpc->backend.answer_bytes_max - c->request->copied) {
         c->request->copied += bytes;
         return node_rpc_keep(c, bytes);
     }
     free(c->keep);
     c->keep = NULL;
-    node_rpc_fail(c, NODE_RPC_LIMIT, "the batch would copy more than %u bytes: send several",
-                  NODE_RPC_ANSWER_BYTES_MAX);
+    node_rpc_fail(c, NODE_RPC_LIMIT, "the batch would copy more than %zu bytes: send several",
+                  c->rpc->backend.answer_bytes_max);
     return NULL;
 }
 
@@ -270,7 +272,7 @@ static struct td_bytes first_id(const struct node_rpc_part *parts, uint32_t coun
 void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
     struct node_rpc_part *parts = w->parts;
-    q->allowance = NODE_RPC_ANSWER_BYTES_MAX;
+    q->allowance = q->rpc->backend.answer_bytes_max;
     q->scan = node_rpc_scan(q->body, parts, q->rpc->batch_max, &q->count, &q->batch);
     if (q->scan == NODE_RPC_SCAN_OK && !td_json_affordable(q->body))
         q->scan = NODE_RPC_SCAN_DENSE;
@@ -289,7 +291,7 @@ void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *
     for (uint32_t i = 0; i < q->count; i++) {
         struct node_rpc_call *c = &q->calls[i];
         *c = (struct node_rpc_call){.rpc = q->rpc, .request = q};
-        node_text_init(&c->out, NODE_RPC_ANSWER_BYTES_MAX);
+        node_text_init(&c->out, q->rpc->backend.answer_bytes_max);
         c->root = parse_call(&parts[i]);
         if (c->root == NULL) {
             q->scan = NODE_RPC_SCAN_MALFORMED;
@@ -411,7 +413,7 @@ static bool put_refusal(struct node_text *out, const struct node_rpc_request *q)
 void node_rpc_request_text(struct node_rpc_request *q, struct node_text *out)
 {
     /* Results and data within the allowance, ids within the body, and a text for each call. */
-    node_text_init(out, NODE_RPC_ANSWER_BYTES_MAX + q->body.len +
+    node_text_init(out, q->rpc->backend.answer_bytes_max + q->body.len +
                             ((size_t)q->count + 1u) * 8u * MESSAGE_BYTES);
     if (put_refusal(out, q))
         return;

@@ -63,6 +63,26 @@ static void describe_instruction(struct node_failure *out, const struct exec_fra
     }
 }
 
+void node_failure_cause(char out[NODE_FAILURE_CAUSE_BYTES], const struct exec_halt *halt)
+{
+    static const char *const CAUSES[] = {[EXEC_CAUSE_STACK_OVERFLOW] = "stack overflow",
+                                         [EXEC_CAUSE_NULL_POINTER] = "null pointer",
+                                         [EXEC_CAUSE_MISALIGNED] = "misaligned access",
+                                         [EXEC_CAUSE_OUTSIDE] = "out of bounds"};
+    out[0] = '\0';
+    if (halt->cause != EXEC_CAUSE_NONE)
+        snprintf(out, NODE_FAILURE_CAUSE_BYTES, " (%s at 0x%08" PRIx32 ")", CAUSES[halt->cause],
+                 halt->address);
+}
+
+static void describe_fault(struct node_failure *out, const struct exec_halt *halt)
+{
+    char cause[NODE_FAILURE_CAUSE_BYTES];
+    node_failure_cause(cause, halt);
+    snprintf(out->text, sizeof out->text, "%s, at pc 0x%08" PRIx32 "%s",
+             exec_status_text(out->status), halt->pc, cause);
+}
+
 void node_failure_init(struct node_failure *out, const struct exec_message *msg,
                        const struct exec_outcome *outcome, uint32_t upgrades)
 {
@@ -74,8 +94,7 @@ void node_failure_init(struct node_failure *out, const struct exec_message *msg,
     const uint32_t precompile = exec_precompile_index(&msg->code_addr, upgrades);
     if (outcome->halt.in_program) {
         if (status >= EXEC_FAULT_PC) /* clients match the other texts */
-            snprintf(out->text, sizeof out->text, "%s, at pc 0x%08" PRIx32,
-                     exec_status_text(status), outcome->halt.pc);
+            describe_fault(out, &outcome->halt);
     } else if (outcome->frame != NULL) {
         describe_instruction(out, outcome->frame);
     } else if (status == EXEC_PRECOMPILE && precompile <= exec_precompile_count(upgrades)) {

@@ -6,7 +6,8 @@
 
 #include "executor/evm.h"
 
-#define NODE_FAILURE_TEXT_BYTES 96u
+#define NODE_FAILURE_TEXT_BYTES 112u
+#define NODE_FAILURE_CAUSE_BYTES 40u
 
 /* When zeroed, nothing has failed. */
 struct node_failure {
@@ -23,3 +24,7 @@ void node_failure_init(struct node_failure *out, const struct exec_message *msg,
 const char *node_failure_text(const struct node_failure *f, enum exec_status status);
 /* Tells whether go-ethereum counts that text as an instruction's lack of gas. */
 bool node_failure_is_out_of_gas(const char *text);
+
+/* Writes the cause and address of a program's bad access in brackets, after a space; else nothing.
+ */
+void node_failure_cause(char out[NODE_FAILURE_CAUSE_BYTES], const struct exec_halt *halt);

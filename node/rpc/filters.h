@@ -16,7 +16,7 @@
 /* At the 5,000 transactions a second this node is built for, more than one second. */
 #define NODE_RPC_PENDING_MAX 8192u
 /* Of their JSON, kept while a filter wants whole transactions: half of an answer. */
-#define NODE_RPC_PENDING_BYTES_MAX (NODE_RPC_ANSWER_BYTES_MAX / 2u)
+#define NODE_RPC_PENDING_BYTES_MAX (NODE_RPC_ANSWER_BYTES_DEFAULT / 2u)
 
 enum node_rpc_filter_kind {
     NODE_RPC_FILTER_LOGS,

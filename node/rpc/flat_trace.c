@@ -123,19 +123,40 @@ static void put_frame(struct node_text *out, const struct node_flat_trace *t,
     node_text_close(out, '}');
 }
 
+/* Moves t->address to the listed frame after the last one. */
+static void advance(struct node_flat_trace *t, const struct node_call_frame *f)
+{
+    if (f->depth > 0)
+        t->address[f->depth - 1u]++;
+    t->address[f->depth] = UINT32_MAX; /* its first child makes that 0 */
+}
+
+static bool shows(struct node_call_trace *calls, const struct node_call_frame *f)
+{
+    struct node_flat_trace *t = (struct node_flat_trace *)calls;
+    /* In a call, an overridden precompile is listed once it makes calls. */
+    if (!is_listed(t, f))
+        return calls->run->receipt == NULL;
+    advance(t, f);
+    return t->wanted == NULL || t->wanted(t->self, f, t->address);
+}
+
+struct exec_tracer node_flat_trace_begin(void *self, const struct node_trace_run *run)
+{
+    ((struct node_flat_trace *)self)->calls.shows = shows;
+    return node_call_trace_begin(self, run);
+}
+
 void node_flat_trace_put(void *self, const struct node_trace_run *run)
 {
     struct node_flat_trace *t = self;
-    uint32_t address[EXEC_CALL_DEPTH_MAX + 2u] = {0}; /* the deepest frame may destroy itself */
     for (const struct node_call_frame *f = node_call_trace_finish(&t->calls);
          f != NULL && !run->out->failed; f = node_call_frame_next(f)) {
         if (!is_listed(t, f))
             continue;
-        if (f->depth > 0)
-            address[f->depth - 1u]++;
-        address[f->depth] = UINT32_MAX; /* its first child makes that 0 */
-        if (t->wanted == NULL || t->wanted(t->self, f, address))
-            put_frame(run->out, t, f, address);
+        advance(t, f);
+        if (!f->hidden)
+            put_frame(run->out, t, f, t->address);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -12,9 +13,11 @@
 
 #include "base/host/clock.h"
 
-int node_js_process_start(struct node_js_process *p, const char *program)
+int node_js_process_start(struct node_js_process *p, const char *program, uint64_t scale)
 {
-    char *const arguments[] = {"tandem-js", NULL}, *const environment[] = {NULL};
+    char factor[24];
+    (void)snprintf(factor, sizeof factor, "%llu", (unsigned long long)scale);
+    char *const arguments[] = {"tandem-js", factor, NULL}, *const environment[] = {NULL};
     posix_spawn_file_actions_t actions;
     int ends[2];
     pid_t pid = 0;

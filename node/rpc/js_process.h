@@ -14,8 +14,9 @@ struct node_js_process {
     uint8_t *reply;       /* owned */
 };
 
-/* The process inherits no environment and no file but its socket.  0, or an errno. */
-int node_js_process_start(struct node_js_process *p, const char *program);
+/* The process inherits no environment and no file but its socket.  0, or an errno.  `scale`
+ * multiplies its memory and processor time. */
+int node_js_process_start(struct node_js_process *p, const char *program, uint64_t scale);
 /* Sends a message and waits for the next one, which is not empty and is valid until the next call.
  * TD_E_CANCELLED: the deadline; TD_E_LIMIT: longer than reply_max; TD_E_IO: the process ended;
  * TD_E_NOMEM. */

@@ -71,7 +71,10 @@ static bool put_answer(struct node_js_trace *t, struct node_text *out, uint8_t k
     }
     t->metered += exec_state_memory(state) - metered;
     exec_state_memory_add(state, metered - exec_state_memory(state)); /* the run is not charged */
-    node_rpc_fail_error(t->run->c, t->metered > METERED_MAX ? TD_E_LIMIT : exec_state_error(state),
+    node_rpc_fail_error(t->run->c,
+                        t->metered > METERED_MAX * node_rpc_scale(t->run->c->rpc)
+                            ? TD_E_LIMIT
+                            : exec_state_error(state),
                         "the tracer's db");
     return out->len > 0;
 }
@@ -99,7 +102,7 @@ static struct td_bytes flush(struct node_js_trace *t)
         const enum td_error err =
             out->failed ? TD_E_LIMIT
                         : node_js_process_ask(&t->process, &reply, td_bytes_of(out->ptr, out->len),
-                                              NODE_RPC_ANSWER_BYTES_MAX);
+                                              c->rpc->backend.answer_bytes_max);
         fail(c, err);
         if (err != TD_OK)
             break;
@@ -261,7 +264,8 @@ static int put_json(const char *bytes, size_t len, void *out)
 static void start(struct node_js_trace *t)
 {
     struct node_rpc_call *c = t->run->c;
-    const int error = node_js_process_start(&t->process, c->rpc->backend.js_program);
+    const int error =
+        node_js_process_start(&t->process, c->rpc->backend.js_program, node_rpc_scale(c->rpc));
     if (error != 0)
         node_rpc_fail(c, NODE_RPC_INTERNAL,
                       "cannot start tandem-js, which belongs beside tandem: %s", strerror(error));

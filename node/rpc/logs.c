@@ -190,6 +190,9 @@ struct search {
     uint64_t *heights;        /* [NODE_RPC_LOG_BLOCKS_MAX] */
 };
 
+/* By these words graph-node knows to ask for fewer blocks.  It repeats any other query for ever. */
+#define RANGE_TOO_LARGE " (block range too large)"
+
 static bool is_late(const struct search *s)
 {
     return td_clock_mono_ns(&s->c->rpc->backend.clock) >= s->deadline_ns;
@@ -199,7 +202,8 @@ static bool in_time(struct search *s)
 {
     if (!is_late(s))
         return true;
-    node_rpc_fail(s->c, NODE_RPC_LIMIT, "query takes longer than 5 s: ask for fewer blocks");
+    node_rpc_fail(s->c, NODE_RPC_LIMIT,
+                  "query takes longer than 5 s: ask for fewer blocks" RANGE_TOO_LARGE);
     return false;
 }
 
@@ -263,22 +267,27 @@ static void put_block(struct node_text *out, const struct node_rpc_criteria *k,
 }
 
 /* The logs of block `height`, which began at out.len `before`, exceed a limit. */
-static void overflow(struct node_rpc_call *c, uint64_t height, size_t before, uint64_t *next)
+static void overflow(const struct search *s, uint64_t height, size_t before, uint64_t *next)
 {
-    if (next == NULL) {
-        node_rpc_fail(
-            c, NODE_RPC_LIMIT,
-            "query returns more than %u logs or 16 MiB: ask for fewer blocks, addresses or topics",
-            NODE_RPC_LOGS_MAX);
-    } else if (before > 1u || c->out.max < NODE_RPC_ANSWER_BYTES_MAX / 2u) {
+    struct node_rpc_call *c = s->c;
+    const size_t most = c->rpc->backend.answer_bytes_max;
+    if (next == NULL && s->from == s->to) {
+        node_rpc_answer(c); /* names the option */
+    } else if (next == NULL) {
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "query returns more than %u logs or %zu MiB: ask for fewer blocks, addresses "
+                      "or topics" RANGE_TOO_LARGE,
+                      NODE_RPC_LOGS_MAX, most >> 20);
+    } else if (before > 1u || c->out.max < most / 2u) {
         c->out.len = before;
         c->out.failed = before == 0;
         *next = height;
     } else {
         node_rpc_fail(c, NODE_RPC_LIMIT,
                       "the logs of block %" PRIu64
-                      " exceed 16 MiB and are skipped: narrow the filter",
-                      height);
+                      " exceed %zu MiB and are skipped: narrow the filter, or raise the node's "
+                      "rpc.max_answer_bytes",
+                      height, most >> 20);
         *next = height + 1u;
     }
 }
@@ -303,7 +312,7 @@ static uint64_t put_blocks(struct search *s, const struct node_rpc_criteria *k, 
         if (c->done)
             return s->from;
         if (c->out.failed || (!partial && s->from < s->to && count > NODE_RPC_LOGS_MAX)) {
-            overflow(c, n, before, partial ? &n : NULL);
+            overflow(s, n, before, partial ? &n : NULL);
             return n;
         }
     }
@@ -319,7 +328,8 @@ bool node_rpc_put_logs(struct node_rpc_call *c, const struct node_rpc_criteria *
                        .deadline_ns = td_clock_mono_ns(&c->rpc->backend.clock) + NODE_RPC_CALL_NS};
     enum td_error err;
     if (from <= to && to - from >= NODE_RPC_LOG_BLOCKS_MAX) {
-        node_rpc_fail(c, NODE_RPC_LIMIT, "range of %" PRIu64 " blocks: at most %u at a time",
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "range of %" PRIu64 " blocks: at most %u at a time" RANGE_TOO_LARGE,
                       to - from + 1u, NODE_RPC_LOG_BLOCKS_MAX);
         return false;
     }

@@ -215,7 +215,10 @@ static void estimate_fee(struct node_rpc_call *c)
         return;
     const struct exec_u256 base_fee =
         run.stage.overridden.base_fee ? run.stage.env.base_fee : after.cursor.base_fee;
-    if (exec_u256_mul_checked(&fee, &gas, &base_fee)) {
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const bool current = run.stage.state.number + 1u >= b->heads(b->self).latest;
+    const struct exec_u256 tip = exec_u256_of(current ? node_rpc_backlog_tip(b) : 0);
+    if (exec_u256_add(&fee, &base_fee, &tip) || exec_u256_mul_checked(&fee, &gas, &fee)) {
         node_rpc_bad(c, (struct node_rpc_place){3, "baseFeePerGas"}, "the fee exceeds 256 bits");
         return;
     }
@@ -228,6 +231,8 @@ static void estimate_fee(struct node_rpc_call *c)
     put_quantity(&c->out, "pubdataGas", r->pubdata_gas);
     node_text_key(&c->out, "baseFeePerGas");
     node_text_u256(&c->out, &base_fee);
+    node_text_key(&c->out, "backlogTipPerGas");
+    node_text_u256(&c->out, &tip);
     node_text_key(&c->out, "fee");
     node_text_u256(&c->out, &fee);
     node_text_close(&c->out, '}');

@@ -12,7 +12,7 @@
 
 struct config {
     struct node_tracer tracer;
-    uint64_t timeout_ns; /* of each transaction */
+    uint64_t timeout_ns, timeout_ns_max; /* of each transaction */
     struct node_text result;
     struct node_js_trace *script; /* or NULL */
 };
@@ -45,6 +45,7 @@ static void read_timeout(struct node_rpc_call *c, size_t i, const json_t *v, str
 {
     if (v == NULL)
         return;
+    const uint64_t most_ns = out->timeout_ns_max;
     const double ns = json_is_string(v) ? duration_ns(json_string_value(v)) : -1;
     if (ns < 0 && json_is_string(v))
         node_rpc_fail(c, NODE_RPC_SERVER, "time: invalid duration \"%.64s\": want one such as 10s",
@@ -52,7 +53,7 @@ static void read_timeout(struct node_rpc_call *c, size_t i, const json_t *v, str
     else if (ns < 0)
         node_rpc_bad(c, (struct node_rpc_place){i, "timeout"}, "want a duration such as 10s");
     else
-        out->timeout_ns = ns < (double)NODE_RPC_REQUEST_NS ? (uint64_t)ns : NODE_RPC_REQUEST_NS;
+        out->timeout_ns = ns < (double)most_ns ? (uint64_t)ns : most_ns;
 }
 
 /* `disable` is go-ethereum's earlier name for the opposite. */
@@ -153,13 +154,13 @@ static const struct kind MUX = {"muxTracer", sizeof(struct mux), NULL, mux_begin
 static const struct kind NAMED[] = {
     {"callTracer", sizeof(struct node_call_trace), read_calls, node_call_trace_begin,
      node_call_trace_end},
-    {"flatCallTracer", sizeof(struct node_flat_trace), read_flat, node_call_trace_begin,
+    {"flatCallTracer", sizeof(struct node_flat_trace), read_flat, node_flat_trace_begin,
      node_flat_trace_end},
     {"prestateTracer", sizeof(struct node_prestate_trace), read_prestate, node_prestate_trace_begin,
      node_prestate_trace_end},
     {"erc7562Tracer", sizeof(struct node_erc7562_trace), node_erc7562_trace_read,
      node_erc7562_trace_begin, node_erc7562_trace_end},
-    {"4byteTracer", sizeof(struct node_call_trace), NULL, node_call_trace_begin,
+    {"4byteTracer", sizeof(struct node_call_trace), NULL, node_call_trace_begin_selectors,
      node_call_trace_end_selectors},
     {"keccak256PreimageTracer", sizeof(struct node_preimage_trace), NULL, node_preimage_trace_begin,
      node_preimage_trace_end},
@@ -231,11 +232,14 @@ static void read_mux(struct node_rpc_call *c, size_t i, const json_t *own, struc
     }
 }
 
-static bool read_config(struct node_rpc_call *c, size_t i, struct config *out)
+/* `scale` multiplies the times. */
+static bool read_config(struct node_rpc_call *c, size_t i, uint64_t scale, struct config *out)
 {
     const json_t *o = node_rpc_param(c, i), *tracer = node_rpc_member(o, "tracer"),
                  *own = node_rpc_member(o, "tracerConfig");
-    *out = (struct config){.timeout_ns = NODE_RPC_CALL_NS, .result = node_trace_text(c)};
+    *out = (struct config){.timeout_ns = scale * NODE_RPC_CALL_NS,
+                           .timeout_ns_max = scale * NODE_RPC_REQUEST_NS,
+                           .result = node_trace_text(c)};
     if (tracer != NULL && !json_is_string(tracer))
         node_rpc_bad(c, (struct node_rpc_place){i, "tracer"}, "want a name or a script");
     if (!node_rpc_is_blank(node_rpc_member(o, "overrides")))
@@ -305,7 +309,7 @@ static void trace_transaction(struct node_rpc_call *c)
     struct node_block block;
     const struct node_receipt *receipt;
     if (!node_rpc_params(c, 1, 2) || !node_rpc_param_hash(c, 0, &hash) ||
-        !read_config(c, 1, &config))
+        !read_config(c, 1, node_rpc_scale(c->rpc), &config))
         return;
     enum td_error err = node_rpc_find_tx(c, &hash, &block, &receipt);
     if (err == TD_E_NOTFOUND)
@@ -318,7 +322,7 @@ static void trace_block(struct node_rpc_call *c, const struct node_rpc_block_ref
 {
     struct config config;
     struct node_block block;
-    if (!read_config(c, 1, &config))
+    if (!read_config(c, 1, node_rpc_scale(c->rpc), &config))
         return;
     if (ref->pending) { /* it has no transactions */
         node_text_raw(&config.result, "[]");
@@ -364,7 +368,7 @@ static void trace_call(struct node_rpc_call *c)
     struct node_rpc_stage stage;
     struct config config;
     const json_t *o = node_rpc_param(c, 2), *index = node_rpc_member(o, "txIndex");
-    if (!node_rpc_params(c, 1, 3) || !read_config(c, 2, &config) || !has_block(c, 1) ||
+    if (!node_rpc_params(c, 1, 3) || !read_config(c, 2, 1, &config) || !has_block(c, 1) ||
         !node_rpc_stage_init(&stage, c,
                              (struct node_rpc_value){2, node_rpc_member(o, "stateOverrides")},
                              (struct node_rpc_value){2, node_rpc_member(o, "blockOverrides")}))

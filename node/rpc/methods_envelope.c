@@ -11,6 +11,7 @@ static void put_offer(struct node_text *t, const struct envelope_offer *offer)
     node_text_put_quantity(t, "threshold", bft_sharing_threshold(&list->sharing));
     node_text_put_quantity(t, "gasMax", offer->gas_max);
     node_text_put_quantity(t, "baseFeeNext", offer->base_fee);
+    node_text_put_quantity(t, "backlogTip", offer->tip);
     node_text_put_quantity(t, "lastHeight", offer->last_height);
     node_text_key(t, "members");
     node_text_open(t, '[');

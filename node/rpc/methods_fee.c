@@ -5,7 +5,8 @@
  *     gas price          the next block's base fee and that tip, or a margin for rises if more
  *
  * Wallets pay what they are told, and what they pay is read here again.  So only competition for
- * space may raise an answer, and no answer exceeds TIP_MAX. */
+ * space may raise an answer, and not beyond TIP_MAX.  No answer is below the tip that leaders ask
+ * for their backlog of proofs (node/shell/backlog_tip.h). */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,7 +128,7 @@ static struct exec_u256 tip_of_block(struct node_rpc_call *c, uint64_t height)
     return tip;
 }
 
-static struct exec_u256 suggest_tip(struct node_rpc_call *c)
+static struct exec_u256 competitive_tip(struct node_rpc_call *c)
 {
     const uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest;
     struct tip blocks[TIP_BLOCKS] = {{.gas = 0}};
@@ -138,6 +139,11 @@ static struct exec_u256 suggest_tip(struct node_rpc_call *c)
     qsort(blocks, TIP_BLOCKS, sizeof blocks[0], by_wei);
     const struct exec_u256 tip = blocks[TIP_BLOCKS / 2u].wei;
     return exec_u256_is_zero(&tip) ? exec_u256_of(1) : tip;
+}
+
+static struct exec_u256 at_least(struct exec_u256 wei, struct exec_u256 least)
+{
+    return exec_u256_cmp(&wei, &least) < 0 ? least : wei;
 }
 
 static struct exec_u256 next_base_fee(struct node_rpc_call *c)
@@ -163,11 +169,55 @@ static struct exec_u256 risen(struct exec_u256 fee, uint32_t blocks)
     return fee;
 }
 
+struct base_fees {
+    struct exec_u256 latest, next;
+    bool rising;
+};
+
+static struct base_fees base_fees(struct node_rpc_call *c)
+{
+    const uint64_t height = c->rpc->backend.heads(c->rpc->backend.self).latest;
+    struct base_fees f = {.next = next_base_fee(c)};
+    struct node_block block;
+    f.latest = node_rpc_load(c, height, false, false, &block) == TD_OK ? block.base_fee : f.next;
+    f.rising = exec_u256_cmp(&f.next, &f.latest) > 0;
+    return f;
+}
+
+/* Base fees are at most 2^128, so this sum of a few cannot overflow. */
+static struct exec_u256 sum(struct exec_u256 a, struct exec_u256 b)
+{
+    (void)exec_u256_add(&a, &a, &b);
+    return a;
+}
+
+/* The base fee that a price survives. */
+static struct exec_u256 covered(const struct node_rpc_call *c, const struct base_fees *f)
+{
+    const uint32_t delay = c->request->encrypted ? 1u : 0u; /* an envelope opens a block later */
+    return risen(f->next, (f->rising ? RISES_WHILE_RISING : RISES_AT_REST) + delay);
+}
+
+/* viem's fee cap is the tip and 1.2 times the newest base fee, and an envelope needs 9/8 of the
+ * next one.  While the fee rises, only the tip can make up for that. */
+static struct exec_u256 room_for_envelope(struct node_rpc_call *c)
+{
+    const struct base_fees f = base_fees(c);
+    const struct exec_u256 five = exec_u256_of(5), needed = risen(f.next, RISES_AT_REST + 1u);
+    struct exec_u256 fifth, room;
+    exec_u256_div(&fifth, &f.latest, &five);
+    const struct exec_u256 cap = sum(f.latest, fifth);
+    return !f.rising || exec_u256_sub(&room, &needed, &cap) ? exec_u256_of(0) : room;
+}
+
 static void max_priority_fee(struct node_rpc_call *c)
 {
     if (!node_rpc_params(c, 0, 0))
         return;
-    struct exec_u256 tip = suggest_tip(c);
+    struct exec_u256 least = exec_u256_of(node_rpc_backlog_tip(&c->rpc->backend));
+    if (c->request->encrypted)
+        least = sum(least, room_for_envelope(c));
+    const struct exec_u256 tip = at_least(competitive_tip(c), least);
     node_rpc_answer_u256(c, &tip);
 }
 
@@ -175,21 +225,12 @@ static void gas_price(struct node_rpc_call *c)
 {
     if (!node_rpc_params(c, 0, 0))
         return;
-    const uint64_t height = c->rpc->backend.heads(c->rpc->backend.self).latest;
-    const struct exec_u256 next = next_base_fee(c);
-    struct node_block latest;
-    if (node_rpc_load(c, height, false, false, &latest) != TD_OK)
-        latest.base_fee = next;
-    const bool rising = exec_u256_cmp(&next, &latest.base_fee) > 0;
-    const uint32_t delay = c->request->encrypted ? 1u : 0u; /* an envelope opens a block later */
-    const struct exec_u256 covered =
-        risen(next, (rising ? RISES_WHILE_RISING : RISES_AT_REST) + delay);
+    const struct base_fees f = base_fees(c);
     /* eth_estimateGas tries the price on the newest block, so a falling fee counts as that one's.
      * The margin is paid as a tip and read again: added to the tip, it would feed on itself. */
-    struct exec_u256 price = suggest_tip(c);
-    if (exec_u256_add(&price, &price, rising ? &next : &latest.base_fee) ||
-        exec_u256_cmp(&price, &covered) < 0)
-        price = covered;
+    const struct exec_u256 price =
+        at_least(sum(competitive_tip(c), f.rising ? f.next : f.latest),
+                 sum(covered(c, &f), exec_u256_of(node_rpc_backlog_tip(&c->rpc->backend))));
     node_rpc_answer_u256(c, &price);
 }
 
@@ -301,10 +342,14 @@ static void put_rewards(struct node_rpc_call *c, struct history *h, const struct
     node_rpc_fail_error(c, read_tips(c, block, &tips, &count), "transactions");
     if (c->done)
         return;
+    /* Wallets compute their tip from the recent blocks, which are empty while all wait. */
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const bool recent = block->header.height + HISTORY_BLOCKS_MAX > b->heads(b->self).latest;
+    const struct exec_u256 least = exec_u256_of(recent ? node_rpc_backlog_tip(b) : 0);
     node_text_item(&h->rewards);
     node_text_open(&h->rewards, '[');
     for (uint32_t i = 0; i < h->percent_count; i++) {
-        struct exec_u256 wei = percentile(tips, count, h->percents[i]);
+        struct exec_u256 wei = at_least(percentile(tips, count, h->percents[i]), least);
         node_text_item(&h->rewards);
         node_text_u256(&h->rewards, &wei);
     }
@@ -388,9 +433,9 @@ static void fee_history(struct node_rpc_call *c)
         node_rpc_answer(c);
         return;
     }
-    node_text_init(&h.fees, NODE_RPC_ANSWER_BYTES_MAX);
-    node_text_init(&h.ratios, NODE_RPC_ANSWER_BYTES_MAX);
-    node_text_init(&h.rewards, NODE_RPC_ANSWER_BYTES_MAX);
+    node_text_init(&h.fees, c->out.max);
+    node_text_init(&h.ratios, c->out.max);
+    node_text_init(&h.rewards, c->out.max);
     put_blocks(c, &h);
     if (!c->done) {
         node_text_open(&c->out, '{');

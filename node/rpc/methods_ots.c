@@ -276,13 +276,13 @@ static void put_operation(struct node_text *t, const struct node_call_frame *f)
     node_text_close(t, '}');
 }
 
-static void answer_frames(struct node_rpc_call *c,
+static void answer_frames(struct node_rpc_call *c, enum node_call_bytes bytes,
                           void (*put)(struct node_text *t, const struct node_call_frame *f))
 {
     struct node_block block;
     const struct node_receipt *receipt = find_tx(c, &block);
     const struct node_call_frame *f =
-        receipt == NULL ? NULL : node_rpc_call_tree(c, &block, receipt);
+        receipt == NULL ? NULL : node_rpc_call_tree(c, &block, receipt, bytes);
     if (f == NULL)
         return;
     node_text_open(&c->out, '[');
@@ -294,12 +294,12 @@ static void answer_frames(struct node_rpc_call *c,
 
 static void trace_transaction(struct node_rpc_call *c)
 {
-    answer_frames(c, put_call);
+    answer_frames(c, NODE_CALL_BYTES_ALL, put_call);
 }
 
 static void get_internal_operations(struct node_rpc_call *c)
 {
-    answer_frames(c, put_operation);
+    answer_frames(c, NODE_CALL_BYTES_NONE, put_operation);
 }
 
 static void get_transaction_error(struct node_rpc_call *c)
@@ -307,7 +307,8 @@ static void get_transaction_error(struct node_rpc_call *c)
     struct node_block block;
     const struct node_receipt *receipt = find_tx(c, &block);
     const bool reverted = receipt != NULL && receipt->status == EXEC_REVERT;
-    const struct node_call_frame *top = reverted ? node_rpc_call_tree(c, &block, receipt) : NULL;
+    const struct node_call_frame *top =
+        reverted ? node_rpc_call_tree(c, &block, receipt, NODE_CALL_BYTES_TOP) : NULL;
     const struct td_bytes data = top == NULL ? td_bytes_of(NULL, 0) : top->output;
     if (!c->done)
         node_text_hex(&c->out, data.ptr, data.len);

@@ -19,7 +19,7 @@ static void put_block(struct node_rpc_call *c, const struct node_block *block,
                       const struct node_receipt *only, struct node_tracer tracer)
 {
     if (block->receipt_count > 0)
-        (void)node_rpc_trace_block(c, block, only, tracer, NODE_RPC_CALL_NS);
+        (void)node_rpc_trace_block(c, block, only, tracer, node_rpc_block_ns(c->rpc));
 }
 
 /* Answers with an array of what the tracer writes, or else with its one value or null. */
@@ -82,7 +82,7 @@ static uint64_t read_count(struct node_rpc_call *c, struct node_rpc_place at, co
 static struct node_tracer lister(struct node_flat_trace *flat)
 {
     return (struct node_tracer){
-        .self = flat, .begin = node_call_trace_begin, .end = node_flat_trace_put};
+        .self = flat, .begin = node_flat_trace_begin, .end = node_flat_trace_put};
 }
 
 static void trace_block(struct node_rpc_call *c)
@@ -264,7 +264,7 @@ struct replay {
 static struct exec_tracer replay_begin(void *self, const struct node_trace_run *run)
 {
     struct replay *r = self;
-    r->fan = (struct node_trace_fan){1, {node_call_trace_begin(&r->flat.calls, run)}};
+    r->fan = (struct node_trace_fan){1, {node_flat_trace_begin(&r->flat, run)}};
     if (r->with_state)
         r->fan.hooks[r->fan.count++] = node_prestate_trace_begin(&r->state, run);
     if (r->with_vm)

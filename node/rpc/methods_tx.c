@@ -90,8 +90,10 @@ static void read_raw(struct node_rpc_call *c)
         return;
     node_chain_lock(b->chain);
     const uint32_t version = exec_cursor_version(node_chain_cursor(b->chain));
-    const struct exec_u256 base_fee = node_chain_cursor(b->chain)->base_fee;
+    struct exec_u256 due = node_chain_cursor(b->chain)->base_fee;
     node_chain_unlock(b->chain);
+    const struct exec_u256 asked = exec_u256_of(node_rpc_backlog_tip(b));
+    (void)exec_u256_add(&due, &due, &asked); /* a base fee is at most 2^128 */
     if (raw.len == 0 || (raw.len == 1 && raw.ptr[0] < 0x80u)) {
         node_rpc_fail(c, NODE_RPC_SERVER, "typed transaction too short");
         return;
@@ -106,7 +108,7 @@ static void read_raw(struct node_rpc_call *c)
         !judge(c, &s->tx, exec_tx_decode(&s->tx, &s->arena, s->raw, b->genesis->chain_id)))
         return;
     if (judge(c, &s->tx, exec_tx_admit(&b->genesis->params, version, &s->tx)) &&
-        check_fee(c, &s->tx, &base_fee))
+        check_fee(c, &s->tx, &due))
         c->signed_tx = &s->tx;
 }
 

@@ -6,7 +6,7 @@
 #include "node/rpc/format.h"
 #include "node/rpc/params.h"
 
-/* Of one answer: bytes that can still print below NODE_RPC_ANSWER_BYTES_MAX. */
+/* Of one answer: bytes that can still print below NODE_RPC_ANSWER_BYTES_DEFAULT. */
 #define SNAPSHOT_BYTES_MAX (6u << 20)
 
 static void status(struct node_rpc_call *c)

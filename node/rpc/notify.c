@@ -360,10 +360,9 @@ static void start_tell(struct node_rpc *r)
     k->job = (struct node_rpc_job){.work = tell_work, .done = tell_done, .drop = tell_drop};
     k->rpc = r;
     k->height = t->told;
-    node_text_init(&k->head, NODE_RPC_ANSWER_BYTES_MAX);
+    node_text_init(&k->head, NODE_RPC_ANSWER_BYTES_DEFAULT);
     node_text_init(&k->logs,
-                   ROUND_BYTES +
-                       3u * (size_t)NODE_RPC_ANSWER_BYTES_MAX); /* below a connection's queue */
+                   ROUND_BYTES + 3u * r->backend.answer_bytes_max); /* below a connection's queue */
     listen_in(k, t);
     t->busy = true;
     (void)node_rpc_pool_add(&r->pool, &k->job, true);

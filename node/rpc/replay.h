@@ -9,7 +9,9 @@
 
 #include "node/rpc/state.h"
 
-#define NODE_RPC_TRACE_LATE "execution timeout: the option timeout gives a trace up to 30 s"
+#define NODE_RPC_TRACE_LATE                                                                        \
+    "execution timeout: the option timeout gives a trace up to 30 s, and a higher "                \
+    "rpc.max_answer_bytes on the node gives a block more"
 
 struct node_rpc_watcher {
     void *self;

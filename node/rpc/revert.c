@@ -109,6 +109,14 @@ struct td_bytes node_rpc_run_text(struct node_rpc_call *c, const char *prefix,
     return td_bytes_of(text, head + reason.len + strlen(tail));
 }
 
+/* Halts that go-ethereum lacks, and that every node gives for the same call on the same block. */
+static bool is_own_halt(enum exec_status status)
+{
+    return status == EXEC_OUT_OF_NATIVE || status == EXEC_STATE_FULL ||
+           status == EXEC_STORAGE_CLOSED ||
+           (status >= EXEC_FAULT_HEADER && status <= EXEC_FAULT_HOST_CALL);
+}
+
 void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *run,
                        const struct node_failure *top)
 {
@@ -119,6 +127,9 @@ void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *r
              strstr(node_failure_text(top, EXEC_OUT_OF_GAS), "out of gas") == NULL)
         /* Without these words graph-node retries for ever. */
         node_rpc_fail(c, NODE_RPC_SERVER, "%.*s: out of gas", (int)text.len,
+                      (const char *)text.ptr);
+    else if (is_own_halt(run->receipt.status)) /* nor does it know Tandem's own words */
+        node_rpc_fail(c, NODE_RPC_SERVER, "%.*s: VM execution error", (int)text.len,
                       (const char *)text.ptr);
     else
         node_rpc_fail_bytes(c, NODE_RPC_SERVER, text, NULL);

@@ -282,6 +282,8 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
         return TD_E_NOMEM;
     json_object_seed(0); /* before there are threads */
     r->backend = *options->backend;
+    if (r->backend.answer_bytes_max == 0)
+        r->backend.answer_bytes_max = NODE_RPC_ANSWER_BYTES_DEFAULT;
     if (r->backend.gas_cap == 0)
         r->backend.gas_cap = NODE_RPC_GAS_CAP_DEFAULT;
     r->log = options->log;

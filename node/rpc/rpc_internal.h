@@ -6,7 +6,7 @@
  *
  * 1. A call belongs to one thread at a time, and goes from one to the next under the pool's lock.
  * 2. A call without an answer after its last part is a bug of its method: it is answered -32603.
- * 3. The calls of a request share one allowance of NODE_RPC_ANSWER_BYTES_MAX for answers, as much
+ * 3. The calls of a request share one allowance of backend.answer_bytes_max for answers, as much
  *    again for what the loop copies for them, and NODE_RPC_REQUEST_NS of the workers' time. */
 #pragma once
 
@@ -21,7 +21,6 @@
 #include "node/rpc/scan.h"
 #include "node/rpc/text.h"
 
-#define NODE_RPC_ANSWER_BYTES_MAX (16u << 20)
 #define NODE_RPC_LOG_BLOCKS_MAX 10000u
 #define NODE_RPC_LOGS_MAX 20000u
 #define NODE_RPC_CALL_NS UINT64_C(5000000000)
@@ -183,6 +182,20 @@ struct node_rpc {
     struct node_indexer *indexer; /* NULL: no address index */
     const struct td_log *log;
 };
+
+/* Gives how many times the default an answer may be.  Stored blocks get as many times the usual
+ * time and memory, so that one option makes any of them readable. */
+static inline uint64_t node_rpc_scale(const struct node_rpc *r)
+{
+    return (r->backend.answer_bytes_max + NODE_RPC_ANSWER_BYTES_DEFAULT - 1u) /
+           NODE_RPC_ANSWER_BYTES_DEFAULT;
+}
+
+/* Gives the nanoseconds that the trace of a stored block may take. */
+static inline uint64_t node_rpc_block_ns(const struct node_rpc *r)
+{
+    return node_rpc_scale(r) * NODE_RPC_CALL_NS;
+}
 
 /* ---- answers (calls.c).  The first one stays; `c->done` says that there is one. */
 

@@ -131,13 +131,13 @@ struct exec_tracer node_trace_fan_hooks(struct node_trace_fan *fan)
 
 /* ---- transactions of a block */
 
-/* The state before `block`, with the time of any call unless the options ask for more. */
+/* The state before `block`, with the time of a block unless the options ask for more. */
 static void state_before(struct node_rpc_state *out, struct node_rpc_call *c,
                          const struct node_block *block, uint64_t timeout_ns)
 {
     node_rpc_state_init(out, &c->rpc->backend, &c->worker->state_arena, block->header.height - 1u);
-    if (timeout_ns > NODE_RPC_CALL_NS)
-        out->deadline_ns += timeout_ns - NODE_RPC_CALL_NS;
+    const uint64_t block_ns = node_rpc_block_ns(c->rpc);
+    out->deadline_ns += (timeout_ns > block_ns ? timeout_ns : block_ns) - NODE_RPC_CALL_NS;
 }
 
 struct block_watch {

@@ -43,7 +43,7 @@ struct node_text node_trace_text(const struct node_rpc_call *c);
 void node_trace_answer(struct node_rpc_call *c, struct node_text *result);
 
 /* Traces `only`, or if that is NULL every transaction of `block`, which has payload and receipts.
- * Each gets timeout_ns; all together get that or NODE_RPC_CALL_NS, whichever is more.  False:
+ * Each gets timeout_ns; all together get that or node_rpc_block_ns, whichever is more.  False:
  * answered. */
 bool node_rpc_trace_block(struct node_rpc_call *c, const struct node_block *block,
                           const struct node_receipt *only, struct node_tracer tracer,

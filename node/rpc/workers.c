@@ -22,10 +22,12 @@ enum td_error node_rpc_worker_init(struct node_rpc_worker *w, struct node_rpc *r
 {
     *w = (struct node_rpc_worker){.rpc = r};
     size_t vm = exec_evm_arena_bytes(r->backend.gas_cap);
+    const size_t traced = r->backend.answer_bytes_max; /* what a tracer holds until it prints it */
     w->parts = calloc(r->batch_max, sizeof *w->parts);
-    enum td_error err = w->parts == NULL ? TD_E_NOMEM : td_mem_arena_new(&w->arena, ARENA_BYTES);
+    enum td_error err =
+        w->parts == NULL ? TD_E_NOMEM : td_mem_arena_new(&w->arena, ARENA_BYTES + traced);
     if (err == TD_OK)
-        err = td_mem_arena_new(&w->state_arena, STATE_BYTES);
+        err = td_mem_arena_new(&w->state_arena, STATE_BYTES + traced);
     if (err == TD_OK)
         err = td_mem_arena_new(&w->vm_arena, vm);
     if (err != TD_OK)

@@ -11,6 +11,11 @@ static struct node_rpc_heads heads(void *self)
                                    .finalized = atomic_load(&r->finalized)};
 }
 
+static uint64_t backlog_tip(void *self)
+{
+    return node_shell_backlog_tip(((struct run *)self)->shell);
+}
+
 static struct node_mempool *mempool(void *self)
 {
     return node_shell_mempool(((struct run *)self)->shell);
@@ -85,6 +90,7 @@ void run_backend(struct run *r)
         .secp = r->o.secp,
         .clock = r->clock,
         .heads = heads,
+        .backlog_tip = backlog_tip,
         .mempool = mempool,
         .submit = submit,
         .status = status,
@@ -98,6 +104,8 @@ void run_backend(struct run *r)
         r->backend.js_program = path;
     }
     r->backend.address_index = node_config_boolean(r->o.config, NODE_OPT_STORAGE_ADDRESS_INDEX);
+    r->backend.answer_bytes_max =
+        (size_t)node_config_number(r->o.config, NODE_OPT_RPC_MAX_ANSWER_BYTES);
     r->backend.gas_cap = (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_GAS_CAP);
     r->backend.tx_fee_cap_wei = (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_TX_FEE_CAP);
     r->backend.sync_timeout_ms =

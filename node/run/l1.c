@@ -1,4 +1,4 @@
-/* How far L1 is, as `tandem settle` says it beside this process, and the back-pressure of that. */
+/* How far L1 is, by the watcher, and what `tandem settle` says of its work beside this process. */
 #include <stdio.h>
 #include <string.h>
 
@@ -54,36 +54,6 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
     node_l1_page_decode(&r->l1_page, json_object_get(status, "client"), now);
 }
 
-static bool lags(const struct run *r, uint64_t height, enum node_option most)
-{
-    uint64_t blocks = (uint64_t)node_config_number(r->o.config, most);
-    return blocks > 0 && node_shell_head(r->shell) > height + blocks;
-}
-
-/* What L1 has not got rests on the quorum alone: that must not grow without end. */
-static void press_back(struct run *r, bool was_paused, const struct node_settling *s)
-{
-    /* Of blocks before its snapshot a node cannot tell whether L1 has proven them. */
-    const uint64_t oldest = node_shell_oldest(r->shell), safe = atomic_load(&r->safe),
-                   proven = oldest > safe ? oldest - 1u : safe;
-    const uint64_t most = r->backlog.bound, day_units = s->day_units;
-    uint64_t units = node_shell_unproven_units(r->shell, s->batches.proven);
-    if (r->backlog.known && r->backlog.units < units) /* `tandem settle` may have stopped */
-        units = r->backlog.units;
-    r->settling.unproven_units = units;
-    r->settling.paused = (most > 0 && (units > most || (day_units > 0 && units > day_units))) ||
-                         lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
-                         lags(r, proven, NODE_OPT_PROVER_MAX_LAG_BLOCKS);
-    node_mempool_pause(node_shell_mempool(r->shell),
-                       r->settling.paused || r->o.genesis->era.read_only);
-    if (r->settling.paused != was_paused)
-        TD_LOG(r->o.log, TD_LOG_INFO, "l1",
-               was_paused ? "L1 has caught up: transactions are taken again"
-                          : "L1 is too far behind: no new transactions are taken",
-               TD_LOG_U64("committed", r->settling.committed),
-               TD_LOG_U64("safe", atomic_load(&r->safe)), TD_LOG_U64("unproven_units", units));
-}
-
 /* `tandem settle` has a log of its own, but cannot report there that it does not run. */
 static void log_held_up(struct run *r)
 {
@@ -125,27 +95,36 @@ static void miss_status(struct run *r)
         r->settles = true;
 }
 
-void run_look_at_l1(struct run *r)
+/* Returns the native units that its provers do in a day, or 0. */
+static uint64_t look_at_settle(struct run *r)
 {
-    const bool was_paused = r->settling.paused;
-    struct node_settling s;
+    struct node_settling s = {.day_units = 0};
     char path[4096];
-    r->backlog = node_shell_backlog(r->shell);
     if (r->o.archive == NULL ||
         snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, r->o.archive) >= (int)sizeof path)
-        return;
+        return 0;
     json_t *status = node_json_load_file(path, 0, NULL); /* NULL: there is none yet */
-    if (node_settling_decode(&s, status) == TD_OK) {
+    const bool read = node_settling_decode(&s, status) == TD_OK;
+    if (read) {
         r->settles = true;
         r->settled_ms = s.time_ms;
-        raise_to(&r->safe, s.safe_block, node_shell_head(r->shell));
-        raise_to(&r->finalized, s.sure_block, node_shell_head(r->shell));
         show(r, &s, status);
-        press_back(r, was_paused, &s);
     } else {
         miss_status(r);
     }
     if (r->settles)
         log_held_up(r);
     json_decref(status);
+    return read ? s.day_units : 0;
+}
+
+void run_look_at_l1(struct run *r)
+{
+    const struct node_shell_l1 *l1 = r->o.l1;
+    if (l1 != NULL && l1->progress != NULL) {
+        const struct node_l1_progress p = l1->progress(l1->ctx);
+        raise_to(&r->safe, p.safe_block, node_shell_head(r->shell));
+        raise_to(&r->finalized, p.final_block, node_shell_head(r->shell));
+    }
+    r->backlog = node_shell_backlog(r->shell, look_at_settle(r));
 }

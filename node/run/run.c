@@ -94,6 +94,8 @@ static int start_shell(struct run *r, FILE *err)
         .l1 = r->o.l1,
         .upgrade = upgrade_of(c),
         .max_lag_units = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_UNITS),
+        .max_uncommitted_blocks = (uint64_t)node_config_number(c, NODE_OPT_L1_MAX_LAG_BLOCKS),
+        .max_unproven_blocks = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_BLOCKS),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,
         .name = r->o.name,
@@ -198,6 +200,7 @@ static int start_rpc(struct run *r, FILE *err)
     struct node_http_options http = {
         .max_conns = r->descriptors.rpc_conns,
         .max_body_bytes = (uint64_t)node_config_number(c, NODE_OPT_RPC_MAX_BODY_BYTES),
+        .max_answer_bytes = r->backend.answer_bytes_max,
         .rate_per_ip = (uint32_t)node_config_number(c, NODE_OPT_RPC_RATE_PER_IP),
         .hosts = r->rpc_hosts,
         .host_count = run_texts(r, r->rpc_hosts, NODE_OPT_RPC_ALLOWED_HOSTS),

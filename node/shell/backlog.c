@@ -5,6 +5,8 @@
 #include "base/core/assert.h"
 #include "chain/genesis/capacity.h"
 #include "consensus/backlog.h"
+#include "executor/rules.h"
+#include "node/shell/backlog_tip.h"
 
 /* Batches read back at a time, two rows each: some milliseconds of the loop, for four hours or more
  * of production's batches. */
@@ -12,6 +14,9 @@
 #define RECORD_ROOM 4096u /* a header, its state and its record take 721 bytes */
 /* A node has read L1 and counted its batches well within this time of its start. */
 #define GRACE_NS INT64_C(10000000000)
+/* Wallets are told the tip for a backlog that is larger by this part of the bound: five minutes of
+ * the capacity. */
+#define QUOTE_MARGIN_PARTS 64u
 
 struct shell_backlog {
     struct bft_backlog count;
@@ -20,6 +25,9 @@ struct shell_backlog {
     bool deferred;      /* a vote waits for a block to be executed */
     int64_t open_ns;    /* when transactions were last admitted, or the start */
     enum node_backlog_state logged;
+    bool paused;
+    uint64_t tip;                /* asked now */
+    _Atomic uint64_t quoted_tip; /* read by any thread */
 };
 
 bool shell_backlog_new(struct node_shell *s)
@@ -113,6 +121,31 @@ bool shell_backlog_admits_own(struct node_shell *s, uint64_t height, uint64_t l1
            (s->backlog == NULL || judge(s, height, l1_number).state == NODE_BACKLOG_OPEN);
 }
 
+static void set_tip(struct node_shell *s, const struct node_backlog *is)
+{
+    struct shell_backlog *b = s->backlog;
+    const uint64_t per_gas = exec_chain_prices(&s->o.genesis->params, 2).native_per_gas;
+    /* A development chain may never be proven, unless it has named a bound. */
+    const bool asks =
+        is->known && !(s->o.genesis->development && is->bound == NODE_LAG_UNITS_DEFAULT);
+    const uint64_t bound = asks ? is->bound : 0;
+    b->tip = shell_backlog_tip(is->units, bound, per_gas);
+    atomic_store(&b->quoted_tip,
+                 shell_backlog_tip(is->units + bound / QUOTE_MARGIN_PARTS, bound, per_gas));
+    if (s->mempool != NULL)
+        node_mempool_set_tip_min(s->mempool, b->tip, (uint64_t)shell_mono(s));
+}
+
+uint64_t shell_backlog_tip_asked(const struct node_shell *s)
+{
+    return s->backlog == NULL ? 0 : s->backlog->tip;
+}
+
+uint64_t node_shell_backlog_tip(const struct node_shell *s)
+{
+    return s->backlog == NULL ? 0 : atomic_load(&s->backlog->quoted_tip);
+}
+
 void shell_backlog_executed(struct node_shell *s, const struct bft_header *h, uint64_t units)
 {
     struct shell_backlog *b = s->backlog;
@@ -120,6 +153,10 @@ void shell_backlog_executed(struct node_shell *s, const struct bft_header *h, ui
         return;
     bft_backlog_append(&b->count, units, h->end_batch);
     TD_ASSERT(b->count.height == h->height);
+    if (s->o.l1 != NULL && h->tx_count > 0) {
+        const struct node_backlog is = judge(s, h->height + 1u, UINT64_MAX);
+        set_tip(s, &is);
+    }
     if (!b->deferred)
         return;
     b->deferred = false;
@@ -150,7 +187,46 @@ static void log_change(struct node_shell *s, const struct node_backlog *is)
                                                     .field_count = 3});
 }
 
-struct node_backlog node_shell_backlog(struct node_shell *s)
+uint64_t shell_backlog_units(struct node_shell *s, uint64_t proven)
+{
+    count_back_to(s, proven);
+    return bft_backlog_units(&s->backlog->count, proven);
+}
+
+static bool lags(const struct node_shell *s, uint64_t height, uint64_t most_blocks)
+{
+    return most_blocks > 0 && node_shell_head(s) > height + most_blocks;
+}
+
+/* What L1 has not got rests on the quorum alone, so it must not grow without end. */
+static void press_back(struct node_shell *s, struct node_backlog *is, uint64_t day_units)
+{
+    const struct node_shell_l1 *l1 = s->o.l1;
+    struct shell_backlog *b = s->backlog;
+    const struct node_l1_progress p = l1 != NULL && l1->progress != NULL
+                                          ? l1->progress(l1->ctx)
+                                          : (struct node_l1_progress){.known = false};
+    if (!p.known && day_units == 0)
+        return;
+    /* Of blocks before its snapshot a node cannot tell whether L1 has proven them. */
+    const uint64_t oldest = node_shell_oldest(s);
+    const uint64_t proven = oldest > p.safe_block ? oldest - 1u : p.safe_block;
+    const uint64_t counted = shell_backlog_units(s, p.proven);
+    const uint64_t units = is->known && is->units < counted ? is->units : counted;
+    is->committed = p.committed_block;
+    is->unproven_units = units;
+    is->paused = (is->bound > 0 && (units > is->bound || (day_units > 0 && units > day_units))) ||
+                 lags(s, p.committed_block, s->o.max_uncommitted_blocks) ||
+                 lags(s, proven, s->o.max_unproven_blocks);
+    if (is->paused != b->paused)
+        TD_LOG(s->o.log, TD_LOG_INFO, "l1",
+               b->paused ? "L1 has caught up: transactions are taken again"
+                         : "L1 is too far behind: no new transactions are taken",
+               TD_LOG_U64("committed", p.committed_block), TD_LOG_U64("safe", p.safe_block),
+               TD_LOG_U64("unproven_units", units));
+}
+
+struct node_backlog node_shell_backlog(struct node_shell *s, uint64_t day_units)
 {
     const bool follower = td_addr_is_zero(&s->self);
     if (s->backlog == NULL || (follower && s->o.l1 == NULL))
@@ -159,13 +235,10 @@ struct node_backlog node_shell_backlog(struct node_shell *s)
     if (follower && is.state != NODE_BACKLOG_FULL) /* what it cannot tell holds up nobody */
         is.state = NODE_BACKLOG_OPEN;
     log_change(s, &is);
+    set_tip(s, &is);
+    is.tip = s->backlog->tip;
+    press_back(s, &is, day_units);
+    s->backlog->paused = is.paused;
+    node_mempool_pause(s->mempool, is.paused || s->o.genesis->era.read_only);
     return is;
-}
-
-uint64_t node_shell_unproven_units(struct node_shell *s, uint64_t proven)
-{
-    if (s->backlog == NULL)
-        return 0;
-    count_back_to(s, proven);
-    return bft_backlog_units(&s->backlog->count, proven);
 }

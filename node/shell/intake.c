@@ -1,6 +1,7 @@
 #include "node/shell/intake.h"
 
 #include "chain/envelope/enclose.h"
+#include "node/shell/backlog.h"
 #include "node/shell/key_list.h"
 
 /* An envelope's life in blocks: a minute at the usual interval, and some seconds at the fastest. */
@@ -18,6 +19,7 @@ const char *node_shell_offer(struct node_shell *s, struct envelope_offer *out)
         .list = s->key_list,
         .gas_max = envelope_gas_max(&s->o.genesis->params, cursor),
         .base_fee = exec_u256_u64_or_max(&cursor->base_fee),
+        .tip = shell_backlog_tip_asked(s),
         .last_height =
             s->final + (s->config.block_interval_ns > 0 ? LIFE_BLOCKS : LIFE_BLOCKS_UNPACED)};
     node_chain_unlock(s->chain);

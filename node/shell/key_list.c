@@ -27,12 +27,16 @@ static enum node_offer read_list(struct node_shell *s, const struct bft_set *set
     uint64_t stakes[BFT_SIGNERS_MAX];
     uint8_t key[EXEC_ENVELOPE_KEY_BYTES];
     uint32_t count = 0;
+    uint64_t keyed = 0;
     for (uint32_t i = 0; i < set->count; i++) {
         if (!read_key(s, key, &set->v[i].addr, set->epoch))
             return NODE_OFFER_UNKNOWN;
-        if (envelope_member_init(&list->members[count], &set->v[i].addr, key))
-            stakes[count++] = set->v[i].stake;
+        if (!envelope_member_init(&list->members[count], &set->v[i].addr, key))
+            continue;
+        stakes[count++] = set->v[i].stake;
+        keyed += set->v[i].stake;
     }
+    s->stats.envelopes.keyed_stake = keyed;
     const enum bft_sharing_verdict verdict =
         bft_sharing_init(&list->sharing, stakes, count, set->total);
     if (verdict != BFT_SHARING_OK)
@@ -86,6 +90,7 @@ void shell_key_list_look(struct node_shell *s, bool registered)
         TD_LOG(s->o.log, TD_LOG_INFO, "consensus", "encrypted mempool", TD_LOG_U64("epoch", epoch),
                TD_LOG_STR("state", node_offer_text(offer)));
     s->stats.envelopes.offer = offer;
+    s->stats.envelopes.was_offered |= offer == NODE_OFFER_OPEN;
     s->key_list_epoch = epoch;
 }
 

@@ -175,6 +175,8 @@ static enum td_error put_all(struct node_shell *s, const struct node_job **left,
     while (*left != NULL && err == TD_OK)
         err = commit(s, left, error);
     *full = err != TD_OK && store_chain_full(s->database);
+    if (s->o.prune > 0 || atomic_load(&s->reusable_bytes) > 0)
+        atomic_store(&s->reusable_bytes, store_chain_free_bytes(s->database));
     node_fault_reached(NODE_FAULT_AFTER_COMMIT);
     return err;
 }

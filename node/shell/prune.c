@@ -51,6 +51,8 @@ static void choose_range(struct shell_prune *p)
                                          .end = head > s->o.prune ? head - s->o.prune + 1u : 1u,
                                          .base = head > BASE_BLOCKS ? head - BASE_BLOCKS : 0};
     p->limit_why = NULL;
+    if (s->o.l1 != NULL && s->o.l1->progress != NULL)
+        p->range.settled = s->o.l1->progress(s->o.l1->ctx).settled_block;
     if (s->snapshots != NULL && !shell_snapshots_release(s->snapshots, p->range.end))
         p->range.base = atomic_load(&s->snapshots->older_height);
     lower(p, p->range.base <= epochs.base ? 1u : node_snapshot_low(p->range.base, epochs),
@@ -78,6 +80,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     if (s->chain_serial != serial)
         p->serial = s->chain_serial;
     if (s->written < p->serial) {
+        atomic_store(&s->pruning, true);
         again(p, BUSY_US);
         return;
     }
@@ -117,6 +120,7 @@ static void planned(struct node_job *job)
     s->stats.prune_held = p->err != TD_OK             ? "an error; see the log"
                           : step->end >= p->range.end ? p->limit_why
                                                       : step->held;
+    atomic_store(&s->pruning, step->end > step->from);
     if (step->end > step->from) {
         /* Before they go: a reader that still finds them announced has seen them whole. */
         s->lowest = step->end;
@@ -153,6 +157,7 @@ bool shell_prune_new(struct node_shell *s)
         store_chain_reader_open(&p->pruning.reader, s->o.database_path, &s->o.genesis->genesis_hash,
                                 &why) != TD_OK)
         return false;
+    atomic_store(&s->pruning, true); /* until its first plan says otherwise */
     again(p, IDLE_US);
     return true;
 }

@@ -280,33 +280,16 @@ static int exit_of(enum td_error err)
 }
 
 /* Traces and state of earlier blocks go on over a restart; without them, too. */
-#define PAST_SUFFIX ".past"
-#define PATH_BYTES 4096u
-
-static void past_path(char out[PATH_BYTES], const struct node_shell *s)
-{
-    if ((size_t)snprintf(out, PATH_BYTES, "%s" PAST_SUFFIX, s->o.database_path) >= PATH_BYTES)
-        out[0] = '\0';
-}
-
 static void load_past(struct node_shell *s)
 {
-    char path[PATH_BYTES];
-    past_path(path, s);
-    enum td_error err = node_chain_load_past(s->chain, path);
-    if (err != TD_E_NOTFOUND)
+    char path[4096];
+    (void)snprintf(path, sizeof path, "%.4000s.past", s->o.database_path);
+    (void)!node_chain_load_past(s->chain, path);
+    (void)snprintf(path, sizeof path, "%.4000s" NODE_PAST_JOURNAL_SUFFIX, s->o.database_path);
+    node_chain_keep_past(s->chain, path);
+    if (node_chain_executed(s->chain) > 0)
         TD_LOG(s->o.log, TD_LOG_INFO, "node", "state of earlier blocks",
-               TD_LOG_STR("loaded", td_error_text(err)),
                TD_LOG_U64("from", node_chain_oldest(s->chain)));
-}
-
-static void save_past(struct node_shell *s)
-{
-    char path[PATH_BYTES];
-    past_path(path, s);
-    if (s->chain != NULL && node_chain_save_past(s->chain, path) != TD_OK)
-        TD_LOG(s->o.log, TD_LOG_INFO, "node", "state of earlier blocks could not be saved",
-               TD_LOG_STR("file", path));
 }
 
 struct migration {
@@ -388,6 +371,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         err = node_chain_open(&s->chain, &chain, s->database, s->reader, &error);
     if (err != TD_OK)
         return refuse_database(e, err, &error);
+    atomic_store(&s->reusable_bytes, store_chain_free_bytes(s->database));
     load_past(s);
     return shell_era_database(s, e);
 }
@@ -641,7 +625,6 @@ void node_shell_free(struct node_shell *s)
     node_mempool_free(s->mempool);
     shell_snapshots_free(s);
     shell_prune_free(s);
-    save_past(s);
     node_chain_close(s->chain);
     store_chain_reader_close(s->reader);
     store_chain_reader_close(s->serve_reader);

@@ -104,9 +104,10 @@ struct node_shell_options {
     uint64_t prune; /* so many of the newest blocks are kept at least (prune.h); 0: all */
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
     uint64_t max_lag_units;         /* as node_capacity_bound takes it */
-    struct bft_readiness upgrade;   /* as configured; zero: never ready  [P-16.3] */
-    const char *archive;            /* folder for L1 and provers (chain/batch/archive.h), or NULL */
-    bool archive_runs;              /* provers, too */
+    uint64_t max_uncommitted_blocks, max_unproven_blocks; /* 0: no limit  [P-17.4] */
+    struct bft_readiness upgrade; /* as configured; zero: never ready  [P-16.3] */
+    const char *archive;          /* folder for L1 and provers (chain/batch/archive.h), or NULL */
+    bool archive_runs;            /* provers, too */
     const char *name;
     const struct td_log *log;
     struct td_clock clock;
@@ -164,11 +165,13 @@ enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct e
 enum node_mempool_verdict node_shell_submit_stamped(struct node_shell *s, const struct exec_tx *tx,
                                                     struct td_bytes raw, uint64_t stamp);
 
-/* [loop] Native units of the blocks behind the first `proven` batches; 0 without an L1.  Reads a
- * bounded number of batches a call: after a start, a long backlog takes several to be counted. */
-uint64_t node_shell_unproven_units(struct node_shell *s, uint64_t proven);
-/* [loop] The same by L1's final block, against its bound.  Logs when its state has changed. */
-struct node_backlog node_shell_backlog(struct node_shell *s);
+/* [loop] Decides whether transactions wait for L1, and at which tip (backlog.h): pauses or resumes
+ * the mempool, and logs what has changed.  `day_units`: the native units that this node's provers
+ * do in a day, or 0 if that is not known.  Call it about once a second. */
+struct node_backlog node_shell_backlog(struct node_shell *s, uint64_t day_units);
+/* Gives the tip, in wei a gas, with which a transaction that is sent now gets past the backlog even
+ * if that grows a little; usually 0.  Any thread. */
+uint64_t node_shell_backlog_tip(const struct node_shell *s);
 
 /* [loop] Why the chain takes no envelopes now, a static text.  NULL: it does, and *out is valid
  * until the loop turns. */

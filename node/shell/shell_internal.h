@@ -329,9 +329,11 @@ struct node_shell {
     struct event *flush_timer;
     struct store_chain *database; /* writer thread once running */
     struct store_chain_reader *reader, *serve_reader;
-    _Atomic uint32_t disk_full; /* SHELL_WAITS_*: threads that wait for space */
-    _Atomic bool closing;       /* ... no longer */
-    bool gave_up;               /* writer thread: a batch was not written, none may follow */
+    _Atomic uint32_t disk_full;      /* SHELL_WAITS_*: threads that wait for space */
+    _Atomic uint64_t reusable_bytes; /* in the database, after its last commit */
+    _Atomic bool pruning;            /* the pruner has work that frees more */
+    _Atomic bool closing;            /* ... no longer */
+    bool gave_up;                    /* writer thread: a batch was not written, none may follow */
 
     /* verification */
     struct p2p_net *net;

@@ -15,6 +15,9 @@
 
 /* Looked at this often; a stop of the node waits no longer than that. */
 #define LOOK_MS 200
+/* This part of min_free_bytes must be free outside the database, for its log and all other files.
+ */
+#define RESERVE_PARTS 8u
 
 bool shell_disk_full(const struct node_shell *s)
 {
@@ -46,9 +49,13 @@ void shell_disk_queued(struct node_shell *s)
 bool shell_disk_has_room(const struct node_shell *s)
 {
     struct statvfs fs;
-    /* Where the system cannot tell, writing will. */
-    return s->o.min_free_bytes == 0 || statvfs(s->o.database_path, &fs) != 0 ||
-           (uint64_t)fs.f_bavail * fs.f_frsize >= s->o.min_free_bytes;
+    const uint64_t wanted = s->o.min_free_bytes;
+    if (wanted == 0 || statvfs(s->o.database_path, &fs) != 0)
+        return true; /* where the system cannot tell, writing will */
+    const uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize;
+    /* Pruning must be able to write, and what it frees stays inside the database. */
+    return left >= wanted / RESERVE_PARTS &&
+           (atomic_load(&s->pruning) || left + atomic_load(&s->reusable_bytes) >= wanted);
 }
 
 static void tell(struct node_shell *s)

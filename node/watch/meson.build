@@ -2,6 +2,6 @@
 node_watch_deps = [l1_deploy, node_ops]
 node_watch_lib = static_library('node_watch',
   'op_hashes.c', 'page.c', 'position.c', 'standing.c', 'watch.c', 'watch_contracts.c', 'watch_era.c', 'watch_inbox.c',
-  'watch_proofs.c', 'watch_report.c',
+  'watch_progress.c', 'watch_proofs.c', 'watch_report.c',
   include_directories: root, dependencies: node_watch_deps)
 node_watch = declare_dependency(link_with: node_watch_lib, dependencies: node_watch_deps)

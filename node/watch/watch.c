@@ -226,6 +226,7 @@ static bool read_due(struct node_l1_watch *w)
     const bool more = watch_inbox_step(w);
     watch_contracts_step(w, moved);
     watch_era_step(w);
+    watch_progress_step(w);
     if (w->pace.failures == 0)
         watch_check_progress(w);
     watch_inbox_store(w, false);
@@ -471,13 +472,15 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                       .latest = watch_latest,
                                       .proofs = watch_proofs_at,
                                       .capacity = watch_capacity_at,
-                                      .volition = watch_volition};
+                                      .volition = watch_volition,
+                                      .progress = watch_progress};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)
         snprintf(w->path, sizeof w->path, "%.4000s/" NODE_L1_POSITION_FILE, config->folder);
     watch_inbox_init(w);
     watch_proofs_init(w);
+    watch_progress_init(w);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);
     if (config->stepped || pthread_create(&w->thread, NULL, run, w) == 0)

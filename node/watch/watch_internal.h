@@ -11,6 +11,7 @@
 #include "node/watch/standing.h"
 #include "node/watch/watch.h"
 #include "node/watch/watch_era.h"
+#include "node/watch/watch_progress.h"
 #include "node/watch/watch_proofs.h"
 #include "settlement/client/pace.h"
 
@@ -104,6 +105,7 @@ struct node_l1_watch {
     struct watch_members given; /* the loop's */
     struct watch_era era;
     struct watch_proofs proofs;
+    struct watch_progress progress;
 
     /* The thread's alone. */
     struct l1_inputs inputs;

@@ -57,7 +57,9 @@ static const char *read_urgency(struct settle *s)
     node_l1_delays(&delays, g->development);
     const uint64_t bound = node_capacity_bound(
         capacity, (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_MAX_LAG_UNITS));
-    if (bound > 0 && settle_plan_units(s, s->now.proven, UINT64_MAX) >= bound / 2u)
+    const uint64_t units = bound > 0 ? settle_plan_units(s, s->now.proven, UINT64_MAX) : 0;
+    s->deadlines.nears_tip = bound > 0 && units >= node_capacity_tip_start(bound) / 2u;
+    if (bound > 0 && units >= bound / 2u)
         return "unproven work is at half its bound";
     /* A quarter of the delay has passed: a day in production. */
     return node_l1_view(&s->l1, &g->contract, abi_chain_overdue_at(&overdue_at)) == TD_OK &&
@@ -104,6 +106,14 @@ static const char *deadline_of(const struct settle *s, uint64_t batch, uint64_t 
                : NULL;
 }
 
+/* A budget yields sooner than the rotation, which costs nothing while its first prover works. */
+static const char *budget_urgency_of(struct settle *s)
+{
+    const char *why = urgency_of(s);
+    return why == NULL && s->deadlines.nears_tip ? "leaders would soon ask a tip for unproven work"
+                                                 : why;
+}
+
 /* An hour before the batch is late, which leaves time for taking turns.  An urgent proof may need
  * a batch that is not committed yet. */
 const char *settle_commit_deadline(struct settle *s)
@@ -112,7 +122,7 @@ const char *settle_commit_deadline(struct settle *s)
         return "an escape round is open";
     const char *why =
         deadline_of(s, s->now.committed, late_s(s) * 5u / 6u, NODE_OPT_L1_MAX_LAG_BLOCKS);
-    return why != NULL ? why : urgency_of(s);
+    return why != NULL ? why : budget_urgency_of(s);
 }
 
 const char *settle_proof_deadline(struct settle *s)
@@ -122,5 +132,5 @@ const char *settle_proof_deadline(struct settle *s)
     const char *why =
         deadline_of(s, s->now.proven, node_l1_proof_pause(s->config.genesis->development),
                     NODE_OPT_PROVER_MAX_LAG_BLOCKS);
-    return why != NULL ? why : urgency_of(s);
+    return why != NULL ? why : budget_urgency_of(s);
 }

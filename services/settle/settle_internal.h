@@ -215,7 +215,8 @@ struct settle_rewards {
 
 struct settle_deadlines {
     bool took_over;      /* this node commits until batches are no longer late */
-    const char *urgency; /* why a proof cannot wait, or NULL; as of: */
+    bool nears_tip;      /* a proof that began later might land after leaders ask a tip */
+    const char *urgency; /* why a proof cannot wait, or NULL; both as of: */
     uint64_t read_block, proven;
 };
 

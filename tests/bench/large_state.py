@@ -46,7 +46,8 @@ def make_chains(build: Path, state: Path) -> None:
         for body in batches("eth_sendRawTransaction", [[raw] for raw in raws]):
             transfers_a_second(node, [body], [rich])
         node.stop()
-        (node.home / f"{DATABASE}.past").unlink()
+        for window in node.home.glob(f"{DATABASE}.window*"):
+            window.unlink()
         with contextlib.closing(sqlite3.connect(node.home / DATABASE)) as database, database:
             database.execute("DELETE FROM keys")
         for name, recipients in RECIPIENTS.items():

@@ -10,6 +10,7 @@
 #include "base/core/keccak.h"
 #include "chain/blocks/chain_internal.h"
 #include "tests/chain/chain_bed.h"
+#include "tests/chain/past_file.h"
 
 #define BLOCKS 40u
 #define TARGETS 5u
@@ -178,7 +179,7 @@ Test(chain_past, a_file_brings_it_back)
         bed_block(&bed, false);
         if (ahead == 1u)
             cr_assert_eq(bed_execute(&bed, &e), TD_OK);
-        cr_assert_eq(node_chain_save_past(bed.chain, path), TD_OK);
+        cr_assert_eq(past_file_save(bed.chain, path), TD_OK);
         if (ahead == 1u)
             node_executed_free(&e);
         reopen();
@@ -218,7 +219,7 @@ Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 240)
     static uint8_t good[1u << 20], bad[1u << 20];
     const struct td_addr contract = run_scenario(seen, false);
     new_path();
-    cr_assert_eq(node_chain_save_past(bed.chain, path), TD_OK);
+    cr_assert_eq(past_file_save(bed.chain, path), TD_OK);
     FILE *f = fopen(path, "rb");
     size_t len = f == NULL ? 0 : fread(good, 1, sizeof good, f);
     cr_assert(len > 1000u && len < sizeof good && fclose(f) == 0);
@@ -257,6 +258,84 @@ Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 240)
     run_block();
     write_file(good, len);
     cr_expect_eq(node_chain_load_past(bed.chain, path), TD_E_CORRUPT);
+    bed_free(&bed);
+}
+
+static void reopen_with_journal(void)
+{
+    reopen();
+    node_chain_keep_past(bed.chain, path);
+}
+
+/* The journal begins with what the file of an earlier release had. */
+static struct td_addr begin_journal(struct seen *seen)
+{
+    const struct td_addr contract = run_scenario(seen, false);
+    new_path();
+    node_chain_keep_past(bed.chain, path);
+    return contract;
+}
+
+Test(chain_past, the_journal_outlives_a_crash_between_execution_and_commit)
+{
+    static struct seen seen[BLOCKS + 3u];
+    const struct td_addr contract = begin_journal(seen), to = target(1);
+    for (uint32_t n = BLOCKS + 1u; n <= BLOCKS + 2u; n++) {
+        struct node_executed lost;
+        bed_transfer(&bed, 1, &to, 77);
+        bed_block(&bed, false);
+        cr_assert_eq(bed_execute(&bed, &lost), TD_OK);
+        node_executed_free(&lost);
+        bed.nonces[1]--;
+        reopen_with_journal();
+        cr_expect_eq(node_chain_oldest(bed.chain), 0);
+        bed_transfer(&bed, 0, &to, 5); /* another block at that height */
+        run_block();
+        look(&seen[n], &contract);
+    }
+    reopen_with_journal();
+    for (uint32_t k = 1; k <= BLOCKS + 2u; k++)
+        expect_seen(k, &seen[k], &contract);
+    node_chain_remove_past(path);
+    bed_free(&bed);
+}
+
+Test(chain_past, a_damaged_journal_only_shortens_the_window, .timeout = 240)
+{
+    static struct seen seen[BLOCKS + 2u];
+    static uint8_t good[1u << 20];
+    const struct td_addr contract = begin_journal(seen), to = target(1);
+    FILE *f = fopen(path, "rb");
+    const size_t len = f == NULL ? 0 : fread(good, 1, sizeof good, f);
+    cr_assert(len > 1000u && len < sizeof good && fclose(f) == 0);
+    for (size_t at = 0; at < len; at += 499u) {
+        reopen();
+        good[at] ^= 1u;
+        write_file(good, at % 2u == 0 ? len : at);
+        good[at] ^= 1u;
+        node_chain_keep_past(bed.chain, path);
+        cr_assert_eq(node_chain_oldest(bed.chain), BLOCKS, "at %zu", at);
+    }
+    bed_transfer(&bed, 0, &to, 5);
+    run_block();
+    reopen_with_journal();
+    cr_expect_eq(node_chain_oldest(bed.chain), BLOCKS, "a torn record hides no later one");
+    expect_seen(BLOCKS, &seen[BLOCKS], &contract);
+    node_chain_remove_past(path);
+    bed_free(&bed);
+}
+
+Test(chain_past, the_journal_keeps_a_whole_window_in_two_files, .timeout = 240)
+{
+    bed_init(&bed, 4096);
+    new_path();
+    node_chain_keep_past(bed.chain, path);
+    for (uint32_t n = 1; n <= 2u * NODE_PAST_BLOCKS + 10u; n++)
+        run_block();
+    cr_expect_eq(bed.chain->journal.blocks, 10);
+    reopen_with_journal();
+    cr_expect_eq(node_chain_oldest(bed.chain), NODE_PAST_BLOCKS + 10u);
+    node_chain_remove_past(path);
     bed_free(&bed);
 }
 

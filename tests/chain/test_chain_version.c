@@ -140,9 +140,10 @@ Test(node_chain_version, a_raise_is_kept_in_store_past_and_archive)
     (void)block(false);
 
     snprintf(past, sizeof past, "%s/past", folder);
-    cr_assert_eq(node_chain_save_past(bed.chain, past), TD_OK);
+    node_chain_keep_past(bed.chain, past);
     cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
-    cr_assert_eq(node_chain_load_past(bed.chain, past), TD_OK);
+    node_chain_keep_past(bed.chain, past);
+    cr_expect_eq(node_chain_oldest(bed.chain), 0);
     cr_expect_eq(node_chain_cursor(bed.chain)->native_target, bed.genesis->params.native_limit);
     for (uint32_t i = 0; i < 2; i++) {
         cr_assert_eq(node_archive_batch(folder, i, &batch), TD_OK);

@@ -263,6 +263,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .l1 = n->l1,
         .upgrade = n->upgrade,
         .snapshot_blocks = b->snapshot_blocks,
+        .min_free_bytes = b->min_free_bytes,
         .prune = n->prune,
         .name = "bed",
         .log = &b->log,

@@ -252,6 +252,19 @@ Test(mempool, fee_cap_below_the_base_fee_waits_with_what_follows)
     TAKES(&w, 3, 1, 2);
 }
 
+Test(mempool, a_tip_below_what_leaders_ask_waits_until_they_ask_less)
+{
+    add(1, 0, 100, 9);
+    add(1, 1, 100, 90);
+    add(2, 0, 16, 15); /* 9 are left above a base fee of 7 */
+    add(3, 0, 100, 10);
+    struct node_mempool_want w = want_all(7);
+    node_mempool_set_tip_min(pool, 10, 0);
+    TAKES(&w, 4);
+    node_mempool_set_tip_min(pool, 0, 0);
+    TAKES(&w, 4, 1, 2, 3);
+}
+
 Test(mempool, a_sender_ends_where_the_base_fee_is_too_high)
 {
     add(1, 0, 100, 10);

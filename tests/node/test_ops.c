@@ -453,6 +453,18 @@ static const struct {
 };
 #define RULES (sizeof rules / sizeof rules[0])
 
+Test(ops, encryption_that_has_stopped_affects_health)
+{
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    ops_fixture_init(&fixture);
+    fixture.view.envelopes.offer = NODE_OFFER_FEW_KEYS;
+    for (int was_offered = 0; was_offered < 2; was_offered++) {
+        fixture.view.envelopes.was_offered = was_offered;
+        (void)node_ops_health(&fixture.view, c);
+        cr_expect_eq(c[NODE_COMPONENT_MEMPOOL].health == NODE_AFFECTED, was_offered);
+    }
+}
+
 Test(ops, a_wrong_envelope_key_matters_only_where_encryption_is_possible)
 {
     struct node_component_health c[NODE_COMPONENT_COUNT];
@@ -624,7 +636,8 @@ Test(ops, is_not_ready_when_l1_is_too_far_behind)
     s.age_ms = 60000;
     cr_expect_eq(node_ops_health(&fixture.view, c), NODE_AFFECTED);
     cr_expect_not_null(strstr(c[NODE_COMPONENT_SETTLEMENT].reason, "does it run?"));
-    s = (struct node_ops_settling){.paused = true};
+    s.age_ms = 0;
+    fixture.view.backlog.paused = true;
     cr_expect_eq(node_ops_health(&fixture.view, c), NODE_NOT_READY);
 }
 
@@ -636,8 +649,9 @@ static void expect_on(const char *path, int code, const char *part)
 
 Test(ops, a_full_backlog_shows_on_every_page)
 {
-    expect_on("/status", 200,
-              "{\"units\":3600000,\"bound\":21600000,\"capacity\":1000,\"waits\":null}");
+    expect_on(
+        "/status", 200,
+        "{\"units\":3600000,\"bound\":21600000,\"capacity\":1000,\"tip_wei\":0,\"waits\":null}");
     expect_on("/metrics", 200, "\ntandem_backlog_blocked 0\n");
     fixture.view.backlog.state = NODE_BACKLOG_FULL;
     expect_on("/healthz", 200,

@@ -6,6 +6,7 @@
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -100,6 +101,23 @@ Test(prune, history_goes_and_the_node_starts_again, .fini = tear_down)
     shell_bed_start(&bed, 1);
     cr_expect_eq(status(1).oldest, status(0).oldest);
     cr_expect_eq(bed.errors, 0);
+}
+
+Test(prune, it_goes_on_below_the_limit_on_free_space, .fini = tear_down)
+{
+    struct statvfs fs;
+    begin(false, 0);
+    bed.node[0].prune = 0;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 0) > 2u * WINDOW);
+    shell_bed_stop(&bed, 0);
+    cr_assert_eq(statvfs(bed.dir, &fs), 0);
+    bed.min_free_bytes = 2u * (uint64_t)fs.f_bavail * fs.f_frsize;
+    bed.node[0].prune = WINDOW;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 120, number("SELECT min(height) FROM blocks") > 1);
+    /* It has not freed half the disk, so the limit holds again. */
+    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell));
 }
 
 Test(prune, a_peer_behind_the_window_is_told_and_comes_back_by_snapshot, .fini = tear_down)

@@ -114,6 +114,12 @@ static void certify(uint64_t number)
     cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
 }
 
+static struct node_l1_progress get_progress(void *ctx)
+{
+    (void)ctx;
+    return (struct node_l1_progress){.known = true, .committed = 3, .proven = 2, .finalized = 1};
+}
+
 Test(rpc_batch, stages_certificate_and_proof)
 {
     expect("tandem_getBatch", "\"0x1\"", "stage", "closed");
@@ -121,10 +127,7 @@ Test(rpc_batch, stages_certificate_and_proof)
     expect("tandem_getBatch", "\"0x1\"", "stage", "certified");
     cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getBatch", "\"0x1\""),
                               "[{\"signer\":\"0x2\",\"signature\":\"0x1100"));
-    FILE *f = fopen("l1/status.json", "w");
-    cr_assert_not_null(f);
-    fputs("{\"committed\":3,\"proven\":2,\"finalized\":1}", f);
-    fclose(f);
+    w.rpc->backend.l1 = &(struct node_shell_l1){.progress = get_progress};
     expect("tandem_getBatch", "\"0x0\"", "stage", "finalized");
     expect("tandem_getBatch", "\"0x1\"", "stage", "proven");
     expect("tandem_getBatch", "\"0x2\"", "stage", "committed");
@@ -132,6 +135,7 @@ Test(rpc_batch, stages_certificate_and_proof)
     expect("tandem_getBatchProof", "\"0x0\"", "lastBatch", "0x1");
     expect("tandem_getBatchProof", "\"0x1\"", "proof", "0x6162");
     expect("tandem_getBatchProof", "\"0x2\"", "proof", "null");
+    w.rpc->backend.l1 = NULL;
     expect("tandem_l1Contracts", "", "chain", rpc_hex(w.bed.genesis->contract.b, TD_ADDR_BYTES));
 }
 

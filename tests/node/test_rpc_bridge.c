@@ -67,11 +67,20 @@ static bool get_op_hash(void *ctx, uint64_t index, struct td_hash *hash)
     return index == 0;
 }
 
+static struct node_l1_progress progress;
+
+static struct node_l1_progress get_progress(void *ctx)
+{
+    (void)ctx;
+    return progress;
+}
+
 static void begin(void)
 {
     static const struct node_shell_l1 L1 = {.entry = get_entry,
                                             .contracts = get_contracts,
                                             .standing = get_standing,
+.progress = get_progress,
                                             .op_deposit = get_op_deposit,
                                             .op_hash = get_op_hash};
     rpc_world_open(&w, NULL);
@@ -173,6 +182,8 @@ static struct td_hash send_token_message(uint32_t from)
 
 static void settle(unsigned batches, unsigned last_block)
 {
+    progress = (struct node_l1_progress){
+        .known = true, .committed = batches, .proven = batches, .finalized = batches};
     FILE *f = fopen("l1/status.json", "w");
     cr_assert_not_null(f);
     fprintf(f,

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import sys
 import unittest
@@ -144,6 +145,22 @@ class Served(unittest.TestCase):
             gas_left = self.rpc("eth_call", {"to": ADDRESS}, "latest", {ADDRESS: {"code": "0x5a5f5260205ff3"}})
             self.assertEqual(int(gas_left, 16), cap - 21_002)
             node.stop()
+
+    def test_any_block_can_be_traced_with_one_option_and_after_a_crash(self):
+        # Ninety calls with 100,000 bytes of input each, which a trace prints in hex.
+        wide = bytes.fromhex("605a5b5f5f620186a05f61b9b95afa50600190038060025700")
+        flags = (*self.make_validator(), "--rpc.namespaces=eth,debug,trace")
+        node = self.start(*flags)
+        raw = Key(KEY).signed(unsigned(0, None, 0, gas=10**6, data=wide, cap=10**11))
+        block = self.rpc("eth_sendRawTransactionSync", raw)["blockNumber"]
+        self.assertIn("rpc.max_answer_bytes", self.rpc.refusal("trace_block", block))
+        top, = self.rpc("debug_traceBlockByNumber", block, {"tracer": "callTracer",
+                                                            "tracerConfig": {"onlyTopCall": True}})
+        self.assertNotIn("calls", top["result"], "what is not printed does not count")
+        node.until("a later block", lambda: self.rpc.height() > int(block, 16) + 1)
+        node.stop(signal.SIGKILL)
+        self.start(*flags, "--rpc.max_answer_bytes=64MiB")
+        self.assertEqual(len(self.rpc("trace_block", block)), 91)
 
     def test_transactions_outlive_a_restart_and_are_validated_again(self):
         node = self.start()

@@ -218,6 +218,25 @@ Test(rpc_scripts, newer_syntax)
     CHECK(ROWS);
 }
 
+Test(rpc_scripts, newer_library)
+{
+    static const struct row ROWS[] = {
+        {RESULT("return [`7`.padStart(3,`0`),`7`.padEnd(2),` a`.trimStart()]"), "['007','7 ','a']",
+         NULL},
+        {RESULT("return [[NaN].includes(NaN),[1,2].find(n=>n>1),[1,2].findIndex(n=>n>2)]"),
+         "[true,2,-1]", NULL},
+        {RESULT("return [Object.values({a:1}),Object.entries({b:2}),Array.from(new Set([3,3]))]"),
+         "[[1],[['b',2]],[3]]", NULL},
+        {RESULT("const m=new Map;m.set(1,2).set(`1`,3);return [m.size,m.get(1)]"), "[2,2]", NULL},
+        {RESULT("return toHex(ctx.to.slice(19))"), "'0x", "'0x'"},
+        {RESULT("a:for(let i=0;i<2;i++)for(;;){this.all.push(i);continue a}return this.all"),
+         "[0,1]", NULL},
+        /* A creation without code has no step. */
+        {EACH_STEP("5f5f5ff000", "log.getDepth()"), "[1,1,1,1,1]", NULL},
+    };
+    CHECK(ROWS);
+}
+
 Test(rpc_scripts, bounds)
 {
     static const struct row ROWS[] = {

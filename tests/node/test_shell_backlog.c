@@ -3,6 +3,7 @@
 
 #include "chain/snapshot/load.h"
 #include "node/shell/backlog.h"
+#include "node/shell/backlog_tip.h"
 #include "tests/node/l1_registry.h"
 #include "tests/node/snapshot_bed.h"
 
@@ -65,7 +66,7 @@ static uint64_t executed(void)
 
 static enum node_backlog_state state(uint32_t i)
 {
-    return node_shell_backlog(bed.node[i].shell).state;
+    return node_shell_backlog(bed.node[i].shell, 0).state;
 }
 
 /* Returns whether node 0 proposed a payload in its next turns. */
@@ -105,6 +106,44 @@ Test(shell_backlog, a_leader_waits_until_a_quorum_has_seen_the_proof)
     SHELL_BED_UNTIL(&bed, 120, executed() == 1);
 }
 
+Test(shell_backlog, a_cheap_transaction_waits_for_a_proof_while_leaders_ask_a_tip)
+{
+    begin(1, 4, AMPLE);
+    const struct node_backlog is = node_shell_backlog(bed.node[0].shell, 0);
+    cr_assert(is.tip == 0 && node_shell_backlog_tip(bed.node[0].shell) == 0);
+    /* The bound becomes three times the backlog, and then takes long to fill. */
+    pass_blocks(300);
+    const uint64_t units = node_shell_backlog(bed.node[0].shell, 0).units;
+    const uint64_t capacity = 3u * units / (is.bound / AMPLE) + 1u;
+    finalize(0, 0, capacity);
+    SHELL_BED_UNTIL(&bed, 120, node_shell_backlog(bed.node[0].shell, 0).tip > 0);
+    cr_expect_geq(node_shell_backlog_tip(bed.node[0].shell),
+                  node_shell_backlog(bed.node[0].shell, 0).tip);
+    transfer(0);
+    pass_blocks(10);
+    cr_expect(executed() == 0 && state(0) == NODE_BACKLOG_OPEN);
+    finalize(0, ALL, capacity);
+    SHELL_BED_UNTIL(&bed, 120, (state(0), executed() == 1));
+}
+
+Test(backlog_tip, filling_the_bound_costs_ten_ether_at_any_capacity_and_a_burst_nothing)
+{
+    const uint64_t per_gas = 100, six_hours = 6u * 3600u, steps = 20; /* blocks that fill it */
+    for (uint64_t capacity = 1000000; capacity <= UINT64_C(100000000000); capacity *= 10u) {
+        const uint64_t bound = capacity * six_hours;
+        double wei = 0;
+        /* A block is priced before the four that precede it have run. */
+        for (uint64_t n = 4; n < steps; n++)
+            wei += (double)shell_backlog_tip((n - 4u) * (bound / steps), bound, per_gas) *
+                   (double)(bound / steps / per_gas);
+        cr_expect_geq(wei, 10e18, "%g at %g", wei, (double)capacity);
+        /* An hour of proofs on their way at the target, which is half the capacity; the burst. */
+        cr_expect_eq(shell_backlog_tip(capacity * (1800u + 600u), bound, per_gas), 0);
+        cr_expect_eq(shell_backlog_tip(9u * bound, bound, per_gas),
+                     shell_backlog_tip(bound, bound, per_gas));
+    }
+}
+
 Test(shell_backlog, a_sole_sequencer_follows_the_capacity_on_l1_and_reverted_proofs)
 {
     begin(1, 4, TINY);
@@ -133,7 +172,7 @@ static void expect_count(uint64_t proven)
 {
     struct node_shell *s = bed.node[0].shell;
     uint64_t units = 0, batch = 0, room[512];
-    const uint64_t last = s->executed, counted = node_shell_unproven_units(s, proven);
+    const uint64_t last = s->executed, counted = shell_backlog_units(s, proven);
     SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 0) >= last);
     for (uint64_t height = 1; height <= last; height++) {
         struct td_arena arena;

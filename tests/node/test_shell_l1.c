@@ -360,7 +360,7 @@ Test(shell_l1, requests_are_taken_over_the_bound_on_unproven_work, .fini = tear_
         shell_bed_start(&bed, i);
     }
     expect_entries(4);
-    cr_expect_neq(node_shell_backlog(bed.node[0].shell).state, NODE_BACKLOG_OPEN);
+    cr_expect_neq(node_shell_backlog(bed.node[0].shell, 0).state, NODE_BACKLOG_OPEN);
 }
 
 /* The verdict on a payload of these entries, when entry 0 is consumed and L1 has up to entry 3. */

@@ -51,6 +51,11 @@ class Program(unittest.TestCase):
     @unittest.skipUnless(has_rust_target(), "no Rust with the target riscv32im-unknown-none-elf (make deps-ci)")
     def test_the_template_in_rust(self):
         self.check_counter("--rust")
+        self.assertRegex(self.call("0x", code=1), r"reverted: panic at main.rs:21\b")
+        main = self.folder / "main.rs"
+        main.write_text(main.read_text().replace("panic!()", "unsafe { (8 as *mut u32).write_volatile(1) }"))
+        run("make", "-sC", self.folder, f"TANDEM={TANDEM}")
+        self.assertRegex(self.call("0x", code=1), r"(?s)null pointer.*0x0*8\b.*main.rs:21")
 
     def test_the_token(self):
         for level in "02s":
@@ -66,9 +71,16 @@ class Program(unittest.TestCase):
 
     def test_a_fault_has_its_source_line(self):
         self.body("volatile char large[7000]; large[0] = 1; __sync_synchronize();")
-        self.assertRegex(self.call("0x", code=1), r"outside the memory.*\n  at pc 0x01\w+: tandem_main at .*main.c:3")
+        self.assertRegex(self.call("0x", code=1), r"(?s)stack overflow.*STACK.*\n  at pc 0x01\w+: tandem_main at .*main.c:3")
         run("make", "-BC", self.folder, f"TANDEM={TANDEM}", "STACK=8000")
         self.call("0x")
+
+    def test_a_fault_has_its_cause_and_address_and_a_revert_is_escaped(self):
+        self.body('tandem_require(abi_selector() != 1, "\\033[2J");\n'
+                  "*(volatile uint32_t *)(uintptr_t)abi_selector() = 1;")
+        for address, cause in (8, "null pointer"), (0x10001, "misaligned"), (0x7000000, "outside the memory"):
+            self.assertRegex(self.call(f"0x{address:08x}", code=1), f"(?s){cause}.*0x0*{address:x}.*main.c:4")
+        self.assertNotIn("\033", self.call("0x00000001", code=1))
 
     def test_memory_has_no_page_too_many(self):
         self.body("", "STACK=4000")
