@@ -7,6 +7,6 @@ if get_option('fuzz')
   endforeach
   executable('fuzz_prover_segment', 'fuzz_segment.c', dependencies: prover_test,
     include_directories: root, link_args: fuzz_link_args)
-  executable('fuzz_prover_wrap', 'fuzz_wrap.c', '../../prover/wrap/cases.c', dependencies: prover_test,
-    include_directories: root, link_args: fuzz_link_args)
+  executable('fuzz_prover_wrap', 'fuzz_wrap.c', '../../prover/wrap/cases.c', '../../prover/wrap/rows.c',
+    dependencies: prover_test, include_directories: root, link_args: fuzz_link_args)
 endif
