@@ -100,8 +100,8 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     struct store_error why;
     int code = begin(&c, &spec, out, err, argc, argv, &key, true);
     if (code == NODE_EXIT_OK && !c.cli.help) {
-        enum td_error e =
-            (never_signed ? node_home_guard_new : node_home_guard_replace)(c.path, &c.identity.validator, &c.identity.genesis, &why);
+        enum td_error e = (never_signed ? node_home_guard_new : node_home_guard_replace)(
+            c.path, &c.identity.validator, &c.identity.genesis, &why);
         struct store_guard *there = NULL;
         /* One that was made for an earlier draft of the genesis, and is still empty, follows. */
         if (e == TD_E_EXISTS && store_guard_open(&there, c.path, &c.identity, &why) == TD_E_RANGE &&

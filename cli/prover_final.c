@@ -191,11 +191,13 @@ int prover_choose_guest(struct prover_command *c)
         err = node_l1_choose_guest(&at, &chain, (uint32_t)version, &c->cli.config,
                                    &c->w.config.guest);
     if (err == TD_E_NOTFOUND)
-        node_cli_warn(&c->cli, c->err, "L1 lists no guest for this chain: these are the keys of a new deployment");
+        node_cli_warn(&c->cli, c->err,
+                      "L1 lists no guest for this chain: these are the keys of a new deployment");
     else if (err != TD_OK)
-        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_UNAVAILABLE,
-                      "L1 did not say which guest this chain proves with: %s\nName it with --guest",
-                      l1_rpc_why(at.rpc));
+        code = node_cli_fail(
+            &c->cli, c->err, NODE_EXIT_UNAVAILABLE,
+            "L1 did not say which guest this chain proves with: %s\nName it with --guest",
+            l1_rpc_why(at.rpc));
     else if (c->w.config.guest != NODE_GUEST_NEWEST)
         (void)fputs("This chain proves with release 0.2's guest; --guest 0.3 shows the other.\n",
                     c->err);

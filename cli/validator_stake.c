@@ -286,7 +286,7 @@ static int use_successor(struct validator_command *v, bool *waiting)
 
 /* Whether a key that has left may return is for the registry to say. */
 int validator_raise_stake(struct validator_command *v, const char **refusal, struct td_wei total,
-                       const struct td_addr *weaker)
+                          const struct td_addr *weaker)
 {
     const bool active = v->own.state == NODE_STAKE_ACTIVE;
     struct td_wei more;

@@ -35,7 +35,8 @@ static bool look(struct node_ask *node, struct outlook *out)
     if (status != NULL)
         *out = (struct outlook){.offered = json_is_true(json_object_get(envelopes, "offered")),
                                 .needs_key = key != NULL && strcmp(key, "waiting") == 0,
-                                .keyed_stake = keyed != NULL ? (uint64_t)json_integer_value(keyed) : UINT64_MAX,
+                                .keyed_stake = keyed != NULL ? (uint64_t)json_integer_value(keyed)
+                                                             : UINT64_MAX,
                                 .epoch = number(status, "epoch"),
                                 .final = number(status, "final")};
     json_decref(status);
@@ -71,7 +72,8 @@ static bool fits(const struct validator_command *v, struct td_wei total, struct 
 static int in_one_step(struct validator_command *v, const char *why)
 {
     node_cli_warn(&v->l1.prover.cli, v->l1.prover.err,
-                  "encrypted transactions, if the chain offers them, may stop for an epoch: %s", why);
+                  "encrypted transactions, if the chain offers them, may stop for an epoch: %s",
+                  why);
     return NODE_EXIT_OK;
 }
 
@@ -108,7 +110,8 @@ static int await_key(struct validator_command *v, struct node_ask *node, struct 
         if (now.epoch != before.epoch && validator_read(v) == TD_OK && is_active(v) &&
             v->own.first_set == NODE_STAKE_NEVER)
             (void)validator_seal(v);
-        if (now.epoch != before.epoch && (code = validator_check(v, validator_read(v))) != NODE_EXIT_OK)
+        if (now.epoch != before.epoch &&
+            (code = validator_check(v, validator_read(v))) != NODE_EXIT_OK)
             return code;
     }
     return validator_check(v, validator_read(v));

@@ -314,11 +314,12 @@ struct bft_replica {
     enum bft_mode mode;
     enum bft_halt_reason halt;
     uint64_t trusted_from_epoch; /* own messages of older epochs prove no doppelganger */
-    uint64_t lost_guard_epoch; /* the last that a lost guard may have signed in; UINT64_MAX: unknown */
-    uint64_t passive_after;      /* passive until an epoch above this one */
-    bool current;                /* BFT_EV_CURRENT has come */
-    bool dirty_start;            /* a Status named something newer than the guard */
-    struct bft_peer *peer;       /* [BFT_PEERS_MAX] */
+    uint64_t
+        lost_guard_epoch;   /* the last that a lost guard may have signed in; UINT64_MAX: unknown */
+    uint64_t passive_after; /* passive until an epoch above this one */
+    bool current;           /* BFT_EV_CURRENT has come */
+    bool dirty_start;       /* a Status named something newer than the guard */
+    struct bft_peer *peer;  /* [BFT_PEERS_MAX] */
     uint32_t peer_high;
     struct bft_seen *seen, *seen_spare; /* [n] */
     uint64_t l1_number;

@@ -143,8 +143,10 @@ TD_MUST_CHECK enum td_error node_home_guard_new(const char *path, const struct t
                                                 const struct td_hash *genesis,
                                                 struct store_error *error);
 /* Does the same for a key that may have signed: its node waits for the next epoch.  [P-10.5] */
-TD_MUST_CHECK enum td_error node_home_guard_replace(const char *path, const struct td_addr *validator,
-                                  const struct td_hash *genesis, struct store_error *error);
+TD_MUST_CHECK enum td_error node_home_guard_replace(const char *path,
+                                                    const struct td_addr *validator,
+                                                    const struct td_hash *genesis,
+                                                    struct store_error *error);
 /* Give a guard that still remembers nothing this genesis; as store_guard_rebind. */
 TD_MUST_CHECK enum td_error node_home_guard_rebind(const char *path,
                                                    const struct td_addr *validator,

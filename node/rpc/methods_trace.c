@@ -45,7 +45,12 @@ static void trace_named_block(struct node_rpc_call *c, struct node_tracer tracer
     struct node_block block;
     if (!node_rpc_param_state_block(c, 0, &ref))
         return;
-    if (!ref.pending && node_rpc_load_ref(c, &ref, true, true, &block) == TD_OK)
+    if (ref.pending) { /* it has no transactions */
+        node_text_raw(&c->out, "[]");
+        node_rpc_answer(c);
+        return;
+    }
+    if (node_rpc_load_ref(c, &ref, true, true, &block) == TD_OK)
         answer_block(c, &block, NULL, tracer, true);
     else /* an indexer could take null for a block without calls */
         node_rpc_fail(c, NODE_RPC_SERVER, "block not found");

@@ -15,6 +15,8 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
     struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
     err = node_block_load(g, r, number, false, false, &c->worker->arena, &block);
     td_arena_rewind(&c->worker->arena, mark);
+    if (err == TD_E_NOTFOUND) /* the window of states may be longer than storage.prune */
+        node_rpc_fail_pruned(c, number);
     if (err != TD_OK)
         return err;
     *hash = block.hash;

@@ -87,7 +87,8 @@ static bool read_slot(struct l1_buffer *out, const json_t *result, const json_t 
     if (member == NULL || json_is_null(member))
         return read_bytes(out, json_null(), error);
     return text != NULL && td_quantity_parse(&slot, text, strlen(text)) == TD_OK &&
-           td_wei_is_u64(&slot) && l1_buffer_put(out, &slot.limb[0], sizeof(uint64_t), L1_ANSWER_BYTES_MAX);
+           td_wei_is_u64(&slot) &&
+           l1_buffer_put(out, &slot.limb[0], sizeof(uint64_t), L1_ANSWER_BYTES_MAX);
 }
 
 bool l1_sent_next(struct l1_sent_list *list, struct l1_sent *out)

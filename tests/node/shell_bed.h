@@ -33,6 +33,7 @@ struct shell_bed {
     char dir[64];
     struct td_log log;
     uint64_t snapshot_blocks; /* of nodes started from now on */
+    uint64_t min_free_bytes;  /* the same */
     size_t cache_bytes;       /* of the state */
     _Atomic uint32_t errors;  /* lines of the log at level error, of any thread */
     size_t relay_saved_min;   /* of nodes started from now on */

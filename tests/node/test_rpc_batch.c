@@ -12,6 +12,7 @@
 #include "chain/blocks/chunks.h"
 #include "chain/snapshot/prune.h"
 #include "consensus/message.h"
+#include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
 #define SENT 5u /* messages of batch 1 */

@@ -80,7 +80,7 @@ static void begin(void)
     static const struct node_shell_l1 L1 = {.entry = get_entry,
                                             .contracts = get_contracts,
                                             .standing = get_standing,
-.progress = get_progress,
+                                            .progress = get_progress,
                                             .op_deposit = get_op_deposit,
                                             .op_hash = get_op_hash};
     rpc_world_open(&w, NULL);

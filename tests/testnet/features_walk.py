@@ -20,7 +20,8 @@ from tests.lib.settlement import PROVEN
 from tests.lib.validators import signatures, start_era, validator
 from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE, cast, pay
+from tests.lib.wallet import FRIEND, PAYEE, Key, cast, pay
+from tests.lib.wallet_table import TO, Send, differences
 
 CAPACITY, INTERVAL_MS = 80_000_000, 250
 ARB_SYS, ENVELOPES = address_of(0x64), address_of(0x8005)
@@ -88,6 +89,20 @@ class Walk:
         check(l2("ots_getContractCreator", self.counter)["creator"] == self.user.address,
               "tracers name the program, and the address index has its creator and its four transactions")
 
+    def wallets(self):
+        net, twin = self.net, self.net.l2("tandem_getTwin", ZERO)["address"]
+        script = net.enter_context(self.project.start("providers.mjs", net.folder / "logs", RPC=net.l2, L1=net.l1,
+                                                      KEY=net.accounts[5].key, TOKEN=net.token))
+        count, transfer = (Send(to, 0, data, 500_000) for to, data in (
+            (self.counter, calldata("increment()")), (twin, calldata("transfer(address,uint256)", TO, 9))))
+        cells, wrong = differences(net.l2, Key(net.keys[4]), self.project, {
+            "a program": (count, count, count._replace(data="0x00")),
+            "a twin": (Send(twin, 9, gas=500_000), transfer, transfer)})
+        expect(wrong, {}, "cells that differ from the table")
+        net.await_end(script)
+        self.books.count(2, net.token)
+        passed(f"{cells} cells of the table of wallet behaviour; the package behind a provider that lags")
+
     def exits(self):
         net, user = self.net, self.user
         assert "lost" in net.l2.refusal("eth_estimateGas", {"from": user.address, "to": ENVELOPES, "value": "0x1"})
@@ -150,8 +165,8 @@ def main():
     options = arguments(__doc__, "tandem", "wrap_vectors")
     with network(options, proves=False) as net:
         walk = Walk(net, options.wrap_vectors)
-        play(walk.begin, walk.package, walk.program, walk.twin, walk.envelopes, walk.explorer, walk.exits, walk.wrap,
-             walk.audit, walk.restart, walk.budget, after_each=lambda: walk.books.check())
+        play(walk.begin, walk.package, walk.program, walk.twin, walk.envelopes, walk.explorer, walk.wallets,
+             walk.exits, walk.wrap, walk.audit, walk.restart, walk.budget, after_each=lambda: walk.books.check())
 
 
 if __name__ == "__main__":

@@ -1,0 +1,66 @@
+// The package behind providers and wallets that lag, replace transactions, or are on another chain with the same id.
+// It runs on the chain of tests/testnet/features_walk.py, and deposits two units of the test token.
+import assert from "node:assert/strict";
+import { connect, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
+import { createWalletClient, custom, toHex } from "viem";
+import { privateKeyToAccount } from "viem/accounts";
+
+const { KEY, RPC, L1, TOKEN: token } = process.env;
+const account = privateKeyToAccount(KEY),
+  client = await connect({ rpc: RPC, l1Rpc: L1, account }),
+  { l1 } = client,
+  to = account.address;
+
+/** Gives receipts at once, and state from two blocks before. */
+async function lagging({ method, params }) {
+  if (!["eth_call", "eth_estimateGas", "eth_getTransactionCount"].includes(method))
+    return l1.request({ method, params });
+  return l1.request({ method, params: [params[0], toHex((await l1.getBlockNumber({ cacheTime: 0 })) - 2n)] });
+}
+
+async function depositsThroughALaggingProvider() {
+  const mint = { address: token, abi: testTokenAbi, functionName: "mint", args: [to, 2n] };
+  const { blockNumber } = await l1.waitForTransactionReceipt({ hash: await l1.writeContract(mint) });
+  while ((await l1.getBlockNumber({ cacheTime: 0 })) < blockNumber + 2n) await new Promise((go) => setTimeout(go, 200));
+  const slow = createWalletClient({ account, chain: l1.chain, transport: custom({ request: lagging }) }),
+    user = client.extend(tandemActions({ l1: slow }));
+  // Each needs an approval, which the other must not use up.
+  const hashes = await Promise.all([1, 2].map(() => user.deposit({ token, amount: 1n })));
+  for (const hash of hashes) await client.waitForRequest({ hash });
+}
+
+/** The first transaction waits behind a gap until the second has replaced it. */
+async function followsAReplacement(value) {
+  const nonce = await client.getTransactionCount({ address: to });
+  const send = (nonce, value, gwei) =>
+    client.sendTransaction({ to, nonce, value, gas: 21_000n, gasPrice: gwei * 10n ** 9n });
+  const hash = await send(nonce + 1, 1n, 50n);
+  let shown;
+  const seen = new Promise((resolve) => (shown = resolve));
+  const request = (call) => client.request(call).finally(() => call.method === "eth_getTransactionByHash" && shown());
+  const followed = followTransaction(createWalletClient({ chain: client.chain, transport: custom({ request }) }), {
+    hash,
+  });
+  await seen;
+  const other = await send(nonce + 1, value, 100n);
+  await send(nonce, 0n, 50n);
+  const { receipt, cancelled } = await followed;
+  assert.deepEqual([receipt.transactionHash, cancelled], [other, value !== 1n]);
+}
+
+async function refusesAnotherChainWithItsId() {
+  const added = [];
+  const wallet = (behind) => ({
+    async request(call) {
+      if (call.method === "eth_chainId") return toHex(client.chain.id);
+      return call.method.startsWith("wallet_") ? added.push(call.method) : behind.request(call);
+    },
+  });
+  await selectChain(wallet(client), client.chain);
+  await assert.rejects(selectChain(wallet(l1), { ...client.chain, rpcUrls: { default: { http: [RPC] } } }), /is not/);
+  assert.deepEqual(added, ["wallet_addEthereumChain"]);
+}
+
+await depositsThroughALaggingProvider();
+for (const value of [1n, 0n]) await followsAReplacement(value);
+await refusesAnotherChainWithItsId();
