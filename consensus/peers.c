@@ -4,6 +4,8 @@
 #include "base/core/memory.h"
 
 #define FINALS_LOST_MAX 24u /* final blocks that a crash can take from a peer  [P-10.9] */
+/* A final block is later than this node's start if its time is, by more than clocks may differ. */
+#define AFTER_START_MS (6u * TD_CLOCK_AHEAD_MS_MAX)
 
 static const struct td_addr no_addr;
 
@@ -258,6 +260,21 @@ static void bound_lost_guard(struct bft_replica *r)
     }
     if (bft_set_weight(r->set_cur, &who) >= r->set_cur->quorum)
         r->lost_guard_epoch = r->epoch + at_end;
+    /* One member that withholds its Status must not keep this one silent for good. */
+    else if (r->final_height > r->cfg.genesis.height &&
+             r->final_ring[r->final_height % BFT_FINAL_RING].header.ts_ms >
+                 r->started_ms + AFTER_START_MS)
+        r->lost_guard_epoch = reported_epoch(r);
+}
+
+/* Also one whose Status does not count yet, because it is of a later epoch. */
+static bool any_member_has_blocks(const struct bft_replica *r)
+{
+    for (uint32_t i = 0; i < r->peer_high; i++)
+        if (r->peer[i].heard && r->peer[i].signer != BFT_NO_SIGNER &&
+            r->peer[i].final_height > r->cfg.genesis.height)
+            return true;
+    return false;
 }
 
 /* [P-10.5] An epoch that needs this member would never end, so only its operator can wait. */
@@ -299,8 +316,8 @@ void bft_start_try(struct bft_replica *r)
     if (!enough && !BFT_PLANT(BFT_PLANT_START_AT_ONCE))
         return;
     bool after = r->epoch > r->passive_after;
-    bool clean =
-        !r->dirty_start && !certified_beyond_guard(r) && (fresh || !waits_for_lost_guard(r));
+    bool clean = !r->dirty_start && !certified_beyond_guard(r) &&
+                 ((fresh && !any_member_has_blocks(r)) || !waits_for_lost_guard(r));
     if (BFT_PLANT(BFT_PLANT_START_AT_ONCE) || (clean && (r->had_guard || fresh || after))) {
         if (after || r->epoch > r->lost_guard_epoch)
             r->trusted_from_epoch = r->epoch;

@@ -517,6 +517,7 @@ static enum bft_verdict dispatch(struct bft_replica *r, const struct bft_event *
 {
     switch (ev->kind) {
     case BFT_EV_START:
+        r->started_ms = r->wall_ms;
         r->attest_resend_ns = r->now_ns + TD_ATTEST_RESEND_MS * NS_PER_MS;
         bft_next_set_try(r);
         bft_round_resume(r);

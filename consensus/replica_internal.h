@@ -316,6 +316,7 @@ struct bft_replica {
     uint64_t trusted_from_epoch; /* own messages of older epochs prove no doppelganger */
     uint64_t
         lost_guard_epoch;   /* the last that a lost guard may have signed in; UINT64_MAX: unknown */
+    uint64_t started_ms;    /* by the wall clock */
     uint64_t passive_after; /* passive until an epoch above this one */
     bool current;           /* BFT_EV_CURRENT has come */
     bool dirty_start;       /* a Status named something newer than the guard */

@@ -6,6 +6,9 @@
 #include "base/core/types.h"
 
 #define NODE_MARK_NUMBERS_MAX 8u
+/* The file `progress` has counts of batches, and then heights. */
+#define NODE_PROGRESS_COUNTS 3u
+#define NODE_PROGRESS_NUMBERS 7u
 
 /* Replaces the file atomically.  False with errno. */
 bool node_mark_write(const char *path, const struct td_addr *contract, const uint64_t *numbers,

@@ -237,14 +237,31 @@ static bool is_shared(struct l1_session *s, const struct repair *r, uint64_t ent
     return true;
 }
 
-/* A version has ended when its entry is disabled and the chain has left it behind.  Its entry in
+/* The lowest version that this chain or one of those to resume has last proven. */
+static bool lowest_version(struct l1_session *s, uint64_t *out)
+{
+    bool good = gov_call(s, &s->chain, abi_chain_proven_version(out));
+    for (size_t i = 1; good && i < s->cli->word_count; i++) {
+        char address[2u * TD_ADDR_TEXT_BYTES];
+        const char *word = s->cli->words[i];
+        struct td_addr chain;
+        uint64_t version = *out;
+        snprintf(address, sizeof address, "%.*s", (int)strcspn(word, ":"), word);
+        good = session_address_option(s, "CHAIN", address, &chain) &&
+               gov_call(s, &chain, abi_chain_proven_version(&version));
+        *out = version < *out ? version : *out;
+    }
+    return good;
+}
+
+/* A version has ended when its entry is disabled and those chains have left it.  Its entry in
  * `listed` becomes 0, so that the repair does not make its batches provable again. */
 static bool drop_ended(struct l1_session *s, const struct repair *r,
                        const struct abi_uint64_list *versions, uint64_t listed[VERSIONS_MAX])
 {
     uint64_t proven, ended = 0;
     bool in_use = false;
-    if (!gov_call(s, &s->chain, abi_chain_proven_version(&proven)))
+    if (!lowest_version(s, &proven))
         return false;
     for (size_t i = 0; i < versions->count; i++) {
         struct node_l1_program program;

@@ -13,6 +13,7 @@
 
 #include "base/host/file.h"
 #include "base/host/mem.h"
+#include "chain/batch/mark.h"
 #include "executor/control.h"
 #include "l1/era/home.h"
 
@@ -163,11 +164,30 @@ static void remove_from(const char *prefix, const char *suffix, uint64_t first)
     globfree(&found);
 }
 
+/* Otherwise the era's new blocks would count as safe.  A missing file would be made from the
+ * daemon's status, which has the old heights too. */
+static bool cut_progress(const struct swap *s)
+{
+    char path[PATH_MAX];
+    uint64_t numbers[NODE_PROGRESS_NUMBERS];
+    const struct td_addr *contract = &s->copy.genesis->contract;
+    if (s->tip.final <= s->fork.height || access(s->copy.archive, F_OK) != 0)
+        return true;
+    if (!node_mark_read(beside(path, s->copy.archive, "/progress"), contract, numbers,
+                        NODE_PROGRESS_NUMBERS))
+        memset(numbers, 0, sizeof numbers);
+    for (uint32_t i = 0; i < NODE_PROGRESS_NUMBERS; i++) {
+        const uint64_t most = i < NODE_PROGRESS_COUNTS ? s->fork.batches : s->fork.height;
+        numbers[i] = numbers[i] < most ? numbers[i] : most;
+    }
+    return node_mark_write(path, contract, numbers, NODE_PROGRESS_NUMBERS);
+}
+
 /* Their numbers are given out again.  A closing block's file stays: an interrupted swap may have
  * written it, and one that resumes would not. */
 static enum td_error cut_archive(const struct swap *s)
 {
-    if (node_archive_split(s->copy.archive, s->fork.height) == TD_E_IO)
+    if (node_archive_split(s->copy.archive, s->fork.height) == TD_E_IO || !cut_progress(s))
         return node_era_fail(s->error, TD_E_IO, "%.150s cannot be written", s->copy.archive);
     remove_from(s->copy.archive, "/batches/", s->fork.batches);
     remove_from(s->copy.archive, "/proofs/", s->fork.batches);

@@ -84,7 +84,17 @@ static uint32_t index_of(const struct node_payer *p, const struct td_addr *sende
     return i;
 }
 
-/* Judges `tx` against a transaction with its nonce that was sent in the clear. */
+/* Whether no leader takes a transaction with these fees now. */
+static bool underpays(const struct node_payer *p, const struct node_mempool_tx *tx)
+{
+    struct envelope_offer offer;
+    return node_shell_offer(p->o.shell, &offer) == NULL &&
+           (exec_u256_u64_or_max(&tx->tip_cap) < offer.tip ||
+            exec_u256_u64_or_max(&tx->fee_cap) < offer.base_fee + offer.tip);
+}
+
+/* Judges `tx` against a transaction with its nonce that was sent in the clear.  No pool learns of
+ * an envelope's content, so unless that one is stuck it would run first. */
 static enum node_mempool_verdict against_clear(const struct node_payer *p, const struct exec_tx *tx)
 {
     struct node_mempool_tx rival;
@@ -92,7 +102,7 @@ static enum node_mempool_verdict against_clear(const struct node_payer *p, const
         return NODE_MEMPOOL_OK;
     if (td_hash_eq(&rival.hash, &tx->hash))
         return NODE_MEMPOOL_KNOWN;
-    if (rival.held)
+    if (rival.held || !underpays(p, &rival))
         return NODE_MEMPOOL_HELD;
     return node_mempool_outbids(tx, &rival.fee_cap, &rival.tip_cap)
                ? NODE_MEMPOOL_OK

@@ -3,9 +3,9 @@
 #include "chain/genesis/capacity.h"
 
 /* The area under the curve.  A sender can avoid most of it: it is priced by blocks that are up to
- * four behind, and an envelope pays for a ninth of the gas that it may cause [P-20.3].  Either way
- * over ten ether remain. */
-#define FILL_WEI 120e18
+ * four behind, and an envelope of 70,000 gas can hold another, which causes 54 times that in a
+ * block of 30 million [P-20.3].  Either way over ten ether remain. */
+#define FILL_WEI 720e18
 #define TIP_MAX (UINT64_C(1) << 60) /* about an ether, so that sums with it fit */
 
 uint64_t shell_backlog_tip(uint64_t units, uint64_t bound, uint64_t native_per_gas)

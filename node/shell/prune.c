@@ -19,7 +19,7 @@ struct shell_prune {
     struct shell_sets_walk sets;
     uint64_t serial; /* of the last write that the next plan must see */
     const char *limit_why;
-    bool warned;
+    bool warned, has_planned;
     struct event *timer;
     struct node_pruning pruning;
     struct node_prune_range range;
@@ -80,7 +80,6 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     if (s->chain_serial != serial)
         p->serial = s->chain_serial;
     if (s->written < p->serial) {
-        atomic_store(&s->pruning, true);
         again(p, BUSY_US);
         return;
     }
@@ -120,7 +119,10 @@ static void planned(struct node_job *job)
     s->stats.prune_held = p->err != TD_OK             ? "an error; see the log"
                           : step->end >= p->range.end ? p->limit_why
                                                       : step->held;
-    atomic_store(&s->pruning, step->end > step->from);
+    /* Keeping pace with new blocks frees nothing, and must not lift the limit on free space. */
+    atomic_store(&s->pruning,
+                 step->end > step->from && (!p->has_planned || step->end < p->range.end));
+    p->has_planned = true;
     if (step->end > step->from) {
         /* Before they go: a reader that still finds them announced has seen them whole. */
         s->lowest = step->end;

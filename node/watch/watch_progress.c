@@ -9,7 +9,7 @@
 
 /* Where blocks are slower than this, requests are usually metered, and every other one is read. */
 #define SLOW_BLOCK_MS 3000u
-#define NUMBERS 7u
+#define NUMBERS NODE_PROGRESS_NUMBERS
 
 enum whose { OURS, FOREIGN, UNKNOWN };
 
@@ -101,9 +101,11 @@ static void read_final(struct node_l1_watch *w, const struct node_l1_at *latest,
             return;
         s = (struct abi_status){.proven = seen.values[0], .finalized = seen.values[1]};
     }
-    if (s.proven != p->final_proven && compare(w, latest, s.proven, &now->final_block) == OURS)
+    /* After a revert, the latest block may have other batches of those numbers, without proofs. */
+    if (s.proven != p->final_proven && s.proven <= now->proven &&
+        compare(w, latest, s.proven, &now->final_block) == OURS)
         p->final_proven = s.proven;
-    if (s.finalized != p->final_finalized &&
+    if (s.finalized != p->final_finalized && s.finalized <= now->finalized &&
         compare(w, latest, s.finalized, &now->settled_block) == OURS)
         p->final_finalized = s.finalized;
     if (p->final_proven == s.proven && p->final_finalized == s.finalized)

@@ -354,6 +354,46 @@ Test(replica_review, a_replaced_guard_signs_nothing_in_the_epoch_of_its_loss)
     cl_free(&c);
 }
 
+static void no_status_of_node_0(struct cl *of, uint32_t from, uint32_t to, struct bft_msg *m,
+                                bool *drop)
+{
+    (void)of;
+    *drop = from == 0 && to == 3 && m->kind == BFT_MSG_STATUS;
+}
+
+Test(replica_review, a_member_that_withholds_its_status_does_not_silence_a_replaced_guard)
+{
+    cl_init_with(&c, 4, NULL, fast, true);
+    until_epoch(3, 1);
+    c.tweak = no_status_of_node_0;
+    cl_restart_empty(&c, 3, replaced_guard());
+    cl_connect_all(&c);
+    cl_run(&c, 50000);
+    cr_expect_neq(cl_view(&c, 3).mode, BFT_MODE_ACTIVE);
+    cl_run(&c, 15000);
+    until_epoch(3, cl_view(&c, 0).epoch + 1u);
+    cl_run(&c, 3000);
+    cr_expect_eq(cl_view(&c, 3).mode, BFT_MODE_ACTIVE);
+    no_halts();
+    cl_free(&c);
+}
+
+/* Nodes 1 and 2 have lost their chains too, and with node 3 they look like a new network. */
+Test(replica_review, a_replaced_guard_takes_no_old_chain_for_a_new_one)
+{
+    cl_init_with(&c, 4, NULL, fast, true);
+    until_epoch(0, 1);
+    for (uint32_t i = 1; i < 3; i++) {
+        const struct bft_guard kept = c.node[i].guard;
+        cl_restart_empty(&c, i, &kept);
+    }
+    cl_restart_empty(&c, 3, replaced_guard());
+    cl_connect_all(&c);
+    cl_run(&c, 3000);
+    cr_expect_neq(cl_view(&c, 3).mode, BFT_MODE_ACTIVE);
+    cl_free(&c);
+}
+
 Test(replica_review, a_replaced_guard_does_not_wait_where_that_is_of_no_use)
 {
     /* A joiner, which has seen the epoch before from outside. */

@@ -137,6 +137,11 @@ Test(backlog_tip, filling_the_bound_costs_ten_ether_at_any_capacity_and_a_burst_
             wei += (double)shell_backlog_tip((n - 4u) * (bound / steps), bound, per_gas) *
                    (double)(bound / steps / per_gas);
         cr_expect_geq(wei, 10e18, "%g at %g", wei, (double)capacity);
+        wei = 0; /* nested envelopes are slower, and pay for a 54th of their gas */
+        for (uint64_t n = 0; n < 1000u; n++)
+            wei += (double)shell_backlog_tip(n * (bound / 1000u), bound, per_gas) *
+                   (double)(bound / 1000u / per_gas) / 54.0;
+        cr_expect_geq(wei, 10e18, "%g at %g in envelopes", wei, (double)capacity);
         /* An hour of proofs on their way at the target, which is half the capacity; the burst. */
         cr_expect_eq(shell_backlog_tip(capacity * (1800u + 600u), bound, per_gas), 0);
         cr_expect_eq(shell_backlog_tip(9u * bound, bound, per_gas),

@@ -9,7 +9,7 @@ from tests.lib.network import Network
 from tests.lib.process import run
 from tests.lib.rpc import Client, Refused, request, websocket
 from tests.lib.waiting import until
-from tests.lib.wallet import Key, unsigned
+from tests.lib.wallet import FEE_CAP, Key, unsigned
 
 BINARY = sys.argv.pop()
 PAYEE, ENVELOPES = "0x" + "d1" * 20, f"0x{0x8005:040x}"
@@ -51,6 +51,14 @@ class Encrypted(unittest.TestCase):
         for command in ("status", "doctor"):
             self.assertRegex(run(BINARY, command, "--home", self.net.home(), code=None).stdout,
                              r"(?s)encryption is on.*[1-9]\d* opened, 0 void, 0 lapsed")
+
+    def test_it_replaces_none_that_would_run_first(self):
+        self.net.l2("eth_sendRawTransaction", self.signed(8, 1))
+        self.assertIn("replacement refused",
+                      self.rpc.refusal("eth_sendRawTransaction", self.signed(8, 1, tip=9, cap=2 * FEE_CAP)))
+        self.rpc("eth_sendRawTransaction", self.signed(8, 0))
+        self.assertEqual(self.rpc.nonce(self.net.accounts[8].address, "pending"), 2)
+        until("both have run", lambda: self.rpc.nonce(self.net.accounts[8].address) == 2)
 
     def test_a_websocket_encrypts_too(self):
         call = request("eth_sendRawTransaction", self.signed(1, 0))

@@ -127,6 +127,9 @@ class Walk:
         for tx in self.withdrawals:
             collect(self.user, tx, 2 * ETHER, PAYEE)
         self.books.count(-5 * ETHER)
+        last = int(net.l2("tandem_getBatch", hex(batches - 1))["lastBlock"], 16)
+        net.await_l1("the tags of a node without `tandem settle`", lambda: last <= min(
+            int(net.rpc(1).block(tag)["number"], 16) for tag in ("safe", "finalized")))
         check(receipt["to"] != net.chain and net.l1.balance(FRIEND) == ETHER,
               f"a wrap of {int(receipt['gasUsed'], 16):,} gas finalized {batches} batches; three withdrawals are paid")
 
