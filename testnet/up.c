@@ -39,6 +39,7 @@
 #include "testnet/process.h"
 #include "testnet/services.h"
 
+#define FOUNDER_STAKE_MAX 9u /* ether, of the ten that each validator gets on L1 */
 #define NODES_DEFAULT 4u
 #define INTERVAL_MS_MAX 3600000u
 /* A block of one transfer's worth would do; the genesis refuses what its prices cannot fill. */
@@ -65,8 +66,8 @@ struct up {
     struct node_cli cli;
     struct testnet net;
     FILE *out, *err;
-    const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *data, *memory, *profile, *chain_profile, *ordering, *protocol, *proofs;
+    const char *dir, *nodes, *followers, *spares, *stake, *epoch, *base, *interval, *gas, *l1,
+        *prover, *data, *memory, *profile, *chain_profile, *ordering, *protocol, *proofs;
     struct testnet_chain_options chains;
     bool detach, no_wait, fresh, existing, faults;
     int signals; /* signalfd */
@@ -103,8 +104,10 @@ static int wanted(struct up *u)
                              "-n, --spare and --follower: 1 to %u nodes together",
                              TESTNET_NODES_MAX);
     /* A newcomer has no envelope key yet, so its one unit must be at most a tenth of the set. */
-    if (t->spares > 0 && t->validators > 1)
-        t->founder_stake = (9u + t->validators - 1u) / t->validators;
+    const uint32_t stake = t->spares > 0 && t->validators > 1 ? 8u / t->validators + 1u : 1u;
+    if (!option(&t->founder_stake, u->stake, stake, 1, FOUNDER_STAKE_MAX))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--stake: 1 to %u ether",
+                             FOUNDER_STAKE_MAX);
     if (!option(&t->base_port, u->base, TESTNET_BASE_PORT, 1, TESTNET_BASE_PORT_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--base-port: 1 to %u; nodes use it and ports 22000 above",
@@ -779,6 +782,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--behind", .value = &u->chains.behind},
         {.name = "--follower", .value = &u->followers},
         {.name = "--spare", .value = &u->spares},
+        {.name = "--stake", .value = &u->stake},
         {.name = "--epoch-length", .value = &u->epoch},
         {.name = "--gas-limit", .value = &u->gas},
         {.name = "--l1", .value = &u->l1},
@@ -811,6 +815,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --behind DIR         be the second chain of the network in DIR; --chains passes it\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
+            "  --stake N            each founder's, in ether: 1, or with spares 9 together\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1, 120 with "
             "/encrypted\n"
             "  --block-interval MS  1000; 0: as fast as possible\n"

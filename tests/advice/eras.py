@@ -19,7 +19,7 @@ class Halting(Walk):
              "nothing was signed; --yes")
     def test_evict_and_restart(self):
         """The newcomer that the others need for a quorum is offline."""
-        net = self.begin("--spare", 1, "--prover", "off", "--block-interval", 250)
+        net = self.begin("--stake", 1, "--spare", 1, "--prover", "off", "--block-interval", 250)
         net.testnet("fault", "kill", "n4")
         net.await_commit(end_epoch(net))
         while net.status()["consumed"] < max(net.l1.read(net.chain, "origin()")[0], 1):  # the first commit makes one

@@ -38,6 +38,9 @@ Test(base_pool, every_index_once)
 
 Test(base_pool, too_many_threads_are_refused)
 {
+    struct td_pool *of_a_large_server = td_pool_new(767);
+    cr_expect_not_null(of_a_large_server);
+    td_pool_free(of_a_large_server);
     cr_expect_null(td_pool_new(TD_POOL_THREADS_MAX + 1));
 }
 

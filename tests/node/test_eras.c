@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "chain/batch/evictions.h"
+#include "chain/batch/mark.h"
 #include "l1/era/home.h"
 #include "l1/era/swap.h"
 #include "node/shell/shell_internal.h"
@@ -220,6 +221,13 @@ static void move_to_era(uint32_t node, struct l1_rpc *rpc, enum td_error want)
     bed.node[node].blocks = 0;
 }
 
+static const char *progress_path(void)
+{
+    static char path[PATH_MAX + 16];
+    (void)snprintf(path, sizeof path, "%s/progress", archives[1]);
+    return path;
+}
+
 /* Two validators of a version 1 chain reach epoch 1; one transfer is proven, one is not.  With an
  * L1 neither is taken, because its origin is too old. */
 static void restart_chain(bool has_l1)
@@ -235,6 +243,9 @@ static void restart_chain(bool has_l1)
     grow(1, BASE + 1u);
     cr_assert_eq(shell_bed_transfer(&bed, 1, 0, 1, &tx), NODE_MEMPOOL_OK);
     grow(0, shell_bed_head(&bed, 1) + 45u);
+    const uint64_t reverted[NODE_PROGRESS_NUMBERS] = {99, 99, 0, BASE + 9u, BASE + 9u, BASE + 9u};
+    cr_assert(
+        node_mark_write(progress_path(), &bed.genesis->contract, reverted, NODE_PROGRESS_NUMBERS));
     l1_fake_start(&fake);
     for (uint32_t i = 0; i < PROVEN; i++)
         fake.batches[i] = block_of(1, (i + 1u) * (uint64_t)BATCH_BLOCKS).exec.batch_hash;
@@ -284,7 +295,11 @@ static off_t bytes_beside(uint32_t node, const char *suffix)
 Test(era, nodes_go_back_to_its_start_and_on_from_there)
 {
     struct node_archive_batch batch;
+    uint64_t progress[NODE_PROGRESS_NUMBERS];
     restart_chain(false);
+    cr_assert(
+        node_mark_read(progress_path(), &bed.genesis->contract, progress, NODE_PROGRESS_NUMBERS));
+    cr_expect(progress[1] == PROVEN && progress[4] == BASE, "dropped blocks are no longer safe");
     cr_expect_gt(bytes_beside(1, ".dropped-*"), 0);
     cr_expect_gt(bytes_beside(1, NODE_ERA_RETURNING), 0);
     cr_expect_eq(node_archive_batch(archives[1], PROVEN - 1u, &batch), TD_OK);

@@ -151,6 +151,7 @@ Test(ops, metrics_that_are_promised_are_there)
         {"backlog_units", "gauge"},
         {"backlog_bound_units", "gauge"},
         {"proving_capacity", "gauge"},
+        {"backlog_tip_wei", "gauge"},
         {"l1_origin_age_seconds", "gauge"},
         {"era", "gauge"},
         {"era_closed", "gauge"},

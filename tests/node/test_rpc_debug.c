@@ -166,13 +166,15 @@ Test(rpc_debug, what_is_refused)
                     "{\"to\":\"%s\"},\"latest\",{\"enableMemory\":true,\"stateOverrides\":"
                     "{\"%s\":{\"code\":\"0x6001614000525b600656\"}}}",
                     CONTRACT, CONTRACT),
-           ERROR("-32005", "answer exceeds 16777216 bytes: ask for less"));
+           ERROR("-32005", "answer exceeds 16777216 bytes: ask for less, or raise the node's "
+                           "rpc.max_answer_bytes"));
     /* the same input again and again */
     expect(rpc_call(&w, 0, "debug_traceCall",
                     "{\"to\":\"%s\"},\"latest\",{\"tracer\":\"callTracer\",\"stateOverrides\":"
                     "{\"%s\":{\"code\":\"0x5b5f5f6180005f5f61beef5af1505f56\"}}}",
                     CONTRACT, CONTRACT),
-           ERROR("-32005", "answer exceeds 16777216 bytes: ask for less"));
+           ERROR("-32005", "answer exceeds 16777216 bytes: ask for less, or raise the node's "
+                           "rpc.max_answer_bytes"));
 }
 
 /* A node that was started again has no state before that. */

@@ -323,5 +323,5 @@ Test(rpc_proof, answers_have_a_size)
     cr_expect_lt(strlen(p), (16u << 20) + 65536u);
     cr_expect(strstr(p, "\"id\":0,\"result\":\"0x0000") != NULL);
     cr_expect(strstr(p, "\"id\":99,\"error\":{\"code\":-32005,\"message\":\"answer exceeds "
-                        "16777216 bytes: ask for less\"}") != NULL);
+                        "16777216 bytes: ask for less") != NULL);
 }

@@ -148,6 +148,7 @@ static void test_cli(void)
         {"an unknown option is a usage error", 64, {"--sede", "1"}},
         {"a missing value is a usage error", 64, {"--seed"}},
         {"a number that is none is a usage error", 64, {"--nodes", "seven"}},
+        {"more validators than the protocol has are refused", 64, {"--nodes", "257"}},
         {"an unknown fault is a usage error", 64, {"--faults", "loss,rain"}},
         {"the release binary refuses --planted", 64, {"--planted"}},
         {"a missing table is named", 66, {"--wan", "/nonexistent.csv", "--nodes", "6"}},

@@ -37,7 +37,7 @@ LAST_BLOCK, POST_STATE = map(BATCH_FIELDS.index, ("lastBlock", "postState"))
 class Case(unittest.TestCase):
     def up(self, spare):
         net = self.enterContext(network(OPTIONS, proves=False))
-        net.begin("--prover", "off", "--block-interval", 250, "--spare", spare)
+        net.begin("--prover", "off", "--block-interval", 250, "--stake", 1, "--spare", spare)
         self.use(net)
 
     def use(self, net: Network) -> None:

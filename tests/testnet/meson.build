@@ -48,6 +48,8 @@ test('testnet-l1-gateway', find_program('python3'),
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
+test('testnet-given-l1', find_program('python3'), args: [files('given_l1.py'), tandem],
+  suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
 test('testnet-geth-imitations', find_program('python3'), args: [files('geth_imitations.py'), tandem],
   suite: ['e2e', 'geth', 'campaign'], timeout: 300, env: test_env)
 test('testnet-l1-kinds', find_program('python3'), args: files('l1_kinds.py'),

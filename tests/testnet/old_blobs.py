@@ -25,6 +25,8 @@ def no_supernode(path):
 
 
 class OldBlobs(unittest.TestCase):
+    has_epbs = False
+
     def test_a_chain_older_than_18_days(self):
         self.net = net = self.enterContext(network(OPTIONS, proves=False))
         net.up("--profile", "single", "--prover", "off")
@@ -48,6 +50,8 @@ class OldBlobs(unittest.TestCase):
         serve(net, net.folder / "new", "--l1.endpoints=")
         self.assertEqual(net.l2("eth_getCode", receipt["contractAddress"], "latest"), "0x" + CODE)
         self.check_doctor_with_an_old_blob()
+        self.has_epbs = True
+        self.check_doctor_with_an_old_blob()
 
     def commit(self, height):
         """Transactions make the blocks that close its batch come sooner."""
@@ -61,6 +65,9 @@ class OldBlobs(unittest.TestCase):
 
     def as_ethereum(self, method, params):
         if method == "eth_getBlockByNumber" and (block := self.net.l1(method, *params)):
+            if self.has_epbs:  # the parent beacon block may be one without a payload
+                return {"result": block | {"parentBeaconBlockRoot": beacon_root(10**6),
+                                           "slotNumber": hex(int(block["timestamp"], 16) - 1)}}
             return {"result": block | {"parentBeaconBlockRoot": beacon_root(int(block["number"], 16) - 1)}}
         return without_anvil_blobs(method, params)
 
@@ -88,7 +95,7 @@ class OldBlobs(unittest.TestCase):
         self.assertIn(NO_SUPERNODE, bad["text"])
 
     def check_doctor_with_an_old_blob(self):
-        """No source tells a slot, so the archivers are asked by root."""
+        """No source tells a slot, so the archivers are asked by what L1's blocks name."""
         other = [blob._replace(data="0x" + "00" * 131072) for blob in self.blobs]
         sources = [self.enterContext(source) for source in (
             Archiver(self.blobs), Archiver(self.blobs), Blobscan(self.blobs), Blobscan(self.blobs), Blobscan(other))]

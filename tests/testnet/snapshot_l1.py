@@ -38,7 +38,7 @@ class SnapshotL1(unittest.TestCase):
 
     def test_a_new_validator_begins_with_a_snapshot(self):
         self.net = net = self.enterContext(network(OPTIONS, proves=False))
-        net.begin("--prover", "off", "--block-interval", 250, "--spare", 1)
+        net.begin("--prover", "off", "--block-interval", 250, "--stake", 1, "--spare", 1)
         self.dir, self.l1, self.l2, self.contracts = net.dir, net.l1, net.l2, net.contracts
         wait_for("the contracts", lambda: net.l2("tandem_l1Contracts")["registry"])
         data = self.dir / f"n{JOINER}/data"

@@ -62,6 +62,8 @@ class Up(unittest.TestCase):
         self.assertGreaterEqual(self.same_chain(), 5)
         self.assertIn("one chain", self.tandem("report"))
         self.assertEqual(again.stop(seconds=20), 0)
+        self.tandem("fault", "restart", "n3")
+        self.assertNotIn("does not answer", self.tandem("report"), "it waits for a node that is starting")
         self.tandem("down")
         self.assertEqual([pid for pid in self.pids if is_alive(pid)], [])
         self.tandem("down")

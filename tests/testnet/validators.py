@@ -35,7 +35,7 @@ class Validators(unittest.TestCase):
 
     def test_validators_come_and_go(self):
         self.net = net = self.enterContext(network(OPTIONS, proves=False))
-        net.begin("--prover", "off", "--block-interval", 250, "--spare", 2)
+        net.begin("--prover", "off", "--block-interval", 250, "--stake", 1, "--spare", 2)
         self.dir, self.l1, self.l2, self.contracts = net.dir, net.l1, net.l2, net.contracts
         wait_for("the contracts", lambda: net.l2("tandem_l1Contracts")["registry"])
         self.check_refusals()
@@ -44,6 +44,15 @@ class Validators(unittest.TestCase):
         self.check_slash()
         self.check_data()
         self.check_withdrawal()
+
+    def test_a_large_stake_joins_in_two_steps_and_keeps_encryption_on(self):
+        net = self.enterContext(network(OPTIONS, proves=False))
+        net.begin("--prover", "off", "--block-interval", 250, "--spare", 1)
+        wait_for("encryption", lambda: net.node_status(JOINER).get("envelopes", {}).get("offered"))
+        self.assertIn("in two steps", validator(net, JOINER, "join", "--stake", 3 * ETHER))
+        wait_for("all of its stake", lambda: [one["stake"] for one in net.node_status()["validators"]] == [3] * 5)
+        wait_for("that epoch's keys", lambda: net.node_status()["envelopes"]["keyed_stake"] == 15)
+        self.assertNotIn("encryption is off", net.log(0).split("encryption is on", 1)[1])
 
     def check_refusals(self):
         self.assertEqual((mode(self.net, JOINER), info(self.net, JOINER)["l1State"]), ("follower", "unknown"))

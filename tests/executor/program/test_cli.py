@@ -71,7 +71,7 @@ class Program(unittest.TestCase):
 
     def test_a_fault_has_its_source_line(self):
         self.body("volatile char large[7000]; large[0] = 1; __sync_synchronize();")
-        self.assertRegex(self.call("0x", code=1), r"(?s)stack overflow.*STACK.*\n  at pc 0x01\w+: tandem_main at .*main.c:3")
+        self.assertRegex(self.call("0x", code=1), r"overflow.*\n  at pc 0x01\w+: tandem_main at .*main.c:3\n.*STACK")
         run("make", "-BC", self.folder, f"TANDEM={TANDEM}", "STACK=8000")
         self.call("0x")
 
