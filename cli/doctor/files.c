@@ -204,6 +204,19 @@ static bool is_writable(struct doctor *d, const char *check, const char *path)
     return false;
 }
 
+/* The node does not start without them, and a move or a restore easily leaves them behind. */
+static void check_payer(struct doctor *d)
+{
+    const enum node_option files[] = {NODE_OPT_RPC_ENVELOPE_PAYER,
+                                      NODE_OPT_RPC_ENVELOPE_PASSWORD_FILE};
+    char path[NODE_PATH_BYTES];
+    for (size_t i = 0; i < 2 && doctor_option(d, files[i])[0] != '\0'; i++) {
+        node_cli_path(path, &d->cli, files[i], "");
+        if (access(path, R_OK) != 0)
+            doctor_say(d, "envelope payer", DOCTOR_FAIL, "%s: %s", path, strerror(errno));
+    }
+}
+
 void doctor_check_home(struct doctor *d)
 {
     char database[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
@@ -214,6 +227,7 @@ void doctor_check_home(struct doctor *d)
     check_genesis(d);
     check_transport(d);
     check_envelope_key(d);
+    check_payer(d);
     if (d->validator && d->remote)
         check_remote(d);
     else if (d->validator)

@@ -260,3 +260,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the timelock has scheduled {{ $value }} operations"
           description: Read them with `tandem gov list` while there is time to leave.
+      - alert: TandemEnvelopes
+        expr: tandem_envelope_key_faulty == 1 or tandem_payer_blocked == 1 or tandem_encryption{state="lapsed"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: encrypted transactions are impaired"
+          description: "`tandem status` has the reason."

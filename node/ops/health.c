@@ -356,6 +356,8 @@ static void mempool(const struct node_ops_view *v, struct node_component_health 
         (e->key == NODE_OWN_KEY_DIFFERS || e->key == NODE_OWN_KEY_UNREADABLE))
         say(h, NODE_AFFECTED, "keys/envelope.key is %s: see docs/use/encrypted.md",
             e->key == NODE_OWN_KEY_DIFFERS ? "not the registered key" : "unusable");
+    else if (e->key_replaced)
+        say(h, NODE_AFFECTED, "the new envelope key counts from the next epoch");
     else if (e->offer == NODE_OFFER_LAPSED ||
              (e->was_offered && e->offer != NODE_OFFER_OPEN && e->offer != NODE_OFFER_UNKNOWN))
         say(h, NODE_AFFECTED, "%s", node_offer_text(e->offer));

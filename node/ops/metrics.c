@@ -391,7 +391,7 @@ static void envelopes(struct node_ops_text *t, const struct node_envelopes *e)
              &(struct node_ops_counts){outcomes, 3});
     one(t, "envelopes_due", "gauge", "Envelopes that the next block must open.", e->due);
     one(t, "envelope_key_faulty", "gauge", "1: this validator lacks its registered envelope key.",
-        e->key == NODE_OWN_KEY_DIFFERS || e->key == NODE_OWN_KEY_UNREADABLE);
+        e->key == NODE_OWN_KEY_DIFFERS || e->key == NODE_OWN_KEY_UNREADABLE || e->key_replaced);
     if (td_addr_is_zero(&e->payer))
         return;
     one(t, "payer_held_txs", "gauge", "Transactions from /encrypted without a receipt.", e->held);

@@ -179,9 +179,10 @@ enum node_own_key {
 struct node_envelopes {
     enum node_offer offer;
     enum node_own_key key;
-    uint64_t keyed_stake;            /* of this epoch's members who have a key in it */
-    bool was_offered;                /* in some epoch since the start */
-    uint32_t due;                    /* after the newest executed block */
+    uint64_t keyed_stake; /* of this epoch's members who have a key in it */
+    bool key_replaced;    /* registered, but this epoch's envelopes are for the earlier key */
+    bool was_offered;     /* in some epoch since the start */
+    uint32_t due;         /* after the newest executed block */
     uint64_t opened, voided, lapsed; /* since the start; the last two not while it syncs */
     struct td_addr payer;            /* zero: none, nor the rest */
     uint32_t held;

@@ -73,6 +73,16 @@ static void look_at_own(struct node_shell *s)
                                  .hint = "see docs/use/encrypted.md"});
 }
 
+static void note_replaced(struct node_shell *s)
+{
+    struct node_envelopes *e = &s->stats.envelopes;
+    const uint16_t member =
+        e->offer == NODE_OFFER_OPEN ? envelope_list_find(s->key_list, &s->self) : BFT_NO_SIGNER;
+    e->key_replaced = e->key == NODE_OWN_KEY_REGISTERED && member != BFT_NO_SIGNER &&
+                      memcmp(s->key_list->members[member].key, s->o.envelope_key->pub,
+                             EXEC_ENVELOPE_KEY_BYTES) != 0;
+}
+
 void shell_key_list_look(struct node_shell *s, bool registered)
 {
     const uint64_t epoch = bft_epoch_of(bft_epochs_of(&s->config), s->executed + 1u);
@@ -81,6 +91,7 @@ void shell_key_list_look(struct node_shell *s, bool registered)
     struct bft_sets sets;
     if (registered || !known)
         look_at_own(s);
+    note_replaced(s);
     if (known)
         return;
     bft_sets_get(s->replica, &sets);
@@ -92,6 +103,7 @@ void shell_key_list_look(struct node_shell *s, bool registered)
     s->stats.envelopes.offer = offer;
     s->stats.envelopes.was_offered |= offer == NODE_OFFER_OPEN;
     s->key_list_epoch = epoch;
+    note_replaced(s);
 }
 
 bool shell_key_list_of(const struct node_shell *s, uint64_t epoch, const struct envelope_list **out)

@@ -58,7 +58,7 @@ def table(targets):
         "another chain": Row([Send(chain=1)], ["chain"]),
         "a tip above the cap": Row([Send(tip=2 * FEE_CAP, cap=FEE_CAP)], ["higher than max fee per gas"]),
         "a fee above the node's cap": Row([Send(tip=10**14, cap=10**14)], ["exceeds the configured cap"]),
-        "a cap below any base fee": Row([Send(tip=1, cap=1)], ["fee per gas"]),
+        "a cap below any base fee": Row([Send(tip=1, cap=1)], ["underpriced"], {ENCRYPTED: ["max fee per gas"]}),
         "much gas": Row([Send(gas=4_000_000)], [RAN], dict.fromkeys((ENCRYPTED, PACKAGE), ["gas limit"])),
     }
     for name, (first, second, failing) in targets.items():

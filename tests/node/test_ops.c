@@ -466,6 +466,15 @@ Test(ops, encryption_that_has_stopped_affects_health)
     }
 }
 
+Test(ops, a_replaced_envelope_key_affects_health_until_it_counts)
+{
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    ops_fixture_init(&fixture);
+    fixture.view.envelopes.key_replaced = true;
+    (void)node_ops_health(&fixture.view, c);
+    cr_expect(c[NODE_COMPONENT_MEMPOOL].health == NODE_AFFECTED);
+}
+
 Test(ops, a_wrong_envelope_key_matters_only_where_encryption_is_possible)
 {
     struct node_component_health c[NODE_COMPONENT_COUNT];

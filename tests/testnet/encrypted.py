@@ -60,6 +60,10 @@ class Encrypted(unittest.TestCase):
         self.assertEqual(self.rpc.nonce(self.net.accounts[8].address, "pending"), 2)
         until("both have run", lambda: self.rpc.nonce(self.net.accounts[8].address) == 2)
 
+    def test_doctor_misses_the_payers_key(self):
+        said = run(BINARY, "doctor", "--home", self.net.home(), "--rpc.envelope_payer=left-behind", code=1).stdout
+        self.assertRegex(said, "✗ envelope payer .*left-behind")
+
     def test_a_websocket_encrypts_too(self):
         call = request("eth_sendRawTransaction", self.signed(1, 0))
         with websocket(("127.0.0.1", self.net.base + 1), call, "/?key=a/encrypted") as (_, messages):

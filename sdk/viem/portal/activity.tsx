@@ -136,13 +136,18 @@ async function findByHash({ session, history }: Props, hash: string): Promise<st
     { type: "withdrawal", chain, id },
     ...sources.map((source) => ({ type: "transfer" as const, chain: source.chain.id, id })),
   ];
-  history.add(
-    await Promise.any(guesses.map((item) => viewOf(session, item).then(() => item))).catch(
-      ({ errors }: AggregateError) => {
-        throw new Error(`Nothing was found. ${errors.slice(0, 2).map(explain).join(" ")}`);
-      },
-    ),
+  const found = await Promise.any(guesses.map((item) => viewOf(session, item).then(() => item))).catch(
+    ({ errors }: AggregateError) => {
+      throw new Error(`Nothing was found. ${errors.slice(0, 2).map(explain).join(" ")}`);
+    },
   );
+  history.add(found);
+  // A contract can send several messages in one transaction.
+  for (let index = 1; found.type !== "deposit"; index++) {
+    const next: Item = { ...found, id: { hash, index } };
+    if (!(await viewOf(session, next).catch(() => undefined))) break;
+    history.add(next);
+  }
   return "Found it.";
 }
 

@@ -5,6 +5,8 @@
 #include "prover/wrap/wrap.h"
 #include "tests/prover/wrap/cases.h"
 
+#define LOG_POWERS 6u /* of the smallest set-up */
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
@@ -24,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     TD_ASSERT((wrap_verify(&c.key, &c.statement, td_bytes_of(&file, sizeof file)) == PRV_VALID) ==
               (memcmp(&file, &valid, sizeof file) == 0));
     TD_ASSERT(wrap_verify(&c.key, &c.statement, td_bytes_of(data, len)) != PRV_VALID);
-    TD_ASSERT(plonk_setup_header(&setup, td_bytes_of(data, len), 1) != TD_OK ||
-              len == plonk_setup_bytes(1));
+    TD_ASSERT(plonk_setup_header(&setup, td_bytes_of(data, len), LOG_POWERS) != TD_OK ||
+              len == plonk_setup_bytes(LOG_POWERS));
     return 0;
 }
