@@ -90,7 +90,8 @@ fn panic(info: &core::panic::PanicInfo) -> ! {
     const TEXT: usize = 68; // behind the selector, the offset and the length
     let (file, line) = info.location().map_or(("", 0), |at| (at.file(), at.line()));
     let name = file.as_bytes().rsplit(|&byte| byte == b'/').next().unwrap_or(&[]);
-    let digits = (0..=line.checked_ilog10().unwrap_or(0)).rev().map(|n| b'0' + (line / 10u32.pow(n) % 10) as u8);
+    let leading = (0..10).rev().map(|n| line / 10u32.pow(n)).filter(|&part| part > 0);
+    let digits = leading.map(|part| b'0' + (part % 10) as u8);
     let text = b"panic at ".iter().chain(name.iter().take(32)).chain(b":").copied().chain(digits);
     let mut error = [0u8; TEXT + 64];
     error[..4].copy_from_slice(&[0x08, 0xc3, 0x79, 0xa0]);

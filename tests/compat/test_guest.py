@@ -89,7 +89,8 @@ class Guest(unittest.TestCase):
 
         self.assertEqual(run(released, "prover", "keys", *where).stdout,
                          (FIXTURES / f"release-{release}/keys.txt").read_text(), "what L1 pins")
-        run(released, "prover", "keys", "--home", net.home(), f"--l1.endpoints=http://127.0.0.1:{net.base + 8}", code=69)
+        run(released, "prover", "keys", "--home", net.home(), f"--l1.endpoints=http://127.0.0.1:{net.base + 8}",
+            code=69)
         said = run(other, "l1", "verify", *where, code=1)
         self.assertEqual(warning in said.stderr, release == RELEASES[-1])
         self.assertRegex(said.stdout, rf"✗ verifiers .* {release}, not of the one in use\n.*without {variable}\b")

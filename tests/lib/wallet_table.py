@@ -106,7 +106,8 @@ def differences(rpc, funder, project, targets):
     jobs = [{"key": f"0x{key.key:064x}", "sends": [{**send._asdict(), "value": hex(send.value)} for send in row.sends]}
             for key, (_, path, row) in zip(users, cells) if path == PACKAGE]
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
-        packaged = pool.submit(project.run, "node", "src/wallet_table.mjs", rpc, f"0x{payer.key:064x}", json.dumps(jobs))
+        packaged = pool.submit(project.run, "node", "src/wallet_table.mjs", rpc, f"0x{payer.key:064x}",
+                               json.dumps(jobs))
         raw = [None if path == PACKAGE else
                pool.submit(send_raw, Client(f"{rpc}/encrypted") if path == ENCRYPTED else rpc, key, row.sends)
                for key, (_, path, row) in zip(users, cells)]

@@ -21,7 +21,8 @@ class Given(unittest.TestCase):
         net = self.enterContext(Network(BINARY))
         l1 = self.enterContext(Anvil(*ETHEREUM, "--block-time", 1, port=net.base + 9))
         self.assertIn("paid into the bridge", net.up("--profile", "single", "--prover", "off", "--l1", l1, waits=True))
-        run(BINARY, "bridge", "deposit", "1ether", "--to", PAYEE, "--sender", net.accounts[0].file, "--home", net.home())
+        run(BINARY, "bridge", "deposit", "1ether", "--to", PAYEE, "--sender", net.accounts[0].file,
+            "--home", net.home())
         self.assertEqual(net.l2.balance(PAYEE), ETHER)
 
 

@@ -17,7 +17,7 @@ import { TandemError } from "./errors.js";
 import { checkEscape } from "./risks.js";
 import { type Call, type SendOptions, accountOf, estimate, isContractAccount, recipientOf, send } from "./send.js";
 import { type Asset, checkAmount, checkNotToken, isToken, sendWithAllowance } from "./tokens.js";
-import { recall, remember } from "./writes.js";
+import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
 /** `maxFee` bounds the wei that a transaction pays the inbox; by default 0.05 ether. */
 export type FeeOptions = SendOptions & { maxFee?: bigint };
@@ -117,7 +117,8 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
     return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);
   }
   const value = await feeBudget(client, await bridgeRequest(client, "DEPOSIT_GAS"), parameters);
-  if (recall(l1, `bridge ${id}`) === undefined && !(await hasL2Bridge(client))) {
+  await inTurn(l1, `creation ${id}`, bridge.address, async () => {
+    if (recall(l1, `bridge ${id}`) !== undefined || (await hasL2Bridge(client))) return;
     await send(
       l1,
       "bridge creation",
@@ -127,11 +128,13 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
         value: await feeBudget(client, await bridgeRequest(client, "CREATION_GAS"), parameters),
       },
       parameters,
-    ).catch(async (error: unknown) => {
-      if (!(await hasL2Bridge(client))) throw error; // else somebody was faster
-    });
+    ).catch((error: unknown) =>
+      afterOwnWrites(l1, async () => {
+        if (!(await hasL2Bridge(client))) throw error; // else somebody was faster
+      }),
+    );
     remember(l1, `bridge ${id}`);
-  }
+  });
   const data = encodeFunctionData({ ...bridge, functionName: "depositToken", args: [id, token, to, amount] });
   return sendWithAllowance(l1, "deposit", { to: bridge.address, data, value }, { ...parameters, token });
 }
