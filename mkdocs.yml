@@ -47,8 +47,9 @@ nav:
       - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, SECURITY.md]
   - Internals:
       - internals/architecture.md
-      - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-versions.md,
-                    internals/protocol-eras.md, internals/protocol-envelopes.md, internals/envelopes.md, model/README.md]
+      - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-snapshots.md,
+                    internals/protocol-versions.md, internals/protocol-eras.md, internals/protocol-envelopes.md,
+                    internals/envelopes.md, model/README.md]
       - Execution: [internals/executor.md, internals/state.md, internals/data.md, internals/programs.md,
                     internals/volition.md, internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/user-mode.md, internals/evm-tables.md,

@@ -147,6 +147,11 @@ Test(ops, metrics_that_are_promised_are_there)
         {"l1_rejected_total", "counter"},
         {"l1_balance_ether", "gauge"},
         {"l1_origin_height", "gauge"},
+        {"committed_height", "gauge"},
+        {"safe_height", "gauge"},
+        {"proof_lag_blocks", "gauge"},
+        {"proof_lag_units", "gauge"},
+        {"mempool_paused", "gauge"},
         {"backlog_blocked", "gauge"},
         {"backlog_units", "gauge"},
         {"backlog_bound_units", "gauge"},
@@ -840,6 +845,7 @@ static uint32_t named(const char *file)
     static struct node_ops_settling settling;
     fixture.view.settling = &settling;
     fixture.view.remote_signer = true;
+    fixture.view.envelopes.payer.b[0] = 1;
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     for (char *s = slurp(file, &len); (s = strstr(s, "tandem_")) != NULL; count++) {

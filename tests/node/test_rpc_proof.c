@@ -285,7 +285,7 @@ Test(rpc_proof, log_queries_have_bounds)
     cr_expect_str_eq(
         rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"0x0\",\"toBlock\":\"0x2710\"}"),
         "{\"code\":-32005,\"message\":\"range of 10001 blocks: at most 10000 at a "
-        "time\"}");
+        "time (block range too large)\"}");
     /* the index knows that there is nothing, so nothing is read */
     cr_expect_str_eq(
         rpc_call(&w, 0, "eth_getLogs",

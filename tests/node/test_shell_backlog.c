@@ -128,19 +128,19 @@ Test(shell_backlog, a_cheap_transaction_waits_for_a_proof_while_leaders_ask_a_ti
 
 Test(backlog_tip, filling_the_bound_costs_ten_ether_at_any_capacity_and_a_burst_nothing)
 {
-    const uint64_t per_gas = 100, six_hours = 6u * 3600u, steps = 20; /* blocks that fill it */
+    const uint64_t per_gas = 100, six_hours = 21600, steps = 20; /* blocks that fill it */
     for (uint64_t capacity = 1000000; capacity <= UINT64_C(100000000000); capacity *= 10u) {
         const uint64_t bound = capacity * six_hours;
         double wei = 0;
         /* A block is priced before the four that precede it have run. */
         for (uint64_t n = 4; n < steps; n++)
             wei += (double)shell_backlog_tip((n - 4u) * (bound / steps), bound, per_gas) *
-                   (double)(bound / steps / per_gas);
+                   (double)bound / (double)(steps * per_gas);
         cr_expect_geq(wei, 10e18, "%g at %g", wei, (double)capacity);
         wei = 0; /* nested envelopes are slower, and pay for a 54th of their gas */
         for (uint64_t n = 0; n < 1000u; n++)
-            wei += (double)shell_backlog_tip(n * (bound / 1000u), bound, per_gas) *
-                   (double)(bound / 1000u / per_gas) / 54.0;
+            wei += (double)shell_backlog_tip(n * (bound / 1000u), bound, per_gas) * (double)bound /
+                   (double)(1000u * per_gas) / 54.0;
         cr_expect_geq(wei, 10e18, "%g at %g in envelopes", wei, (double)capacity);
         /* An hour of proofs on their way at the target, which is half the capacity; the burst. */
         cr_expect_eq(shell_backlog_tip(capacity * (1800u + 600u), bound, per_gas), 0);
