@@ -248,20 +248,24 @@ static bool certified_beyond_guard(const struct bft_replica *r)
 static void bound_lost_guard(struct bft_replica *r)
 {
     const uint64_t last = bft_epoch_base(bft_epochs_of(&r->cfg), r->epoch + 1u);
-    struct bft_bitmap who = {{0}};
+    struct bft_bitmap who = {{0}}, heard = {{0}};
     bool at_end = false;
     for (uint32_t i = 0; i < r->peer_high; i++) {
         const struct bft_peer *p = &r->peer[i];
-        if (!p->up || !p->heard || p->signer == BFT_NO_SIGNER || p->signer == r->self ||
-            p->epoch > r->epoch)
+        if (!p->up || !p->heard || p->signer == BFT_NO_SIGNER || p->signer == r->self)
+            continue;
+        bft_bitmap_add(&heard, p->signer);
+        if (p->epoch > r->epoch)
             continue;
         bft_bitmap_add(&who, p->signer);
         at_end = at_end || p->final_height >= last - FINALS_LOST_MAX;
     }
     if (bft_set_weight(r->set_cur, &who) >= r->set_cur->quorum)
         r->lost_guard_epoch = r->epoch + at_end;
-    /* One member that withholds its Status must not keep this one silent for good. */
-    else if (r->final_height > r->cfg.genesis.height &&
+    /* One member that withholds its Status must not keep this one silent for good.  An honest
+     * one must have reported, since a slow clock takes an old block for a new one. */
+    else if (bft_set_weight(r->set_cur, &heard) >= r->set_cur->weak &&
+             r->final_height > r->cfg.genesis.height &&
              r->final_ring[r->final_height % BFT_FINAL_RING].header.ts_ms >
                  r->started_ms + AFTER_START_MS)
         r->lost_guard_epoch = reported_epoch(r);

@@ -35,15 +35,30 @@ bool gov_l1_chain_id(struct l1_session *s, uint64_t *out)
     return true;
 }
 
+bool gov_committed_batch(struct l1_session *s, struct abi_batch *out,
+                         const struct td_addr *contract, uint64_t number)
+{
+    struct exec_chain chain = {.contract = *contract};
+    struct node_l1_committed found;
+    struct node_l1_at at;
+    if (!gov_call(s, contract, abi_chain_chain_id(&chain.chain_id)) ||
+        !gov_l1_chain_id(s, &chain.l1_chain_id) || !gov_head(s, &at))
+        return false;
+    if (node_l1_committed_read(&at, &chain, number, &found) != TD_OK)
+        return session_fail(s, NODE_EXIT_UNAVAILABLE,
+                            "cannot read batch %" PRIu64 " from L1's events: %s\n"
+                            "Use an endpoint that serves them",
+                            number, l1_rpc_why(s->l1));
+    *out = node_l1_batch_to_abi(&found.batch);
+    return true;
+}
+
 bool gov_last_kept(struct l1_session *s, struct abi_batch *out, const struct td_addr *contract,
                    uint64_t count)
 {
-    struct exec_chain chain = {.contract = *contract};
-    struct node_l1_committed last = {.block = 0};
     struct abi_status status;
     struct node_l1_at at;
-    if (!session_need_contract(s) || !gov_call(s, contract, abi_chain_chain_id(&chain.chain_id)) ||
-        !gov_l1_chain_id(s, &chain.l1_chain_id) || !gov_head(s, &at))
+    if (!session_need_contract(s) || !gov_head(s, &at))
         return false;
     if (node_l1_read_status(&at, contract, &status) != TD_OK)
         return session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
@@ -52,13 +67,8 @@ bool gov_last_kept(struct l1_session *s, struct abi_batch *out, const struct td_
                             "cannot keep %" PRIu64 " batches: %" PRIu64 " are final and %" PRIu64
                             " are proven\nKeep all that are final, and fewer than are proven",
                             count, status.finalized, status.proven);
-    if (count > 0 && node_l1_committed_read(&at, &chain, count - 1u, &last) != TD_OK)
-        return session_fail(s, NODE_EXIT_UNAVAILABLE,
-                            "cannot read batch %" PRIu64 " from L1's events: %s\n"
-                            "Use an endpoint that serves them",
-                            count - 1u, l1_rpc_why(s->l1));
-    *out = node_l1_batch_to_abi(&last.batch);
-    return true;
+    *out = (struct abi_batch){.number = 0};
+    return count == 0 || gov_committed_batch(s, out, contract, count - 1u);
 }
 
 bool gov_number_argument(struct l1_session *s, const char *name, const char *text, uint64_t *out)

@@ -35,6 +35,9 @@ static inline bool gov_call(struct l1_session *s, const struct td_addr *to, stru
 {
     return session_call(s, s->l1, to, view);
 }
+/* Reads a chain's committed batch of that number from L1's events. */
+bool gov_committed_batch(struct l1_session *s, struct abi_batch *out,
+                         const struct td_addr *contract, uint64_t number);
 /* For revertTo: the last of the `count` batches that stay.  Fails unless there are proven batches
  * behind it and none of them is final. */
 bool gov_last_kept(struct l1_session *s, struct abi_batch *out, const struct td_addr *contract,

@@ -237,18 +237,34 @@ static bool is_shared(struct l1_session *s, const struct repair *r, uint64_t ent
     return true;
 }
 
-/* The lowest version that this chain or one of those to resume has last proven. */
+/* The version from which the chain that `word` names goes on, after the revert that it asks for. */
+static bool resumed_version(struct l1_session *s, const char *word, uint64_t *out)
+{
+    char address[2u * TD_ADDR_TEXT_BYTES];
+    const char *colon = strchr(word, ':');
+    struct td_addr chain;
+    struct abi_batch batch;
+    uint64_t count;
+    snprintf(address, sizeof address, "%.*s", (int)strcspn(word, ":"), word);
+    if (!session_address_option(s, "CHAIN", address, &chain))
+        return false;
+    if (colon == NULL)
+        return gov_call(s, &chain, abi_chain_proven_version(out));
+    if (!gov_number_argument(s, "COUNT", colon + 1, &count) ||
+        !gov_last_kept(s, &batch, &chain, count) ||
+        (count == 0 && !gov_committed_batch(s, &batch, &chain, 0)))
+        return false;
+    *out = batch.version;
+    return true;
+}
+
+/* The lowest version of this chain and of those to resume. */
 static bool lowest_version(struct l1_session *s, uint64_t *out)
 {
     bool good = gov_call(s, &s->chain, abi_chain_proven_version(out));
     for (size_t i = 1; good && i < s->cli->word_count; i++) {
-        char address[2u * TD_ADDR_TEXT_BYTES];
-        const char *word = s->cli->words[i];
-        struct td_addr chain;
         uint64_t version = *out;
-        snprintf(address, sizeof address, "%.*s", (int)strcspn(word, ":"), word);
-        good = session_address_option(s, "CHAIN", address, &chain) &&
-               gov_call(s, &chain, abi_chain_proven_version(&version));
+        good = resumed_version(s, s->cli->words[i], &version);
         *out = version < *out ? version : *out;
     }
     return good;
@@ -292,13 +308,12 @@ static bool replace_entry(struct l1_session *s, struct repair *r)
         return false;
     if (r->flawed == 0 || td_addr_is_zero(&flawed.verifier))
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "the hub has no entry %" PRIu64, r->flawed);
-    if (!add_entry(s, r, &flawed, &entry) ||
-        !gov_call(s, &r->council, abi_council_versions(&versions, L1_ABI_ROOM(room))))
+    if (!gov_call(s, &r->council, abi_council_versions(&versions, L1_ABI_ROOM(room))))
         return false;
     for (size_t i = 0; i < versions.count; i++)
         if (!gov_call(s, &r->council, abi_council_entry_of(versions.items[i], &listed[i])))
             return false;
-    if (!drop_ended(s, r, &versions, listed) ||
+    if (!drop_ended(s, r, &versions, listed) || !add_entry(s, r, &flawed, &entry) ||
         !is_shared(s, r, r->flawed, &versions, listed, &shared))
         return false;
     for (size_t i = 0; i < versions.count; i++) {

@@ -17,7 +17,8 @@ struct shell_prune {
     struct node_shell *s;
     struct node_thread *thread;
     struct shell_sets_walk sets;
-    uint64_t serial; /* of the last write that the next plan must see */
+    uint64_t serial;  /* of the last write that the next plan must see */
+    uint64_t due_end; /* range.end once all past validator sets are read */
     const char *limit_why;
     bool warned, has_planned;
     struct event *timer;
@@ -57,6 +58,7 @@ static void choose_range(struct shell_prune *p)
         p->range.base = atomic_load(&s->snapshots->older_height);
     lower(p, p->range.base <= epochs.base ? 1u : node_snapshot_low(p->range.base, epochs),
           "snapshots and the current epoch need it");
+    p->due_end = p->range.end;
     if (s->config.has_l1)
         lower(p, p->sets.set.count == 0 ? 1u : bft_epoch_base(epochs, p->sets.set.epoch) + 1u,
               "a past validator set is not read from L1 yet");
@@ -121,7 +123,7 @@ static void planned(struct node_job *job)
                                                       : step->held;
     /* Keeping pace with new blocks frees nothing, and must not lift the limit on free space. */
     atomic_store(&s->pruning,
-                 step->end > step->from && (!p->has_planned || step->end < p->range.end));
+                 step->end > step->from && (!p->has_planned || step->end < p->due_end));
     p->has_planned = true;
     if (step->end > step->from) {
         /* Before they go: a reader that still finds them announced has seen them whole. */

@@ -83,8 +83,10 @@ static bool epoch_agrees(struct node_shell *s)
 
 static bool l1_agrees(struct node_shell *s, uint64_t head)
 {
-    /* A lone validator of another chain, such as a developer's, starts while L1 is away. */
-    const bool asks = s->o.genesis->profile == NODE_PROFILE_SINGLE || s->o.follower_count > 0;
+    /* A lone validator of another chain, such as a developer's, starts while L1 is away.
+     * After a lost guard it may be alone only in an epoch that the chain has long left. */
+    const bool asks = s->o.genesis->profile == NODE_PROFILE_SINGLE || s->o.follower_count > 0 ||
+                      s->given.replaces_lost;
     const struct node_shell_l1 *l1 = asks ? s->o.l1 : NULL;
     uint64_t committed = 0;
     if (l1 != NULL && l1->committed != NULL && !l1->committed(l1->ctx, &committed))

@@ -84,12 +84,13 @@ static void read_latest(struct node_l1_watch *w, const struct node_l1_at *at,
 }
 
 /* By the state of L1's finalized block, or where endpoints have dropped that, by what was read
- * before it.  Hashes are compared in the latest block, whose state they all have. */
+ * before it.  Then hashes are compared in the latest block, whose state they all have. */
 static void read_final(struct node_l1_watch *w, const struct node_l1_at *latest,
                        struct node_l1_progress *now)
 {
     struct watch_progress *p = &w->progress;
     struct node_l1_at at = {w->config.rpc, w->inputs.head};
+    const struct node_l1_at *hashes = &at;
     struct l1_checkpoint seen;
     struct abi_status s;
     if ((p->final_proven == now->proven && p->final_finalized == now->finalized) ||
@@ -100,13 +101,14 @@ static void read_final(struct node_l1_watch *w, const struct node_l1_at *latest,
         if (l1_checkpoints_take(&p->counts, &seen, at.rpc, at.head.number) != TD_OK)
             return;
         s = (struct abi_status){.proven = seen.values[0], .finalized = seen.values[1]};
+        hashes = latest;
     }
     /* After a revert, the latest block may have other batches of those numbers, without proofs. */
     if (s.proven != p->final_proven && s.proven <= now->proven &&
-        compare(w, latest, s.proven, &now->final_block) == OURS)
+        compare(w, hashes, s.proven, &now->final_block) == OURS)
         p->final_proven = s.proven;
     if (s.finalized != p->final_finalized && s.finalized <= now->finalized &&
-        compare(w, latest, s.finalized, &now->settled_block) == OURS)
+        compare(w, hashes, s.finalized, &now->settled_block) == OURS)
         p->final_finalized = s.finalized;
     if (p->final_proven == s.proven && p->final_finalized == s.finalized)
         p->final_read = at.head.hash;

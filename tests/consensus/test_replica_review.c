@@ -378,6 +378,33 @@ Test(replica_review, a_member_that_withholds_its_status_does_not_silence_a_repla
     cl_free(&c);
 }
 
+static void no_status_for_node_3(struct cl *of, uint32_t from, uint32_t to, struct bft_msg *m,
+                                 bool *drop)
+{
+    (void)of;
+    *drop = from != 0 && to == 3 && m->kind == BFT_MSG_STATUS;
+}
+
+/* The block times say nothing if this node's clock is slow. */
+Test(replica_review, a_replaced_guard_notes_no_epoch_on_one_members_word)
+{
+    cl_init_with(&c, 4, NULL, fast, true);
+    until_epoch(3, 1);
+    c.tweak = no_status_for_node_3;
+    cl_restart_empty(&c, 3, replaced_guard());
+    cl_connect_all(&c);
+    cl_run(&c, 65000);
+    until_epoch(3, cl_view(&c, 0).epoch + 1u);
+    const uint64_t epoch = cl_view(&c, 3).epoch;
+    const uint32_t signs = c.node[3].fx[BFT_FX_SIGN];
+    c.tweak = NULL;
+    while (cl_view(&c, 3).epoch == epoch) {
+        cr_assert_eq(c.node[3].fx[BFT_FX_SIGN], signs);
+        cl_run(&c, 20);
+    }
+    cl_free(&c);
+}
+
 /* Nodes 1 and 2 have lost their chains too, and with node 3 they look like a new network. */
 Test(replica_review, a_replaced_guard_takes_no_old_chain_for_a_new_one)
 {

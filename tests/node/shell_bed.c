@@ -196,6 +196,7 @@ static void make_guard(const struct shell_bed *b, uint32_t i)
     struct store_guard_identity id = {.genesis = b->genesis->genesis_hash};
     addr_of(b, i, &id.validator);
     bft_guard_init(&empty);
+    empty.replaces_lost = b->node[i].lost_guard;
     const struct store_guard_item item = {
         0, td_bytes_of(record, bft_guard_encode(record, sizeof record, &empty))};
     enum td_error err = store_guard_create(b->node[i].guard, &id, &item, 1, &why);

@@ -11,7 +11,8 @@
 struct shell_bed_node {
     struct node_shell *shell; /* NULL: not running */
     bool follower;
-    bool no_guard; /* started without making one */
+    bool no_guard;   /* started without making one */
+    bool lost_guard; /* the one that is made replaces a lost one */
     struct td_secp_key key;
     char database[PATH_MAX], guard[PATH_MAX];
     const char *archive; /* NULL: none */

@@ -14,6 +14,7 @@
 
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "chain/batch/archive.h"
 #include "executor/inbox.h"
 #include "node/watch/watch.h"
 #include "tests/storage/chain_folder.h"
@@ -29,6 +30,8 @@ static atomic_uint council = 1, listed_entry = 5;
 /* The registry's sets; set n is the code "set" followed by n in three bytes, if n > 0. */
 static atomic_uint set_count = 1, sets_read;
 static atomic_uint proven_batches, capacity = 7;
+/* If set, HEAD stays the finalized block, and has other batches than the later ones. */
+static atomic_bool reverted;
 static const char *folder;
 static char url[64];
 static int listener;
@@ -101,13 +104,16 @@ static unsigned argument_of(const json_t *call)
 }
 
 /* Every other call returns 1. */
-static void put_result(FILE *out, const char *method, const json_t *param)
+static void put_result(FILE *out, const char *method, const json_t *params)
 {
+    const json_t *param = json_array_get(params, 0);
     if (strcmp(method, "eth_getLogs") == 0) {
         put_logs(out, param);
     } else if (strcmp(method, "eth_getBlockByNumber") == 0) {
-        const unsigned n = json_string_value(param)[0] == '0' ? number_of(param)
-                                                              : HEAD + atomic_load(&later_blocks);
+        const char *tag = json_string_value(param);
+        const unsigned later =
+            atomic_load(&reverted) && tag[0] == 'f' ? 0 : atomic_load(&later_blocks);
+        const unsigned n = tag[0] == '0' ? number_of(param) : HEAD + later;
         fprintf(out,
                 "{\"number\":\"0x%x\",\"timestamp\":\"0x1\",\"baseFeePerGas\":\"0x1\","
                 "\"hash\":\"0x%032x%032x\",\"parentHash\":\"0x%064x\"}",
@@ -127,6 +133,10 @@ static void put_result(FILE *out, const char *method, const json_t *param)
         fprintf(out, "\"0x%064x%0128x\"", requests + 1u, 0u);
     } else if (calls(param, "status()")) {
         fprintf(out, "\"0x%064x%064x%0384x\"", 99u, atomic_load(&proven_batches), 0u);
+    } else if (calls(param, "batchHash(uint64)")) {
+        const unsigned block =
+            number_of(json_object_get(json_array_get(params, 1), "blockHash")) - 1u;
+        fprintf(out, "\"0x%064x\"", atomic_load(&reverted) && block == HEAD ? 2u : 1u);
     } else if (calls(param, "provingCapacity()")) {
         fprintf(out, "\"0x%.*x\"", atomic_load(&capacity) != 0 ? 64 : 0, atomic_load(&capacity));
     } else if (calls(param, "verifierHub()")) {
@@ -156,7 +166,7 @@ static void *serve(void *arg)
             fprintf(out, "HTTP/1.0 200 OK\r\n\r\n{\"id\":%lld,\"result\":",
                     json_integer_value(json_object_get(q, "id")));
             put_result(out, json_string_value(json_object_get(q, "method")),
-                       json_array_get(json_object_get(q, "params"), 0));
+                       json_object_get(q, "params"));
             fputc('}', out);
         }
         json_decref(q);
@@ -328,6 +338,25 @@ Test(l1_watch, proofs_are_known_as_of_each_final_block)
     cr_expect_eq(is.capacity, 7);
     cr_expect(l1->proofs(l1->ctx, HEAD + 1u, &is) && is.proven == 5);
     cr_expect(l1->proofs(l1->ctx, 0, &is) && is.proven == 5, "for a quorum that lags");
+}
+
+Test(l1_watch, a_batch_that_replaces_a_reverted_one_is_not_finalized_by_its_number)
+{
+    const struct node_archive_batch own = {.closed = {.version = 2, .last_block = 9},
+                                           .hash.b[31] = 1};
+    chain_folder_make();
+    folder = chain_folder;
+    cr_assert_eq(node_archive_open(folder), TD_OK);
+    cr_assert_eq(node_archive_put_batch(folder, &own), TD_OK);
+    atomic_store(&proven_batches, 1);
+    atomic_store(&later_blocks, 5);
+    atomic_store(&reverted, true);
+    begin(0, 32);
+    UNTIL(l1->progress(l1->ctx).safe_block == 9);
+    cr_expect_eq(l1->progress(l1->ctx).final_block, 0);
+    atomic_store(&reverted, false);
+    UNTIL(l1->progress(l1->ctx).final_block == 9);
+    chain_folder_remove();
 }
 
 Test(l1_watch, the_capacity_is_known_only_between_readings_that_agree)

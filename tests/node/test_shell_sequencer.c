@@ -423,6 +423,20 @@ Test(sequencer, it_signs_only_when_l1_has_answered_and_is_not_ahead)
     cr_expect_eq(status(0).view.mode, BFT_MODE_ACTIVE, "without the profile it does not wait");
 }
 
+/* The first set may have had this key alone, and the current one many. */
+Test(sequencer, a_replaced_guard_asks_l1_also_without_the_profile)
+{
+    static const struct node_shell_l1 L1 = {
+        .newest = no_origin, .consumed = consumed, .entry_time = no_time, .committed = committed};
+    init();
+    bed.genesis->profile = NODE_PROFILE_NONE;
+    bed.node[0].l1 = &L1;
+    bed.node[0].lost_guard = l1_answers = true;
+    l1_block = 500;
+    shell_bed_start(&bed, 0);
+    cr_expect(refuses("L1 has block 500, and it has 0"));
+}
+
 /* ---- the clock */
 
 #define HOURS_8_MS INT64_C(28800000)

@@ -93,7 +93,7 @@ class Deployment:
                                                       "message": message})[2:])
         return sig[:32] + bytes([sig[32] | (sig[64] - 27) << 7]) + sig[33:64]
 
-    def prove_batch(self, burned, beneficiary):
+    def prove_batch(self, burned, beneficiary, version=2):
         """Commit and prove a batch of one block, whose data is a cursor with this sum of base fees."""
         n = len(self.batches)
         cursor = b"TandemState2".ljust(256, b"\0") + word(burned) + bytes(52)
@@ -102,7 +102,7 @@ class Deployment:
         requests = self.read("Chain", "origin")
         last = self.batches[-1] if n else (0,) * 20
         parent = self.read("Chain", "batchHash", n - 1)[0] if n else 0
-        batch = (n, 2, 0, n + 1, n + 1, 1, 1, last[8], requests[0], 0, parent,
+        batch = (n, version, 0, n + 1, n + 1, 1, 1, last[8], requests[0], 0, parent,
                  last[12], self.keccak(cursor), 0, 0, requests[1], 1, 0, self.keccak(encode(0, record)), 0)
         chain, l1_id = self.at["Chain"], self.l1("eth_chainId")
         digest = self.keccak(encode(self.keccak(b"TandemBatch1"), l1_id, chain, CHAIN_ID, batch))

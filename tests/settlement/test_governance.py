@@ -281,6 +281,18 @@ class Gov(Case):
         for entry in (2, 5, 6):
             self.refused("would have no verifier", "gov", "schedule", "disable-verifier", entry, sender=PROPOSER)
 
+    def test_a_version_has_not_ended_if_the_repair_reverts_to_it(self):
+        d, chain = self.d, self.d.at["Chain"]
+        d.govern("VerifierHub", "add", 5, f"0x{d.read('VerifierHub', 'programOf', 2)[0]:040x}", [1] * 9, [1] * 9)
+        d.govern("Council", "setVersion", 3, 5)
+        for version in (2, 3):
+            d.prove_batch(version, d.accounts[PROVER], version)
+        d.govern("VerifierHub", "disable", 2)
+        self.l1.send(d.at["Council"], chain, "0x" + call_of("Chain", "faultFreeze").hex())
+        self.refused("version 2 has ended", "gov", "repair", 2, chain, "--print")
+        for count in (0, 1):  # these get as far as the new entry, for which a mock is no verifier
+            self.refused("verifying key", "gov", "repair", 2, f"{chain}:{count}", "--print")
+
     def test_further_chains_resume_only_after_the_repair(self):
         d, chain = self.d, self.d.at["Chain"]
         for burned in (1, 2):

@@ -1,7 +1,7 @@
-#define _POSIX_C_SOURCE 200809L
+#define _XOPEN_SOURCE 700
 #include "tests/storage/chain_folder.h"
 
-#include <dirent.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,15 +24,15 @@ const char *chain_folder_file(const char *name)
     return path;
 }
 
+static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+    (void)st, (void)kind, (void)at;
+    return remove(path);
+}
+
 void chain_folder_remove(void)
 {
-    DIR *d = opendir(chain_folder);
-    cr_assert_not_null(d);
-    for (struct dirent *e; (e = readdir(d)) != NULL;)
-        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-            remove(chain_folder_file(e->d_name));
-    closedir(d);
-    cr_expect_eq(rmdir(chain_folder), 0);
+    cr_expect_eq(nftw(chain_folder, remove_one, 4, FTW_DEPTH | FTW_PHYS), 0);
 }
 
 struct td_hash hash_of(uint32_t kind, uint64_t number)

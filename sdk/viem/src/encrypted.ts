@@ -27,7 +27,7 @@ import { TandemError } from "./errors.js";
 import { PATIENCE_MS } from "./follow.js";
 import { rpc } from "./rpc.js";
 import { type Call, accountOf, nextNonce } from "./send.js";
-import { afterOwnWrites, inTurn, lagOf, remember, sleep } from "./writes.js";
+import { afterOwnWrites, inTurn, lagOf, remember, sleep, takeTurn } from "./writes.js";
 
 export type EnvelopeKeys = {
   hash: Hash;
@@ -45,6 +45,7 @@ export type EnvelopeOptions = {
   /** The last block that may include the envelope; by default the node's suggestion. */
   lastHeight?: number;
 };
+type EncryptedCall = Call & { gas: bigint } & EnvelopeOptions;
 
 const ENVELOPES = "0x0000000000000000000000000000000000008005";
 const PADDED_MIN = 128,
@@ -172,19 +173,18 @@ async function awaitOpening(client: ChainClient, envelope: Hash, hash: Hash, las
   );
 }
 
-/**
- * Returns the transaction's own hash once a block has it. Until then no node knows its nonce, so the account's later
- * transactions wait. `gas` is required, since an estimate would show the node the call.
- */
-export async function sendEncryptedTransaction(
-  client: ChainClient,
-  parameters: Call & { gas: bigint } & EnvelopeOptions,
-): Promise<Hash> {
+/** Keeps the account's next nonce from all other use until the opening, and the payer's until the envelope is sent. */
+async function sendInEnvelope(client: ChainClient, parameters: EncryptedCall): Promise<Hash> {
   const account = signerOf(client),
     { address } = account,
     { to, data, value = 0n, gas, payer = account } = parameters,
     paysItself = isAddressEqual(payer.address, address);
-  return inTurn(client, "sender", address, async () => {
+  // Both queues are joined at once, so two accounts that pay for each other cannot wait for each other.
+  const [endOwnTurn, endPayersTurn] = await Promise.all([
+    takeTurn(client, "nonce", address),
+    paysItself ? () => {} : takeTurn(client, "nonce", payer.address),
+  ]);
+  try {
     const nonce = (await settledNonce(client, address)) + (paysItself ? 1 : 0);
     const [offer, tip] = await Promise.all([getEnvelopeKeys(client), estimateMaxPriorityFeePerGas(client)]);
     const { lastHeight = offer.lastHeight } = parameters,
@@ -195,20 +195,33 @@ export async function sendEncryptedTransaction(
     const fields = { chainId: client.chain.id, to, data, value, gas, nonce, maxFeePerGas, maxPriorityFeePerGas: tip };
     const serializedTransaction = await account.signTransaction(fields),
       hash = keccak256(serializedTransaction);
-    const envelope = await inTurn(client, "payer", payer.address, async () => {
-      const sealed = await encryptTransaction(client, { ...parameters, lastHeight, serializedTransaction }),
-        outer = parseTransaction(sealed as TransactionSerialized);
-      const cost = value + gas * maxFeePerGas + (paysItself ? (outer.gas ?? 0n) * (outer.maxFeePerGas ?? 0n) : 0n);
-      await afterOwnWrites(client, async () => {
-        if (cost > (await getBalance(client, { address })))
-          throw new TandemError(`The account has insufficient funds for gas and value, which take ${cost} wei.`);
-      });
-      const sent = await sendRawTransaction(client, { serializedTransaction: sealed });
-      remember(client, `nonce ${payer.address}`, BigInt((outer.nonce ?? 0) + 1));
-      return sent;
+    const sealed = await encryptTransaction(client, { ...parameters, lastHeight, serializedTransaction }),
+      outer = parseTransaction(sealed as TransactionSerialized);
+    const cost = value + gas * maxFeePerGas + (paysItself ? (outer.gas ?? 0n) * (outer.maxFeePerGas ?? 0n) : 0n);
+    await afterOwnWrites(client, async () => {
+      if (cost > (await getBalance(client, { address })))
+        throw new TandemError(`The account has insufficient funds for gas and value, which take ${cost} wei.`);
     });
+    const envelope = await sendRawTransaction(client, { serializedTransaction: sealed });
+    remember(client, `nonce ${payer.address}`, BigInt((outer.nonce ?? 0) + 1));
+    endPayersTurn();
     await awaitOpening(client, envelope, hash, lastHeight);
     remember(client, `nonce ${address}`, BigInt(nonce + 1));
     return hash;
+  } finally {
+    endPayersTurn();
+    endOwnTurn();
+  }
+}
+
+/**
+ * Returns the transaction's own hash once a block has it. Until then no node knows its nonce, so the account's later
+ * transactions wait. `gas` is required, since an estimate would show the node the call.
+ */
+export async function sendEncryptedTransaction(client: ChainClient, parameters: EncryptedCall): Promise<Hash> {
+  const { address } = signerOf(client);
+  return inTurn(client, "sender", address, async () => {
+    await settledNonce(client, address); // before the payer's turn, for which other accounts wait
+    return sendInEnvelope(client, parameters);
   });
 }

@@ -68,19 +68,32 @@ export async function nextNonce(client: ChainClient, address: Address): Promise<
   return Math.max(shown, Number(recall(client, `nonce ${address}`) ?? 0));
 }
 
-/** As `send`, for a caller that has the account's turn. */
-export async function sendNow(client: ChainClient, name: StepName, call: Call, { onStep }: SendOptions): Promise<Hash> {
+/** As `send`, for a caller that has the account's turn. `spareGas` is added to the estimate. */
+export async function sendNow(
+  client: ChainClient,
+  name: StepName,
+  call: Call,
+  { onStep }: SendOptions,
+  spareGas = 0n,
+): Promise<Hash> {
   // The inbox's gas depends on the block that takes the call.
   const account = accountOf(client),
-    gas = ((await afterOwnWrites(client, () => estimate(client, account.address, call))) * 5n) / 4n;
+    gas = ((await afterOwnWrites(client, () => estimate(client, account.address, call))) * 5n) / 4n + spareGas;
   onStep?.({ name });
-  const nonce =
-    account.type === "local" && !account.nonceManager ? await nextNonce(client, account.address) : undefined;
-  const hash = await sendTransaction(client, { account, ...call, gas, nonce });
-  onStep?.({ name, hash });
-  const { receipt, cancelled } = await followTransaction(client, { hash, isSent: true });
+  const sendAndFollow = async () => {
+    const nonce =
+      account.type === "local" && !account.nonceManager ? await nextNonce(client, account.address) : undefined;
+    const hash = await sendTransaction(client, { account, ...call, gas, nonce });
+    onStep?.({ name, hash });
+    const followed = await followTransaction(client, { hash, isSent: true });
+    if (nonce !== undefined) remember(client, `nonce ${account.address}`, BigInt(nonce + 1));
+    return { hash, ...followed };
+  };
+  // A local account may also be paying for the envelopes of others.
+  const { hash, receipt, cancelled } = await (account.type === "local"
+    ? inTurn(client, "nonce", account.address, sendAndFollow)
+    : sendAndFollow());
   remember(client, receipt.transactionHash);
-  if (nonce !== undefined) remember(client, `nonce ${account.address}`, BigInt(nonce + 1));
   if (cancelled) {
     onStep?.({ name, hash, cancelled });
     throw new TandemError(`The ${name} was cancelled in the wallet.`);

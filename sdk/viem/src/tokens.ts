@@ -19,6 +19,9 @@ export type BridgedToken = TokenMetadata & { l1: Address; l2: Address };
 /** `amount` is in the smallest unit. Without `token`, or with the zero address, it is ether. */
 export type Asset = { token?: Address; amount: bigint };
 
+/** A provider that lags may estimate an approval with the allowance that has since been used up. */
+const NEW_SLOT_GAS = 25_000n;
+
 export const isToken = (token?: Address): token is Address => token !== undefined && token !== zeroAddress;
 
 /** Texts are cut to 32 characters, without those that could reorder or cover what stands beside them. */
@@ -108,7 +111,7 @@ export function sendWithAllowance(
       allowed = left < shown ? left : shown;
     // Some tokens change an allowance only from or to zero.
     if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), parameters);
-    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters);
+    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters, NEW_SLOT_GAS);
     const hash = await sendNow(client, name, call, parameters);
     remember(client, fact, allowed > amount ? allowed - amount : 0n);
     return hash;

@@ -8,7 +8,7 @@ const LAG_MS = 10_000,
   RETRY_MS = 500;
 
 const facts = new Map<string, { value: bigint; until: number }>();
-const queues = new Map<string, Promise<unknown>>();
+const queues = new Map<string, Promise<void>>();
 
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 export const lagOf = (client: ChainClient): number => LAG_MS + (client.chain.blockTime ?? 12_000);
@@ -28,11 +28,12 @@ export function recall(client: ChainClient, name = ""): bigint | undefined {
 
 /** Repeats `read` while it throws and a provider may still lack this program's last write. */
 export async function afterOwnWrites<T>(client: ChainClient, read: () => Promise<T>): Promise<T> {
-  for (;;) {
+  // Later writes, which may be other accounts', do not prolong the wait.
+  for (const end = Date.now() + lagOf(client); ;) {
     try {
       return await read();
     } catch (error) {
-      if (recall(client) === undefined) throw error;
+      if (recall(client) === undefined || Date.now() > end) throw error;
       await sleep(RETRY_MS);
     }
   }
@@ -43,11 +44,24 @@ export function onceShown<T>(client: ChainClient, hash: string | undefined, read
   return hash !== undefined && recall(client, hash) !== undefined ? afterOwnWrites(client, read) : read();
 }
 
-/** Runs `work` after all earlier work of that account in that role, so that no two share a nonce or an allowance. */
-export function inTurn<T>(client: ChainClient, role: string, account: Address, work: () => Promise<T>): Promise<T> {
+/** Joins the account's queue for that role at once, and resolves to the function that ends the turn. */
+export function takeTurn(client: ChainClient, role: string, account: Address): Promise<() => void> {
   const key = keyOf(client, `${role} ${account}`),
-    result = (queues.get(key) ?? Promise.resolve()).then(work),
-    done: Promise<unknown> = result.catch(() => {}).then(() => queues.get(key) === done && queues.delete(key));
-  queues.set(key, done);
-  return result;
+    before = queues.get(key);
+  return new Promise((begin) => {
+    const turn = new Promise<void>((end) => void Promise.resolve(before).then(() => begin(() => end())));
+    queues.set(key, turn);
+    void turn.then(() => queues.get(key) === turn && queues.delete(key));
+  });
+}
+
+/** Runs `work` after all earlier work of that account in that role, so that no two share a nonce or an allowance. */
+export async function inTurn<T>(
+  client: ChainClient,
+  role: string,
+  account: Address,
+  work: () => Promise<T>,
+): Promise<T> {
+  const end = await takeTurn(client, role, account);
+  return work().finally(end);
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { connect, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
 import { createWalletClient, custom, toHex } from "viem";
-import { privateKeyToAccount } from "viem/accounts";
+import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
 const { KEY, RPC, L1, TOKEN: token } = process.env;
 const account = privateKeyToAccount(KEY),
@@ -61,6 +61,20 @@ async function refusesAnotherChainWithItsId() {
   assert.deepEqual(added, ["wallet_addEthereumChain"]);
 }
 
-await depositsThroughALaggingProvider();
+/** The first account's content has the nonce that it would take next as the second one's payer. */
+async function paysForOthersWhileItsOwnEnvelopeIsClosed() {
+  const other = await connect({ rpc: RPC, account: privateKeyToAccount(generatePrivateKey()) });
+  const funded = await client.sendTransaction({ to: other.account.address, value: 10n ** 17n });
+  await client.waitForTransactionReceipt({ hash: funded });
+  const call = { to, gas: 21_000n };
+  const hashes = await Promise.all([
+    client.sendEncryptedTransaction(call),
+    other.sendEncryptedTransaction({ ...call, payer: account }),
+    client.sendEncryptedTransaction({ ...call, payer: other.account }),
+  ]);
+  for (const hash of hashes) assert.equal((await client.getTransactionReceipt({ hash })).status, "success");
+}
+
+await Promise.all([depositsThroughALaggingProvider(), paysForOthersWhileItsOwnEnvelopeIsClosed()]);
 for (const value of [1n, 0n]) await followsAReplacement(value);
 await refusesAnotherChainWithItsId();
