@@ -67,7 +67,12 @@ static void read_latest(struct node_l1_watch *w, const struct node_l1_at *at,
                         struct node_l1_progress *now)
 {
     struct abi_status s;
-    if (node_l1_read_status(at, &w->config.contract, &s) != TD_OK)
+    if (td_hash_eq(&at->head.hash, &w->progress.latest_read))
+        return;
+    const enum td_error err = node_l1_read_status(at, &w->config.contract, &s);
+    if (err == TD_E_NOTFOUND) /* this block has no such contract */
+        w->progress.latest_read = at->head.hash;
+    if (err != TD_OK)
         return;
     now->known = true;
     /* A node that lacks the batch, as after a snapshot, must not take L1 for lagging. */
@@ -79,8 +84,11 @@ static void read_latest(struct node_l1_watch *w, const struct node_l1_at *at,
         now->proven = s.proven;
     if (s.finalized != now->finalized && compare(w, at, s.finalized, NULL) == OURS)
         now->finalized = s.finalized;
-    if (now->proven == s.proven && now->finalized == s.finalized)
-        l1_checkpoints_put(&w->progress.counts, &at->head, s.proven, s.finalized);
+    if (now->proven != s.proven || now->finalized != s.finalized)
+        return;
+    l1_checkpoints_put(&w->progress.counts, &at->head, s.proven, s.finalized);
+    if (now->committed == s.committed)
+        w->progress.latest_read = at->head.hash;
 }
 
 /* By the state of L1's finalized block, or where endpoints have dropped that, by what was read

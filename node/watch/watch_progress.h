@@ -15,6 +15,7 @@ struct watch_progress {
     /* The thread's alone. */
     struct l1_pace pace;                    /* of the latest block */
     struct l1_checkpoints counts;           /* proven and finalized batches, until that is final */
+    struct td_hash latest_read;             /* the latest block of L1, once all of it is known */
     struct td_hash final_read;              /* the finalized block of L1 that was read last */
     uint64_t final_proven, final_finalized; /* batches in that block */
     char path[4096];                        /* of the last reading; empty: it is not stored */
