@@ -138,6 +138,10 @@ void watch_progress_step(struct node_l1_watch *w)
     const bool moved = l1_pace_seen(&p->pace, watch_now_ms(w), answered ? &at.head : NULL);
     if (moved && p->pace.block_ms >= SLOW_BLOCK_MS)
         p->pace.due_ms += p->pace.block_ms;
+    if (!moved && p->pace.block_ms == 0) { /* it may be slow: back off faster than the inbox does */
+        const uint64_t still_ms = watch_now_ms(w) - p->pace.moved_ms;
+        p->pace.due_ms += still_ms < SLOW_BLOCK_MS ? still_ms : SLOW_BLOCK_MS;
+    }
     /* An L1 that mines on demand stands still while this node executes what it has proven. */
     if (!answered || at.head.number < p->pace.head.number ||
         (!moved && p->pace.block_ms >= SLOW_BLOCK_MS))

@@ -207,9 +207,9 @@ class Contracts(Walk):
 
     def name_the_guest(self):
         keys, offline = "tandem prover keys ", f"--l1.endpoints=http://{free_address()} "
-        pinned, guessed = self.type(keys), self.type(keys + offline)
-        self.assertIn(self.type(keys + offline + "--guest 0.2"), pinned)
-        self.assertIn(self.type(keys + "--guest 0.3"), guessed)
+        pinned, option = self.type(keys), self.quote(self.type(keys + offline, 69), "--guest")
+        self.assertIn(self.type(f"{keys}{offline}{option} 0.2"), pinned)
+        self.assertNotIn(self.type(keys + "--guest 0.3"), pinned)
 
     def replace_registry(self):
         new, = {self.quote(self.type(f"tandem {wrong} {BOB} --sender key", 1), "tandem gov new-registry")

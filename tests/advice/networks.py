@@ -7,6 +7,7 @@ from tests.advice.shell import PATIENCE_S, follows
 from tests.lib import ports
 from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
+from tests.lib.endpoint import Endpoint, error
 from tests.lib.geth import NO_GETH
 from tests.lib.paths import GETH, ROOT
 from tests.lib.rpc import Client
@@ -84,7 +85,8 @@ class Testnet(OnL1):
     def test_an_l1_of_ones_own(self):
         l1 = self.enterContext(Anvil(*ETHEREUM, "--block-time", 0.3))
         l1("anvil_setBalance", DEPLOYER, hex(10**6 * ETHER))
-        screen = self.type(f"{self.up.replace(' --no-wait', '')} --l1 {l1}")
+        plain = self.enterContext(Endpoint(l1.url, lambda method, _: "setBalance" in method and error("unknown")))
+        screen = self.type(f"{self.up.replace(' --no-wait', '')} --l1 {plain.url}")
         self.home.unlink()
         self.type("tandem l1 verify --home net/n0", 1)
         self.obey(screen, "tandem l1 upgrade")
