@@ -498,9 +498,10 @@ class NewChain(Case):
         for entry in (4, 6):
             self.l1.send(timelock, hub, calldata("disable(uint64)", entry))
         said = self.govern("repair", 5, self.chain, "--print")
-        self.assertNotIn(calldata("setVersion(uint64,uint64)", 1, 7)[2:], said, "version 1 has ended")
+        self.assertNotIn(calldata("setVersion(uint64,uint64)", 1, 7)[2:], said, "nobody has asked for version 1")
         self.assertIn("equals entry 4, which was disabled", said)
-        self.assertIn("version 1 has ended", self.govern("repair", 6, self.chain, "--print", code=1))
+        self.assertIn(calldata("setVersion(uint64,uint64)", 1, 7)[2:], self.govern("repair", 6, self.chain, "--print"),
+                      "version 1 has not ended while the chain is on it")
 
     def test_the_manual_has_the_cost_of_an_idle_day(self):
         self.start_l1()

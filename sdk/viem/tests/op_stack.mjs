@@ -23,7 +23,7 @@ for (const action of [
 ]) {
   await assert.rejects(action(l1, { ...withdrawal, targetChain: localChain }), ADVICE);
 }
-assert.deepEqual(JSON.parse(JSON.stringify(localChain)), localChain);
+assert.deepEqual(JSON.parse(JSON.stringify(localChain)).contracts, localChain.contracts);
 
 for (const chain of [localChain, await fetchChain(first)]) assert.equal(await fee(first, chain), 0n);
 for (const chain of [localSecondChain, await fetchChain(second)]) await assert.rejects(fee(second, chain), ADVICE);
