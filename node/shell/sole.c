@@ -16,6 +16,7 @@
 struct shell_sole {
     struct event *timer;
     int64_t warn_ns;
+    int64_t patient_ns;    /* until when a replaced guard waits for L1's answer */
     uint64_t remote_voted; /* height of the last vote of a remote signer, when it attached */
     uint64_t start_voted;  /* that of this key's last vote when it began to sign, at start_ns */
     int64_t start_ns;
@@ -83,13 +84,13 @@ static bool epoch_agrees(struct node_shell *s)
 
 static bool l1_agrees(struct node_shell *s, uint64_t head)
 {
-    /* A lone validator of another chain, such as a developer's, starts while L1 is away.
-     * After a lost guard it may be alone only in an epoch that the chain has long left. */
-    const bool asks = s->o.genesis->profile == NODE_PROFILE_SINGLE || s->o.follower_count > 0 ||
-                      s->given.replaces_lost;
-    const struct node_shell_l1 *l1 = asks ? s->o.l1 : NULL;
+    /* A lone validator of another chain, such as a developer's, starts while L1 is away.  After a
+     * lost guard it gives L1 some time: it may be alone only in an epoch that has long ended. */
+    const bool must = s->o.genesis->profile == NODE_PROFILE_SINGLE || s->o.follower_count > 0;
+    const struct node_shell_l1 *l1 = must || s->given.replaces_lost ? s->o.l1 : NULL;
+    const bool waits = must || shell_mono(s) < s->sole->patient_ns;
     uint64_t committed = 0;
-    if (l1 != NULL && l1->committed != NULL && !l1->committed(l1->ctx, &committed))
+    if (l1 != NULL && l1->committed != NULL && !l1->committed(l1->ctx, &committed) && waits)
         (void)snprintf(s->sole->why, sizeof s->sole->why, "L1 has not reported its last block");
     else if (committed > head)
         (void)snprintf(s->sole->why, sizeof s->sole->why,
@@ -203,7 +204,7 @@ bool shell_sole_new(struct node_shell *s)
     s->sole = calloc(1, sizeof *s->sole);
     if (s->sole == NULL)
         return false;
-    s->sole->warn_ns = shell_mono(s) + WARN_FIRST_NS;
+    s->sole->warn_ns = s->sole->patient_ns = shell_mono(s) + WARN_FIRST_NS;
     s->sole->timer = evtimer_new(s->o.base, on_timer, s);
     return s->sole->timer != NULL;
 }

@@ -64,11 +64,11 @@ class FullNode:
 def idle(net, seconds):
     def requests():
         return json.loads(fetch(f"http://127.0.0.1:{net.base + 8}"))["requests"]
-    until("the contracts are deployed",
-          lambda: (net.node_status()["l1"] or {}).get("balance_gwei"), 1200)
+    until("the contracts are deployed", lambda: "waiting for L1" in (net.dir / "l1/deploy.log").read_text(), 1200,
+          ignore=(OSError,))
     net.testnet("fault", "l1", "mine", "96")
     until("the node reads L1", lambda: reader(net)["block"])
-    time.sleep(30)
+    time.sleep(120)  # for the batches that ended during the deployment
     before = requests()
     time.sleep(seconds)
     a_day = (requests() - before) * 86400 // seconds
@@ -104,7 +104,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=384)
     options = parser.parse_intermixed_args()
     with scratch(dir=options.folder) as folder, Network(options.binary, folder) as net:
-        net.up("-n", 4, "--prover", "off", "--l1-profile", "mainnet")
+        net.up("-n", 4, "--prover", "off", "--l1-profile", "mainnet", "--epoch-length", 3600)
         idle(net, options.seconds)
         net.testnet("down")
         restart(net)

@@ -51,6 +51,8 @@ class AddressIndex(unittest.TestCase):
 
     def test_failures_and_gaps_are_shown(self) -> None:
         self.start_and_send("--storage.address_index=false").stop(signal.SIGKILL)
+        for history in self.folder.parent.glob("chain.db.window*"):  # as after a power cut
+            history.unlink()
         shutil.rmtree(self.folder)
         self.folder.touch()
         node = self.start_and_send()

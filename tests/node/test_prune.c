@@ -160,7 +160,7 @@ Test(prune, a_peer_behind_the_window_is_told_and_comes_back_by_snapshot, .fini =
 /* Pruning looks twice a second, and a fast machine syncs these blocks sooner. */
 static bool prunes_beyond(uint64_t height, uint64_t top)
 {
-    (void)nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+    (void)nanosleep(&(struct timespec){.tv_nsec = 60000000}, NULL);
     cr_assert_lt(shell_bed_head(&bed, 1), top, "it has caught up first");
     return status(1).oldest > height;
 }

@@ -71,8 +71,10 @@ class Running(unittest.TestCase):
     def test_a_day_of_unproven_work_closes_the_mempool(self):
         def paused(day_units):
             none = {"committed": 0, "proven": 0, "finalized": 0, "closed": 0}
-            (self.home / "data/l1/status.json").write_text(
+            new = self.home / "data/l1/status.new"  # the node must never read half of it
+            new.write_text(
                 json.dumps({**none, "lastBlock": none, "proving": None, "dayUnits": day_units, "timeMs": 2**50}))
+            new.replace(new.with_suffix(".json"))
             return b"\ntandem_mempool_paused 1" in fetch(f"http://{self.servers['ops.listen']}/metrics")
 
         self.init({**GENESIS, "l1": {"chainId": 31337, "contract": "0x" + "11" * 20}}, "with-l1")

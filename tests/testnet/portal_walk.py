@@ -3,8 +3,8 @@
 
 The first chain is a rollup with volition, the second a validium with one sequencer; each gets one proof. Screenshots
 stay in FOLDER/logs."""
-from tests.lib.abi import ETHER, ZERO, calldata, topic
-from tests.lib.bridge import compile_helpers, deposit, failing_deposit, open_pool, withdraw
+from tests.lib.abi import ETHER, ZERO, address_of, calldata, topic
+from tests.lib.bridge import compile_helpers, deposit, failing_deposit, open_pool
 from tests.lib.commands import Account
 from tests.lib.committee import volition
 from tests.lib.counted import expect, passed
@@ -17,6 +17,8 @@ from tests.lib.proofs import CALLDATA, NO_PROVER, finalize, prove
 from tests.lib.two_chains import Pair
 from tests.lib.walk import arguments, network, play
 from tests.lib.wallet import FRIEND
+
+ARB_SYS, MULTICALL3 = address_of(0x64), "0xcA11bde05977b3631167028862bE2a173976CA11"
 
 
 class Walk:
@@ -216,7 +218,9 @@ class Walk:
 
     def freeze(self) -> None:
         a, page = self.a, self.page
-        sent = withdraw(self.maker, "6ether")
+        calls = ",".join(f"({ARB_SYS},false,{n * ETHER},{calldata('withdrawEth(address)', FRIEND)})" for n in (6, 7))
+        sent = self.maker.send(a.l2, "--value", 13 * ETHER, MULTICALL3,
+                               "aggregate3Value((address,bool,uint256,bytes)[])", f"[{calls}]")["transactionHash"]
         council_sends(self.maker, "freeze-long")
         page.open(f"{self.b.ops}/portal#transfer")
         page.shows("What you can lose on testnet, a rollup")
@@ -224,8 +228,9 @@ class Walk:
         page.open(f"{a.ops}/portal")
         page.shows("Find by hash")
         page.enter("#hash", sent)
-        self.row("Withdrawal6 ETH", "The council has frozen payouts")
-        passed("the portals of both chains showed the council's freeze")
+        for ether in (6, 7):
+            self.row(f"Withdrawal{ether} ETH", "The council has frozen payouts")
+        passed("the portals of both chains showed the council's freeze, and both withdrawals of one transaction")
 
 
 def main() -> None:
