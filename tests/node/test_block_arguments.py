@@ -96,8 +96,8 @@ class BlockArguments(unittest.TestCase):
                     self.assertEqual({name: one["error"]["code"] if "error" in one else
                                       NULL if one["result"] is None else OK for name, one in replies.items()},
                                      usual | DIFFERENCES.get(method, {}))
-                    for name in NAMED * takes_hashes:
-                        self.assertEqual(replies[name], replies["a number"], name)
+                    for name in NAMED * takes_hashes:  # an error's text may name the head, which moves
+                        self.assertEqual(replies[name].get("result"), replies["a number"].get("result"), name)
 
 
 if __name__ == "__main__":
