@@ -215,11 +215,20 @@ contract TeeFactor {
         emit Admitted(number, a);
     }
 
-    /// The id of the key in a platform's last admission, from the factor that made it.
+    /// The id of the key in a platform's last admission. `takeOver` skips admissions that have ended, so any of the
+    /// earlier factors may be the last to have it.
     function _lastKey(bytes32 platformId) private view returns (bytes32) {
-        TeeFactor maker = _lastAdmission[platformId] == 0 ? previous : this;
-        (,,, bytes32 x, bytes32 y) = maker.admissions(lastAdmission(platformId));
-        return _id(x, y);
+        uint64 number = lastAdmission(platformId);
+        for (TeeFactor factor = this; address(factor) != address(0);) {
+            (,,, bytes32 x, bytes32 y) = factor.admissions(number);
+            if (x != 0 || y != 0) return _id(x, y);
+            try factor.previous() returns (TeeFactor older) {
+                factor = older;
+            } catch {
+                break; // the first factor lacks the function
+            }
+        }
+        return _id(0, 0);
     }
 
     function _revoke(uint64 number) private {

@@ -322,6 +322,18 @@ contract ReplacementTest is Governing {
         require(factor.lastAdmission("standing") == 4 && factor.lastAdmission("ended") == 5, "after");
     }
 
+    function test_a_platforms_last_key_is_found_after_two_replacements() external {
+        _deployRelease(3);
+        _tee(abi.encodeCall(TeeFactor.admitPlatformKey, ("platform", 0, "a", "y", 0, 0)));
+        _tee(abi.encodeCall(TeeFactor.admitPlatform, ("a", "y", 0, 0)));
+        _replaceCode();
+        TeeFactor third = TeeFactor(create("TeeFactor", abi.encode(GOVERNOR, council)));
+        _govern(address(council), abi.encodeCall(Council.setTeeFactor, (third)));
+        require(_admitted("a", "y") == 2, "before");
+        _tee(abi.encodeCall(TeeFactor.admitPlatformKey, ("platform", 1, "b", "y", 0, 0)));
+        require(_admitted("a", "y") == 0 && _admitted("b", "y") == 3, "the old key stands");
+    }
+
     /// A platform's key changes with each microcode, and the upgrade is one transaction of at most 2^24 gas.
     /// forge-config: default.isolate = true
     function test_admissions_that_have_ended_cost_the_upgrade_little() external {
