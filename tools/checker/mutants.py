@@ -3,7 +3,6 @@ import fnmatch
 import functools
 import gc
 import os
-import signal
 import tomllib
 import traceback
 from pathlib import Path
@@ -11,20 +10,19 @@ from pathlib import Path
 from checker import mutation, tables
 from checker.engine.table import Table
 from checker.export import Export
-from checker.job import CPU_SECONDS, Job, Objection, require
+from checker.job import Job, Objection, require
 
 REASONS = Path(__file__).with_name("survivors.toml")
 _WIDE = 200  # columns
 _ACCEPTED, _REFUSED, _BROKEN = range(3)
 
 
-def _survives(export: Export, mutant: Table) -> bool:
-    """Checks a mutant in a process of its own, with the time that any table has."""
+def _survives(export: Export, label: str, mutant: Table) -> bool:
+    """Checks a mutant in a process of its own, which inherits the job's limit on CPU time. A timeout is a failure."""
     pid = os.fork()
     if pid == 0:
         status = _BROKEN
         try:
-            signal.setitimer(signal.ITIMER_PROF, CPU_SECONDS)
             # Most constraints and constants of a wide table are arithmetic, which the rules of the buses do not see.
             has_lookups = len(mutant.interactions) == len(export.table(mutant.name).interactions)
             tables.check(export, mutant, meaning_first=has_lookups and mutant.width > _WIDE)
@@ -36,7 +34,7 @@ def _survives(export: Export, mutant: Table) -> bool:
         finally:
             os._exit(status)
     status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
-    require(status in (_ACCEPTED, _REFUSED, -signal.SIGPROF), "the checker breaks down on a mutant", f"status {status}")
+    require(status in (_ACCEPTED, _REFUSED), "the checker breaks down on a mutant", f"{label}: status {status}")
     return status == _ACCEPTED
 
 
@@ -51,7 +49,7 @@ def check(export: Export, name: str, patterns: list[str]) -> int:
     """Returns the number of mutants. A pattern that explains no survivor is a failure too."""
     tables.check(export, export.table(name))
     gc.freeze()  # or each child would copy the whole heap to collect it
-    verdicts = [(label, _survives(export, mutant)) for label, mutant in mutation.mutants(export.table(name))]
+    verdicts = [(label, _survives(export, label, mutant)) for label, mutant in mutation.mutants(export.table(name))]
     alive = [label for label, has_survived in verdicts if has_survived]
     unexplained = [label for label in alive if not any(fnmatch.fnmatchcase(label, pattern) for pattern in patterns)]
     require(not unexplained, "a mutant survives without a reason", "; ".join(unexplained))

@@ -93,6 +93,17 @@ def wrap_fault_job(build: Path, fault: wrap_faults.Fault) -> Job:
                lambda: refuses_planted(check, read_columns(exporter, "small"), plant, reason), [exporter])
 
 
+def wrap_switch_job(build: Path) -> Job:
+    def run() -> int:
+        columns = read_columns(build / WRAP_EXPORTER, "small")
+        circuit = wrap_parts.Wrap(Gates(columns))
+        queries = circuit.queries(columns.shape.queries)
+        wrap_faults.switch_equality(circuit, queries)
+        circuit.program.run(range(queries[0].stop))
+        return refuses(lambda: circuit.check_queries(queries, columns.shape), inventory.GATED)
+    return Job("small wrap with an equality that a word switches off", run, [build / WRAP_EXPORTER])
+
+
 def jobs(build: Path) -> list[Job]:
     exporter = build / WRAP_EXPORTER
     return [
@@ -106,7 +117,8 @@ def jobs(build: Path) -> list[Job]:
 def fault_jobs(build: Path) -> list[Job]:
     return [*(circuit_job(build, "final", fault) for fault in wiring_faults.IN_FINAL),
             *(circuit_job(build, "last", fault) for fault in wiring_faults.IN_LAST),
-            *(wrap_fault_job(build, fault) for fault in wrap_faults.FAULTS)]
+            *(wrap_fault_job(build, fault) for fault in wrap_faults.FAULTS),
+            wrap_switch_job(build)]
 
 
 def long_jobs(build: Path) -> list[Job]:

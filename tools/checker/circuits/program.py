@@ -86,11 +86,31 @@ class Program:
                 counts.append(len(self.run(part)))
         return min(counts)
 
+    def is_constant(self, wire: int) -> bool:
+        """Whether the wire depends on no input."""
+        pending, seen = [wire], {UNIT}
+        while pending:
+            if (wire := pending.pop()) not in seen:
+                if wire not in self.definitions:
+                    return False
+                seen.add(wire)
+                pending += (read for _, *wires in self.definitions[wire] for read in wires)
+        return True
+
     def has_switch(self, part: range, bits: range) -> bool:
-        """Whether an assertion always holds once a single input is 0. A prover could then switch it off."""
+        """Whether an assertion always holds once some wires are 0. A prover could then switch it off.
+
+        The part's own inputs are tried one by one. The older wires are tried all at once, but for the constants: each
+        assertion of a query is about what the query opens, so it must outlast them. That also covers a factor that
+        consists of several wires.
+        """
+        polynomials = [self.definitions.get(wire, ()) for wire in part]
+        polynomials += (terms for wire in part for terms in self.assertions.get(wire, ()))
+        read = {wire for terms in polynomials for _, *wires in terms for wire in wires}
+        older = [wire for wire in read if wire < part.start and not self.is_constant(wire)]
         count = len(self.run(part))
-        for wire in (*self.older_inputs(part), *self.inputs(range(bits.stop, part.stop))):
-            with self.given(part, {wire: 0}):
+        for wires in (older, *([wire] for wire in self.inputs(range(bits.stop, part.stop)))):
+            with self.given(part, dict.fromkeys(wires, 0)):
                 if len(self.run(part)) < count:
                     return True
         return False

@@ -174,13 +174,30 @@ def gate_equalities(circuit: Circuit) -> None:
     count_again(circuit)
 
 
-def switch_equalities(circuit: Circuit) -> None:
-    """In every query each equality x = y becomes w x + y = y, for a coefficient w of the last polynomial."""
-    relation, first_bit = circuit["relation"], min(bit for bit, _ in parts.positions_of(circuit))
-    word = max(wire for wire in set(circuit["hash"]["in 1"]) & set(relation["wire c"]) if wire < first_bit)
-    for row in equalities(circuit):
-        relation["wire b"][row], relation["wire c"][row] = word, relation["wire d"][row]
-    count_again(circuit)
+def switch_equalities(choose: Callable[[Circuit, int], int]) -> Callable[[Circuit], None]:
+    """In every query each equality x = y becomes w x + y = y, for a wire w from before the first query's first bit."""
+    def plant(circuit: Circuit) -> None:
+        relation, switch = circuit["relation"], choose(circuit, min(bit for bit, _ in parts.positions_of(circuit)))
+        for row in equalities(circuit):
+            relation["wire b"][row], relation["wire c"][row] = switch, relation["wire d"][row]
+        count_again(circuit)
+    return plant
+
+
+def last_coefficient(circuit: Circuit, first_bit: int) -> int:
+    return max(wire for wire in set(circuit["hash"]["in 1"]) & set(circuit["relation"]["wire c"]) if wire < first_bit)
+
+
+def first_opening(circuit: Circuit, _: int) -> int:
+    """No query reads it."""
+    table = circuit["hash"]
+    return table["in 0"][table["length"].index(max(table["length"]))]
+
+
+def computed_wire(circuit: Circuit, first_bit: int) -> int:
+    """The first that is computed from an opening."""
+    opening = first_opening(circuit, first_bit)
+    return next(d for _, (a, b, c, d) in relations(circuit) if opening in (a, b, c) and d > max(a, b, c))
 
 
 def narrow_padding(circuit: Circuit) -> None:
@@ -223,7 +240,9 @@ IN_FINAL: list[Fault] = [
     ("a query without its last polynomial", skip_last_polynomial, inventory.UNEQUAL),
     ("folds that are compared with themselves", skip_folds, inventory.QUERY),
     ("equalities that a bit switches off", gate_equalities, inventory.GATED),
-    ("equalities that a word switches off", switch_equalities, inventory.GATED),
+    ("equalities that a coefficient switches off", switch_equalities(last_coefficient), inventory.GATED),
+    ("equalities that an opening switches off", switch_equalities(first_opening), inventory.GATED),
+    ("equalities that a computed wire switches off", switch_equalities(computed_wire), inventory.GATED),
     ("buses that need not balance", skip_balance, inventory.CHANGED),
 ]
 IN_LEAF: list[Fault] = [

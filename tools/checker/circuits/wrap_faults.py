@@ -4,6 +4,7 @@ from collections.abc import Callable
 from checker.circuits import inventory, layers, plonk, wrap, wrap_parts
 from checker.circuits.columns import P
 from checker.circuits.plonk import Columns, Equation, Gates
+from checker.circuits.program import UNIT
 
 
 def congruences(columns: Columns) -> list[int]:
@@ -97,6 +98,19 @@ def waive_bit(columns: Columns) -> None:
     """The first cell that is said to be a multiple of p is a bit of work."""
     equations = Gates(columns).equations
     delete_congruence(columns, equations, [sorted(terms.values()) for _, terms in equations].index([-P, 1]))
+
+
+def switch_equality(circuit: wrap_parts.Wrap, queries: list[range]) -> None:
+    """In every query the last linear assertion is multiplied by a word of the prover's.
+
+    The columns have no room for such a product, so this fault is planted in the program that was read from them.
+    """
+    word = circuit.supplied(range(queries[0].start))[-1]
+    for query in queries:
+        assertions = (terms for wire in reversed(query) for terms in circuit.program.assertions.get(wire, ()))
+        linear = next(terms for terms in assertions if all(b == UNIT for _, _, b in terms))
+        assert isinstance(linear, list)
+        linear[:] = [(coefficient, a, word) for coefficient, a, _ in linear]
 
 
 Fault = tuple[str, Callable[[Columns], None], str]

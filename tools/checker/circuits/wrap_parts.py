@@ -95,6 +95,7 @@ class Wrap:
         inventory.check_query(Counts(len(self.supplied(queries[0])), len(wanted[0])), inventory.of_wrap_query(shape))
         left = self.program.fewest_assertions(queries[0], queries[0][:WORD_BITS])
         require(left == len(wanted[0]) - WORD_BITS, GATED)
+        require(not self.program.has_switch(queries[0], queries[0][:WORD_BITS]), GATED, "a word switches it off")
 
     def check_header(self, head: range, asserted: set[int], key: Key, shape: Shape) -> None:
         """The prover's first words are the public values, of which the first nine are the statement."""
