@@ -118,15 +118,21 @@ static bool check_revert(struct l1_session *s, const struct node_l1_at *at,
 
 /* ---- approve and authorize */
 
-/* What was scheduled beside an upgrade that lacked approval relies on that. */
-static bool check_approval(struct l1_session *s, const struct node_l1_at *at,
+/* What was scheduled beside an upgrade that lacked approval relies on that.  One that lacks it too
+ * is no obstacle, or a proposer could block the upgrade. */
+static bool check_excluded(struct l1_session *s, const struct node_l1_at *at,
                            const struct gov_proposal *p)
 {
     char id[TD_HASH_TEXT_BYTES];
-    struct td_hash other;
+    struct node_l1_excluded other;
     warn_unless_read(s, node_l1_find_excluded(at, &s->chain, &p->operation, &other));
-    td_hash_print(id, &other);
-    return td_hash_is_zero(&other) ||
+    td_hash_print(id, &other.id);
+    if (other.held_back)
+        node_cli_warn(s->cli, s->err,
+                      "the members must not approve the pending operation %.18s after this "
+                      "upgrade, which could make it useless",
+                      id);
+    return td_hash_is_zero(&other.id) || other.held_back ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "this upgrade could make the pending operation %.18s useless\nApprove the "
                         "upgrade after that has run, or has been cancelled",
@@ -152,8 +158,8 @@ static enum td_error see_authorized(void *ctx, const struct abi_timelock_call_sc
 
 /* An id shows its calls only if a proposer has scheduled it.  Any other is checked by whoever
  * schedules it: a refusal here would let a proposer block the council by a pending upgrade. */
-static bool check_authorization(struct l1_session *s, const struct node_l1_at *at,
-                                const struct gov_proposal *p)
+static bool check_approval(struct l1_session *s, const struct node_l1_at *at,
+                           const struct gov_proposal *p)
 {
     enum node_l1_conflict conflict;
     struct td_hash upgrade;
@@ -162,10 +168,12 @@ static bool check_authorization(struct l1_session *s, const struct node_l1_at *a
         s, node_l1_review_against_upgrade(at, &s->chain, &p->council, 1, &conflict, &upgrade));
     if (conflict == NODE_L1_NO_CONFLICT)
         return true;
-    if (!check_approval(s, at, p)) /* it approves an operation that is pending */
+    if (!check_excluded(s, at, p))
         return false;
+    if (td_hash_eq(&upgrade, &p->operation))
+        return true;
     if (conflict == NODE_L1_HELD_BACK)
-        return td_hash_eq(&upgrade, &p->operation) || heed(s, conflict, &upgrade);
+        return heed(s, conflict, &upgrade);
     warn_unless_read(s, node_l1_each_pending(at, &s->chain, 0, see_authorized, &a));
     if (!a.pending)
         node_cli_warn(s->cli, s->err,
@@ -179,6 +187,5 @@ bool gov_check_action(struct l1_session *s, const struct gov_proposal *p)
     struct node_l1_at at;
     return gov_head(s, &at) && (p->action != GOV_LIFT || check_lift(s, &at, &p->council)) &&
            (p->action != GOV_REVERT_TO || check_revert(s, &at, p)) &&
-           (p->action != GOV_APPROVE || check_approval(s, &at, p)) &&
-           (p->action != GOV_AUTHORIZE || check_authorization(s, &at, p));
+           ((p->action != GOV_APPROVE && p->action != GOV_AUTHORIZE) || check_approval(s, &at, p));
 }

@@ -437,10 +437,7 @@ static enum td_error see_pending(void *ctx, const struct abi_timelock_call_sched
         td_hash_eq(&call->id, &o->conflict))
         return TD_OK;
     o->conflict = call->id;
-    const enum td_error err = node_l1_has_scheduler(&o->timelock)
-                                  ? node_l1_view(&r->at, &o->timelock.scheduler,
-                                                 abi_scheduler_needs_approval(call->id, &held))
-                                  : TD_OK;
+    const enum td_error err = node_l1_is_held_back(&r->at, &o->timelock, &call->id, &held);
     if (err != TD_OK || !held)
         return err != TD_OK ? err : TD_E_EXISTS;
     td_hash_print(id, &call->id);

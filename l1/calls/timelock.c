@@ -58,6 +58,21 @@ enum td_error node_l1_read_timestamp(const struct node_l1_at *at, const struct t
     return err;
 }
 
+enum td_error node_l1_is_held_back(const struct node_l1_at *at, const struct node_l1_timelock *t,
+                                   const struct td_hash *id, bool *out)
+{
+    uint64_t authorized_until_s = 0;
+    *out = false;
+    if (!node_l1_has_scheduler(t))
+        return TD_OK;
+    enum td_error err = node_l1_view(at, &t->scheduler, abi_scheduler_needs_approval(*id, out));
+    if (err == TD_OK && *out)
+        err = node_l1_view(at, &t->scheduler,
+                           abi_scheduler_authorized_until_u64(*id, &authorized_until_s));
+    *out = *out && authorized_until_s <= at->head.time;
+    return err;
+}
+
 /* The replaced scheduler's operations go on expiring by its rule. */
 static enum td_error read_previous(const struct node_l1_at *at, const struct node_l1_timelock *t,
                                    struct node_l1_scheduled *out)

@@ -31,6 +31,12 @@ TD_MUST_CHECK enum td_error node_l1_read_timestamp(const struct node_l1_at *at,
                                                    const struct td_addr *scheduler,
                                                    const struct td_hash *id, uint64_t *out);
 
+/* Whether a pending operation cannot run unless the council acts again.  An authorization counts
+ * as an approval, since anybody can turn it into one. */
+TD_MUST_CHECK enum td_error node_l1_is_held_back(const struct node_l1_at *at,
+                                                 const struct node_l1_timelock *t,
+                                                 const struct td_hash *id, bool *out);
+
 struct node_l1_scheduled {
     struct td_hash id; /* as the scheduler has it */
     uint64_t due_s;    /* 0: it is not pending */

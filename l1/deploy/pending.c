@@ -359,7 +359,8 @@ struct replacement {
     struct node_l1_timelock timelock;
     bool at_stake;
     enum node_l1_conflict conflict;
-    struct td_hash upgrade, other;
+    struct td_hash upgrade;
+    struct node_l1_excluded other;
 };
 
 static enum td_error read_replacement(struct replacement *r, const struct td_addr *chain)
@@ -404,9 +405,8 @@ static enum td_error see_conflict(void *ctx, const struct abi_timelock_call_sche
     struct replacement *r = ctx;
     bool found, held = false;
     enum td_error err = is_upgrade(r, call, &found);
-    if (err == TD_OK && found && node_l1_has_scheduler(&r->timelock))
-        err = node_l1_view(r->at, &r->timelock.scheduler,
-                           abi_scheduler_needs_approval(call->id, &held));
+    if (err == TD_OK && found)
+        err = node_l1_is_held_back(r->at, &r->timelock, &call->id, &held);
     if (err != TD_OK || !found)
         return err;
     r->upgrade = call->id;
@@ -438,6 +438,7 @@ enum td_error node_l1_review_against_upgrade(const struct node_l1_at *at,
     return err == TD_E_EXISTS ? TD_OK : err;
 }
 
+/* Here too, one that is held back must not hide another. */
 static enum td_error see_excluded(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
     struct replacement *r = ctx;
@@ -445,20 +446,23 @@ static enum td_error see_excluded(void *ctx, const struct abi_timelock_call_sche
     bool found;
     const enum td_error err =
         own ? is_upgrade(r, call, &found) : is_at_stake(r, &call->target, &found);
-    if (found && own)
+    if (err != TD_OK || !found)
+        return err;
+    if (own)
         r->conflict = NODE_L1_EXCLUDED;
-    else if (found)
-        r->other = call->id;
-    return err;
+    if (own || (!td_hash_is_zero(&r->other.id) && !r->other.held_back))
+        return TD_OK;
+    r->other.id = call->id;
+    return node_l1_is_held_back(r->at, &r->timelock, &call->id, &r->other.held_back);
 }
 
 enum td_error node_l1_find_excluded(const struct node_l1_at *at, const struct td_addr *chain,
-                                    const struct td_hash *id, struct td_hash *out)
+                                    const struct td_hash *id, struct node_l1_excluded *out)
 {
     struct replacement r = {.at = at, .upgrade = *id};
     enum td_error err = read_replacement(&r, chain);
     if (err == TD_OK)
         err = node_l1_each_pending(at, chain, 0, see_excluded, &r);
-    *out = r.conflict == NODE_L1_EXCLUDED ? r.other : (struct td_hash){{0}};
+    *out = r.conflict == NODE_L1_EXCLUDED ? r.other : (struct node_l1_excluded){.held_back = false};
     return err;
 }

@@ -50,11 +50,17 @@ TD_MUST_CHECK enum td_error node_l1_review_against_upgrade(const struct node_l1_
                                                            size_t count, enum node_l1_conflict *out,
                                                            struct td_hash *upgrade);
 
-/* The converse: *out is zero unless `id` is a pending upgrade, and then the id of a pending
+struct node_l1_excluded {
+    struct td_hash id;
+    bool held_back; /* it still needs the council's approval, and so does every other such one */
+};
+
+/* The converse: out->id is zero unless `id` is a pending upgrade, and then the id of a pending
  * operation that it excludes, if there is one. */
 TD_MUST_CHECK enum td_error node_l1_find_excluded(const struct node_l1_at *at,
                                                   const struct td_addr *chain,
-                                                  const struct td_hash *id, struct td_hash *out);
+                                                  const struct td_hash *id,
+                                                  struct node_l1_excluded *out);
 
 /* The calls of all pending operations of the chain's timelock, until `visit` returns an error,
  * which is returned.  `pages` as above; 0: all. */

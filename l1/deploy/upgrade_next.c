@@ -271,7 +271,7 @@ static enum td_error next_of_migration(struct upgrading *u, uint64_t since)
         err =
             node_l1_migration_find(&u->migration, &due_s, &u->latest, &u->to, &u->timelock, since);
     const bool waits = due_s == 0 || due_s > u->latest.head.time;
-    if (err == TD_OK && !as_chosen && due_s != 0)
+    if (err == TD_OK && due_s > NODE_L1_EXECUTED)
         err = check_grants(u);
     if (upgrade_is_undecided(u, err) &&
         !waits) /* another operation may have come during the delay */

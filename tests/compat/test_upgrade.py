@@ -19,7 +19,7 @@ from tests.lib.endpoint import Endpoint, error
 from tests.lib.governance import IMPLEMENTATION
 from tests.lib.network import OVERDUE_S, PATIENCE_S, UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch, secret, unpack_network
-from tests.lib.process import run
+from tests.lib.process import Process, run
 from tests.lib.wallet import DEV_KEYS
 
 TANDEM, ALL = sys.argv[1], "--all" in sys.argv
@@ -220,8 +220,8 @@ class Further(Stored):
         said = self.govern("gov", "repair", "--after", first, self.chain).stderr
         self.assertIn("must not approve the upgrade", said)
         upgrade, = (one["id"] for one in self.operations() if len(one["calls"]) > 1)
-        refused = self.tandem("council", "new", "approve", upgrade, "--out", self.home / "approval.json", code=1)
-        self.assertIn("Approve the upgrade after that has run", refused.stderr)
+        said = self.tandem("council", "new", "approve", upgrade, "--out", self.home / "approval.json").stderr
+        self.assertIn("must not approve the pending operation", said)
 
     def test_a_renounced_role_does_not_come_back(self):
         for role in ROLES:
@@ -236,6 +236,17 @@ class Further(Stored):
         self.upgrade_whole()
         self.assertEqual([self.l1.read(self.scheduler(), "hasRole(bytes32,address)", role, STRANGER) for role in ROLES],
                          [[1], [0]])
+
+    def test_a_waiting_upgrade_notices_a_renounced_role(self):
+        self.l1.send(self.timelock, self.old_scheduler, calldata("grantRole(bytes32,address)", ROLES[0], STRANGER))
+        self.upgrade("timelock")
+        with Process(TANDEM, "l1", "upgrade", "--wait", "--home", self.home, "--l1", self.l1, "--l1.confirmations",
+                     "latest", "--sender", self.net / "l1/deployer") as waiting:
+            waiting.says("timelock")
+            self.l1.send(STRANGER, self.old_scheduler, calldata("renounceRole(bytes32,address)", ROLES[0], STRANGER))
+            self.l1.pass_time(UPGRADE_S)
+            self.assertEqual(waiting.wait(PATIENCE_S), 1, waiting.report())
+            self.assertIn(f"gives {STRANGER} a role that it no longer has", waiting.text().lower())
 
     def test_stage_2_and_the_capacity_stay(self):
         self.l1.send(self.timelock, self.council, calldata("setStrict(bool)", 1))

@@ -214,15 +214,37 @@ class Council(Case):
         upgrade, version = self.schedule_upgrade(), ("gov", "schedule", "set-version", 3, 2)
         self.refused("a pending upgrade replaces", *version, sender=PROPOSER)
         self.act("fault-freeze")
-        self.propose("approve", upgrade)
         listing = self.tandem(*version, sender=PROPOSER)["id"]
-        for step, sender in (("sign", MEMBER + 11), ("send", STRANGER)):
-            self.refused(f"the pending operation {listing[:18]}", "council", step, self.file, sender=sender)
+        said = self.text("council", "new", "approve", upgrade, "--out", self.folder / "warned.json").stderr
+        self.assertIn(f"must not approve the pending operation {listing[:18]}", said)
         self.act("approve", listing)
+        self.refused_action(f"could make the pending operation {listing[:18]} useless", "approve", upgrade)
         self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", listing, sender=STRANGER)
         self.act("approve", upgrade)
         self.assertEqual(self.d.read("Scheduler", "needsApproval", upgrade), [0])
+
+    def test_a_proposer_cannot_keep_the_members_from_approving_an_upgrade(self):
+        upgrade = self.schedule_upgrade()
+        self.act("fault-freeze")
+        listing = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"]
+        self.act("approve", upgrade)
+        self.refused_action("a pending upgrade replaces", "approve", listing)
+
+    def test_an_authorized_operation_counts_as_approved(self):
+        """Anybody can approve it, by scheduling it again."""
+        d = self.d
+        d.prove_batch(1, d.accounts[PROVER])
+        first = self.tandem("gov", "schedule", "disable-verifier", 9, sender=PROPOSER)["id"]
+        resume = self.tandem("gov", "schedule", "resume", sender=PROPOSER)["id"]
+        upgrade = self.schedule_upgrade()
+        self.prove_fault()
+        repair = "gov", "repair", "--after", first, d.at["Chain"] + ":0", "--print"
+        self.act("authorize", resume, sender=STRANGER)
+        self.refused(f"by executing operation {resume}", *repair)
+        self.tandem("gov", "cancel", resume, sender=PROPOSER)
+        self.act("authorize", upgrade, sender=STRANGER)
+        self.refused(f"tandem gov cancel {upgrade[:18]}", *repair)
 
     def test_a_member_may_be_a_contract(self):
         """It accepts signatures of 100 bytes."""
