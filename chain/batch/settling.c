@@ -53,6 +53,7 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     const char *unprovable = json_string_value(json_object_get(root, "unprovable"));
     *out = (struct node_settling){.proves = false};
     snprintf(out->unprovable, sizeof out->unprovable, "%s", unprovable == NULL ? "" : unprovable);
+    out->mock_proofs = json_is_true(json_object_get(root, "mockProofs"));
     (void)number(&out->fault_since_s, root, "faultSince");
     snprintf(out->data_fallback, sizeof out->data_fallback, "%s", fallback == NULL ? "" : fallback);
     (void)number(&out->data_fallbacks, root, "dataFallbacks");

@@ -13,6 +13,7 @@
  *      "dataFallback":"why a validium's data goes to L1, or empty","dataFallbacks":0,   batches
  *      "wrapFallbacks":0,"budgetOverruns":0,"budgetUntil":0,
  *      "faultSince":0,"unprovable":"why the guest cannot prove a batch, or empty",
+ *      "mockProofs":false,
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -31,6 +32,8 @@
 #define NODE_SETTLING_PLANNING "planning"
 #define NODE_SETTLING_NO_WORKER "waiting for a worker"
 #define NODE_SETTLING_SENDING "sending to L1"
+/* What people are told wherever `mock_proofs` holds. */
+#define NODE_MOCK_PROOFS_TEXT "mock proofs: L1 accepts every batch without a proof"
 
 struct node_settled {
     uint64_t committed, proven, finalized, closed;
@@ -57,6 +60,7 @@ struct node_settling {
     uint64_t budget_until_s; /* L1's time at which the daily budget has covered all fees */
     uint64_t fault_since_s;  /* L1's time of the deployment's oldest fault that stands, or 0 */
     char unprovable[240];
+    bool mock_proofs; /* L1's verifier is that of l1/calls/mock.h */
 };
 
 /* TD_E_NOTFOUND: it has not run there.  TD_E_MALFORMED. */
