@@ -40,8 +40,9 @@ bool node_l1_is_earlier_folder(const char *contracts)
 /* After false, `out` says where the program expects the folder. */
 static bool find_folder(char out[NODE_PATH_BYTES], const char *contracts, enum node_l1_release r)
 {
-    /* From an installation's contracts, from forge's output, and from a pinned folder. */
-    static const char *const WAYS[] = {"released", "../../../settlement/released", ".."};
+    /* From an installation's contracts, the committed ones, forge's output, and a pinned folder. */
+    static const char *const WAYS[] = {"released", "../released", "../../../settlement/released",
+                                       ".."};
     const char *name = node_l1_release_name(r);
     if (node_asset_find(out, NODE_ASSET_RELEASED, name))
         return true;
