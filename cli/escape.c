@@ -6,10 +6,10 @@
 
 static const char USAGE[] =
     "usage: tandem escape [--status] [--request INDEX] [--sender FILE] [--json]\n\n"
-    "Takes the requests that wait on L1 into finalized batches without any validator: opens a\n"
-    "round once one is overdue, proves the round's batch, settles and finalizes it.\n\n"
+    "Takes the requests that wait on L1 into settled batches without any validator: opens a\n"
+    "round once one is overdue, proves the round's batch, and settles it after the delay.\n\n"
     "  --status               only say what comes next\n"
-    "  --request INDEX        end when this request is final; else when all that wait now are\n"
+    "  --request INDEX        end when this request is settled; else when all that wait now are\n"
     "  --sender FILE          keystore or hex key that pays; else [l1] keystore\n"
     "  --beneficiary ADDRESS  gets the reward for the proofs; else the sender\n"
     "  --no-worker            leave proving to the workers of the job store\n"

@@ -57,7 +57,7 @@ static const char GOV[] =
 static const char REWARDS[] =
     "usage: tandem rewards show [ADDRESS] | claim\n\n"
     "  show   what an account has earned as a prover and as the owner of validators\n"
-    "  claim  distribute the fees of finalized proofs, and pay the sender its part\n\n"
+    "  claim  distribute the fees of settled proofs, and pay the sender its part\n\n"
     "  --to ADDR        the recipient; else the sender\n"
     "  --proofs N       distribute at most so many proofs, each in a transaction (32)\n" COMMON;
 

@@ -5,7 +5,7 @@
 
 static const char USAGE[] =
     "usage: tandem relay URL URL… --sender FILE [--l1 URL] [--listen HOST:PORT] [--once]\n\n"
-    "Connects the chains that these nodes serve, relays their final transfers through L1, and\n"
+    "Connects the chains that these nodes serve, relays their settled transfers through L1, and\n"
     "delivers them.  It may be stopped at any time.\n\n"
     "  --sender FILE    keystore or hex key; it pays on L1 and on every chain\n"
     "  --l1 URL         a node of L1; else [l1] endpoints\n"

@@ -19,7 +19,7 @@ static const char USAGE[] =
     "usage: tandem settle [--home DIR]\n"
     "\n"
     "Takes the batches of the node in this home to L1: commits them, has them proven where\n"
-    "[prover] mode is not \"off\" (by `tandem prover work`), sends the proofs and finalizes.\n"
+    "[prover] mode is not \"off\" (by `tandem prover work`), sends the proofs and settles them.\n"
     "Runs beside `tandem start` until it is told to stop; [l1] names nodes and the account.\n"
     "Without an account it sends nothing, and only tells the node what is safe and finalized.\n";
 

@@ -59,7 +59,7 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
         text = own->signs || (own->first_set != NODE_STAKE_NEVER && own->left_set == v->stakes.sets)
                    ? "leaving: keep the node running until an epoch begins without it; locked at "
                      "least until "
-                   : "has left: `tandem validator exit` pays out once its batches are finalized, "
+                   : "has left: `tandem validator exit` pays out once its batches are settled, "
                      "not before ";
         if (gmtime_r(&free_at, &parts) != NULL)
             strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S UTC", &parts);

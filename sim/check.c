@@ -293,8 +293,8 @@ static const char *version_broken(struct sim_world *w, const struct sim_node *n,
     if (bft_header_version(p) != 1 || bft_header_version(h) != 2 || h->filler)
         return "a header that changes the version as none may";
     if (h->height > 1 && !sim_block_find(&w->chain, &h->prev_hash)->header.end_batch)
-        return "a raise in the middle of a batch";
-    return h->height < sim_ready_height(w, n) ? "a raise that it is not ready for" : NULL;
+        return "an activation in the middle of a batch";
+    return h->height < sim_ready_height(w, n) ? "an activation that it is not ready for" : NULL;
 }
 
 /* Independent reading of the vote rule.  [P-4.1] */
@@ -418,7 +418,7 @@ static void check_raise(struct sim_world *w, struct sim_node *n, const struct si
     if (b->header.tx_count > 0 || b->has_tc ||
         version_broken(w, n, &b->header, &parent->header) != NULL)
         sim_violate(w, n->id, "version",
-                    "honest n%u proposes a raise at height %llu, where it may not", n->id,
+                    "honest n%u proposes an activation at height %llu, where it may not", n->id,
                     (unsigned long long)b->header.height);
 }
 

@@ -92,7 +92,7 @@ static bool check_quorum(struct doctor *d, struct l1_rpc *rpc)
                    l1_rpc_behind(rpc) != NULL ? l1_rpc_behind(rpc) : l1_rpc_why(rpc));
         return false;
     }
-    doctor_say(d, "L1", DOCTOR_PASS, "chain %" PRIu64 ", block %" PRIu64 " is final", id,
+    doctor_say(d, "L1", DOCTOR_PASS, "chain %" PRIu64 ", block %" PRIu64 " is finalized", id,
                head.number);
     return true;
 }

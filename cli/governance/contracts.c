@@ -69,8 +69,8 @@ bool gov_last_kept(struct l1_session *s, struct abi_batch *out, const struct td_
         return session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
     if (count < status.finalized || count >= status.proven)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                            "cannot keep %" PRIu64 " batches: %" PRIu64 " are final and %" PRIu64
-                            " are proven\nKeep all that are final, and fewer than are proven",
+                            "cannot keep %" PRIu64 " batches: %" PRIu64 " are settled and %" PRIu64
+                            " are proven\nKeep all that are settled, and fewer than are proven",
                             count, status.finalized, status.proven);
     *out = (struct abi_batch){.number = 0};
     return count == 0 || gov_committed_batch(s, out, contract, count - 1u);

@@ -17,8 +17,8 @@ static const struct {
     const char *name, *effect;
     uint32_t needed;
 } ACTIONS[GOV_ACTIONS] = {
-    [GOV_FREEZE_SHORT] = {"freeze-short", "stop finalization and payouts for the short period", 4},
-    [GOV_FREEZE_LONG] = {"freeze-long", "stop finalization and payouts for the long period", 9},
+    [GOV_FREEZE_SHORT] = {"freeze-short", "stop settlement and payouts for the short period", 4},
+    [GOV_FREEZE_LONG] = {"freeze-long", "stop settlement and payouts for the long period", 9},
     [GOV_UNFREEZE] = {"unfreeze", "end the council's freeze", 9},
     [GOV_RENEW] = {"renew", "extend the council's freeze by the long period", 9},
     [GOV_FAULT_FREEZE] = {"fault-freeze", "freeze the chain until it is resumed or lifted", 9},

@@ -58,7 +58,7 @@ static enum td_error warn_of_revert(void *ctx, const struct abi_timelock_call_sc
     td_hash_print(id, &call->id);
     if (td_addr_eq(&call->target, &s->chain) && l1_abi_is_call(&ABI_CHAIN_REVERT_TO, call->data))
         node_cli_warn(s->cli, s->err,
-                      "the pending operation %.18s drops batches that become final after a lift, "
+                      "the pending operation %.18s drops batches that settle after a lift, "
                       "and then it drops none",
                       id);
     return TD_OK;

@@ -405,7 +405,7 @@ static bool resume_chain(struct l1_session *s, struct repair *r, const char *wor
         node_cli_warn(
             s->cli, s->err,
             "%s keeps %" PRIu64
-            " proven batches that are not final\nTo have them proven again, write %s:%" PRIu64,
+            " proven batches that are not settled\nTo have them proven again, write %s:%" PRIu64,
             address, status.proven - status.finalized, address, status.finalized);
     }
     abi_chain_resume(&r->w);

@@ -129,7 +129,7 @@ static bool distribute(struct rewards *r, uint64_t limit)
         return false;
     const uint64_t end = next + (count < limit ? count : limit);
     if (count > limit)
-        session_say(s, "%" PRIu64 " finalized proofs are left for another run (see --proofs)",
+        session_say(s, "%" PRIu64 " settled proofs are left for another run (see --proofs)",
                     count - limit);
     for (; next < end; next++) {
         char name[48];
@@ -261,7 +261,7 @@ bool gov_rewards_show(struct l1_session *s)
     session_say(s, "owed           %s", session_ether_print(text, &owed));
     session_say(s, "uncollected    %s, of its validators' sets",
                 session_ether_print(text, &shares));
-    session_say(s, "undistributed  %" PRIu64 " finalized proofs, which may add to both", count);
+    session_say(s, "undistributed  %" PRIu64 " settled proofs, which may add to both", count);
     session_put_address(s->result, "account", &account);
     session_put_amount(s->result, "owed", &owed);
     session_put_amount(s->result, "uncollected", &shares);

@@ -105,7 +105,8 @@ static enum td_error learn_era(struct node_era_home *h, const struct node_l1_at 
     load_era(h);
     if (number < g->era.start.number)
         return node_era_fail(error, TD_E_BUSY,
-                             "L1's final block is in era %" PRIu64 ", this home in era %" PRIu64,
+                             "L1's finalized block is in era %" PRIu64
+                             ", this home in era %" PRIu64,
                              number, g->era.start.number);
     if (number == g->era.start.number)
         return TD_OK;

@@ -333,7 +333,7 @@ class Home(unittest.TestCase):
 
         url, gone = self.enterContext(Endpoint(None, answer)).url, "http://127.0.0.1:1"
         rows = self.doctor(0, f"--l1.endpoints={url}", "--l1.keystore=keys/validator.json")
-        self.assertEqual(rows["L1"]["text"], "chain 31337, block 16 is final")
+        self.assertEqual(rows["L1"]["text"], "chain 31337, block 16 is finalized")
         self.assertRegex(rows["L1 account"]["text"], r"^0x\w{40} has 4096000000000 gwei$")
         balance[0] = "0x1"
         rows = self.doctor(1, f"--l1.endpoints={url},{gone}", "--l1.quorum=1", "--l1.keystore=keys/validator.json")

@@ -146,7 +146,7 @@ class Council(Case):
         first = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"]
         repair = self.tandem("gov", "repair", "--after", first, chain + ":0", sender=PROPOSER)["id"]
         warned = self.text("council", "new", "lift", "--out", self.folder / "warned.json").stderr
-        self.assertIn(f"{repair[:18]} drops batches that become final", warned)
+        self.assertIn(f"{repair[:18]} drops batches that settle", warned)
         self.act("lift", sender=STRANGER)
         self.l1.pass_time(DELAY_S)
         for operation in (first, repair):
