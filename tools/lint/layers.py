@@ -27,7 +27,7 @@ MAY["testnet"] = {"base/core", "base/host", "executor", "testnet", *LAYERS}
 MAY["sdk"] = {"sdk"}
 # The one file that links the local network and the simulator, and the headers by which it does.
 MAIN = "cli/main.c"
-MAIN_MAY = {"testnet/testnet.h", "sim/sim.h"}
+MAIN_MAY = {"testnet/testnet.h", "testnet/dev/dev.h", "sim/sim.h"}
 # A validator that lies forges what every layer makes.
 ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
