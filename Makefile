@@ -42,9 +42,13 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dg
 
 ##@ Run and install
 
-testnet: programs ## a local network with four validators, an L1 and a prover, until Ctrl-C
-	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true
-	@tools/portal.sh $(BUILD) | sed '/ passed, /d' || true
+# What comes from npm arrives while the compiler runs.
+testnet: deps-run ## a local network with four validators, an L1 and a prover, until Ctrl-C
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
+	@{ tools/npm.sh "L1 of the network" . || true; tools/portal.sh $(BUILD) || true; tools/predeploys.py $(BUILD); } \
+		>$(BUILD)/npm.log 2>&1 & \
+		status=0; ninja -C $(BUILD) -j $(JOBS) programs || status=$$?; wait $$! || status=$$?; \
+		sed '/ passed, /d' $(BUILD)/npm.log; exit $$status
 	@$(BUILD)/tandem testnet up -n 4 $(ARGS)
 
 test: test-build ## the tests for every change
@@ -132,8 +136,6 @@ payload: docs package
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
 	@tools/predeploys.py --required $(BUILD)
-	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
-	@$(BUILD)/tandem l1 build .
 
 test-build: deps
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
@@ -169,8 +171,14 @@ tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 
 test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
 	@tools/npm.sh "stored networks" tests/e2e | sed '/ passed, /d' || true
-	@$(BUILD)/tandem l1 build || true # on all cores, before tests wait for it; one of them reports a failure
+	@$(BUILD)/tandem l1 build || true # on all cores, before the test of storage layouts waits for it, and reports a failure
 	@$(RUN_TESTS) $(addprefix --suite ,$(LONG_SUITES)) --no-suite campaign
+
+artifacts: deps-run ## after an edit of a contract: its bindings, and its code in settlement/compiled
+	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
+	@tools/bindings.py update
+	@$(MAKE) --no-print-directory programs
+	@python3 packaging/artifacts.py update $(BUILD)/tandem
 
 contracts: deps ## the contracts' tests; UPDATE=--update accepts new gas figures
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
@@ -211,7 +219,8 @@ main-job: programs ## `make testnet` until a transfer and a large call are final
 geth-job: programs geth npm-dapps ## four validators on geth, through a reorg and a crash, to a claim; ARGS=--no-proof
 	@python3 tests/testnet/geth_job.py $(ARGS) $(BUILD)/tandem
 
-sim: build ## one simulated network: seven validators, ten minutes
+# One simulated network: seven validators, ten minutes.
+sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
 gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt

@@ -15,6 +15,7 @@
 #include "base/host/file.h"
 #include "cli/l1_internal.h"
 #include "common/exit_codes.h"
+#include "home/artifacts.h"
 #include "home/assets.h"
 #include "home/npm.h"
 
@@ -152,11 +153,20 @@ static int build_contracts(struct l1_command *c, const char *root)
 
 int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES])
 {
-    int code = c->source != NULL ? build_contracts(c, c->source) : NODE_EXIT_OK;
+    char root[NODE_PATH_BYTES];
+    const char *source = c->source;
+    if (source == NULL && c->contracts == NULL &&
+        node_artifacts_check(root) == NODE_ARTIFACTS_STALE) {
+        node_cli_warn(&c->prover.cli, c->prover.err,
+                      "settlement/compiled is out of date, so the sources are compiled instead\n"
+                      "Refresh it: make artifacts");
+        source = root;
+    }
+    int code = source != NULL ? build_contracts(c, source) : NODE_EXIT_OK;
     if (c->contracts != NULL) {
         snprintf(out, NODE_PATH_BYTES, "%s", c->contracts);
-    } else if (c->source != NULL) {
-        snprintf(out, NODE_PATH_BYTES, "%s/build/forge/out", c->source);
+    } else if (source != NULL) {
+        snprintf(out, NODE_PATH_BYTES, "%.4000s/build/forge/out", source);
     } else {
         (void)node_asset_find(out, NODE_ASSET_CONTRACTS, NULL);
     }

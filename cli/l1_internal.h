@@ -43,8 +43,8 @@ int l1_open_to_sign(struct l1_command *c);
 /* The address of a secret key. */
 int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr *out);
 
-/* The folder of forge's output.  With --source they are compiled first, unless nothing changed: a
- * minute. */
+/* The folder of the compiled contracts.  With --source, or in a checkout whose committed artifacts
+ * are stale, forge runs first, which takes minutes unless it has compiled these sources before. */
 int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
 
 /* After l1_open: c->wrap_key if pairing proofs are chosen and possible; for hash proofs NULL. */

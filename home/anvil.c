@@ -58,7 +58,8 @@ bool node_anvil_find(char out[NODE_PATH_BYTES])
     char root[NODE_PATH_BYTES];
     struct cache c;
     if (node_is_installed())
-        return locate(&c) == NULL && node_npm_program(out, c.folder, "anvil");
+        return node_asset_find(out, NODE_ASSET_ANVIL, "anvil") ||
+               (locate(&c) == NULL && node_npm_program(out, c.folder, "anvil"));
     return node_npm_root(root) && node_npm_program(out, root, "anvil");
 }
 

@@ -1,6 +1,7 @@
-/* anvil, the L1 of a local network.  A checkout has it among npm's packages.  An installed program
- * keeps it in the user's cache, $XDG_CACHE_HOME/tandem/anvil-VERSION (default: ~/.cache), where
- * `npm ci` puts the version and hash that the installed lock file pins. */
+/* anvil, the L1 of a local network.  A checkout has it among npm's packages.  The tarball and
+ * the package tandem-anvil have it in lib/tandem.  Any other installed program keeps it in the
+ * user's cache, $XDG_CACHE_HOME/tandem/anvil-VERSION (default: ~/.cache), where `npm ci` puts the
+ * version and hash that the installed lock file pins. */
 #pragma once
 
 #include <stdbool.h>

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/host/folder.h"
+#include "home/artifacts.h"
 
 /* A folder, counted from the one that holds the program or from the one above that. */
 struct place {
@@ -27,6 +28,8 @@ static const struct {
     [NODE_ASSET_RELEASED] = {{true, "/share/tandem/contracts/released"},
                              {true, "/settlement/released"},
                              {0}},
+    [NODE_ASSET_COMMITTED] = {{0}, {true, "/settlement/compiled"}, {0}},
+    [NODE_ASSET_ANVIL] = {{true, "/lib/tandem"}, {0}, {0}},
 };
 
 static void drop_last_name(char *path)
@@ -62,6 +65,8 @@ bool node_asset_find(char out[NODE_PATH_BYTES], enum node_asset kind, const char
 {
     if (node_is_installed())
         return look(out, PLACES[kind].installed, name);
+    if (kind == NODE_ASSET_CONTRACTS && node_artifacts_check(out) == NODE_ARTIFACTS_FRESH)
+        kind = NODE_ASSET_COMMITTED;
     /* The first place once more, to name it. */
     return look(out, PLACES[kind].built, name) || look(out, PLACES[kind].also_built, name) ||
            look(out, PLACES[kind].built, name);

@@ -4,9 +4,10 @@
  *
  *     kind        installed, in PREFIX      in a checkout
  *     image       lib/tandem                BUILD, BUILD/executor/guest
- *     contracts   share/tandem/contracts    BUILD/forge/out
+ *     contracts   share/tandem/contracts    settlement/compiled if fresh, else BUILD/forge/out
  *     released    …/contracts/released      settlement/released
  *     scenario    share/tandem/scenarios    testnet/scenarios
+ *     anvil       lib/tandem                (among npm's packages)
  *     anvil pin   share/tandem/anvil        (the checkout's package-lock.json)
  *     predeploys  share/tandem              BUILD
  *     portal      share/tandem              BUILD
@@ -27,6 +28,8 @@ enum node_asset {
     NODE_ASSET_SDK,        /* what native programs are built with */
     NODE_ASSET_PORTAL,     /* portal.html */
     NODE_ASSET_RELEASED,   /* a folder of contracts for each earlier release */
+    NODE_ASSET_COMMITTED,  /* settlement/compiled, fresh or not: home/artifacts.h */
+    NODE_ASSET_ANVIL,      /* the program itself; not in every installation */
 };
 
 /* Whether the program runs from a prefix and not from a build folder. */

@@ -30,8 +30,8 @@ def libraries(scratch: pathlib.Path, programs: list[pathlib.Path]) -> str:
     return output("dpkg-shlibdeps", "-O", "--ignore-missing-info", *programs, cwd=scratch).partition("=")[2]
 
 
-def payload(build: pathlib.Path, contracts: pathlib.Path, site: pathlib.Path) -> dict[str, layout.File]:
-    content = layout.files(build, "/usr", contracts, site)
+def payload(build: pathlib.Path, site: pathlib.Path) -> dict[str, layout.File]:
+    content = layout.files(build, "/usr", site)
     manual = content.pop("share/man/man1/tandem.1")
     content["share/man/man1/tandem.1.gz"] = layout.File(gzip.compress(manual.content, mtime=0))
     return {f"usr/{name}": file for name, file in content.items()}
@@ -47,8 +47,8 @@ def control_files(content: dict[str, layout.File], fields: dict[str, str]) -> di
             **{name: layout.built(DEBIAN / name, 0o755) for name in ("postinst", "prerm", "postrm")}}
 
 
-def make(build: pathlib.Path, contracts: pathlib.Path, manual: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
-    content = payload(build, contracts, manual)
+def make(build: pathlib.Path, manual: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
+    content = payload(build, manual)
     with tempfile.TemporaryDirectory() as name:
         scratch = pathlib.Path(name)
         root = scratch / "root"
@@ -74,12 +74,11 @@ def make(build: pathlib.Path, contracts: pathlib.Path, manual: pathlib.Path, fol
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build"))
-    parser.add_argument("--contracts", type=pathlib.Path, default=layout.CONTRACTS, help="forge's output")
     parser.add_argument("--out", type=pathlib.Path, help="the package's folder; BUILD/deb")
     parser.add_argument("--manual", type=pathlib.Path, help="the output of `make docs`; BUILD/manual")
     options = parser.parse_args()
     try:
-        print(make(options.build.absolute(), options.contracts, options.manual or options.build / "manual",
+        print(make(options.build.absolute(), options.manual or options.build / "manual",
                    options.out or options.build / "deb"))
     except (layout.Missing, OSError) as error:
         print(f"deb: {error}", file=sys.stderr)

@@ -46,7 +46,6 @@ def main() -> int:
     parser.add_argument("--prefix", default=os.environ.get("MESON_INSTALL_PREFIX", "/usr/local"))
     parser.add_argument("--destdir", default=os.environ.get("DESTDIR", ""), help="a staging folder above the prefix")
     parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("MESON_BUILD_ROOT", "build"))
-    parser.add_argument("--contracts", type=pathlib.Path, default=layout.CONTRACTS, help="forge's output")
     parser.add_argument("--manual", type=pathlib.Path, help="the output of `make docs`; BUILD/manual")
     options = parser.parse_args()
     prefix = os.path.abspath(os.path.expanduser(options.prefix or "/"))
@@ -54,7 +53,7 @@ def main() -> int:
     try:
         if options.action == "install":
             manual = options.manual or options.build / "manual"
-            install(base, layout.files(options.build, prefix, options.contracts, manual))
+            install(base, layout.files(options.build, prefix, manual))
             print(f"installed in {base}")
             if not options.destdir and str(base / "bin") not in os.get_exec_path():
                 print(f"{base / 'bin'} is not in PATH; add it, or link to {base / 'bin/tandem'}")

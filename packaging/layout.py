@@ -2,8 +2,8 @@
 import dataclasses
 import json
 import pathlib
-import re
 
+import artifacts
 import commands
 import completions
 import reference
@@ -13,10 +13,7 @@ HERE = ROOT / "packaging"
 PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 # For trying the prover out; built only where there is a cross compiler.
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
-CONTRACTS = ROOT / "build/forge/out"  # foundry.toml names it, whatever the build folder is
 RELEASED = ROOT / "settlement/released"
-# Deployed, but not among this project's sources.
-LIBRARY_CONTRACTS = ("TransparentUpgradeableProxy.sol", "ProxyAdmin.sol")
 ANVIL = "@foundry-rs/anvil"
 CREATEX = "0xba5ed099633d3b313e4d5f7bdc1305d3c28ba5ed"
 
@@ -37,13 +34,10 @@ def built(path: pathlib.Path, mode: int = 0o644) -> File:
     return File(path.read_bytes(), mode)
 
 
-def contracts(folder: pathlib.Path) -> dict[str, File]:
-    """Forge's output without the tests' contracts, which share the folder, and without those of removed sources."""
-    own = {(source.name, name) for source in (ROOT / "settlement/contracts").rglob("*.sol")
-           for name in re.findall(r"^(?:abstract )?(?:contract|interface|library) (\w+)", source.read_text(), re.M)}
-    built(folder / "Chain.sol/Chain.json")
-    return {f"{artifact.parent.name}/{artifact.name}": built(artifact) for artifact in sorted(folder.glob("*/*.json"))
-            if (artifact.parent.name, artifact.stem) in own or artifact.parent.name in LIBRARY_CONTRACTS}
+def contracts(root: pathlib.Path = ROOT) -> dict[str, File]:
+    if changed := artifacts.changed_sources(root):
+        raise Missing(f"{artifacts.COMPILED} is older than {', '.join(changed)}: {artifacts.REFRESH}")
+    return copies(root / artifacts.COMPILED, "*/*.json")
 
 
 def released_contracts() -> dict[str, File]:
@@ -103,7 +97,7 @@ def copies(folder: pathlib.Path, *patterns: str) -> dict[str, File]:
             for pattern in patterns for path in sorted(folder.glob(pattern)) if path.is_file()}
 
 
-def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path, manual: pathlib.Path) -> dict[str, File]:
+def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, File]:
     """By path below the prefix. Only the units name the prefix."""
     built(manual / "html/index.html")
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
@@ -114,7 +108,7 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path, manual: path
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},
-        "share/tandem/contracts": released_contracts() | contracts(compiled),
+        "share/tandem/contracts": released_contracts() | contracts(),
         "share/tandem/contracts/released": copies(RELEASED, "*/*/*.json"),
         "share/tandem": predeploys(build) | copies(build, "portal.html", "tandem-viem-*.tgz"),
         "share/tandem/anvil": anvil_pin(),

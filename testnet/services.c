@@ -282,7 +282,7 @@ int testnet_l1_start(struct testnet *t, bool bound)
 
 static int start_deploy(struct testnet *t, const char *program, bool bound)
 {
-    char root[NODE_PATH_BYTES], forge[NODE_PATH_BYTES], key[NODE_PATH_BYTES];
+    char key[NODE_PATH_BYTES];
     char(*homes)[NODE_PATH_BYTES] = calloc(testnet_keyed(t), sizeof *homes);
     char *argv[22u + TESTNET_NODES_MAX] = {"tandem", "l1",        "deploy",      "--sender",
                                            key,      "--fund",    GIFT,          "--home",
@@ -290,10 +290,6 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
     size_t n = 12;
     TD_ASSERT(homes != NULL);
     l1_path(key, t, "deployer");
-    if (node_npm_root(root) && node_npm_program(forge, root, "forge")) {
-        argv[n++] = "--source";
-        argv[n++] = root;
-    }
     t->backs = testnet_backing_give(t, key);
     if (t->backs)
         argv[n++] = "--back";

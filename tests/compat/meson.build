@@ -23,7 +23,7 @@ endforeach
 # For record.py.
 executable('record_blocks', 'record_blocks.c', '../executor/block/random_v3.c', '../executor/program/assemble.c',
   dependencies: chain_fixture)
-# These may have to wait until the contracts are compiled.
+# The layouts are the compiler's, so that test waits for it, as all do after an edit of a contract.
 foreach name, args : {
   'guest': [files('test_guest.py'), tandem, guest_released['2'], guest_released['3']],
   'layouts': [files('test_layouts.py'), tandem],
@@ -34,5 +34,5 @@ foreach name, args : {
   'volition': [files('test_networks.py'), '0.3', 'volition', tandem],
 }
   test('compat-' + name, find_program('python3'), args: args, depends: guest_default,
-    suite: ['e2e', 'compat'], timeout: 900, env: test_env)
+    suite: ['e2e', 'compat'] + (name == 'layouts' ? ['long'] : []), timeout: 900, env: test_env)
 endforeach

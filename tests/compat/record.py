@@ -16,7 +16,7 @@ from tests.lib.anvil import build_contracts
 from tests.lib.bridge import deposit, withdraw
 from tests.lib.committee import member_rpc
 from tests.lib.network import PATIENCE_S, SETTLE
-from tests.lib.paths import FIXTURES, ROOT, scratch
+from tests.lib.paths import FIXTURES, FORGE_OUT, ROOT, scratch
 from tests.lib.process import run
 from tests.lib.proofs import prove
 from tests.lib.rpc import Client
@@ -128,7 +128,7 @@ def anonymous(entry):
 
 
 def main():
-    build_contracts(TANDEM)
+    build_contracts(TANDEM, FORGE_OUT)
     FOLDER.mkdir(exist_ok=True)
     for name, content in (("blocks.xz", subprocess.check_output(TANDEM.parent / "tests/compat/record_blocks")),
                           ("layouts.json.xz", json.dumps(layouts(ROOT), indent=1).encode())):

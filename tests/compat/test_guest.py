@@ -38,7 +38,8 @@ class Guest(unittest.TestCase):
             image = bytearray(IMAGES[release].read_bytes())
             image[image.index(SHA256_CONSTANT)] ^= release == changed
             (folder / file).write_bytes(image)
-        (folder / "forge").symlink_to(CONTRACTS.parent)
+        (folder / "forge").mkdir()
+        (folder / "forge/out").symlink_to(CONTRACTS)
         return shutil.copy(TANDEM, folder / "tandem")
 
     def tool(self, *words, code=0):

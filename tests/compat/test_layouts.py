@@ -9,7 +9,7 @@ import unittest
 from tests.compat.layouts import layouts
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.paths import FIXTURES, FORGE, ROOT
+from tests.lib.paths import FIXTURES, FORGE, FORGE_OUT, ROOT
 from tests.lib.stored import RELEASES
 
 PROXIED = ("Chain", "ChainExtension", "Bridge", "L2Bridge", "Council")
@@ -30,7 +30,7 @@ class Layouts(unittest.TestCase):
     maxDiff = None
 
     def test_storage_only_grows(self):
-        build_contracts(sys.argv[1])
+        build_contracts(sys.argv[1], FORGE_OUT)
         now = layouts(ROOT)
         stored = list(stored_layouts())
         self.assertEqual({contract for _, contract, _ in stored}, set(PROXIED))

@@ -23,7 +23,7 @@ SHA256 = {"0.1": "4d77f3e3e92a168b07e0556f061d2fe9d082075d8d57d376b613c4edcbcd4b
 SOURCES = ROOT / "settlement/contracts"
 DECLARED = {name: source for source in SOURCES.rglob("*.sol")
             for name in re.findall(r"^(?:abstract )?(?:contract|interface|library) (\w+)", source.read_text(), re.M)}
-LIBRARY = ("Context", "TransparentUpgradeableProxy", "ITransparentUpgradeableProxy", "ProxyAdmin")
+LIBRARY = ("TransparentUpgradeableProxy", "ITransparentUpgradeableProxy", "ProxyAdmin")
 # Names that only releases have, and the live contract that has their functions and events.
 SUCCESSORS = {**dict.fromkeys(("IChain2", "IChain3", "IChain4", "IVolition", "IFactoryChain"), "IChain"),
               **dict.fromkeys(("Registry2", "Registry3"), "Registry"),
@@ -131,7 +131,7 @@ class Compiled(unittest.TestCase):
         self.assertIn("Chain.sol/Chain.json", stored)
         for release, path, old in released + [("0.2", *item) for item in stored.items()]:
             name = pathlib.Path(path).stem
-            if name not in WITHOUT_SUCCESSOR:
+            if interface(old) and name not in WITHOUT_SUCCESSOR:
                 with self.subTest(path, release=release):
                     name = SUCCESSORS.get(name, name)
                     new = live(name) if name in DECLARED else json.loads((CONTRACTS / path).read_text())

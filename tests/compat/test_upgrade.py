@@ -321,8 +321,8 @@ class Further(Stored):
     def test_a_program_without_pinned_artifacts_finds_them_beside_the_contracts(self):
         program = self.home / "elsewhere/build/tandem"
         program.parent.mkdir(parents=True)
-        for file in (TANDEM, *CONTRACTS.parents[1].glob("tandem-guest*.elf"),
-                     *CONTRACTS.parents[1].glob("executor/guest/tandem-guest*.elf")):
+        build = (ROOT / TANDEM).parent
+        for file in (TANDEM, *build.glob("tandem-guest*.elf"), *build.glob("executor/guest/tandem-guest*.elf")):
             shutil.copy(file, program.parent)
         alone = shutil.copytree(CONTRACTS, self.home / "contracts", ignore=shutil.ignore_patterns("*.t.sol"))
         verify = program, "l1", "verify", "--genesis", self.genesis[0], "--home", self.home, "--l1", self.l1

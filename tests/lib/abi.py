@@ -49,6 +49,11 @@ def topic(text) -> str:
     return "0x" + keccak(text.encode()).hex()
 
 
+def canonical(items):
+    """The types of an ABI file's parameters, as a signature has them."""
+    return "(" + ",".join(item["type"].replace("tuple", canonical(item.get("components", []))) for item in items) + ")"
+
+
 def calldata(signature, *values) -> str:
     """Without values, the selector."""
     return topic(signature)[:10] + encode(*values).hex()

@@ -5,7 +5,7 @@ import json
 import pathlib
 
 from tests.lib import abi
-from tests.lib.paths import ANVIL, CONTRACTS, FORGE, ROOT
+from tests.lib.paths import ANVIL, CONTRACTS, FORGE, FORGE_OUT, ROOT
 from tests.lib.ports import free_port
 from tests.lib.process import Process, run
 from tests.lib.rpc import Client
@@ -19,14 +19,24 @@ NO_ANVIL = "no anvil for this machine among npm's packages (make npm)"
 NO_FOUNDRY = "no anvil, forge and cast for this machine among npm's packages (make npm)"
 
 
-def build_contracts(tandem):
+def build_contracts(tandem, folder=CONTRACTS):
+    """Makes the folder match the sources, which the committed one does already."""
+    if folder != FORGE_OUT:
+        return
     with open(ROOT / "foundry.toml") as lock:  # another test may be at it
         fcntl.flock(lock, fcntl.LOCK_EX)
         run(tandem, "l1", "build", ROOT, timeout=None)
 
 
-def artifact(source, name=None):
-    return json.loads((CONTRACTS / f"{source}.sol/{name or source}.json").read_text())
+def artifact(source, name=None, folder=CONTRACTS):
+    """Only those in FORGE_OUT have more than ABI and code."""
+    return json.loads((folder / f"{source}.sol/{name or source}.json").read_text())
+
+
+def selector(compiled, function) -> bytes:
+    """Of an artifact's function, by its name alone."""
+    item = next(item for item in compiled["abi"] if item["type"] == "function" and item["name"] == function)
+    return bytes.fromhex(abi.calldata(function + abi.canonical(item["inputs"]))[2:])
 
 
 def bytecode(source, name=None) -> str:
@@ -36,7 +46,7 @@ def bytecode(source, name=None) -> str:
 def compile_contract(source, name) -> str:
     """The bytecode of a contract that `tandem l1 build` leaves out."""
     run(FORGE, "build", "--quiet", source, cwd=ROOT)
-    return bytecode(pathlib.Path(source).stem, name)
+    return artifact(pathlib.Path(source).stem, name, FORGE_OUT)["bytecode"]["object"]
 
 
 class L1(Client):

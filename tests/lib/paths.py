@@ -1,5 +1,6 @@
 """Where things are: the checkout, the programs that npm installs, and scratch folders."""
 import contextlib
+import hashlib
 import os
 import pathlib
 import sys
@@ -8,9 +9,20 @@ import tempfile
 from typing import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-CONTRACTS = ROOT / "build/forge/out"
+COMPILED, FORGE_OUT = ROOT / "settlement/compiled", ROOT / "build/forge/out"
 FIXTURES = ROOT / "tests/fixtures"
 WALLETS = ROOT / "tests/e2e"
+
+
+def _is_fresh():
+    with contextlib.suppress(FileNotFoundError):
+        lines = (line.split("  ") for line in (COMPILED / "sources.sha256").read_text().splitlines())
+        return all(hashlib.sha256((ROOT / name).read_bytes()).hexdigest() == digest for digest, name in lines)
+    return False
+
+
+# What tandem deploys by default. After an edit of a contract, anvil.build_contracts() fills it.
+CONTRACTS = COMPILED if _is_fresh() else FORGE_OUT
 
 
 def _foundry(project, name):

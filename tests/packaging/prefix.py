@@ -8,13 +8,11 @@ from tests.lib.process import run
 
 
 def stand_ins(folder):
-    """Options that name the output of forge and of mkdocs in outline, so that no test here needs to build them."""
-    for name in ("Chain.sol/Chain.json", "TransparentUpgradeableProxy.sol/TransparentUpgradeableProxy.json",
-                 "Council2.sol/Council2.json", "Removed.sol/Removed.json", "Chain.sol/Removed.json",
-                 "Chain.t.sol/ChainTest.json", "html/index.html", "html/search/index.js", "reference/commands.md"):
+    """Options that name the output of mkdocs in outline, so that no test here needs to build it."""
+    for name in ("html/index.html", "html/search/index.js", "reference/commands.md"):
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text('{"bytecode": {"object": "0x00"}}')
-    return "--contracts", folder, "--manual", folder
+        (folder / name).touch()
+    return "--manual", folder
 
 
 def install(build, scratch, *options, action="install", code=0):

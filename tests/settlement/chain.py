@@ -1,6 +1,6 @@
 """An L1 of anvil's with verifiers of proofs on it: for tests of the contracts and of who talks to them."""
 from tests.lib.abi import encode, word
-from tests.lib.anvil import ETHEREUM, Anvil, artifact, bytecode
+from tests.lib.anvil import ETHEREUM, Anvil, artifact, bytecode, selector
 
 # As on L1: a transaction's gas is capped (EIP-7825), a contract's size too (EIP-170).
 CHAIN = (*ETHEREUM, "--block-time", 1, "--enable-tx-gas-limit")
@@ -64,7 +64,7 @@ class Verifier:
 
     def __init__(self, chain, checks, name, key):
         compiled = artifact("ProofVerifier", "FinalVerifier")
-        self.chain, self.selectors = chain, compiled["methodIdentifiers"]
+        self.chain, self.compiled = chain, compiled
         pages = [key[i:i + PAGE_BYTES] for i in range(0, len(key), PAGE_BYTES)]
         pages = [word(chain.create(page_code(page), f"{name} key")) for page in pages]
         digest = bytes.fromhex(chain("web3_sha3", "0x" + key.hex())[2:])
@@ -73,7 +73,7 @@ class Verifier:
         self.address = chain.create(code + arguments, f"{name} verifier")
 
     def selector(self, function):
-        return next(bytes.fromhex(s) for name, s in self.selectors.items() if name.split("(")[0] == function)
+        return selector(self.compiled, function)
 
     def send(self, function, arguments):
         return self.chain.transact(self.selector(function) + arguments, self.address)

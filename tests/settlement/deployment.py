@@ -1,6 +1,6 @@
-"""The contracts of one chain on an anvil, deployed from forge's output with a verifier that accepts everything."""
+"""The contracts of one chain on an anvil, deployed with a verifier that accepts everything."""
 from tests.lib.abi import ETHER, ZERO, encode, topic, word, words
-from tests.lib.anvil import artifact
+from tests.lib.anvil import artifact, selector
 from tests.lib.crypto import G, point_mul
 
 CHAIN_ID, DELAY_S, FINALITY_S, FREEZE_S = 4242, 1000, 100, 500
@@ -8,9 +8,7 @@ ACCEPTS_ALL = bytes.fromhex("6760015f5260205ff35f5260086018f3")
 
 
 def call_of(contract, function, *arguments):
-    selectors = artifact({"Chain": "IChain"}.get(contract, contract))["methodIdentifiers"]
-    selector = next(s for name, s in selectors.items() if name.split("(")[0] == function)
-    return bytes.fromhex(selector) + encode(*arguments)
+    return selector(artifact({"Chain": "IChain"}.get(contract, contract)), function) + encode(*arguments)
 
 
 class Deployment:

@@ -56,13 +56,9 @@ def sample(rng, item, kind=None):
     return data if kind == "bytes" else text.ljust(66, "0") if kind.startswith("bytes") else text, text, [text]
 
 
-def canonical(items):
-    return "(" + ",".join(item["type"].replace("tuple", canonical(item.get("components", []))) for item in items) + ")"
-
-
 def encoded(item, values):
     """Topics and data."""
-    signature = item.get("name", "") + canonical(item["inputs"])
+    signature = item.get("name", "") + abi.canonical(item["inputs"])
     if item["type"] != "event":
         return "0x " + (abi.calldata(signature, *values) if "name" in item else "0x" + abi.encode(*values).hex())
     topics, data = (abi.encode(*(value for value, field in zip(values, item["inputs"]) if field["indexed"] == indexed))

@@ -14,7 +14,7 @@ import unittest
 
 from tests.lib.anvil import NO_FOUNDRY, artifact, compile_contract
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.paths import ANVIL, FORGE, ROOT, scratch
+from tests.lib.paths import ANVIL, CONTRACTS as CONTRACTS_FOLDER, FORGE, FORGE_OUT, ROOT, scratch
 from tests.lib.process import run
 from tests.lib.rpc import Refused
 from tests.lib.wraps import Wrap, forge, hash_of
@@ -56,7 +56,7 @@ def functions(contract):
 
 def layout(contract):
     """Where a contract keeps what: a new one behind the same proxy must find it there."""
-    storage = artifact(contract, contract)["storageLayout"]
+    storage = artifact(contract, contract, FORGE_OUT)["storageLayout"]
 
     def rows(variables, slot=0, prefix=""):
         for v in variables:
@@ -163,7 +163,8 @@ class Contracts(unittest.TestCase):
 
     def test_chain_and_its_extension_share_the_interface_and_no_selector(self):
         self.assertEqual(functions("Chain") | functions("ChainExtension"), functions("IChain"))
-        chain, extension = (set(artifact(name)["methodIdentifiers"].values()) for name in ("Chain", "ChainExtension"))
+        chain, extension = (set(artifact(name, name, FORGE_OUT)["methodIdentifiers"].values())
+                            for name in ("Chain", "ChainExtension"))
         self.assertEqual(chain & extension, set())
 
     def test_replaceable_contracts_have_room_for_a_repair(self):
@@ -176,7 +177,7 @@ class Contracts(unittest.TestCase):
         """forge's tests deploy code of any size."""
         sources = [path.stem for path in (ROOT / "settlement/contracts").rglob("*.sol")]
         compiled = [(source, path.stem) for source in sources
-                    for path in (ROOT / f"build/forge/out/{source}.sol").glob("*.json")]
+                    for path in (CONTRACTS_FOLDER / f"{source}.sol").glob("*.json")]
         self.assertLessEqual({(name, name) for name in CONTRACTS}, set(compiled))
         for source, name in compiled:
             self.assertLessEqual(code_bytes(source, name), CODE_BYTES_MAX, name)

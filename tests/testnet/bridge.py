@@ -16,7 +16,7 @@ from tests.lib.bridge import claim, collect, failing_deposit, withdraw
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted
 from tests.lib.network import ALL_SETTLE
-from tests.lib.paths import WALLETS
+from tests.lib.paths import FORGE_OUT, WALLETS
 from tests.lib.process import run
 from tests.lib.proofs import CALLDATA, finalize
 from tests.lib.waiting import until
@@ -164,7 +164,7 @@ class Bridge(unittest.TestCase):
         for name, number in {"MessagePasser": OP + 0x16, "StandardBridge": OP + 0x10, "ArbSys": 0x64,
                              "BaseToken": 0x800a, "GasPriceOracle": OP + 0x0f}.items():
             self.assertEqual(self.net.l2("eth_getCode", address_of(number), "latest"),
-                             artifact("Exits", name)["deployedBytecode"]["object"], name)
+                             artifact("Exits", name, FORGE_OUT)["deployedBytecode"]["object"], name)
 
     def test_no_contract_on_l1_keeps_ether_that_it_cannot_pay_out(self):
         net = self.net

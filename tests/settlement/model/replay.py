@@ -5,7 +5,7 @@ import shutil
 
 from tests.lib import abi
 from tests.lib.anvil import artifact
-from tests.lib.paths import CONTRACTS, FORGE, ROOT, scratch
+from tests.lib.paths import FORGE, FORGE_OUT, ROOT, scratch
 from tests.lib.process import run
 
 TEST = "tests/settlement/model/replay/Replay.t.sol"
@@ -29,7 +29,7 @@ def signature(item):
 
 @functools.cache
 def harness(name):
-    return next(item for item in json.loads((CONTRACTS / "Replay.t.sol/Replay.json").read_text())["abi"]
+    return next(item for item in json.loads((FORGE_OUT / "Replay.t.sol/Replay.json").read_text())["abi"]
                 if item.get("name") == name)
 
 

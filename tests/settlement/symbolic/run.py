@@ -11,7 +11,7 @@ import re
 import subprocess
 import sys
 
-from tests.lib.paths import CONTRACTS as BUILT, FORGE, ROOT
+from tests.lib.paths import FORGE, FORGE_OUT, ROOT
 from tests.lib.process import run
 from tests.settlement.analysis import CONTRACTS, Fault, install, read_sources, solc
 
@@ -105,7 +105,7 @@ class Suite:
 
     def __init__(self, name, environment, timeout_s):
         self.name, self.timeout_s = name, timeout_s
-        self.artifacts = {contract: read_artifact(BUILT, SOURCES[contract], contract) for contract in SUITES[name]}
+        self.artifacts = {contract: read_artifact(FORGE_OUT, SOURCES[contract], contract) for contract in SUITES[name]}
         self.code = {contract: linked(artifact["bytecode"]) for contract, artifact in self.artifacts.items()}
         self.places = {variable: place for contract, artifact in self.artifacts.items()
                        for variable, place in storage_places(contract, artifact["storageLayout"]).items()}
