@@ -14,6 +14,6 @@ testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'backing.c', 'c
   'gateway_rules.c', 'gateway_sending.c', 'l1_node.c', 'l1_profile.c',
   'links.c', 'live.c', 'load.c', 'make.c', 'network.c',
   'predeploys.c', 'process.c', 'report.c', 'rpc.c', 'scenario.c', 'scenario_check.c', 'scenario_endpoint.c',
-  'scenario_l1.c', 'scenario_run.c',
+  'scenario_command.c', 'scenario_keeper.c', 'scenario_l1.c', 'scenario_run.c',
   'scenario_watch.c', 'services.c', 'testnet.c', 'up.c', include_directories: root, dependencies: testnet_deps)
 testnet = declare_dependency(link_with: testnet_lib, dependencies: testnet_deps)

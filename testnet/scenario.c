@@ -1,13 +1,19 @@
 #include "testnet/scenario.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/assert.h"
 #include "base/host/list.h"
 #include "common/fault/fault.h"
 #include "testnet/abuse.h"
+#include "testnet/accounts.h"
+
+#define COMMAND_TIMEOUT_MS 600000
+#define COMMAND_TIMES_MAX 1000000
+/* Commands take turns at the accounts between the load's and the last, which deploys on L1. */
+#define COMMAND_ACCOUNTS (TESTNET_DEV_ACCOUNTS - 1u - SCENARIO_LOAD_ACCOUNTS)
 
 static const char *const OPS[] = {"==", "!=", "<", "<=", ">", ">="};
 
@@ -99,7 +105,8 @@ static int64_t number(struct parse *p, const struct node_toml_table *t, const ch
     if (e == NULL)
         return initial;
     if (e->value.integer < least || e->value.integer > most)
-        bad(p, t, key, "another number; see testnet/scenario.h");
+        refuse(p, e->value.line, e->value.column, "%s: expected %" PRId64 " to %" PRId64, key,
+               least, most);
     return e->value.integer;
 }
 
@@ -109,26 +116,35 @@ static int64_t time_of(struct parse *p, const struct node_toml_table *t, const c
     const char *v = text(p, t, key);
     int64_t ms = initial;
     if (v != NULL && !testnet_duration_parse(&ms, v, false, most))
-        bad(p, t, key, "a time like \"250ms\" or \"5s\"");
+        bad(p, t, key,
+            most == SCENARIO_MS_MAX ? "a time like \"250ms\" or \"5s\", of at most an hour"
+                                    : "a time like \"250ms\" or \"5s\", of at most a minute");
     return ms;
+}
+
+/* Whether one of scenario.h's lists has the word. */
+static bool listed(const char *list, const char *word)
+{
+    for (size_t len; *list != '\0'; list += len + 1u) {
+        len = strcspn(list, " ");
+        if (strncmp(list, word, len) == 0 && word[len] == '\0')
+            return true;
+    }
+    return false;
 }
 
 static void known(struct parse *p, const struct node_toml_table *t, const char *keys)
 {
     for (uint32_t i = 0; i < p->toml->entry_count; i++) {
         const struct node_toml_entry *e = &p->toml->entries[i];
-        size_t len = strlen(e->key);
-        if (strcmp(e->table, t->name) != 0 || e->table_index != t->index)
-            continue;
-        const char *at = keys;
-        while (*at != '\0' && (strncmp(at, e->key, len) != 0 || at[len] != ' ')) {
-            at = strchr(at, ' ');
-            TD_ASSERT(at != NULL); /* a list ends in a blank */
-            at++;
-        }
-        if (*at == '\0')
+        if (strcmp(e->table, t->name) == 0 && e->table_index == t->index && !listed(keys, e->key))
             refuse(p, e->line, e->column, "unknown key \"%.24s\"; known: %s", e->key, keys);
     }
+}
+
+static bool has(const struct parse *p, const struct node_toml_table *t, const char *key)
+{
+    return node_toml_find(p->toml, t->name, t->index, key) != NULL;
 }
 
 static bool flag(struct parse *p, const struct node_toml_table *t, const char *key)
@@ -166,9 +182,7 @@ static void network_l1(struct parse *p, const struct node_toml_table *t)
 static void network(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario *s = p->s;
-    known(p, t,
-          "nodes followers interval load settle about l1 prover deposits spares epoch batch "
-          "max_lag limit l1_profile ");
+    known(p, t, SCENARIO_NETWORK_KEYS);
     network_l1(p, t);
     s->nodes = (uint32_t)number(p, t, "nodes", 4, 1, SCENARIO_NODES_MAX);
     s->followers = (uint32_t)number(p, t, "followers", 0, 0, SCENARIO_NODES_MAX);
@@ -288,7 +302,8 @@ static void put_faults(struct parse *p, const struct node_toml_table *t, struct 
                 break;
         if (f->on == SCENARIO_EVENTS || !p->s->l1)
             bad(p, t, "on",
-                "l1 = true and commit,epoch,header,part,finish,prove,finalize,seal,drop,"
+                "l1 = true and "
+                "commit,epoch,header,part,finish,prove,finalize,seal,drop,data,reward,"
                 "proving,new-set");
         else
             put_fault(p, t, f);
@@ -307,7 +322,8 @@ static void end_of(struct parse *p, const struct node_toml_table *t, struct scen
         }
     }
     if (until != NULL && !f->lasts_until)
-        bad(p, t, "until", "commit, epoch, header, part, finish, prove, finalize, seal or drop");
+        bad(p, t, "until",
+            "commit, epoch, header, part, finish, prove, finalize, seal, drop, data or reward");
     if (!p->s->l1 && (f->lasts_until || f->l1_blocks > 0))
         bad(p, t, f->lasts_until ? "until" : "blocks", "l1 = true in [network]");
 }
@@ -316,9 +332,7 @@ static void fault(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario_fault f = {.line = t->line};
     const char *kind = text(p, t, "kind"), *rpc = text(p, t, "rpc");
-    known(p, t,
-          "at for kind nodes to oneway delay jitter loss rate flap skew disk byz point rpc times "
-          "every what on blocks until ");
+    known(p, t, SCENARIO_FAULT_KEYS);
     end_of(p, t, &f);
     f.fault.one_way = flag(p, t, "oneway");
     f.at_ms = time_of(p, t, "at", 0, SCENARIO_MS_MAX);
@@ -343,28 +357,112 @@ static void fault(struct parse *p, const struct node_toml_table *t)
         put_faults(p, t, &f);
 }
 
+/* s->command_count if none has the name. */
+static uint32_t command_named(const struct scenario *s, const char *name)
+{
+    uint32_t i = 0;
+    while (i < s->command_count && (name == NULL || strcmp(s->commands[i].name, name) != 0))
+        i++;
+    return i;
+}
+
+static void schedule_of(struct parse *p, const struct node_toml_table *t,
+                        struct scenario_command *c)
+{
+    static const char *const timed[] = {"for", "times", "every", "background"};
+    const char *at = text(p, t, "at");
+    c->phase = at != NULL && strcmp(at, "setup") == 0 ? SCENARIO_SETUP
+               : at != NULL && strcmp(at, "end") == 0 ? SCENARIO_END
+                                                      : SCENARIO_TIMELINE;
+    if (at != NULL && c->phase == SCENARIO_TIMELINE &&
+        !testnet_duration_parse(&c->at_ms, at, false, SCENARIO_MS_MAX))
+        bad(p, t, "at", "a time like \"5s\", \"setup\" or \"end\"");
+    for (size_t i = 0; i < sizeof timed / sizeof timed[0]; i++)
+        if (c->phase != SCENARIO_TIMELINE && has(p, t, timed[i]))
+            bad(p, t, timed[i], "a time in \"at\"; a command at \"setup\" or \"end\" runs once");
+    c->background = flag(p, t, "background");
+    c->for_ms = time_of(p, t, "for", 0, SCENARIO_MS_MAX);
+    c->every_ms = time_of(p, t, "every", 0, SCENARIO_MS_MAX);
+    c->times = (uint32_t)number(p, t, "times", has(p, t, "every") ? 0 : 1, 1, COMMAND_TIMES_MAX);
+    const bool gets_stopped = c->background || c->for_ms > 0;
+    c->timeout_ms =
+        time_of(p, t, "timeout", gets_stopped ? 0 : COMMAND_TIMEOUT_MS, SCENARIO_MS_MAX);
+    if (has(p, t, "for") && c->for_ms == 0)
+        bad(p, t, "for", "a time of 1 ms or more");
+    if (has(p, t, "timeout") && c->timeout_ms == 0)
+        bad(p, t, "timeout", "a time of 1 ms or more");
+    if (c->times == 0 && !gets_stopped)
+        bad(p, t, "every", "\"times\", \"for\" or \"background\" beside it, or it never ends");
+}
+
+static void command(struct parse *p, const struct node_toml_table *t)
+{
+    static const char letters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+    struct scenario *s = p->s;
+    const char *name = text(p, t, "name"), *run = text(p, t, "run"), *node = text(p, t, "node");
+    uint64_t set = 1;
+    known(p, t, SCENARIO_COMMAND_KEYS);
+    if (s->command_count == SCENARIO_COMMANDS_MAX)
+        refuse(p, t->line, 1, "more than %u commands", SCENARIO_COMMANDS_MAX);
+    if (name == NULL || name[0] == '\0' || name[strspn(name, letters)] != '\0' ||
+        strlen(name) > SCENARIO_NAME_MAX)
+        bad(p, t, "name", "1 to 32 of a-z, A-Z, 0-9, - and _");
+    else if (command_named(s, name) < s->command_count)
+        bad(p, t, "name", "one that no other command has");
+    if (run == NULL || run[strspn(run, " \t\n")] == '\0' || strlen(run) > SCENARIO_SCRIPT_MAX)
+        bad(p, t, "run", "a command for /bin/sh of at most 8192 bytes");
+    if (node != NULL &&
+        (!testnet_nodes_parse(&set, node, node_count(s)) || (set & (set - 1u)) != 0))
+        bad(p, t, "node", "one node of the network, like \"n1\"");
+    if (p->failed)
+        return;
+    struct scenario_command *c = &s->commands[s->command_count];
+    (void)snprintf(c->name, sizeof c->name, "%s", name);
+    (void)snprintf(c->run, sizeof c->run, "%s", run);
+    c->node = (uint32_t)__builtin_ctzll(set);
+    c->account = (uint32_t)number(p, t, "account",
+                                  SCENARIO_LOAD_ACCOUNTS + s->command_count % COMMAND_ACCOUNTS, 0,
+                                  TESTNET_DEV_ACCOUNTS - 1u);
+    if (s->load > 0 && c->account < SCENARIO_LOAD_ACCOUNTS)
+        bad(p, t, "account", "4 to 9, since \"load\" sends from the others");
+    c->line = t->line;
+    schedule_of(p, t, c);
+    s->command_count++;
+}
+
 bool scenario_metric_of_l1(const char *metric)
 {
-    static const char *const names[] = {
-        "l1_committed", "l1_proven",   "l1_finalized",   "l1_epochs",      "l1_set",
-        "l1_consumed",  "l1_reverted", "logged",         "l1_gas_percent", "l1_proof_gwei",
-        "l1_requests",  "l1_refused",  "l1_unfinalized", "l1_unhealthy"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(metric, names[i]) == 0)
-            return true;
-    return false;
+    return listed(SCENARIO_L1_METRICS, metric);
+}
+
+bool scenario_metric_of_command(const char *metric)
+{
+    return listed(SCENARIO_COMMAND_METRICS, metric);
 }
 
 static bool metric_known(const char *metric)
 {
-    static const char *const names[] = {"blocks",  "rounds",    "lag",      "running",
-                                        "answers", "exit_code", "stall_ms", "recovery_ms"};
     if (strncmp(metric, "tandem_", 7) == 0)
         return strspn(metric, "abcdefghijklmnopqrstuvwxyz_0123456789") == strlen(metric);
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(metric, names[i]) == 0)
-            return true;
-    return false;
+    return listed(SCENARIO_METRICS, metric) || scenario_metric_of_command(metric);
+}
+
+/* What only metrics of a command have. */
+static void command_of(struct parse *p, const struct node_toml_table *t, struct scenario_expect *e)
+{
+    if (!scenario_metric_of_command(e->metric)) {
+        if (has(p, t, "command"))
+            bad(p, t, "command", "a metric command_… beside it");
+        return;
+    }
+    e->command = command_named(p->s, text(p, t, "command"));
+    if (has(p, t, "of"))
+        bad(p, t, "of", "a metric of nodes beside it");
+    if (e->command == p->s->command_count)
+        bad(p, t, "command", "the name of a [[command]]");
+    else if (strcmp(e->metric, "command_runs") != 0)
+        p->s->commands[e->command].may_fail = true;
 }
 
 /* What only metrics of /metrics have. */
@@ -373,8 +471,10 @@ static void label_of(struct parse *p, const struct node_toml_table *t, struct sc
     const char *label = text(p, t, "label");
     bool named = strncmp(e->metric, "tandem_", 7) == 0 || scenario_metric_of_l1(e->metric);
     e->gain = flag(p, t, "gain");
-    if (e->gain && !named)
-        bad(p, t, "gain", "a metric tandem_… beside it");
+    const bool counts =
+        scenario_metric_of_command(e->metric) && strcmp(e->metric, "command_exit_code") != 0;
+    if (e->gain && !named && !counts)
+        bad(p, t, "gain", "a metric tandem_…, of L1, or a count of a command beside it");
     else if (label != NULL && (!named || strlen(label) >= sizeof e->label))
         bad(p, t, "label", "a value of a label of a metric tandem_…");
     else if (label != NULL)
@@ -386,21 +486,21 @@ static void expect(struct parse *p, const struct node_toml_table *t)
     struct scenario *s = p->s;
     struct scenario_expect e = {.line = t->line};
     const char *metric = text(p, t, "metric"), *op = text(p, t, "op");
-    known(p, t, "metric label gain of op value at within during ");
+    known(p, t, SCENARIO_EXPECT_KEYS);
     if (metric == NULL || strlen(metric) >= sizeof e.metric ||
         !(metric_known(metric) || (s->l1 && scenario_metric_of_l1(metric))))
-        bad(p, t, "metric",
-            "blocks rounds lag running answers exit_code stall_ms recovery_ms or tandem_…");
+        bad(p, t, "metric", SCENARIO_METRICS "command_…, tandem_…, or with l1 = true l1_…");
     else
         snprintf(e.metric, sizeof e.metric, "%s", metric);
     label_of(p, t, &e);
+    command_of(p, t, &e);
     uint32_t k = 0;
     while (k < 6 && (op == NULL || strcmp(op, OPS[k]) != 0))
         k++;
     if (k == 6)
         bad(p, t, "op", "== != < <= > or >=");
     e.op = (enum scenario_op)(k % 6u);
-    if (node_toml_find(p->toml, t->name, t->index, "value") == NULL)
+    if (!has(p, t, "value"))
         bad(p, t, "value", "a whole number");
     e.value = number(p, t, "value", 0, INT64_MIN, INT64_MAX);
     const char *at = text(p, t, "at");
@@ -409,7 +509,7 @@ static void expect(struct parse *p, const struct node_toml_table *t)
     e.within_ms = time_of(p, t, "within", -1, SCENARIO_MS_MAX);
     e.during_ms = time_of(p, t, "during", -1, SCENARIO_MS_MAX);
     e.of = (UINT64_C(1) << node_count(s)) - 1u;
-    if (node_toml_find(p->toml, t->name, t->index, "of") != NULL)
+    if (has(p, t, "of"))
         set_of(p, t, "of", &e.of);
     if (e.within_ms >= 0 && e.during_ms >= 0)
         bad(p, t, "during", "no \"within\" beside it");
@@ -429,13 +529,16 @@ static void tables(struct parse *p)
         const struct node_toml_table *t = &p->toml->tables[i];
         if (strcmp(t->name, "network") == 0 && !t->repeated)
             net = t;
-        else if (!t->repeated || (strcmp(t->name, "fault") != 0 && strcmp(t->name, "expect") != 0))
-            refuse(p, t->line, 1, "expected [network], [[fault]] or [[expect]]");
+        else if (!t->repeated || !listed("fault command expect ", t->name))
+            refuse(p, t->line, 1, "expected [network], [[fault]], [[command]] or [[expect]]");
     }
     if (net == NULL)
         refuse(p, 1, 1, "no [network]");
     if (!p->failed)
         network(p, net);
+    for (uint32_t i = 0; i < p->toml->table_count && !p->failed; i++)
+        if (strcmp(p->toml->tables[i].name, "command") == 0) /* first: expectations name them */
+            command(p, &p->toml->tables[i]);
     for (uint32_t i = 0; i < p->toml->table_count && !p->failed; i++) {
         const struct node_toml_table *t = &p->toml->tables[i];
         if (strcmp(t->name, "fault") == 0)
@@ -443,8 +546,8 @@ static void tables(struct parse *p)
         else if (strcmp(t->name, "expect") == 0)
             expect(p, t);
     }
-    if (!p->failed && p->s->expect_count == 0)
-        refuse(p, 1, 1, "no [[expect]]: nothing could fail");
+    if (!p->failed && p->s->expect_count + p->s->command_count == 0)
+        refuse(p, 1, 1, "no [[expect]] or [[command]]: nothing could fail");
 }
 
 enum td_error scenario_parse(struct scenario *out, struct node_toml_error *error,

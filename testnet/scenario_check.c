@@ -170,7 +170,7 @@ static void check_l1(struct scenario_run *r)
         result(c++, "state on L1", false, "%s", l->bad_state);
     else
         result(c++, "state on L1", l->status.proven == 0 || l->compared > 0,
-               "%" PRIu64 " batches committed, %" PRIu64 " proven, %" PRIu64 " finalized; equal to "
+               "%" PRIu64 " batches committed, %" PRIu64 " proven, %" PRIu64 " settled; equal to "
                "a node's %" PRIu64 " times",
                l->status.committed, l->status.proven, l->status.finalized, l->compared);
     result(c++, "tags", l->bad_tag[0] == '\0', "%s",
@@ -189,6 +189,20 @@ static void check_l1(struct scenario_run *r)
     else
         result(c++, "faults", true, "all %" PRIu32 " happened", waiting);
     r->check_count = (uint32_t)(c - r->checks);
+}
+
+static void check_commands(const struct scenario_run *r, struct scenario_check *c)
+{
+    for (uint32_t i = 0; i < r->s.command_count; i++) {
+        const struct scenario_command_state *st = &r->commands[i];
+        if (st->failures == 0 || r->s.commands[i].may_fail)
+            continue;
+        result(c, "commands", false,
+               "%s failed in %" PRIu32 " of %" PRIu32 " runs, first with exit code %d",
+               r->s.commands[i].name, st->failures, st->runs, st->exit_code);
+        return;
+    }
+    result(c, "commands", true, "no failure without an expectation");
 }
 
 void scenario_check(struct scenario_run *r)
@@ -229,6 +243,8 @@ void scenario_check(struct scenario_run *r)
     r->check_count = 6;
     if (r->s.l1)
         check_l1(r);
+    if (r->s.command_count > 0)
+        check_commands(r, &r->checks[r->check_count++]);
 }
 
 /* ---- the table */
@@ -298,10 +314,8 @@ int scenario_junit(const struct scenario_run *r, const char *path)
     for (uint32_t i = 0; i < r->check_count; i++)
         test_case(f, r->checks[i].name, r->checks[i].good, r->checks[i].text);
     for (uint32_t i = 0; i < r->s.expect_count; i++) {
-        const struct scenario_expect *e = &r->s.expects[i];
-        char name[160], text[64];
-        snprintf(name, sizeof name, "line %" PRIu32 ": %s %s %" PRId64, e->line, e->metric,
-                 scenario_op_text(e->op), e->value);
+        char name[SCENARIO_EXPECT_TEXT_BYTES], text[64];
+        scenario_expect_text(name, &r->s, &r->s.expects[i]);
         snprintf(text, sizeof text, "is %" PRId64, r->expects[i].value);
         test_case(f, name, r->expects[i].good, text);
     }

@@ -22,6 +22,7 @@
 #include "home/home.h"
 #include "home/ports.h"
 #include "testnet/abuse.h"
+#include "testnet/accounts.h"
 #include "testnet/commands.h"
 #include "testnet/links.h"
 #include "testnet/make.h"
@@ -30,7 +31,8 @@
 
 #define STEP_MS 100
 #define START_MS 60000
-#define DEPLOY_MS 900000 /* compiling the contracts takes a minute on an idle machine */
+#define LOAD_TRANSFERS_MAX 9000000 /* `testnet load` records ten million at most */
+#define DEPLOY_MS 900000           /* compiling the contracts takes a minute on an idle machine */
 /* HTTP, ops and p2p ports below those that systems choose for outgoing connections (32768 and up):
  * 9000 + 22000 and ten for each of sixteen nodes. */
 #define BASE_FIRST 9000u
@@ -104,9 +106,10 @@ static void wait_step(struct scenario_run *r)
 /* A child that does `kind`, or transfers if it is NULL, until it is killed. */
 static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int64_t ms)
 {
-    char tps[24], seconds[24];
-    char *argv[] = {(char *)"load",      (char *)"--dir", r->net.dir, (char *)"--tps", tps,
-                    (char *)"--seconds", seconds,         NULL};
+    char tps[24], seconds[24], accounts[24];
+    char *argv[] = {
+        (char *)"load",      (char *)"--dir", r->net.dir,           (char *)"--tps", tps,
+        (char *)"--seconds", seconds,         (char *)"--accounts", accounts,        NULL};
     fflush(NULL);
     pid_t parent = getpid(), pid = fork();
     if (pid != 0)
@@ -123,9 +126,11 @@ static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int
     }
     snprintf(tps, sizeof tps, "%" PRIu32, r->s.load);
     snprintf(seconds, sizeof seconds, "%" PRId64, ms / 1000 + 1);
+    snprintf(accounts, sizeof accounts, "%u",
+             r->s.command_count > 0 ? SCENARIO_LOAD_ACCOUNTS : TESTNET_DEV_ACCOUNTS);
     FILE *nowhere = fopen("/dev/null", "we");
     if (nowhere != NULL)
-        (void)testnet_load_run(nowhere, nowhere, 7, argv);
+        (void)testnet_load_run(nowhere, nowhere, 9, argv);
     _exit(0);
 }
 
@@ -287,8 +292,8 @@ static int read_file(struct scenario_run *r)
             node_cli_fail(&r->cli, r->err, NODE_EXIT_NO_INPUT, "%s: %s", r->file, strerror(errno));
     else if (scenario_parse(&r->s, &why, td_bytes_of(text, len)) != TD_OK)
         code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CONFIG,
-                             "%s:%" PRIu32 ":%" PRIu32 ": %s\nWhat a scenario may say: the manual, "
-                             "or the scenarios that come with Tandem",
+                             "%s:%" PRIu32 ":%" PRIu32 ": %s\nWhat a scenario may say: "
+                             "docs/reference/scenarios.md",
                              r->file, why.line, why.column, why.text);
     free(text);
     return code;
@@ -355,11 +360,13 @@ static int make_network(struct scenario_run *r)
         if (code == NODE_EXIT_OK)
             code = testnet_remove(&r->net, &r->cli, r->err);
     } else if (code == NODE_EXIT_OK) {
-        snprintf(r->net.dir, 256, "%s/tandem-run.XXXXXX",
+        char made[256];
+        snprintf(made, sizeof made, "%s/tandem-run.XXXXXX",
                  tmp != NULL && strlen(tmp) < 200 ? tmp : P_tmpdir);
-        if (mkdtemp(r->net.dir) == NULL)
-            code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", r->net.dir,
-                                 strerror(errno));
+        code = mkdtemp(made) != NULL /* absolute, for commands in another folder */
+                   ? testnet_dir(r->net.dir, &r->cli, r->err, made)
+                   : node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", made,
+                                   strerror(errno));
     }
     r->net.raises = true;
     return code == NODE_EXIT_OK ? testnet_make(&r->net, &r->cli, r->err) : code;
@@ -441,6 +448,24 @@ static bool goes_on(const struct scenario_run *r)
     return false;
 }
 
+/* Until that phase's commands are over; false when asked to stop. */
+static bool run_commands(struct scenario_run *r, enum scenario_phase phase)
+{
+    while (!r->stop && scenario_commands_step(r, phase)) {
+        wait_step(r);
+        scenario_look(r);
+    }
+    return !r->stop;
+}
+
+/* How long commands take is not known before. */
+static int64_t load_ms(const struct scenario *s)
+{
+    int64_t most = LOAD_TRANSFERS_MAX / (int64_t)s->load * 1000;
+    most = most < SCENARIO_MS_MAX ? most : SCENARIO_MS_MAX;
+    return s->command_count > 0 && most > s->end_ms ? most : s->end_ms;
+}
+
 static int play(struct scenario_run *r)
 {
     int code = NODE_EXIT_OK;
@@ -449,13 +474,20 @@ static int play(struct scenario_run *r)
         return node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
                              "the network makes no blocks\nTheir logs: %s/nK/log", r->net.dir);
     scenario_identify(r);
-    fprintf(r->out, "  after %.1f s every node has two blocks; times count from here\n",
-            (double)scenario_now_ms(r) / 1000.0);
+    if (!run_commands(r, SCENARIO_SETUP))
+        return 128 + SIGINT;
+    code = scenario_commands_setup_result(r);
+    if (code != NODE_EXIT_OK)
+        return code;
+    fprintf(r->out, "  after %.1f s every node has two blocks%s; times count from here\n",
+            (double)scenario_now_ms(r) / 1000.0,
+            r->s.command_count > 0 ? " and the set-up is done" : "");
     r->begin_ns = td_clock_mono_ns(&r->clock);
     r->stall_ns = 0;
     if (r->s.load > 0)
-        r->load = helper(r, 0, NULL, r->s.end_ms);
-    while (!r->stop && code == NODE_EXIT_OK && goes_on(r)) {
+        r->load = helper(r, 0, NULL, load_ms(&r->s));
+    while (!r->stop && code == NODE_EXIT_OK &&
+           (scenario_commands_step(r, SCENARIO_TIMELINE) || goes_on(r))) {
         if (r->s.l1)
             scenario_l1_look(r);
         code = faults(r, false);
@@ -469,9 +501,14 @@ static int play(struct scenario_run *r)
     if (code != NODE_EXIT_OK || r->stop)
         return r->stop ? 128 + SIGINT : code;
     scenario_expect(r, false);
+    r->timeline_over = true;
+    if (!run_commands(r, SCENARIO_TIMELINE))
+        return 128 + SIGINT;
     r->recovered = wait_height(r, r->highest + 2u, r->s.settle_ms);
     if (!r->recovered && r->healed_ns != 0)
         r->recovery_ns = td_clock_mono_ns(&r->clock) - r->healed_ns;
+    if (!run_commands(r, SCENARIO_END))
+        return 128 + SIGINT;
     scenario_expect(r, true);
     scenario_check(r);
     return NODE_EXIT_OK;
@@ -482,6 +519,7 @@ static void clean_up(struct scenario_run *r, bool good)
     for (uint32_t i = 0; i < r->s.fault_count; i++)
         end_helper(&r->faults[i].child);
     end_helper(&r->load);
+    scenario_commands_free(r);
     testnet_stop_nodes(&r->net);
     while (waitpid(-1, NULL, WNOHANG) > 0)
         ;
@@ -493,7 +531,7 @@ static void clean_up(struct scenario_run *r, bool good)
         (void)testnet_save(&r->net);
         fprintf(r->out, "its folders and logs: %s\n", r->net.dir);
     } else if (testnet_remove(&r->net, &r->cli, r->err) == NODE_EXIT_OK) {
-        (void)rmdir(r->net.dir);
+        (void)rmdir(r->net.dir); /* it stays if it has the commands' output */
     }
 }
 
@@ -509,6 +547,8 @@ static int run(struct scenario_run *r)
         return code;
     scenario_watch_init(r);
     code = r->s.l1 ? scenario_l1_init(r) : NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK)
+        code = scenario_commands_init(r);
     if (code == NODE_EXIT_OK)
         code = start(r);
     if (code == NODE_EXIT_OK)
@@ -537,12 +577,14 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
     };
     const struct node_cli_spec spec = {
         .command = "testnet run",
-        .usage = "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
-                 "[--base-port P] [--keep]\n"
-                 "                          [--l1 anvil|geth]\n\n"
-                 "Makes a network, does to it what the scenario says, and checks what must come of "
-                 "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
-                 "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.",
+        .usage =
+            "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
+            "[--base-port P] [--keep]\n"
+            "                          [--l1 anvil|geth]\n\n"
+            "Makes a network, does to it what the scenario says, and checks what must come of "
+            "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
+            "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.\n"
+            "It may run your own commands as its load; docs/reference/scenarios.md has the format.",
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
         .words_min = 1,

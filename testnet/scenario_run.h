@@ -4,6 +4,7 @@
  *     scenario_watch.c  what the nodes say meanwhile
  *     scenario_l1.c     what L1 says, and which faults that begins
  *     scenario_endpoint.c  what each node's endpoint of L1 and its /healthz say
+ *     scenario_command.c   the user's commands, each run under scenario_keeper.c
  *     scenario_check.c  what must hold in the end, and how it is told */
 #pragma once
 
@@ -13,7 +14,7 @@
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 10u
+#define SCENARIO_CHECKS 11u
 
 struct scenario_node {
     struct node_http_client rpc, ops;
@@ -32,6 +33,16 @@ struct scenario_fault_state {
     int64_t begun_ms;
     uint64_t begun_block, begun_calls; /* L1's head then, and its count of the calls `until` */
     bool cut_short;                    /* the scenario's limit came before its end on L1 */
+};
+
+struct scenario_command_state {
+    pid_t keeper; /* of the present run; 0: none */
+    /* Why the newest run was stopped.  One whose time was over neither passed nor failed. */
+    enum { SCENARIO_NOT_STOPPED, SCENARIO_TIMED_OUT, SCENARIO_CLOSED } stop;
+    int64_t started_ms;               /* of the newest run */
+    uint32_t started, runs, failures; /* runs: those that passed or failed */
+    int exit_code;                    /* of the first failure, else 0; -1 before any run's end */
+    bool over;
 };
 
 struct scenario_expect_state {
@@ -90,7 +101,9 @@ struct scenario_run {
     uint64_t begin_ns;
     struct scenario_node nodes[SCENARIO_NODES_MAX];
     struct scenario_fault_state faults[SCENARIO_FAULTS_MAX];
+    struct scenario_command_state commands[SCENARIO_COMMANDS_MAX];
     struct scenario_expect_state expects[SCENARIO_EXPECTS_MAX];
+    bool timeline_over;    /* so background commands end */
     uint32_t active, over; /* faults */
     /* Nodes that were Byzantine at any time.  What they say proves nothing: their chains are not
      * compared, their heights do not count, and proofs against them are as they should be.  All
@@ -129,6 +142,10 @@ void scenario_evidence(struct scenario_run *r, uint64_t *against_honest, uint64_
 uint32_t scenario_leader(struct scenario_run *r);
 /* Begin, measure and settle what is due.  `end`: those without a time too. */
 void scenario_expect(struct scenario_run *r, bool end);
+#define SCENARIO_EXPECT_TEXT_BYTES 160u
+/* "line 12: blocks >= 1". */
+void scenario_expect_text(char out[SCENARIO_EXPECT_TEXT_BYTES], const struct scenario *s,
+                          const struct scenario_expect *e);
 /* The network is whole from now on. */
 void scenario_healed(struct scenario_run *r);
 
@@ -155,6 +172,18 @@ int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_e
 /* l1_requests, l1_refused, l1_unfinalized or l1_unhealthy; false for any other metric. */
 bool scenario_endpoint_metric(const struct scenario_run *r, const struct scenario_expect *e,
                               int64_t *out);
+
+/* ---- scenario_command.c */
+/* Make the folder of their logs.  An exit code; free after any. */
+int scenario_commands_init(struct scenario_run *r);
+/* End every run, wait until nothing of it is left, and say where the output is. */
+void scenario_commands_free(struct scenario_run *r);
+/* Start, stop and reap what is due, without waiting.  Whether the phase must go on for a command;
+ * the set-up ends at its first failure. */
+bool scenario_commands_step(struct scenario_run *r, enum scenario_phase phase);
+/* After the set-up: an exit code, with a complaint if one of its commands failed. */
+int scenario_commands_setup_result(const struct scenario_run *r);
+int64_t scenario_command_metric(const struct scenario_run *r, const struct scenario_expect *e);
 
 /* ---- scenario_check.c */
 void scenario_check(struct scenario_run *r);

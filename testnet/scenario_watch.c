@@ -292,6 +292,10 @@ static bool measure(struct scenario_run *r, const struct scenario_expect *e,
         *out = scenario_l1_metric(r, e) - st->before[0];
         return true;
     }
+    if (scenario_metric_of_command(e->metric)) {
+        *out = scenario_command_metric(r, e) - st->before[0];
+        return true;
+    }
     if (strcmp(e->metric, "blocks") == 0)
         return blocks_since(r, e, st, out);
     if (strcmp(e->metric, "rounds") == 0)
@@ -314,6 +318,10 @@ static void begin(struct scenario_run *r, const struct scenario_expect *e,
         st->before[0] = e->gain ? scenario_l1_metric(r, e) : 0;
         return;
     }
+    if (scenario_metric_of_command(e->metric)) {
+        st->before[0] = e->gain ? scenario_command_metric(r, e) : 0;
+        return;
+    }
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         st->height[i] = r->nodes[i].height;
         if (strcmp(e->metric, "rounds") == 0 && !round_of(r, i, &st->round[i]))
@@ -323,12 +331,22 @@ static void begin(struct scenario_run *r, const struct scenario_expect *e,
     }
 }
 
+void scenario_expect_text(char out[SCENARIO_EXPECT_TEXT_BYTES], const struct scenario *s,
+                          const struct scenario_expect *e)
+{
+    const bool named = scenario_metric_of_command(e->metric);
+    snprintf(out, SCENARIO_EXPECT_TEXT_BYTES, "line %" PRIu32 ": %s%s%s %s %" PRId64, e->line,
+             e->metric, named ? " of " : "", named ? s->commands[e->command].name : "",
+             scenario_op_text(e->op), e->value);
+}
+
 static void tell(const struct scenario_run *r, const struct scenario_expect *e,
                  const struct scenario_expect_state *st)
 {
-    fprintf(r->out, "%6.1f s  %s line %" PRIu32 ": %s %s %" PRId64,
-            (double)scenario_now_ms(r) / 1000.0, st->good ? "✓" : "✗", e->line, e->metric,
-            scenario_op_text(e->op), e->value);
+    char text[SCENARIO_EXPECT_TEXT_BYTES];
+    scenario_expect_text(text, &r->s, e);
+    fprintf(r->out, "%6.1f s  %s %s", (double)scenario_now_ms(r) / 1000.0, st->good ? "✓" : "✗",
+            text);
     if (st->measured)
         fprintf(r->out, " (is %" PRId64 ")\n", st->value);
     else

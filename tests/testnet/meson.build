@@ -1,11 +1,15 @@
 test('testnet-network',
   executable('test_testnet_network', 'test_network.c', dependencies: [testnet, criterion]),
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
-foreach unit : ['fault', 'gateway', 'scenario']
+foreach unit : ['fault', 'gateway']
   test('testnet-' + unit,
     executable('test_testnet_' + unit, 'test_' + unit + '.c', dependencies: [testnet, criterion]),
     suite: ['unit', 'testnet'], timeout: 60, env: test_env)
 endforeach
+test('testnet-scenario',
+  executable('test_testnet_scenario', 'test_scenario.c', dependencies: [testnet, criterion],
+    c_args: '-DTD_SCENARIOS_PAGE="' + meson.project_source_root() / 'docs/reference/scenarios.md' + '"'),
+  suite: ['unit', 'testnet'], timeout: 60, env: test_env)
 test('testnet-commands', find_program('python3'), args: [files('test_commands.py'), tandem],
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
 # Real processes on ports of its own: four nodes, a transfer, a kill, a restart, one chain.
@@ -29,7 +33,9 @@ test('testnet-snapshot', find_program('python3'), args: [files('snapshot.py'), t
 # Four short scenarios of faults on ports of their own; the others by `make scenarios`.
 test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'), tandem], depends: tandem_byz,
   suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
-# The same with SIGKILL at random moments; `make soak` does it a thousand times.
+test('testnet-scenario-commands', find_program('python3'), args: [files('scenario_commands.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
+# Nodes that get SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
 test('testnet-exchange', find_program('python3'), args: [files('exchange.py'), tandem],

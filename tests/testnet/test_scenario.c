@@ -1,7 +1,11 @@
 /* Scenario files: what they say and where they are wrong. */
+#define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/host/file.h"
+#include "common/fault/fault.h"
 #include "testnet/scenario.h"
 
 static struct scenario s;
@@ -68,6 +72,38 @@ Test(scenario, has_a_profile_and_faults_that_end_on_l1)
               s.faults[0].lasts_until && s.faults[0].until == NODE_L1_PROVE);
 }
 
+#define COMMAND "[[command]]\nname = \"a\"\nrun = \"true\"\n"
+#define OF_COMMAND(metric) "[[expect]]\nmetric = \"" metric "\"\nop = \"<\"\nvalue = 1\n"
+
+Test(scenario, has_commands_with_accounts_of_their_own)
+{
+    cr_assert_eq(
+        parse(OF_COMMAND(
+            "command_failures") "command = \"b\"\ngain = true\n"
+                                "[network]\n" COMMAND "at = \"setup\"\n"
+                                "[[command]]\nname = \"b\"\nrun = '''\r\nx\r\ny'''\nat = \"2s\"\n"
+                                "every = \"1s\"\nfor = \"9s\"\nnode = \"n3\"\n"),
+        TD_OK, "%u: %s", why.line, why.text);
+    const struct scenario_command *a = &s.commands[0], *b = &s.commands[1];
+    cr_expect(a->phase == SCENARIO_SETUP && a->times == 1 && a->timeout_ms == 600000 &&
+              a->node == 0 && a->account == 4 && !a->may_fail);
+    cr_expect(b->phase == SCENARIO_TIMELINE && b->at_ms == 2000 && b->every_ms == 1000 &&
+              b->for_ms == 9000 && b->times == 0 && b->timeout_ms == 0 && b->node == 3 &&
+              b->account == 5 && b->may_fail);
+    cr_expect_str_eq(b->run, "x\ny");
+    cr_expect(s.command_count == 2 && s.expects[0].command == 1 && s.expects[0].gain);
+}
+
+Test(scenario, has_a_bounded_number_of_commands)
+{
+    char text[4096] = "[network]\n";
+    for (uint32_t count = 1; count <= SCENARIO_COMMANDS_MAX + 1u; count++) {
+        snprintf(text + strlen(text), 64, "[[command]]\nname = \"c%u\"\nrun = \"true\"\n", count);
+        cr_assert_eq(parse(text), count <= SCENARIO_COMMANDS_MAX ? TD_OK : TD_E_MALFORMED);
+    }
+    cr_expect_str_eq(why.text, "more than 32 commands");
+}
+
 Test(scenario, mistakes_have_a_place)
 {
     static const struct {
@@ -119,12 +155,100 @@ Test(scenario, mistakes_have_a_place)
          "during = \"1s\"\n",
          7, "within"},
         {"[network]\nnodes = \n", 2, ""},
+        {"[network]\n[command]\n", 2, "[[command]]"},
+        {"[network]\n[[command]]\nrun = \"true\"\n", 2, "has no name"},
+        {"[network]\n[[command]]\nname = \"../a\"\nrun = \"true\"\n", 3, "a-z"},
+        {"[network]\n" COMMAND COMMAND, 6, "no other command"},
+        {"[network]\n[[command]]\nname = \"a\"\nrun = \" \"\n", 4, "/bin/sh"},
+        {"[network]\n[[command]]\nname = \"a\"\nrun = [\"ls\"]\n", 4, "a string"},
+        {"[network]\n" COMMAND "repeat = 2\n", 5, "unknown key"},
+        {"[network]\n" COMMAND "at = \"start\"\n", 5, "\"setup\""},
+        {"[network]\n" COMMAND "at = \"end\"\ntimes = 2\n", 6, "runs once"},
+        {"[network]\n" COMMAND "every = \"1s\"\n", 5, "never ends"},
+        {"[network]\n" COMMAND "times = 0\n", 5, "1 to 1000000"},
+        {"[network]\n" COMMAND "for = \"0s\"\n", 5, "1 ms"},
+        {"[network]\n" COMMAND "timeout = \"0s\"\n", 5, "1 ms"},
+        {"[network]\n" COMMAND "timeout = \"2h\"\n", 5, "an hour"},
+        {"[network]\n" COMMAND "node = \"n0,n1\"\n", 5, "one node"},
+        {"[network]\n" COMMAND "node = \"n4\"\n", 5, "one node"},
+        {"[network]\n" COMMAND "account = 10\n", 5, "0 to 9"},
+        {"[network]\nload = 1\n" COMMAND "account = 3\n", 6, "4 to 9"},
+        {"[network]\n" COMMAND OF_COMMAND("command_runs"), 5, "has no command"},
+        {"[network]\n" COMMAND OF_COMMAND("command_runs") "command = \"b\"\n", 9, "[[command]]"},
+        {"[network]\n" COMMAND OF_COMMAND("command_runs") "of = \"n0\"\n", 9, "of nodes"},
+        {"[network]\n" COMMAND OF_COMMAND("exit_code") "command = \"a\"\n", 9, "command_"},
+        {"[network]\n" COMMAND OF_COMMAND("command_exit_code") "gain = true\n", 9, "count"},
     };
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         cr_expect_eq(parse(bad[i].text), TD_E_MALFORMED, "%s", bad[i].text);
         cr_expect_eq(why.line, bad[i].line, "%s: line %u, %s", bad[i].text, why.line, why.text);
         cr_expect(strstr(why.text, bad[i].says) != NULL, "%s: %s", bad[i].text, why.text);
     }
+}
+
+/* ---- the reference page */
+
+static char *read_page(void)
+{
+    size_t len;
+    char *page = (char *)td_file_read(TD_SCENARIOS_PAGE, 1u << 20, &len);
+    cr_assert_not_null(page);
+    return page;
+}
+
+/* Each word must stand in back ticks under that heading, alone or with an amount. */
+static void expect_named(const char *page, const char *heading, const char *words)
+{
+    char word[64], alone[68], with_amount[68];
+    const char *from = strstr(page, heading);
+    cr_assert_not_null(from, "%s", heading);
+    const char *end = strstr(from + 1, "\n## ");
+    cr_assert_not_null(end);
+    char *section = strndup(from, (size_t)(end - from));
+    for (int used; sscanf(words, " %63[^ |]%n", word, &used) == 1;
+         words += used + (words[used] == '|')) {
+        snprintf(alone, sizeof alone, "`%s`", word);
+        snprintf(with_amount, sizeof with_amount, "`%s ", word);
+        cr_expect(strstr(section, alone) != NULL || strstr(section, with_amount) != NULL ||
+                      strpbrk(word, "[0123456789") == word || strcmp(word, "x50") == 0 ||
+                      strcmp(word, "n4") == 0,
+                  "%s lacks %s", heading + 1, word);
+    }
+    free(section);
+}
+
+Test(scenario, page_names_every_key_fault_and_metric)
+{
+    char *page = read_page(), words[35];
+    expect_named(page, "\n## The network", SCENARIO_NETWORK_KEYS);
+    expect_named(page, "\n## Commands", SCENARIO_COMMAND_KEYS);
+    expect_named(
+        page, "\n## Expectations",
+        SCENARIO_EXPECT_KEYS SCENARIO_METRICS SCENARIO_COMMAND_METRICS SCENARIO_L1_METRICS);
+    expect_named(page, "\n## Faults", SCENARIO_FAULT_KEYS TESTNET_DISK_WORDS " " TESTNET_BYZ_WORDS);
+    expect_named(page, "\n## Faults", node_fault_point_names());
+    for (uint32_t kind = 0; kind < TESTNET_FAULT_KINDS; kind++)
+        expect_named(page, "\n## Faults", testnet_fault_name((enum testnet_fault_kind)kind));
+    for (uint32_t event = 0; event < SCENARIO_EVENTS; event++)
+        expect_named(page, "\n## Faults", scenario_event_name(event));
+    for (const char *line = TESTNET_SERVICE_FAULTS; *line != '\0'; line = strchr(line, '\n') + 1) {
+        snprintf(words, sizeof words, "%.34s", line); /* the help's first column */
+        expect_named(page, "\n## Faults", words);
+    }
+    free(page);
+}
+
+Test(scenario, page_has_examples_that_are_accepted)
+{
+    char *page = read_page();
+    uint32_t count = 0;
+    for (const char *at = page; (at = strstr(at, "```toml\n")) != NULL; count++) {
+        at += strlen("```toml\n");
+        cr_expect_eq(scenario_parse(&s, &why, td_bytes_of(at, (size_t)(strstr(at, "```") - at))),
+                     TD_OK, "example %u, line %u: %s", count, why.line, why.text);
+    }
+    cr_expect_geq(count, 2);
+    free(page);
 }
 
 Test(scenario, comparisons)

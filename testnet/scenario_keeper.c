@@ -1,0 +1,129 @@
+#define _GNU_SOURCE /* environ, closefrom */
+#include "testnet/scenario_keeper.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/host/clock.h"
+#include "testnet/process.h"
+
+#define LOOK_NS 20000000L /* an adoption sends no signal */
+
+static void set_environment(const struct scenario_script *script)
+{
+    size_t kept = 0;
+    for (size_t i = 0; environ[i] != NULL; i++)
+        if (strncmp(environ[i], "TANDEM_", 7) != 0)
+            environ[kept++] = environ[i];
+    environ[kept] = NULL;
+    for (size_t i = 0; i < script->variable_count; i++) {
+        const struct scenario_variable *v = &script->variables[i];
+        if ((v->value != NULL ? setenv(v->name, v->value, 1) : unsetenv(v->name)) != 0)
+            _exit(SCENARIO_EXIT_NOT_RUN);
+    }
+}
+
+static _Noreturn void become_shell(const struct scenario_script *script)
+{
+    sigset_t none;
+    sigemptyset(&none);
+    (void)setpgid(0, 0);
+    (void)signal(SIGPIPE, SIG_DFL); /* exec keeps it ignored, and pipelines need it */
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    set_environment(script);
+    if (chdir(script->folder) == 0)
+        execl("/bin/sh", "sh", "-c", script->text, (char *)NULL);
+    dprintf(STDERR_FILENO, "cannot run /bin/sh in %s: %s\n", script->folder, strerror(errno));
+    _exit(SCENARIO_EXIT_NOT_RUN);
+}
+
+/* Signal this process's children outside `group`.  waitid tells them from other processes, and a
+ * child's id is not used again before it is reaped, so no stranger is hit. */
+static void signal_children(int number, pid_t group)
+{
+    DIR *all = opendir("/proc");
+    for (const struct dirent *e; all != NULL && (e = readdir(all)) != NULL;) {
+        const pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
+        siginfo_t info;
+        if (pid > 0 && waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+            getpgid(pid) != group)
+            (void)kill(pid, number);
+    }
+    if (all != NULL)
+        closedir(all);
+}
+
+/* Until the shell ends or SIGTERM comes.  The shell stays unreaped, which keeps its group's id. */
+static void await_end(pid_t shell, const sigset_t *signals)
+{
+    while (sigwaitinfo(signals, NULL) != SIGTERM) {
+        siginfo_t ended = {0};
+        while (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid != 0) {
+            if (ended.si_pid == shell)
+                return;
+            (void)waitpid(ended.si_pid, NULL, 0);
+            ended.si_pid = 0;
+        }
+    }
+}
+
+/* Returns the shell's exit status once no child is left. */
+static int end_all(pid_t shell, const sigset_t *signals)
+{
+    const struct td_clock clock = td_clock_system();
+    const uint64_t deadline_ns = td_clock_mono_ns(&clock) + TESTNET_GRACE_MS * UINT64_C(1000000);
+    int code = SCENARIO_EXIT_NOT_RUN, status;
+    (void)kill(-shell, SIGTERM);
+    signal_children(SIGTERM, shell);
+    for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) >= 0;) {
+        if (pid == shell)
+            code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+        if (pid > 0)
+            continue;
+        if (td_clock_mono_ns(&clock) >= deadline_ns)
+            signal_children(SIGKILL, 0); /* their children are next, once adopted */
+        (void)sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = LOOK_NS});
+    }
+    return code;
+}
+
+static _Noreturn void keep(const struct scenario_script *script, pid_t parent)
+{
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGCHLD);
+    /* In a group of its own it survives what kills the parent's. */
+    if (setpgid(0, 0) != 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
+        prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+        _exit(SCENARIO_EXIT_NOT_RUN);
+    const int in = open("/dev/null", O_RDONLY);
+    const int out = open(script->log, O_WRONLY | O_CREAT | O_APPEND, 0644);
+    if (in < 0 || out < 0 || dup2(in, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 ||
+        dup2(out, STDERR_FILENO) < 0)
+        _exit(SCENARIO_EXIT_NOT_RUN);
+    closefrom(STDERR_FILENO + 1);
+    const pid_t shell = fork();
+    if (shell == 0)
+        become_shell(script);
+    if (shell < 0)
+        _exit(SCENARIO_EXIT_NOT_RUN);
+    (void)setpgid(shell, shell); /* here too, so that the group exists before it is signalled */
+    await_end(shell, &signals);
+    _exit(end_all(shell, &signals));
+}
+
+pid_t scenario_keeper_start(const struct scenario_script *script)
+{
+    const pid_t parent = getpid(), pid = fork();
+    if (pid == 0)
+        keep(script, parent);
+    return pid;
+}
