@@ -34,8 +34,10 @@ GUEST ?= released
 GUEST_0_2 ?= released
 # GPU code to compile: all, or least, which leaves out the plain kernels and the newest cards.
 GPU_CODE ?= $(if $(CI),least,all)
-MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST) \
-	-Dguest_0_2=$(GUEST_0_2) -Dgpu_code=$(GPU_CODE)
+# The CUDA kernels: auto, which compiles them where there is an nvcc, enabled or disabled.
+CUDA = auto
+MESON_OPTIONS = -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST) \
+	-Dguest_0_2=$(GUEST_0_2) -Dgpu_code=$(GPU_CODE) -Dcuda=$(CUDA)
 
 # No target is a file.
 .PHONY: $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' Makefile tests/campaigns.mk)
@@ -79,8 +81,13 @@ install: payload ## programs, contracts, units and manual into PREFIX (/usr/loca
 uninstall: ## remove them from PREFIX again; home folders stay
 	@python3 packaging/install.py uninstall --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
 
-deb: payload ## the same as a Debian package, in build/deb
+deb: payload anvil ## the same as a Debian package, and anvil as another, in build/deb
 	@python3 packaging/deb.py --build $(BUILD)
+
+dist: CUDA = enabled
+dist: GPU_CODE = all
+dist: deps-dist payload anvil ## a tarball that runs on a bare Debian, in build/dist; CUDA=disabled: without kernels
+	@python3 packaging/dist.py --build $(BUILD) $(if $(filter enabled,$(CUDA)),,--without-kernels)
 
 clean: ## remove every build folder the Makefile makes
 	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-asan build-tools
@@ -107,6 +114,15 @@ deps-all: ## the same, plus clang, clang-tidy and gcovr for fuzz, tidy and cover
 
 deps-ci: deps-all geth npm-dapps ## the same, plus geth, nvcc and Rust for RISC-V; needs micromamba
 	@tools/compilers.sh
+
+deps-dist:
+	@[ $(CUDA) != enabled ] || PATH=$$PATH:/usr/local/cuda/bin:build-tools/conda/bin command -v nvcc >/dev/null || { \
+		echo "dist: the CUDA kernels need nvcc. Install CUDA's toolkit, or run tools/compilers.sh (needs micromamba)."; \
+		echo "For a tarball that proves on the CPU only: make dist CUDA=disabled"; exit 69; } >&2
+	@tools/deps.sh dist
+
+anvil:
+	@tools/npm.sh anvil . | sed '/ passed, /d; s/^SKIP /no /'
 
 geth: ## geth, in build-tools/bin; needs Go or micromamba
 	@tools/geth.sh
@@ -159,7 +175,7 @@ lint: ## every lint gate, one line each
 	@tools/deps.sh lint
 	@python3 tools/lint/run.py
 
-lint-new: deps-all portal ## the linters and mypy over the files that release 0.1 did not have
+lint-new: deps-all programs portal ## the linters and mypy over the files that release 0.1 did not have
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@tools/npm.sh ESLint tools/lint
 	@tools/npm.sh "forge fmt" .
@@ -223,15 +239,16 @@ geth-job: programs geth npm-dapps ## four validators on geth, through a reorg an
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
+gpu gpu-emulated: CUDA = enabled
 gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
 	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),fast plain kernels blocks final figures sanitizer) --device $(DEVICE)
 
 bench: build ## figures of this machine; ARGS names some, such as prover-peers and node-table
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1 $(ARGS)
 
-ci: ## all that a change must pass: .ci/run
+ci:
 	@.ci/run
 
 release-check: deps-ci ## every campaign, or CAMPAIGNS="NAME…", with a table at the end; resumes

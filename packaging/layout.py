@@ -1,7 +1,9 @@
 """What an installation consists of. The program's side of it is home/assets.h."""
 import dataclasses
 import json
+import os
 import pathlib
+import subprocess
 
 import artifacts
 import commands
@@ -15,7 +17,10 @@ PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
 RELEASED = ROOT / "settlement/released"
 ANVIL = "@foundry-rs/anvil"
-CREATEX = "0xba5ed099633d3b313e4d5f7bdc1305d3c28ba5ed"
+MACHINE = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine)
+ANVIL_PROGRAM = ROOT / f"node_modules/{ANVIL}-linux-{MACHINE}/bin/anvil"
+# Folders of sdk/ that are no part of the kit: the TypeScript package, and what builds leave behind.
+NOT_KIT = {"viem", "node_modules", "target", "build"}
 
 
 class Missing(Exception):
@@ -28,9 +33,20 @@ class File:
     mode: int = 0o644
 
 
+def output(*words: str | pathlib.Path, cwd: pathlib.Path | None = None) -> str:
+    done = subprocess.run(words, cwd=cwd, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise OSError(f"{words[0]}: {done.stderr.strip()}")
+    return done.stdout.strip()
+
+
+def version(build: pathlib.Path) -> str:
+    return str(json.loads(output(build / "tandem", "version", "--json"))["version"])
+
+
 def built(path: pathlib.Path, mode: int = 0o644) -> File:
     if not path.is_file():
-        raise Missing(f"{path} is not built; `make install` and `make deb` build everything first")
+        raise Missing(f"{path} is not built; `make install`, `make deb` and `make dist` build everything first")
     return File(path.read_bytes(), mode)
 
 
@@ -48,10 +64,11 @@ def released_contracts() -> dict[str, File]:
 
 
 def predeploys(build: pathlib.Path) -> dict[str, File]:
-    """Without CreateX, which is under the AGPL, but with the script that fetches it."""
-    content = {"predeploys.py": built(ROOT / "tools/predeploys.py")}
+    """Only the contracts that the copyright file credits, but with the script that fetches the copyleft ones."""
+    credited = (HERE / "debian/copyright").read_text(encoding="utf-8")
+    content = {"predeploys.py": built(ROOT / "tools/predeploys.py", 0o755)}
     for name, file in copies(build, "predeploys.json").items():
-        codes = {address: code for address, code in json.loads(file.content).items() if address != CREATEX}
+        codes = {address: code for address, code in json.loads(file.content).items() if address in credited}
         content[name] = File(json.dumps(codes, indent=1).encode() + b"\n")
     return content
 
@@ -68,6 +85,24 @@ def anvil_pin() -> dict[str, File]:
             "packages": {"": project, **packages}}
     return {name: File(json.dumps(value, indent=2).encode() + b"\n")
             for name, value in (("package.json", {**project, "private": True}), ("package-lock.json", lock))}
+
+
+def anvil(program: pathlib.Path) -> dict[str, File]:
+    """The pinned program itself and its notice, by path below the prefix."""
+    notice = (HERE / "debian/copyright-anvil").read_text(encoding="utf-8")
+    pinned = json.loads(anvil_pin()["package.json"].content)["version"]
+    return {"lib/tandem/anvil": built(program, 0o755),
+            "share/doc/tandem-anvil/copyright": File(notice.replace("@VERSION@", pinned).encode())}
+
+
+def kit() -> dict[str, File]:
+    """What native programs are built with."""
+    content = {}
+    for folder, folders, names in os.walk(ROOT / "sdk"):
+        folders[:] = [name for name in folders if name not in NOT_KIT]
+        for path in (pathlib.Path(folder, name) for name in names):
+            content[str(path.relative_to(ROOT / "sdk"))] = built(path, 0o755 if os.access(path, os.X_OK) else 0o644)
+    return content
 
 
 def units(prefix: str) -> dict[str, File]:
@@ -113,7 +148,7 @@ def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, F
         "share/tandem": predeploys(build) | copies(build, "portal.html", "tandem-viem-*.tgz"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
-        "share/tandem/sdk": copies(ROOT / "sdk", "*", "examples/**/*"),
+        "share/tandem/sdk": kit(),
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
         "share/doc": {"tandem/copyright": built(HERE / "debian/copyright")},
         "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),

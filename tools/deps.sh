@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fleet|packaging|namespaces]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fleet|dist|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  both, and what `make test` needs
@@ -8,7 +8,7 @@
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
-#   packaging  debootstrap, for `make installed-job`
+#   dist  patchelf, for `make dist`        packaging  debootstrap and buildah, for `make installed-job dist-job`
 #   namespaces  ip and nft, for `make found-job`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
@@ -51,12 +51,14 @@ DOCS='mkdocs|has_command mkdocs
 mkdocs-material|has_theme material'
 VENV='python3-venv|python3 -c "import ensurepip" 2>/dev/null'
 COQ='coq|has_command coqc'
-TEST=$GUEST$'\n'$DOCS$'\n'$VENV'
+DIST='patchelf|has_command patchelf'
+TEST=$GUEST$'\n'$DOCS$'\n'$DIST$'\n'$VENV'
 libcriterion-dev|has_library criterion
 postgresql|has_postgres
 openssl|has_command openssl
 spin|has_command spin
-xz-utils|has_command xz'
+xz-utils|has_command xz
+picolibc-riscv64-unknown-elf|[ -f /usr/lib/picolibc/riscv64-unknown-elf/include/picolibc.h ]'
 ALL='clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy
@@ -86,10 +88,11 @@ case "${1:-test}" in
     fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     docs) wanted=$DOCS ;;
     diagrams) wanted='graphviz|has_command dot' ;;
-    packaging) wanted=$'debootstrap|has_command debootstrap' ;;
+    dist) wanted=$DIST ;;
+    packaging) wanted=$'debootstrap|has_command debootstrap\nbuildah|has_command buildah' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$COQ$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fleet|packaging|namespaces]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fleet|dist|packaging|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {

@@ -1,13 +1,13 @@
-# The Debian package as an image; docs/operate/containers.md explains it.
+# The Debian packages as an image; docs/operate/containers.md explains it.
 #
 #     make deb
 #     docker build -t tandem -f packaging/docker/Dockerfile build/deb
 FROM debian:12-slim
 
-COPY tandem_*.deb /tmp/
+COPY tandem*.deb /tmp/
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/tandem_*.deb \
- && rm -rf /tmp/tandem_*.deb /var/lib/apt/lists/*
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/tandem*.deb \
+ && rm -rf /tmp/tandem*.deb /var/lib/apt/lists/*
 
 # A published port reaches a container from outside its loopback.
 ENV TANDEM_HOME=/var/lib/tandem \

@@ -4,6 +4,7 @@ npm is a stand-in here; `make installed-job` uses the real one. Usage: test_inst
 import json
 import os
 import pathlib
+import re
 import shutil
 import stat
 import sys
@@ -51,6 +52,12 @@ class Layout(unittest.TestCase):
     def setUp(self):
         self.dir = self.enterContext(scratch())
 
+    def pack(self, script, *more, code=0):
+        """With an anvil that only says who ran."""
+        (self.dir / "anvil").write_text('#!/bin/sh\necho "$0" >"$HOME/anvil-ran"\n')
+        return run(sys.executable, ROOT / "packaging" / script, "--build", BUILD, "--out", self.dir,
+                   "--anvil", self.dir / "anvil", *stand_ins(self.dir / "built"), *more, code=code)
+
     def test_a_staged_installation_is_whole_and_uninstall_takes_only_its_own(self):
         where = ("--prefix", "/opt/t", "--destdir", self.dir / "stage")
         base = self.dir / "stage/opt/t"
@@ -90,7 +97,8 @@ class Layout(unittest.TestCase):
         install(BUILD, self.dir, "--prefix", self.dir / "p")
         share = self.dir / "p/share"
         addresses = json.loads((share / "tandem/predeploys.json").read_text())
-        self.assertEqual([address[:6] for address in addresses], ["0x4e59", "0xca11"])
+        self.assertLessEqual({"0x4e59", "0xca11"}, {address[:6] for address in addresses})
+        self.assertLessEqual({address[:6] for address in addresses}, {"0x4e59", "0xca11", "0x914d", "0x1820", "0xce00"})
         for address in addresses:
             self.assertIn(address, (share / "doc/tandem/copyright").read_text())
         done = run(sys.executable, share / "tandem/predeploys.py", "--required", share / "tandem",
@@ -104,14 +112,42 @@ class Layout(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "no dpkg-shlibdeps here (Debian: dpkg-dev)")
     def test_the_package_has_the_files_and_names_its_libraries(self):
-        package = run(sys.executable, ROOT / "packaging/deb.py", "--build", BUILD, "--out", self.dir,
-                      *stand_ins(self.dir / "built")).stdout.strip()
+        package, anvil = self.pack("deb.py").stdout.splitlines()
+        self.assertRegex(run("dpkg-deb", "--contents", anvil).stdout, r"-rwxr-xr-x .* \./usr/lib/tandem/anvil\n")
         listing = run("dpkg-deb", "--contents", package).stdout
         for name in [*EXPECTED, "share/man/man1/tandem.1.gz", "share/zsh/vendor-completions/_tandem"]:
             self.assertRegex(listing, rf"root/root .* \./usr/{name}\n")
         self.assertRegex(run("dpkg-deb", "--field", package, "Depends").stdout, "libc6.*libsecp256k1")
         # dpkg takes a hyphen for the start of a revision, and would sort 0.3.0-dev after 0.3.0.
         self.assertRegex(run("dpkg-deb", "--field", package, "Version").stdout, r"^\d+\.\d+\.\d+(~dev)?$")
+
+    @unittest.skipUnless(shutil.which("patchelf") and shutil.which("dpkg-query"), "no patchelf here (make deps)")
+    def test_the_tarball_has_its_own_libraries_and_anvil(self):
+        """`make dist-job` runs it on systems that have no others."""
+        has_kernels = "kernels.fatbin" in (BUILD / "build.ninja").read_text()
+        if not has_kernels:
+            self.assertIn("has no CUDA kernels", self.pack("dist.py", code=1).stderr)
+        archive = pathlib.Path(self.pack("dist.py", *["--without-kernels"] * (not has_kernels)).stdout.strip())
+        self.assertEqual("-nocuda" in archive.name, not has_kernels)
+        run("sha256sum", "--check", f"{archive.name}.sha256", cwd=self.dir)
+        (top := self.dir / "some where").mkdir()
+        run("tar", "-xf", archive, "--strip-components=1", "-C", top)
+        found = files_below(top)
+        self.assertEqual([name for name in [*EXPECTED, "share/doc/tandem-anvil/copyright"] if name not in found], [])
+        self.assertEqual([name for name in found if "sdk/viem" in name or "/libc.so" in name], [])
+
+        loaded = dict(re.findall(r"^\t(\S+) => (.*) \(", run("ldd", *(top / "bin").iterdir()).stdout, re.M))
+        foreign = {name.split(".")[0] for name, path in loaded.items() if not path.startswith(str(top))}
+        self.assertLessEqual(foreign, {"libc", "libm", "libresolv", "libgcc_s"})
+        notices = top / "share/doc/tandem/libraries"
+        packages = dict(re.findall(r"^(\S+\.so\S*) +(\S+)", (notices / "README").read_text(), re.M))
+        self.assertCountEqual(packages, os.listdir(top / "lib/tandem/libraries"))
+        self.assertIn("MIT", (notices / f"{packages['libjansson.so.4']}.copyright").read_text().replace("Expat", "MIT"))
+
+        tandem, environment = (top / "bin/tandem", "testnet"), {"HOME": self.dir, "PATH": self.dir}
+        self.addCleanup(run, *tandem, "down", cwd=self.dir, code=None)
+        run(*tandem, "up", "--base-port", free_base(), "--detach", cwd=self.dir, env=environment, code=None)
+        self.assertEqual((self.dir / "anvil-ran").read_text(), f"{top}/lib/tandem/anvil\n")
 
 
 class Moved(unittest.TestCase):

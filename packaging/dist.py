@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""Make a tarball of a built tree, which runs wherever it is unpacked. `make dist` calls this."""
+import argparse
+import gzip
+import hashlib
+import io
+import os
+import pathlib
+import re
+import sys
+import tarfile
+import tempfile
+
+sys.dont_write_bytecode = True
+
+import layout  # noqa: E402
+
+# Only the units name it.
+PREFIX = "/opt/tandem"
+LIBRARIES = "lib/tandem/libraries"
+NOTICES = "share/doc/tandem/libraries"
+# The C library must match the system's loader and name services. Every Debian has both packages.
+SYSTEM_PACKAGES = ("libc6", "libgcc-s1")
+# The start of a CUDA fat binary: its magic number, version and header size.
+FATBIN = bytes.fromhex("50ed55ba01001000")
+NOTICE = """\
+{folder} has these shared libraries, unchanged from Debian's packages. You may replace them.
+PACKAGE.copyright has each one's licence, and common-licenses the texts that those refer to.
+`apt-get source SOURCE=VERSION` fetches its source code, which the GPL and LGPL oblige you to offer
+if you pass this tarball on.
+
+"""
+
+
+def loaded(programs: list[pathlib.Path]) -> dict[str, pathlib.Path]:
+    """By the name that is asked for, each shared library of the programs, also the indirect ones."""
+    return {name: pathlib.Path(path).resolve()
+            for name, path in re.findall(r"^\t(\S+) => (/.*) \(0x", layout.output("ldd", *programs), re.M)}
+
+
+def owners(libraries: list[pathlib.Path]) -> dict[pathlib.Path, str]:
+    """The package of each. dpkg may know a file by another path, since /lib links to /usr/lib."""
+    found = layout.output("dpkg-query", "--search", *(f"*/{path.name}" for path in libraries))
+    owner = {pathlib.Path(path).resolve(): package for package, path in re.findall(r"^(\S+): (/.*)", found, re.M)}
+    if strangers := [str(path) for path in libraries if path not in owner]:
+        raise layout.Missing(f"no Debian package has {', '.join(strangers)}, so its licence is unknown")
+    return owner
+
+
+def libraries(programs: list[pathlib.Path]) -> dict[str, layout.File]:
+    """What a bare system lacks, and its licences."""
+    paths = loaded(programs)
+    owner = owners([*paths.values()])
+    content, rows = {}, [("LIBRARY", "PACKAGE", "SOURCE=VERSION")]
+    for name, path in sorted(paths.items()):
+        package = owner[path].partition(":")[0]
+        if package not in SYSTEM_PACKAGES:
+            notice = pathlib.Path("/usr/share/doc", package, "copyright")
+            content[f"{LIBRARIES}/{name}"] = layout.File(path.read_bytes())
+            content[f"{NOTICES}/{package}.copyright"] = layout.File(notice.read_bytes())
+            rows.append((name, package, layout.output("dpkg-query", "--show", "--showformat",
+                                                      "${source:Package}=${source:Version}", owner[path])))
+    for name, file in layout.copies(pathlib.Path("/usr/share"), "common-licenses/*").items():
+        content[f"{NOTICES}/{name}"] = file
+    table = "".join(f"{name:<26} {package:<22} {source}\n" for name, package, source in rows)
+    return content | {f"{NOTICES}/README": layout.File((NOTICE.format(folder=LIBRARIES) + table).encode())}
+
+
+def relocated(program: pathlib.Path) -> layout.File:
+    """The program, loading its libraries from the tarball. Unlike DT_RUNPATH, DT_RPATH holds for theirs too."""
+    with tempfile.TemporaryDirectory() as folder:
+        copy = pathlib.Path(folder, program.name)
+        layout.output("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../{LIBRARIES}", "--output", copy, program)
+        return layout.built(copy, 0o755)
+
+
+def write(archive: pathlib.Path, top: str, content: dict[str, layout.File], seconds: int) -> None:
+    """Neither the user, the umask nor the order of files on disk shows in it."""
+    files = {pathlib.PurePath(top, name): file for name, file in content.items()}
+    folders = {folder for path in files for folder in path.parents if folder.name}
+    packed = io.BytesIO()
+    with gzip.GzipFile(fileobj=packed, mode="wb", compresslevel=6, mtime=0) as stream, \
+            tarfile.open(fileobj=stream, mode="w") as tar:
+        for path in sorted({*files, *folders}):
+            file = files.get(path, layout.File(b"", 0o755))
+            entry = tarfile.TarInfo(str(path))
+            entry.type = tarfile.REGTYPE if path in files else tarfile.DIRTYPE
+            entry.size, entry.mode, entry.mtime = len(file.content), file.mode, seconds
+            tar.addfile(entry, io.BytesIO(file.content))
+    digest = f"{hashlib.sha256(packed.getvalue()).hexdigest()}  {archive.name}\n"
+    layout.write(archive.parent, {archive.name: layout.File(packed.getvalue()),
+                                  f"{archive.name}.sha256": layout.File(digest.encode())})
+
+
+def make(build: pathlib.Path, manual: pathlib.Path, anvil: pathlib.Path, folder: pathlib.Path,
+         needs_kernels: bool) -> pathlib.Path:
+    content = layout.files(build, PREFIX, manual) | layout.anvil(anvil)
+    has_kernels = FATBIN in content["bin/tandem"].content
+    if needs_kernels and not has_kernels:
+        raise layout.Missing(f"{build}/tandem has no CUDA kernels; `make dist CUDA=disabled` does without them")
+    programs = [build / name for name in layout.PROGRAMS]
+    content |= libraries(programs) | {f"bin/{program.name}": relocated(program) for program in programs}
+    top = f"tandem-{layout.version(build)}"
+    archive = folder / f"{top}-linux-{os.uname().machine}{'' if has_kernels else '-nocuda'}.tar.gz"
+    for older in folder.glob("tandem-*-linux-*.tar.gz*"):
+        older.unlink()
+    write(archive, top, content, int(os.environ.get("SOURCE_DATE_EPOCH") or programs[0].stat().st_mtime))
+    return archive
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build"))
+    parser.add_argument("--out", type=pathlib.Path, help="the tarball's folder; BUILD/dist")
+    parser.add_argument("--manual", type=pathlib.Path, help="the output of `make docs`; BUILD/manual")
+    parser.add_argument("--anvil", type=pathlib.Path, default=layout.ANVIL_PROGRAM)
+    parser.add_argument("--without-kernels", action="store_true", help="accept a build without CUDA kernels")
+    options = parser.parse_args()
+    try:
+        print(make(options.build.absolute(), options.manual or options.build / "manual", options.anvil,
+                   options.out or options.build / "dist", not options.without_kernels))
+    except (layout.Missing, OSError) as error:
+        print(f"dist: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
