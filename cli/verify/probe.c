@@ -217,7 +217,7 @@ static void compare(struct trial *t, struct trial *first)
     struct l1_head block;
     if (l1_rpc_block(higher->rpc, lower->number, &block) == TD_OK &&
         !td_hash_eq(&block.hash, &lower->hash))
-        say(t, false, "its final block %" PRIu64 " differs from that of %s", lower->number,
+        say(t, false, "its finalized block %" PRIu64 " differs from that of %s", lower->number,
             first->name);
 }
 
@@ -238,7 +238,7 @@ static void try_endpoint(struct trial *t, struct trial *first)
     if (!t->failed)
         say(t, true,
             "chain %" PRIu64 ", block %" PRIu64
-            " is final; serves its state, gas estimates, and logs "
+            " is finalized; serves its state, gas estimates, and logs "
             "over %" PRIu32 " blocks%s%s",
             t->chain_id, t->final.number, t->range,
             t->history_missing ? ", but none of a day ago" : "",

@@ -386,7 +386,7 @@ static void check_new_delays(struct verifying *v)
     verify_view(v, &is->council, abi_council_long_freeze(&long_freeze));
     verify_view(v, &is->council, abi_council_cooldown(&cooldown));
     expect_delay(v, "the delay until a request is overdue", own.overdue, d->overdue);
-    expect_delay(v, "the finality delay of an escape", own.escape_finality, d->escape_finality);
+    expect_delay(v, "the settlement delay of an escape", own.escape_finality, d->escape_finality);
     expect_delay(v, "the delay until the chain counts as halted", own.halt, d->halt);
     /* A registry keeps the time that it was created with, whoever its gatekeeper is by now. */
     const uint64_t refill = verify_number(v, &is->registry, abi_registry_refill_time);
@@ -408,7 +408,7 @@ static void check_delays(struct verifying *v)
     const struct node_l1_delays *d = &v->delays;
     const struct td_hash rules = verify_slot(v, &v->is.chain, l1_abi_word_of_u64(SLOT_RULES));
     verify_begin(v, "delays");
-    expect_delay(v, "the finality delay", field(&rules, 8, 4), d->finality);
+    expect_delay(v, "the settlement delay", field(&rules, 8, 4), d->finality);
     expect_delay(v, "the forced-inclusion delay", field(&rules, 12, 4), d->forced);
     expect_delay(v, "the stall delay", field(&rules, 16, 4), d->stall);
     expect_getter(v, "the unbonding delay", &v->is.registry, abi_registry_unbond_delay, d->unbond);

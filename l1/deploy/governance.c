@@ -84,8 +84,8 @@ static void print_delay(FILE *out, const char *before, uint32_t seconds)
 
 void node_l1_delays_print(FILE *out, const struct node_l1_delays *d)
 {
-    print_delay(out, "  settlement  finality", d->finality);
-    print_delay(out, ", escape finality", d->escape_finality);
+    print_delay(out, "  settlement  after a proof", d->finality);
+    print_delay(out, ", after an escape", d->escape_finality);
     print_delay(out, ", overdue", d->overdue);
     print_delay(out, ", halt", d->halt);
     print_delay(out, "\n  validators  allowance refill", d->refill);

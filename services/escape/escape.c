@@ -252,7 +252,7 @@ static int update_home(struct escape *e)
     const enum td_error err = node_era_home_follow(&home, &error);
     if (err != TD_OK && err != TD_E_EXISTS)
         return FAIL(e, NODE_EXIT_CHECK_FAILED,
-                    "the requests are final, but this home cannot follow: %s\nRun this again",
+                    "the requests are settled, but this home cannot follow: %s\nRun this again",
                     error.text);
     say(e, &e->progress, "%s",
         err == TD_OK ? "to claim: run `tandem start` on this home, then `tandem bridge claim`"
@@ -274,7 +274,7 @@ static int confirm(struct escape *e)
         forget_batch(e);
         return update_home(e);
     }
-    say(e, &e->progress, "waiting: that block of L1 is not final yet");
+    say(e, &e->progress, "waiting: that block of L1 is not finalized yet");
     return GO_ON;
 }
 

@@ -62,15 +62,14 @@ const char *node_escape_stage_text(char out[NODE_ESCAPE_TEXT_BYTES], enum node_e
             c->status.proven, f->proven_requests, c->round_limit - 1u);
         break;
     case NODE_ESCAPE_NOT_FINAL:
-        PUT("waiting: batch %" PRIu64 " is proven, and can be finalized at %s", c->status.finalized,
+        PUT("waiting: batch %" PRIu64 " is proven, and can be settled at %s", c->status.finalized,
             node_era_when(when, f->final_at, f->now));
         break;
     case NODE_ESCAPE_FINALIZE:
-        PUT("batch %" PRIu64 " can be finalized", c->status.finalized);
+        PUT("batch %" PRIu64 " can be settled", c->status.finalized);
         break;
     case NODE_ESCAPE_REACHED:
-        PUT("finalized: %" PRIu64 " batches, which have consumed %" PRIu64 " of %" PRIu64
-            " requests",
+        PUT("settled: %" PRIu64 " batches, which have consumed %" PRIu64 " of %" PRIu64 " requests",
             c->status.finalized, f->final_requests, c->requests);
         break;
     }

@@ -121,7 +121,7 @@ static size_t stage_of(const struct relayer_item *item)
 
 static void put_chains(FILE *f, const struct relayer *r)
 {
-    put_family(f, "transfers", "gauge", "Final transfers from a chain that are not finished.");
+    put_family(f, "transfers", "gauge", "Settled transfers from a chain that are not finished.");
     for (uint32_t i = 0; i < r->count; i++) {
         const struct relayer_chain *chain = &r->chains[i];
         uint32_t counts[3] = {0};

@@ -190,7 +190,7 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, struct re
         *at = after;
     r->busy = r->busy || is_before(from, *at);
     return is_before(from, *at) ||
-           relayer_trouble(&source->at, "the node lacks batch %" PRIu64 ", which is final",
+           relayer_trouble(&source->at, "the node lacks batch %" PRIu64 ", which is settled",
                            from.batch);
 }
 

@@ -215,7 +215,7 @@ bool settle_can_finalize_attested(struct settle *s, struct settle_offer *o)
     read_switch(s);
     const bool can = s->tee.required && has_attester(s) && build_call(s, o);
     if (!can && s->tee.trouble[0] != '\0')
-        settle_wait(s, "no TEE attestation, so finality takes the long delay: %.180s",
+        settle_wait(s, "no TEE attestation, so settling takes the long delay: %.180s",
                     s->tee.trouble);
     return can;
 }

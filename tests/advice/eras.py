@@ -65,7 +65,7 @@ class Halting(Walk):
         net.warp(SEAL_S + OVERDUE_S)
         first = self.quote(self.type("tandem validator restart --yes", 1), "tandem escape")
         escaping = self.start_command(f"{first} --no-worker --request {requests}{self.user}")
-        self.hears(escaping, "can be finalized at")
+        self.hears(escaping, "can be settled at")
         net.warp(ESCAPE_FINALITY_S)
         said = self.ends(escaping)
         node = self.obey(said, "tandem start")
@@ -74,7 +74,7 @@ class Halting(Walk):
 
         self.type(f"{force} 2ether --no-wait{self.user}")
         escaping = self.start_command(escape)
-        self.hears(escaping, "can be finalized at")
+        self.hears(escaping, "can be settled at")
         net.warp(ESCAPE_FINALITY_S)
         self.claims(self.ends(escaping), 2)
 

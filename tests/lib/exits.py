@@ -10,7 +10,7 @@ from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PROOF_S
 from tests.lib.settlement import PROVE_GAS
 from tests.lib.waiting import PATIENCE_S
 
-ESCAPE_PROVEN = "is proven, and can be finalized at"
+ESCAPE_PROVEN = "is proven, and can be settled at"
 
 
 def delete_nodes(net, *nodes):

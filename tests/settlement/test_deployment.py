@@ -119,7 +119,7 @@ class Case(unittest.TestCase):
         with self.planted(*["verifiers: entry [12] .* may accept anything"] * self.entries_with_our_checks):
             self.l1("anvil_setCode", self.l1.address(verifier, "queryCheck()"), RETURNS_TRUE)
         with self.planted("code: .* Rewards", "owners: the message hub's owner is 0x5[aA]5",
-                          "roles: 0x5[aA]5.* without any delay", "delays: the finality delay is 0 s",
+                          "roles: 0x5[aA]5.* without any delay", "delays: the settlement delay is 0 s",
                           "backing: the bridge owes this chain"):
             code = self.l1("eth_getCode", at["rewards"], "latest")
             self.l1("anvil_setCode", at["rewards"], code + "00")

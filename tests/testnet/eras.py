@@ -310,7 +310,7 @@ class Escape(Case):
         self.assertTrue(self.l1.revert(before))
         self.assertEqual(self.status()["proven"], proven)
         wait_for("the escape batch after a reorg", lambda: self.status()["proven"] > proven)
-        second.says(f"batch {proven} is proven, and can be finalized at", PATIENCE_S)
+        second.says(f"batch {proven} is proven, and can be settled at", PATIENCE_S)
         self.finish(second)
         self.assertNotIn("waiting", self.at_home("prover", "list"), "the killed process left its jobs")
 

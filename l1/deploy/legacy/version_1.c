@@ -23,7 +23,7 @@ static enum td_error next_is_activation(struct upgrading *u, const struct td_add
     if (!td_addr_eq(behind, &u->c->genesis->contract))
         return upgrade_next_is(
             u, STEP_CHAINS,
-            "the chain at %s shares the hub and has not finalized a batch of version "
+            "the chain at %s shares the hub and has not settled a batch of version "
             "2\nAnybody can end version 1 from %s",
             address, from);
     enum td_error err = node_l1_read_status(&u->latest, behind, &status);
@@ -36,7 +36,7 @@ static enum td_error next_is_activation(struct upgrading *u, const struct td_add
         "with this setting, or a later height:\n\n"
         "    [upgrade]\n    version = 2\n    height = %" PRIu64 "\n\n"
         "Anybody can end version 1 from %s.\n"
-        "Once a batch of version 2 is finalized, run this command again to end it.",
+        "Once a batch of version 2 is settled, run this command again to end it.",
         u->step.height, from);
 }
 
@@ -75,7 +75,7 @@ enum td_error upgrade_next_of_version_1(struct upgrading *u)
         err = node_l1_read_entry(&final, chain, NODE_L1_PROVEN_VERSION, &settled);
     if (err == TD_E_NOTFOUND || (err == TD_OK && td_addr_is_zero(&settled.verifier)))
         return upgrade_next_is(u, STEP_FINALITY,
-                               "the contracts are upgraded, in a block that is not final yet");
+                               "the contracts are upgraded, in a block that is not finalized yet");
     if (err == TD_OK)
         err = read_ending(u, &op);
     if (err == TD_OK)
