@@ -13,7 +13,7 @@
 #include "common/exit_codes.h"
 #include "common/json/json.h"
 #include "home/home.h"
-#include "l1/calls/calls.h"
+#include "l1/calls/mock.h"
 #include "l1/session/when.h"
 
 /* A round of `tandem settle` takes a second, and longer when L1 is slow. */
@@ -24,6 +24,7 @@ struct status {
     struct abi_status chain;
     struct node_l1_program program;     /* the hub's newest entry */
     bool usable[EXEC_VERSION_MAX + 1u]; /* by version */
+    bool mock;                          /* that entry's verifier accepts everything */
     struct td_hash state;
     uint64_t set;
     bool has_account;
@@ -55,6 +56,8 @@ static enum td_error read_chain(struct l1_command *c, struct status *s)
     const uint64_t epoch = s->chain.epochs - 1u;
     if (err == TD_OK)
         err = read_hub(chain, s);
+    if (err == TD_OK)
+        err = node_l1_read_mock(&s->at, &s->program.verifier, &s->mock);
     if (err == TD_OK)
         err = node_l1_view(&s->at, chain, abi_chain_final_state(&s->state));
     if (err == TD_OK && s->chain.epochs > 0)
@@ -103,7 +106,7 @@ static void print(const struct l1_command *c, const struct status *s)
     row(out, "committed", s->chain.committed, s->chain.last_block);
     row(out, "proven", s->chain.proven,
         s->here.batches.proven == s->chain.proven ? blocks->proven : 0);
-    row(out, "finalized", s->chain.finalized,
+    row(out, "settled", s->chain.finalized,
         s->here.batches.finalized == s->chain.finalized ? blocks->finalized : 0);
     td_hash_print(state, &s->state);
     fprintf(out, "state       %s\n", state);
@@ -111,7 +114,8 @@ static void print(const struct l1_command *c, const struct status *s)
         fprintf(out, "validators  set %" PRIu64 ", in epoch %" PRIu64 "\n", s->set,
                 s->chain.epochs - 1u);
     td_addr_print(text, &s->program.verifier);
-    fprintf(out, "verifier    %s%s\n", text, s->program.disabled ? ", disabled" : "");
+    fprintf(out, "verifier    %s%s%s\n", text, s->program.disabled ? ", disabled" : "",
+            s->mock ? ", " NODE_MOCK_PROOFS_TEXT : "");
     fprintf(out, "versions    %s%s\n",
             s->usable[2]   ? s->usable[1] ? "1 and 2" : "2"
             : s->usable[1] ? "1; this release proves version 2: `tandem l1 upgrade`"
@@ -163,6 +167,7 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
         here == NULL ? json_null() : here, "versions", versions);
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
+    json_object_set_new(root, "mockProofs", json_boolean(s->mock));
     if (l1_rpc_behind(c->rpc) != NULL)
         json_object_set_new(root, "behind", json_string(l1_rpc_behind(c->rpc)));
     json_dumpf(root, c->prover.out, JSON_COMPACT);

@@ -2,8 +2,10 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "chain/batch/settling.h"
 #include "cli/verify/legacy/releases.h"
 #include "l1/calls/guest.h"
+#include "l1/calls/mock.h"
 #include "prover/circuit/keys.h"
 
 #define OLD_VERSION 1u
@@ -240,6 +242,17 @@ static void say_other_keys(struct verifying *v, uint64_t entry, const struct nod
                entry, text);
 }
 
+static void say_other_verifier(struct verifying *v, uint64_t entry, const struct td_addr *verifier)
+{
+    bool mock = false;
+    if (v->err == TD_OK)
+        v->err = node_l1_read_mock(&v->at, verifier, &mock);
+    verify_say(v, NODE_L1_FAILED, "entry %" PRIu64 " of the hub is %s, which is %s", entry,
+               verify_name(v, verifier),
+               mock ? "a local network's verifier of " NODE_MOCK_PROOFS_TEXT
+                    : "not this release's verifier and may accept anything");
+}
+
 /* Returns the release of the entry's guest; NODE_L1_NO_CODE if the entry is not usable. */
 static enum node_l1_release judge(struct verifying *v, uint32_t index, bool listed)
 {
@@ -259,10 +272,7 @@ static enum node_l1_release judge(struct verifying *v, uint32_t index, bool list
                                                    &keys.key_hash),
                      &code);
     if (!node_l1_is_released(&code)) {
-        verify_say(v, NODE_L1_FAILED,
-                   "entry %" PRIu64 " of the hub is %s, which is not this release's verifier and "
-                   "may accept anything",
-                   entry, verify_name(v, &p.verifier));
+        say_other_verifier(v, entry, &p.verifier);
         return NODE_L1_UNKNOWN_CODE;
     }
     v->verifiers[index] = p.verifier;
@@ -335,8 +345,8 @@ static void check_wanted_version(struct verifying *v)
     verify_view(v, &v->is.council, abi_council_entry_of((uint64_t)wanted, &entry));
     if (entry == 0)
         verify_say(v, NODE_L1_NOTICE,
-                   "L1 does not list upgrade.version, so the chain cannot raise\nList it: tandem "
-                   "l1 upgrade");
+                   "L1 does not list upgrade.version, so the chain cannot activate it\nList it: "
+                   "tandem l1 upgrade");
 }
 
 void verify_check_verifiers(struct verifying *v)

@@ -174,7 +174,9 @@ static void act(struct settle *s, enum settle_whose committed)
     }
     if (settle_is_upgraded(s) && committed == SETTLE_OURS)
         settle_backfill(s);
-    if (s->proving.guest_chosen && committed == SETTLE_OURS)
+    if (s->mock.on && committed == SETTLE_OURS)
+        settle_mock_prove(s);
+    else if (s->proving.guest_chosen && committed == SETTLE_OURS)
         settle_prove(s);
 }
 
@@ -226,6 +228,7 @@ static int round_of(struct settle *s)
                     "Unproven, it is dropped when its time is over",
                     s->now.committed - 1);
     settle_alerts_step(s);
+    settle_mock_look(s);
     settle_escape(s);
     if (s->config.secret == NULL)
         return NODE_EXIT_OK;

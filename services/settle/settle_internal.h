@@ -14,6 +14,7 @@
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
  *     settle_unsent.c  proofs that wait for the end of a fault freeze
  *     settle_wrap.c    pairing proofs, and falling back to a hash proof
+ *     settle_mock.c    a local network's batches, which L1 accepts without proofs
  *     settle_budget.c  pauses that keep fees within a daily budget
  *     settle_evict.c   evictions that the node has collected
  *     settle_escape.c  checking escape batches
@@ -255,6 +256,11 @@ struct settle_budget {
     struct node_turn commits;       /* that an urgent proof waits for */
 };
 
+struct settle_mock {
+    bool known, on; /* whether L1's verifier is the mock, as read with so many batches there: */
+    uint64_t committed;
+};
+
 struct settle {
     struct node_settle_config config;
     struct node_worker c;  /* programs and job store; it proves nothing */
@@ -300,6 +306,7 @@ struct settle {
     struct settle_proving proving;
     struct settle_unsent unsent;
     struct settle_alerts alerts;
+    struct settle_mock mock;
 };
 
 uint64_t settle_now_ms(void);
@@ -505,6 +512,13 @@ bool settle_falls_short(const struct settle *s, const struct settle_graph *graph
 void settle_tend_jobs(struct settle *s);
 /* Begin a proof when there is something to prove, send it when it is done. */
 void settle_prove(struct settle *s);
+
+/* ---- settle_mock.c */
+
+/* Updates s->mock after each commit, but only for a development genesis.  Needs no sender. */
+void settle_mock_look(struct settle *s);
+/* If s->mock.on: has L1 accept all committed batches, at this node's turn. */
+void settle_mock_prove(struct settle *s);
 
 /* ---- settle_unsent.c */
 

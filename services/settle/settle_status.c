@@ -213,6 +213,7 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "budgetUntil", json_integer((json_int_t)t->budget_until_s));
     json_object_set_new(root, "faultSince", json_integer((json_int_t)s->alerts.fault_since_s));
     json_object_set_new(root, "unprovable", text_of(s->alerts.unprovable));
+    json_object_set_new(root, "mockProofs", json_boolean(s->mock.on));
     json_object_set_new(root, "waits", text_of(s->waits));
     if (is_news(s, root))
         write_file(s, root);
