@@ -16,6 +16,8 @@
 
 #define KEY_PREFIX "deploy "
 #define REPEAT (-2) /* in place of an exit code: send_all has to begin again */
+#define EARLY_PAUSE_MIN_NS 5000000L
+#define EARLY_PAUSE_MAX_NS 160000000L
 
 #define FAIL(config, ...) node_cli_fail((config)->cli, (config)->err, __VA_ARGS__)
 
@@ -68,11 +70,31 @@ static int misplaced(const struct deploying *d, const struct node_l1_step *s)
                 s->name);
 }
 
+/* Where the newest block counts, L1 is a development node, which may mine a transaction as it
+ * arrives.  The sender's own pace would add half a second to each step that waits for a block. */
+static enum td_error look_early(struct deploying *d, const char *key)
+{
+    struct l1_progress now;
+    enum td_error err = TD_OK;
+    if (!d->c->genesis->development || node_l1_final(&d->c->cli->config) != L1_LATEST)
+        return TD_OK;
+    for (long pause_ns = EARLY_PAUSE_MIN_NS;
+         pause_ns <= EARLY_PAUSE_MAX_NS && err == TD_OK &&
+         l1_sender_get(d->txmgr.sender, key, &now) == TD_OK && now.stage == L1_STAGE_SENT;
+         pause_ns *= 2) {
+        nanosleep(&(struct timespec){.tv_nsec = pause_ns}, NULL);
+        err = l1_sender_step(d->txmgr.sender);
+    }
+    return err == TD_E_BUSY ? TD_OK : err;
+}
+
 static int await(struct deploying *d, uint32_t step, enum l1_stage goal, struct l1_progress *now)
 {
     char key[STORE_OUTBOX_KEY_BYTES];
     int code;
     key_of(key, d, step);
+    if (goal > L1_STAGE_SENT && look_early(d, key) != TD_OK)
+        return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
     do
         code = l1_txmgr_await(&d->txmgr, key, d->plan->steps[step].name, goal, now);
     while (code == L1_TXMGR_AGAIN && !d->displaced);
