@@ -15,8 +15,8 @@
 #include "testnet/rpc.h"
 #include "testnet/services.h"
 
-#define LOOK_NS 100000000L
-#define LOOKS 600u
+#define LOOK_NS 20000000L
+#define LOOKS 3000u
 #define TIMEOUT_MS 5000u
 #define ANSWER_BYTES_MAX 65536u
 #define KEY_CHARS 64u
@@ -43,18 +43,13 @@ static bool read_deployer(struct td_addr *out, const char *key_file)
 
 static bool is_paid(const struct testnet *t)
 {
-    char url[TESTNET_URL_BYTES], why[160];
-    const char *const urls[] = {url};
+    char url[TESTNET_URL_BYTES];
     struct node_l1_at at;
     struct td_addr bridge;
     struct td_wei declared, unbacked;
     testnet_l1_url(url, t);
-    if (l1_rpc_new(&at.rpc,
-                   &(struct l1_rpc_config){.urls = urls, .count = 1, .timeout_ms = TIMEOUT_MS},
-                   why) != TD_OK)
-        return false;
     const bool paid =
-        l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK &&
+        testnet_rpc_open(&at, url) &&
         node_l1_view(&at, &t->contract, abi_chain_bridge(&bridge)) == TD_OK &&
         node_l1_view(&at, &bridge, abi_bridge_genesis_ether(t->chain_id, &declared)) == TD_OK &&
         node_l1_view(&at, &bridge, abi_bridge_unbacked(t->chain_id, &unbacked)) == TD_OK &&

@@ -17,11 +17,13 @@
 #include "common/keys/keystore.h"
 #include "l1/deploy/factory.h"
 #include "testnet/accounts.h"
+#include "testnet/l1_node.h"
 #include "testnet/process.h"
 #include "testnet/rpc.h"
 #include "testnet/services.h"
 
-#define NODES_BELOW 10u /* room for the first chain's ports, at least */
+#define NODES_BELOW 10u             /* room for the first chain's ports, at least */
+#define OLD_SECOND_CHAIN_ID 271829u /* where testnet.json names none */
 #define RELAYER_PORT 7u
 #define RELAYER_NICE 5
 #define DEPOSIT "10000ether"
@@ -45,6 +47,12 @@ static struct td_addr account_of(struct td_hash *secret, const char *name)
     return address;
 }
 
+struct td_addr testnet_chains_relayer(void)
+{
+    struct td_hash secret;
+    return account_of(&secret, "relayer");
+}
+
 static uint32_t second_base(const struct testnet *t)
 {
     return t->base_port + 10u * (testnet_count(t) > NODES_BELOW ? testnet_count(t) : NODES_BELOW);
@@ -53,6 +61,27 @@ static uint32_t second_base(const struct testnet *t)
 uint32_t testnet_chains_other_port(const struct testnet *t)
 {
     return t->two_chains ? second_base(t) : t->first_base_port;
+}
+
+enum td_error testnet_chains_load(struct testnet *second, const struct testnet *t)
+{
+    memset(second, 0, sizeof *second);
+    (void)snprintf(second->dir, sizeof second->dir, "%.4050s/chain2", t->dir);
+    return testnet_load(second);
+}
+
+uint32_t testnet_chains_ports(const struct testnet *t, const struct testnet_chain_options *o)
+{
+    struct testnet second;
+    uint64_t nodes = NODES_BELOW;
+    const uint32_t first = second_base(t) - t->base_port;
+    if (!t->two_chains)
+        return first;
+    if (testnet_chains_load(&second, t) == TD_OK)
+        nodes = testnet_count(&second);
+    else if (o->nodes != NULL)
+        (void)node_cli_number(&nodes, o->nodes, 1, TESTNET_NODES_MAX);
+    return first + 10u * (uint32_t)nodes;
 }
 
 /* A command line that owns its words. */
@@ -108,6 +137,10 @@ static int read_first(struct testnet *t, const struct node_cli *cli, FILE *err, 
     int code = testnet_find(first, cli, err, dir);
     if (code == NODE_EXIT_OK && (!first->two_chains || !t->has_l1))
         code = node_cli_fail(cli, err, NODE_EXIT_USAGE, "--behind is for `up --chains 2` to pass");
+    if (code == NODE_EXIT_OK && t->mock != first->mock)
+        code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "both chains have one verifier, so both have mock proofs or neither");
+    t->free_ports = first->free_ports;
     t->first_deployer = first->deployer;
     t->first_base_port = first->base_port;
     free(first);
@@ -166,7 +199,7 @@ static void place_in_factory(struct node_genesis *g, const struct testnet *t)
 {
     struct node_l1_addresses first;
     node_l1_addresses_init(&first, &t->first_deployer, true);
-    g->chain_id = TESTNET_SECOND_CHAIN_ID;
+    g->chain_id = t->chain_id != 0 ? t->chain_id : OLD_SECOND_CHAIN_ID;
     g->factory = first.factory;
     g->deployer = t->deployer;
     g->contract = node_l1_chain_address(g);
@@ -174,11 +207,6 @@ static void place_in_factory(struct node_genesis *g, const struct testnet *t)
 
 void testnet_chains_genesis(struct node_genesis *g, const struct testnet *t)
 {
-    struct td_hash secret;
-    if (t->two_chains) {
-        g->accounts[g->account_count] = g->accounts[0];
-        g->accounts[g->account_count++].addr = account_of(&secret, "relayer");
-    }
     if (!testnet_is_second(t))
         return;
     (void)snprintf(g->name, sizeof g->name, "testnet 2");
@@ -205,10 +233,9 @@ int testnet_chains_create(struct testnet *t, const char *gift, bool bound)
 {
     char list[(TESTNET_DEV_ACCOUNTS + 1u) * TD_ADDR_TEXT_BYTES], path[NODE_PATH_BYTES];
     struct words w = {.count = 0};
-    struct td_hash secret;
     for (uint32_t i = 0; i <= TESTNET_DEV_ACCOUNTS; i++) {
         const struct td_addr account =
-            i < TESTNET_DEV_ACCOUNTS ? node_genesis_published(i) : account_of(&secret, "relayer");
+            i < TESTNET_DEV_ACCOUNTS ? node_genesis_published(i) : testnet_chains_relayer();
         td_addr_print(list + (size_t)i * TD_ADDR_TEXT_BYTES, &account);
         if (i > 0)
             list[(size_t)i * TD_ADDR_TEXT_BYTES - 1u] = ',';
@@ -224,6 +251,8 @@ int testnet_chains_create(struct testnet *t, const char *gift, bool bound)
     add_text(&w, "--fund", gift);
     add_text(&w, "--deposit", DEPOSIT);
     add_text(&w, "--for", list);
+    if (t->mock && !t->faults)
+        add(&w, TESTNET_HURRY_FLAG);
     if (t->validium)
         add_text(&w, "--data=validium", "--committee=development");
     for (uint32_t i = 0; i < testnet_keyed(t); i++)
@@ -276,10 +305,8 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
     add_text(&w, "--ordering", o->ordering);
     add_number(&w, "--protocol", t->raises ? EXEC_VERSION_MAX : 2);
     add_text(&w, "--queue", t->queue);
-    add_text(&w, "--prover",
-             !t->proves                            ? "off"
-             : strcmp(t->prover_mode, "auto") != 0 ? t->prover_mode
-                                                   : NULL);
+    add_text(&w, "--prover", strcmp(testnet_prover(t), "auto") != 0 ? testnet_prover(t) : NULL);
+    add_number(&w, "--chain-id", is_new ? t->chain_id + 1u : 0);
     add_number(&w, "--prover-memory", t->mem_limit >> 30);
     add_number(&w, "--epoch-length", t->epoch_length);
     add_number(&w, "--gas-limit", t->gas_limit);
@@ -287,6 +314,8 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
         add_number(&w, "--block-interval", t->interval_ms);
     if (t->faults)
         add(&w, "--faults");
+    if (t->awaited) /* so that it is awaited too, and activates its version as early */
+        add(&w, "--json");
     return start(t, TESTNET_SECOND, &w, 0, bound);
 }
 
@@ -312,11 +341,11 @@ static bool await_second(const struct testnet *t)
     struct testnet *second = calloc(1, sizeof *second);
     bool ready = false;
     TD_ASSERT(second != NULL);
-    (void)snprintf(second->dir, sizeof second->dir, "%.4050s/chain2", t->dir);
     for (uint32_t i = 0; i < WAIT_STEPS && !ready && testnet_alive(&t->services[TESTNET_SECOND]);
          i++) {
         (void)nanosleep(&(struct timespec){.tv_nsec = WAIT_STEP_NS}, NULL);
-        ready = testnet_load(second) == TD_OK && testnet_alive(&second->services[TESTNET_SETTLE]);
+        ready = testnet_chains_load(second, t) == TD_OK &&
+                testnet_alive(&second->services[TESTNET_SETTLE]);
     }
     free(second);
     return ready;
@@ -344,15 +373,37 @@ int testnet_chains_start(struct testnet *t, const struct node_cli *cli, FILE *er
     return code;
 }
 
+static bool takes_transfers(uint32_t port, const struct td_addr *l2_bridge, uint64_t destination)
+{
+    char url[TESTNET_URL_BYTES];
+    bool announced = false;
+    (void)snprintf(url, sizeof url, "http://127.0.0.1:%" PRIu32, port);
+    return testnet_rpc_view(url, l2_bridge, abi_l2_bridge_announced(destination, &announced)) &&
+           announced;
+}
+
+bool testnet_chains_connected(const struct testnet *t)
+{
+    char l1[TESTNET_URL_BYTES];
+    struct node_l1_addresses at;
+    struct td_addr l2_bridge;
+    testnet_l1_url(l1, t);
+    testnet_contracts(&at, t);
+    return testnet_rpc_view(l1, &at.bridge, abi_bridge_l2_bridge(&l2_bridge)) &&
+           takes_transfers(t->base_port, &l2_bridge, t->chain_id + 1u) &&
+           takes_transfers(second_base(t), &l2_bridge, t->chain_id);
+}
+
 void testnet_chains_print(FILE *out, const struct testnet *t)
 {
     if (t->two_chains)
         (void)fprintf(
             out,
-            "Second chain: id %u, rpc http://127.0.0.1:%" PRIu32 ", folder %s/chain2\n"
-            "  The accounts below get their ether there by deposits.  Transfers open once both "
-            "chains have a proven batch:\n  tandem bridge transfer 1ether --chain %u; the "
+            "Second chain: id %" PRIu64 ", rpc http://127.0.0.1:%" PRIu32 ", folder %s/chain2\n"
+            "  The first ten accounts get their ether there by deposits.  Transfers open once both "
+            "chains have a settled batch:\n  tandem bridge transfer 1ether --chain %" PRIu64
+            "; the "
             "relayer: http://127.0.0.1:%" PRIu32 "/metrics\n",
-            TESTNET_SECOND_CHAIN_ID, second_base(t), t->dir, TESTNET_SECOND_CHAIN_ID,
+            t->chain_id + 1u, second_base(t), t->dir, t->chain_id + 1u,
             t->base_port + RELAYER_PORT);
 }

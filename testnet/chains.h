@@ -4,7 +4,8 @@
  * services DIR/l1/creator     key of the account that creates it in the first one's factory
  *     DIR/l1/relayer     key of `tandem relay`, whose home is DIR/l1/relay
  *
- * 1. The second chain has no allocations.  Its creator deposits for the development accounts.
+ * 1. The second chain has the next chain id, and no allocations.  Its creator deposits for the
+ *    first ten development accounts.
  * 2. It has no prover of its own: its job store is the first chain's.
  * 3. Its ports begin 100 above the first's, or behind the first's nodes if there are more than ten.
  *    The relayer serves health and metrics at the base port + 7. */
@@ -13,8 +14,6 @@
 #include "chain/genesis/genesis.h"
 #include "l1/deploy/plan.h"
 #include "testnet/network.h"
-
-#define TESTNET_SECOND_CHAIN_ID 271829u
 
 /* As typed; NULL where left out. */
 struct testnet_chain_options {
@@ -36,7 +35,16 @@ static inline bool testnet_is_second(const struct testnet *t)
 /* The other chain's base port; 0 with one chain. */
 uint32_t testnet_chains_other_port(const struct testnet *t);
 
-/* Change a new genesis, whose accounts have room for one more. */
+/* How many ports from the base port on the network takes, with those of a second chain. */
+uint32_t testnet_chains_ports(const struct testnet *t, const struct testnet_chain_options *o);
+/* testnet_load for the second chain of `t`. */
+TD_MUST_CHECK enum td_error testnet_chains_load(struct testnet *second, const struct testnet *t);
+/* Whether both chains of `t` take transfers to the other. */
+bool testnet_chains_connected(const struct testnet *t);
+
+/* The relayer's account, which the first chain's genesis funds. */
+struct td_addr testnet_chains_relayer(void);
+/* Make a new genesis that of the second chain, if `t` is one. */
 void testnet_chains_genesis(struct node_genesis *g, const struct testnet *t);
 /* The contracts of the network's chain; t->deployer is not zero. */
 void testnet_contracts(struct node_l1_addresses *out, const struct testnet *t);

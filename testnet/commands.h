@@ -6,6 +6,7 @@
 
 int testnet_up(FILE *out, FILE *err, int argc, char **argv);
 int testnet_down(FILE *out, FILE *err, int argc, char **argv);
+int testnet_status(FILE *out, FILE *err, int argc, char **argv);
 int testnet_ps(FILE *out, FILE *err, int argc, char **argv);
 int testnet_logs(FILE *out, FILE *err, int argc, char **argv);
 int testnet_load_run(FILE *out, FILE *err, int argc, char **argv);

@@ -13,7 +13,23 @@
 /* Of a block, as on mainnet. */
 #define GAS_LIMIT "60000000"
 
-enum { PORT, CONTROL_PORT, BLOCK_SECONDS, EPOCH_SLOTS, FIRST_BLOCK, FIRST_TIME };
+enum { PORT, CONTROL_PORT, BLOCK_SECONDS, EPOCH_SLOTS, FIRST_BLOCK, FIRST_TIME, ACCOUNTS };
+
+bool testnet_l1_can_hurry(const struct testnet *t)
+{
+    return t->has_l1 && testnet_l1_is(t, TESTNET_ANVIL) && t->l1_profile == TESTNET_PROFILE_DEV;
+}
+
+/* Faults have reorgs, which need blocks that are not finalized. */
+static bool stays_quick(const struct testnet *t)
+{
+    return t->mock && !t->faults && testnet_l1_can_hurry(t);
+}
+
+static uint32_t epoch_slots(const struct testnet *t)
+{
+    return stays_quick(t) ? 1u : testnet_profile(t->l1_profile)->epoch_slots;
+}
 
 static void begin_command(struct testnet_l1_command *c, const struct testnet *t)
 {
@@ -22,7 +38,8 @@ static void begin_command(struct testnet_l1_command *c, const struct testnet *t)
     const uint64_t values[] = {[PORT] = testnet_l1_port(t),
                                [CONTROL_PORT] = testnet_l1_control_port(t),
                                [BLOCK_SECONDS] = p->block_seconds,
-                               [EPOCH_SLOTS] = p->epoch_slots,
+                               [EPOCH_SLOTS] = epoch_slots(t),
+                               [ACCOUNTS] = t->accounts,
                                [FIRST_BLOCK] = p->first_block,
                                [FIRST_TIME] = td_clock_wall_ms(&clock) / 1000u -
                                               (uint64_t)p->backlog * p->block_seconds};
@@ -69,6 +86,10 @@ void testnet_l1_anvil_command(struct testnet_l1_command *out, const struct testn
     /* The state is written when anvil ends, and once a minute: after a day it has 150 MB. */
     add(out, "--state", out->paths[1]);
     add(out, "--state-interval", "60");
+    if (t->accounts != 0)
+        add(out, "--accounts", out->numbers[ACCOUNTS]);
+    if (t->hurries || stays_quick(t))
+        add(out, "--mixed-mining", NULL);
     if (p->first_block > 0)
         add(out, "--number", out->numbers[FIRST_BLOCK]);
     if (p->backlog > 0 && !resumes)
@@ -119,6 +140,29 @@ bool testnet_l1_mine(struct node_http_client *l1, uint32_t blocks, uint32_t seco
     /* anvil has this method under Hardhat's name too. */
     return testnet_rpc_do(l1, "hardhat_mine", "[\"0x%" PRIx32 "\",\"0x%" PRIx32 "\"]", blocks,
                           seconds);
+}
+
+/* Neither of these two can fail in a way that matters: L1 goes on making a block a second. */
+void testnet_l1_finalize(const struct testnet *t)
+{
+    struct node_http_client l1;
+    if (!t->hurries)
+        return;
+    testnet_rpc_init_l1(&l1, t);
+    (void)testnet_l1_mine(&l1, 2u * epoch_slots(t) + 1u, 0);
+    node_http_client_free(&l1);
+}
+
+void testnet_l1_end_hurry(struct testnet *t)
+{
+    struct node_http_client l1;
+    testnet_l1_finalize(t);
+    testnet_rpc_init_l1(&l1, t);
+    if (t->hurries && !stays_quick(t))
+        (void)testnet_rpc_do(&l1, "evm_setIntervalMining", "[%" PRIu32 "]",
+                             testnet_profile(t->l1_profile)->block_seconds);
+    node_http_client_free(&l1);
+    t->hurries = false;
 }
 
 bool testnet_l1_prepare(const struct testnet *t, struct node_http_client *l1)

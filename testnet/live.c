@@ -109,9 +109,10 @@ void testnet_live_print(const struct testnet_live *l, FILE *out)
 
 static void print_settling(const struct node_settling *s, FILE *out)
 {
-    fprintf(out,
-            "committed %" PRIu64 " · proven %" PRIu64 " · on L1 %" PRIu64 " · finalized %" PRIu64,
-            s->last_block.committed, s->proof_block, s->last_block.proven, s->last_block.finalized);
+    fprintf(out, "committed %" PRIu64 " · proven %" PRIu64 " · settled %" PRIu64,
+            s->last_block.committed, s->last_block.proven, s->last_block.finalized);
+    if (s->mock_proofs)
+        fputs(" | mock proofs", out);
     if (s->proves) {
         fputs(" | proving ", out);
         node_settling_print(s, out);

@@ -11,17 +11,15 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/host/clock.h"
 #include "base/host/file.h"
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "l1/deploy/governance.h"
-#include "testnet/accounts.h"
 #include "testnet/chains.h"
 #include "testnet/committee.h"
+#include "testnet/genesis.h"
 #include "testnet/links.h"
-#include "testnet/predeploys.h"
 #include "testnet/services.h"
 
 #define REMOVE_FILES 16 /* open at once while a tree is walked */
@@ -29,10 +27,7 @@
 /* So that a development network goes on where a laptop's disk is nearly full. */
 #define MIN_FREE_BYTES (256u << 20)
 
-#define PAYER_FILE "keys/payer.key"
-#define PAYER_OPTIONS "envelope_payer = \"" PAYER_FILE "\"\nenvelopes_per_minute = 0\n"
-/* Envelope keys count from the epoch after their registration. */
-#define PAYER_EPOCH_BLOCKS 120u
+#define PAYER_OPTIONS "envelope_payer = \"" TESTNET_PAYER_FILE "\"\nenvelopes_per_minute = 0\n"
 
 /* A home that home/home.h can write to, without a command line behind it. */
 static struct node_cli *home_of(const struct testnet *t, const struct node_cli *cli, uint32_t node)
@@ -137,8 +132,9 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
     node_transport_public(out->transport, secret);
     td_secret_wipe(secret, sizeof secret);
     snprintf(out->name, sizeof out->name, "n%" PRIu32, node);
-    /* No hint where links have faults: every way to a node leads through them. */
-    if (!t->faults) {
+    /* No hint where links have faults, since every way to a node leads through them, nor where the
+     * ports may be another network's next time. */
+    if (!t->faults && !t->free_ports) {
         snprintf(out->host, sizeof out->host, "127.0.0.1");
         out->port = testnet_p2p_port(t, node);
     }
@@ -146,95 +142,7 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
                                    : NODE_EXIT_OK;
 }
 
-bool testnet_has_payer(const struct testnet *t)
-{
-    return t->raises && t->validators > 1 && !testnet_is_second(t); /* whose genesis has no ether */
-}
-
-/* The account of n0's path /encrypted, as rich as the development accounts. */
-static int make_payer(const struct testnet *t, const struct node_cli *cli, FILE *err,
-                      struct node_genesis *g)
-{
-    char path[NODE_PATH_BYTES];
-    uint8_t secret[32];
-    struct node_keystore_error why;
-    testnet_path(path, t, 0, PAYER_FILE);
-    if (node_home_hex_key_new(path, secret, &why) != TD_OK)
-        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
-    g->accounts[g->account_count] = g->accounts[0];
-    TD_ASSERT(node_key_address(&g->accounts[g->account_count++].addr, NULL, secret));
-    td_secret_wipe(secret, sizeof secret);
-    return NODE_EXIT_OK;
-}
-
 /* ---- genesis and guards */
-
-/* Batches as L1 and one prover take them: the leader ends the first one as soon as it may
- * (node/shell/building.c), so that something is proven soon; later ones take five minutes, which is
- * what proving them takes. */
-static void settle_genesis(struct node_genesis *g, const struct testnet *t,
-                           const struct td_addr *contract)
-{
-    g->l1_chain_id = t->l1_chain_id;
-    g->contract = *contract;
-    g->epoch_length = 600;
-    g->batch_blocks_min = 30;
-    g->batch_blocks_max = t->batch_blocks != 0 ? t->batch_blocks : 300;
-    g->batch_ms_max = 300000;
-}
-
-static void fill_genesis(struct node_genesis *g, const struct testnet *t,
-                         const struct node_genesis_validator *validators,
-                         struct node_genesis_account *accounts,
-                         const struct testnet_predeploys *predeploys, const struct td_secp *secp)
-{
-    struct td_clock clock = td_clock_system();
-    struct td_wei balance = {{UINT64_C(10000000000000000000), 0, 0, 0}};
-    TD_ASSERT(td_wei_mul_u64(&balance, &balance, 1000, 0) == TD_OK); /* 10,000 ETH */
-    node_genesis_defaults(g);
-    snprintf(g->name, sizeof g->name, "testnet");
-    g->development = true;
-    g->timestamp_ms = td_clock_wall_ms(&clock);
-    g->block_interval_ms = t->interval_ms;
-    if (t->gas_limit != 0) {
-        /* The base fee's other targets keep their proportion to it. */
-        g->native_target = g->native_target * t->gas_limit / g->params.gas_limit;
-        g->data_target = g->data_target * t->gas_limit / g->params.gas_limit;
-        g->params.gas_limit = t->gas_limit;
-    }
-    g->validator_count = t->validators;
-    for (uint32_t i = 0; i < t->validators; i++)
-        g->validators[i] = validators[i];
-    for (uint32_t i = 0; i < TESTNET_DEV_ACCOUNTS; i++) {
-        struct td_secp_key key;
-        memset(&accounts[i], 0, sizeof accounts[i]);
-        testnet_dev_key(secp, &key, &accounts[i].addr, i);
-        memcpy(accounts[i].balance.w, balance.limb, sizeof accounts[i].balance.w);
-    }
-    memcpy(accounts + TESTNET_DEV_ACCOUNTS, predeploys->accounts,
-           predeploys->count * sizeof *accounts);
-    g->accounts = accounts;
-    g->account_count = TESTNET_DEV_ACCOUNTS + predeploys->count;
-}
-
-static int write_genesis(const struct testnet *t, const struct node_cli *cli, FILE *err,
-                         const struct node_genesis *g)
-{
-    char *text = NULL, path[NODE_PATH_BYTES];
-    size_t len = 0;
-    int code = NODE_EXIT_OK;
-    FILE *f = open_memstream(&text, &len);
-    TD_ASSERT(f != NULL);
-    int failed = node_genesis_write(g, f);
-    TD_ASSERT(fclose(f) == 0 && failed == 0); /* memory only */
-    for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {
-        testnet_path(path, t, i, "genesis.json");
-        if (node_home_write(path, text, len, 0644) != TD_OK)
-            code = node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, strerror(errno));
-    }
-    free(text);
-    return code;
-}
 
 /* As nodes will read it.  After NODE_EXIT_OK the caller frees *out and what it holds. */
 static int read_genesis(const struct testnet *t, const struct node_cli *cli, FILE *err,
@@ -361,6 +269,8 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         if (testnet_l1_is(t, TESTNET_GETH))
             fprintf(f, "beacon = [\"http://127.0.0.1:%u\"]\n",
                     (unsigned)testnet_l1_control_port(t));
+        if (t->mock) /* a blob takes its sender and L1 seconds */
+            fputs("data = \"calldata\"\n", f);
         if (t->lag_blocks != 0)
             fprintf(f, "max_lag_blocks = %" PRIu32 "\n", t->lag_blocks);
     }
@@ -386,20 +296,27 @@ static int write_config(const struct testnet *t, const struct node_cli *cli, FIL
                 : node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, strerror(errno));
 }
 
-int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err)
+int testnet_read_genesis(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
-    char ids[TESTNET_NODES_MAX][65];
-    uint8_t secret[32], public[32];
     struct node_genesis *g;
-    int code = read_genesis(t, cli, err, &g);
+    const int code = read_genesis(t, cli, err, &g);
     if (code != NODE_EXIT_OK)
         return code;
     t->upgrades = g->version == 1;
     t->contract = g->contract;
     t->chain_id = g->chain_id;
+    t->l1_chain_id = g->l1_chain_id;
     (void)node_l1_genesis_ether(&t->backing, g); /* `l1 deploy` refuses a sum that overflows */
     node_genesis_free(g);
     free(g);
+    return NODE_EXIT_OK;
+}
+
+int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err)
+{
+    char ids[TESTNET_NODES_MAX][65];
+    uint8_t secret[32], public[32];
+    int code = testnet_read_genesis(t, cli, err);
     for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {
         struct node_cli *home = home_of(t, cli, i);
         code = node_home_transport(home, err, secret);
@@ -417,13 +334,10 @@ int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err)
 int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     struct node_genesis_validator *nodes = calloc(testnet_count(t), sizeof *nodes);
-    struct node_genesis *g = calloc(1, sizeof *g);
-    struct node_genesis_account accounts[TESTNET_DEV_ACCOUNTS + TESTNET_PREDEPLOYS_MAX + 2u];
-    struct testnet_predeploys *predeploys = malloc(sizeof *predeploys);
     struct td_secp *secp = td_secp_new();
-    struct td_addr contract;
-    TD_ASSERT(nodes != NULL && g != NULL && secp != NULL && predeploys != NULL);
-    int code = testnet_predeploys_read(predeploys, cli, err);
+    struct td_addr contract = {{0}};
+    int code = NODE_EXIT_OK;
+    TD_ASSERT(nodes != NULL && secp != NULL);
     for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {
         struct node_cli *home = home_of(t, cli, i);
         code = make_node(t, home, err, secp, &nodes[i], i);
@@ -434,30 +348,14 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
         code = testnet_services_make(t, home, err, t->l1_key, secp, &contract);
         home_free(home);
     }
-    if (code == NODE_EXIT_OK) {
-        fill_genesis(g, t, nodes, accounts, predeploys, secp);
-        if (t->has_l1)
-            settle_genesis(g, t, &contract);
-        testnet_chains_genesis(g, t);
-        node_profile_apply(g, t->profile);
-        g->ordering = t->ordering;
-        if (t->epoch_length != 0)
-            g->epoch_length = t->epoch_length;
-        else if (testnet_has_payer(t) && t->interval_ms > 0)
-            g->epoch_length = PAYER_EPOCH_BLOCKS;
-        if (testnet_has_payer(t))
-            code = make_payer(t, cli, err, g);
-    }
     if (code == NODE_EXIT_OK)
-        code = write_genesis(t, cli, err, g);
+        code = testnet_write_genesis(t, cli, err, nodes, &contract);
     if (code == NODE_EXIT_OK)
         code = make_guards(t, cli, err, nodes);
     if (code == NODE_EXIT_OK)
         code = testnet_configure(t, cli, err);
     td_secp_free(secp);
-    free(predeploys);
     free(nodes);
-    free(g);
     return code;
 }
 
@@ -471,24 +369,37 @@ static int remove_one(const char *path, const struct stat *st, int kind, struct 
     return remove(path);
 }
 
+#define PARTS (TESTNET_NODES_MAX + 5u)
+
+/* The folders, and last the files. */
+static void part_path(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t index)
+{
+    static const char *const OTHERS[PARTS - TESTNET_NODES_MAX] = {"l1", "chain2", "faults.json",
+                                                                  "links.log", "testnet.json"};
+    if (index < TESTNET_NODES_MAX)
+        testnet_path(out, t, index, NULL);
+    else
+        snprintf(out, NODE_PATH_BYTES, "%.4050s/%s", t->dir, OTHERS[index - TESTNET_NODES_MAX]);
+}
+
+bool testnet_is_empty(const struct testnet *t)
+{
+    char path[NODE_PATH_BYTES];
+    struct stat st;
+    for (uint32_t i = 0; i < PARTS; i++) {
+        part_path(path, t, i);
+        if (lstat(path, &st) == 0)
+            return false;
+    }
+    return true;
+}
+
 int testnet_remove(const struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     char path[NODE_PATH_BYTES];
-    for (uint32_t i = 0; i <= TESTNET_NODES_MAX + 1u; i++) {
-        if (i < TESTNET_NODES_MAX)
-            testnet_path(path, t, i, NULL);
-        else
-            snprintf(path, sizeof path, "%.4000s/%s", t->dir,
-                     i == TESTNET_NODES_MAX ? "l1" : "chain2");
+    for (uint32_t i = 0; i < PARTS; i++) {
+        part_path(path, t, i);
         if (nftw(path, remove_one, REMOVE_FILES, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
-            return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot remove %s: %s", path,
-                                 strerror(errno));
-    }
-    static const char *const files[] = {"faults.json", "links.log", "testnet.json"};
-    for (size_t i = 0; i < 3; i++) {
-        int len = snprintf(path, sizeof path, "%s/%s", t->dir, files[i]);
-        TD_ASSERT(len > 0 && (size_t)len < sizeof path);
-        if (unlink(path) != 0 && errno != ENOENT)
             return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot remove %s: %s", path,
                                  strerror(errno));
     }

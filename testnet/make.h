@@ -7,11 +7,14 @@
  * NODE_EXIT_OK a complaint is on `err`. */
 int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err);
 
-/* Write the nodes' tandem.toml again, for other ports than they were made with. */
+/* Fill the members of `t` that its genesis file decides.  Returns an exit code. */
+int testnet_read_genesis(struct testnet *t, const struct node_cli *cli, FILE *err);
+
+/* The same, and write the nodes' tandem.toml again, for other ports than they were made with. */
 int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err);
 
 /* Remove what testnet_make and the nodes put into t->dir: DIR/nK, DIR/l1 and the
  * files beside them. */
 int testnet_remove(const struct testnet *t, const struct node_cli *cli, FILE *err);
-/* Whether n0 serves the path /encrypted. */
-bool testnet_has_payer(const struct testnet *t);
+/* Whether t->dir has nothing that testnet_remove would remove. */
+bool testnet_is_empty(const struct testnet *t);

@@ -13,6 +13,7 @@
 #include "base/host/file.h"
 #include "common/exit_codes.h"
 #include "common/json/json.h"
+#include "testnet/accounts.h"
 #include "testnet/chains.h"
 
 /* Left in a path of DIR for "/n63/keys/transport.key" and the like. */
@@ -67,6 +68,11 @@ uint16_t testnet_l1_port(const struct testnet *t)
 uint16_t testnet_l1_control_port(const struct testnet *t)
 {
     return (uint16_t)(testnet_l1_port(t) + (testnet_l1_is(t, TESTNET_GETH) ? 10u : 0u));
+}
+
+const char *testnet_prover(const struct testnet *t)
+{
+    return t->mock ? TESTNET_MOCK : t->proves ? t->prover_mode : "off";
 }
 
 void testnet_path(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t node,
@@ -190,6 +196,32 @@ static bool read_services(struct testnet *t, const json_t *root)
     return true;
 }
 
+/* A folder of an earlier release has none of these. */
+static bool read_choices(struct testnet *t, const json_t *root)
+{
+    static const char *const PROVERS[] = {"auto", "cpu", "cuda", "off", TESTNET_MOCK};
+    const json_t *prover = json_object_get(root, "prover");
+    const char *hash = json_string_value(json_object_get(root, "inputsHash"));
+    uint64_t accounts = TESTNET_DEV_ACCOUNTS;
+    t->prover_mode = prover == NULL ? PROVERS[0] : NULL;
+    for (size_t i = 0; json_is_string(prover) && i < sizeof PROVERS / sizeof PROVERS[0]; i++)
+        if (strcmp(json_string_value(prover), PROVERS[i]) == 0)
+            t->prover_mode = PROVERS[i];
+    if (t->prover_mode == NULL ||
+        (json_object_get(root, "accounts") != NULL &&
+         !number(&accounts, root, "accounts", TESTNET_DEV_ACCOUNTS, TESTNET_ACCOUNTS_MAX)) ||
+        (json_object_get(root, "chainId") != NULL &&
+         !number(&t->chain_id, root, "chainId", 1, INT64_MAX)))
+        return false;
+    t->accounts = (uint32_t)accounts;
+    t->free_ports = json_is_true(json_object_get(root, "freePorts"));
+    t->has_l1 = t->l1[0] != '\0' && !json_is_true(json_object_get(root, "l1Off"));
+    t->mock = strcmp(t->prover_mode, TESTNET_MOCK) == 0;
+    t->proves = t->has_l1 && !t->mock && strcmp(t->prover_mode, "off") != 0;
+    return hash == NULL || td_hex_decode_fixed(t->inputs_hash.b, TD_HASH_BYTES, TD_HEX_PREFIXED,
+                                               hash, strlen(hash)) == TD_OK;
+}
+
 static bool read_state(struct testnet *t, const json_t *root)
 {
     uint64_t version, validators, followers, spares = 0, base;
@@ -222,7 +254,7 @@ static bool read_state(struct testnet *t, const json_t *root)
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (!process(&t->nodes[i], json_array_get(nodes, i)))
             return false;
-    return read_services(t, root);
+    return read_services(t, root) && read_choices(t, root);
 }
 
 enum td_error testnet_load(struct testnet *t)
@@ -280,6 +312,23 @@ static void put_contracts(FILE *f, const struct testnet *t)
     node_l1_addresses_write(f, &contracts, true);
 }
 
+static void put_choices(FILE *f, const struct testnet *t)
+{
+    char hash[TD_HASH_TEXT_BYTES];
+    td_hash_print(hash, &t->inputs_hash);
+    fprintf(f, ",\n \"prover\":\"%s\"", testnet_prover(t));
+    if (t->chain_id != 0)
+        fprintf(f, ",\"chainId\":%" PRIu64, t->chain_id);
+    if (t->accounts != 0)
+        fprintf(f, ",\"accounts\":%" PRIu32, t->accounts);
+    if (!td_hash_is_zero(&t->inputs_hash))
+        fprintf(f, ",\"inputsHash\":\"%s\"", hash);
+    if (t->free_ports)
+        fputs(",\"freePorts\":true", f);
+    if (t->l1[0] != '\0' && !t->has_l1)
+        fputs(",\"l1Off\":true", f);
+}
+
 int testnet_save(const struct testnet *t)
 {
     char path[NODE_PATH_BYTES];
@@ -306,6 +355,7 @@ int testnet_save(const struct testnet *t)
                           : TESTNET_SETTLE + testnet_count(t));
     }
     fputc(']', f);
+    put_choices(f, t);
     if (t->raises)
         fputs(",\"raises\":true", f);
     if (t->pairing)

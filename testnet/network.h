@@ -35,6 +35,9 @@
 #define TESTNET_HARDHAT "hardhat"
 #define TESTNET_GETH "geth"
 
+/* The value of --prover for testnet/mock.h. */
+#define TESTNET_MOCK "mock"
+
 /* What runs beside the nodes. */
 enum testnet_service {
     TESTNET_L1,     /* anvil, Hardhat, or what drives geth */
@@ -64,6 +67,10 @@ struct testnet {
     uint32_t founder_stake; /* of each validator in a new genesis; 0 means 1 */
     uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
+    bool free_ports;   /* they were picked, and are picked again when they are in use */
+    uint32_t accounts; /* development accounts that are funded; 0 means TESTNET_DEV_ACCOUNTS */
+    const struct testnet_inputs *inputs; /* the user's files for a new genesis; may be NULL */
+    struct td_hash inputs_hash;          /* of those that it was made from; zero: none */
     uint64_t interval_ms;
     uint64_t gas_limit;          /* of a new network's blocks; 0: as genesis has it */
     uint64_t epoch_length;       /* likewise, in blocks */
@@ -75,21 +82,24 @@ struct testnet {
     bool upgrades;               /* its genesis is of version 1: set by testnet_configure */
     struct td_addr contract;     /* likewise, of its genesis; with */
     struct td_wei backing;       /* the sum of its balances */
-    uint64_t chain_id;
-    struct td_addr deployer; /* zero in a folder of release 0.1 */
+    uint64_t chain_id;           /* 0 before the network is made: the default */
+    struct td_addr deployer;     /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     bool validium, volition; /* at most one */
     bool pairing;            /* it is deployed with pairing proofs */
+    bool mock;               /* it settles without proofs: testnet/mock.h */
     bool raises;             /* to protocol version 3 */
     bool two_chains;
     struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
     uint32_t first_base_port;      /* likewise; not written down */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
-     * next six are of this start, and not written down. */
+     * next eight are of this start; only the first three are written down. */
     char l1[TESTNET_URL_BYTES];
     bool has_l1, proves;
     const char *prover_mode;
+    bool awaited;      /* `up` waits until the network can be used */
+    bool hurries;      /* until the contracts are there: testnet/l1_node.h */
     const char *queue; /* prover.queue; NULL: the default */
     uint64_t l1_chain_id;
     const char *l1_key; /* file with the deployer's key; NULL: a development account */
@@ -129,6 +139,9 @@ bool testnet_l1_is(const struct testnet *t, const char *node);
 bool testnet_owns_l1(const struct testnet *t);
 /* Whether nodes reach L1 through the gateway: with faults, or with a profile other than dev. */
 bool testnet_has_gateway(const struct testnet *t);
+
+/* "mock", "off", or the mode of its prover. */
+const char *testnet_prover(const struct testnet *t);
 
 /* DIR/nK, or DIR/nK/name unless `name` is NULL. */
 void testnet_path(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t node,

@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "l1/session/client.h"
 
 void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint32_t node,
                       uint32_t timeout_ms)
@@ -28,6 +29,21 @@ bool testnet_rpc_do(struct node_http_client *c, const char *method, const char *
     json_t *result = testnet_rpc_call(c, method, text);
     json_decref(result);
     return result != NULL;
+}
+
+bool testnet_rpc_open(struct node_l1_at *out, const char *url)
+{
+    char why[160];
+    return node_l1_rpc_new(&out->rpc, NULL, url, why) == TD_OK &&
+           l1_rpc_head(out->rpc, L1_LATEST, &out->head) == TD_OK;
+}
+
+bool testnet_rpc_view(const char *url, const struct td_addr *contract, struct l1_view view)
+{
+    struct node_l1_at at;
+    const bool read = testnet_rpc_open(&at, url) && node_l1_view(&at, contract, view) == TD_OK;
+    l1_rpc_free(at.rpc);
+    return read;
 }
 
 bool testnet_quantity(uint64_t *out, const json_t *v)

@@ -4,6 +4,7 @@
 #include <jansson.h>
 
 #include "common/http/client.h"
+#include "l1/calls/calls.h"
 #include "testnet/network.h"
 
 #define TESTNET_L1_TIMEOUT_MS 20000u
@@ -30,6 +31,12 @@ bool testnet_rpc_number(uint64_t *out, struct node_http_client *c, const char *m
  * borrowed objects of the reference returned, NULL where one is missing.  NULL with c->why. */
 json_t *testnet_rpc_batch(struct node_http_client *c, struct td_bytes text, json_t **answers,
                           uint32_t count);
+
+/* Connects to a node of either layer, at its newest block.  False if it does not answer.  The
+ * caller frees out->rpc whatever the result. */
+bool testnet_rpc_open(struct node_l1_at *out, const char *url);
+/* Calls one view there.  False if it reverts or the node does not answer. */
+bool testnet_rpc_view(const char *url, const struct td_addr *contract, struct l1_view view);
 
 /* "0x1f" of at most 64 bits. */
 bool testnet_quantity(uint64_t *out, const json_t *v);

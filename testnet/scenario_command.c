@@ -89,18 +89,16 @@ static void tell_network(struct told *t, const struct testnet *net, uint32_t nod
 static void tell_accounts(struct told *t, uint32_t account)
 {
     struct td_secp *secp = td_secp_new();
-    struct td_secp_key key;
-    struct td_addr addr;
     TD_ASSERT(secp != NULL);
-    testnet_dev_key(secp, &key, &addr, account);
-    td_secp_free(secp);
-    td_addr_print(t->address, &addr);
-    (void)snprintf(t->key, sizeof t->key, "0x%s", testnet_dev_key_text(account));
+    const struct testnet_account_text own = testnet_dev_account_text(secp, account);
+    (void)snprintf(t->address, sizeof t->address, "%s", own.address);
+    (void)snprintf(t->key, sizeof t->key, "%s", own.key);
     for (uint32_t i = 0; i < TESTNET_DEV_ACCOUNTS; i++) {
         const size_t len = strlen(t->keys);
-        (void)snprintf(t->keys + len, sizeof t->keys - len, "%s0x%s", i > 0 ? "," : "",
-                       testnet_dev_key_text(i));
+        const struct testnet_account_text each = testnet_dev_account_text(secp, i);
+        (void)snprintf(t->keys + len, sizeof t->keys - len, "%s%s", i > 0 ? "," : "", each.key);
     }
+    td_secp_free(secp);
 }
 
 /* PATH with this program's folder last, so that it hides none of the user's.  The caller frees it.

@@ -168,7 +168,7 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
 {
     if (prover != NULL && strcmp(prover, "cpu") != 0 && strcmp(prover, "cuda") != 0 &&
         strcmp(prover, "off") != 0)
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--prover: cuda, cpu or off");
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--prover: cuda, cpu, mock or off");
     if (t->queue != NULL &&
         (strncmp(t->queue, "postgres", 8) != 0 || strpbrk(t->queue, "\"\\\n") != NULL))
         return node_cli_fail(cli, err, NODE_EXIT_USAGE,
@@ -249,14 +249,11 @@ static int start(struct testnet *t, uint32_t service, const char *path, char *co
 {
     char log[NODE_PATH_BYTES];
     testnet_service_log(log, t, service);
-    const struct testnet_program p = {.path = path,
-                                      .argv = argv,
-                                      .log = log,
-                                      .bound = bound,
-                                      .nice = service == TESTNET_PROVER ? PROVER_NICE
-                                              : service == TESTNET_L1 || service == TESTNET_GATEWAY
-                                                  ? 0
-                                                  : SERVICE_NICE};
+    const bool urgent = service == TESTNET_L1 || service == TESTNET_GATEWAY ||
+                        (service == TESTNET_DEPLOY && t->hurries);
+    const int nice = urgent ? 0 : service == TESTNET_PROVER ? PROVER_NICE : SERVICE_NICE;
+    const struct testnet_program p = {
+        .path = path, .argv = argv, .log = log, .bound = bound, .nice = nice};
     return testnet_run_program(&t->services[service], &p);
 }
 
@@ -299,6 +296,8 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
     }
     if (t->pairing && !t->upgrades)
         argv[n++] = "--proofs=pairing";
+    if (t->hurries)
+        argv[n++] = TESTNET_HURRY_FLAG;
     if (t->upgrades) /* the deployer is the governor */
         argv[n++] = "--upgrade";
     for (uint32_t i = 0; i < testnet_keyed(t); i++) {
@@ -340,15 +339,21 @@ int testnet_prover_start(struct testnet *t, enum testnet_prover how, bool bound)
                : -1;
 }
 
-int testnet_services_start(struct testnet *t, bool bound)
+int testnet_deploy_start(struct testnet *t, bool bound)
 {
     char program[NODE_PATH_BYTES];
     if (!t->has_l1)
         return 0;
-    if (testnet_own_program(program, "") != 0 ||
-        (testnet_is_second(t) ? testnet_chains_create(t, GIFT, bound)
-                              : start_deploy(t, program, bound)) != 0 ||
-        testnet_committee_start(t, bound) != 0)
+    if (testnet_is_second(t))
+        return testnet_chains_create(t, GIFT, bound);
+    return testnet_own_program(program, "") == 0 ? start_deploy(t, program, bound) : -1;
+}
+
+int testnet_daemons_start(struct testnet *t, bool bound)
+{
+    if (!t->has_l1)
+        return 0;
+    if (testnet_committee_start(t, bound) != 0)
         return -1;
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (testnet_settle_start(t, i, bound) != 0)
@@ -356,4 +361,9 @@ int testnet_services_start(struct testnet *t, bool bound)
     return t->proves && !testnet_is_second(t)
                ? testnet_prover_start(t, TESTNET_PROVER_HONEST, bound)
                : 0;
+}
+
+int testnet_services_start(struct testnet *t, bool bound)
+{
+    return testnet_deploy_start(t, bound) == 0 ? testnet_daemons_start(t, bound) : -1;
 }

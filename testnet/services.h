@@ -27,6 +27,9 @@ int testnet_services_make(struct testnet *t, const struct node_cli *cli, FILE *e
 /* Before the nodes, and beside them.  0, or -1 with errno. */
 int testnet_l1_start(struct testnet *t, bool bound);
 int testnet_services_start(struct testnet *t, bool bound);
+/* The two halves of the latter: what deploys the contracts, and what runs on. */
+int testnet_deploy_start(struct testnet *t, bool bound);
+int testnet_daemons_start(struct testnet *t, bool bound);
 /* One of them again. */
 int testnet_settle_start(struct testnet *t, uint32_t node, bool bound);
 enum testnet_prover { TESTNET_PROVER_HONEST, TESTNET_PROVER_STARVED, TESTNET_PROVER_LIES };

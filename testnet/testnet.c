@@ -13,6 +13,7 @@ static const struct {
 } COMMANDS[] = {
     {"up", testnet_up, "start a network, or the one of the folder again; Ctrl-C stops it"},
     {"down", testnet_down, "stop it from another terminal"},
+    {"status", testnet_status, "its addresses, contracts and accounts; --json for scripts"},
     {"ps", testnet_ps, "its processes and heights"},
     {"logs", testnet_logs, "what a node wrote, or what serves L1: logs N [-f]"},
     {"load", testnet_load_run, "send transfers at a rate and time their way into blocks"},

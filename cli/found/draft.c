@@ -134,7 +134,8 @@ static void add_csv(struct adding *a, const char *path, struct td_bytes text)
                             path);
 }
 
-static int add_accounts(const struct node_draft *d, struct node_checked *c, struct td_bytes csv)
+int node_draft_merge_accounts(const struct node_draft *d, struct node_checked *c,
+                              struct td_bytes csv)
 {
     struct node_genesis *g = &c->genesis;
     const uint64_t most = g->account_count + d->cli->word_count + csv.len / TD_ADDR_TEXT_BYTES + 1u;
@@ -143,7 +144,8 @@ static int add_accounts(const struct node_draft *d, struct node_checked *c, stru
     a.accounts = malloc(a.cap * sizeof *a.accounts);
     if (a.accounts == NULL)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "no memory for the accounts");
-    memcpy(a.accounts, g->accounts, a.count * sizeof *a.accounts);
+    if (a.count > 0)
+        memcpy(a.accounts, g->accounts, a.count * sizeof *a.accounts);
     for (size_t i = 0; i < d->cli->word_count; i += 2)
         add_account(&a, "", d->cli->words[i], d->cli->words[i + 1u]);
     if (d->csv != NULL)
@@ -156,9 +158,7 @@ static int add_accounts(const struct node_draft *d, struct node_checked *c, stru
                       a.first_dust, a.dust_count);
     g->accounts = a.accounts;
     g->account_count = a.count;
-    const int code = save_unless_refused(d, c);
-    free(a.accounts);
-    return code;
+    return NODE_EXIT_OK;
 }
 
 int node_draft_add_accounts(const struct node_draft *d)
@@ -182,7 +182,11 @@ int node_draft_add_accounts(const struct node_draft *d)
                              "with tandem chain create --deposit AMOUNT --for LIST",
                              d->path);
     if (code == NODE_EXIT_OK)
-        code = add_accounts(d, c, csv);
+        code = node_draft_merge_accounts(d, c, csv);
+    if (code == NODE_EXIT_OK) {
+        code = save_unless_refused(d, c);
+        free(c->genesis.accounts);
+    }
     node_checked_free(c);
     free(file);
     return code;

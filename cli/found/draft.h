@@ -9,6 +9,7 @@
  * Each function returns an exit code, has complained on `err`, and describes the chain on `out`. */
 #pragma once
 
+#include "cli/found/check.h"
 #include "home/options.h"
 
 /* The flags of `tandem genesis`, NULL or false when not given.  Its words are in cli->words. */
@@ -26,6 +27,11 @@ struct node_draft {
 int node_draft_new(const struct node_draft *d);
 /* Words: ADDRESS AMOUNT, repeated. */
 int node_draft_add_accounts(const struct node_draft *d);
+/* The part of that which needs no file: adds the words' accounts, and those of `csv`, which is the
+ * text of d->csv after td_text_begin.  Mistakes go to c->report.  After NODE_EXIT_OK the caller
+ * frees c->genesis.accounts, which are not sorted and may repeat. */
+int node_draft_merge_accounts(const struct node_draft *d, struct node_checked *c,
+                              struct td_bytes csv);
 /* Words: files of cli/found/registration.h.  A validator that is there already is updated. */
 int node_draft_add_validators(const struct node_draft *d);
 /* Fails for all but warnings.  Changes nothing. */

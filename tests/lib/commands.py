@@ -3,7 +3,7 @@ import json
 
 from tests.lib import abi
 from tests.lib.paths import secret
-from tests.lib.process import Process
+from tests.lib.process import Process, run
 from tests.lib.waiting import PATIENCE_S
 from tests.lib.wallet import Key, cast
 
@@ -36,12 +36,18 @@ class Account:
         self.net, self.key, self.address = net, key, Key(key).address
         self.file, self.home = secret(net.folder / f"key{name}", key[2:] + "\n"), net.folder / f"user{name}"
 
+    def flags(self):
+        return "--sender", self.file, "--home", self.home, "--l1", self.net.l1, "--rpc", self.net.l2, "--json"
+
     def start(self, *words) -> Command:
-        return self.net.start(*words, "--sender", self.file, "--home", self.home, "--l1", self.net.l1,
-                              "--rpc", self.net.l2, "--json")
+        return self.net.start(*words, *self.flags())
 
     def run(self, *words, code=0):
         return self.start(*words).result(code)
+
+    def unhurried(self, *words):
+        """As run(), while L1 keeps its own pace."""
+        return run(self.net.tandem, *words, *self.flags()).json()
 
     def cast(self, rpc, *words) -> str:
         """`cast send`, on L1 at the node's price: after empty blocks cast would tip one wei, less than geth takes."""

@@ -70,6 +70,15 @@ class Network(contextlib.ExitStack, Settlement):
         self.keys = re.findall(r"key (0x\w{64})", screen)
         return screen
 
+    def up_for_scripts(self, *options):
+        """On ports of its own choice, which become this object's, until it can be used. Returns the JSON."""
+        self.callback(self.testnet, "down", code=None)
+        said = self.testnet("up", "--detach", "--base-port", 0, "--json", *options).json()
+        self.base, self.ops = int(said["rpc"].rsplit(":", 1)[1]), said["dashboard"]
+        self.l1, self.l2 = local_l1(None, self.base), self.rpc(0)
+        self.keys = [account["privateKey"] for account in said["accounts"]]
+        return said
+
     def up_with_l1(self, *options, waits=False):
         """With faults, and a batch for each epoch."""
         build_contracts(self.tandem)  # not while blocks are made, which would all have to be proven
@@ -289,7 +298,7 @@ class Network(contextlib.ExitStack, Settlement):
     def progress(self) -> str:
         said = self.settling()
         proving = said.get("proving") or {}
-        parts = [f"finalized {self.reached('finalized')}", proving.get("stage"), said.get("waits")]
+        parts = [f"settled {self.reached('finalized')}", proving.get("stage"), said.get("waits")]
         if proving.get("segments", {}).get("total"):
             parts.append("{done} of {total} segments".format(**proving["segments"]))
         if proving.get("secondsLeft", 0) > 0:

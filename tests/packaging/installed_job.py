@@ -51,7 +51,7 @@ class InstalledJob(unittest.TestCase):
             self.assertTrue(shown(r"fetching anvil [\d.]+ with npm into .*/\.cache/tandem/"))
             run(*tandem, "testnet", "load", "--tps", 4, "--seconds", 2, cwd=cwd, env=environment)
             height = transactions_end(Client(f"http://127.0.0.1:{port}"))
-            until("on L1", lambda: any(int(block) >= height for block in shown(r"on L1 (\d+)")), PATIENCE_S)
+            until("on L1", lambda: any(int(block) >= height for block in shown(r"· proven (\d+)")), PATIENCE_S)
             print(f"block {height} on L1 after {time.monotonic() - began:.0f} s", flush=True)
             print(run(*tandem, "l1", "status", "--home", ".testnet/n0", cwd=cwd, env=environment).stdout, flush=True)
         finally:

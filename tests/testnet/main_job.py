@@ -46,14 +46,14 @@ class MainJob(unittest.TestCase):
                           *(["--queue", SERVER.queue] if SERVER else []))
         keys = cls.net.keys
         print(f"first final block after {time.monotonic() - began:.1f} s")
-        # By a wallet, since the contracts are not on L1 yet: it must be in the first batch.
+        # By a wallet, since the contracts may not be on L1 yet: it must be in the first batch.
         cls.withdrawal = cast("send", SYSTEM_BRIDGE, "withdraw(address)", RECIPIENT, "--value", "2ether",
                               "--private-key", keys[2], "-r", cls.l2, "--async")
         cls.sent = [cls.withdrawal, cast("send", TO, "--value", 3, "--private-key", keys[0], "-r", cls.l2, "--async"),
                     run("node", "multicall.mjs", cls.l2, keys[1], SEGMENT_UNITS_MAX, cwd=WALLETS).json()["hash"]]
         cls.receipts = receipts = [cls.l2.receipt(tx) for tx in cls.sent]
         cls.height = max(int(receipt["blockNumber"], 16) for receipt in receipts)
-        for stage in ("committed", "proven", "on L1", "finalized"):
+        for stage in ("committed", "proven", "settled"):
             cls.wait_for(stage)
             print(f"block {cls.height} {stage} after {time.monotonic() - began:.0f} s", flush=True)
         until("n0 has heard of it", lambda: min(cls.status()["finalized"], cls.status()["l1"]["final_block"]) >= cls.height)

@@ -40,10 +40,9 @@ test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
 test('testnet-exchange', find_program('python3'), args: [files('exchange.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 1200, env: test_env)
-# The contracts take minutes to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
-  args: [files('l1_build.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 1200, priority: 1, env: test_env)
+  args: [files('l1_build.py'), tandem], depends: guest_default,
+  suite: ['e2e', 'testnet'], timeout: 120, env: test_env)
 # It mostly waits for blocks, so it runs beside other tests.
 test('testnet-old-folder', find_program('python3'),
   args: [files('old_folder.py'), tandem],
@@ -54,6 +53,9 @@ test('testnet-l1-gateway', find_program('python3'),
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
+# It mostly waits for the delay between a proof and its settlement.
+test('testnet-mock', find_program('python3'), args: [files('mock_proofs.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 600, priority: 1, env: test_env)
 test('testnet-given-l1', find_program('python3'), args: [files('given_l1.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
 test('testnet-geth-imitations', find_program('python3'), args: [files('geth_imitations.py'), tandem],

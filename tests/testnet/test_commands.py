@@ -8,11 +8,12 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted
-from tests.lib.paths import scratch
+from tests.lib.paths import ROOT, scratch
 from tests.lib.ports import free_base
 from tests.lib.process import run
 
 BINARY = sys.argv.pop()
+SOMEBODY = "0x" + "11" * 20
 
 
 class Commands(unittest.TestCase):
@@ -27,6 +28,8 @@ class Commands(unittest.TestCase):
     def test_mistakes_are_64(self):
         for words in ([], ["pu"], ["up", "-n", "0"], ["up", "-n", "65"], ["up", "-n", "4", "--follower", "61"],
                       ["up", "--base-port", "43000"], ["up", "--block-interval", "-1"], ["up", "x"], ["up", "-n"],
+                      ["up", "--chain-id", "0"], ["up", "--chain-id", "0x10"], ["up", "--chain-id", 2**63],
+                      ["up", "--accounts", "9"], ["up", "--accounts", "1001"], ["up", "--prover", "fake"],
                       ["up", "--prover-memory", "2"], ["up", "--l1-profile", "moon"],
                       ["up", "--l1-profile", "glamsterdam", "--l1", "anvil"], ["up", "--l1-profile", "mainnet", "--l1", "off"],
                       ["load"], ["load", "--tps", "0"], ["load", "--tps", "100000", "--seconds", "101"], ["logs"]):
@@ -43,7 +46,7 @@ class Commands(unittest.TestCase):
 
     def test_no_network(self):
         self.tandem(0, "down", text="no network in " + str(self.dir))
-        for words in (["ps"], ["logs", "0"], ["report"], ["load", "--tps", "1"]):
+        for words in (["ps"], ["status"], ["logs", "0"], ["report"], ["load", "--tps", "1"]):
             self.tandem(66, *words, text="tandem testnet up")
 
     def test_damaged_state(self):
@@ -52,14 +55,56 @@ class Commands(unittest.TestCase):
         for words in (["ps"], ["down"], ["up"]):
             self.tandem(78, *words, text="--fresh")
 
-    def test_a_network_keeps_its_l1(self):
-        self.dir.mkdir()
+    def describe(self, **members):
+        """A stopped network, without its homes."""
+        self.dir.mkdir(exist_ok=True)
         none = {"pid": 0, "start": 0}
         (self.dir / "testnet.json").write_text(json.dumps({
             "version": 1, "validators": 4, "followers": 0, "basePort": free_base(), "intervalMs": 1000, "supervisor": none,
-            "processes": [none] * 4, "l1": "hardhat", "l1Profile": "glamsterdam"}))
+            "processes": [none] * 4} | members))
+
+    def test_a_network_keeps_its_l1(self):
+        self.describe(l1="hardhat", l1Profile="glamsterdam")
         self.tandem(78, "up", "--l1-profile", "mainnet", text="with the L1 profile glamsterdam")
         self.tandem(78, "up", text="Hardhat keeps no chain")
+
+    def test_mock_proofs_need_the_networks_own_l1(self):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            url = f"http://127.0.0.1:{server.getsockname()[1]}"
+            for l1 in (url, "geth", "off"):
+                self.tandem(64, "up", "--prover", "mock", "--l1", l1, text="an L1 that this command starts")
+            self.tandem(78, "up", "--prover", "mock", "-n", 3, text="starts with four validators")
+            self.assertFalse(self.dir.exists())
+            self.describe(l1="anvil", prover="mock")
+            self.tandem(64, "up", "--l1", url, text="an L1 that this command starts")
+
+    def test_a_network_keeps_its_kind_of_proofs(self):
+        for members in ({}, {"prover": "off"}, {"prover": "cpu"}):
+            self.describe(l1="anvil", **members)
+            self.tandem(78, "up", "--prover", "mock", text="with real proofs")
+        self.describe(l1="anvil", prover="mock")
+        for prover in ("cpu", "cuda", "off"):
+            self.tandem(78, "up", "--prover", prover, text="with mock proofs")
+        self.describe(l1="anvil", prover="mok")
+        self.tandem(78, "up", text="cannot be read")
+
+    def test_a_bad_file_leaves_nothing_behind(self):
+        path = self.dir.with_name("input")
+        up = "up", "--l1", "off", "--base-port", 0
+        for flag in ("--alloc", "--genesis"):
+            self.tandem(66, *up, flag, path, text="No such file")
+        for flag, content, why in (("--alloc", "", "no rows"), ("--alloc", f"{SOMEBODY},1ether\n0x12,1ether\n", "input:2"),
+                                   ("--alloc", f"{SOMEBODY},1ether\n{SOMEBODY},2ether\n", SOMEBODY),
+                                   ("--genesis", '{"alloc":{}}', "chainId: missing")):
+            path.write_text(content)
+            self.tandem(78, *up, flag, path, text=why)
+        self.tandem(78, *up, "--genesis", ROOT / "tests/cli/inputs/genesis-one-validator-with-l1.json",
+                    text="of protocol version 1")
+        self.assertFalse(self.dir.exists())
+        path.unlink()
+        run(BINARY, "genesis", "new", "--profile", "development", "--no-l1", "--genesis", path, "validatorsMax=4")
+        self.tandem(78, *up, "--genesis", path, "-n", 5, text="validators")
+        self.assertEqual(list(self.dir.iterdir()), [])
 
     def test_port_in_use_names_the_holder(self):
         base = free_base()

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "chain/genesis/genesis.h"
 #include "testnet/accounts.h"
 #include "testnet/network.h"
 #include "testnet/process.h"
@@ -39,6 +40,19 @@ Test(accounts, are_those_of_the_phrase)
     cr_expect_not(td_addr_eq(&addr, &other));
     testnet_load_key(secp, &key, &other, 0);
     cr_expect(td_addr_eq(&addr, &other));
+    td_secp_free(secp);
+}
+
+Test(accounts, go_on_as_hardhat_s_do)
+{
+    struct td_secp *secp = td_secp_new();
+    struct td_secp_key key;
+    struct td_addr addr;
+    for (uint32_t i = TESTNET_DEV_ACCOUNTS; i < NODE_GENESIS_PUBLISHED; i++) {
+        const struct td_addr known = node_genesis_published(i);
+        testnet_dev_key(secp, &key, &addr, i);
+        cr_expect(td_addr_eq(&addr, &known), "account %u", i);
+    }
     td_secp_free(secp);
 }
 

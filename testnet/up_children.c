@@ -1,0 +1,106 @@
+/* The signals of `tandem testnet up`, and what it says when one of its processes has ended. */
+#define _POSIX_C_SOURCE 200809L
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/exit_codes.h"
+#include "testnet/process.h"
+#include "testnet/services.h"
+#include "testnet/up_internal.h"
+
+#define LOG_LINES 5u
+
+int up_catch_signals(struct up *u)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGCHLD);
+    if (sigprocmask(SIG_BLOCK, &set, NULL) == 0)
+        u->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+    return u->signals >= 0
+               ? NODE_EXIT_OK
+               : node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "signals: %s", strerror(errno));
+}
+
+/* Say which nodes ended, once each. */
+static void reap(struct up *u)
+{
+    char text[64], log[NODE_PATH_BYTES];
+    int status;
+    for (uint32_t i = 0; i < testnet_count(&u->net); i++) {
+        pid_t pid = u->net.nodes[i].pid;
+        if (u->reaped[i] || pid <= 0 || waitpid(pid, &status, WNOHANG) != pid)
+            continue;
+        u->reaped[i] = true;
+        u->living--;
+        if (u->stop)
+            continue;
+        testnet_end_text(text, status);
+        testnet_path(log, &u->net, i, "log");
+        fprintf(u->err, "%s✗ n%" PRIu32 " ended: %s; its log (%s):\n",
+                u->terminal ? "\r\033[J" : "", i, text, log);
+        testnet_tail(u->err, log, LOG_LINES, "    ");
+    }
+}
+
+/* And of what runs beside them; the contracts' deployment may end. */
+static void reap_services(struct up *u)
+{
+    char text[64], name[TESTNET_SERVICE_NAME_BYTES], log[NODE_PATH_BYTES];
+    int status;
+    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++) {
+        pid_t pid = u->net.services[i].pid;
+        if (u->service_reaped[i] || pid <= 0 || waitpid(pid, &status, WNOHANG) != pid)
+            continue;
+        u->service_reaped[i] = true;
+        u->deploy_failed = u->deploy_failed || (i == TESTNET_DEPLOY && status != 0);
+        if (u->stop || (i == TESTNET_DEPLOY && status == 0))
+            continue;
+        testnet_end_text(text, status);
+        testnet_service_name(name, i);
+        testnet_service_log(log, &u->net, i);
+        fprintf(u->err, "%s✗ %s ended: %s; its log (%s):\n", u->terminal ? "\r\033[J" : "", name,
+                text, log);
+        testnet_tail(u->err, log, LOG_LINES, "    ");
+    }
+}
+
+void up_follow_faults(struct up *u)
+{
+    struct testnet now = u->net;
+    if (testnet_load(&now) != TD_OK || testnet_count(&now) != testnet_count(&u->net))
+        return;
+    reap(u);
+    for (uint32_t i = 0; i < testnet_count(&now); i++) {
+        if (now.nodes[i].pid == u->net.nodes[i].pid)
+            continue;
+        u->living += u->reaped[i] ? 1 : 0;
+        u->reaped[i] = false;
+        u->net.nodes[i] = now.nodes[i];
+    }
+    reap_services(u);
+    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++)
+        if (now.services[i].pid != 0)
+            u->net.services[i] = now.services[i];
+}
+
+void up_wait_signals(struct up *u, int timeout_ms)
+{
+    struct pollfd p = {.fd = u->signals, .events = POLLIN};
+    struct signalfd_siginfo info;
+    (void)poll(&p, 1, timeout_ms);
+    while (read(u->signals, &info, sizeof info) == (ssize_t)sizeof info)
+        if (info.ssi_signo != (uint32_t)SIGCHLD)
+            u->stop = true;
+    reap(u);
+    reap_services(u);
+}
