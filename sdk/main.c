@@ -1,19 +1,21 @@
-/* A counter. */
-#include "tandem.h"
+/* A counter.  `make` generates the header from counter.idl. */
+#include "generated/counter.h"
+
+enum { NUMBER }; /* storage slots */
+
+u256 counter_on_number(void)
+{
+    return EVM(SLOAD, u256_of(NUMBER));
+}
+
+void counter_on_increment(void)
+{
+    const u256 next = EVM(ADD, counter_on_number(), u256_of(1));
+    tandem_debug("the number is now %s\n", tandem_decimal(next));
+    EVM(SSTORE, u256_of(NUMBER), next);
+}
 
 void tandem_main(bool constructor)
 {
-    const u256 slot = u256_of(0);
-    tandem_require(EVM_TEST(ISZERO, EVM_GET(CALLVALUE)), "no ether");
-    if (constructor)
-        return;
-    switch (abi_selector()) {
-    case 0xd09de08a: /* increment() */
-        EVM(SSTORE, slot, EVM(ADD, EVM(SLOAD, slot), u256_of(1)));
-        return;
-    case 0x8381f58a: /* number() */
-        abi_return(EVM(SLOAD, slot));
-    default:
-        tandem_fail("no such function");
-    }
+    counter_dispatch(constructor);
 }

@@ -1,23 +1,25 @@
-//! A counter.
+//! A counter. `make` generates the module from counter.idl.
 #![no_std]
 
-pub mod tandem;
-use tandem::{abi_return, evm, selector, Op, U256};
+use tandem::{debug, storage::Slot, U256};
 
-const INCREMENT: u32 = 0xd09de08a; // increment()
-const NUMBER: u32 = 0x8381f58a; // number()
+#[path = "generated/counter.rs"]
+mod counter;
 
-#[no_mangle]
-pub extern "C" fn tandem_main(constructor: bool) {
-    let slot = U256::from(0);
-    assert!(evm(Op::CALLVALUE, []) == U256::from(0));
-    match selector() {
-        _ if constructor => {}
-        INCREMENT => {
-            let next = evm(Op::ADD, [evm(Op::SLOAD, [slot]), U256::from(1)]);
-            evm(Op::SSTORE, [slot, next]);
-        }
-        NUMBER => abi_return(evm(Op::SLOAD, [slot])),
-        _ => panic!(),
+const NUMBER: Slot<U256> = Slot::at(0);
+
+struct Counter;
+
+impl counter::Program for Counter {
+    fn number() -> U256 {
+        NUMBER.get()
+    }
+
+    fn increment() {
+        let next = NUMBER.get() + U256::ONE;
+        debug!("the number is now {next}");
+        NUMBER.set(next);
     }
 }
+
+tandem::entry!(counter::dispatch::<Counter>);

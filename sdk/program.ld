@@ -1,4 +1,5 @@
-/* A program's memory: stack, data, zeros, heap.  The stack lies lowest, so that an overflow faults. */
+/* A program's memory: stack, thread-local data, other data, zeros, heap.
+ * The stack lies lowest, so that an overflow faults. */
 OUTPUT_ARCH(riscv)
 ENTRY(_start)
 
@@ -11,11 +12,17 @@ PHDRS
 SECTIONS
 {
     PROVIDE(__stack_bytes = 6144);
-    PROVIDE(__heap_bytes = 0);
     . = ALIGN(0x00010000 + __stack_bytes, 16);
-    __stack_top = .;
+    .tdata : { *(.tdata .tdata.*) } :data
+    .tbss : { *(.tbss .tbss.* .tcommon) } :data
+    . = ADDR(.tbss) + SIZEOF(.tbss); /* the linker reserves no room for this one */
+    __stack_top = SIZEOF(.tdata) > 0 ? ADDR(.tdata) : ADDR(.tbss);
+    PROVIDE(__global_pointer$ = __stack_top);
     .data : { *(.rodata .rodata.* .srodata .srodata.* .data .data.* .sdata .sdata.*) } :data
     .bss (NOLOAD) : {
+        /* runtime.c's counter is here unless the program never allocates. */
+        *(.bss.tandem_heap)
+        PROVIDE(__heap_bytes = ABSOLUTE(ABSOLUTE(.) > ADDR(.bss) ? 16384 : 0));
         *(.sbss .sbss.* .bss .bss.* COMMON)
         . = ALIGN(16);
         tandem_heap_start = .;

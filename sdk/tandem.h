@@ -1,14 +1,15 @@
 /* Host calls, ABI words and storage slots for a native program of Tandem.
  *
- * There is no libc but the four functions below, and no __int128.  Memory begins anew in each call.
- * Unlike in the EVM, other calls can arrive while the constructor runs. */
+ * Memory begins anew in each call.  Unlike in the EVM, other calls can arrive while the constructor
+ * runs.  The four functions of <string.h> below need no libc. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* The program defines it.  It takes ether unless it checks CALLVALUE. */
+/* The program defines it, usually as a call of the dispatch that is generated from its description.
+ * Without that, it takes ether unless it checks CALLVALUE. */
 void tandem_main(bool constructor);
 
 void *memcpy(void *to, const void *from, size_t len);
@@ -17,8 +18,29 @@ void *memset(void *to, int byte, size_t len);
 int memcmp(const void *a, const void *b, size_t len);
 /* Zeros, aligned to 16, until the call ends.  Reverts if the Makefile's HEAP is used up. */
 void *tandem_alloc(size_t len);
+/* Gives back a block of tandem_alloc and all later ones.  No malloc may have come in between. */
+void tandem_release(void *block);
 /* Reverts with Solidity's Error(string), of up to 128 bytes. */
 _Noreturn void tandem_fail(const char *reason);
+
+/* Like printf, for `tandem program run debug.elf`; it needs the libc.  In the program that is
+ * deployed it is nothing, and its arguments are not evaluated. */
+#ifdef TANDEM_DEBUG
+#define tandem_debug(...) ((void)tandem_printf(__VA_ARGS__))
+#else
+#define tandem_debug(...) ((void)sizeof tandem_printf(__VA_ARGS__))
+#endif
+__attribute__((format(printf, 1, 2))) int tandem_printf(const char *format, ...);
+/* Shows text in `tandem program run`, in any build.  On a chain it only costs gas. */
+void tandem_print(const char *text, size_t len);
+
+/* A line of the source, as the compiler's check of divisions records it. */
+struct tandem_place {
+    const char *file;
+    uint32_t line;
+};
+/* Prints the place, and faults. */
+_Noreturn void tandem_division_by_zero(const struct tandem_place *at);
 
 #define TANDEM_INLINE static inline __attribute__((always_inline))
 
@@ -123,13 +145,30 @@ TANDEM_INLINE u256 evm_get(enum evm_opcode opcode)
 /* One whose result is true or false: EVM_TEST(LT, a, b). */
 #define EVM_TEST(...) (EVM(__VA_ARGS__).limbs[0] != 0)
 
+/* Quotient and remainder of two u256.  Like / and %, they fault on zero, where DIV and MOD give 0.
+ */
+#define tandem_divide(a, b) EVM(DIV, a, tandem_divisor(b, __FILE__, __LINE__))
+#define tandem_remainder(a, b) EVM(MOD, a, tandem_divisor(b, __FILE__, __LINE__))
+
+TANDEM_INLINE u256 tandem_divisor(u256 x, const char *file, uint32_t line)
+{
+    if (u256_fits(x, 0))
+        tandem_division_by_zero(&(struct tandem_place){file, line});
+    return x;
+}
+
+/* Its decimal digits as a string, which lasts until the end of the enclosing block. */
+#define tandem_decimal(x) tandem_decimal_in((char[79]){0}, x)
+const char *tandem_decimal_in(char text[79], u256 x);
+
 /* ---- Solidity's ABI and storage layout */
 
 TANDEM_INLINE void abi_put(uint8_t out[32], u256 x)
 {
+    volatile uint8_t *bytes = out; /* or gcc merges the stores, with thrice the instructions */
 #pragma GCC unroll 32
     for (int i = 0; i < 32; i++)
-        out[31 - i] = (uint8_t)(x.limbs[i / 4] >> i % 4 * 8);
+        bytes[31 - i] = (uint8_t)(x.limbs[i / 4] >> i % 4 * 8);
 }
 
 static inline uint32_t abi_calldata_size(void)

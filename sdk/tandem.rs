@@ -1,4 +1,5 @@
-//! Host calls, ABI words and storage slots for a native program of Tandem. A panic reverts with its line.
+//! Host calls and the panic handler. The crate in `tandem/` is built on this file, and a program that needs nothing
+//! else can use it alone, as `mod tandem;`.
 
 /// A word of the EVM, lowest limb first.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -84,17 +85,40 @@ pub fn abi_return(word: U256) -> ! {
     }
 }
 
-/// Reverts with Solidity's `Error("panic at FILE:LINE")`. Formatting the message would double a small program.
+/// Of Solidity's `Error(string)`.
+pub(crate) const ERROR_SELECTOR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
+
+/// Prints a line in `tandem program run debug.elf`, and does nothing in the program that is deployed.
+#[inline(always)]
+pub fn print_line(line: core::fmt::Arguments) {
+    extern "C" {
+        fn tandem_print(text: *const u8, len: usize);
+    }
+    struct Console;
+    impl core::fmt::Write for Console {
+        fn write_str(&mut self, text: &str) -> core::fmt::Result {
+            unsafe { tandem_print(text.as_ptr(), text.len()) };
+            Ok(())
+        }
+    }
+    if cfg!(feature = "debug") {
+        let _ = core::fmt::write(&mut Console, format_args!("{line}\n"));
+    }
+}
+
+/// Reverts with Solidity's `Error("panic at FILE:LINE")`. Formatting the message would double a small program, so
+/// only debug.elf prints it.
 #[panic_handler]
 fn panic(info: &core::panic::PanicInfo) -> ! {
     const TEXT: usize = 68; // behind the selector, the offset and the length
+    print_line(format_args!("{info}"));
     let (file, line) = info.location().map_or(("", 0), |at| (at.file(), at.line()));
     let name = file.as_bytes().rsplit(|&byte| byte == b'/').next().unwrap_or(&[]);
     let leading = (0..10).rev().map(|n| line / 10u32.pow(n)).filter(|&part| part > 0);
     let digits = leading.map(|part| b'0' + (part % 10) as u8);
     let text = b"panic at ".iter().chain(name.iter().take(32)).chain(b":").copied().chain(digits);
     let mut error = [0u8; TEXT + 64];
-    error[..4].copy_from_slice(&[0x08, 0xc3, 0x79, 0xa0]);
+    error[..4].copy_from_slice(&ERROR_SELECTOR);
     error[35] = 32;
     error[TEXT - 1] = error[TEXT..].iter_mut().zip(text).map(|(to, byte)| *to = byte).count() as u8;
     loop {

@@ -6,8 +6,9 @@ cd "$(dirname "$0")/.."
 packages=(cuda-{nvcc-tools,nvcc-impl,cudart-dev,cuobjdump}'=13.2' {rust,rust-src}'=1.95.0')
 target=riscv32im-unknown-none-elf
 prefix=$PWD/build-tools/conda
+installed="${packages[*]} alloc"
 
-[ "$(cat "$prefix/installed" 2>/dev/null)" != "${packages[*]}" ] || exit 0
+[ "$(cat "$prefix/installed" 2>/dev/null)" != "$installed" ] || exit 0
 if ! command -v micromamba >/dev/null; then
     echo "nvcc and Rust come from conda-forge: install micromamba, then run the command again" >&2
     exit 69
@@ -16,7 +17,7 @@ echo "installing ${packages[*]} into build-tools/conda"
 rm -rf "$prefix"
 micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "${packages[@]}"
 
-# conda-forge has no library for this target.  A program needs two crates, which use unstable features.
+# conda-forge has no library for this target.  A program needs three crates, which use unstable features.
 sources=$prefix/lib/rustlib/src/rust/library
 compile() {
     RUSTC_BOOTSTRAP=1 "$prefix/bin/rustc" --edition 2024 --target "$target" --crate-type rlib -O --cap-lints allow \
@@ -25,6 +26,7 @@ compile() {
 compile core "$sources/core/src/lib.rs"
 compile compiler_builtins --cfg 'feature="compiler-builtins"' --cfg 'feature="mem"' \
     "$sources/compiler-builtins/compiler-builtins/src/lib.rs"
+compile alloc "$sources/alloc/src/lib.rs"
 
 touch meson.build # so that an existing build folder looks for nvcc again
-echo "${packages[*]}" >"$prefix/installed"
+echo "$installed" >"$prefix/installed"

@@ -4,5 +4,6 @@ cli_devtools_lib = static_library('cli_devtools',
   'blockcheck.c', 'blockfile.c', 'exec.c', 'exec_block.c', 'exec_block_print.c', 'exec_statetest.c', 'guest.c',
   'ordering.c', 'ordering_client.c', 'ordering_node.c', 'ordering_pool.c', 'sample.c', 'statetest.c', 'trace.c',
   'world.c', 'program.c', 'program_pack.c', 'program_try.c',
+  'idl.c', 'idl_c.c', 'idl_rust.c', 'idl_solidity.c',
   include_directories: root, dependencies: cli_devtools_deps, c_args: fuzz_quiet_args)
 cli_devtools = declare_dependency(link_with: cli_devtools_lib, dependencies: cli_devtools_deps)

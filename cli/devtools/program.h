@@ -23,6 +23,7 @@ TD_MUST_CHECK bool node_program_pack(struct node_packed *out, struct td_bytes el
 /* ---- program_try.c */
 
 /* Creates the program in an empty state, and calls it with each of cli->words behind the first,
- * which is its ELF file.  `arguments` are the constructor's, in hex.  An exit code. */
+ * which is its ELF file.  `arguments` are the constructor's, in hex, and each call carries
+ * `wei`, in decimal.  An exit code. */
 int node_program_try(const struct node_cli *cli, FILE *out, FILE *err, struct node_packed *packed,
-                     const char *arguments);
+                     const char *arguments, const char *wei);

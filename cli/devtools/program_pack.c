@@ -10,6 +10,9 @@
 
 #define NOP 0x13u
 #define UNIMP 0xc0001073u /* what compilers put where control never arrives */
+#define MV_GP_SP 0x00010193u
+#define START_WORDS 3u /* sdk/start.S has that instruction among so many */
+#define REG_GP 3u
 #define SYMBOLS_SHOWN 3u
 #define REFUSE(out, ...) (snprintf((out)->text, sizeof(out)->text, __VA_ARGS__), false)
 
@@ -48,12 +51,25 @@ static const char *refusal_of(uint32_t word)
                                     : "is not of RV32IM";
 }
 
+/* Compilers and picolibc find thread-local variables, such as errno, by reading tp. */
+static uint32_t with_gp_for_tp(uint32_t word)
+{
+    struct rv32_insn is;
+    rv32_decode(&is, word);
+    return word ^ (is.rs1 == EXEC_REG_TP ? (EXEC_REG_TP ^ REG_GP) << 15 : 0) ^
+           (is.rs2 == EXEC_REG_TP ? (EXEC_REG_TP ^ REG_GP) << 20 : 0);
+}
+
 static bool check_text(struct node_packed *out, const struct rv32_program *p)
 {
+    bool sets_gp = false;
     for (uint32_t i = 0, pc = EXEC_PROGRAM_TEXT; i < p->text_words; i++, pc += 4u) {
         uint8_t *at = out->code + EXEC_PROGRAM_HEADER_BYTES + (size_t)4 * i;
         if ((elf_u32(at) & 0x607fu) == 0x0f) /* a fence: there is nothing to order */
             memcpy(at, &(uint32_t){NOP}, 4);
+        sets_gp = sets_gp || (i < START_WORDS && elf_u32(at) == MV_GP_SP);
+        if (sets_gp)
+            memcpy(at, &(uint32_t){with_gp_for_tp(elf_u32(at))}, 4);
         const char *why = refusal_of(elf_u32(at)), *name = "the text";
         struct rv32_sized_symbol s;
         for (uint32_t k = 0; why != NULL && rv32_symbol_at(&s, p, k); k++)
@@ -61,7 +77,8 @@ static bool check_text(struct node_packed *out, const struct rv32_program *p)
         if (why != NULL)
             return REFUSE(out,
                           "the instruction at 0x%08" PRIx32
-                          " in %.80s %s\nCompile for rv32im, without thread-local variables",
+                          " in %.80s %s\nCompile for rv32im; thread-local variables need start.S "
+                          "and program.ld of a new project",
                           pc, name, why);
     }
     return true;

@@ -9,20 +9,51 @@
 #include "base/core/hex.h"
 #include "base/host/escape.h"
 #include "base/host/mem.h"
+#include "base/host/text.h"
 #include "chain/genesis/genesis.h"
 #include "cli/devtools/program.h"
 #include "cli/devtools/world.h"
 #include "common/exit_codes.h"
 #include "executor/block.h"
+#include "executor/evm/opcodes.h"
 #include "executor/program/format.h"
 #include "node/rpc/revert.h"
+
+/* sdk/runtime.c prints by the host call ADDMOD, with this mark, an address and a length. */
+#define PRINT_MARK UINT64_C(0x746e697270206474)
 
 struct trying {
     const struct node_cli *cli;
     FILE *out, *err;
     struct exec_vm vm;
     struct exec_message msg;
+    char line[1024]; /* what the program has printed since its last line ended */
+    size_t line_len;
 };
+
+static void end_line(struct trying *t)
+{
+    fputs("print: ", t->out);
+    td_text_print(t->out, td_bytes_of(t->line, t->line_len));
+    fputc('\n', t->out);
+    t->line_len = 0;
+}
+
+static void watch_step(void *self, const struct exec_trace_step *s)
+{
+    struct trying *t = self;
+    if (s->opcode != EXEC_OP_ADDMOD || s->stack_count < 3 ||
+        exec_u256_u64_or_max(s->stack_top) != PRINT_MARK)
+        return;
+    const uint64_t at = exec_u256_u64_or_max(s->stack_top - 1) - s->memory_base,
+                   len = exec_u256_u64_or_max(s->stack_top - 2);
+    for (uint64_t i = at; i < s->memory.len && i - at < len; i++) {
+        if (s->memory.ptr[i] != '\n')
+            t->line[t->line_len++] = (char)s->memory.ptr[i];
+        if (s->memory.ptr[i] == '\n' || t->line_len == sizeof t->line)
+            end_line(t);
+    }
+}
 
 static void print_bytes(FILE *to, const char *label, struct td_bytes bytes)
 {
@@ -70,7 +101,11 @@ static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap
     td_arena_reset(t->vm.arena);
     exec_state_tx_begin(t->vm.state);
     exec_state_set_nonce(t->vm.state, &t->msg.sender, 1);
+    const bool funded = exec_state_add_balance(t->vm.state, &t->msg.sender, &t->msg.value);
+    TD_ASSERT(funded); /* a few hundred amounts of 64 bits */
     exec_evm_run(&t->vm, &t->msg, &done);
+    if (t->line_len > 0)
+        end_line(t);
     const struct td_bytes reason = done.status == EXEC_REVERT
                                        ? node_rpc_revert_reason(panic, done.output)
                                        : td_bytes_of(NULL, 0);
@@ -102,7 +137,7 @@ static int send_message(struct trying *t, uint8_t *input, size_t len, size_t cap
 }
 
 int node_program_try(const struct node_cli *cli, FILE *out, FILE *err, struct node_packed *packed,
-                     const char *arguments)
+                     const char *arguments, const char *wei)
 {
     const struct exec_block_env block = {
         .number = 1, .gas_limit = EXEC_TX_GAS_MAX, .upgrades = EXEC_VERSION_MAX - 1u};
@@ -111,22 +146,31 @@ int node_program_try(const struct node_cli *cli, FILE *out, FILE *err, struct no
     const struct td_addr sender = node_genesis_published(0);
     struct exec_code_cache codes;
     struct td_arena arena, frames;
+    uint64_t value;
+    if (!node_cli_number(&value, wei, 0, UINT64_MAX))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--value takes a whole number of wei below 2^64, not \"%.40s\"", wei);
     if (td_mem_arena_new(&arena, EXEC_BLOCK_ARENA_BYTES) != TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "out of memory");
     td_arena_init(&frames, td_arena_get(&arena, EXEC_BLOCK_FRAME_BYTES, 64),
                   EXEC_BLOCK_FRAME_BYTES);
     exec_code_cache_init(&codes, &arena);
-    struct trying t = {cli,
-                       out,
-                       err,
-                       {.state = exec_state_init(td_arena_get(&arena, exec_state_footprint(), 64),
-                                                 &arena, &reader),
-                        .block = &block,
-                        .arena = &frames,
-                        .origin = sender,
-                        .codes = &codes},
-                       {.kind = EXEC_CREATE, .gas = EXEC_TX_GAS_MAX, .sender = sender}};
+    struct trying t;
+    const struct exec_tracer tracer = {.self = &t, .step = watch_step};
+    t = (struct trying){
+        .cli = cli,
+        .out = out,
+        .err = err,
+        .vm = {.state = exec_state_init(td_arena_get(&arena, exec_state_footprint(), 64), &arena,
+                                        &reader),
+               .block = &block,
+               .arena = &frames,
+               .origin = sender,
+               .codes = &codes,
+               .tracer = &tracer},
+        .msg = {.kind = EXEC_CREATE, .gas = EXEC_TX_GAS_MAX, .sender = sender}};
     int code = send_message(&t, packed->code, packed->len, sizeof packed->code, arguments);
+    t.msg.value.w[0] = value;
     for (size_t i = 1; i < cli->word_count && code == NODE_EXIT_OK; i++)
         code = send_message(&t, packed->code, 0, sizeof packed->code, cli->words[i]);
     td_mem_arena_free(&arena);

@@ -1,8 +1,9 @@
 /* An order book for two ERC-20 tokens.  Its creator submits batches of orders, and traders trust it
  * to relay only theirs.  Orders match by price and time, and lapse at the end of their batch or
- * when their trader cannot pay.  A balance that would pass 2^64 reverts the batch.  Book.sol has
- * the ABI.  Build with HEAP=8192. */
-#include "tandem.h"
+ * when their trader cannot pay.  A balance that would pass 2^64 reverts the batch.  It calls the
+ * tokens by token.idl.  Build with HEAP=8192. */
+#include "generated/book.h"
+#include "generated/token.h"
 
 #define ORDERS_MAX 256u
 
@@ -90,10 +91,10 @@ static uint64_t match(struct order *o)
     return volume;
 }
 
-static uint64_t submit(void)
+uint64_t book_on_submit(struct abi_bytes batch)
 {
-    size_t len;
-    struct order *orders = (void *)abi_bytes(0, &len);
+    const size_t len = batch.len;
+    struct order *orders = (struct order *)batch.data; /* an aligned copy on the heap */
     uint64_t volume = 0;
     tandem_require(EVM_TEST(EQ, EVM_GET(CALLER), EVM(SLOAD, u256_of(OPERATOR))),
                    "not the operator");
@@ -108,68 +109,59 @@ static uint64_t submit(void)
 
 /* ---- funds */
 
-static uint32_t asset_argument(uint32_t index)
+static uint32_t asset_of(u256 word)
 {
-    const uint32_t asset = abi_argument(index, 32).limbs[0];
-    tandem_require(asset <= QUOTE, "no such asset");
-    return asset;
+    tandem_require(u256_fits(word, 32) && word.limbs[0] <= QUOTE, "no such asset");
+    return word.limbs[0];
 }
 
-static void call_token(uint32_t asset, uint32_t selector, const u256 *arguments, size_t count)
+static u256 token_of(u256 asset)
 {
-    uint8_t input[4 * 32], output[32] = {0};
-    abi_put(input, u256_of(selector));
-    for (size_t i = 0; i < count; i++)
-        abi_put(input + 32 * (i + 1), arguments[i]);
-    tandem_require(EVM_TEST(CALL, EVM_GET(GAS), EVM(SLOAD, u256_of(asset)), u256_of(0),
-                            u256_of_pointer(input + 28), u256_of(4 + 32 * count),
-                            u256_of_pointer(output), u256_of(32)) &&
-                       output[31] == 1,
-                   "the token refused");
+    return EVM(SLOAD, u256_of(asset_of(asset)));
+}
+
+static void open_trader(struct account *out, u256 trader)
+{
+    open_account(out, abi_mapping_slot(u256_of(BALANCES), trader));
 }
 
 /* The token may call back, so no balance is held in memory across its call. */
-static void move_funds(bool deposits, u256 trader)
+void book_on_deposit(u256 asset, uint64_t amount, u256 trader)
 {
-    const uint32_t asset = asset_argument(0);
-    const u256 word = abi_argument(1, 64);
-    const uint64_t amount = (uint64_t)word.limbs[1] << 32 | word.limbs[0];
     struct account a;
-    if (deposits) /* transferFrom */
-        call_token(asset, 0x23b872dd, (u256[]){EVM_GET(CALLER), EVM_GET(ADDRESS), word}, 3);
-    open_account(&a, abi_mapping_slot(u256_of(BALANCES), trader));
-    if (deposits) {
-        credit(&a, asset, amount);
-        return;
-    }
-    tandem_require(!__builtin_sub_overflow(a.has[asset], amount, &a.has[asset]), "too little");
+    tandem_require(token_call_transfer_from(token_of(asset), EVM_GET(CALLER), EVM_GET(ADDRESS),
+                                            u256_of(amount)),
+                   "the token refused");
+    open_trader(&a, trader);
+    credit(&a, asset_of(asset), amount);
+}
+
+void book_on_withdraw(u256 asset, uint64_t amount)
+{
+    struct account a;
+    uint64_t *has = &a.has[asset_of(asset)];
+    open_trader(&a, EVM_GET(CALLER));
+    tandem_require(!__builtin_sub_overflow(*has, amount, has), "too little");
     EVM(SSTORE, a.slot, a.word);
-    call_token(asset, 0xa9059cbb, (u256[]){trader, word}, 2); /* transfer */
+    tandem_require(token_call_transfer(token_of(asset), EVM_GET(CALLER), u256_of(amount)),
+                   "the token refused");
+}
+
+uint64_t book_on_balance_of(u256 trader, u256 asset)
+{
+    struct account a;
+    open_trader(&a, trader);
+    return a.has[asset_of(asset)];
+}
+
+void book_on_constructor(u256 base, u256 quote)
+{
+    EVM(SSTORE, u256_of(BASE), base);
+    EVM(SSTORE, u256_of(QUOTE), quote);
+    EVM(SSTORE, u256_of(OPERATOR), EVM_GET(CALLER));
 }
 
 void tandem_main(bool constructor)
 {
-    struct account a;
-    tandem_require(u256_fits(EVM_GET(CALLVALUE), 0), "no ether");
-    if (constructor) {
-        EVM(SSTORE, u256_of(BASE), abi_word(0, 160));
-        EVM(SSTORE, u256_of(QUOTE), abi_word(32, 160));
-        EVM(SSTORE, u256_of(OPERATOR), EVM_GET(CALLER));
-        return;
-    }
-    switch (abi_selector()) {
-    case 0xba5bfac3: /* deposit(uint256,uint64,address) */
-        move_funds(true, abi_argument(2, 160));
-        return;
-    case 0xc434dcfe: /* withdraw(uint256,uint64) */
-        move_funds(false, EVM_GET(CALLER));
-        return;
-    case 0x00fdd58e: /* balanceOf(address,uint256) */
-        open_account(&a, abi_mapping_slot(u256_of(BALANCES), abi_argument(0, 160)));
-        abi_return(u256_of(a.has[asset_argument(1)]));
-    case 0xef7fa71b: /* submit(bytes) */
-        abi_return(u256_of(submit()));
-    default:
-        tandem_fail("no such function");
-    }
+    book_dispatch(constructor);
 }

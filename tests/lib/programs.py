@@ -1,10 +1,13 @@
 """Native programs: the examples of sdk/ with their twins, and programs in assembly."""
 import json
+import os
+import re
 import shutil
+import unittest
 
 from tests.lib.abi import word
 from tests.lib.anvil import compile_contract
-from tests.lib.paths import ROOT, WALLETS
+from tests.lib.paths import ROOT, WALLETS, scratch
 from tests.lib.process import run
 
 PACKAGES = WALLETS / "dapps/node_modules"
@@ -17,16 +20,48 @@ SIGNED = (0x3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c,
           0x085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00, b"\x72")
 VERIFY, CHECK = "verify(bytes32,bytes32,bytes32,bytes)", "check(address,bytes32,bytes32,bytes32,bytes)"
 ORDERS = 200
+RUST = {"PATH": f"{ROOT}/build-tools/conda/bin:{os.environ['PATH']}"}  # that of tools/compilers.sh
+
+
+class Project:
+    """A folder of `tandem program new`, with these texts by file name. It is in Rust if `main.rs` is among them."""
+
+    def __init__(self, tandem, folder, sources, *flags):
+        self.tandem, self.folder = tandem, folder
+        run(tandem, "program", "new", folder, *(["--rust"] if "main.rs" in sources else flags))
+        for name, text in sources.items():
+            (folder / name).write_text(text)
+
+    def make(self, *settings, code=0) -> str:
+        return run("make", "-sC", self.folder, f"TANDEM={self.tandem}", *settings, env=RUST, code=code).text()
+
+    def call(self, *words, code=0, elf="program.elf") -> str:
+        return run(self.tandem, "program", "run", self.folder / elf, *words, code=code).text()
+
+    def outputs(self, *words) -> list[bytes]:
+        """Of the calls that have one."""
+        return [bytes.fromhex(data) for data in re.findall(r"^  output 0x(\w+)", self.call(*words), re.M)]
+
+
+def project(case, tandem, sources, *flags) -> Project:
+    """It lasts as long as the test."""
+    return Project(tandem, case.enterContext(scratch()) / "program", sources, *flags)
+
+
+def needs_rust(test):
+    asked = shutil.which("rustc", path=RUST["PATH"]) and run(
+        "rustc", "--print=target-libdir", "--target=riscv32im-unknown-none-elf",
+        *os.environ.get("RUSTFLAGS", "").split(), env=RUST, code=None)
+    return unittest.skipUnless(asked and os.path.isdir(asked.stdout.strip()),
+                               "no Rust with the target riscv32im-unknown-none-elf (make deps-ci)")(test)
 
 
 def build(tandem, folder, sources, *settings, files=()):
     """Creation code, from the template with these texts by file name."""
-    run(tandem, "program", "new", folder)
-    for name, text in sources.items():
-        (folder / name).write_text(text)
+    made = Project(tandem, folder, sources)
     for file in files:
         shutil.copy(file, folder)
-    run("make", "-C", folder, f"TANDEM={tandem}", *settings)
+    made.make(*settings)
     return (folder / "program.hex").read_text().strip()
 
 
@@ -39,7 +74,8 @@ def assemble(tandem, folder, text, pages=1):
 def examples(tandem, folder):
     """Creation code by name; a capital letter begins those in Solidity."""
     def example(name, *settings, files=()):
-        return build(tandem, folder / name, {"main.c": (EXAMPLES / f"{name}.c").read_text()}, *settings, files=files)
+        return build(tandem, folder / name, {"main.c": (EXAMPLES / f"{name}.c").read_text()}, *settings,
+                     files=[*files, *EXAMPLES.glob("*.idl")])
 
     library = [*LIBRARY.glob("*.h"), *(LIBRARY / f"{name}.c" for name in ("fe", "ge", "sc", "sha512", "verify"))]
     return {"token": example("token", "STACK=3584"), "book": example("book", "HEAP=8192"),

@@ -124,7 +124,7 @@ def _library_fault(unit, path, header):
 
 
 def _include_fault(path, unit, kind, quoted, angled, computed):
-    if (unit, quoted) == ("sdk", "tandem.h"):  # users get both files in one folder
+    if unit == "sdk" and re.fullmatch(r"tandem\.h|generated/\w+\.h", quoted or ""):  # as in a user's folder
         return None
     if kind != "include":
         return f"#{kind} is not used here"

@@ -20,6 +20,11 @@ HERE = pathlib.Path(__file__).resolve().parent
 # A moved file stays exempt while git still knows it for the same one.
 SIMILARITY = "30%"
 SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
+# $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
+TIDY_SDK = """folder=$(mktemp -d); trap 'rm -r "$folder"' EXIT; cp sdk/*.idl sdk/examples/*.idl "$folder"
+for description in "$folder"/*.idl; do "$0" program bind "$description"; done
+clang-tidy --quiet '--checks=-clang-analyzer-*' --header-filter=sdk "$1" -- --target=riscv32 -ffreestanding \\
+    -Isdk -Isdk/examples -I"$folder" -isystem /usr/lib/picolibc/riscv64-unknown-elf/include"""
 
 
 def git(root: pathlib.Path, *words: str) -> list[str]:
@@ -67,8 +72,9 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
     solidity = [name for name in files if name.endswith(".sol")]
     go = [name for name in files if name.endswith(".go")]
     java = [name for name in files if name.endswith(".java")]
-    rust = [name for name in files if name.endswith("/main.rs")]
-    packages = [name for name in rust if ((root / name).parents[1] / "Cargo.toml").exists()]
+    # The kit's template needs Cargo and its own target, and a test sees that it builds without a warning.
+    rust = [name for name in files if name.endswith(("/main.rs", "/lib.rs")) and name != "sdk/main.rs"]
+    packages = [name for name in rust if name.endswith("src/main.rs")]
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
     own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
@@ -81,8 +87,7 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*,-cert-dcl16-c",
                         "--header-filter=.", f"--line-filter={own_lines}", name]
                        for name in c_files if root / name in built],
-        "clang-tidy-sdk": [["clang-tidy", "--quiet", "--checks=-clang-analyzer-*", "--header-filter=sdk", name, "--",
-                            "--target=riscv32", "-ffreestanding", "-Isdk"]
+        "clang-tidy-sdk": [["sh", "-ec", TIDY_SDK, str(build / "tandem"), name]
                            for name in c_files if name.startswith("sdk/")],
         # Debian's, whatever toolchain rustup has chosen.
         "clippy": [["/usr/bin/clippy-driver", "--sysroot=/usr", "--edition=2021", "--crate-type=lib", "--emit=metadata",
