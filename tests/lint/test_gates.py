@@ -199,6 +199,8 @@ PLANTED = {
     "resolved_in_lock": ("paths", "package-lock.json", '{"resolved": "https:/' '/example.org/x.tgz"}\n'),
     # links
     "dead_link": ("links", "docs/bad.md", "# Bad\n\n[x](nowhere.md)\n"),
+    "generated_page": ("links", "docs/bad.md", "# Bad\n\n[x](reference/commands.md)\n"),
+    "dead_link_over_two_lines": ("links", "docs/bad.md", "# Bad\n\n[x\ny](nowhere.md)\n"),
     "dead_anchor": ("links", "docs/bad.md", "# Bad\n\n[x](style.md#nothing)\n"),
     "dead_reference": ("links", "docs/bad.md", "# Bad\n\n[x]\n\n[x]: nowhere.md\n"),
     "link_out_of_tree": ("links", "docs/bad.md", "# Bad\n\n[x](../../README.md)\n"),

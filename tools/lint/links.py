@@ -1,5 +1,6 @@
 """Relative links of the documentation lead somewhere: the file exists, and so does the heading after
-a `#`. Links to other sites are not followed."""
+a `#`. A page that only `make docs` generates does not count, since a code host lacks it. Links to other
+sites are not followed."""
 import posixpath
 import re
 import urllib.parse
@@ -8,11 +9,9 @@ TITLE = "relative links in *.md resolve"
 
 FENCE = re.compile(r"^(```|~~~).*?^\1[^\n]*$", re.M | re.S)
 CODE = re.compile(r"`[^`\n]*`")
-LINK = re.compile(r"\[[^\]\n]*\]\(\s*<?([^)\s>]+)>?(?:\s+\"[^\"\n]*\")?\s*\)|^\[[^\]\n]+\]:\s*(\S+)", re.M)
+LINK = re.compile(r"\[[^\]]*\]\(\s*<?([^)\s>]+)>?(?:\s+\"[^\"\n]*\")?\s*\)|^\[[^\]\n]+\]:\s*(\S+)", re.M)
 HEADING = re.compile(r"^#+\s+(.*?)\s*#*$", re.M)
 ELSEWHERE = re.compile(r"[a-z][a-z0-9+.-]*:", re.I)
-# `make docs` writes these, and checks the anchors in them.
-GENERATED = ("docs/reference/commands.md", "docs/reference/options.md")
 
 
 def _blank(match):
@@ -36,8 +35,6 @@ def _fault(tree, path, target):
     full = posixpath.normpath(posixpath.join(posixpath.dirname(path), name)) if name else path
     if full.startswith("../") or full.startswith("/"):
         return f"{target} leaves the repository"
-    if full in GENERATED:
-        return None
     if full not in tree.paths and not any(other.startswith(full + "/") for other in tree.paths):
         return f"{target}: there is no {full}"
     if anchor and full.endswith(".md") and anchor not in _anchors(tree.text(full)):
