@@ -35,6 +35,8 @@ test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'),
   suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
 test('testnet-scenario-commands', find_program('python3'), args: [files('scenario_commands.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
+test('testnet-predeploys', find_program('python3'), args: [files('predeploys.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 400, env: test_env)
 # Nodes that get SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet', 'campaign'], timeout: 600, env: test_env)
