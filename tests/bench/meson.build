@@ -118,3 +118,7 @@ if fs.exists(wan_file)
     dependencies: node_shards), args: [wan_file], timeout: 300)
   benchmark('wan-33-dead', tandem, timeout: 900, args: wan + ['--dead', '33', '--minutes', '10'])
 endif
+
+# A local network: its start, and with mock proofs a withdrawal, a deposit and a transfer between chains.
+benchmark('testnet', find_program('python3'), args: [files('testnet.py'), tandem], depends: guest_default,
+  timeout: 1200, env: test_env)
