@@ -205,22 +205,27 @@ static void read_standing(struct node_l1_watch *w)
 
 /* ---- the hub */
 
-static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
-                                 enum node_l1_verifier *out)
+static void derive_keys(struct node_l1_watch *w, enum node_guest guest)
 {
-    const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
-    struct node_l1_program entry;
-    enum td_error err = node_l1_read_entry(&at, &w->config.contract, version, &entry);
-    *out = entry.disabled ? NODE_L1_VERIFIER_DISABLED : NODE_L1_VERIFIER_MISSING;
-    if (err != TD_OK || !node_l1_program_usable(&entry)) /* `commit` needs the version's own */
-        return err == TD_E_NOTFOUND ? TD_OK : err;
-    const enum node_guest guest = version > NODE_GUESTS[NODE_GUEST_0_2].version
-                                      ? NODE_GUEST_NEWEST
-                                      : node_guest_of(&entry.whitelist);
     if (!w->keys_asked || w->keys_guest != guest)
         w->has_keys = w->config.keys(w->config.keys_ctx, guest, &w->keys);
     w->keys_asked = true;
     w->keys_guest = guest;
+}
+
+static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
+                                 enum node_l1_verifier *out)
+{
+    const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
+    const bool needs_newest = version > NODE_GUESTS[NODE_GUEST_0_2].version;
+    struct node_l1_program entry;
+    if (needs_newest && w->started == 0) /* a second's work, done while the contracts arrive */
+        derive_keys(w, NODE_GUEST_NEWEST);
+    enum td_error err = node_l1_read_entry(&at, &w->config.contract, version, &entry);
+    *out = entry.disabled ? NODE_L1_VERIFIER_DISABLED : NODE_L1_VERIFIER_MISSING;
+    if (err != TD_OK || !node_l1_program_usable(&entry)) /* `commit` needs the version's own */
+        return err == TD_E_NOTFOUND ? TD_OK : err;
+    derive_keys(w, needs_newest ? NODE_GUEST_NEWEST : node_guest_of(&entry.whitelist));
     *out = NODE_L1_VERIFIER_FOREIGN;
     if (!w->has_keys)
         return TD_OK;

@@ -270,7 +270,7 @@ class Network(contextlib.ExitStack, Settlement):
 
     def await_contracts(self):
         self.chain, self.chain_id  # noqa: B018  (kept from now on: tests delete nodes)
-        self.await_l1("the deployment ends", lambda: not self.is_running("services", DEPLOY), 2 * PATIENCE_S, 1)
+        self.await_l1("the deployment ends", lambda: not self.is_running("services", DEPLOY), 2 * PATIENCE_S)
         assert self.l1("eth_getCode", self.token, "latest") != "0x", (self.dir / "l1/deploy.log").read_text()
 
     def warp(self, seconds):
