@@ -87,7 +87,7 @@ void shell_upgrade_look(struct node_shell *s)
 void shell_upgrade_final(struct node_shell *s, const struct bft_header *h)
 {
     if (bft_header_version(h) != s->final_version)
-        TD_LOG(s->o.log, TD_LOG_INFO, "consensus", "protocol version raised",
+        TD_LOG(s->o.log, TD_LOG_INFO, "consensus", "protocol version activated",
                TD_LOG_U64("version", bft_header_version(h)), TD_LOG_U64("h", h->height));
     if (bft_header_version(h) != s->final_version && s->config.has_l1)
         s->verifier = NODE_L1_VERIFIER_UNKNOWN;
