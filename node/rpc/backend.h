@@ -43,6 +43,7 @@ struct node_rpc_validator {
 };
 
 struct envelope_offer;
+struct node_rpc_source;
 
 /* [loop] The functions of node/payer/payer.h, for the path /encrypted. */
 struct node_rpc_payer {
@@ -88,6 +89,8 @@ struct node_rpc_backend {
     const char *(*offer)(void *self, struct envelope_offer *out);
     struct node_rpc_payer payer;
     bool address_index; /* keep one beside the database (indexer.h) */
+    /* In the place of `chain` and `database` (source.h); NULL in a node. */
+    const struct node_rpc_source *source;
 };
 
 /* Gives the tip, in wei a gas, that gets a transaction past the backlog of proofs; usually 0. */

@@ -11,10 +11,7 @@ static uint64_t latest(const struct node_rpc_call *c)
 
 bool node_rpc_newest_point(struct node_rpc_call *c, struct node_chain_point *out)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    enum td_error err = node_chain_point_at(chain, latest(c), out);
-    node_chain_unlock(chain);
+    const enum td_error err = node_rpc_point_at(&c->rpc->backend, latest(c), out);
     node_rpc_fail_error(c, err, "newest block");
     return err == TD_OK;
 }

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/host/json_cost.h"
-#include "node/rpc/rpc_internal.h"
+#include "node/rpc/source.h"
 
 #define MESSAGE_BYTES 512u
 #define SHORT_CALL_BYTES 256u /* a call without its raw transaction */
@@ -59,12 +59,15 @@ void node_rpc_fail_data(struct node_rpc_call *c, enum node_rpc_code code, const 
 
 void node_rpc_fail_error(struct node_rpc_call *c, enum td_error err, const char *what)
 {
+    const struct node_rpc_backend *b = &c->rpc->backend;
     if (err == TD_OK)
         return;
     if (err == TD_E_LIMIT || err == TD_E_NOSPACE || err == TD_E_CANCELLED)
         node_rpc_fail(c, NODE_RPC_LIMIT, "%s: more memory or time than one call may take", what);
-    else if (err == TD_E_UNSUPPORTED && !node_chain_has_off_tree(c->rpc->backend.chain))
+    else if (err == TD_E_UNSUPPORTED && !node_rpc_has_off_tree(b))
         node_rpc_fail(c, NODE_RPC_SERVER, "%s: %s", what, NODE_NO_OFF_TREE);
+    else if (err == TD_E_IO && b->source != NULL)
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s", b->source->why(b->self));
     else
         node_rpc_fail(c, NODE_RPC_INTERNAL, "%s: %s", what, td_error_text(err));
 }
@@ -162,6 +165,14 @@ void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct 
     const uint64_t took = td_clock_mono_ns(&c->rpc->backend.clock) - began;
     c->ns += took;
     c->request->worked_ns += w != NULL ? took : 0;
+}
+
+void node_rpc_call_whole(struct node_rpc_call *c, struct node_rpc_worker *w)
+{
+    node_rpc_call_part(c, c->method->prepare, w);
+    node_rpc_recover_senders(c, 1, w);
+    node_rpc_call_part(c, c->method->loop, NULL);
+    node_rpc_call_part(c, c->method->finish, w);
 }
 
 /* ---- reading a call */
@@ -308,7 +319,7 @@ void node_rpc_request_prepare(struct node_rpc_request *q, struct node_rpc_worker
     for (uint32_t i = 0; i < q->count; i++)
         if (q->calls[i].method != NULL)
             node_rpc_call_part(&q->calls[i], q->calls[i].method->prepare, w);
-    node_rpc_recover_senders(q, w);
+    node_rpc_recover_senders(q->calls, q->count, w);
 }
 
 void node_rpc_request_loop(struct node_rpc_request *q)

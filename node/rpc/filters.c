@@ -67,6 +67,7 @@ struct node_rpc_filter *node_rpc_filter_add(struct node_rpc *r, enum node_rpc_fi
         if (!make_id(&f->id, i))
             return NULL;
         t->filter_hint = i + 1u;
+        t->filter_end = t->filter_end > i ? t->filter_end : i + 1u;
         f->used = true;
         f->kind = kind;
         f->seen_ns = now;
@@ -165,6 +166,23 @@ void node_rpc_filters_closed(struct node_rpc *r, const struct node_rpc_port *por
         if (s->used && s->port == port && s->conn == conn)
             node_rpc_sub_drop(r->filters, s);
     }
+}
+
+void node_rpc_filters_rewind(struct node_rpc *r, uint64_t kept, uint64_t head)
+{
+    struct node_rpc_filters *t = r->filters;
+    t->stale |= t->busy && t->told > kept;
+    t->told = t->told < kept ? t->told : head;
+    t->target = head;
+    for (uint32_t i = 0; i < t->filter_end; i++) {
+        struct node_rpc_filter *f = &t->filters[i];
+        if ((f->kind == NODE_RPC_FILTER_LOGS || f->kind == NODE_RPC_FILTER_BLOCKS) &&
+            f->next > kept)
+            f->next = head + 1u;
+    }
+    for (uint32_t i = 0; i < NODE_RPC_SUBS_MAX && t->sub_count > 0; i++)
+        if (t->subs[i].from > kept)
+            t->subs[i].from = head + 1u;
 }
 
 /* ---- life */

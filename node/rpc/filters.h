@@ -66,6 +66,7 @@ struct node_rpc_pending_tx {
 
 struct node_rpc_filters {
     uint32_t filter_hint, sub_count;
+    uint32_t filter_end; /* no slot from here on was ever used */
     uint64_t swept_ns;
     struct node_rpc_filter filters[NODE_RPC_FILTERS_MAX];
     struct node_rpc_sub subs[NODE_RPC_SUBS_MAX];
@@ -76,6 +77,7 @@ struct node_rpc_filters {
     uint32_t full_filter_count;
     uint64_t told, target; /* heights: pushed or under way, and to be pushed */
     bool busy;             /* a job is under way */
+    bool stale;            /* its block was taken back */
 };
 
 /* Takes `criteria` (NULL unless logs) when it returns a filter; NULL: there is no slot. */

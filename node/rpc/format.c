@@ -5,6 +5,7 @@
 #include "base/core/rlp.h"
 #include "executor/inbox.h"
 #include "node/rpc/raw.h"
+#include "node/rpc/source.h"
 
 const struct td_hash NODE_RPC_NO_UNCLES = {{0x1d, 0xcc, 0x4d, 0xe8, 0xde, 0xc7, 0x5d, 0x7a,
                                             0xab, 0x85, 0xb5, 0x67, 0xb6, 0xcc, 0xd4, 0x1a,
@@ -385,10 +386,12 @@ static void put_extras(struct node_text *t, const struct node_block *b,
     node_text_close(t, '}');
 }
 
-void node_rpc_header_of(struct node_rpc_header *out, const struct node_genesis *g,
+void node_rpc_header_of(struct node_rpc_header *out, const struct node_rpc_backend *backend,
                         const struct node_block *b)
 {
     const struct bft_header *h = &b->header;
+    const struct node_genesis *g = backend->genesis;
+    const struct exec_block_env setting = node_rpc_block_setting(backend, h->height, &h->prev_hash);
     const bool empty = b->receipt_count == 0;
     *out = (struct node_rpc_header){
         .parent_hash = h->prev_hash,
@@ -396,14 +399,14 @@ void node_rpc_header_of(struct node_rpc_header *out, const struct node_genesis *
         /* Clients take a root other than the empty trie's for the promise of transactions. */
         .transactions_root = empty ? NODE_RPC_EMPTY_TRIE : h->payload_root,
         .receipts_root = empty ? NODE_RPC_EMPTY_TRIE : b->exec.result.receipts_root,
-        .miner = g->params.fee_vault,
+        .miner = setting.coinbase,
         .number = h->height,
-        .gas_limit = g->params.gas_limit,
+        .gas_limit = setting.gas_limit,
         .gas_used = b->gas_used,
         .timestamp_s = h->ts_ms / 1000u,
         .base_fee = b->base_fee};
     node_rpc_bloom(&out->bloom, b->receipts, b->receipt_count);
-    td_keccak256(&out->mix_hash, h->prev_hash.b, TD_HASH_BYTES);
+    exec_u256_to_be(out->mix_hash.b, &setting.prev_randao);
 }
 
 void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
@@ -428,29 +431,30 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
     put_constants(t, h->gas_limit);
 }
 
-static struct node_rpc_header put_head_members(struct node_text *t, const struct node_genesis *g,
+static struct node_rpc_header put_head_members(struct node_text *t,
+                                               const struct node_rpc_backend *backend,
                                                const struct node_block *b,
                                                const struct node_rpc_mints *mints)
 {
     struct node_rpc_header header;
-    node_rpc_header_of(&header, g, b);
+    node_rpc_header_of(&header, backend, b);
     node_rpc_put_header(t, &b->hash, &header);
     put_extras(t, b, mints);
     return header;
 }
 
-void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
+void node_rpc_put_head(struct node_text *t, const struct node_rpc_backend *backend,
                        const struct node_block *block)
 {
     node_text_open(t, '{');
-    put_head_members(t, g, block, NULL);
+    put_head_members(t, backend, block, NULL);
     node_text_close(t, '}');
 }
 
-void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
+void node_rpc_put_block_members(struct node_text *t, const struct node_rpc_backend *backend,
                                 const struct node_block *block, const struct node_rpc_mints *mints)
 {
-    const struct node_rpc_header header = put_head_members(t, g, block, mints);
+    const struct node_rpc_header header = put_head_members(t, backend, block, mints);
     /* The exact figure would need the payload, which polling for blocks should not load. */
     const uint64_t tx_bytes = block->receipt_count == 0 ? 0 : block->header.payload_bytes;
     put_quantity(t, "size", node_rpc_block_size(&header, tx_bytes));
@@ -492,13 +496,13 @@ enum td_error node_rpc_block_tx(struct exec_tx *out, const struct node_genesis *
     return TD_OK;
 }
 
-enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis *g,
+enum td_error node_rpc_put_block(struct node_text *t, const struct node_rpc_backend *backend,
                                  const struct node_block *block, bool full,
                                  const struct node_rpc_mints *mints, struct td_arena *arena)
 {
     const struct node_rpc_site site = node_rpc_site_of(block);
     node_text_open(t, '{');
-    node_rpc_put_block_members(t, g, block, mints);
+    node_rpc_put_block_members(t, backend, block, mints);
     node_text_key(t, "transactions");
     node_text_open(t, '[');
     for (uint32_t i = 0; i < block->receipt_count && !t->failed; i++) {
@@ -510,7 +514,7 @@ enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis 
         }
         struct td_arena_mark mark = td_arena_mark(arena);
         struct exec_tx tx;
-        enum td_error err = node_rpc_block_tx(&tx, g, block, r, arena);
+        enum td_error err = node_rpc_block_tx(&tx, backend->genesis, block, r, arena);
         if (err != TD_OK)
             return err;
         node_rpc_put_tx(t, &tx, &site, r);
@@ -522,14 +526,17 @@ enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis 
     return TD_OK;
 }
 
-void node_rpc_put_pending(struct node_text *t, const struct node_genesis *g,
+void node_rpc_put_pending(struct node_text *t, const struct node_rpc_backend *backend,
                           const struct node_block *block, const struct exec_u256 *base_fee,
                           uint64_t now_ms)
 {
     static const struct exec_bloom EMPTY;
+    const struct node_genesis *g = backend->genesis;
+    const struct exec_block_env setting =
+        node_rpc_block_setting(backend, block->header.height + 1u, &block->hash);
     struct td_hash randao;
     uint64_t ts_ms = now_ms > block->header.ts_ms ? now_ms : block->header.ts_ms + 1u;
-    td_keccak256(&randao, block->hash.b, TD_HASH_BYTES);
+    exec_u256_to_be(randao.b, &setting.prev_randao);
     node_text_open(t, '{');
     put_null(t, "hash");
     put_null(t, "nonce");
@@ -547,9 +554,9 @@ void node_rpc_put_pending(struct node_text *t, const struct node_genesis *g,
     node_text_key(t, "logsBloom");
     node_text_hex(t, EMPTY.b, sizeof EMPTY.b);
     put_hash(t, "mixHash", &randao);
-    put_constants(t, g->params.gas_limit);
+    put_constants(t, setting.gas_limit);
     const struct node_rpc_header sized = {.number = block->header.height + 1u,
-                                          .gas_limit = g->params.gas_limit,
+                                          .gas_limit = setting.gas_limit,
                                           .timestamp_s = ts_ms / 1000u,
                                           .base_fee = *base_fee};
     put_quantity(t, "size", node_rpc_block_size(&sized, 0));

@@ -40,26 +40,27 @@ struct node_rpc_header {
     struct exec_u256 base_fee;
 };
 /* `block` with receipts. */
-void node_rpc_header_of(struct node_rpc_header *out, const struct node_genesis *g,
+void node_rpc_header_of(struct node_rpc_header *out, const struct node_rpc_backend *backend,
                         const struct node_block *block);
 /* As members of an open object. */
 void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
                          const struct node_rpc_header *h);
 
 /* What newHeads sends.  `block` with receipts. */
-void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,
+void node_rpc_put_head(struct node_text *t, const struct node_rpc_backend *backend,
                        const struct node_block *block);
 /* The same and the size, as members of an open object; `mints` may be NULL. */
-void node_rpc_put_block_members(struct node_text *t, const struct node_genesis *g,
+void node_rpc_put_block_members(struct node_text *t, const struct node_rpc_backend *backend,
                                 const struct node_block *block, const struct node_rpc_mints *mints);
 /* `full`: transactions whole instead of their hashes; `block` then with payload, too.  Errors:
  * TD_E_CORRUPT, TD_E_NOSPACE. */
-TD_MUST_CHECK enum td_error node_rpc_put_block(struct node_text *t, const struct node_genesis *g,
+TD_MUST_CHECK enum td_error node_rpc_put_block(struct node_text *t,
+                                               const struct node_rpc_backend *backend,
                                                const struct node_block *block, bool full,
                                                const struct node_rpc_mints *mints,
                                                struct td_arena *arena);
 /* The block after `block` (with receipts), were it made now: no transactions, no hash. */
-void node_rpc_put_pending(struct node_text *t, const struct node_genesis *g,
+void node_rpc_put_pending(struct node_text *t, const struct node_rpc_backend *backend,
                           const struct node_block *block, const struct exec_u256 *base_fee,
                           uint64_t now_ms);
 

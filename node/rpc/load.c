@@ -19,13 +19,9 @@ enum td_error node_rpc_height(struct node_rpc_call *c, const struct node_rpc_blo
         *height = 0;
         return TD_OK;
     }
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK) {
-        err = store_chain_block_height(r, &ref->hash, height);
-        if (err == TD_E_NOTFOUND || (err == TD_OK && *height > heads_of(c).latest))
-            return TD_E_NOTFOUND;
-    }
+    const enum td_error err = node_rpc_block_height(c->worker, &ref->hash, height);
+    if (err == TD_E_NOTFOUND || (err == TD_OK && *height > heads_of(c).latest))
+        return TD_E_NOTFOUND;
     node_rpc_fail_error(c, err, "database");
     return err;
 }
@@ -41,11 +37,7 @@ enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool paylo
 {
     if (height > heads_of(c).latest)
         return TD_E_NOTFOUND;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK)
-        err = node_block_load(c->rpc->backend.genesis, r, height, payload, receipts,
-                              &c->worker->arena, out);
+    enum td_error err = node_rpc_block_load(c->worker, height, payload, receipts, out);
     if (err == TD_OK && (out->bare || !out->executed)) /* from before the snapshot it began with */
         err = TD_E_NOTFOUND;
     if (err == TD_E_NOTFOUND)
@@ -89,8 +81,9 @@ enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *ha
 
 const char *node_rpc_keeps(const struct node_rpc_call *c)
 {
-    return node_chain_is_archive(c->rpc->backend.chain) ? "an archive that began later"
-                                                        : "no archive";
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    return b->source != NULL || node_chain_is_archive(b->chain) ? "an archive that began later"
+                                                                : "no archive";
 }
 
 /* Users know no block above heads.latest, and below the oldest nothing is kept. */
@@ -118,11 +111,9 @@ static bool find_state(struct node_rpc_call *c, const struct node_rpc_block_ref 
 bool node_rpc_state_number(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
                            uint64_t *number)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    uint64_t oldest = node_chain_oldest(chain), newest = node_chain_cursor(chain)->number;
-    node_chain_unlock(chain);
-    return find_state(c, ref, oldest, newest, number);
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const uint64_t oldest = node_rpc_oldest(b);
+    return find_state(c, ref, oldest, node_rpc_cursor(b).number, number);
 }
 
 bool node_rpc_proof_number(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,

@@ -292,17 +292,25 @@ static void overflow(const struct search *s, uint64_t height, size_t before, uin
     }
 }
 
+/* The first block from `n` on that may have such a log; above s->to if there is none. */
+static uint64_t candidate(const struct search *s, uint64_t n)
+{
+    const struct node_rpc_backend *b = &s->c->rpc->backend;
+    if (b->source != NULL)
+        return b->source->next_filled(b->self, n);
+    while (n <= s->to && (s->may[(n - s->from) / 64u] >> ((n - s->from) % 64u) & 1u) == 0)
+        n++;
+    return n;
+}
+
 /* Returns the first block that is not put. */
 static uint64_t put_blocks(struct search *s, const struct node_rpc_criteria *k, bool partial)
 {
     struct node_rpc_call *c = s->c;
     uint32_t count = 0;
-    for (uint64_t n = s->from; n <= s->to; n++) {
+    for (uint64_t n = candidate(s, s->from); n <= s->to; n = candidate(s, n + 1u)) {
         struct node_block block;
-        const uint64_t bit = n - s->from;
         const size_t before = c->out.len;
-        if ((s->may[bit / 64u] >> (bit % 64u) & 1u) == 0)
-            continue;
         if (partial && n > s->from && (count >= NODE_RPC_LOGS_MAX || is_late(s)))
             return n;
         struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
@@ -319,33 +327,43 @@ static uint64_t put_blocks(struct search *s, const struct node_rpc_criteria *k, 
     return s->to + 1u;
 }
 
+/* The index knows nothing of pruned blocks, and would say that they have no logs: block `first`
+ * must be there. */
+static void search_index(struct search *s, const struct node_rpc_criteria *k, uint64_t first)
+{
+    struct node_rpc_call *c = s->c;
+    const struct td_arena_mark begin = td_arena_mark(&c->worker->arena);
+    struct node_block lowest;
+    enum td_error err;
+    s->reader = node_rpc_reader(c->worker, &err);
+    node_rpc_fail_error(c, err, "database");
+    const bool held =
+        !c->done && (first > s->to || node_rpc_load(c, first, false, true, &lowest) == TD_OK);
+    td_arena_rewind(&c->worker->arena, begin);
+    if (held && s->from <= s->to)
+        find_blocks(s, k);
+}
+
 bool node_rpc_put_logs(struct node_rpc_call *c, const struct node_rpc_criteria *k, uint64_t from,
                        uint64_t to, uint64_t *next)
 {
+    const struct node_rpc_backend *b = &c->rpc->backend;
     struct search s = {.c = c,
                        .from = from,
                        .to = to,
                        .deadline_ns = td_clock_mono_ns(&c->rpc->backend.clock) + NODE_RPC_CALL_NS};
-    enum td_error err;
-    if (from <= to && to - from >= NODE_RPC_LOG_BLOCKS_MAX) {
+    if (b->source == NULL && from <= to && to - from >= NODE_RPC_LOG_BLOCKS_MAX) {
         node_rpc_fail(c, NODE_RPC_LIMIT,
                       "range of %" PRIu64 " blocks: at most %u at a time" RANGE_TOO_LARGE,
                       to - from + 1u, NODE_RPC_LOG_BLOCKS_MAX);
         return false;
     }
-    s.reader = node_rpc_reader(c->worker, &err);
-    node_rpc_fail_error(c, err, "database");
-    if (c->done)
-        return false;
     node_text_open(&c->out, '[');
-    /* The index knows nothing of pruned blocks, and would say that they have no logs. */
-    uint64_t first = from == 0 ? 1u : from;
-    struct td_arena_mark begin = td_arena_mark(&c->worker->arena);
-    struct node_block lowest;
-    bool held = first > to || node_rpc_load(c, first, false, true, &lowest) == TD_OK;
-    td_arena_rewind(&c->worker->arena, begin);
-    if (!c->done && held && from <= to)
-        find_blocks(&s, k);
+    const uint64_t first = from == 0 ? 1u : from;
+    if (b->source != NULL)
+        b->source->older_logs(b->self, c, k, from, to);
+    else
+        search_index(&s, k, first);
     const uint64_t reached = c->done || from > to ? from : put_blocks(&s, k, next != NULL);
     if (!c->done && first <= to && first < c->rpc->backend.heads(c->rpc->backend.self).earliest)
         node_rpc_fail_pruned(c, first); /* while it was searched */

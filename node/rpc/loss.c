@@ -5,6 +5,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "l1/calls/loss.h"
+#include "node/rpc/source.h"
 
 static struct node_loss_chain chain_of(const struct node_rpc_call *c,
                                        const struct exec_reader *state)
@@ -50,15 +51,12 @@ static bool check(struct node_rpc_call *c, const struct exec_reader *state,
 static enum td_error newest_account(void *self, const struct td_addr *addr,
                                     struct exec_account *out)
 {
-    node_chain_lock(self);
-    const enum td_error err = node_chain_account(self, addr, out);
-    node_chain_unlock(self);
-    return err;
+    return node_rpc_account(self, addr, out);
 }
 
 bool node_rpc_loss_check_tx(struct node_rpc_call *c, const struct exec_tx *tx)
 {
-    const struct exec_reader state = {.self = c->rpc->backend.chain, .account = newest_account};
+    const struct exec_reader state = {.self = &c->rpc->backend, .account = newest_account};
     return check(c, &state, tx, false);
 }
 

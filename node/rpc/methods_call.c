@@ -207,10 +207,8 @@ static void estimate_fee(struct node_rpc_call *c)
     const struct exec_call_result *r = &run.estimate.call;
     struct exec_u256 fee, gas = exec_u256_of(run.estimate.gas);
     struct node_chain_point after;
-    node_chain_lock(c->rpc->backend.chain);
-    enum td_error err = node_chain_point_at(c->rpc->backend.chain, run.stage.state.number, &after);
-    node_chain_unlock(c->rpc->backend.chain);
-    node_rpc_fail_error(c, err, "block");
+    node_rpc_fail_error(c, node_rpc_point_at(&c->rpc->backend, run.stage.state.number, &after),
+                        "block");
     if (c->done)
         return;
     const struct exec_u256 base_fee =

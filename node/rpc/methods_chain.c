@@ -63,12 +63,9 @@ static void answer_pending(struct node_rpc_call *c)
     if (node_rpc_load(c, latest, false, false, &block) != TD_OK)
         return;
     struct node_chain_point point;
-    node_chain_lock(b->chain);
-    if (node_chain_point_at(b->chain, latest, &point) != TD_OK)
-        point.cursor = *node_chain_cursor(b->chain);
-    node_chain_unlock(b->chain);
-    node_rpc_put_pending(&c->out, b->genesis, &block, &point.cursor.base_fee,
-                         td_clock_wall_ms(&b->clock));
+    if (node_rpc_point_at(b, latest, &point) != TD_OK)
+        point.cursor = node_rpc_cursor(b);
+    node_rpc_put_pending(&c->out, b, &block, &point.cursor.base_fee, td_clock_wall_ms(&b->clock));
     node_rpc_answer(c);
 }
 
@@ -87,8 +84,8 @@ static void answer_block(struct node_rpc_call *c, const struct node_rpc_block_re
     if (err == TD_E_NOTFOUND) {
         node_rpc_answer_null(c);
     } else if (err == TD_OK && node_rpc_block_mints(c, &mints, &block)) {
-        err = node_rpc_put_block(&c->out, c->rpc->backend.genesis, &block, full, &mints,
-                                 &c->worker->arena);
+        err =
+            node_rpc_put_block(&c->out, &c->rpc->backend, &block, full, &mints, &c->worker->arena);
         node_rpc_fail_error(c, err, "block");
         node_rpc_answer(c);
     }
@@ -125,7 +122,7 @@ static void answer_header(struct node_rpc_call *c, const struct node_rpc_block_r
     if (err == TD_E_NOTFOUND)
         node_text_null(&c->out);
     else if (err == TD_OK)
-        node_rpc_put_head(&c->out, c->rpc->backend.genesis, &block);
+        node_rpc_put_head(&c->out, &c->rpc->backend, &block);
     node_rpc_answer(c);
 }
 

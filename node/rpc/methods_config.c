@@ -60,8 +60,10 @@ static bool read_forks(struct node_rpc_call *c, struct forks *out)
     const struct node_rpc_backend *b = &c->rpc->backend;
     const uint64_t head = b->heads(b->self).latest;
     enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
     out->count = 0;
+    if (b->source != NULL) /* it stays in one version */
+        return true;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
     for (uint32_t v = b->genesis->version + 1u; v <= EXEC_VERSION_MAX && err == TD_OK; v++) {
         uint64_t ms;
         err = node_history_upgrade_ms(&ms, b->genesis, r, head, v);

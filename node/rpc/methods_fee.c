@@ -53,12 +53,10 @@ static bool is_contested(const struct node_rpc_call *c, const struct node_block 
     const struct node_genesis *g = b->genesis;
     if (b->submit_stamped != NULL) /* in order of arrival a tip buys nothing */
         return false;
-    node_chain_lock(b->chain);
-    const struct exec_cursor *cursor = node_chain_cursor(b->chain);
-    const uint64_t native = exec_cursor_version(cursor) == 1
+    const struct exec_cursor cursor = node_rpc_cursor(b);
+    const uint64_t native = exec_cursor_version(&cursor) == 1
                                 ? g->params.native_limit - g->params.prices.tx_native_max
-                                : exec_native_threshold(cursor);
-    node_chain_unlock(b->chain);
+                                : exec_native_threshold(&cursor);
     return nearly(block->gas_used, g->params.gas_limit) || nearly(block->native_used, native) ||
            nearly(block->header.payload_bytes, g->payload_bytes_max) ||
            nearly(block->header.tx_count, g->txs_max);
@@ -148,11 +146,7 @@ static struct exec_u256 at_least(struct exec_u256 wei, struct exec_u256 least)
 
 static struct exec_u256 next_base_fee(struct node_rpc_call *c)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    struct exec_u256 fee = node_chain_cursor(chain)->base_fee;
-    node_chain_unlock(chain);
-    return fee;
+    return node_rpc_cursor(&c->rpc->backend).base_fee;
 }
 
 /* The most that a base fee can be after so many blocks, unless L1 raises its floor. */
@@ -368,12 +362,9 @@ static void put_ratio(struct node_text *t, uint64_t used, uint64_t limit)
  * one block, so it is read, not worked out. */
 static void put_fee_after(struct node_rpc_call *c, struct node_text *t, uint64_t height)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
     struct node_chain_point point;
     struct node_block next;
-    node_chain_lock(chain);
-    enum td_error err = node_chain_point_at(chain, height, &point);
-    node_chain_unlock(chain);
+    const enum td_error err = node_rpc_point_at(&c->rpc->backend, height, &point);
     if (err != TD_OK && node_rpc_load(c, height + 1u, false, false, &next) != TD_OK) {
         node_rpc_fail(c, NODE_RPC_SERVER, "header not found");
         return;
@@ -384,7 +375,6 @@ static void put_fee_after(struct node_rpc_call *c, struct node_text *t, uint64_t
 
 static void put_blocks(struct node_rpc_call *c, struct history *h)
 {
-    const struct node_genesis *g = c->rpc->backend.genesis;
     bool rewards = h->percent_count > 0;
     for (uint64_t n = h->oldest; n < h->oldest + h->count && !c->done; n++) {
         struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
@@ -395,7 +385,8 @@ static void put_blocks(struct node_rpc_call *c, struct history *h)
         }
         node_text_item(&h->fees);
         node_text_u256(&h->fees, &block.base_fee);
-        put_ratio(&h->ratios, block.gas_used, g->params.gas_limit);
+        put_ratio(&h->ratios, block.gas_used,
+                  node_rpc_block_setting(&c->rpc->backend, n, &block.header.prev_hash).gas_limit);
         if (rewards)
             put_rewards(c, h, &block);
         td_arena_rewind(&c->worker->arena, mark);

@@ -186,7 +186,7 @@ static void filter_changes(struct node_rpc_call *c)
         k->to = k->from - 1u;
     if (k->from > k->to || !skip_pruned(c, f, k, heads.earliest))
         return;
-    if (k->to - k->from >= NODE_RPC_LOG_BLOCKS_MAX)
+    if (k->to - k->from >= NODE_RPC_LOG_BLOCKS_MAX && (k->blocks || c->rpc->backend.source == NULL))
         k->to = k->from + NODE_RPC_LOG_BLOCKS_MAX - 1u;
     f->next = k->to + 1u; /* at once, so that a second poll under way does not get the same */
     k->id = f->id;

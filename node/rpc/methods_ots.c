@@ -39,13 +39,10 @@ static bool param_block(struct node_rpc_call *c, size_t i, struct node_rpc_block
 static bool load_account(struct node_rpc_call *c, struct exec_account *out,
                          const struct td_addr *addr, const struct node_rpc_block_ref *ref)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
     uint64_t number;
     if (!node_rpc_state_number(c, ref, &number))
         return false;
-    node_chain_lock(chain);
-    const enum td_error err = node_chain_account_at(chain, number, addr, out);
-    node_chain_unlock(chain);
+    const enum td_error err = node_rpc_account_at(&c->rpc->backend, number, addr, out);
     node_rpc_fail_error(c, err, "state");
     return err == TD_OK;
 }
@@ -152,7 +149,7 @@ static void get_header(struct node_rpc_call *c)
 {
     struct node_block block;
     if (node_rpc_params(c, 1, 1) && load_block(c, &block, false))
-        node_rpc_put_head(&c->out, c->rpc->backend.genesis, &block);
+        node_rpc_put_head(&c->out, &c->rpc->backend, &block);
     node_rpc_answer(c);
 }
 
@@ -161,7 +158,7 @@ static void begin_block(struct node_rpc_call *c, const char *name, const struct 
 {
     node_text_open(&c->out, '{');
     begin(&c->out, name, '{');
-    node_rpc_put_block_members(&c->out, c->rpc->backend.genesis, block, NULL);
+    node_rpc_put_block_members(&c->out, &c->rpc->backend, block, NULL);
     put_decimal(&c->out, "transactionCount", block->receipt_count);
     begin(&c->out, "uncles", '[');
     node_text_close(&c->out, ']');

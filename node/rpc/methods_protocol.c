@@ -42,9 +42,7 @@ static void get_protocol(struct node_rpc_call *c)
     if (!node_rpc_params(c, 0, 1) || !node_rpc_param_state_block(c, 0, &ref) ||
         !node_rpc_state_number(c, &ref, &number))
         return;
-    node_chain_lock(b->chain);
-    enum td_error err = node_chain_point_at(b->chain, number, &point);
-    node_chain_unlock(b->chain);
+    const enum td_error err = node_rpc_point_at(b, number, &point);
     if (err == TD_OK)
         put_rules(&c->out, &b->genesis->params, &point.cursor);
     node_rpc_fail_error(c, err, "block");

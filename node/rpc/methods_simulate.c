@@ -396,9 +396,7 @@ static bool begin(struct simulation *s)
     if (!node_rpc_param_state_block(s->c, 1, &ref) ||
         !node_rpc_state_number(s->c, &ref, &s->base_number))
         return false;
-    node_chain_lock(b->chain);
-    enum td_error err = node_chain_point_at(b->chain, s->base_number, &point);
-    node_chain_unlock(b->chain);
+    enum td_error err = node_rpc_point_at(b, s->base_number, &point);
     if (err == TD_OK) {
         s->cursor = point.cursor;
         err = node_simulator_begin(&s->evm, s->c->worker, s->base_number);

@@ -32,10 +32,7 @@ static bool read_at(struct node_rpc_call *c, size_t block, struct at *out)
 
 static bool get_account(struct node_rpc_call *c, const struct at *at, struct exec_account *out)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    enum td_error err = node_chain_account_at(chain, at->number, &at->addr, out);
-    node_chain_unlock(chain);
+    const enum td_error err = node_rpc_account_at(&c->rpc->backend, at->number, &at->addr, out);
     node_rpc_fail_error(c, err, "state");
     return err == TD_OK;
 }
@@ -72,7 +69,7 @@ static void get_code(struct node_rpc_call *c)
     enum td_error err =
         account.code_bytes == 0
             ? TD_OK
-            : node_chain_code(c->rpc->backend.chain, &account.code_hash, &c->worker->arena, &code);
+            : node_rpc_code(&c->rpc->backend, &account.code_hash, &c->worker->arena, &code);
     if (err == TD_OK)
         node_text_hex(&c->out, code.ptr, code.len);
     node_rpc_fail_error(c, err, "state");
@@ -82,10 +79,8 @@ static void get_code(struct node_rpc_call *c)
 static void put_storage(struct node_rpc_call *c, const struct at *at, const struct exec_u256 *slot)
 {
     struct exec_u256 value;
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    enum td_error err = node_chain_slot_at(chain, at->number, &at->addr, slot, &value);
-    node_chain_unlock(chain);
+    const enum td_error err =
+        node_rpc_slot_at(&c->rpc->backend, at->number, &at->addr, slot, &value);
     node_rpc_fail_error(c, err, "state");
     if (!c->done)
         node_text_word(&c->out, &value);

@@ -138,9 +138,7 @@ static void put_standing(struct node_text *t, const struct node_shell_l1 *l1)
 static void put_volition(struct node_text *t, const struct node_rpc_backend *b)
 {
     struct node_l1_standing s = {.known = false};
-    node_chain_lock(b->chain);
-    const struct exec_cursor cursor = *node_chain_cursor(b->chain);
-    node_chain_unlock(b->chain);
+    const struct exec_cursor cursor = node_rpc_cursor(b);
     if (exec_cursor_version(&cursor) < 3u)
         return;
     if (b->l1 != NULL && b->l1->standing != NULL)
@@ -148,7 +146,7 @@ static void put_volition(struct node_text *t, const struct node_rpc_backend *b)
     node_text_key(t, "volition");
     node_text_open(t, '{');
     put_bool(t, "open", cursor.off_open);
-    put_bool(t, "hasData", node_chain_has_off_tree(b->chain));
+    put_bool(t, "hasData", node_rpc_has_off_tree(b));
     put_quantity(t, "committee", s.volition_committee);
     put_quantity(t, "quorum", s.volition_committee != 0 ? s.committee_quorum : 0);
     node_text_key(t, "members");

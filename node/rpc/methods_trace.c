@@ -381,7 +381,7 @@ static void trace_call(struct node_rpc_call *c)
 
 static void trace_raw_transaction(struct node_rpc_call *c)
 {
-    const struct exec_recoverer recoverer = node_chain_recoverer(c->rpc->backend.chain);
+    const struct exec_recoverer recoverer = node_rpc_recoverer(&c->rpc->backend);
     struct node_rpc_stage stage;
     struct node_text out = node_trace_text(c);
     struct td_bytes raw;

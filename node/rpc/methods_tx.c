@@ -88,10 +88,9 @@ static void read_raw(struct node_rpc_call *c)
     struct td_bytes raw;
     if (!node_rpc_read_bytes(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &raw))
         return;
-    node_chain_lock(b->chain);
-    const uint32_t version = exec_cursor_version(node_chain_cursor(b->chain));
-    struct exec_u256 due = node_chain_cursor(b->chain)->base_fee;
-    node_chain_unlock(b->chain);
+    const struct exec_cursor cursor = node_rpc_cursor(b);
+    const uint32_t version = exec_cursor_version(&cursor);
+    struct exec_u256 due = cursor.base_fee;
     const struct exec_u256 asked = exec_u256_of(node_rpc_backlog_tip(b));
     (void)exec_u256_add(&due, &due, &asked); /* a base fee is at most 2^128 */
     if (raw.len == 0 || (raw.len == 1 && raw.ptr[0] < 0x80u)) {
@@ -115,31 +114,29 @@ static void read_raw(struct node_rpc_call *c)
 /* The sender's account is read here, so that the pool on the loop finds it in the cache. */
 static void recover(struct node_rpc_call *c)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
-    const struct exec_recoverer by = node_chain_recoverer(chain);
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const struct exec_recoverer by = node_rpc_recoverer(b);
     struct exec_account account;
     if (!judge(c, c->signed_tx, exec_tx_recover_by(c->signed_tx, &by)) ||
         !node_rpc_loss_check_tx(c, c->signed_tx))
         return;
-    node_chain_lock(chain);
-    const enum td_error err = node_chain_account(chain, &c->signed_tx->sender, &account);
-    node_chain_unlock(chain);
-    node_rpc_fail_error(c, err, "state");
+    node_rpc_fail_error(c, node_rpc_account(b, &c->signed_tx->sender, &account), "state");
 }
 
-void node_rpc_recover_senders(struct node_rpc_request *q, struct node_rpc_worker *w)
+void node_rpc_recover_senders(struct node_rpc_call *all, uint32_t all_count,
+                              struct node_rpc_worker *w)
 {
-    for (uint32_t first = 0; first < q->count; first += NODE_RECOVER_AHEAD_MAX) {
+    for (uint32_t first = 0; first < all_count; first += NODE_RECOVER_AHEAD_MAX) {
         const struct exec_tx *txs[NODE_RECOVER_AHEAD_MAX];
         struct node_rpc_call *calls[NODE_RECOVER_AHEAD_MAX];
         uint32_t count = 0;
-        for (uint32_t i = first; i < q->count && i < first + NODE_RECOVER_AHEAD_MAX; i++) {
-            calls[count] = &q->calls[i];
-            txs[count] = q->calls[i].signed_tx;
+        for (uint32_t i = first; i < all_count && i < first + NODE_RECOVER_AHEAD_MAX; i++) {
+            calls[count] = &all[i];
+            txs[count] = all[i].signed_tx;
             count += txs[count] != NULL ? 1u : 0u;
         }
         if (count > 1)
-            node_chain_recover_ahead(q->rpc->backend.chain, txs, count);
+            node_chain_recover_ahead(w->rpc->backend.chain, txs, count);
         for (uint32_t i = 0; i < count; i++)
             node_rpc_call_part(calls[i], recover, w);
     }
@@ -347,7 +344,7 @@ static void lookup_loop(struct node_rpc_call *c)
         p->sender = found.sender;
         p->len = found.raw.len;
         memcpy(p->raw, found.raw.ptr, found.raw.len);
-    } else if (node_chain_executed(b->chain) > l->searched && node_rpc_may_wait(c->rpc)) {
+    } else if (node_rpc_executed(b) > l->searched && node_rpc_may_wait(c->rpc)) {
         node_rpc_wait(c, &l->hash, COMMIT_WAIT_MS * MS_NS);
     } else {
         answer_none(c);

@@ -8,6 +8,7 @@
 /* Messages that the loop pushes in one turn; a block with more takes several rounds. */
 #define ROUND_BYTES ((size_t)4 << 20)
 #define ENVELOPE_BYTES 256u
+#define EMPTY_BLOCKS_TOLD 1024u
 
 static void begin_push(struct node_text *t, const struct node_rpc_id *id)
 {
@@ -254,18 +255,15 @@ static void tell_work(struct node_rpc_job *job, struct node_rpc_worker *w)
 {
     struct tell *k = (struct tell *)job;
     struct node_block block;
-    struct store_chain_reader *r = node_rpc_reader(w, &k->err);
     td_arena_reset(&w->arena);
-    if (k->err == TD_OK)
-        k->err = node_block_load(w->rpc->backend.genesis, r, k->height, k->payload, true, &w->arena,
-                                 &block);
+    k->err = node_rpc_block_load(w, k->height, k->payload, true, &block);
     if (k->err != TD_OK)
         return;
     const struct td_hash *aliases = aliases_of(k, &block, &w->arena);
     if (aliases == NULL)
         k->err = TD_E_NOSPACE;
     if (k->heads)
-        node_rpc_put_head(&k->head, w->rpc->backend.genesis, &block);
+        node_rpc_put_head(&k->head, &w->rpc->backend, &block);
     while (k->listener_at < k->listener_count && k->err == TD_OK && k->logs.len < ROUND_BYTES) {
         const struct listener *l = &k->listeners[k->listener_at];
         bool whole = true;
@@ -299,6 +297,11 @@ static bool next_round(struct node_rpc *r, struct tell *k)
 static void tell_done(struct node_rpc_job *job, struct node_rpc *r)
 {
     struct tell *k = (struct tell *)job;
+    if (r->filters->stale) {
+        r->filters->stale = false;
+        k->head.len = k->message_count = 0;
+        k->listener_at = k->listener_count;
+    }
     if (k->head.len > 0)
         push_all(r, NODE_RPC_SUB_HEADS, k->height, &k->head);
     for (uint32_t i = 0; i < k->message_count; i++) {
@@ -342,6 +345,18 @@ static void listen_in(struct tell *k, struct node_rpc_filters *t)
     }
 }
 
+/* A source may make millions of empty blocks in one call, of which only the last are told. */
+static uint64_t next_to_tell(const struct node_rpc *r)
+{
+    const struct node_rpc_filters *t = r->filters;
+    const struct node_rpc_backend *b = &r->backend;
+    if (b->source == NULL || t->target - t->told <= EMPTY_BLOCKS_TOLD)
+        return t->told + 1u;
+    const uint64_t filled = b->source->next_filled(b->self, t->told + 1u);
+    const uint64_t tail = t->target - EMPTY_BLOCKS_TOLD + 1u;
+    return filled < tail ? filled : tail;
+}
+
 static void start_tell(struct node_rpc *r)
 {
     struct node_rpc_filters *t = r->filters;
@@ -356,7 +371,7 @@ static void start_tell(struct node_rpc *r)
         free(k); /* the next block tries again */
         return;
     }
-    t->told++;
+    t->told = next_to_tell(r);
     k->job = (struct node_rpc_job){.work = tell_work, .done = tell_done, .drop = tell_drop};
     k->rpc = r;
     k->height = t->told;

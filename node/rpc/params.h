@@ -8,7 +8,7 @@
  * 3. What has a length is copied into the worker's arena: prepare and finish parts only. */
 #pragma once
 
-#include "node/rpc/rpc_internal.h"
+#include "node/rpc/source.h"
 
 /* Between min and max of them?  False: answered. */
 bool node_rpc_params(struct node_rpc_call *c, size_t min, size_t max);

@@ -36,7 +36,7 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
                          struct node_chain_point *point)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
-    const struct exec_recoverer recoverer = node_chain_recoverer(b->chain);
+    const struct exec_recoverer recoverer = node_rpc_recoverer(b);
     uint8_t header[BFT_HEADER_BYTES];
     struct td_writer w;
     struct td_arena arena;
@@ -67,21 +67,19 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
 bool node_rpc_replay(struct node_rpc_call *c, const struct node_block *block,
                      const struct node_rpc_watcher *watcher)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
+    const struct node_rpc_backend *b = &c->rpc->backend;
     struct replay r = {.watcher = watcher, .entry_count = block->payload_count};
     struct node_chain_point point;
     uint64_t height = block->header.height;
-    node_chain_lock(chain);
-    uint64_t oldest = node_chain_oldest(chain);
-    enum td_error err = node_chain_point_at(chain, height - 1u, &point);
-    node_chain_unlock(chain);
+    enum td_error err = node_rpc_point_at(b, height - 1u, &point);
     if (err == TD_OK)
-        err = run(&r, c, block, &point);
+        err = b->source != NULL ? b->source->replay(b->self, block, watcher, &r.result)
+                                : run(&r, c, block, &point);
     if (err == TD_E_NOTFOUND)
         node_rpc_fail(c, NODE_RPC_SERVER,
                       "block %" PRIu64 " cannot be run again: this node keeps %s, only what "
                       "stood after block %" PRIu64 " and newer ones",
-                      height, node_rpc_keeps(c), oldest);
+                      height, node_rpc_keeps(c), node_rpc_oldest(b));
     if (err != TD_OK && node_rpc_state_late(watcher->before))
         node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
     node_rpc_fail_error(c, err, "block run again");

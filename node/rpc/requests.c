@@ -5,6 +5,7 @@
 #include "chain/blocks/messages.h"
 #include "chain/blocks/requests.h"
 #include "node/rpc/legacy/requests.h"
+#include "node/rpc/source.h"
 
 const char *node_rpc_request_alias(const struct node_rpc_backend *b, struct td_hash *out,
                                    struct td_bytes entry)
@@ -25,16 +26,12 @@ enum td_error node_rpc_request_locate(struct node_rpc_call *c, struct td_hash *k
 {
     const struct node_shell_l1 *l1 = c->rpc->backend.l1;
     uint64_t index;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err != TD_OK)
-        return err == TD_E_NOTFOUND ? TD_E_IO : err; /* the database is missing, not the key */
-    err = store_chain_tx(r, key, height, place);
+    const enum td_error err = node_rpc_tx_place(c->worker, key, height, place);
     if (err != TD_E_NOTFOUND || l1 == NULL || l1->op_deposit == NULL ||
         !l1->op_deposit(l1->ctx, key, &index))
         return err;
     node_request_key(key, index);
-    return store_chain_tx(r, key, height, place);
+    return node_rpc_tx_place(c->worker, key, height, place);
 }
 
 bool node_rpc_request_is_refunded(struct node_rpc_call *c, const struct node_block *block,

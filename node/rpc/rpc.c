@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "node/rpc/indexer.h"
-#include "node/rpc/rpc_internal.h"
+#include "node/rpc/source.h"
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
@@ -45,20 +45,44 @@ static int by_name(const void *a, const void *b)
     return strcmp((*x)->name, (*y)->name);
 }
 
-static enum td_error make_methods(struct node_rpc *r, const struct node_rpc_options *o)
+static uint32_t count_methods(const struct node_rpc_method *table)
 {
     uint32_t count = 0;
+    while (table[count].name != NULL)
+        count++;
+    return count;
+}
+
+/* The first `own` methods are a source's, and replace those of their names. */
+static void add_methods(struct node_rpc *r, const struct node_rpc_options *o,
+                        const struct node_rpc_method *table, uint32_t own)
+{
+    for (const struct node_rpc_method *m = table; m->name != NULL; m++)
+        if (is_enabled(o, m->name) &&
+            bsearch(&m, r->methods, own, sizeof *r->methods, by_name) == NULL)
+            r->methods[r->method_count++] = m;
+}
+
+static enum td_error make_methods(struct node_rpc *r, const struct node_rpc_options *o)
+{
+    static const struct node_rpc_method *const NONE[] = {NULL};
+    const struct node_rpc_method *const *more =
+        r->backend.source != NULL ? r->backend.source->tables : NONE;
+    uint32_t count = 0;
     for (size_t t = 0; t < TABLE_COUNT; t++)
-        for (const struct node_rpc_method *m = TABLES[t]; m->name != NULL; m++)
-            count++;
+        count += count_methods(TABLES[t]);
+    for (size_t t = 0; more[t] != NULL; t++)
+        count += count_methods(more[t]);
     r->methods = calloc(count, sizeof *r->methods);
     r->counters = calloc(count, sizeof *r->counters);
     if (r->methods == NULL || r->counters == NULL)
         return TD_E_NOMEM;
+    for (size_t t = 0; more[t] != NULL; t++)
+        add_methods(r, o, more[t], 0);
+    const uint32_t own = r->method_count;
+    qsort(r->methods, own, sizeof *r->methods, by_name);
     for (size_t t = 0; t < TABLE_COUNT; t++)
-        for (const struct node_rpc_method *m = TABLES[t]; m->name != NULL; m++)
-            if (is_enabled(o, m->name))
-                r->methods[r->method_count++] = m;
+        add_methods(r, o, TABLES[t], own);
     qsort(r->methods, r->method_count, sizeof *r->methods, by_name);
     return TD_OK;
 }
@@ -142,11 +166,25 @@ static void request_reply(struct node_rpc *r, struct node_rpc_request *q)
     request_drop(&q->job);
 }
 
+static void serve_in_order(struct node_rpc_request *q, struct node_rpc_worker *w)
+{
+    const struct node_rpc_backend *b = &q->rpc->backend;
+    node_rpc_request_parse(q, w);
+    for (uint32_t i = 0; q->scan == NODE_RPC_SCAN_OK && i < q->count; i++)
+        if (q->calls[i].method != NULL)
+            b->source->serve(b->self, &q->calls[i], w);
+    q->finishing = true;
+}
+
 static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
     if (q->finishing) {
         node_rpc_request_finish(q, w);
+        return;
+    }
+    if (q->rpc->backend.source != NULL) {
+        serve_in_order(q, w);
         return;
     }
     if (!q->deferred)
@@ -295,8 +333,9 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
         err = node_rpc_filters_new(r);
     if (err == TD_OK && r->backend.address_index)
         err = node_indexer_start(r);
+    const uint32_t threads = options->threads == 0 ? 1 : options->threads;
     if (err == TD_OK)
-        err = node_rpc_pool_init(&r->pool, r, options->threads == 0 ? 1 : options->threads);
+        err = node_rpc_pool_init(&r->pool, r, r->backend.source != NULL ? 0 : threads);
     if (err == TD_OK) {
         r->event = event_new(options->base, r->pool.event_fd, EV_READ | EV_PERSIST, on_done, r);
         if (r->event == NULL || event_add(r->event, NULL) != 0)
@@ -334,6 +373,12 @@ void node_rpc_free(struct node_rpc *r)
 void node_rpc_block(struct node_rpc *r, uint64_t height)
 {
     node_rpc_filters_block(r, height);
+    node_rpc_wait_wake(r);
+}
+
+void node_rpc_rewind(struct node_rpc *r, uint64_t kept, uint64_t head)
+{
+    node_rpc_filters_rewind(r, kept, head);
     node_rpc_wait_wake(r);
 }
 

@@ -21,7 +21,7 @@ struct node_rpc;
 struct node_rpc_options {
     const struct node_rpc_backend *backend; /* borrowed, with all it names */
     struct event_base *base;
-    uint32_t threads;   /* workers, >= 1 */
+    uint32_t threads;   /* workers, >= 1; a source has none */
     uint32_t batch_max; /* calls in one request; 0: NODE_RPC_BATCH_DEFAULT */
     const char *const *namespaces;
     uint32_t namespace_count;
@@ -51,6 +51,9 @@ void node_rpc_closed(void *port, uint64_t conn);
 /* [loop] Blocks up to `height` are final, executed and committed: feed subscriptions and filters.
  */
 void node_rpc_block(struct node_rpc *r, uint64_t height);
+/* [loop] A source has taken back the blocks above `kept`, and its newest is now `head`.  Filters
+ * and subscriptions that had come so far go on after `head`. */
+void node_rpc_rewind(struct node_rpc *r, uint64_t kept, uint64_t head);
 /* [loop] A transaction entered the pool. */
 void node_rpc_pending(struct node_rpc *r, const struct td_hash *hash);
 

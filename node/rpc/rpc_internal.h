@@ -110,8 +110,9 @@ struct node_rpc_call {
     struct node_rpc_wait wait;
 };
 
-/* After prepare: recover the senders of all calls' signed_tx, together (methods_tx.c). */
-void node_rpc_recover_senders(struct node_rpc_request *q, struct node_rpc_worker *w);
+/* After prepare: recover the senders of the calls' signed_tx, together (methods_tx.c). */
+void node_rpc_recover_senders(struct node_rpc_call *calls, uint32_t count,
+                              struct node_rpc_worker *w);
 
 /* Work for a worker and what the loop does when it is done. */
 struct node_rpc_job {
@@ -156,6 +157,7 @@ struct node_rpc_pool {
     struct node_rpc_job *done_first, *done_last;
     uint32_t waiting;
     bool stop;
+    bool on_loop; /* workers[0] has no thread: node_rpc_pool_take does its jobs */
     int event_fd;
     uint32_t thread_count;
     struct node_rpc_worker *workers;
@@ -224,6 +226,8 @@ void *node_rpc_keep_copy(struct node_rpc_call *c, size_t bytes);
 
 /* One part of one call on this thread (worker NULL: the loop's). */
 void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct node_rpc_worker *w);
+/* All parts of one call, on the loop: for a backend with a source. */
+void node_rpc_call_whole(struct node_rpc_call *c, struct node_rpc_worker *w);
 
 /* ---- a request from its text (calls.c) */
 
@@ -242,6 +246,7 @@ void node_rpc_request_reset(struct node_rpc_request *q);
 
 /* ---- workers (workers.c) */
 
+/* With no threads, the pool works on the loop. */
 TD_MUST_CHECK enum td_error node_rpc_pool_init(struct node_rpc_pool *p, struct node_rpc *r,
                                                uint32_t threads);
 /* Joins the workers; waiting and finished jobs are dropped. */
@@ -273,5 +278,6 @@ const struct node_rpc_method *node_rpc_method_find(const struct node_rpc *r, con
 TD_MUST_CHECK enum td_error node_rpc_filters_new(struct node_rpc *r);
 void node_rpc_filters_free(struct node_rpc *r);
 void node_rpc_filters_block(struct node_rpc *r, uint64_t height);
+void node_rpc_filters_rewind(struct node_rpc *r, uint64_t kept, uint64_t head);
 void node_rpc_filters_pending(struct node_rpc *r, const struct td_hash *hash);
 void node_rpc_filters_closed(struct node_rpc *r, const struct node_rpc_port *port, uint64_t conn);

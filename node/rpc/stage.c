@@ -9,12 +9,8 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
 {
     const struct node_genesis *g = c->rpc->backend.genesis;
     struct node_block block;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err != TD_OK)
-        return err;
     struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
-    err = node_block_load(g, r, number, false, false, &c->worker->arena, &block);
+    enum td_error err = node_rpc_block_load(c->worker, number, false, false, &block);
     td_arena_rewind(&c->worker->arena, mark);
     if (err == TD_E_NOTFOUND) /* the window of states may be longer than storage.prune */
         node_rpc_fail_pruned(c, number);
@@ -26,11 +22,8 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
                                   .ts_ms = block.header.ts_ms,
                                   .prev_hash = block.header.prev_hash};
     struct node_chain_point point;
-    if (block.bare || td_protocol_has_off_chain(h.version)) {
-        node_chain_lock(c->rpc->backend.chain);
-        err = node_chain_point_at(c->rpc->backend.chain, number, &point);
-        node_chain_unlock(c->rpc->backend.chain);
-    }
+    if (block.bare || td_protocol_has_off_chain(h.version))
+        err = node_rpc_point_at(&c->rpc->backend, number, &point);
     if (err != TD_OK)
         return err;
     /* Of the block that a node began with, only the next one's base fee is known. */
@@ -43,11 +36,8 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
 /* As the next block's would, were it made now. */
 static enum td_error env_next(struct node_rpc_call *c, struct node_rpc_stage *s)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
     struct node_chain_point point;
-    node_chain_lock(chain);
-    enum td_error err = node_chain_point_at(chain, s->state.number, &point);
-    node_chain_unlock(chain);
+    const enum td_error err = node_rpc_point_at(&c->rpc->backend, s->state.number, &point);
     if (err != TD_OK)
         return err;
     uint64_t now = td_clock_wall_ms(&c->rpc->backend.clock), least = point.cursor.ts_ms + 1u;
@@ -146,6 +136,8 @@ bool node_rpc_stage_init_at(struct node_rpc_stage *out, struct node_rpc_call *c,
     node_rpc_state_init(&out->state, &c->rpc->backend, &w->state_arena, number);
     enum td_error err = ref.pending ? env_next(c, out) : env_of(c, number, &out->env, &out->parent);
     node_rpc_fail_error(c, err, "block");
+    if (err == TD_OK)
+        node_rpc_amend(&c->rpc->backend, &out->env);
     if (!node_rpc_read_block_overrides(c, block_overrides.argument, block_overrides.v, &out->env,
                                        &out->overridden) ||
         !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades, false))

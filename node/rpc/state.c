@@ -3,7 +3,7 @@
 void node_rpc_state_init(struct node_rpc_state *s, const struct node_rpc_backend *b,
                          struct td_arena *arena, uint64_t number)
 {
-    *s = (struct node_rpc_state){.chain = b->chain,
+    *s = (struct node_rpc_state){.backend = b,
                                  .arena = arena,
                                  .clock = b->clock,
                                  .deadline_ns = td_clock_mono_ns(&b->clock) + NODE_RPC_CALL_NS,
@@ -21,10 +21,7 @@ static enum td_error get_account(void *self, const struct td_addr *addr, struct 
     struct node_rpc_state *s = self;
     if (node_rpc_state_late(s))
         return TD_E_LIMIT;
-    node_chain_lock(s->chain);
-    enum td_error err = node_chain_account_at(s->chain, s->number, addr, out);
-    node_chain_unlock(s->chain);
-    return err;
+    return node_rpc_account_at(s->backend, s->number, addr, out);
 }
 
 static enum td_error get_slot(void *self, const struct td_addr *addr, const struct exec_u256 *slot,
@@ -33,10 +30,7 @@ static enum td_error get_slot(void *self, const struct td_addr *addr, const stru
     struct node_rpc_state *s = self;
     if (node_rpc_state_late(s))
         return TD_E_LIMIT;
-    node_chain_lock(s->chain);
-    enum td_error err = node_chain_slot_at(s->chain, s->number, addr, slot, out);
-    node_chain_unlock(s->chain);
-    return err;
+    return node_rpc_slot_at(s->backend, s->number, addr, slot, out);
 }
 
 static enum td_error get_code(void *self, const struct td_hash *code_hash, struct td_bytes *out)
@@ -44,7 +38,7 @@ static enum td_error get_code(void *self, const struct td_hash *code_hash, struc
     struct node_rpc_state *s = self;
     if (node_rpc_state_late(s))
         return TD_E_LIMIT;
-    return node_chain_code(s->chain, code_hash, s->arena, out);
+    return node_rpc_code(s->backend, code_hash, s->arena, out);
 }
 
 struct exec_reader node_rpc_state_reader(struct node_rpc_state *s)

@@ -6,7 +6,7 @@
 #include "node/rpc/load.h"
 
 struct node_rpc_state {
-    struct node_chain *chain;
+    const struct node_rpc_backend *backend;
     struct td_arena *arena; /* codes are copied into it */
     struct td_clock clock;
     uint64_t deadline_ns; /* of the clock: TD_E_LIMIT from then on */

@@ -204,6 +204,8 @@ bool node_rpc_trace_block(struct node_rpc_call *c, const struct node_block *bloc
                           const struct node_receipt *only, struct node_tracer tracer,
                           uint64_t timeout_ns)
 {
+    const struct exec_block_env setting =
+        node_rpc_block_setting(&c->rpc->backend, block->header.height, &block->header.prev_hash);
     struct block_watch b = {.tracer = tracer,
                             .timeout_ns = timeout_ns,
                             .block = block,
@@ -220,7 +222,7 @@ bool node_rpc_trace_block(struct node_rpc_call *c, const struct node_block *bloc
                                     .source = &b.before,
                                     .number = block->header.height,
                                     .upgrades = bft_header_version(&block->header) - 1u,
-                                    .coinbase = c->rpc->backend.genesis->params.fee_vault,
+                                    .coinbase = setting.coinbase,
                                     .base_fee = block->base_fee,
                                     .block_hash = &block->hash};
     const struct node_rpc_watcher watcher = {.self = &b, .before = &b.before, .next = next};

@@ -1,5 +1,7 @@
 #include "node/rpc/wait.h"
 
+#include "node/rpc/source.h"
+
 bool node_rpc_may_wait(const struct node_rpc *r)
 {
     return r->waiting_calls < NODE_RPC_WAITING_MAX;
@@ -25,7 +27,7 @@ static bool is_waiting(struct node_rpc_call *c, uint64_t now_ns)
     w->expired = w->expired || c->request->gone || now_ns >= w->deadline_ns;
     if (w->pooled && !node_mempool_find(b->mempool(b->self), &w->hash, &tx)) {
         w->pooled = false;
-        w->height = node_chain_executed(b->chain);
+        w->height = node_rpc_executed(b);
     }
     return !w->expired && (w->pooled || b->heads(b->self).latest < w->height);
 }

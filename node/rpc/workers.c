@@ -70,7 +70,9 @@ struct store_chain_reader *node_rpc_reader(struct node_rpc_worker *w, enum td_er
 {
     struct store_error why;
     *err = TD_OK;
-    if (w->reader == NULL)
+    if (w->rpc->backend.source != NULL)
+        *err = TD_E_UNSUPPORTED;
+    else if (w->reader == NULL)
         *err = store_chain_reader_open(&w->reader, w->rpc->backend.database,
                                        &w->rpc->backend.genesis->genesis_hash, &why);
     return w->reader;
@@ -131,8 +133,12 @@ enum td_error node_rpc_pool_init(struct node_rpc_pool *p, struct node_rpc *r, ui
     *p = (struct node_rpc_pool){.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->wake, NULL);
-    p->workers = calloc(threads, sizeof *p->workers);
+    p->workers = calloc(threads == 0 ? 1 : threads, sizeof *p->workers);
     enum td_error err = p->event_fd < 0 ? TD_E_IO : p->workers == NULL ? TD_E_NOMEM : TD_OK;
+    if (err == TD_OK && threads == 0) {
+        err = node_rpc_worker_init(p->workers, r);
+        p->on_loop = err == TD_OK;
+    }
     for (uint32_t i = 0; i < threads && err == TD_OK; i++) {
         err = node_rpc_worker_init(&p->workers[i], r);
         if (err == TD_OK && pthread_create(&p->workers[i].thread, NULL, run, &p->workers[i]) != 0) {
@@ -166,7 +172,10 @@ void node_rpc_pool_reset(struct node_rpc_pool *p)
         pthread_join(p->workers[i].thread, NULL);
         node_rpc_worker_reset(&p->workers[i]);
     }
+    if (p->on_loop)
+        node_rpc_worker_reset(p->workers);
     p->thread_count = 0;
+    p->on_loop = false;
     drop_all(p->first);
     drop_all(p->done_first);
     p->first = p->last = p->done_first = p->done_last = NULL;
@@ -189,12 +198,32 @@ bool node_rpc_pool_add(struct node_rpc_pool *p, struct node_rpc_job *job, bool f
         pthread_cond_signal(&p->wake);
     }
     pthread_mutex_unlock(&p->lock);
+    if (p->on_loop)
+        event_active(p->workers->rpc->event, EV_READ, 0);
     return room;
+}
+
+/* One job at a time, so that each is answered before the next can change the chain. */
+static struct node_rpc_job *work_on_loop(struct node_rpc_pool *p)
+{
+    if (p->first == NULL)
+        return NULL;
+    struct node_rpc_job *job = take(p);
+    job->next = NULL;
+    job->work(job, p->workers);
+    node_rpc_worker_clean(p->workers);
+    /* Or a long job's reply would have missed its deadline already. */
+    (void)event_base_update_cache_time(p->workers->rpc->base);
+    if (p->first != NULL)
+        event_active(p->workers->rpc->event, EV_READ, 0);
+    return job;
 }
 
 struct node_rpc_job *node_rpc_pool_take(struct node_rpc_pool *p)
 {
     uint64_t count;
+    if (p->on_loop)
+        return work_on_loop(p);
     /* Before the list is looked at: what comes onto it later wakes the loop again. */
     ssize_t got = read(p->event_fd, &count, sizeof count);
     (void)got;
