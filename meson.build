@@ -97,7 +97,8 @@ foreach layer : ['chain', 'home', 'l1', 'node', 'services', 'cli']
   subdir(layer)
 endforeach
 subdir('testnet')
-tandem = executable('tandem', 'cli/main.c', dependencies: [cli, testnet, sim])
+subdir('testnet/dev')
+tandem = executable('tandem', 'cli/main.c', dependencies: [cli, testnet, testnet_dev, sim])
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,

@@ -59,6 +59,7 @@ static const struct {
     run_fn run;
 } COMMANDS[] = {
     {START, "testnet", "run a local network with an L1 and funded accounts", NULL},
+    {START, "dev", "run a chain for tests, with snapshots, time travel and forks", NULL},
     {START, "init", "create a home folder with options, keys and genesis", node_init_run},
     {START, "start", "run the node of a home folder", node_start_run},
     {START, "status", "show the state of a running node", node_status_run},
@@ -84,7 +85,7 @@ static const struct {
     {OPERATE, "rebuild", "rebuild a node's home from L1", node_rebuild_run},
     {OPERATE, "debug", "write an archive for a bug report, without keys and passwords",
      node_debug_run},
-    {SERVE, "settle", "commit, prove and finalize a node's batches on L1", node_settle_run},
+    {SERVE, "settle", "commit, prove and settle a node's batches on L1", node_settle_run},
     {SERVE, "prover", "make and verify proofs, or work on a queue of them", node_prover_run},
     {SERVE, "signer", "hold the validator key for a node on another machine", node_signer_run},
     {SERVE, "relay", "deliver transfers between chains", node_relay_cli_run},
@@ -190,6 +191,8 @@ int node_cli_run(const struct node_commands *commands, FILE *out, FILE *err, int
         return commands->sim(argc - 1, argv + 1);
     if (strcmp(word, "testnet") == 0 && commands->testnet != NULL)
         return commands->testnet(argc - 1, argv + 1);
+    if (strcmp(word, "dev") == 0 && commands->dev != NULL)
+        return commands->dev(argc - 1, argv + 1);
     if (strcmp(word, "--version") == 0)
         word = "version";
     for (size_t i = 0; i < COMMANDS_COUNT; i++) {

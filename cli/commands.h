@@ -22,6 +22,7 @@ typedef int (*node_command_fn)(int argc, char **argv);
 struct node_commands {
     node_command_fn sim;     /* `tandem sim` */
     node_command_fn testnet; /* `tandem testnet` */
+    node_command_fn dev;     /* `tandem dev` */
 };
 
 /* Run the command line.

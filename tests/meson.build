@@ -12,7 +12,7 @@ if criterion.found()
   # optimizing their assertions would take longer than running them.
   criterion = declare_dependency(dependencies: criterion, compile_args: '-O0')
   foreach folder : ['p2p', 'storage', 'settlement', 'common', 'chain', 'home', 'l1', 'node', 'services', 'cli',
-    'advice', 'testnet', 'compat', 'differential', 'packaging']
+    'advice', 'testnet', 'dev', 'compat', 'differential', 'packaging']
     subdir(folder)
   endforeach
 endif
