@@ -266,6 +266,17 @@ class Forks(Case):
         self.assertEqual(fork("eth_getTransactionReceipt", old["transactionHash"]), old)
         self.assertEqual(fork.logs(note)[1]["data"], data(1))
 
+    def test_a_node_that_cannot_be_forked(self):
+        net = self.enterContext(Network(TANDEM))
+        net.make_homes("-n", 1, "--block-interval", 50)
+        for namespaces, advice in ("eth", "rpc.namespaces"), ("eth,tandem", "storage.archive"):
+            for journal in net.home().rglob("*.window"):  # with it goes the state of earlier blocks
+                journal.unlink()
+            with net.start_node(0, f"--rpc.namespaces={namespaces}") as node:
+                node.until("blocks", lambda: net.head() > 2)
+                self.assertIn(advice, run(TANDEM, "dev", "--port", 0, "--fork", net.l2, "--fork-block", 1, code=69,
+                                          timeout=60).stderr)
+
 
 class BadInput(Case):
     def test_refusals_say_why_and_change_nothing(self):
