@@ -40,7 +40,7 @@ generated/%.rs: %.idl
 	$(TANDEM) program bind --rust $<
 
 target/%/$(TARGET)/release/libmain.a: $(BINDINGS) always
-ifneq ($(shell grep -s '^[a-z() ]*mod tandem;' main.rs),) # tandem.rs alone, without the crate
+ifneq ($(shell grep -s '^[a-z() ]*mod tandem;' main.rs),) # tandem.rs alone, without the crate; overflows wrap
 	rustc --edition 2021 --target $(TARGET) --crate-type staticlib -O -g -C lto $(RUSTFLAGS) --out-dir $(@D) main.rs \
 		$(if $(filter debug,$*),--cfg 'feature="debug"')
 else # the paths of crates end up in the code, where a home folder does not belong

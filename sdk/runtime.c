@@ -82,6 +82,18 @@ void tandem_fail(const char *reason)
     __builtin_unreachable();
 }
 
+void tandem_forward_revert(void)
+{
+    const size_t size = EVM_GET(RETURNDATASIZE).limbs[0],
+                 room = (size_t)(tandem_heap_end - tandem_heap_start),
+                 len = size < room ? size : room;
+    heap_used = 0; /* the call ends, so no block is needed any more */
+    const u256 at = u256_of_pointer(tandem_alloc(len));
+    EVM(RETURNDATACOPY, at, u256_of(0), u256_of(len));
+    EVM(REVERT, at, u256_of(len));
+    __builtin_unreachable();
+}
+
 void tandem_print(const char *text, size_t len)
 {
     EVM(ADDMOD, u256_of(PRINT_MARK), u256_of_pointer(text), u256_of(len));

@@ -22,6 +22,8 @@ void *tandem_alloc(size_t len);
 void tandem_release(void *block);
 /* Reverts with Solidity's Error(string), of up to 128 bytes. */
 _Noreturn void tandem_fail(const char *reason);
+/* Reverts with the data of the last call, cut to the size of the whole heap. */
+_Noreturn void tandem_forward_revert(void);
 
 /* Like printf, for `tandem program run debug.elf`; it needs the libc.  In the program that is
  * deployed it is nothing, and its arguments are not evaluated. */

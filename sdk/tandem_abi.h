@@ -206,18 +206,24 @@ TANDEM_INLINE void abi_refuse_ether(void)
     tandem_require(u256_fits(EVM_GET(CALLVALUE), 0), "no ether");
 }
 
-/* Calls with all gas; without `value` it is a STATICCALL.  If the callee fails, this program
- * reverts with its data.  As in Solidity, a callee without code is a failure. */
-static inline void abi_call(u256 to, const u256 *value, const uint8_t *input, size_t len)
+static inline void abi_require_code(u256 callee)
 {
+    tandem_require(EVM_TEST(EXTCODESIZE, callee), "the callee has no code");
+}
+
+/* Calls with all gas; without `value` it is a STATICCALL.  If the callee fails, this program
+ * reverts with its data.  As in Solidity, the callee needs code, unless the function has results
+ * and gets an answer, as from a precompile. */
+static inline void abi_call(u256 to, const u256 *value, const uint8_t *input, size_t len,
+                            bool has_results)
+{
+    if (!has_results)
+        abi_require_code(to);
     const u256 gas = EVM_GET(GAS), at = u256_of_pointer(input), none = u256_of(0);
     const bool done = value != NULL ? EVM_TEST(CALL, gas, to, *value, at, u256_of(len), none, none)
                                     : EVM_TEST(STATICCALL, gas, to, at, u256_of(len), none, none);
-    const uint32_t size = abi_source_size(ABI_RETURN_DATA);
-    if (!done) {
-        uint8_t *data = tandem_alloc(size);
-        abi_copy(data, ABI_RETURN_DATA, 0, size);
-        abi_end(EVM_REVERT, data, size);
-    }
-    tandem_require(size > 0 || EVM_TEST(EXTCODESIZE, to), "the callee has no code");
+    if (!done)
+        tandem_forward_revert();
+    if (has_results && abi_source_size(ABI_RETURN_DATA) == 0)
+        abi_require_code(to);
 }

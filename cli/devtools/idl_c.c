@@ -250,11 +250,11 @@ static void write_call(struct writer *w, const struct idl_entry *e)
                     pays ? "u256 callee_, u256 wei_amount_" : "u256 callee_");
     open_block(w, "{");
     const char *input = put_with_selector(w, &on_heap, e);
-    LINE("abi_call(callee_, %s, %s);",
+    LINE("abi_call(callee_, %s, %s, %s);",
          pays                              ? "&wei_amount_"
          : e->mutability == IDL_NONPAYABLE ? "&(u256){{0}}"
                                            : "NULL",
-         input);
+         input, e->outputs != NULL ? "true" : "false");
     if (on_heap)
         LINE("tandem_release(%s);", "block_");
     if (e->outputs != NULL && e->outputs->next == NULL) {

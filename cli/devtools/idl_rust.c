@@ -172,10 +172,11 @@ static void write_call(FILE *out, struct idl *d, const struct idl_entry *e)
                     pays ? "callee_: tandem::Address, wei_amount_: tandem::U256, "
                          : "callee_: tandem::Address, ");
     write_encoding(out, d, "    ", e, e->inputs, false);
-    fprintf(out, "    abi::call(callee_, %s, &data_);\n",
+    fprintf(out, "    abi::call(callee_, %s, &data_, %s);\n",
             pays                              ? "wei_amount_.into()"
             : e->mutability == IDL_NONPAYABLE ? "tandem::U256::ZERO.into()"
-                                              : "core::option::Option::None");
+                                              : "core::option::Option::None",
+            e->outputs != NULL ? "true" : "false");
     if (e->outputs != NULL) {
         fprintf(out,
                 "    let mut tuple_ = abi::Reader::new(abi::Source::return_data(), 0, %" PRIu32

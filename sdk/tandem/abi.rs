@@ -21,12 +21,12 @@ impl Source {
 
     #[inline]
     pub fn return_data() -> Self {
-        let (returned, size) = (true, usize::from_word(evm(Op::RETURNDATASIZE, [])));
+        let (returned, size) = (true, crate::return_data_size());
         Self { returned, size }
     }
 
-    pub(crate) fn to_vec(self) -> Vec<u8> {
-        self.bytes(0, self.size)
+    pub(crate) fn first(self, limit: usize) -> Vec<u8> {
+        self.bytes(0, self.size.min(limit))
     }
 
     #[inline]
@@ -331,14 +331,22 @@ pub fn refuse_ether() {
     require(crate::value().is_zero(), "no ether")
 }
 
+fn require_code(callee: Address) {
+    let size = evm(Op::EXTCODESIZE, [callee.to_word()]);
+    require(!size.is_zero(), "the callee has no code")
+}
+
 /// Calls with all gas; without `wei` it is a static call. If the callee fails, this program reverts
-/// with its data. As in Solidity, a callee without code is a failure.
-pub fn call(to: Address, wei: Option<U256>, input: &[u8]) {
-    let done = crate::send(to, wei, input);
-    let output = Source::return_data();
-    if !done {
-        crate::revert(&output.to_vec())
+/// with its data. As in Solidity, the callee needs code, unless the function has results and gets
+/// an answer, as from a precompile.
+pub fn call(to: Address, wei: Option<U256>, input: &[u8], has_results: bool) {
+    if !has_results {
+        require_code(to)
     }
-    let has_code = output.size > 0 || !evm(Op::EXTCODESIZE, [to.to_word()]).is_zero();
-    require(has_code, "the callee has no code")
+    if !crate::send(crate::ALL_GAS, to, wei, input) {
+        crate::forward_revert()
+    }
+    if has_results && crate::return_data_size() == 0 {
+        require_code(to)
+    }
 }

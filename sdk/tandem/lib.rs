@@ -67,6 +67,8 @@ environment! {
     chain_id: u64 = CHAINID;
     /// `msg.data.length`.
     calldata_size: usize = CALLDATASIZE;
+    /// The bytes that the last call returned or reverted with.
+    return_data_size: usize = RETURNDATASIZE;
 }
 
 /// An account's ether, in wei.
@@ -76,7 +78,7 @@ pub fn balance(of: Address) -> U256 {
 
 /// A copy of `msg.data`.
 pub fn calldata() -> Vec<u8> {
-    abi::Source::calldata().to_vec()
+    abi::Source::calldata().first(usize::MAX)
 }
 
 /// The hash, as a word.
@@ -134,10 +136,13 @@ pub fn require(condition: bool, reason: &str) {
     }
 }
 
-/// Calls with all gas, and returns whether that succeeded. Without `wei` it is a static call.
-fn send(to: Address, wei: Option<U256>, input: &[u8]) -> bool {
+/// As the `gas` of a call: all that the EVM lets a caller pass on, which is 63/64 of what it has.
+pub const ALL_GAS: u64 = u64::MAX;
+
+/// Without `wei` it is a static call.
+fn send(gas: u64, to: Address, wei: Option<U256>, input: &[u8]) -> bool {
     let ([at, len], none) = (range(input), U256::ZERO);
-    let (gas, to) = (evm(Op::GAS, []), to.to_word());
+    let (gas, to) = (gas.to_word(), to.to_word());
     // SAFETY: the range for the output is empty.
     let done = unsafe {
         match wei {
@@ -148,22 +153,31 @@ fn send(to: Address, wei: Option<U256>, input: &[u8]) -> bool {
     bool::from_word(done)
 }
 
-fn outcome(done: bool) -> Result<Vec<u8>, Vec<u8>> {
-    let data = abi::Source::return_data().to_vec();
-    if done {
-        Ok(data)
-    } else {
-        Err(data)
-    }
-}
-
-/// Calls with all gas, and returns the output, or the data of the revert. The callee may call back.
+/// Calls with at most `gas`, and 2,300 more if it sends ether. Returns whether that succeeded, and
+/// copies nothing: [`return_data`] has the answer. The callee may call back, and may use up its gas.
 /// An account without code takes the ether and succeeds.
-pub fn call(to: Address, wei: U256, input: &[u8]) -> Result<Vec<u8>, Vec<u8>> {
-    outcome(send(to, Some(wei), input))
+#[must_use = "the call may have failed"]
+pub fn call(gas: u64, to: Address, wei: U256, input: &[u8]) -> bool {
+    send(gas, to, Some(wei), input)
 }
 
 /// As [`call`], but the callee can change nothing.
-pub fn static_call(to: Address, input: &[u8]) -> Result<Vec<u8>, Vec<u8>> {
-    outcome(send(to, None, input))
+#[must_use = "the call may have failed"]
+pub fn static_call(gas: u64, to: Address, input: &[u8]) -> bool {
+    send(gas, to, None, input)
+}
+
+/// A copy of the first `limit` bytes, or fewer, that the last call returned or reverted with. The
+/// callee chooses how many there are, so the limit should fit the heap.
+pub fn return_data(limit: usize) -> Vec<u8> {
+    abi::Source::return_data().first(limit)
+}
+
+/// Reverts with the data of the last call, cut to the size of the whole heap.
+pub fn forward_revert() -> ! {
+    extern "C" {
+        fn tandem_forward_revert() -> !;
+    }
+    // SAFETY: it overwrites the heap, but nothing runs after it.
+    unsafe { tandem_forward_revert() }
 }

@@ -9,8 +9,21 @@
 use crate::{evm, keccak256, mapping_slot, Op, Vec, Word, U256};
 use core::marker::PhantomData;
 
-/// What a [`Map`] or a [`List`] can hold.
+/// What a [`Map`] or a [`List`] can hold. Implement it for a struct of variables:
+///
+/// ```ignore
+/// struct Order(Slot<Address>, Slot<U256>);
+///
+/// impl Stored for Order {
+///     const SLOTS: usize = 2;
+///     fn in_slot(slot: U256) -> Self {
+///         Order(Slot::in_slot(slot), Slot::in_slot(slot + U256::ONE))
+///     }
+/// }
+/// ```
 pub trait Stored {
+    /// How many slots in a row it takes. The items of a [`List`] lie that far apart.
+    const SLOTS: usize;
     /// The variable that begins at this slot.
     fn in_slot(slot: U256) -> Self;
 }
@@ -28,6 +41,7 @@ macro_rules! variables {
         }
 
         impl<$($parameter),*> Stored for $name<$($parameter),*> {
+            const SLOTS: usize = 1;
             #[inline]
             fn in_slot(slot: U256) -> Self {
                 Self(slot, PhantomData)
@@ -41,7 +55,7 @@ variables! {
     Slot<T>;
     /// Solidity's `mapping`.
     Map<K, V>;
-    /// Solidity's `T[]`, with a slot for each item.
+    /// Solidity's `T[]`, with [`Stored::SLOTS`] slots for each item.
     List<V>;
     /// Solidity's `bytes` or `string`.
     Bytes<>;
@@ -67,8 +81,9 @@ impl<K: Word, V: Stored> Map<K, V> {
 }
 
 /// Of a variable whose length is at `slot`.
-fn item_slot(slot: U256, index: usize) -> U256 {
-    evm(Op::ADD, [keccak256(slot.to_be_bytes()), index.into()])
+fn item<V: Stored>(slot: U256, index: usize) -> V {
+    let offset = index as u64 * V::SLOTS as u64;
+    V::in_slot(evm(Op::ADD, [keccak256(slot.to_be_bytes()), offset.into()]))
 }
 
 impl<V: Stored> List<V> {
@@ -82,14 +97,14 @@ impl<V: Stored> List<V> {
 
     /// The variable at this index, if the list is long enough.
     pub fn entry(&self, index: usize) -> Option<V> {
-        (index < self.len()).then(|| V::in_slot(item_slot(self.0, index)))
+        (index < self.len()).then(|| item(self.0, index))
     }
 
     /// Adds an item, and returns its variable.
     pub fn grow(&self) -> V {
         let len = self.len();
         Slot::in_slot(self.0).set(len + 1);
-        V::in_slot(item_slot(self.0, len))
+        item(self.0, len)
     }
 }
 
@@ -101,7 +116,7 @@ impl<T: Word> List<Slot<T>> {
     /// Removes the last item, and clears its slot.
     pub fn pop(&self) -> Option<T> {
         let last = self.len().checked_sub(1)?;
-        let slot = Slot::<U256>::in_slot(item_slot(self.0, last));
+        let slot: Slot<U256> = item(self.0, last);
         let value = T::from_word(slot.get());
         slot.set(U256::ZERO);
         Slot::in_slot(self.0).set(last);
@@ -113,7 +128,7 @@ impl<T: Word> List<Slot<T>> {
 /// their number plus one.
 impl Bytes {
     fn chunk(&self, index: usize) -> Slot<[u8; 32]> {
-        Slot::in_slot(item_slot(self.0, index))
+        item(self.0, index)
     }
 
     /// The slot's word, and the length if the bytes lie elsewhere, or else 0.

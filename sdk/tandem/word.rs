@@ -191,8 +191,17 @@ macro_rules! conversions {
         }
     )*};
 }
-// A literal without a suffix is an i32.
-conversions!(u8 u16 u32 u64 u128 i32);
+conversions!(u8 u16 u32 u64 u128);
+
+/// For literals without a suffix. A negative number panics; [`Word::to_word`] takes one.
+impl From<i32> for U256 {
+    #[inline]
+    #[track_caller]
+    fn from(n: i32) -> Self {
+        assert!(n >= 0, "the number is negative");
+        n.to_word()
+    }
+}
 
 /// An account.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]

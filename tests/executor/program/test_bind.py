@@ -10,6 +10,7 @@ import unittest
 from tests.lib.abi import calldata, encode, topic, word
 from tests.lib.counted import run_counted
 from tests.lib.crypto import keccak
+from tests.lib.geth_control import creation
 from tests.lib.paths import scratch
 from tests.lib.process import run
 from tests.lib.programs import needs_rust, project
@@ -41,13 +42,15 @@ void every_on_refuse(struct abi_string why, bool deep)
     every_revert_refused(why, 7);
 }
 u256 every_on_pay(bool again) { return again ? every_call_pay(EVM_GET(ADDRESS), u256_of(2), 0) : EVM_GET(CALLVALUE); }
+void every_on_poke(u256 to, struct abi_bytes code)
+{ every_call_ZERO(code.len == 0 ? to : EVM(CREATE, u256_of(0), u256_of_pointer(code.data), u256_of(code.len))); }
 void every_on_ZERO(void) { tandem_fail("zero"); }
 void every_on_receive(void) { every_emit_bare(); }
 void every_on_fallback(void) { tandem_fail("fallback"); }
 void tandem_main(bool constructor) { every_dispatch(constructor); }
 """
 IN_RUST = """#![no_std]
-use tandem::{address, fail, storage::Slot, Address, String, Vec, U256};
+use tandem::{address, evm, fail, range, storage::Slot, Address, Op, String, Vec, Word, U256};
 #[path = "generated/every.rs"]
 mod every;
 use every::*;
@@ -69,6 +72,10 @@ impl Program for Every {
         revert_refused(&why, 7)
     }
     fn pay(again: bool) -> U256 { if again { call_pay(address(), 2.into(), false) } else { tandem::value() } }
+    fn poke(to: Address, code: Vec<u8>) {
+        let [at, len] = range(&code[..]);
+        call_ZERO(if code.is_empty() { to } else { Word::from_word(evm(Op::CREATE, [U256::ZERO, at, len])) })
+    }
     fn ZERO() { fail("zero") }
     fn receive() { emit_bare() }
     fn fallback() { fail("fallback") }
@@ -198,6 +205,18 @@ class Dispatch(unittest.TestCase):
         fails(calldata("narrow(uint32)", 2**24), "does not fit")
         for deep in False, True:
             fails(calldata("refuse(string,bool)", b"why", deep), calldata("Refused(string,uint8)", b"why", 7))
+
+        def poke(callee=0, code=None):
+            return calldata("poke(address,bytes)", callee, bytes.fromhex(creation(code)[2:]) if code else b"")
+
+        for callee in 2, 3, 4, 0x1234:  # the precompiles answer, but have no code
+            with self.subTest(callee=callee):
+                fails(poke(callee), "the callee has no code")
+        for size in 0, 0x6000:
+            made.call(*begin, poke(code=f"0x61{size:04x}5ff3"))
+        for size in 0x4000, 0x6000:  # a revert with ab00…, as large as the heap and larger
+            with self.subTest(size=size):
+                fails(poke(code=f"0x60ab5f5361{size:04x}5ffd"), "output 0xab" + "00" * 0x3fff)
 
         gives(f"--value 5 {calldata('pay(bool)', False)}", 5)
         gives(f"--value 5 {calldata('pay(bool)', True)}", 2)

@@ -9,6 +9,7 @@ import unittest
 from tests.lib.abi import calldata, encode, topic, word
 from tests.lib.counted import run_counted
 from tests.lib.crypto import keccak
+from tests.lib.geth_control import creation
 from tests.lib.paths import FIXTURES, ROOT
 from tests.lib.process import run
 from tests.lib.programs import EXAMPLES, needs_rust, project
@@ -40,7 +41,7 @@ tandem_fail(text);
 
 STORAGE = """#![no_std]
 use tandem::storage::{Bytes, List, Map, Slot, Stored};
-use tandem::{vec, Address, Box, String, Vec, U256};
+use tandem::{evm, range, vec, Address, Box, Op, String, Vec, Word, U256};
 #[path = "generated/store.rs"]
 mod store;
 const TEXTS: Map<Address, Bytes> = Map::at(3);
@@ -59,7 +60,8 @@ impl store::Program for Store {
     fn pop() -> i64 { STACK.pop().unwrap_or(99) }
     fn compute(op: u8, a: U256, b: U256) -> (U256, bool, String) {
         let small = || U256::from(u64::from(a.0[0]) % u64::from(b.0[0]));
-        let n = match op { 0 => a + b, 1 => a - b, 2 => a * b, 3 => a / b, 4 => a % b, _ => small() };
+        let n = match op { 0 => a + b, 1 => a - b, 2 => a * b, 3 => a / b, 4 => a % b, 5 => small(),
+                           _ => U256::from(a.0[0] as i32) };
         (n, a < b, tandem::format!("{n}"))
     }
     fn churn(most: u32) {
@@ -74,12 +76,27 @@ impl store::Program for Store {
         }
     }
     fn attempt(data: Vec<u8>, write: bool) -> (bool, Vec<u8>) {
-        let me = tandem::address();
-        match if write { tandem::call(me, U256::ZERO, &data) } else { tandem::static_call(me, &data) } {
-            Ok(output) => (true, output),
-            Err(reason) => (false, reason),
-        }
+        (send(tandem::ALL_GAS, tandem::address(), &data, write), tandem::return_data(usize::MAX))
     }
+    fn probe(code: Vec<u8>, write: bool) -> (bool, u32, Vec<u8>) {
+        let [at, len] = range(&code[..]);
+        let done = send(30_000, Word::from_word(evm(Op::CREATE, [U256::ZERO, at, len])), &[], write);
+        (done, tandem::return_data_size() as u32, tandem::return_data(32))
+    }
+    fn add(first: u8, second: u8) {
+        let pair = PAIRS.grow();
+        pair.0.set(first);
+        PAIRS.entry(PAIRS.len() - 1).unwrap().1.set(second);
+    }
+}
+fn send(gas: u64, to: Address, data: &[u8], write: bool) -> bool {
+    if write { tandem::call(gas, to, U256::ZERO, data) } else { tandem::static_call(gas, to, data) }
+}
+const PAIRS: List<Pair> = List::at(5);
+struct Pair(Slot<u8>, Slot<u8>);
+impl Stored for Pair {
+    const SLOTS: usize = 2;
+    fn in_slot(slot: U256) -> Self { Pair(Slot::in_slot(slot), Slot::in_slot(slot + U256::ONE)) }
 }
 tandem::entry!(store::dispatch::<Store>);
 """
@@ -90,6 +107,8 @@ function pop() returns (int64)
 function compute(uint8 op, uint a, uint b) returns (uint, bool, string)
 function churn(uint32 most)
 function attempt(bytes data, bool write) returns (bool, bytes)
+function probe(bytes creation, bool write) returns (bool, uint32, bytes)
+function add(uint8 first, uint8 second)
 """
 
 
@@ -137,11 +156,11 @@ class Program(unittest.TestCase):
         self.assertRegex(self.call(INCREMENT, code=1), r"(?s)null pointer.*0x0*8\b.*main.rs:21")
         self.assertRegex(self.call(NUMBER, code=1, elf="debug.elf"), r"print: no 5\n.*reverted: panic at main.rs:15\b")
 
-    def check_release_0_3(self, main):
+    def check_release_0_3(self, main, change=("", "")):
         """Its program in a new project, and its own project. The archive has what its `program new` copied."""
         with tarfile.open(FIXTURES / "kit-0.3.tar.xz") as archive:
             old = {file.name: archive.extractfile(file).read().decode() for file in archive}
-        self.assertEqual(self.build({main: old[main]}), "")
+        self.assertEqual(self.build({main: old[main].replace(*change)}), "")
         self.check_counts()
         for path in self.folder.rglob("*"):
             if path.is_file():
@@ -158,7 +177,8 @@ class Program(unittest.TestCase):
 
     @needs_rust
     def test_release_0_3_in_rust(self):
-        self.check_release_0_3("main.rs")
+        wrapping = "U256::from(core::hint::black_box(usize::MAX) + 2)"  # there an overflow does not panic
+        self.check_release_0_3("main.rs", ("U256::from(1)", wrapping))
 
     def check_token(self, suffix, *settings):
         sources = {f"main.{suffix}": (EXAMPLES / f"token.{suffix}").read_text(),
@@ -222,11 +242,13 @@ class Program(unittest.TestCase):
         cases += [f"tandem_{name}(u256_of(a), u256_of(b)).limbs[0]" for name in ("divide", "remainder")]
         cases += ["div(a, b).quot", "lldiv(a, b).rem"]
         self.body("int a = 7, b = abi_argument(0, 32).limbs[0]; switch (abi_selector()) {\n" +
-                  "".join(f"case {i}: abi_return(u256_of({text}));\n" for i, text in enumerate(cases)) + "}",
-                  "CFLAGS=-O2", before="\n#include <stdlib.h>")
+                  "".join(f"case {i}: abi_return(u256_of({text}));\n" for i, text in enumerate(cases)) +
+                  "default: abi_return(u256_of(((pair){a, a} / (pair){b, b})[0])); }", "CFLAGS=-O2",
+                  before="\n#include <stdlib.h>\ntypedef unsigned pair __attribute__((vector_size(8)));")
+        self.assertEqual(self.project.outputs(f"{99:08x}{0:064x}"), [word(2**32 - 1)], "the manual's exception")
         self.assertEqual(self.project.outputs(*(f"{i:08x}{2:064x}" for i in range(len(cases)))), [word(3), word(1)] * 8)
         for i, text in enumerate(cases):
-            place = "libc.c" if "div(" in text else f"main.c:{5 + i}\n"
+            place = "libc.c" if "div(" in text else f"main.c:{6 + i}\n"
             self.assertRegex(self.call(f"{i:08x}{0:064x}", code=1), f"(?s)division by zero at {place}.*program fault")
 
     @needs_rust
@@ -251,11 +273,16 @@ class Program(unittest.TestCase):
         push, pop = calldata("push(int64)", 8), calldata("pop()")
         self.assertEqual(outputs(calldata("push(int64)", 2**256 - 2), push, *raw(4, slot_of(4) + 1), pop, pop, pop,
                                  *raw(slot_of(4) + 1)), [*map(word, (2, 8, 8, 2**256 - 2, 99, 0))])
+        with self.subTest("items of two slots"):
+            self.assertEqual(outputs(*(calldata("add(uint8,uint8)", n, n + 1) for n in (1, 3)),
+                                     *raw(*(slot_of(5) + i for i in range(4)))), [*map(word, (1, 2, 3, 4))])
         a, b = 10**45 + 2**32 - 1, 2**100 + 7
         self.assertEqual(outputs(*(compute(op, a, b) for op in range(5))),
                          [encode(n, False, str(n).encode()) for n in (a + b, a - b, a * b, a // b, a % b)])
-        for operands in (0, 2**256 - 1, 1), (1, b, a), (2, a, a), (3, a, 0), (4, a, 0), (5, a, 0):
-            self.assertIn("reverted: panic at main.rs:2", self.call(compute(*operands), code=1))
+        self.assertEqual(outputs(compute(6, 0, 0)), [encode(0, False, b"0")])
+        for operands in (0, 2**256 - 1, 1), (1, b, a), (2, a, a), (3, a, 0), (4, a, 0), (5, a, 0), (6, 2**31, 0):
+            with self.subTest(operands):
+                self.assertIn("reverted: panic at main.rs:2", self.call(compute(*operands), code=1))
         self.call(calldata("churn(uint32)", 1200))
         self.assertIn("out of memory: raise HEAP", self.call(calldata("churn(uint32)", 9000), code=1))
         attempts = ((pop, False), (push, True), (pop, True), ("0x", True), (push, False))
@@ -264,6 +291,13 @@ class Program(unittest.TestCase):
                          [encode(True, word(99)), encode(True, b""), encode(True, word(8)),
                           encode(False, bytes.fromhex(calldata("Error(string)", b"no such function")[2:])),
                           encode(False, b"")])
+        for code, *result in (("0x6160005ffd", False, 0x6000, bytes(32)),  # reverts with more than the heap holds
+                              ("0x6160005ff3", True, 0x6000, bytes(32)),  # returns as much
+                              ("0x5a5f5260205ff3", True, 32, word(30_000 - 2)),  # returns its gas
+                              ("0xfe", False, 0, b"")):  # takes all its gas
+            with self.subTest(code):
+                self.assertEqual(outputs(*(calldata("probe(bytes,bool)", bytes.fromhex(creation(code)[2:]), write)
+                                           for write in (False, True))), [encode(*result)] * 2)
 
     def test_a_fault_has_its_source_line(self):
         self.body("volatile char large[7000]; large[0] = 1; __sync_synchronize();")
