@@ -24,7 +24,7 @@ nav:
   - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
   - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md,
           use/encrypted.md, use/volition.md,
-          use/programs.md, use/tools.md, use/portal.md, use/typescript.md, use/other-rollups.md,
+          use/programs.md, use/dev.md, use/tools.md, use/portal.md, use/typescript.md, use/other-rollups.md,
           use/libraries.md, use/exchanges.md]
   - Operate:
       - operate/operations.md
@@ -41,7 +41,7 @@ nav:
                           operate/upgrade.md, operate/troubleshooting.md]
   - Reference:
       - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
-                     reference/rpc.md, reference/tracing.md, reference/codes.md]
+                     reference/rpc.md, reference/tracing.md, reference/scenarios.md, reference/codes.md]
       - Costs and limits: [reference/limits.md, reference/native_costs.md, tests/executor/costs/prices.md,
                            reference/benchmarks.md]
       - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, SECURITY.md]

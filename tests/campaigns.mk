@@ -68,6 +68,10 @@ installed-job: deb ## the main job from the package, in a clean Debian 12 root (
 	@tools/deps.sh packaging
 	@python3 tests/packaging/installed_job.py $(BUILD)/deb/tandem_*.deb $(ARGS)
 
+dist-job: dist deb ## deposit to claim from the tarball on bare Debian 12 and 13, and in the image (as root)
+	@tools/deps.sh packaging
+	@python3 tests/packaging/dist_job.py $(BUILD) $(ARGS)
+
 upgrade: upgrade-0-1 $(if $(OLD),,upgrade-0-2 upgrade-0-3) ## the three that follow
 
 upgrade-0-1: programs ## a running network of release 0.1 (OLD=PATH, or from git), upgraded and proven
@@ -84,6 +88,10 @@ upgrade-0-3: programs ## a running network of release 0.3, then a proof and a wi
 
 native-walk: programs payload npm-dapps ## native programs beside their Solidity twins, finalized on L1; ARGS=--no-proof
 	@python3 tests/testnet/native_walk.py $(ARGS) $(BUILD)/tandem
+
+kit-walk: deps programs npm ## cJSON, LZ4 and two crates as native programs; the generated ABI against solc's
+	@tools/compilers.sh
+	@python3 tests/executor/program/libraries.py $(BUILD)/tandem
 
 sandwich-walk: programs npm-dapps ## a bot sandwiches a swap in the clear, and fails at /encrypted; ARGS=--no-proof
 	@python3 tests/testnet/sandwich_walk.py $(ARGS) $(BUILD)/tandem
