@@ -39,9 +39,9 @@ static const char TRANSFER_USAGE[] =
 
 static const char DELIVER_USAGE[] =
     "usage: tandem bridge deliver HASH --destination-rpc URL [--to ADDR]\n\n"
-    "Completes the transfer that this transaction sent: waits until it is final, relays it on L1,\n"
-    "and delivers it.  After its deadline, sends it back and delivers the return.  Steps that a\n"
-    "relayer has done are skipped; the sender pays for the others.\n\n"
+    "Completes the transfer that this transaction sent: waits until it is settled, relays it on\n"
+    "L1, and delivers it.  After its deadline, sends it back and delivers the return.  Steps\n"
+    "that a relayer has done are skipped; the sender pays for the others.\n\n"
     "  --destination-rpc URL  a node of the transfer's destination; --rpc is one of its source\n"
     "  --to ADDR        redirect the return; only the account to which it returns may\n"
     "  --no-wait        do what is possible now; run it again to continue\n"

@@ -124,22 +124,22 @@ static const char *time_text(char out[32], uint64_t seconds)
     return out;
 }
 
-/* The rest of a sentence about a batch that is not final. */
+/* The rest of a sentence about a batch that is not settled. */
 static void await_batch(struct claim *c, const struct node_l1_at *at, const struct td_addr *chain,
                         const struct abi_status *s)
 {
     char when[32], rest[128];
     uint64_t final_at;
     if (s->frozen)
-        snprintf(rest, sizeof rest, "be finalized, which a fault freeze prevents");
+        snprintf(rest, sizeof rest, "be settled, which a fault freeze prevents");
     else if (s->committed <= c->batch)
         snprintf(rest, sizeof rest, "be committed to L1");
     else if (s->proven <= c->batch)
         snprintf(rest, sizeof rest, "be proven");
     else if (node_l1_view(at, chain, abi_chain_final_at(c->batch, &final_at)) == TD_OK)
-        snprintf(rest, sizeof rest, "be finalized, from %s on", time_text(when, final_at));
+        snprintf(rest, sizeof rest, "be settled, from %s on", time_text(when, final_at));
     else
-        snprintf(rest, sizeof rest, "be finalized");
+        snprintf(rest, sizeof rest, "be settled");
     snprintf(c->awaited, sizeof c->awaited, "batch %" PRIu64 " to %s", c->batch, rest);
 }
 

@@ -1,6 +1,6 @@
 /* `tandem bridge deliver`: what a relayer does, for the transfers of one transaction.
  *
- *     final on L1 ─▶ relay ─▶ deliver
+ *     settled ─▶ relay ─▶ deliver
  *                       ╰───▶ after the deadline: send back ─▶ the same steps for the return
  *
  * Each step is chosen from the contracts' state, so a relayer may work on the transfer as well. */
@@ -228,7 +228,7 @@ static bool await(struct l1_session *s, const struct route *r, const struct cros
 {
     char awaited[SESSION_LINE_BYTES];
     if (action == AWAIT_FINALITY)
-        snprintf(awaited, sizeof awaited, "batch %" PRIu64 " of chain %" PRIu64 " to be finalized",
+        snprintf(awaited, sizeof awaited, "batch %" PRIu64 " of chain %" PRIu64 " to be settled",
                  c->batch, r->source.id);
     else
         snprintf(awaited, sizeof awaited, "the %s to reach chain %" PRIu64,

@@ -150,8 +150,8 @@ static bool look_at_entry(struct l1_session *s, const struct bridge_entry *entry
     if (!session_ask(s, answer, NULL, "tandem_getRequest", "[\"0x%" PRIx64 "\"]", entry->op.index))
         return false;
     if (*answer == NULL) {
-        snprintf(reason, SESSION_LINE_BYTES, "the L2 node to see block %" PRIu64 " of L1 as final",
-                 entry->op.l1_block);
+        snprintf(reason, SESSION_LINE_BYTES,
+                 "the L2 node to see block %" PRIu64 " of L1 as finalized", entry->op.l1_block);
         return true;
     }
     if (session_get_fixed(hash.b, TD_HASH_BYTES, json_object_get(*answer, "hash")) &&

@@ -192,7 +192,7 @@ static bool look(struct l1_session *s, const struct transfer *t, const char *tx,
     if (outcome == 0 && final)
         snprintf(awaited, SESSION_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
     else if (outcome == 0)
-        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be finalized", batch);
+        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be settled", batch);
     else
         session_put_text(s->result, "status", outcome == 1 ? "delivered" : "returned");
     return true;
@@ -221,7 +221,7 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
     session_say(
         s, "%s",
         session_is(s->result, "status", "sent")
-            ? "a relayer delivers it once its batch is final, and so does `tandem bridge deliver`"
+            ? "a relayer delivers it once its batch is settled, and so does `tandem bridge deliver`"
             : "delivered");
     return true;
 }

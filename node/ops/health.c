@@ -385,7 +385,7 @@ const char *node_backlog_text(enum node_backlog_state state)
 {
     static const char *const TEXT[] = {
         [NODE_BACKLOG_OPEN] = "unproven work is within its bound",
-        [NODE_BACKLOG_FULL] = "unproven work is over its bound, until a proof is final on L1",
+        [NODE_BACKLOG_FULL] = "unproven work is over its bound, until L1 has finalized a proof",
         [NODE_BACKLOG_UNCOUNTED] = "this node lacks unproven blocks, until L1 has proven them",
         [NODE_BACKLOG_L1_UNREAD] = "this node has not read from L1 what is proven"};
     return TEXT[state];
@@ -437,7 +437,7 @@ static void l1(const struct node_ops_view *v, struct node_component_health *h)
             "the L1 origin has not advanced for %" PRIu64 " min%s: do the validators read L1?",
             v->origin_age_ms / 60000u, empty ? ", so blocks are empty" : "");
     else if (r != NULL && r->block == 0)
-        say(h, NODE_AFFECTED, "no final block of L1 has been read yet");
+        say(h, NODE_AFFECTED, "no finalized block of L1 has been read yet");
 }
 
 enum node_health node_ops_health(const struct node_ops_view *v,

@@ -256,7 +256,7 @@ static void l1(struct node_ops_text *t, const struct node_ops_l1 *v)
 {
     if (v->looked) {
         one(t, "l1_head_height", "gauge", "L1's newest block.", v->head);
-        one(t, "l1_final_height", "gauge", "L1's newest block that counts as final.", v->final);
+        one(t, "l1_final_height", "gauge", "L1's newest block that counts as finalized.", v->final);
         seconds(t, "l1_head_age_seconds", "Since L1's newest block, as far as it was seen.",
                 (int64_t)(v->head_age_ns < INT64_MAX ? v->head_age_ns : INT64_MAX));
         head(t, "l1_fee_gwei", "gauge", "What a unit of L1's gas costs now.");
@@ -266,7 +266,7 @@ static void l1(struct node_ops_text *t, const struct node_ops_l1 *v)
     }
     one(t, "l1_waiting", "gauge", "What is to be sent to L1 and has no nonce yet.", v->waiting);
     one(t, "l1_refused", "gauge", "Of that, what L1 would revert as things stand.", v->refused);
-    one(t, "l1_inflight", "gauge", "Nonces that are sent and not final.", v->unfinal);
+    one(t, "l1_inflight", "gauge", "Nonces that are sent and not finalized.", v->unfinal);
     one(t, "l1_reorgs_total", "counter", "Transactions that lost their block.", v->reorgs);
     one(t, "l1_fee_bumps_total", "counter", "Transactions replaced with higher fees.", v->raised);
     one(t, "l1_rejected_total", "counter", "Transactions sent that no endpoint took.", v->rejected);
@@ -297,7 +297,7 @@ static void milliseconds(struct node_ops_text *t, const char *name, const char *
 
 static void reading(struct node_ops_text *t, const struct node_l1_reading *r)
 {
-    one(t, "l1_read_height", "gauge", "Newest final block of L1 that this node has read.",
+    one(t, "l1_read_height", "gauge", "Newest finalized block of L1 that this node has read.",
         r->block);
     one(t, "l1_read_blocked", "gauge", "1: this node cannot read L1; /healthz says why.",
         r->cause != NULL);
@@ -373,7 +373,8 @@ static void backlog(struct node_ops_text *t, const struct node_ops_view *v)
         b->state != NODE_BACKLOG_OPEN);
     if (!b->known)
         return;
-    one(t, "backlog_units", "gauge", "Native units without a proof in L1's final block.", b->units);
+    one(t, "backlog_units", "gauge", "Native units without a proof in L1's finalized block.",
+        b->units);
     one(t, "backlog_bound_units", "gauge", "Above so many, transactions wait; 0: no bound.",
         b->bound);
     one(t, "proving_capacity", "gauge", "Native units a second; 0: the chain has named none.",

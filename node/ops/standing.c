@@ -89,13 +89,13 @@ void node_ops_standing_metrics(struct node_ops_text *t, const struct node_l1_sta
     gauge(t, "era_closed", "1: L1 takes no more batches until a new era starts.", s->era_closed);
     gauge(t, "escape_open", "1: somebody has opened an escape round.", s->escape_open);
     gauge(t, "fault_frozen", "1: a fault freeze is in force.", s->fault_frozen);
-    gauge(t, "council_frozen", "1: the council has frozen finalization and payouts.",
+    gauge(t, "council_frozen", "1: the council has frozen settlement and payouts.",
           s->council_frozen_until != 0);
     gauge(t, "pending_upgrades", "Operations that the timelock has scheduled.", s->upgrade_count);
     if (!s->upgraded)
         return;
     gauge(t, "validium", "1: the chain's data is with a committee.", s->committee != 0);
-    gauge(t, "tee_factor", "1: finality without an attestation takes the long delay.",
+    gauge(t, "tee_factor", "1: settlement without an attestation takes the long delay.",
           s->tee_required);
     ether(t, "bridge_balance_ether", "This chain's ether in the bridge.", s->bridge_balance);
     ether(t, "bridge_unbacked_ether", "Genesis ether that nobody has paid in.", s->backing_owed);

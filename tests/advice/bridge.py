@@ -90,7 +90,7 @@ class Bridging(Walk):
         said, tx = self.transfer(f"1ether --to {ALICE}")
         watching = self.start_command(f"tandem bridge transfer 2ether --to {ALICE} --chain {b.chain_id}{self.there}"
                                       f" --sender {a.accounts[3].file} --home watcher --l1 {a.l1} --rpc {a.l2}")
-        watching.says("to be finalized")
+        watching.says("to be settled")
         finalize(a, end_epoch(a))
         deliver = f"{self.quote(said, 'tandem bridge deliver')} {tx}{self.user}"
         asked = self.type(deliver, 64)

@@ -416,7 +416,7 @@ static const struct {
     {CLOCK_DOUBTED, 200, NODE_COMPONENT_CLOCK, NODE_AFFECTED, "this clock is 28800 s ahead", NULL},
     {DISK_UNKNOWN, 200, NODE_COMPONENT_STORAGE, NODE_AFFECTED,
      "free space is unknown: is the chain database still in its place?", NULL},
-    {L1_UNREAD, 200, NODE_COMPONENT_L1, NODE_AFFECTED, "no final block of L1 has been read yet",
+    {L1_UNREAD, 200, NODE_COMPONENT_L1, NODE_AFFECTED, "no finalized block of L1 has been read yet",
      NULL},
     {STRANDED, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
      "every peer has pruned block 130: add one that has it, or start from a snapshot", NULL},

@@ -183,7 +183,7 @@ class Transfers(unittest.TestCase):
         self.assertIn("--destination-rpc", payer.run("bridge", "deliver", plain, code=64)["error"])
         self.assertIn(f"names chain {b.chain_id}",
                       payer.run("bridge", "deliver", plain, "--destination-rpc", a.l2, code=1)["error"])
-        self.assertIn("to be finalized", self.deliver(payer, plain, "--no-wait")["transfers"][0]["waitingFor"])
+        self.assertIn("to be settled", self.deliver(payer, plain, "--no-wait")["transfers"][0]["waitingFor"])
 
         finalize(a, end_epoch(a))
         a.await_l1("the node knows it", lambda: a.l2("tandem_getTransfer", plain)["stage"] == "finalized")
