@@ -6,6 +6,7 @@ export { deposit, estimateDepositFee, forceCall, forceTransaction } from "./inbo
 export { listMessages } from "./messages.js";
 export { getRequestStatus, refundDeposit, waitForRequest } from "./requests.js";
 export { getChainMode } from "./risks.js";
+export { getRequestTimeline, getTransferTimeline, getWithdrawalTimeline } from "./timeline.js";
 export { getAssetBalance, getBridgedToken, getTokenMetadata } from "./tokens.js";
 export {
   deliverTransfer,
@@ -17,4 +18,11 @@ export {
   waitForTransfer,
 } from "./transfers.js";
 export { getDataMode, getTwin, getVolition, moveOffChain, moveOnChain } from "./volition.js";
-export { claimWithdrawal, forceWithdrawal, getWithdrawalStatus, waitForWithdrawal, withdraw } from "./withdrawals.js";
+export {
+  claimWithdrawal,
+  estimateWithdrawalCost,
+  forceWithdrawal,
+  getWithdrawalStatus,
+  waitForWithdrawal,
+  withdraw,
+} from "./withdrawals.js";

@@ -21,7 +21,7 @@ const ADVICE: Record<string, string> = {
   AlreadyClaimed: "It has been claimed already.",
   AlreadyDelivered: "It has been delivered already.",
   FeeTooLow: "The bridge fee has risen. Try again.",
-  MessageNotFinal: "Its batch is not final on L1 yet.",
+  MessageNotFinal: "Its batch is not settled yet.",
   NotTheRecipient: "Only the recipient can redirect a payment.",
   PaymentRefused: "The recipient or the token refused the payment. Try later, or redirect it.",
   PayoutsFrozen: "The council has frozen payouts. Try again when the freeze has ended.",

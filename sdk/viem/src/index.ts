@@ -15,7 +15,8 @@ export type { InboxEntry, RequestId, RequestStage, RequestStatus } from "./reque
 export { type ChainMode, formatDuration } from "./risks.js";
 export type { TandemRpcSchema } from "./rpc.js";
 export type { Call, SendOptions, Step, StepName, WaitOptions } from "./send.js";
+export type { Expected, Happened, Timeline, TimelineStep } from "./timeline.js";
 export type { Asset, BridgedToken, TokenMetadata } from "./tokens.js";
 export type { TransferId, TransferParameters, TransferStage, TransferStatus } from "./transfers.js";
 export type { Volition } from "./volition.js";
-export type { ClaimOptions, ClaimStatus, WithdrawParameters, WithdrawalStatus } from "./withdrawals.js";
+export type { ClaimOptions, ClaimStatus, WithdrawParameters, WithdrawalCost, WithdrawalStatus } from "./withdrawals.js";

@@ -18,7 +18,7 @@ export type Progress<Stage> = {
   /** What holds it up, in words. */
   blocked?: string;
 };
-/** `included` in a block, `committed` to L1 with its batch, or `proven` there and in the finality delay. */
+/** `included` in a final block, `committed` to L1 with its batch, or `proven` there and not settled yet. */
 export type BatchStage = "included" | "committed" | "proven";
 export type MessageStatus<Stage> = Progress<BatchStage | Stage> & {
   batch: number;
@@ -32,7 +32,7 @@ export const paramsOf = (id: MessageId): unknown[] =>
 export const hashOf = (id: MessageId): Hash | undefined => ("batch" in id ? undefined : id.hash);
 
 export function proofOf({ proof }: { proof?: MessageProof }): MessageProof {
-  if (!proof) throw new TandemError("Its batch is not final on L1 yet.", "MessageNotFinal");
+  if (!proof) throw new TandemError("Its batch is not settled yet.", "MessageNotFinal");
   return proof;
 }
 
@@ -63,7 +63,7 @@ export async function messageStatus(
   client: BridgeClient,
   message: RpcMessage,
   ether: boolean,
-): Promise<MessageStatus<"final">> {
+): Promise<MessageStatus<"settled">> {
   const { l1 } = client,
     { chain } = await getContracts(client),
     batch = BigInt(message.batch),
@@ -76,7 +76,7 @@ export async function messageStatus(
     ? { ...raw, chainId: BigInt(raw.chainId), batch, index: BigInt(raw.index), path: raw.path as never }
     : undefined;
   const common = { batch: Number(batch), index: Number(message.index), proof, blocked, isLowerBound: false };
-  if (batch < status.finalized) return { ...common, stage: "final", secondsLeft: 0 };
+  if (batch < status.finalized) return { ...common, stage: "settled", secondsLeft: 0 };
   if (status.frozen) common.blocked = FAULT_FREEZE;
   if (batch < status.proven) {
     const [finalAt, head] = await Promise.all([

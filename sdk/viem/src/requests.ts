@@ -104,7 +104,7 @@ export async function waitForRequest(
   throw new TandemError(
     `Request ${status.entry.index} has failed on L2. ` +
       (status.refund
-        ? "Once its batch is final, refundDeposit pays it back."
+        ? "Once its batch is settled, refundDeposit pays it back."
         : "Any ether of it is in the sender's account there."),
   );
 }

@@ -25,7 +25,11 @@ const NEW_SLOT_GAS = 25_000n;
 
 export const isToken = (token?: Address): token is Address => token !== undefined && token !== zeroAddress;
 
-/** Texts are cut to 32 characters, without those that could reorder or cover what stands beside them. */
+/** Cut to 32 characters, without those that could reorder or cover what stands beside them. */
+export const plainName = (text: string): string =>
+  [...text.replace(/[\p{C}\p{M}\p{Zl}\p{Zp}]/gu, "").trim()].slice(0, 32).join("");
+
+/** Texts are cut to 32 characters, and lose their control characters. */
 export async function getTokenMetadata(client: ChainClient, { address }: { address: Address }): Promise<TokenMetadata> {
   if (!isToken(address)) return client.chain.nativeCurrency;
   if (
@@ -43,7 +47,7 @@ export async function getTokenMetadata(client: ChainClient, { address }: { addre
         hexToString,
         ifUnanswered(""),
       ));
-    return [...raw.replace(/[\p{C}\p{M}\p{Zl}\p{Zp}]/gu, "").trim()].slice(0, 32).join("") || "tokens";
+    return plainName(raw) || "tokens";
   }
   const [name, symbol, decimals] = await Promise.all([
     text("name"),

@@ -89,7 +89,7 @@ export async function getTransferStatus(client: BridgeClient, id: TransferId): P
     amount: BigInt(message.amount),
     to: message.to,
   };
-  if (stage !== "final") return { ...status, stage, isLowerBound: true };
+  if (stage !== "settled") return { ...status, stage, isLowerBound: true };
   const { bridge, l2Bridge } = await getContracts(client),
     total = BigInt(message.total),
     deadline = BigInt(message.deadline);

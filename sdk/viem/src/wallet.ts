@@ -2,9 +2,11 @@
 import { type Chain, type Client, type EIP1193Provider, type Transport, createClient, custom, http, toHex } from "viem";
 import { addChain, getBlock, getChainId, switchChain } from "viem/actions";
 import { TandemError } from "./errors.js";
+import { plainName } from "./tokens.js";
 
-export type Wallet = { id: string; name: string; provider: EIP1193Provider };
-type Announcement = CustomEvent<{ info: { rdns: string; name: string }; provider: EIP1193Provider }>;
+/** `icon` is an image's data URL. Show it only in an `img` element, where an SVG file runs no script. */
+export type Wallet = { id: string; name: string; icon?: string; provider: EIP1193Provider };
+type Announcement = CustomEvent<{ info?: Record<string, unknown>; provider?: EIP1193Provider } | null>;
 
 const USER_REJECTED = 4001;
 const WALLET_METHODS = /^(wallet_|personal_|eth_(accounts|requestAccounts|sendTransaction|sign))/;
@@ -13,8 +15,12 @@ const WALLET_METHODS = /^(wallet_|personal_|eth_(accounts|requestAccounts|sendTr
 export function watchWallets(onChange: (wallets: Wallet[]) => void): () => void {
   const wallets = new Map<string, Wallet>();
   function announced(event: Event): void {
-    const { info, provider } = (event as Announcement).detail;
-    onChange([...wallets.set(info.rdns, { id: info.rdns, name: info.name, provider }).values()]);
+    const { info, provider } = (event as Announcement).detail ?? {},
+      { rdns: id, name, icon } = info ?? {};
+    if (typeof id !== "string" || typeof name !== "string" || !provider) return;
+    // Any other URL would tell its server of the visit.
+    const image = typeof icon === "string" && /^\s*data:image\//i.test(icon) ? icon.trim() : undefined;
+    onChange([...wallets.set(id, { id, name: plainName(name) || "wallet", icon: image, provider }).values()]);
   }
   addEventListener("eip6963:announceProvider", announced);
   dispatchEvent(new Event("eip6963:requestProvider"));

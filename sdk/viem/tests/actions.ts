@@ -11,6 +11,7 @@ import {
   type ChainClient,
   localSecondChain,
   tandemActions,
+  type Timeline,
   withEncryption,
 } from "@tandem/viem";
 import {
@@ -182,6 +183,8 @@ for (const [asset, onL2] of [
 }
 const late = await client.transferToChain({ destination, amount, message: "0x01", validFor: 30 });
 const sent = await client.transferToChain({ destination, token, amount, to: friend });
+const { fee } = await client.estimateWithdrawalCost({ token });
+assert(fee && fee > (await client.estimateWithdrawalCost({})).fee!);
 const own = await client.withdraw({ amount });
 await assert.rejects(client.claimWithdrawal({ hash: own }), { revert: "MessageNotFinal" });
 assert.deepEqual((await client.listMessages({ type: "transfer", to: friend }).next()).value, { hash: sent, index: 0 });
@@ -189,7 +192,10 @@ console.log("waiting for the proof");
 
 const { batch, index } = await client.waitForWithdrawal({ hash: own });
 await assert.rejects(client.claimWithdrawal({ hash: own, redirectTo: bridge.address }), /would be lost/);
-await client.claimWithdrawal({ batch, index, redirectTo: friend });
+const claim = await client.claimWithdrawal({ batch, index, redirectTo: friend });
+const hashesOf = (timeline: Timeline) => Object.values(timeline).map((step) => step && "time" in step && step.hash);
+const way = hashesOf(await client.getWithdrawalTimeline({ batch, index }));
+assert.deepEqual([way[0], way.filter(Boolean).length, way[4]], [own, 5, claim]);
 await arrives(friend, client.l1);
 assert.equal((await client.getWithdrawalStatus({ hash: own })).stage, "claimed");
 await assert.rejects(client.claimWithdrawal({ hash: own }), { revert: "AlreadyClaimed" });
@@ -199,11 +205,13 @@ await arrives(exited, client.l1, token);
 await assert.rejects(client.refundDeposit({ hash: FAILED, redirectTo: friend }), { revert: "NotTheRecipient" });
 await client.refundDeposit({ hash: FAILED });
 assert.equal((await client.getRequestStatus({ hash: FAILED })).refund?.stage, "claimed");
+assert.equal(hashesOf(await client.getRequestTimeline({ hash: FAILED })).filter(Boolean).length, 7);
 
 for (const hash of [greeting, late, sent]) await client.relayTransfer({ hash, destination });
 for (const hash of [greeting, sent]) {
   await client.waitForTransfer({ hash, destination, until: ["deliverable"] });
-  await client.deliverTransfer({ hash, destination });
+  const delivery = await client.deliverTransfer({ hash, destination });
+  assert.equal(hashesOf(await client.getTransferTimeline({ hash, destination })).at(-1), delivery);
   assert.equal((await client.getTransferStatus({ hash, destination })).stage, "delivered");
 }
 await arrives(friend, destination, l2);

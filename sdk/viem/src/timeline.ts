@@ -1,0 +1,209 @@
+// When each step of a request, a withdrawal or a transfer happened, in which transaction, and when the next ones are
+// expected. The past is found in logs; a step whose log the endpoint does not give is left out.
+import { type Hash, toHex } from "viem";
+import { getBlock, getBlockNumber, getContractEvents } from "viem/actions";
+import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
+import type { TandemBlock } from "./formatters.js";
+import type { MessageId, MessageStatus } from "./messages.js";
+import { type RequestId, getRequestStatus } from "./requests.js";
+import { rpc } from "./rpc.js";
+import { type TransferId, getTransferStatus } from "./transfers.js";
+import { type ClaimStatus, getWithdrawalStatus } from "./withdrawals.js";
+
+/** Times are seconds since 1970, by the chains' clocks. A rebuilt node knows no `hash`. */
+export type Happened = { time: number; chainId: number; blockNumber: bigint; hash?: Hash };
+export type Expected = { expected: number; isLowerBound: boolean };
+/** `sent`, `finalized` and `executed` are a request's. `delivered` is also a transfer's return. */
+export type TimelineStep =
+  | "sent"
+  | "finalized"
+  | "executed"
+  | "final"
+  | "committed"
+  | "proven"
+  | "settled"
+  | "claimed"
+  | "relayed"
+  | "delivered";
+export type Timeline = Partial<Record<TimelineStep, Happened | Expected>>;
+
+type Place = { blockNumber: bigint; transactionHash?: Hash };
+type Range = { fromBlock: bigint; toBlock: bigint; strict: true };
+
+/** Providers allow so many blocks for one request, or fewer. */
+const RANGE_BLOCKS = 10_000n;
+const REQUESTS_MAX = 40;
+/** L1's blocks from which the pace of commits and proofs is taken: six hours of Ethereum. */
+const PACE_BLOCKS = 1800n;
+
+const nothing = () => undefined;
+const before = (number: bigint, blocks: bigint) => (number > blocks ? number - blocks : 0n);
+const timeOf = async (client: ChainClient, blockNumber?: bigint) =>
+  Number((await getBlock(client, { blockNumber })).timestamp);
+
+async function happened(client: ChainClient, place?: Place): Promise<Happened | undefined> {
+  if (!place) return undefined;
+  const { blockNumber, transactionHash: hash } = place;
+  return timeOf(client, blockNumber).then((time) => ({ time, chainId: client.chain.id, blockNumber, hash }), nothing);
+}
+
+/** The first result of `pick`, for ranges from `fromBlock` on. A range that is refused is made shorter. */
+async function search<Log>(
+  client: ChainClient,
+  fromBlock: bigint | undefined,
+  pick: (range: Range) => Promise<Log | undefined>,
+): Promise<Log | undefined> {
+  const head = await getBlockNumber(client, { cacheTime: 0 });
+  fromBlock ??= before(head, 10n * RANGE_BLOCKS);
+  for (let size = RANGE_BLOCKS, left = REQUESTS_MAX; fromBlock <= head && size >= 10n && left > 0; left--) {
+    const toBlock: bigint = fromBlock + size > head ? head : fromBlock + size - 1n;
+    try {
+      const log = await pick({ fromBlock, toBlock, strict: true });
+      if (log) return log;
+      fromBlock = toBlock + 1n;
+    } catch {
+      size /= 10n;
+    }
+  }
+  return undefined;
+}
+
+/** When the batch will be committed, and how long a proof takes, if the chain goes on as it has lately. */
+async function paceOf(client: BridgeClient, batch: bigint): Promise<{ commitAt?: number; proofSeconds?: number }> {
+  const { l1 } = client,
+    { chain } = await getContracts(client),
+    toBlock = await getBlockNumber(l1),
+    recent = { ...chain, fromBlock: before(toBlock, PACE_BLOCKS), toBlock, strict: true } as const;
+  const [commits, proofs] = await Promise.all([
+    getContractEvents(l1, { ...recent, eventName: "Committed" }),
+    getContractEvents(l1, { ...recent, eventName: "ProofAccepted" }),
+  ]);
+  const proof = proofs.at(-1),
+    [first, last] = [commits[0], commits.at(-1)];
+  const [firstAt, lastAt, provenAt, waitedFrom] = await Promise.all(
+    [first, last, proof, commits.find(({ args }) => args.number === proof?.args.first)].map(
+      (log) => log && timeOf(l1, log.blockNumber),
+    ),
+  );
+  const batches = first && last ? Number(last.args.number - first.args.number) : 0;
+  return {
+    commitAt: batches > 0 ? lastAt! + ((lastAt! - firstAt!) / batches) * Number(batch - last!.args.number) : undefined,
+    proofSeconds: provenAt && waitedFrom && provenAt - waitedFrom,
+  };
+}
+
+/** An estimate that has passed is left out, with those that follow from it. */
+async function outlook(client: BridgeClient, status: MessageStatus<string>, committed?: Happened): Promise<Timeline> {
+  const { stage, secondsLeft, blocked } = status;
+  if (blocked) return {};
+  const now = await timeOf(client.l1),
+    ahead = (time?: number) => (time && time > now ? { expected: Math.round(time), isLowerBound: false } : undefined);
+  if (stage === "proven") return { settled: ahead(now + secondsLeft) };
+  const { commitAt, proofSeconds } = (await paceOf(client, BigInt(status.batch)).catch(nothing)) ?? {};
+  const commit = stage === "included" ? ahead(commitAt) : undefined,
+    from = commit?.expected ?? committed?.time,
+    proven = from && proofSeconds !== undefined ? ahead(from + proofSeconds) : undefined;
+  const settled = { expected: (proven?.expected ?? commit?.expected ?? now) + secondsLeft, isLowerBound: !proven };
+  return { ...(commit && { committed: commit }), proven, settled };
+}
+
+/** From `final` to `settled`. After governance has dropped a batch or its proof, L1 has their events again. */
+async function wayToL1(client: BridgeClient, status: MessageStatus<string>): Promise<Timeline> {
+  const { l1 } = client,
+    { chain } = await getContracts(client),
+    number = BigInt(status.batch),
+    next = ["included", "committed", "proven"].indexOf(status.stage),
+    taken = next < 0 ? 3 : next;
+  const message = await rpc(client, "tandem_getWithdrawal", { batch: toHex(number), index: toHex(status.index) });
+  const blockNumber = message?.blockNumber && BigInt(message.blockNumber),
+    block = blockNumber ? await getBlock(client, { blockNumber }).catch(nothing) : undefined;
+  // All of the way comes after the block's L1 origin.
+  let from = BigInt((block as TandemBlock | undefined)?.tandem?.l1Block ?? 0) || undefined;
+  const picks: ((range: Range) => Promise<Place[]>)[] = [
+    (range) => getContractEvents(l1, { ...chain, ...range, eventName: "Committed", args: { number } }),
+    async (range) =>
+      (await getContractEvents(l1, { ...chain, ...range, eventName: "ProofAccepted" })).filter(
+        ({ args }) => args.first <= number && number < args.end,
+      ),
+    (range) => getContractEvents(l1, { ...chain, ...range, eventName: "Finalized", args: { number } }),
+  ];
+  const steps: (Happened | undefined)[] = [];
+  for (const pick of picks.slice(0, taken)) {
+    steps.push(await happened(l1, await search(l1, from, async (range) => (await pick(range)).at(-1))));
+    from = steps.at(-1)?.blockNumber ?? from;
+  }
+  const [committed, proven, settled] = steps;
+  const final = block && {
+    time: Number(block.timestamp),
+    chainId: client.chain.id,
+    blockNumber: block.number,
+    hash: message?.transactionHash,
+  };
+  return { final, committed, proven, settled, ...(taken < 3 && (await outlook(client, status, committed))) };
+}
+
+const blockOf = (step: Timeline[TimelineStep]) => (step && "time" in step ? step.blockNumber : undefined);
+
+async function claimTimeline(client: BridgeClient, status: ClaimStatus): Promise<Timeline> {
+  const { l1 } = client,
+    { bridge } = await getContracts(client),
+    way = await wayToL1(client, status);
+  if (status.stage !== "claimed") return way;
+  const args = { chainId: BigInt(client.chain.id), batch: BigInt(status.batch), index: BigInt(status.index) };
+  const claim = await search(l1, blockOf(way.settled), async (range) =>
+    (await getContractEvents(l1, { ...bridge, ...range, eventName: "Claimed", args })).at(0),
+  );
+  return { ...way, claimed: await happened(l1, claim) };
+}
+
+/** Where the chain has executed that entry of its inbox. */
+async function executionOf(client: ChainClient, index: bigint): Promise<Place | undefined> {
+  const { blockNumber, transactionHash } = (await rpc(client, "tandem_getRequest", toHex(index))) ?? {};
+  return blockNumber && { blockNumber: BigInt(blockNumber), transactionHash };
+}
+
+/** Has `final`, `committed`, `proven`, `settled` and `claimed`. */
+export async function getWithdrawalTimeline(client: BridgeClient, id: MessageId): Promise<Timeline> {
+  return claimTimeline(client, await getWithdrawalStatus(client, id));
+}
+
+/** Has `sent` and `executed`, and the steps of its refund. L1 does not record when it has `finalized` a block. */
+export async function getRequestTimeline(client: BridgeClient, id: RequestId): Promise<Timeline> {
+  const { stage, entry, secondsLeft, refund } = await getRequestStatus(client, id);
+  const sent = await happened(client.l1, { blockNumber: entry.l1Block, transactionHash: id.hash });
+  if (stage === "confirming") {
+    const expected = (await timeOf(client.l1)) + secondsLeft;
+    return { sent, finalized: { expected, isLowerBound: false }, executed: { expected, isLowerBound: true } };
+  }
+  const executed = await happened(client, await executionOf(client, entry.index));
+  return { sent, executed, ...(refund && (await claimTimeline(client, refund))) };
+}
+
+/** Has `final`, `committed`, `proven`, `settled`, `relayed` and `delivered`. */
+export async function getTransferTimeline(client: BridgeClient, id: TransferId): Promise<Timeline> {
+  const { l1 } = client,
+    { destination } = id,
+    { bridge, l2Bridge } = await getContracts(client),
+    status = await getTransferStatus(client, id),
+    way = await wayToL1(client, status);
+  if (["included", "committed", "proven", "relayable"].includes(status.stage)) return way;
+  const [source, batch, index] = [BigInt(client.chain.id), BigInt(status.batch), BigInt(status.index)];
+  const message = await rpc(client, "tandem_getTransfer", { batch: toHex(batch), index: toHex(index) });
+  const total = message?.type === "transfer" ? BigInt(message.total) : 0n,
+    route = { source, destination: BigInt(destination.chain.id), token: status.token };
+  const relay = await search(l1, blockOf(way.settled), async (range) =>
+    (await getContractEvents(l1, { ...bridge, ...range, eventName: "Relayed", args: route })).find(
+      ({ args }) => args.total >= total,
+    ),
+  );
+  const relayed = await happened(l1, relay);
+  if (status.stage === "relayed" && status.secondsLeft > 0)
+    return { ...way, relayed, delivered: { expected: (await timeOf(l1)) + status.secondsLeft, isLowerBound: false } };
+  if (status.stage !== "delivered" && status.stage !== "returned") return { ...way, relayed };
+  const eventName = status.stage === "delivered" ? "TransferDelivered" : "TransferReturned",
+    arrival = relay && (await executionOf(destination, relay.args.index));
+  const end = await search(destination, arrival?.blockNumber, async (range) =>
+    (await getContractEvents(destination, { ...l2Bridge, ...range, eventName, args: { source, batch, index } })).at(0),
+  );
+  return { ...way, relayed, delivered: await happened(destination, end) };
+}
