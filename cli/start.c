@@ -258,6 +258,8 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     code = node_cli_load(&s->cli, err);
     if (code == NODE_EXIT_OK)
         code = node_home_options(&s->cli, err);
+    if (code == NODE_EXIT_OK)
+        code = node_page_files_load(&s->run.page_files, &s->cli, err);
     if (code == NODE_EXIT_OK && settle &&
         node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) == 0)
         code = node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
@@ -272,6 +274,7 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
         code = run(s, settle, err);
     node_l1_keeper_free(s->keeper);
     node_companion_stop(settling);
+    node_page_files_reset(&s->run.page_files);
     td_secp_key_reset(&s->key);
     td_secp_key_reset(&s->payer);
     td_secret_wipe(&s->envelope_key, sizeof s->envelope_key);

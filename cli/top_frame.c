@@ -9,6 +9,7 @@
 #include <unistr.h>
 #include <uniwidth.h>
 
+#include "chain/batch/settling.h"
 #include "common/config/typed.h"
 
 #define LINE_BYTES 512u
@@ -143,9 +144,14 @@ static void settlement(struct frame *f, const json_t *s)
     const json_t *l1 = json_object_get(s, "l1"), *proving = json_object_get(l1, "proving");
     if (!json_is_object(l1))
         return;
-    line(f, PLAIN, "committed %-6" PRIu64 " proven %-7" PRIu64 " %s%s", number(l1, "committed"),
-         number(l1, "proven"), json_is_object(proving) ? "proving " : "",
-         json_is_object(proving) ? text(proving, "stage") : "");
+    line(f, PLAIN,
+         "final %-10" PRIu64 " committed %-9" PRIu64 " proven %-9" PRIu64 " settled %" PRIu64,
+         number(s, "latest"), number(l1, "committed"), number(s, "safe"),
+         number(l1, "final_block"));
+    if (yes(l1, "mock_proofs"))
+        line(f, YELLOW, NODE_MOCK_PROOFS_TEXT);
+    if (json_is_object(proving))
+        line(f, PLAIN, "proving %s", text(proving, "stage"));
 }
 
 static void backlog(struct frame *f, const json_t *s)
@@ -382,9 +388,9 @@ static void standing(struct frame *f, const json_t *r)
     if (json_is_object(json_object_get(r, "escape")))
         line(f, RED, "  an escape round is open");
     if (yes(r, "fault_freeze"))
-        line(f, RED, "  fault freeze: nothing is proven or finalized until governance resumes");
+        line(f, RED, "  fault freeze: nothing is proven or settled until governance resumes");
     if (number(r, "council_freeze_until") > 0)
-        line(f, RED, "  the council has frozen finalization and payouts for another %s",
+        line(f, RED, "  the council has frozen settlement and payouts for another %s",
              until(left, r, number(r, "council_freeze_until")));
     if (strcmp(owed, "0") != 0 && td_wei_parse(&wei, owed, strlen(owed)) == TD_OK)
         line(f, RED, "  no ether leaves until %s of the genesis are paid in",

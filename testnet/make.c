@@ -188,6 +188,7 @@ static void print_portal(FILE *f, const struct testnet *t)
     char url[TESTNET_URL_BYTES], token[TD_ADDR_TEXT_BYTES];
     struct node_l1_addresses at;
     fputs("\n[portal]\nenabled = true\n", f);
+    fprintf(f, "explorer = \"" LOOPBACK_URL "%u/#\"\n", (unsigned)testnet_ops_port(t, 0));
     if (!t->has_l1 || td_addr_is_zero(&t->deployer))
         return;
     testnet_contracts(&at, t);

@@ -17,6 +17,7 @@
 #include "home/ports.h"
 #include "l1/data/fetch.h"
 #include "node/rpc/rpc.h"
+#include "node/run/page_files.h"
 #include "settlement/client/rpc.h"
 
 #define COUNT(list) (sizeof(list) / sizeof(list)[0])
@@ -196,7 +197,11 @@ static void check_start_rules(struct rules *r)
     char text[1024] = "";
     FILE *err = fmemopen(text, sizeof text - 1u, "w");
     TD_ASSERT(err != NULL);
-    const int code = node_home_options(r->cli, err);
+    struct node_page_files files = {0};
+    int code = node_home_options(r->cli, err);
+    if (code == NODE_EXIT_OK)
+        code = node_page_files_load(&files, r->cli, err);
+    node_page_files_reset(&files);
     fclose(err);
     if (code == NODE_EXIT_OK)
         return;

@@ -146,6 +146,34 @@ static const char *label_fault(const char *text)
     return text[len] == '\0' || text[len + 1u] == '\0' ? "the name is missing" : NULL;
 }
 
+static const char *address_fault(const char *text)
+{
+    struct td_addr addr;
+    const enum td_error err = td_addr_parse(&addr, text, strlen(text));
+    if (err == TD_E_CORRUPT)
+        return "this one fails its checksum";
+    return err != TD_OK || strncmp(text, "0x", 2) != 0 ? "this is none" : NULL;
+}
+
+static bool is_color(const char *text)
+{
+    const size_t digits = text[0] == '#' ? strspn(text + 1, "0123456789abcdefABCDEF") : 0;
+    return (digits == 3 || digits == 6) && text[1u + digits] == '\0';
+}
+
+static const char *link_fault(const char *text)
+{
+    if (strncmp(text, "http://", 7) != 0 && strncmp(text, "https://", 8) != 0)
+        return "it must begin with http:// or https://";
+    const char *host = strchr(text, '/') + 2;
+    const size_t len = strcspn(host, "/?#");
+    if (len == 0 || strpbrk(text, " \t\r\n") != NULL)
+        return "it lacks the host, or has a space";
+    if (memchr(host, '@', len) != NULL || strchr(host, '?') != NULL)
+        return "it can have no password and no query";
+    return NULL;
+}
+
 /* ---- one item */
 
 static const char *const FORMS[] = {
@@ -155,6 +183,9 @@ static const char *const FORMS[] = {
     [NODE_OPTION_ID] = "a transport id of 64 hex digits",
     [NODE_OPTION_HOST] = "a host name without scheme or port, \"*.example.org\" or \"*\"",
     [NODE_OPTION_LABEL] = "\"0xADDRESS=NAME\"",
+    [NODE_OPTION_ADDRESS] = "an address of 0x and 40 hex digits",
+    [NODE_OPTION_COLOR] = "a color like \"#0a7d55\" or \"#0a5\"",
+    [NODE_OPTION_LINK] = "a URL like \"https://explorer.example.org\"",
 };
 
 void node_option_expected(char *out, size_t size, const struct node_option_info *o)
@@ -193,6 +224,9 @@ void node_option_expected(char *out, size_t size, const struct node_option_info 
     case NODE_OPTION_ID:
     case NODE_OPTION_HOST:
     case NODE_OPTION_LABEL:
+    case NODE_OPTION_ADDRESS:
+    case NODE_OPTION_COLOR:
+    case NODE_OPTION_LINK:
         snprintf(out, size, "%s%s", list, FORMS[o->kind]);
         return;
     }
@@ -274,6 +308,15 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
         break;
     case NODE_OPTION_LABEL:
         fault = label_fault(text);
+        break;
+    case NODE_OPTION_ADDRESS:
+        fault = address_fault(text);
+        break;
+    case NODE_OPTION_COLOR:
+        good = unset || is_color(text);
+        break;
+    case NODE_OPTION_LINK:
+        fault = unset ? NULL : link_fault(text);
         break;
     case NODE_OPTION_TEXT:
         break;

@@ -115,7 +115,11 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     OPTION(OPS_VALIDATOR_NAMES, "ops", "validator_names", LABEL, true, "", NULL, 0, 0,
            "\"0xADDRESS=NAME\" for the dashboard and top; else the genesis file's names"),
     BOOLEAN(OPS_TRACES, "ops", "traces", "false",
-            "let the dashboard run calls and traces, to show token symbols and call trees"),
+            "let the dashboard run calls and traces, to show tokens and call trees"),
+    OPTION(OPS_TOKENS, "ops", "tokens", ADDRESS, true, "", NULL, 0, 0,
+           "tokens on this chain whose balances the dashboard shows without searching for them"),
+    TEXT(OPS_ABIS, "ops", "abis", "",
+         "folder of ABI files or Foundry or Hardhat artifacts, with which the dashboard decodes"),
 
     BOOLEAN(PORTAL_ENABLED, "portal", "enabled", "false",
             "serve the page for wallets at /portal of ops.listen; it publishes this section"),
@@ -126,6 +130,16 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     TEXTS(PORTAL_DESTINATIONS, "portal", "destinations", "",
           "JSON-RPC URLs of the chains that it offers transfers to"),
     TEXTS(PORTAL_TOKENS, "portal", "tokens", "", "addresses on L1 of the tokens that it lists"),
+    TEXT(PORTAL_NAME, "portal", "name", "", "its title; empty: the chain's name"),
+    TEXT(PORTAL_LOGO, "portal", "logo", "", "an SVG, PNG, JPEG or WebP file of up to 256 KiB"),
+    OPTION(PORTAL_COLOR, "portal", "color", COLOR, false, "", NULL, 0, 0,
+           "of its buttons and links; empty: blue"),
+    OPTION(PORTAL_DARK_COLOR, "portal", "dark_color", COLOR, false, "", NULL, 0, 0,
+           "the same in a browser's dark mode; empty: portal.color"),
+    OPTION(PORTAL_EXPLORER, "portal", "explorer", LINK, false, "", NULL, 0, 0,
+           "this chain's block explorer, to which it links as URL/tx/HASH; empty: no links"),
+    OPTION(PORTAL_L1_EXPLORER, "portal", "l1_explorer", LINK, false, "", NULL, 0, 0,
+           "the same for L1"),
 
     TEXT(STORAGE_PATH, "storage", "path", "", "chain database; empty: HOME/data/chain.db"),
     CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",
@@ -227,10 +241,10 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
         "for `tandem l1 verify`: quotes or PEM files with the certificates of admitted platforms"),
 
     INTEGER(UPGRADE_VERSION, "upgrade", "version", "0", 0, EXEC_VERSION_MAX,
-            "newest protocol version that this validator votes to raise to; 0: none.  With 3, "
+            "newest protocol version that this validator votes to activate; 0: none.  With 3, "
             "its proofs are of release 0.3's guest as soon as L1 lists that"),
     INTEGER(UPGRADE_HEIGHT, "upgrade", "height", "0", 0, INT64_C(1) << 53,
-            "height from which it votes for a raise"),
+            "height from which it votes to activate that version"),
     INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
             "older form of upgrade.version = 2 with this upgrade.height; 0: not set"),
 

@@ -64,12 +64,20 @@ enum node_option {
     NODE_OPT_OPS_DASHBOARD,
     NODE_OPT_OPS_VALIDATOR_NAMES,
     NODE_OPT_OPS_TRACES,
+    NODE_OPT_OPS_TOKENS,
+    NODE_OPT_OPS_ABIS,
 
     NODE_OPT_PORTAL_ENABLED,
     NODE_OPT_PORTAL_RPC,
     NODE_OPT_PORTAL_L1_RPC,
     NODE_OPT_PORTAL_DESTINATIONS,
     NODE_OPT_PORTAL_TOKENS,
+    NODE_OPT_PORTAL_NAME,
+    NODE_OPT_PORTAL_LOGO,
+    NODE_OPT_PORTAL_COLOR,
+    NODE_OPT_PORTAL_DARK_COLOR,
+    NODE_OPT_PORTAL_EXPLORER,
+    NODE_OPT_PORTAL_L1_EXPLORER,
     NODE_OPT_STORAGE_PATH,
     NODE_OPT_STORAGE_SYNCHRONOUS,
     NODE_OPT_STORAGE_MIN_FREE_BYTES,
@@ -140,6 +148,9 @@ enum node_option_kind {
     NODE_OPTION_ID,       /* a transport id: 64 hex digits */
     NODE_OPTION_HOST,     /* a host name without a port, "*.suffix" or "*" */
     NODE_OPTION_LABEL,    /* "0xADDRESS=NAME": 42 characters, "=", and at least one more */
+    NODE_OPTION_ADDRESS,  /* of an account: "0x" and 40 hex digits */
+    NODE_OPTION_COLOR,    /* "#rgb" or "#rrggbb", or empty */
+    NODE_OPTION_LINK,     /* an http or https URL that paths can be appended to, or empty */
     NODE_OPTION_DURATION, /* "250ms", "5s", "2m", "1d"; held in nanoseconds */
     NODE_OPTION_BYTES,    /* 4096, "256MiB", "1 GB" */
     NODE_OPTION_GWEI,     /* 200, 0.5; held in wei */

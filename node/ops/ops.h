@@ -115,6 +115,7 @@ struct node_ops_settling {
     char data_fallback[240];          /* why a validium's data goes to L1; empty: it does not */
     uint64_t data_fallbacks;          /* batches that went there */
     uint64_t wrap_fallbacks, budget_overruns, budget_until_s;
+    bool mock_proofs;     /* L1's verifier accepts every batch without a proof */
     bool fault_stands;    /* on any chain of the deployment */
     char unprovable[240]; /* why the guest cannot prove a batch; empty: it can */
     char waits[240];      /* why nothing goes on; empty: it does */

@@ -187,7 +187,8 @@ static void settling(struct node_ops_text *t, const struct node_ops_view *v)
                    ",\"final_state\":",
                    s->committed, s->proven, s->final_block);
     hex(t, s->final_state.b, sizeof s->final_state.b);
-    node_ops_print(t, ",\"unproven_units\":%" PRIu64, v->backlog.unproven_units);
+    node_ops_print(t, ",\"unproven_units\":%" PRIu64 ",\"mock_proofs\":%s",
+                   v->backlog.unproven_units, s->mock_proofs ? "true" : "false");
     account(t, v->l1);
     list(t, "transactions", s->transactions);
     node_ops_append(t, ",", 1);

@@ -47,6 +47,7 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
     snprintf(to->data_fallback, sizeof to->data_fallback, "%s", s->data_fallback);
     snprintf(to->unprovable, sizeof to->unprovable, "%s", s->unprovable);
     to->fault_stands = s->fault_since_s != 0;
+    to->mock_proofs = s->mock_proofs;
     to->data_fallbacks = s->data_fallbacks;
     to->wrap_fallbacks = s->wrap_fallbacks;
     to->budget_overruns = s->budget_overruns;

@@ -15,11 +15,12 @@
 /* The dashboard asks for 200 blocks' counts of transactions at once, in 100 bytes each. */
 #define REQUEST_BYTES_MAX 32768u
 
-/* What the dashboard may call at /rpc: nothing that sends.  The first ones execute, and are
- * offered only with ops.traces. */
-#define EXECUTING_METHODS 2u
+/* What the dashboard may call at /rpc: nothing that sends.  The first ones execute or search,
+ * and are offered only with ops.traces. */
+#define EXECUTING_METHODS 3u
 static const char *const DASHBOARD_METHODS[] = {"debug_traceTransaction",
                                                 "eth_call",
+                                                "eth_getLogs",
                                                 "eth_getBalance",
                                                 "eth_getBlockByHash",
                                                 "eth_getBlockByNumber",
@@ -32,6 +33,8 @@ static const char *const DASHBOARD_METHODS[] = {"debug_traceTransaction",
                                                 "ots_getContractCreator",
                                                 "ots_searchTransactionsBefore",
                                                 "tandem_getBatch",
+                                                "tandem_getDataMode",
+                                                "tandem_getTwin",
                                                 "tandem_getWithdrawals",
                                                 "tandem_status",
                                                 NULL};
@@ -323,6 +326,28 @@ void run_stall(struct run *r)
                                                 .field_count = 2});
 }
 
+void run_reply_json(struct node_http_request *q, json_t *value)
+{
+    const size_t len = json_dumpb(value, NULL, 0, JSON_COMPACT);
+    char *text = len > 0 ? malloc(len) : NULL;
+    if (text != NULL && json_dumpb(value, text, len, JSON_COMPACT) == len)
+        node_http_reply(q, 200, "application/json", td_bytes_of(text, len));
+    else
+        node_http_reply(q, 500, "text/plain",
+                        td_bytes_of_text("no memory, or an option is not UTF-8\n"));
+    free(text);
+    json_decref(value);
+}
+
+json_t *run_json_list(const struct run *r, enum node_option option)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < node_config_count(r->o.config, option); i++)
+        (void)json_array_append_new(list,
+                                    json_string(node_config_item(r->o.config, option, i)->text));
+    return list;
+}
+
 static void on_page(void *ctx, struct node_http_request *q, enum node_http_kind kind,
                     const char *path, struct td_bytes body)
 {
@@ -337,6 +362,11 @@ static void on_page(void *ctx, struct node_http_request *q, enum node_http_kind 
     }
     if (kind != NODE_HTTP_GET) {
         node_http_reply(q, 405, type, td_bytes_of_text("this port answers GET only\n"));
+        return;
+    }
+    if (dashboard && strcmp(path, "/dashboard.json") == 0) {
+        run_reply_json(q, json_pack("{s:o, s:O*}", "tokens", run_json_list(r, NODE_OPT_OPS_TOKENS),
+                                    "signatures", r->o.page_files.signatures));
         return;
     }
     if (run_portal(r, q, path))

@@ -31,33 +31,32 @@ static void serve_page(struct node_http_request *q)
     free(page);
 }
 
-static json_t *list_of(const struct node_config *config, enum node_option option)
-{
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < node_config_count(config, option); i++)
-        (void)json_array_append_new(list, json_string(node_config_item(config, option, i)->text));
-    return list;
-}
-
 /* Never l1.endpoints, whose URLs may hold API keys. */
 static void serve_settings(const struct run *r, struct node_http_request *q)
 {
+    static const struct {
+        const char *key;
+        enum node_option option;
+    } OPTIONAL[] = {{"name", NODE_OPT_PORTAL_NAME},
+                    {"color", NODE_OPT_PORTAL_COLOR},
+                    {"darkColor", NODE_OPT_PORTAL_DARK_COLOR},
+                    {"explorer", NODE_OPT_PORTAL_EXPLORER},
+                    {"l1Explorer", NODE_OPT_PORTAL_L1_EXPLORER}};
     const struct node_config *config = r->o.config;
     const char *rpc = node_config_text(config, NODE_OPT_PORTAL_RPC);
     json_t *settings = json_pack(
-        "{s:s+, s:s, s:o, s:o, s:b}", "rpc", rpc[0] != '\0' ? "" : "http://",
+        "{s:s+, s:s, s:o, s:o, s:b, s:b, s:s*}", "rpc", rpc[0] != '\0' ? "" : "http://",
         rpc[0] != '\0' ? rpc : node_config_text(config, NODE_OPT_RPC_HTTP), "l1Rpc",
         node_config_text(config, NODE_OPT_PORTAL_L1_RPC), "destinations",
-        list_of(config, NODE_OPT_PORTAL_DESTINATIONS), "tokens",
-        list_of(config, NODE_OPT_PORTAL_TOKENS), "development", r->o.genesis->development);
-    const size_t len = json_dumpb(settings, NULL, 0, 0);
-    char *text = len > 0 ? malloc(len) : NULL;
-    if (text != NULL && json_dumpb(settings, text, len, 0) == len)
-        node_http_reply(q, 200, "application/json", td_bytes_of(text, len));
-    else
-        refuse(q, 500, "no memory, or an option of [portal] is not UTF-8\n");
-    free(text);
-    json_decref(settings);
+        run_json_list(r, NODE_OPT_PORTAL_DESTINATIONS), "tokens",
+        run_json_list(r, NODE_OPT_PORTAL_TOKENS), "development", r->o.genesis->development,
+        "mockProofs", r->settling.mock_proofs, "logo", r->o.page_files.logo);
+    for (size_t i = 0; i < sizeof OPTIONAL / sizeof OPTIONAL[0]; i++) {
+        const char *text = node_config_text(config, OPTIONAL[i].option);
+        if (text[0] != '\0')
+            (void)json_object_set_new(settings, OPTIONAL[i].key, json_string(text));
+    }
+    run_reply_json(q, settings);
 }
 
 bool run_portal(const struct run *r, struct node_http_request *q, const char *path)

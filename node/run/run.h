@@ -11,6 +11,7 @@
 #include "chain/genesis/genesis.h"
 #include "common/config/options.h"
 #include "l1/calls/l1.h"
+#include "node/run/page_files.h"
 #include "node/signer/home.h"
 
 struct node_run_options {
@@ -30,6 +31,7 @@ struct node_run_options {
     struct node_l1_era_news era; /* what the home has followed of L1 */
     uint32_t era_again_s;        /* unless 0: that has failed, and is due again after this time */
     const char *fault_home;      /* NULL: no faults; else of common/fault/fault.h */
+    struct node_page_files page_files;
     const struct td_log *log;
     /* [loop] At SIGHUP, whose default it is to end the process; NULL: that. */
     void (*hangup)(void *ctx);

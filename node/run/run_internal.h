@@ -52,6 +52,10 @@ bool run_by_arrival(const struct run *r);
 void run_backend(struct run *r);
 /* The ops server: health, status, metrics, dashboard. */
 bool run_ops(struct run *r, FILE *err);
+/* Answer with `value`, and release it.  NULL, as json_pack returns it, becomes an error. */
+void run_reply_json(struct node_http_request *q, json_t *value);
+/* A new array of a list option's items, which the caller owns. */
+json_t *run_json_list(const struct run *r, enum node_option option);
 /* Answer a GET of /portal or /portal.json.  False, without an answer, for another path. */
 bool run_portal(const struct run *r, struct node_http_request *q, const char *path);
 /* Read how far L1 is. */

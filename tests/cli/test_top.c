@@ -53,13 +53,19 @@ Test(top, a_picture_stays_on_its_screen)
 Test(top, shows_the_way_to_l1_names_and_missed_slots)
 {
     static const char STATUS[] =
-        "{\"l1\":{\"committed\":180,\"proven\":30,\"proving\":{\"stage\":\"batch 1\"}},"
+        "{\"latest\":200,\"safe\":30,\"finalized\":25,\"l1\":{\"committed\":180,\"proven\":40,"
+        "\"mock_proofs\":true,\"final_block\":20,\"proving\":{\"stage\":\"batch 1\"}},"
         "\"validators\":[{\"address\":\"0xab\",\"name\":\"Zürich 東京\",\"missed_slots\":7},"
         "{\"address\":\"0xcd\",\"name\":\"a\\u009bb\\u202ec\"}],\"blocks\":[{\"leader\":\"0xAB\"}]"
         "}";
     static const char *const PARTS[] = {
-        "committed 180    proven 30      proving batch 1\n", "  Zürich 東京          away",
-        "  a?b?c                away", "missed 7 ", "0  Zürich 東京\n"};
+        "final 200        committed 180       proven 30        settled 20\n",
+        "\nmock proofs: L1 accepts",
+        "\nproving batch 1\n",
+        "  Zürich 東京          away",
+        "  a?b?c                away",
+        "missed 7 ",
+        "0  Zürich 東京\n"};
     char *text = frame_of(STATUS, (struct node_top_size){60, 120}, false);
     for (size_t i = 0; i < sizeof PARTS / sizeof PARTS[0]; i++)
         cr_expect(strstr(text, PARTS[i]) != NULL, "no %s in\n%s", PARTS[i], text);

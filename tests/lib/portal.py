@@ -130,6 +130,15 @@ class Portal(Browser):
         self.click("#wallets button" if button == "show" else f"#{button}")
         self.finishes("header" if button == "show" else "#form", outcome)
 
+    def steps(self, row: str) -> dict[str, list[Any]]:
+        """By label, the link, the words before the date, and the date in seconds, of the item with that text."""
+        self.read(".item")
+        steps: dict[str, list[Any]] = self.value(f"""Object.fromEntries([...[...document.querySelectorAll('.item')]
+            .find(e => e.textContent.includes({json.dumps(row)}))?.querySelectorAll('.steps li') ?? []].map(e => [
+            e.firstChild.textContent, [e.firstChild.href, e.querySelector('time')?.previousSibling?.data ?? '',
+                                       Date.parse(e.querySelector('time')?.dateTime) / 1000 || null]]))""")
+        return steps
+
     def key(self, key: str) -> None:
         code, text = KEYS[key]
         for event in ("keyDown", "keyUp"):
@@ -148,7 +157,6 @@ class Portal(Browser):
         """Into the network's logs; the phone is dark."""
         for screen in SCREENS:
             self.resize(screen)
-            self.call("Emulation.setEmulatedMedia",
-                      features=[{"name": "prefers-color-scheme", "value": "dark" if screen == "phone" else "light"}])
+            self.set_scheme("dark" if screen == "phone" else "light")
             self.screenshot(self.net.folder / f"logs/{name}-{screen}.png")
             assert self.value("document.documentElement.scrollWidth <= innerWidth"), f"too wide for a {screen}"

@@ -62,7 +62,7 @@ test('node-rpc-socket',
     dependencies: [chain_fixtures, common_fixtures, node_rpc, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
-foreach name, row : {'address_index': ['e2e', 240], 'block_arguments': ['e2e', 120], 'portal': ['e2e', 60],
+foreach name, row : {'address_index': ['e2e', 240], 'block_arguments': ['e2e', 120], 'portal': ['e2e', 300],
                      'running': ['e2e', 240], 'remote_signer': ['e2e', 240], 'rpc_served': ['e2e', 240]}
   test('node-' + name.replace('_', '-'), find_program('python3'), args: [files('test_' + name + '.py'), tandem],
     suite: [row[0], 'node'], timeout: row[1], env: test_env)

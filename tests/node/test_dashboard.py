@@ -26,12 +26,23 @@ TANDEM = sys.argv.pop()
 NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
 MARKUP = '<img src=x onerror="window.broken=1"></script>'
 PREFIX = "/a/b"
-STEPS = ["final", "committed", "proven", "on L1", "finalized"]
+STEPS = ["final", "committed", "proven", "settled"]
 TRANSFER = abi.topic("Transfer(address,address,uint256)")
 # Answers decimals() with 6, and anything else with the string "TKN".
 TOKEN = "60205f52" "6303544b4e602352" "5f3560f81c603103601b57" "60065f52" "5b60605ff3"
 # Logs that 1,500,000 units are minted to the sender, pays 1 wei to 0xbeef, and returns TOKEN.
 MINTS = f"6216e3605f52335f7f{TRANSFER[2:]}60205fa3" "5f5f5f5f600161beef5af1" f"7f{TOKEN}5f5260205ff3"
+ORDER = {"type": "tuple[]", "name": "orders", "components": [
+    {"type": "int24", "name": "tick"}, {"type": "string[2]", "name": "notes"},
+    {"type": "tuple", "name": "to", "components": [{"type": "address"}, {"type": "bytes4[2]"}]}]}
+ABIS = {
+    "plain.abi": [{"type": "constructor", "inputs": []}, {"name": "fill", "inputs": [ORDER, {"type": "uint"}]}],
+    "Shop.sol/Shop.json": {"bytecode": "0x", "abi": [
+        {"type": "error", "name": "Closed", "inputs": [{"type": "bool", "name": "forGood"}]},
+        {"type": "event", "name": "Sold", "inputs": [{"type": "string", "name": "item", "indexed": True},
+                                                     {"type": "int256", "name": ""}]}]},
+    "Shop.sol/Shop.dbg.json": {}, "build-info/1.json": {}}
+LISTED = "0x" + "7a" * 20
 
 
 def batch(number):
@@ -58,6 +69,8 @@ class Proxy(Server):
             request.reply(list(map(self.change, request.call, json.loads(fetch(self.ops + "rpc", request.call)))))
         elif request.path == PREFIX + "/":
             request.reply(fetch(self.ops), kind="text/html")
+        elif request.path == PREFIX + "/dashboard.json":
+            request.reply(fetch(self.ops + "dashboard.json"))
         elif request.path == PREFIX + "/status" and self.status is not None:
             request.reply({**json.loads(fetch(self.ops + "status")), **self.status})
         else:
@@ -94,7 +107,12 @@ class Dashboard(unittest.TestCase):
         cls.down = run(TANDEM, "validator", "info", "--json", "--home", net.home(3)).json()["address"]
         options = cls.dir / "net/n0/tandem.toml"
         options.write_text(options.read_text().replace(
-            "[ops]\n", f"[ops]\nallowed_hosts = ['node.test']\nvalidator_names = ['{cls.down}={MARKUP}']\n"))
+            "[ops]\n", f"[ops]\nallowed_hosts = ['node.test']\nvalidator_names = ['{cls.down}={MARKUP}']\n"
+                       f"abis = 'abis'\ntokens = ['{LISTED}']\n"))
+        for name, content in ABIS.items():
+            path = net.home() / "abis" / name
+            path.parent.mkdir(exist_ok=True)
+            path.write_text(json.dumps(content))
         net.testnet("fault", "restart", "n0")
         until("n0 again", lambda: net.node_status().get("latest", 0) >= cls.height)
         net.testnet("fault", "stop", "n3")
@@ -123,9 +141,9 @@ class Dashboard(unittest.TestCase):
 
     def settle(self, steps, **more):
         """Have the proxy say that the test's block has taken so many steps."""
-        committed, proven, safe, finalized = (self.height - (i >= steps) for i in range(1, 5))
-        self.proxy.status = {"safe": safe, "finalized": finalized, "l1": {
-            "contract": "0x" + "c0" * 20, "committed": committed, "proven": proven, "final_block": finalized,
+        committed, safe, settled = (self.height - (i >= steps) for i in range(1, 4))
+        self.proxy.status = {"safe": safe, "finalized": safe, "l1": {
+            "contract": "0x" + "c0" * 20, "committed": committed, "proven": committed, "final_block": settled,
             "final_state": "0x" + "5a" * 32, "transactions": [], "waits": None, "proving": None, "balance_gwei": None,
             **more}}
 
@@ -163,7 +181,7 @@ class Dashboard(unittest.TestCase):
         browser.shows("Transactions in blocks")
         wei = self.rpc.balance(self.tx["from"])
         self.assertEqual(self.facts()["Balance"], f"{wei // 10**18:,}.{wei % 10**18:018}".rstrip("0") + " ETH")
-        self.assertTrue(all(self.tx["from"][:10] in row for row in browser.texts("#page tbody tr") or [""]))
+        self.assertTrue(all(self.tx["from"][:10] in row for row in browser.texts("#page > .card tbody tr") or [""]))
         self.look("address")
         browser.value("history.go(-2)")
         browser.shows(self.block["stateRoot"])
@@ -198,7 +216,7 @@ class Dashboard(unittest.TestCase):
         self.proxy.results = {}
         proving = {"stage": "batch 1", "stages": [], "segments": {"done": 3, "total": 8}, "percent": 42,
                    "seconds_left": 180}
-        for steps in range(1, 6):
+        for steps in range(1, 5):
             self.settle(steps, proving=proving)
             if steps > 2:  # the page has shown that it refreshes; a reload is quicker
                 browser.open(f"{self.proxied}#/tx/{self.tx['hash']}")
@@ -275,10 +293,12 @@ class Dashboard(unittest.TestCase):
         browser.open(f"{self.ops}#/address/{token}")
         browser.shows(f"{key.address} in {tx[:10]}")
         self.look("contract")
+        browser.click("dd a", key.address)
+        browser.shows("0.000032 TKN")  # the first word of its answer
         browser.open(f"{self.plain}#/tx/{tx}")
         self.assertIn("needs ops.traces", browser.shows("1,500,000 units"))
         browser.click("dd a", key.address)
-        self.assertIn(tx[:10], browser.shows("without internal calls"))
+        self.assertRegex(browser.shows("without internal calls"), f"(?s)needs ops.traces.*{tx[:10]}")
         for method, page, refused, answered in (
                 ("debug_traceTransaction", f"tx/{tx}", "too busy", "beef with 1 wei"),
                 ("eth_call", f"tx/{tx}", "1,500,000 units", "1.5 TKN"),
@@ -319,6 +339,64 @@ class Dashboard(unittest.TestCase):
         self.assertEqual(self.browser.texts("#page dt").count("Topic 0"), 2)
         self.look("decoded")
 
+    def test_the_operators_abis_decode_calls_events_and_errors(self):
+        one, minus = "0x" + "11" * 20, 2**256
+        fill = "fill((int24,string[2],(address,bytes4[2]))[],uint256)"
+        call = abi.calldata(fill, [(minus - 5, (MARKUP.encode(), b""), (one, (0xabcd << 240, 0)))], 7)
+        order = abi.encode((1, (b"", b""), (one, (0, 0))))[32:].hex()
+        shared = abi.calldata(fill, 64, 7, 50, *[50 * 32] * 50) + order  # 50 offsets of one order
+        wrong = [call[:-64], shared, abi.calldata(fill, [(2**23, (b"", b""), (one, (0, 0)))], 7)]
+        log = {"address": one, "topics": [abi.topic("Sold(string,int256)"), abi.topic("hat")],
+               "data": "0x" + abi.word(minus - 1).hex()}
+        self.proxy.results = {"eth_getTransactionByHash": {"input": call}, "eth_getTransactionReceipt": {"logs": [log]}}
+        frame = {"type": "CALL", "to": one, "gasUsed": "0x1", "input": call}
+        self.proxy.answers = {"debug_traceTransaction": lambda *_: {
+            **frame, "error": "reverted", "output": abi.calldata("Closed(bool)", 1),
+            "calls": [{**frame, "input": data} for data in wrong]}}
+        self.browser.open(f"{self.proxied}#/tx/{self.tx['hash']}")
+        self.browser.shows("Call trace")
+        self.assertEqual([self.facts()[name] for name in ("Call", "Reverted with", "Event", "item", "Argument 2")], [
+            f"fill(orders: [(tick: -5, notes: [{MARKUP}, ], to: ({one}, [0xabcd0000, 0x00000000]))], 7)",
+            "Closed(forGood: true)", "Sold", "hash " + abi.topic("hat"), "-1"])
+        self.assertEqual([call[:10] in line for line in self.browser.texts(".frame")], [False, True, True, True])
+        self.look("abis")
+
+    def test_an_address_has_listed_and_old_tokens_and_twins_that_are_not_imitations(self):
+        twin, ether = (self.rpc("tandem_getTwin", token)["address"].lower() for token in (LISTED, abi.ZERO))
+        old, imitation, spent, collection = ("0x" + digit * 40 for digit in "1234")
+        received = {7: old, 12_000: imitation, 24_000: spent, 25_000: collection}
+        balances = {LISTED: 150, old: 200, imitation: 300, spent: 0, collection: 2, twin: 400, ether: 500}
+
+        def logs(query):
+            first, last = int(query["fromBlock"], 16), int(query["toBlock"], 16)
+            return [{"address": token, "topics": [TRANSFER] * (3 + (token == collection))}
+                    for height, token in received.items() if first <= height <= last]
+
+        def view(call, _):
+            return "0x" + abi.encode({"0x70a0": balances[call["to"]], "0x95d8": b"T", "0x313c": 2,
+                                      "0x6f30": LISTED}[call["input"][:6]]).hex()
+        self.proxy.status = {"latest": 25_000}
+        self.proxy.answers = {
+            "eth_getBalance": lambda *_: "0x0", "eth_getTransactionCount": lambda *_: "0x0",
+            "eth_getCode": lambda *_: "0x", "ots_searchTransactionsBefore": lambda *_: {"txs": [], "lastPage": True},
+            "tandem_getDataMode": lambda token: "committee" if token in (twin, ether, imitation) else "rollup",
+            "eth_call": view, "eth_getLogs": None}
+        self.browser.open(f"{self.proxied}#/address/{self.tx['from']}")
+        self.assertIn("1.5 T", self.browser.shows("stopped for now: too busy"))
+        self.proxy.answers["eth_getLogs"] = logs
+        self.browser.shows(old[:10])
+        self.assertEqual([row.replace("…", "… ") for row in self.browser.texts(".holdings tbody tr")], [
+            f"1.5 T{LISTED[:10]}… ", f"2 × T{collection[:10]}… ", f"2 T{old[:10]}… ",
+            f"5 T{ether[:10]}… ether", f"4 T{twin[:10]}… {LISTED[:10]}… ", f"3 T{imitation[:10]}… –"])
+        self.look("holdings")
+
+    def test_the_policy_runs_no_other_script(self):
+        self.browser.open(self.ops)
+        self.browser.value("document.body.append(Object.assign(document.createElement('script'), "
+                           "{text: 'window.broken = 1'}))")
+        self.browser.shows("of 4 online")
+        self.assertFalse(self.browser.value("'broken' in window"))
+
     def test_known_signatures_have_their_hashes(self):
         lines = re.findall(r'^  "(\w+) (.+)",$', (ROOT / "node/ops/dashboard/signatures.js").read_text(), re.M)
         self.assertGreater(len(lines), 40)
@@ -339,7 +417,7 @@ class Dashboard(unittest.TestCase):
         for method in ("eth_sendRawTransaction", "eth_call", "eth_getLogs", "debug_traceTransaction"):
             self.assertEqual(Client(self.plain + "rpc").reply(method)["error"]["code"], -32601)
             self.assertEqual(Client(self.ops + "rpc").reply(method)["error"]["code"],  # with ops.traces
-                             -32602 if method in ("eth_call", "debug_traceTransaction") else -32601)
+                             -32601 if method == "eth_sendRawTransaction" else -32602)
             self.assertEqual(self.rpc.reply(method)["error"]["code"], -32602)
         self.assertEqual(exchange(self.ops, request("eth_getCode"))[0], 405)
 
@@ -361,7 +439,7 @@ class Dashboard(unittest.TestCase):
         self.browser.click("dd a", self.tx["from"])
         self.browser.shows("Transactions in blocks")
         self.assertEqual({url for url in self.browser.requests if not url.startswith("data:")},
-                         {site + path for path in ("", "/", "/status", "/rpc")})
+                         {site + path for path in ("", "/", "/status", "/dashboard.json", "/rpc")})
 
 
 if __name__ == "__main__":

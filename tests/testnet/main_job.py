@@ -138,7 +138,7 @@ class MainJob(unittest.TestCase):
         before = self.status()["l1"]["final_state"]
         browser = self.enterContext(Browser())
         browser.open(f"{self.net.ops}/#/tx/{self.sent[-1]}")
-        until("all steps", lambda: len(browser.texts(".steps .done")) == 5)
+        until("all steps", lambda: len(browser.texts(".steps .done")) == 4)
         browser.click('dd a[href*="batch"]')
         batch = self.l2("tandem_getBatch", {"blockNumber": self.receipts[-1]["blockNumber"]})
         browser.shows(batch["postState"])
@@ -146,7 +146,7 @@ class MainJob(unittest.TestCase):
         browser.shows("of 4 online")
         page = browser.value("document.getElementById('overview').outerHTML + document.getElementById('cause').innerText")
         strip = dict(re.findall(r'<span class="dim">([\w ]+)</span><b>(\d+)</b>', page))
-        for stage in ("final", "committed", "proven", "on L1", "finalized"):
+        for stage in ("final", "committed", "proven", "settled"):
             self.assertGreaterEqual(int(strip[stage]), self.height, stage)
         self.assertTrue(before in page or self.status()["l1"]["final_state"] in page)
         self.assertIn("4 of 4 online", page)

@@ -15,6 +15,7 @@ from tests.lib.paths import scratch
 from tests.lib.portal import Portal, build_portal
 from tests.lib.proofs import CALLDATA, NO_PROVER, finalize, prove
 from tests.lib.two_chains import Pair
+from tests.lib.waiting import until
 from tests.lib.walk import arguments, network, play
 from tests.lib.wallet import FRIEND
 
@@ -204,6 +205,8 @@ class Walk:
                 a.l1.balance(self.depositor) - before], [3 * ETHER, 930 * ETHER, 4 * ETHER], "what L1 paid")
         self.act("Transfer to", "Relay it myself")
         self.act("Transfer to", "Deliver", "Delivered")
+        until("each step has its date", lambda: all(
+            date for row in ("Transfer to", "failed deposit4 ETH") for _, _, date in page.steps(row).values()))
         expect(round(self.b.owns(ZERO, self.user.address) / ETHER, 2), 2.25, "ether on the validium")
         page.value(f"accountsChanged(['{FRIEND}'])")
         page.shows("What you send appears here")

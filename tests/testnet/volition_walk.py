@@ -61,6 +61,8 @@ class Walk:
             page.press("out", "Moved back", "10", self.token)
             expect(page.watched, self.twins[1:], "the wallet's tokens")
             page.photograph()
+            page.open(f"{self.net.ops}/#/address/{self.alice.address}")
+            page.awaits(".holdings", "Off-chain balances", "2.5 ETH.off", "60 TEST.off", self.token[:10])
 
     def fill(self) -> None:
         net = self.net

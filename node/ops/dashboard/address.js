@@ -5,6 +5,8 @@ import {
 } from "./dom.js";
 import { call, callAll, callOptional, downFrom } from "./node.js";
 import { PAGE_ROWS, transactionTable } from "./blocks.js";
+import { holdingsView, originalView } from "./holdings.js";
+import { isOffChain, originalOf } from "./tokens.js";
 import { slotsText } from "./overview.js";
 
 // One step of the search reads at most so many blocks, and stops after the block in which it passes so many
@@ -72,16 +74,20 @@ export async function addressPage(status, typed, from) {
     ["eth_getCode", address, height], ["eth_getTransactionCount", address, "pending"]]);
   const waiting = BigInt(nextNonce) - BigInt(nonce);
   const origin = status.address_index && lengthOf(program) > 0 && await callOptional("ots_getContractCreator", address);
+  const offChain = lengthOf(program) > 0 && await isOffChain(address), original = offChain && await originalOf(address);
   return [
     title("Address"),
     card("", facts(
       ["Address", code(address)],
       ["Kind", kindOf(status, program)],
+      offChain && ["Storage", ["off chain, with a committee",
+        original && ["; this is the twin of ", originalView(status, original)]]],
       origin && ["Created by", [fullAddress(status, origin.creator), dim(" in "),
         link(["tx", origin.hash], shortCode(origin.hash))]],
       ["Balance", amount(balance)],
       ["Nonce", [count(nonce), waiting > 0n && [" ", dim(`and ${count(waiting)} pending`)]]],
       lengthOf(program) > 0 && ["Code", data(program)])),
     validator && validatorCard(validator),
+    await holdingsView(status, address),
     await historyCard(status, address, from, [balance, nonce])];
 }

@@ -5,10 +5,10 @@ import { callOptional } from "./node.js";
 
 const WITHDRAWALS_MS = 3000;
 const WITHDRAWALS_SHOWN = 12;
-const FINAL_BATCHES_SHOWN = 3;
+const SETTLED_BATCHES_SHOWN = 3;
 
 const NEXT_STEP = { open: "the batch's end", closed: "signatures", certified: "commit", committed: "proof",
-  proven: "finality" };
+  proven: "settlement" };
 
 function moment(rollup, seconds) {
   const ahead = seconds - rollup.l1_time;
@@ -17,9 +17,9 @@ function moment(rollup, seconds) {
 
 function freezesOf(r) {
   const freezes = [
-    r.fault_freeze && make("div", "bad", "Fault freeze: nothing is proven or finalized until governance resumes"),
+    r.fault_freeze && make("div", "bad", "Fault freeze: nothing is proven or settled until governance resumes"),
     r.council_freeze_until && make("div", "bad",
-      `The council has frozen finalization and payouts until ${moment(r, r.council_freeze_until)}`)].filter(Boolean);
+      `The council has frozen settlement and payouts until ${moment(r, r.council_freeze_until)}`)].filter(Boolean);
   return freezes.length ? freezes : "none";
 }
 
@@ -57,7 +57,7 @@ function showRollup(r) {
     ["Era", [count(r.era), r.era_closed && make("span", "bad", ", closed: only escape goes on until a new one starts")]],
     r.escape && ["Escape", make("span", "bad", `a round is open for requests below ${count(r.escape.limit)}`)],
     ["Data", dataOf(r.data)],
-    ["TEE factor", r.tee_factor ? "on: finality without an attestation takes the long delay" : "off"],
+    ["TEE factor", r.tee_factor ? "on: settlement without an attestation takes the long delay" : "off"],
     ["Backing", backingOf(r.backing)],
     ["Freezes", freezesOf(r)],
     ["Pending upgrades", upgradesOf(r)])]);
@@ -90,24 +90,24 @@ function withdrawalRow(status, w) {
   const frozen = status.rollup.council_freeze_until;
   return [whatOf(w), w.to ? shortAddress(status, w.to) : "–",
     w.stage !== "finalized" ? `waits for ${NEXT_STEP[w.stage]}`
-      : make("td", frozen ? "bad" : "good", frozen ? "final, frozen" : "final"),
+      : make("td", frozen ? "bad" : "good", frozen ? "settled, frozen" : "settled"),
     wide(w.stage === "open" ? count(w.batch) : batchLink(w.batch)),
     wide(w.transactionHash ? link(["tx", w.transactionHash], shortCode(w.transactionHash)) : "–")];
 }
 
-// Those that are not final, and behind them those of the last few final batches.
+// Those that are not settled, and behind them those of the last few settled batches.
 async function fetchWithdrawals() {
   const pending = await callOptional("tandem_getWithdrawals");
   if (!pending) return undefined;
-  const from = Math.max(0, Number(pending.first) - FINAL_BATCHES_SHOWN);
+  const from = Math.max(0, Number(pending.first) - SETTLED_BATCHES_SHOWN);
   const recent = from < pending.first ? await callOptional("tandem_getWithdrawals", { batch: hex(from) }) : undefined;
-  const final = (recent?.withdrawals ?? []).filter(w => Number(w.batch) < Number(pending.first));
-  return { pending: pending.withdrawals, more: pending.next !== null, final };
+  const settled = (recent?.withdrawals ?? []).filter(w => Number(w.batch) < Number(pending.first));
+  return { pending: pending.withdrawals, more: pending.next !== null, settled };
 }
 
 async function showWithdrawals(status) {
   const found = await fetchWithdrawals();
-  const rows = found ? [...found.final, ...found.pending].slice(-WITHDRAWALS_SHOWN).reverse() : [];
+  const rows = found ? [...found.settled, ...found.pending].slice(-WITHDRAWALS_SHOWN).reverse() : [];
   await Promise.all(rows.filter(w => w.l2Token && !tokens.has(w.token)).map(readToken));
   at("withdrawalcount").textContent = "Withdrawals on their way" +
     (found ? `: ${found.more ? "at least " : ""}${count(found.pending.length)}` : "");

@@ -1,7 +1,7 @@
 // The header, the choice of page by the address's fragment, and the refresh of both.
 import { age } from "./format.js";
 import { at, code, link, notice, update } from "./dom.js";
-import { Refusal, fetchStatus } from "./node.js";
+import { Refusal, fetchStatus, fetchSupplied } from "./node.js";
 import { showOverview } from "./overview.js";
 import { blockPage, blocksPage } from "./blocks.js";
 import { transactionPage } from "./transaction.js";
@@ -49,6 +49,7 @@ async function contentOf(route) {
   const [pattern, page] = PAGES.find(([candidate]) => candidate.test(route)) ?? [];
   if (!page) return notice("No such page", ["The dashboard has no page ", code(route), "."]);
   try {
+    await fetchSupplied();
     return (await page(nodeStatus, ...pattern.exec(route).slice(1))).filter(Boolean);
   } catch (error) {
     return notice(error instanceof Refusal ? "The node cannot show this" : "This page could not be loaded",
@@ -99,6 +100,7 @@ function showHeader(s) {
     `${s.version} ${s.commit} · up ${age(s.uptime_ms)}`;
   at("health").textContent = s.health.replace("_", " ");
   at("health").className = s.health === "ready" ? "good" : s.health === "affected" ? "warn" : "bad";
+  at("mock").hidden = !s.l1?.mock_proofs;
   showAlert(s.cause ? `Blocks have stopped (${age(s.head_age_ms)}): ${s.cause}`
     : s.affected.map(part => `${part.component}: ${part.reason}`).join(" · "), s.cause);
 }

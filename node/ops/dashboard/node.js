@@ -2,6 +2,7 @@
 
 const TIMEOUT_MS = 15000;
 const RETRY_MS = 1000;
+const CALLS_AT_ONCE = 100; // of 250 bytes each; the ops port takes 32 KiB
 
 // The node understood the call and refused it.
 export class Refusal extends Error {
@@ -19,14 +20,36 @@ async function request(path, options) {
 
 export const fetchStatus = () => request("status", { signal: AbortSignal.timeout(5000) });
 
-// The results of [method, ...params] calls, in their order.
-export async function callAll(calls) {
+// The operator's tokens and ABIs. Pages do without them until they have arrived.
+export const supplied = { tokens: [], signatures: [], isLoaded: false };
+
+export async function fetchSupplied() {
+  if (supplied.isLoaded) return;
+  await request("dashboard.json").then(all => Object.assign(supplied, all, { isLoaded: true }), () => undefined);
+}
+
+async function answersOf(calls) {
   if (!calls.length) return [];
   const body = JSON.stringify(calls.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params })));
   const answers = await request("rpc", { method: "POST", headers: { "Content-Type": "application/json" }, body });
-  const refused = [answers].flat().find(answer => answer.error);
+  if (!Array.isArray(answers)) throw new Refusal(answers.error);
+  return answers.sort((a, b) => a.id - b.id);
+}
+
+// The results of [method, ...params] calls, in their order.
+export async function callAll(calls) {
+  const answers = await answersOf(calls), refused = answers.find(answer => answer.error);
   if (refused) throw new Refusal(refused.error);
-  return answers.sort((a, b) => a.id - b.id).map(answer => answer.result);
+  return answers.map(answer => answer.result);
+}
+
+// The same with undefined for each call that is refused, and in as many requests as their size needs.
+export async function callEach(calls) {
+  const answers = [];
+  for (let i = 0; i < calls.length; i += CALLS_AT_ONCE) {
+    answers.push(...await answersOf(calls.slice(i, i + CALLS_AT_ONCE)));
+  }
+  return answers.map(answer => answer.result);
 }
 
 export const call = async (...words) => (await callAll([words]))[0];

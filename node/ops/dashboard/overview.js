@@ -23,10 +23,9 @@ function showStrip(s) {
     make("div", "stage",
       parts("mempool", s.mempool.executable, `${s.mempool.queued} queued, ${bytes(s.mempool.bytes)}`)),
     link(["block", s.latest], parts("final", s.latest, `ordered to ${s.final}, ${age(s.head_age_ms)} ago`), "stage"),
-    reached("committed", s.l1?.committed, "L1 has the quorum"),
-    reached("proven", s.l1?.proven, `${s.latest - s.l1?.proven} blocks behind`),
-    reached("on L1", s.safe, "by quorum and proof"),
-    reached("finalized", s.finalized, "L1 cannot undo it")]);
+    reached("committed", s.l1?.committed, "L1 has the batch"),
+    reached("proven", s.safe, "L1 verified the proof"),
+    reached("settled", s.l1?.final_block, "withdrawals can be claimed")]);
 }
 
 function jobsBar(jobs) {
@@ -36,7 +35,7 @@ function jobsBar(jobs) {
   return bar;
 }
 
-function showSettlement(l1) {
+function showSettlement({ l1, safe, finalized }) {
   at("settlement").hidden = !l1;
   if (!l1) return;
   at("proving").textContent = l1.proving ? provingText(l1.proving) : "Nothing is being proven by this node.";
@@ -46,7 +45,8 @@ function showSettlement(l1) {
   const trouble = l1.waits || l1.rejection;
   update(at("state"), [
     make("div", "", "Contract ", code(l1.contract)),
-    make("div", "", "Final state, after block ", blockLink(l1.final_block), ": ", code(l1.final_state)),
+    make("div", "", "Settled state, after block ", blockLink(l1.final_block), ": ", code(l1.final_state)),
+    make("div", "", "Block tags: safe is ", blockLink(safe), ", finalized is ", blockLink(finalized)),
     l1.balance_gwei !== null && make("div", "", `Account balance: ${amount(BigInt(l1.balance_gwei) * 10n ** 9n)}`),
     trouble && make("div", "warn", trouble)].filter(Boolean));
   fill("sent", l1.transactions, t => [t.name, t.state, t.hash ? shortCode(t.hash) : "–"]);
@@ -123,7 +123,7 @@ function showTimeline(s) {
 
 export function showOverview(s) {
   showStrip(s);
-  showSettlement(s.l1);
+  showSettlement(s);
   showBacklog(s.backlog);
   showEnvelopes(s.envelopes);
   showBridge(s);

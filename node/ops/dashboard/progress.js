@@ -5,11 +5,10 @@ import { provingText } from "./overview.js";
 
 // `top` is the newest block that has taken the step.
 const STEPS = [
-  { label: "final", meaning: "A quorum agreed on it", top: () => Infinity },
-  { label: "committed", meaning: "L1 has the signatures", top: s => s.l1?.committed ?? 0 },
-  { label: "proven", meaning: "Its proof exists", top: s => s.l1?.proven ?? 0 },
-  { label: "on L1", meaning: "L1 accepted the proof", top: s => s.safe },
-  { label: "finalized", meaning: "L1 cannot undo it", top: s => s.finalized },
+  { label: "final", meaning: "A quorum decided it", top: () => Infinity },
+  { label: "committed", meaning: "L1 has its batch", top: s => s.l1?.committed ?? 0 },
+  { label: "proven", meaning: "L1 verified its proof", top: s => s.safe },
+  { label: "settled", meaning: "Its withdrawals can be claimed", top: s => s.l1?.final_block ?? 0 },
 ];
 
 // A later step implies the earlier ones, whichever the node heard of first. `height` null: in no block yet.

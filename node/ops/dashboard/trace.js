@@ -3,7 +3,6 @@ import { amount, count, lengthOf, plural } from "./format.js";
 import { card, code, dim, firstOf, make, shortAddress } from "./dom.js";
 import { Refusal, call, isFresh, retryAfter } from "./node.js";
 import { callView, clipped, decodeCall } from "./abi.js";
-import { ERRORS, FUNCTIONS } from "./signatures.js";
 
 const FRAMES_SHOWN = 300;
 const INDENT_MAX = 8; // deeper frames say their depth
@@ -27,13 +26,13 @@ export async function traceOf({ transactionHash, blockHash }) {
 // What a frame reverted with; undefined if with nothing.
 export function revertView(status, { error, output = "0x" }) {
   if (!error || output === "0x") return undefined;
-  const known = decodeCall(ERRORS, output);
+  const known = decodeCall("error", output);
   return known ? callView(status, known, shortAddress) : code(clipped(output));
 }
 
 function inputView(status, { type, input }) {
   if (type.startsWith("CREATE")) return dim(`${plural(lengthOf(input), "byte")} of init code`);
-  const known = decodeCall(FUNCTIONS, input);
+  const known = decodeCall("function", input);
   return known ? callView(status, known, shortAddress)
     : [code(input.slice(0, 10)), lengthOf(input) > 4 && dim(` and ${plural(lengthOf(input) - 4, "byte")}`)];
 }

@@ -5,7 +5,6 @@ import { callAll } from "./node.js";
 import { batchFact, batchOfBlock } from "./blocks.js";
 import { progressCard } from "./progress.js";
 import { argumentView, callView, decodeCall, decodeLog } from "./abi.js";
-import { FUNCTIONS } from "./signatures.js";
 import { revertView, traceCard, traceOf } from "./trace.js";
 import { transfersCard } from "./transfers.js";
 
@@ -30,7 +29,8 @@ function recipientOf(status, tx, receipt) {
 function logFacts(status, log) {
   const event = decodeLog(log);
   return facts(["Contract", fullAddress(status, log.address)], ...event
-    ? [["Event", make("b", "", event.name)], ...event.args.map(arg => [arg.name, argumentView(status, arg)])]
+    ? [["Event", make("b", "", event.name)],
+      ...event.args.map((arg, i) => [arg.name || `Argument ${i + 1}`, argumentView(status, arg)])]
     : [...log.topics.map((topic, i) => [`Topic ${i}`, code(topic)]),
       lengthOf(log.data) > 0 && ["Data", data(log.data)]]);
 }
@@ -48,7 +48,7 @@ export async function transactionPage(status, hash) {
   }
   const height = receipt ? Number(receipt.blockNumber) : null, batch = await batchOfBlock(height);
   const trace = receipt && (lengthOf(tx.input) > 0 || Number(receipt.gasUsed) > TRANSFER_GAS) && await traceOf(receipt);
-  const reason = trace?.top && revertView(status, trace.top), called = tx.to && decodeCall(FUNCTIONS, tx.input);
+  const reason = trace?.top && revertView(status, trace.top), called = tx.to && decodeCall("function", tx.input);
   return [
     title("Transaction"),
     progressCard(status, height, batch),

@@ -1,25 +1,13 @@
 // The transfers of ERC-20, ERC-721 and ERC-1155 tokens that a transaction's logs report.
-import { count, hex, plural, scaled } from "./format.js";
+import { count } from "./format.js";
 import { card, dim, firstOf, make, shortAddress } from "./dom.js";
-import { callOptional, isFresh, retryAfter } from "./node.js";
-import { decodeLog, decodeValue } from "./abi.js";
+import { STANDARD, decodeLog } from "./abi.js";
+import { metadata, readMetadata, tokenAmount } from "./tokens.js";
 
 const TRANSFERS_SHOWN = 50;
-const METADATA_GAS = 200000;
-const metadata = new Map();
-
-// Without ops.traces the node refuses, and amounts stay in the token's smallest unit.
-async function readMetadata(to) {
-  if (isFresh(metadata.get(to))) return;
-  const ask = async (type, input) =>
-    decodeValue(type, await callOptional("eth_call", { to, input, gas: hex(METADATA_GAS) }, "latest"));
-  const symbol = await ask("string", "0x95d89b41"), decimals = await ask("uint8", "0x313ce567");
-  const retry = (symbol === undefined || decimals === undefined) && retryAfter(metadata.get(to));
-  metadata.set(to, { ...retry, symbol: /^[!-~]{1,32}$/.test(symbol ?? "") ? symbol : undefined, decimals });
-}
 
 function transfersIn(log) {
-  const event = decodeLog(log);
+  const event = decodeLog(log, STANDARD);
   if (!event?.name.startsWith("Transfer")) return [];
   const one = { token: log.address, ...Object.fromEntries(event.args.map(arg => [arg.name, arg.value])) };
   if (!one.ids) return [one];
@@ -27,9 +15,8 @@ function transfersIn(log) {
 }
 
 function quantityOf({ token, id, amount }) {
-  const { symbol, decimals } = metadata.get(token);
-  if (id !== undefined) return `${amount === undefined ? "" : count(amount) + " × "}${symbol ?? "token"} #${id}`;
-  return decimals === undefined ? plural(amount, "unit") : scaled(amount, Number(decimals), symbol ?? "tokens");
+  if (id === undefined) return tokenAmount(token, amount);
+  return `${amount === undefined ? "" : count(amount) + " × "}${metadata.get(token).symbol ?? "token"} #${id}`;
 }
 
 export async function transfersCard(status, logs) {

@@ -1,17 +1,20 @@
 import { NotInBlockError, followTransaction, formatDuration, getTokenMetadata } from "@tandem/viem";
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
 import { type History, type Item, keyOf } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
-import { Button, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
+import { AddressOn, Button, Explored, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
 import { viewOf } from "./progress.js";
 import type { Session } from "./settings.js";
+import { Steps, When } from "./steps.js";
 import { explain, formatAmount, readAddress, short } from "./text.js";
 
 type Props = { session: Session; history: History };
 /** Each unfinished row polls both chains. */
 const PAGE_ROWS = 10;
+/** Estimates age, and an endpoint may have lacked a log. */
+const TIMELINE_MS = 60_000;
 
 /** Until a block has the item's transaction, which may have been sent before the page was opened. Returns its fate. */
 function useFate({ session, history }: Props, item: Item, isMissing: boolean): string | undefined {
@@ -39,6 +42,7 @@ function useFate({ session, history }: Props, item: Item, isMissing: boolean): s
 
 function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
   const { client, others, site } = session,
+    l1 = site.chain.sourceId,
     task = useTask(),
     [redirect, setRedirect] = useState("");
   const {
@@ -59,6 +63,16 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
   const unlisted = view && ![zeroAddress, ...site.tokens].some((listed) => isAddressEqual(listed, view.token));
   const action = view?.blocked ? undefined : view?.action,
     finished = view && view.done === view.steps.length;
+  const loaded = useLoaded(
+    async () => view?.timeline(),
+    [view?.stage, view?.title, view?.blocked],
+    (found) => Boolean(view && !finished && found),
+    TIMELINE_MS,
+  ).value;
+  // The dates stay while those of a new stage are looked up.
+  const known = useRef(loaded),
+    timeline = (known.current = loaded ?? known.current);
+  const steps = view && <Steps site={site} view={view} timeline={timeline} />;
   async function act(): Promise<string> {
     userOf(session);
     await action?.run({
@@ -74,19 +88,12 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
         <strong>{view && token && formatAmount(view.amount, token)}</strong>
       </div>
       {unlisted && <small class="tag">Unlisted token {short(getAddress(view.token))}</small>}
-      {view && !finished && (
-        <ol class="steps">
-          {view.steps.map((step, i) => (
-            <li key={step} class={i < view.done ? "done" : ""} aria-current={i === view.done && "step"}>
-              {step}
-            </li>
-          ))}
-        </ol>
-      )}
+      {!finished && steps}
       <div class="spread">
         <span class="stage" aria-live="polite">
           {view?.text ?? fate ?? error ?? "Looking it up…"}
         </span>
+        {finished && <When moment={timeline?.[view.steps.at(-1)![0]]} />}
         {view && view.secondsLeft > 0 && !view.blocked && (
           <small>
             {view.isLowerBound ? "at least" : "about"} {formatDuration(view.secondsLeft)} left
@@ -104,12 +111,19 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
       <details>
         <summary>Details</summary>
         <div class="stack">
+          {finished && steps}
           <Facts
             rows={{
               Transaction:
-                "hash" in item.id ? <code>{item.id.hash}</code> : `message ${item.id.index} of batch ${item.id.batch}`,
-              Recipient: view?.to && <code>{getAddress(view.to)}</code>,
-              Token: view && view.token !== zeroAddress && <code>{getAddress(view.token)}</code>,
+                "hash" in item.id ? (
+                  <Explored site={site} chainId={item.type === "deposit" ? l1 : item.chain} path={`tx/${item.id.hash}`}>
+                    <code>{item.id.hash}</code>
+                  </Explored>
+                ) : (
+                  `message ${item.id.index} of batch ${item.id.batch}`
+                ),
+              Recipient: view?.to && <AddressOn site={site} chainId={view.toChain} address={view.to} />,
+              Token: view && view.token !== zeroAddress && <AddressOn site={site} chainId={l1} address={view.token} />,
             }}
           />
           {action?.redirects && (

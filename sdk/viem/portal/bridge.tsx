@@ -1,5 +1,5 @@
 // The form of a deposit, a withdrawal or a transfer.
-import { type ChainClient, type ChainMode, formatDuration, getAssetBalance } from "@tandem/viem";
+import { type ChainClient, type ChainMode, type WithdrawalCost, formatDuration, getAssetBalance } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatUnits } from "viem";
@@ -7,7 +7,7 @@ import type { History, Item } from "./history.js";
 import { type Loaded, useLoaded, useTask } from "./hooks.js";
 import { Button, Consent, Facts, Field, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
 import type { Client, Session } from "./settings.js";
-import { formatAmount, readAddress, readAmount } from "./text.js";
+import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
 
 export const VERBS = { deposit: "Deposit", withdrawal: "Withdraw", transfer: "Transfer" };
 const MODE_MS = 30_000;
@@ -27,6 +27,16 @@ export const modeText = ({ data, ordering }: ChainMode): string =>
 function timeText(type: Item["type"], { depositSeconds, finalitySeconds }: ChainMode): string {
   if (type === "deposit") return `about ${formatDuration(depositSeconds)}`;
   return `${formatDuration(finalitySeconds)} after the proof, then ${type === "transfer" ? "a relay" : "your claim"}`;
+}
+
+function costRows({ client }: Session, { fee, claimGas, claimFee }: WithdrawalCost): Record<string, string> {
+  const { chain } = client.l1,
+    gas = formatAmount(claimGas, { ...chain.nativeCurrency, decimals: 0, symbol: "gas" });
+  return {
+    [`Fee on ${client.chain.name}`]:
+      fee === undefined ? "known once you hold this token" : formatEstimate(fee, client.chain.nativeCurrency),
+    [`Claim on ${chain.name}`]: `${formatEstimate(claimFee, chain.nativeCurrency)}: ${gas} at today's price`,
+  };
 }
 
 type Props = { type: Item["type"]; session: Session; history: History; mode: Loaded<ChainMode | undefined> };
@@ -63,6 +73,12 @@ export function BridgeForm({ type, session, history, mode }: Props): JSX.Element
     () => true,
     MODE_MS,
   );
+  const cost = useLoaded(
+    async () => type === "withdrawal" && token && client.estimateWithdrawalCost({ token: token.l1 }),
+    [client, token],
+    () => true,
+    MODE_MS,
+  ).value;
   const [have, haveThere] = balances.value ?? [];
   if (!target) return <Notice text="The other chain does not answer." />;
 
@@ -143,7 +159,9 @@ export function BridgeForm({ type, session, history, mode }: Props): JSX.Element
           Cost:
             type === "deposit"
               ? typeof fee.value === "bigint" && `${formatAmount(fee.value, from.chain.nativeCurrency)} and gas`
-              : `gas now, and on ${client.l1.chain.name} ${destination ? "unless a relayer pays" : "for the claim"}`,
+              : !cost &&
+                `gas now, and on ${client.l1.chain.name} ${destination ? "unless a relayer pays" : "for the claim"}`,
+          ...(cost && costRows(session, cost)),
         }}
       />
       {[

@@ -1,7 +1,8 @@
 import { fetchChain } from "@tandem/viem";
 import { type JSX, render } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { Activity } from "./activity.js";
+import { applyColors } from "./brand.js";
 import { BridgeForm, VERBS, useMode } from "./bridge.js";
 import { useHistory } from "./history.js";
 import { once, useLoaded } from "./hooks.js";
@@ -76,8 +77,12 @@ function Portal({ site }: { site: Site }): JSX.Element {
       [],
       (found) => found.length < site.destinations.length,
     ).value ?? [];
+  useLayoutEffect(() => {
+    document.title = site.name || `${site.chain.name} portal`;
+    if (site.logo) document.querySelector("link")!.href = site.logo;
+    applyColors(site);
+  }, []);
   useEffect(() => {
-    document.title = `${site.chain.name} portal`;
     void Promise.all([clientOf(site, site.chain, user), ...chains.map((chain) => clientOf(site, chain, user))]).then(
       ([client, ...others]) => setSession({ site, user, client, others }),
     );
@@ -85,16 +90,25 @@ function Portal({ site }: { site: Site }): JSX.Element {
   return (
     <>
       <header>
-        <svg viewBox="0 0 40 24" aria-hidden="true">
-          <circle cx="13" cy="12" r="9.5" />
-          <circle cx="27" cy="12" r="9.5" />
-        </svg>
+        {site.logo ? (
+          <img id="logo" src={site.logo} alt="" />
+        ) : (
+          <svg viewBox="0 0 40 24" aria-hidden="true">
+            <circle cx="13" cy="12" r="9.5" />
+            <circle cx="27" cy="12" r="9.5" />
+          </svg>
+        )}
         <h1>
-          {site.chain.name} <span>portal</span>
+          {site.name || site.chain.name} {!site.name && <span>portal</span>}
         </h1>
         {site.development && <small class="tag">Development chain</small>}
         <WalletMenu user={session?.user} setUser={setUser} />
       </header>
+      {site.mockProofs && (
+        <p id="mock" class="notice" role="note">
+          <strong>Mock proofs:</strong> L1 accepts every batch without a proof. This network is for tests only.
+        </p>
+      )}
       {session && <Main session={session} />}
       <footer>This page holds no key. Nothing of yours moves until you confirm it in your wallet.</footer>
     </>

@@ -1,11 +1,10 @@
 // Getting started: the chain's settings for a wallet, and the faucet.
 import { type ChainMode, selectChain, walletsAccept } from "@tandem/viem";
 import type { JSX } from "preact";
-import { getAddress } from "viem";
 import { modeText } from "./bridge.js";
 import type { History } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
-import { Button, Facts, Notice, Outcome, userOf } from "./parts.js";
+import { AddressOn, Button, Explored, Facts, Notice, Outcome, userOf } from "./parts.js";
 import type { Session } from "./settings.js";
 
 export function Network({
@@ -38,9 +37,18 @@ export function Network({
         rows={{
           "Chain id": chain.id,
           RPC: <code>{site.rpc}</code>,
+          Explorer: site.explorer && (
+            <Explored site={site} chainId={chain.id} path="">
+              {site.explorer.split("/")[2]}
+            </Explored>
+          ),
           Mode: mode && modeText(mode),
-          "Chain on L1": contracts && <code>{getAddress(contracts.chain.address)}</code>,
-          "Bridge on L1": contracts && <code>{contracts.bridge.address}</code>,
+          "Chain on L1": contracts && (
+            <AddressOn site={site} chainId={chain.sourceId} address={contracts.chain.address} />
+          ),
+          "Bridge on L1": contracts && (
+            <AddressOn site={site} chainId={chain.sourceId} address={contracts.bridge.address} />
+          ),
         }}
       />
       {contracts && (

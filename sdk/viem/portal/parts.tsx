@@ -2,9 +2,9 @@
 import type { BridgedToken, TokenMetadata } from "@tandem/viem";
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Address, zeroAddress } from "viem";
+import { type Address, getAddress, zeroAddress } from "viem";
 import { type Loaded, type Task, once, useLoaded } from "./hooks.js";
-import type { Session, User } from "./settings.js";
+import type { Session, Site, User } from "./settings.js";
 import { readAddress, short } from "./text.js";
 
 export type Token = TokenMetadata & { l1?: Address; l2: Address };
@@ -28,6 +28,28 @@ export const Outcome = ({ task }: { task: Task }): JSX.Element => (
   </p>
 );
 export const Notice = ({ text }: { text?: string }): JSX.Element | null => (text ? <p class="notice">{text}</p> : null);
+
+type ExploredProps = { site: Site; chainId?: number; path: string; children: ComponentChildren };
+
+/** A link to that chain's explorer (EIP-3091), if the operator has named one. */
+export function Explored({ site, chainId, path, children }: ExploredProps): JSX.Element {
+  const { id, sourceId } = site.chain,
+    base = chainId && (chainId === id ? site.explorer : chainId === sourceId && site.l1Explorer);
+  if (!base) return <span>{children}</span>;
+  return (
+    <a href={`${base.replace(/\/+$/, "")}/${path}`} target="_blank" rel="noreferrer">
+      {children}
+    </a>
+  );
+}
+
+export function AddressOn({ address, ...on }: { site: Site; chainId?: number; address: Address }): JSX.Element {
+  return (
+    <Explored {...on} path={`address/${address}`}>
+      <code>{getAddress(address)}</code>
+    </Explored>
+  );
+}
 
 type ButtonProps = {
   task: Task;

@@ -1,5 +1,13 @@
 // An item's status, as steps to show and what the user can do next.
-import type { ClaimOptions, ClaimStatus, Progress, RequestStage, TransferStatus } from "@tandem/viem";
+import type {
+  ClaimOptions,
+  ClaimStatus,
+  Progress,
+  RequestStage,
+  Timeline,
+  TimelineStep,
+  TransferStatus,
+} from "@tandem/viem";
 import type { Address } from "viem";
 import type { Item } from "./history.js";
 import type { Session } from "./settings.js";
@@ -9,10 +17,13 @@ type Stage = { done: number; text: string };
 export type View = Stage &
   Progress<string> & {
     title: string;
-    steps: string[];
+    steps: [name: TimelineStep, label: string][];
+    timeline: () => Promise<Timeline>;
     token: Address;
     amount: bigint;
     to?: Address;
+    /** The chain on which the recipient is paid. */
+    toChain: number;
     failed?: boolean;
     action?: { label: string; redirects?: boolean; run: (options: ClaimOptions) => Promise<unknown> };
   };
@@ -26,9 +37,9 @@ const REQUEST: Record<RequestStage, Stage> = {
   skipped: { done: 3, text: "Skipped as invalid" },
 };
 const MESSAGE: Record<(ClaimStatus | TransferStatus)["stage"], Stage> = {
-  included: { done: 1, text: "Waiting for its batch to reach L1" },
+  included: { done: 1, text: "Waiting for its batch to be committed to L1" },
   committed: { done: 2, text: "Waiting for the proof" },
-  proven: { done: 3, text: "Proven, and waiting for finality" },
+  proven: { done: 3, text: "Proven, and waiting to be settled" },
   claimable: { done: 4, text: "Ready to claim" },
   claimed: { done: 5, text: "Paid out on L1" },
   relayable: { done: 4, text: "Waiting for a relayer" },
@@ -38,20 +49,31 @@ const MESSAGE: Record<(ClaimStatus | TransferStatus)["stage"], Stage> = {
   delivered: { done: 6, text: "Delivered" },
   returned: { done: 6, text: "Sent back. Search below to follow the return" },
 };
-const TO_L1 = ["On L1", "Proven", "Final"];
+const TO_L1: View["steps"] = [
+  ["committed", "Committed"],
+  ["proven", "Proven"],
+  ["settled", "Settled"],
+];
 
 export async function viewOf({ client, others }: Session, { type, chain, id }: Item): Promise<View> {
   if (type === "deposit") {
     const { refund, ...status } = await client.getRequestStatus(id),
       failed = ["failed", "skipped"].includes(status.stage);
-    const title = status.amount > 0n ? "Deposit" : "Forced transaction";
+    const title = status.amount > 0n ? "Deposit" : "Forced transaction",
+      timeline = () => client.getRequestTimeline(id);
     if (!refund)
       return {
         ...status,
         ...REQUEST[status.stage],
         failed,
         title,
-        steps: ["Sent", "Final on L1", failed ? "Failed" : "Arrived"],
+        timeline,
+        toChain: client.chain.id,
+        steps: [
+          ["sent", "Sent"],
+          ["finalized", "Finalized on L1"],
+          ["executed", failed ? "Failed" : "Arrived"],
+        ],
       };
     const action = {
       label: "Refund",
@@ -64,7 +86,9 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       ...MESSAGE[refund.stage],
       title: "Refund of a failed deposit",
       to: undefined,
-      steps: ["Failed", ...TO_L1, "Refunded"],
+      timeline,
+      toChain: client.l1.chain.id,
+      steps: [["executed", "Failed"], ...TO_L1, ["claimed", "Refunded"]],
       ...(refund.stage === "claimable" && { action }),
     };
   }
@@ -79,7 +103,9 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       ...status,
       ...MESSAGE[status.stage],
       title: "Withdrawal",
-      steps: ["Sent", ...TO_L1, "Claimed"],
+      timeline: () => client.getWithdrawalTimeline(id),
+      toChain: client.l1.chain.id,
+      steps: [["final", "Final"], ...TO_L1, ["claimed", "Claimed"]],
       ...(status.stage === "claimable" && { action }),
     };
   }
@@ -103,6 +129,8 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
     failed,
     action: actions[status.stage],
     title: source === client ? `Transfer to ${transfer.destination.chain.name}` : `Transfer from ${source.chain.name}`,
-    steps: ["Sent", ...TO_L1, "Relayed", failed ? "Returned" : "Arrived"],
+    timeline: () => source.getTransferTimeline(transfer),
+    toChain: transfer.destination.chain.id,
+    steps: [["final", "Final"], ...TO_L1, ["relayed", "Relayed"], ["delivered", failed ? "Returned" : "Arrived"]],
   };
 }

@@ -1,13 +1,40 @@
 // What the operator has configured, and the clients that follow from it.
-import { type TandemClient, type Wallet, connect, fetchChain } from "@tandem/viem";
+import { type TandemClient, type Wallet, connect, fetchChain, walletsAccept } from "@tandem/viem";
 import { type Account, type Address, type Chain, isAddress } from "viem";
 
 /** portal.json */
-export type Settings = { rpc: string; l1Rpc: string; destinations: string[]; tokens: Address[]; development: boolean };
+export type Settings = Partial<Record<keyof typeof FORMS, string>> & {
+  rpc: string;
+  l1Rpc: string;
+  destinations: string[];
+  tokens: Address[];
+  development: boolean;
+  mockProofs?: boolean;
+};
 export type Site = Settings & { chain: Chain; hasBridge: boolean };
 export type User = { wallet: Wallet; address: Address };
 export type Client = TandemClient<Account | undefined>;
 export type Session = { site: Site; user?: User; client: Client; others: Client[] };
+
+const COLOR = [/^#([\da-f]{3}){1,2}$/i, "a color like #0a7d55"] as const,
+  LINK = [/^https?:\/\/[^\s/?#@]+(\/[^\s?]*|#[^\s?]*)?$/, "an http or https URL"] as const;
+/** A node has checked these, but the file may have been written by hand. */
+const FORMS = {
+  name: [/^/, "a text"],
+  logo: [/^data:image\//, "an image's data URL"],
+  color: COLOR,
+  darkColor: COLOR,
+  explorer: LINK,
+  l1Explorer: LINK,
+} as const;
+
+function checkForms(settings: Settings): void {
+  for (const [key, [form, expected]] of Object.entries(FORMS)) {
+    const value: unknown = settings[key as keyof typeof FORMS];
+    if (value && !(typeof value === "string" && form.test(value)))
+      throw new Error(`The operator must correct portal.json: "${key}" is not ${expected}.`);
+  }
+}
 
 function urlOf(option: string, text: string): string {
   if (!/^https?:\/\/[^\s;,]+$/.test(text))
@@ -35,11 +62,14 @@ export async function loadSite(): Promise<Site> {
   const settings = (await answer.json()) as Settings,
     wrong = settings.tokens.find((token) => !isAddress(token));
   if (wrong !== undefined) throw new Error(`The operator must correct portal.tokens: "${wrong}" is not an address.`);
+  checkForms(settings);
   const rpc = urlOf("rpc", settings.rpc),
     l1Rpc = settings.l1Rpc && urlOf("l1_rpc", settings.l1Rpc);
   const destinations = settings.destinations.map((url) => urlOf("destinations", url));
   allowOnly([rpc, l1Rpc, ...destinations]);
-  const chain = await fetchChain(rpc);
+  const chain: Chain = await fetchChain(rpc);
+  if (settings.explorer && walletsAccept(settings.explorer))
+    chain.blockExplorers = { default: { name: "Explorer", url: settings.explorer } };
   return { ...settings, rpc, l1Rpc, destinations, chain, hasBridge: Boolean(l1Rpc && chain.sourceId) };
 }
 

@@ -11,6 +11,13 @@ export function formatAmount(amount: bigint, { decimals, symbol }: TokenMetadata
   return `${whole.replace(/\B(?=(\d{3})+$)/g, "\u202f")}${shown && "." + shown} ${symbol}`;
 }
 
+/** Of ether, rounded up to two digits, and in gwei where nobody could count the zeros. */
+export function formatEstimate(amount: bigint, ether: TokenMetadata): string {
+  const step = 10n ** BigInt(Math.max(0, String(amount).length - 2)),
+    unit = amount < 10n ** 12n ? { ...ether, decimals: 9, symbol: "gwei" } : ether;
+  return `about ${formatAmount(((amount + step - 1n) / step) * step, unit)}`;
+}
+
 export function readAmount(text: string, { decimals }: TokenMetadata): bigint {
   const match = /^(?=.*\d)\d*(?:\.(\d*))?$/.exec(text.trim());
   if (!match || (match[1] ?? "").length > decimals)

@@ -3,7 +3,7 @@ import type { Volition } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useLoaded, useTask } from "./hooks.js";
-import { Button, Consent, Facts, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
+import { AddressOn, Button, Consent, Facts, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
 import type { Session } from "./settings.js";
 import { formatAmount, readAmount } from "./text.js";
 
@@ -57,7 +57,11 @@ export function VolitionForm({ session, volition }: { session: Session; volition
         rows={{
           Twin:
             held.value &&
-            (held.value.twin.exists ? <code>{held.value.twin.address}</code> : "your first move creates it"),
+            (held.value.twin.exists ? (
+              <AddressOn site={session.site} chainId={client.chain.id} address={held.value.twin.address} />
+            ) : (
+              "your first move creates it"
+            )),
         }}
       />
       <div class="links">

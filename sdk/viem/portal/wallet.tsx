@@ -18,12 +18,16 @@ function remembered(id?: string): string | null {
   }
 }
 
+const Icon = ({ wallet }: { wallet?: Wallet }): JSX.Element | null =>
+  wallet?.icon ? <img src={wallet.icon} alt="" /> : null;
+
 export function WalletMenu({ user, setUser }: { user?: User; setUser: (user?: User) => void }): JSX.Element {
   const [announced, setAnnounced] = useState<Wallet[]>([]),
     [wallet, setWallet] = useState<Wallet>(),
     task = useTask();
   const provider = (window as { ethereum?: EIP1193Provider }).ethereum;
-  const wallets = announced.length === 0 && provider ? [{ id: "ethereum", name: "wallet", provider }] : announced;
+  const wallets: Wallet[] =
+    announced.length === 0 && provider ? [{ id: "ethereum", name: "wallet", provider }] : announced;
   useEffect(() => watchWallets(setAnnounced), []);
   useEffect(() => setWallet(wallet ?? wallets.find(({ id }) => id === remembered())), [announced]);
   useEffect(() => {
@@ -52,11 +56,13 @@ export function WalletMenu({ user, setUser }: { user?: User; setUser: (user?: Us
       <div id="wallets">
         {user && (
           <span id="account" title={user.address}>
+            <Icon wallet={user.wallet} />
             {short(user.address)}
           </span>
         )}
         {choices.map((one, i) => (
-          <Button key={i} class={user ? "" : "primary"} task={task} work={() => choose(one)}>
+          <Button key={i} class={user || choices.length > 1 ? "" : "primary"} task={task} work={() => choose(one)}>
+            <Icon wallet={one} />
             {user ? "Disconnect" : `Connect ${one?.name ?? "wallet"}`}
           </Button>
         ))}
