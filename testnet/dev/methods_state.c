@@ -6,8 +6,8 @@
 #include "common/json/json.h"
 #include "executor/precompiles.h"
 #include "executor/system.h"
+#include "l1/calls/calls.h"
 #include "node/rpc/stage.h"
-#include "settlement/bindings.h"
 #include "testnet/dev/dev_internal.h"
 
 #define WORD_BYTES 32u
