@@ -266,7 +266,9 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         if (testnet_has_gateway(t))
             snprintf(url, sizeof url, "http://127.0.0.1:%u",
                      (unsigned)testnet_gateway_port(t, node));
-        fprintf(f, "\n[l1]\nendpoints = [\"%s\"]\nresubmit_after = \"5s\"\n", url);
+        /* On a busy CI runner, daemons that step in early would only repeat each other's calls. */
+        fprintf(f, "\n[l1]\nendpoints = [\"%s\"]\nresubmit_after = \"%s\"\n", url,
+                t->mock && !t->faults ? "15s" : "5s");
         if (testnet_l1_is(t, TESTNET_GETH))
             fprintf(f, "beacon = [\"http://127.0.0.1:%u\"]\n",
                     (unsigned)testnet_l1_control_port(t));

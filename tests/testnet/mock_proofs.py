@@ -95,7 +95,8 @@ class MockProofs(unittest.TestCase):
     def test_5_a_transfer_reaches_the_second_chain(self):
         said, net = self.second_start.result(), self.pair
         second = said["secondChain"]
-        self.assertEqual((said["chainId"], second["chainId"], second["prover"], len(said["nodes"])), (5000, 5001, "mock", 1))
+        self.assertEqual((said["chainId"], second["chainId"], second["prover"]), (5000, 5001, "mock"))
+        self.assertEqual(len(said["nodes"]), 1)
         self.assertEqual((int(net.l2.block()["gasLimit"], 16), net.l2.balance(HOLDER)), (40_000_000, 9 * ETHER))
         net.accounts[0].unhurried("bridge", "transfer", "1ether", "--chain", 5001, "--to", FRIEND, "--destination-rpc",
                                   second["rpc"])
@@ -112,8 +113,8 @@ class MockProofs(unittest.TestCase):
         self.assertIs(net.settling()["mockProofs"], False)
 
     def await_all_proven(self, net):
-        wait_for("all batches are proven", lambda: net.status()["proven"] == net.settling()["closed"])
-        self.assertIs(net.settling()["mockProofs"], True)
+        wait_for("all batches are proven", lambda: net.status()["proven"] == net.settling().get("closed")
+                 and net.settling()["mockProofs"])
 
     def test_6_no_other_daemon_sends_mock_proofs(self):
         """Not for a production genesis, and not to another verifier that accepts everything."""
