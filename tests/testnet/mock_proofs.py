@@ -71,6 +71,8 @@ class MockProofs(unittest.TestCase):
     def test_3_everything_says_that_the_proofs_are_mock(self):
         self.assertIn(SAYS_SO, self.four.testnet("status").stdout)
         self.assertIn(SAYS_SO, self.four.testnet("logs", "settle1").stdout)
+        self.assertIn(SAYS_SO, self.at_n0("status").stdout)
+        self.assertIs(json.loads(self.four.page("/portal.json")[1])["mockProofs"], True)
         self.assertIn(SAYS_SO, self.at_n0("l1", "status").stdout)
         self.assertIs(self.at_n0("l1", "status", "--json").json()["mockProofs"], True)
         self.assertRegex(self.at_n0("l1", "verify", code=1).stdout, f"verifiers .*{SAYS_SO}")
@@ -108,7 +110,7 @@ class MockProofs(unittest.TestCase):
         before = net.status()["committed"]
         for count in (1, 2):
             net.accounts[1].unhurried("bridge", "withdraw", "1gwei")
-            wait_for("a commit", lambda: net.status()["committed"] >= before + count)
+            wait_for("it has seen its commit", lambda: net.settling()["committed"] >= before + count)
         self.assertLessEqual(net.status()["proven"], before)
         self.assertIs(net.settling()["mockProofs"], False)
 
