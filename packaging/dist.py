@@ -78,17 +78,17 @@ def write(archive: pathlib.Path, top: str, content: dict[str, layout.File], seco
     """Neither the user, the umask nor the order of files on disk shows in it."""
     files = {pathlib.PurePath(top, name): file for name, file in content.items()}
     folders = {folder for path in files for folder in path.parents if folder.name}
-    packed = io.BytesIO()
-    with gzip.GzipFile(fileobj=packed, mode="wb", compresslevel=6, mtime=0) as stream, \
-            tarfile.open(fileobj=stream, mode="w") as tar:
+    stream = io.BytesIO()
+    with tarfile.open(fileobj=stream, mode="w") as tar:
         for path in sorted({*files, *folders}):
             file = files.get(path, layout.File(b"", 0o755))
             entry = tarfile.TarInfo(str(path))
             entry.type = tarfile.REGTYPE if path in files else tarfile.DIRTYPE
             entry.size, entry.mode, entry.mtime = len(file.content), file.mode, seconds
             tar.addfile(entry, io.BytesIO(file.content))
-    digest = f"{hashlib.sha256(packed.getvalue()).hexdigest()}  {archive.name}\n"
-    layout.write(archive.parent, {archive.name: layout.File(packed.getvalue()),
+    packed = gzip.compress(stream.getvalue(), compresslevel=6, mtime=0)
+    digest = f"{hashlib.sha256(packed).hexdigest()}  {archive.name}\n"
+    layout.write(archive.parent, {archive.name: layout.File(packed),
                                   f"{archive.name}.sha256": layout.File(digest.encode())})
 
 
