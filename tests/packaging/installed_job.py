@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The main job of an installed Tandem, with no checkout in reach: a local network takes a transfer to "on L1".
 
-package  in a clean Debian 12 root from debootstrap, by the Dockerfile's commands, as the package's user. Needs root.
+package  in a clean Debian 12 root from debootstrap, by the Dockerfile's commands, as the package's user.
+         Without the package of anvil, so npm fetches that. Needs root.
 source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved.
          Its network has pairing proofs.
 
@@ -20,6 +21,7 @@ from tests.lib.ports import free_base
 from tests.lib.process import Process, run
 from tests.lib.rpc import Client
 from tests.lib.waiting import until
+from tests.packaging import roots
 from tests.packaging.prefix import dockerfile
 
 PACKAGE = pathlib.Path(sys.argv[1]).resolve()
@@ -61,11 +63,8 @@ class InstalledJob(unittest.TestCase):
     @unittest.skipUnless(os.geteuid() == 0, "debootstrap needs root")
     def test_the_package_in_a_clean_root(self):
         root = self.dir / "root"
-        # Whatever is mounted in the root is so in a namespace of that command alone.
-        private = ["unshare", "--mount"]
-        inside = [*private, "sh", "-c", 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"', str(root),
-                  "env", "-i", "PATH=/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"]
-        run(*private, "debootstrap", "--variant=minbase", "bookworm", root, timeout=PATIENCE_S)
+        run("cp", "--archive", roots.bare_root("bookworm"), root)
+        inside = [*roots.inside(root), "DEBIAN_FRONTEND=noninteractive"]
         # It reaches registries as this machine does.
         shutil.copy("/etc/hosts", root / "etc/hosts")
         shutil.copy(CERTIFICATES, root / "etc/host-certificates.crt")
