@@ -98,7 +98,8 @@ foreach layer : ['chain', 'home', 'l1', 'node', 'services', 'cli']
 endforeach
 subdir('testnet')
 subdir('testnet/dev')
-tandem = executable('tandem', 'cli/main.c', dependencies: [cli, testnet, testnet_dev, sim])
+tandem_deps = [cli, testnet, testnet_dev, sim]
+tandem = executable('tandem', 'cli/main.c', dependencies: tandem_deps)
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,

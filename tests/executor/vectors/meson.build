@@ -37,7 +37,7 @@ foreach fork : ['prague', 'osaka']
   if fork == 'osaka'
     # The node has other cryptography than the guest, which must pass these too.
     as_guest = executable('tandem-guest-crypto', '../../../cli/main.c', '../../../executor/evm/precompiles.c',
-      '../../../executor/evm/precompiles_v2.c', c_args: '-DTD_PORTABLE_ONLY', dependencies: [cli, testnet, sim])
+      '../../../executor/evm/precompiles_v2.c', c_args: '-DTD_PORTABLE_ONLY', dependencies: tandem_deps)
     foreach part : ['cancun/eip4844_blobs', 'prague/eip2537_bls_12_381_precompiles',
       'osaka/eip7951_p256verify_precompiles', 'static/state_tests/stPreCompiledContracts2']
       test('executor_statetest_guest_' + fs.name(part), python, args: [files('statetests.py'), as_guest,
