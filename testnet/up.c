@@ -68,6 +68,8 @@ static int prepare(struct up *u)
         code = testnet_ports_pick(t, &u->cli, u->out, u->err, testnet_chains_ports(t, &u->chains));
     if (code == NODE_EXIT_OK)
         code = testnet_ports_check(t, &u->cli, u->err);
+    if (code == NODE_EXIT_OK && u->fresh) /* only now, so that a refused option loses nothing */
+        code = testnet_remove(t, &u->cli, u->err);
     if (code == NODE_EXIT_OK)
         code = make_folders(u);
     if (code == NODE_EXIT_OK)

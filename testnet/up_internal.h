@@ -38,7 +38,7 @@ struct up {
 
 /* ---- up_options.c */
 
-/* Fills u->net from the options and the folder, which it changes only for --fresh. */
+/* Fills u->net from the options and the folder, which it does not change. */
 int up_choose(struct up *u);
 
 /* ---- up_children.c */

@@ -237,9 +237,7 @@ static int resume(struct up *u)
         return FAIL(u, NODE_EXIT_RUNNING,
                     "the network in %s runs already\nStop it: tandem testnet down --dir %s",
                     old.dir, old.dir);
-    if (u->fresh)
-        return testnet_remove(&u->net, &u->cli, u->err);
-    if (e == TD_E_NOTFOUND)
+    if (u->fresh || e == TD_E_NOTFOUND)
         return NODE_EXIT_OK;
     if (e != TD_OK)
         return FAIL(

@@ -78,6 +78,11 @@ class Commands(unittest.TestCase):
             self.describe(l1="anvil", prover="mock")
             self.tandem(64, "up", "--l1", url, text="an L1 that this command starts")
 
+    def test_fresh_with_a_refused_option_removes_nothing(self):
+        self.describe()
+        self.tandem(64, "up", "--fresh", "--prover", "mock", "--l1", "off", text="an L1 that this command starts")
+        self.assertTrue((self.dir / "testnet.json").exists())
+
     def test_a_network_keeps_its_kind_of_proofs(self):
         for members in ({}, {"prover": "off"}, {"prover": "cpu"}):
             self.describe(l1="anvil", **members)
