@@ -71,6 +71,8 @@ struct exec_cursor dev_chain_cursor(const struct dev_chain *c, uint64_t height)
     cursor.ts_ms += (height - cursor.number) * r->step_ms;
     cursor.block_hash = hash_in(r, height);
     cursor.number = height;
+    if (height < r->last) /* a test may have set the fee that follows the last of these blocks */
+        cursor.base_fee = r->block.base_fee;
     return cursor;
 }
 
@@ -164,6 +166,7 @@ void dev_chain_cut(struct dev_chain *c, uint64_t height, uint32_t changes)
     TD_ASSERT(dev_chain_record(c, height) != NULL);
     while (c->records[c->count - 1u].block.header.height > height)
         free(c->records[--c->count].memory);
+    c->records[c->count - 1u].after.base_fee = dev_chain_cursor(c, height).base_fee;
     c->records[c->count - 1u].last = height;
     dev_store_cut(&c->changes, changes, height);
 }

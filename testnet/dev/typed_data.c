@@ -10,8 +10,15 @@
 #define TYPES_MAX 256u
 #define DEPTH_MAX 64u /* of values */
 
+/* An array repeats its items' type, whose text may be long. */
+struct type_hashes {
+    const json_t *members[TYPES_MAX]; /* NULL from the first unused one on */
+    struct td_hash of[TYPES_MAX];
+};
+
 struct typed {
     const json_t *types;
+    struct type_hashes *hashes;
     char *why;
 };
 
@@ -91,6 +98,19 @@ static void hash_type(struct td_hash *out, const struct typed *t, struct name pr
         absorb(&k, ")");
     }
     td_keccak_final(&k, out);
+}
+
+static const struct td_hash *type_hash(const struct typed *t, struct name type)
+{
+    const json_t *members = members_of(t, type);
+    struct type_hashes *h = t->hashes;
+    size_t i = 0;
+    while (h->members[i] != NULL && h->members[i] != members)
+        i++;
+    if (h->members[i] == NULL)
+        hash_type(&h->of[i], t, type);
+    h->members[i] = members;
+    return &h->of[i];
 }
 
 /* ---- encodeData: each value becomes one word */
@@ -208,8 +228,7 @@ static bool encode(struct td_hash *out, const struct typed *t, struct name type,
         return encode_atom(out, t, type, v, member);
     if (!json_is_object(v))
         return fail(t, member, "want an object");
-    hash_type(out, t, type);
-    td_eip712_struct_init(&s, out);
+    td_eip712_struct_init(&s, type_hash(t, type));
     for (size_t m = 0; m < json_array_size(members); m++) {
         const char *name = text_of(json_array_get(members, m), "name");
         const char *of = text_of(json_array_get(members, m), "type");
@@ -227,7 +246,8 @@ static bool encode(struct td_hash *out, const struct typed *t, struct name type,
 bool dev_typed_digest(struct td_hash *out, const json_t *data, char why[DEV_TYPED_WHY_BYTES])
 {
     static const char DOMAIN_TYPE[] = "EIP712Domain";
-    const struct typed t = {json_object_get(data, "types"), why};
+    struct type_hashes hashes = {.members = {NULL}};
+    const struct typed t = {json_object_get(data, "types"), &hashes, why};
     const struct name of_domain = {DOMAIN_TYPE, sizeof DOMAIN_TYPE - 1u};
     const char *text = text_of(data, "primaryType");
     const struct name primary = {text, strlen(text)};

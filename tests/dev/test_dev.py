@@ -120,6 +120,17 @@ class SecondUses(Case):
         parent = dev.block()
         self.assertEqual(dev.block(int(send(dev, note)["blockNumber"], 16))["parentHash"], parent["hash"])
 
+    def test_a_base_fee_after_a_rollback_leaves_earlier_blocks_alone(self):
+        dev = self.dev
+        dev("anvil_mine", 1000)
+        dev("anvil_rollback", 10)
+        history = dev("eth_feeHistory", 1, hex(900), [])
+        dev("anvil_setNextBlockBaseFeePerGas", 10**12)
+        self.assertEqual(dev("eth_feeHistory", 1, hex(900), []), history)
+        dev("anvil_rollback", 10)
+        dev("evm_mine")
+        self.assertEqual(dev.block()["baseFeePerGas"], history["baseFeePerGas"][0])
+
     def test_a_block_keeps_what_was_set_for_it(self):
         dev = self.dev
         seen = deploy(dev, SURROUNDINGS)
