@@ -27,7 +27,7 @@ class Project:
     """A folder of `tandem program new`, with these texts by file name. It is in Rust if `main.rs` is among them."""
 
     def __init__(self, tandem, folder, sources, *flags):
-        self.tandem, self.folder = tandem, folder
+        self.tandem, self.folder = os.path.abspath(tandem), folder  # make runs it from that folder
         run(tandem, "program", "new", folder, *(["--rust"] if "main.rs" in sources else flags))
         for name, text in sources.items():
             (folder / name).write_text(text)
