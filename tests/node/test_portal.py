@@ -166,7 +166,7 @@ class Page(unittest.TestCase):
     def test_both_pages_say_that_proofs_are_mocked(self):
         self.page.awaits("#mock", "without a proof")
         self.page.open(self.net.ops)
-        self.page.shows("L1 accepts every batch without a proof")
+        self.assertIn("mock proofs", self.page.shows("L1 accepts every batch without a proof").lower())
 
     def test_a_withdrawal_has_its_cost_before_and_dates_and_links_after(self):
         net, page = self.net, self.page
