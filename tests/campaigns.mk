@@ -216,7 +216,7 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 
 ##@ Test settlement
 
-invariants: ## the contracts' twelve invariants, 10,000 runs each (40 core-minutes)
+invariants: ## the contracts' twelve invariants, 10,000 runs each (an hour of a core)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py
 
