@@ -37,6 +37,8 @@ ORDER = {"type": "tuple[]", "name": "orders", "components": [
     {"type": "tuple", "name": "to", "components": [{"type": "address"}, {"type": "bytes4[2]"}]}]}
 ABIS = {
     "plain.abi": [{"type": "constructor", "inputs": []}, {"name": "fill", "inputs": [ORDER, {"type": "uint"}]}],
+    "nft.abi": [{"name": "approve", "inputs": [{"name": "to", "type": "address"},
+                                               {"name": "tokenId", "type": "uint"}]}],
     "Shop.sol/Shop.json": {"bytecode": "0x", "abi": [
         {"type": "error", "name": "Closed", "inputs": [{"type": "bool", "name": "forGood"}]},
         {"type": "event", "name": "Sold", "inputs": [{"type": "string", "name": "item", "indexed": True},
@@ -360,6 +362,9 @@ class Dashboard(unittest.TestCase):
             "Closed(forGood: true)", "Sold", "hash " + abi.topic("hat"), "-1"])
         self.assertEqual([call[:10] in line for line in self.browser.texts(".frame")], [False, True, True, True])
         self.look("abis")
+        self.proxy.results = {"eth_getTransactionByHash": {"input": abi.calldata("approve(address,uint256)", one, 9)}}
+        self.browser.open(f"{self.proxied}#/tx/{self.tx['hash']}")
+        self.assertIn("value: 9", self.browser.shows("approve("))  # an amount, for all that the ABIs know
 
     def test_an_address_has_listed_and_old_tokens_and_twins_that_are_not_imitations(self):
         twin, ether = (self.rpc("tandem_getTwin", token)["address"].lower() for token in (LISTED, abi.ZERO))
@@ -385,9 +390,9 @@ class Dashboard(unittest.TestCase):
         self.assertIn("1.5 T", self.browser.shows("stopped for now: too busy"))
         self.proxy.answers["eth_getLogs"] = logs
         self.browser.shows(old[:10])
-        self.assertEqual([row.replace("…", "… ") for row in self.browser.texts(".holdings tbody tr")], [
-            f"1.5 T{LISTED[:10]}… ", f"2 × T{collection[:10]}… ", f"2 T{old[:10]}… ",
-            f"5 T{ether[:10]}… ether", f"4 T{twin[:10]}… {LISTED[:10]}… ", f"3 T{imitation[:10]}… –"])
+        self.assertEqual(self.browser.texts(".holdings tbody tr"), [
+            f"1.5 T{LISTED}", f"2 × T{collection}", f"2 T{old}",
+            f"5 T{ether}ether", f"4 T{twin}{LISTED}", f"3 T{imitation}–"])
         self.look("holdings")
 
     def test_the_policy_runs_no_other_script(self):

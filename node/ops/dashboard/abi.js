@@ -111,8 +111,10 @@ function decodeWith(signatures, type, hash, encoded, topics) {
   return undefined;
 }
 
-// The operator's come first, for the names that they give to arguments.
-const allSignatures = () => [...supplied.signatures, ...STANDARD];
+// ERC-20 and ERC-721 share these, and an NFT's ABI would call every amount a token id.
+const SHARED = STANDARD.filter(({ name }) => name === "approve" || name === "transferFrom");
+// The operator's come before the rest, for the names that they give to arguments.
+const allSignatures = () => [...SHARED, ...supplied.signatures, ...STANDARD];
 
 // `type` is "function" or "error".
 export const decodeCall = (type, input = "") => decodeWith(allSignatures(), type, input, "0x" + input.slice(10), []);

@@ -1,7 +1,7 @@
 // The tokens and off-chain balances of an account. No index has them, so its tokens are those that the operator lists
 // and those whose logs name it as a recipient. Each refresh of the page searches further back.
 import { count, hex } from "./format.js";
-import { card, dim, firstOf, make, shortAddress, table } from "./dom.js";
+import { card, dim, firstOf, fullAddress, make, table } from "./dom.js";
 import { Refusal, call, callEach, supplied } from "./node.js";
 import { decodeValue } from "./abi.js";
 import { ETHER, isOffChain, metadata, originalOf, readMetadata, tokenAmount, twinOf, viewCall } from "./tokens.js";
@@ -68,7 +68,7 @@ function searchText({ refusal, oldest, first }, read, all) {
     .map(line => line && make("p", "dim", line));
 }
 
-export const originalView = (status, original) => original === ETHER ? "ether" : shortAddress(status, original);
+export const originalView = (status, original) => original === ETHER ? "ether" : fullAddress(status, original);
 
 export async function holdingsView(status, address) {
   const s = await searchOn(status, address);
@@ -81,12 +81,12 @@ export async function holdingsView(status, address) {
   const answers = await callEach(read.map(token => viewCall(token, balanceOf)));
   const held = (await Promise.all(read.map((token, i) => holdingOf(token, answers[i], s.found.get(token))))).flat();
   const [onChain, offChain] = [held.filter(one => !one.offChain), held.filter(one => one.offChain)];
-  // Anybody can name a token, so its address is shown too.
+  // Anybody can name a token, and match the first digits of its address, so the whole address is shown.
   return make("div", "two holdings",
     card("Tokens", onChain.length ? table(["Balance", "Token"], onChain.map(one =>
-      [one.text, shortAddress(status, one.token)])) : dim("None."), searchText(s, read, all)),
+      [one.text, fullAddress(status, one.token)])) : dim("None."), searchText(s, read, all)),
     offChain.length > 0 && card("Off-chain balances",
       table(["Balance", "Token", "Twin of"], offChain.map(({ text, token, offChain: { original } }) =>
-        [text, shortAddress(status, token), original ? originalView(status, original) : "–"])),
+        [text, fullAddress(status, token), original ? originalView(status, original) : "–"])),
       make("p", "dim", "A committee keeps their data, and they have no forced exit.")));
 }
