@@ -193,6 +193,7 @@ sanitize-build: deps-all
 	@meson test -C build-asan --quiet --wrapper true $(SANITIZED) # builds what these tests need, and runs none
 
 sanitize: sanitize-build ## the suites unit, shell and vectors under ASan+UBSan; ARGS="--suite NAME"
+	@tools/predeploys.py build-asan
 	@python3 tools/run_tests.py --build build-asan --jobs $(JOBS) --timeout-multiplier 4 $(SANITIZED)
 
 tsan: deps ## four validators, and one sequencer with a committee, under ThreadSanitizer

@@ -2,6 +2,7 @@
 """`tandem dev` beyond what anvil can be compared with: second uses, forks, Tandem's own features and bad input.
 Usage: test_dev.py TANDEM"""
 import json
+import pathlib
 import re
 import sys
 import unittest
@@ -171,7 +172,7 @@ class SecondUses(Case):
         dev("evm_setIntervalMining", 100)  # milliseconds
         until("two blocks", lambda: dev.height() >= 2, 60)
 
-    def test_twins_withdrawals_and_deployers(self):
+    def test_twins_and_withdrawals(self):
         dev = self.dev
         twin = open_twin(dev)
         taken = dev.snapshot()
@@ -183,7 +184,11 @@ class SecondUses(Case):
         dev.revert(taken)
         self.assertEqual(dev.balance(ALICE, token=twin), 5)
         self.assertEqual(len(send(dev, BRIDGE, data=calldata("withdraw(address)", BOB), value="0x1")["logs"]), 1)
-        create2 = "0x4e59b44847b379578588920ca78fbf26c0b4956c"
+
+    @unittest.skipUnless(pathlib.Path(TANDEM).with_name("predeploys.json").exists(),
+                         "no predeploys.json beside tandem (make programs, with npm)")
+    def test_the_well_known_deployer(self):
+        dev, create2 = self.dev, "0x4e59b44847b379578588920ca78fbf26c0b4956c"
         self.assertEqual(len(dev("eth_call", {"to": create2, "data": data(0) + creation(NOTE)[2:]}, "latest")), 42)
 
 
