@@ -27,6 +27,11 @@ def geth_genesis(ours):
     by_block = "homestead eip150 eip155 eip158 byzantium constantinople petersburg istanbul berlin london".split()
     blobs = {"target": 6, "max": 9, "baseFeeUpdateFraction": 5007716}
     request_queues = "00000961ef480eb55e80d19ad83579a64c007002", "0000bbddc7ce488642fb579f8b00f3a590007251"
+
+    def padded(storage):
+        """geth takes only whole bytes."""
+        return {f"0x{int(slot, 16):064x}": f"0x{int(value, 16):064x}" for slot, value in storage.items()}
+    alloc = {at: account | {"storage": padded(account.get("storage", {}))} for at, account in ours["alloc"].items()}
     return {
         "config": {"chainId": ours["chainId"], "terminalTotalDifficulty": 0, "depositContractAddress": "0x" + "dc" * 20,
                    "blobSchedule": {"cancun": blobs, "prague": blobs}, **{f"{fork}Block": 0 for fork in by_block},
@@ -34,7 +39,7 @@ def geth_genesis(ours):
         "timestamp": hex(ours["timestampMs"] // 1000), "gasLimit": hex(ours["gasLimit"]), "difficulty": "0x0",
         "baseFeePerGas": BASE_FEE, "gasUsed": hex(ours["gasLimit"] // 2),  # so that block 1 has that fee too
         "coinbase": ours["feeVault"],
-        "alloc": ours["alloc"] | {at: {"balance": "0x0", "code": "0x00"} for at in request_queues}}
+        "alloc": alloc | {at: {"balance": "0x0", "code": "0x00"} for at in request_queues}}
 
 
 class Socket:
