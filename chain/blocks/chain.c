@@ -10,6 +10,7 @@
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/recent.h"
 #include "chain/state/callees.h"
+#include "chain/state/view.h"
 
 #define KEPT_BYTES ((size_t)1 << 20) /* the ledger's own tree, which stays empty */
 /* Address space for one block: whatever gas and native units can buy (executor/state.h: 144 bytes
@@ -150,7 +151,8 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
                                 struct store_chain *writer, struct store_chain_reader *reader,
                                 struct store_error *error)
 {
-    const struct node_state_options state = {options->cache_bytes, options->keep_history, false};
+    const struct node_state_options state = {
+        .cache_bytes = options->cache_bytes, .history = options->keep_history, .disk = options->disk};
     struct node_chain_point at;
     enum td_error err = read_point(&at, reader);
     if (err == TD_E_NOTFOUND && writer == NULL)
@@ -212,7 +214,8 @@ bool node_chain_has_off_tree(const struct node_chain *c)
 static enum td_error open_off_state(struct node_chain *c, const struct node_chain_options *options,
                                     struct store_chain_reader *reader, struct store_error *error)
 {
-    const struct node_state_options state = {options->cache_bytes, options->keep_history, true};
+    const struct node_state_options state = {
+        .cache_bytes = options->cache_bytes, .history = options->keep_history, .off = true};
     if (node_chain_lacks_off_tree(reader))
         return TD_OK;
     const enum td_error err =

@@ -72,6 +72,7 @@ struct node_chain_options {
     const char *archive;  /* folder for L1 and provers (chain/batch/archive.h), or NULL; borrowed */
     bool archive_runs;    /* provers, too */
     bool archive_packs;   /* small blocks share files (pack.h) */
+    struct node_disk_waiter disk;
 };
 
 /* Open the state in the database; through `writer`, first build genesis' or convert one of version

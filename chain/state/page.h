@@ -41,7 +41,12 @@ void node_page_blank(struct td_p2_digest nodes[NODE_PAGE_NODES], uint32_t tier);
 
 void node_state_item_encode(uint8_t out[NODE_ITEM_STATE_BYTES], uint64_t height, uint32_t indexed);
 
+/* Hashes the two top nodes of a row of tier 0, which has NODE_PAGE_HEAD_BYTES at least, to its node
+ * of level 4. */
+void node_page_root(struct td_p2_digest *out, const uint8_t *row);
+
 /* Leaves first .. first + count - 1 from the database; `first` begins a page and the last leaf ends
- * one or the tree.  TD_E_CORRUPT, also for a missing page; TD_E_IO. */
+ * one or the tree.  TD_E_CORRUPT, also for a missing page; TD_E_IO; TD_E_UNSUPPORTED: the pages are
+ * in the page log, and need a view (view.h). */
 TD_MUST_CHECK enum td_error node_pages_read(struct node_leaf *out, struct store_chain_reader *r,
                                             uint32_t first, uint32_t count);

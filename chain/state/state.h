@@ -15,6 +15,8 @@
  * 4. The index only proposes a leaf.  The answer is the leaf with key <= wanted < next.
  * 5. Any thread may read, but not during apply: that is the caller's lock.  One thread at a time
  *    calls what is marked "executing".
+ * 6. A converted database has its pages of leaves in the page log instead (checkpoint.h), and all
+ *    nodes above them in memory.  A block then writes only the leaves that it changed.
  *
  * Errors of all that read: TD_E_CORRUPT, TD_E_IO, TD_E_NOMEM. */
 #pragma once
@@ -27,11 +29,19 @@
 struct node_state;
 struct node_state_delta;
 
+/* What the thread that appends to the page log does about a full disk.  Zeroed, it fails. */
+struct node_disk_waiter {
+    bool (*wait)(void *ctx);    /* returns true to have the write tried again */
+    void (*written)(void *ctx); /* that write has succeeded */
+    void *ctx;
+};
+
 struct node_state_options {
     size_t cache_bytes; /* 0: NODE_STATE_CACHE_BYTES */
     bool history;       /* deltas also carry what the block replaced */
     /* The off-chain tree, which has only slots.  It needs no rows until it has a second leaf. */
     bool off;
+    struct node_disk_waiter disk;
 };
 
 /* Opens a connection of its own to the database of `like`.  TD_E_NOTFOUND: it has no state
@@ -48,6 +58,8 @@ struct node_state_stats {
     uint64_t leaves, cache_bytes;
     uint64_t hits, misses; /* of pages and codes */
     uint64_t errors;       /* reads that failed */
+    /* Of the page log: those appended, and those that execution had to wait for. */
+    uint64_t checkpoints, checkpoint_waits;
 };
 void node_state_stats(struct node_state *s, struct node_state_stats *out);
 
@@ -80,7 +92,11 @@ TD_MUST_CHECK enum td_error node_state_point(struct node_state *s, struct td_byt
 
 /* ---- executing: the ports work between begin and end, and codes are borrowed until then */
 
+/* May wait for a checkpoint of the page log, so the caller holds no lock.  Once a checkpoint has
+ * failed, every begin returns its error. */
 TD_MUST_CHECK enum td_error node_state_begin(struct node_state *s);
+/* Says why that checkpoint failed; otherwise it is "". */
+const char *node_state_why(const struct node_state *s);
 /* After every begin, failed or not. */
 void node_state_end(struct node_state *s);
 
@@ -116,11 +132,3 @@ void node_state_delta_put(const struct node_state_delta *delta, struct store_cha
 size_t node_state_delta_bytes(const struct node_state_delta *delta);
 /* NULL is allowed. */
 void node_state_delta_free(struct node_state_delta *delta);
-
-/* ---- care */
-
-/* Hashes every leaf of the state that `r` sees, and looks each one up in the index.  TD_E_CORRUPT:
- * it is not `head`, and *error says where.  TD_E_NOTFOUND: the database has no state. */
-TD_MUST_CHECK enum td_error node_state_verify(struct store_chain_reader *r,
-                                              const struct exec_tree_head *head,
-                                              struct store_error *error);

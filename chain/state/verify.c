@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "chain/state/state_internal.h"
+#include "chain/state/view.h"
 #include "executor/tree/chunk.h"
 
 /* The same for a row and for its leaf; a sum of these compares the two sets without sorting. */
