@@ -2,6 +2,7 @@
 import re
 from typing import Callable, NamedTuple
 
+from tests.differential.chains import BLOCK_TXS
 from tests.differential.comparison import ABSENT, Difference
 from tests.differential.contracts import ENV_WORDS, STORE
 from tests.lib import abi
@@ -48,6 +49,12 @@ def only_words(*places):
 def within_the_error_of_an_estimate(found):
     estimates = int(found.ours, 16), int(found.theirs, 16)
     return min(estimates) > 0.985 * max(estimates)
+
+
+def larger_by_the_payloads_own_bytes(found):
+    """Each entry has a length of four bytes, and any block may have a control entry of each kind."""
+    controls = 2, 134, 10  # off-chain storage, a validator's envelope key, the native target
+    return 0 < int(found.ours, 16) - int(found.theirs, 16) <= 4 * (BLOCK_TXS + len(controls)) + sum(controls)
 
 
 def has_a_moving_end(found):
@@ -98,7 +105,7 @@ FOR_A_BOUND = [
     refused("proofs of earlier blocks", "eth_getProof", "block: .*", "keeps no archive"),
     refused_otherwise("proofs of earlier blocks", "eth_getProof", "block: (safe|finalized)", "keeps no archive"),
     Rule("`size` of a block with transactions", "eth_getBlockBy.*", "whole block|block's hash|block: number",
-         "result.size", lambda found: abs(int(found.ours, 16) / int(found.theirs, 16) - 1) < 0.05),
+         "result.size", larger_by_the_payloads_own_bytes),
     refused("a nonce far ahead", SEND, "far nonce", "nonce too high"),
     Rule("a call that uses up `rpc.gas_cap`", "eth_createAccessList", "burns all", "result.error",
          lambda found: found.ours.startswith(f"{found.theirs} (used")),

@@ -19,6 +19,7 @@ from tests.lib.waiting import until
 BASE_FEE = hex(1500)
 NO_HASH = "0x" + "ab" * 32
 PATIENCE_S = 180
+BLOCK_TXS = 20  # few, since each trace runs those before it in its block again
 BATCH_CALLS = 40  # of which the step logs fit into one answer
 QUIET_S = 0.5
 

@@ -9,7 +9,7 @@ import unittest
 from tests.differential import calls, logs, lookups, sending, traces
 from tests.differential.accounts import FRESH, alice, raw
 from tests.differential.allowed import RULES
-from tests.differential.chains import Chains
+from tests.differential.chains import BLOCK_TXS, Chains
 from tests.differential.comparison import Comparison
 from tests.differential.contracts import ALLOC
 from tests.lib.counted import run_counted
@@ -20,7 +20,6 @@ from tests.lib.rpc import request
 from tests.lib.waiting import until
 
 SHOWN = 30
-BLOCK_TXS = 20  # few, since each trace runs those before it in its block again
 
 
 @unittest.skipUnless(GETH, NO_GETH)
