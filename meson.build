@@ -35,6 +35,8 @@ endif
 
 # With sanitizers, -O2 compiles four times slower than -O0.  Only these parts repay that in the tests.
 compute_args = get_option('optimize_compute') ? ['-O2'] : []
+# For code that mostly waits for people, files or L1.  A first build is then quicker.
+command_args = get_option('optimization') == '3' ? ['-O1'] : []
 # The vector kernels keep ASan there.  UBSan makes their unrolled code compile for minutes; `make fuzz` has it.
 vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefined'] : [])
 
@@ -103,7 +105,7 @@ tandem = executable('tandem', 'cli/main.c', dependencies: tandem_deps)
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,
-  c_args: '-DTD_BYZ=1', dependencies: [cli, testnet])
+  c_args: ['-DTD_BYZ=1', command_args], dependencies: [cli, testnet])
 # The sandbox of JavaScript tracers, also found beside `tandem`.  Its limits leave no room for a sanitizer.
 tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('duktape'),
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')

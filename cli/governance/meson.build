@@ -2,5 +2,6 @@
 cli_governance_deps = [l1_data, l1_deploy, services_attest]
 cli_governance_lib = static_library('cli_governance',
   'contracts.c', 'council.c', 'effects.c', 'operations.c', 'proposal.c', 'registry.c', 'repair.c', 'rewards.c',
-  'run.c', 'schedule.c', 'tee.c', 'versions.c', include_directories: root, dependencies: cli_governance_deps)
+  'run.c', 'schedule.c', 'tee.c', 'versions.c', include_directories: root, dependencies: cli_governance_deps,
+  c_args: command_args)
 cli_governance = declare_dependency(link_with: cli_governance_lib, dependencies: cli_governance_deps)

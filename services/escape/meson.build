@@ -2,5 +2,5 @@
 services_escape_deps = [l1_era, services_worker]
 services_escape_lib = static_library('services_escape',
   'batch.c', 'escape.c', 'proof.c', 'stage.c',
-  include_directories: root, dependencies: services_escape_deps)
+  include_directories: root, dependencies: services_escape_deps, c_args: command_args)
 services_escape = declare_dependency(link_with: services_escape_lib, dependencies: services_escape_deps)
