@@ -314,7 +314,9 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
         add_number(&w, "--block-interval", t->interval_ms);
     if (t->faults)
         add(&w, "--faults");
-    if (t->awaited) /* so that it is awaited too, and activates its version as early */
+    if (t->no_wait)
+        add(&w, "--no-wait");
+    if (t->awaited) /* so that it is awaited too */
         add(&w, "--json");
     return start(t, TESTNET_SECOND, &w, 0, bound);
 }

@@ -185,7 +185,7 @@ static void set_parameters(struct node_genesis *g, const struct testnet *t)
         g->epoch_length = t->epoch_length;
     /* A version is activated between two batches, and nobody wants to wait 30 blocks for that.
      * Leaders then also end a batch for a transaction.  [P-17.3] */
-    if (t->mock || (t->awaited && t->raises))
+    if (t->mock || (file == NULL && t->raises && !t->no_wait))
         g->batch_blocks_min = 1;
     if (t->mock && t->profile == NODE_PROFILE_SINGLE) /* an idle sequencer waits so long */
         g->delta_ms = TESTNET_MOCK_BLOCK_MS;

@@ -94,10 +94,11 @@ struct testnet {
     uint32_t first_base_port;      /* likewise; not written down */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
-     * next eight are of this start; only the first three are written down. */
+     * next nine are of this start; only the first three are written down. */
     char l1[TESTNET_URL_BYTES];
     bool has_l1, proves;
     const char *prover_mode;
+    bool no_wait;      /* `up --no-wait` */
     bool awaited;      /* `up` waits until the network can be used */
     bool hurries;      /* until the contracts are there: testnet/l1_node.h */
     const char *queue; /* prover.queue; NULL: the default */

@@ -61,7 +61,7 @@ static int prepare(struct up *u)
     int code = up_choose(u);
     if (code != NODE_EXIT_OK)
         return code;
-    t->awaited = !u->no_wait && (u->detach || u->cli.json);
+    t->awaited = !t->no_wait && (u->detach || u->cli.json);
     /* Somebody has to end the hurry, and an upgrade of an old folder waits for real time. */
     t->hurries = testnet_l1_can_hurry(t) && !u->existing && (t->mock || !u->detach || t->awaited);
     if (u->picks_ports)
@@ -244,7 +244,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--prover-memory", .value = &u->memory},
         {.name = "--queue", .value = &u->net.queue},
         {.name = "--detach", .seen = &u->detach},
-        {.name = "--no-wait", .seen = &u->no_wait},
+        {.name = "--no-wait", .seen = &u->net.no_wait},
         {.name = "--fresh", .seen = &u->fresh},
         {.name = "--faults", .seen = &u->faults},
     };
@@ -300,7 +300,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "stops it\n"
             "  --json               when the network can be used, print what `testnet status "
             "--json` does\n"
-            "  --no-wait            with --detach: return at the first blocks\n"
+            "  --no-wait            longer batches; with --detach, return at the first blocks\n"
             "  --faults             links pass through a proxy, and nodes take faults: `tandem "
             "testnet fault`\n"
             "  --fresh              remove the network that the folder holds first",

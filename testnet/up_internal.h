@@ -25,7 +25,7 @@ struct up {
         *prover, *data, *memory, *profile, *chain_profile, *ordering, *protocol, *proofs, *chain_id,
         *accounts;
     struct testnet_chain_options chains;
-    bool detach, no_wait, fresh, faults;
+    bool detach, fresh, faults;
     bool existing;    /* the folder has the network already */
     bool picks_ports; /* in this start */
     int signals;      /* signalfd */

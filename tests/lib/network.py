@@ -101,12 +101,14 @@ class Network(contextlib.ExitStack, Settlement):
             os.kill(pid, how)
         until("the first processes end", lambda: not any(map(is_alive, self.pids())))
 
-    def supervise(self, *options) -> Process:
-        """In the foreground, from its first blocks on. It ends with this process, also when that is killed."""
+    def supervise(self, *options, short_batches=False) -> Process:
+        """In the foreground, from its first blocks on. It ends with this process, also when that is killed. Without
+        `short_batches`, the transactions of the first 30 blocks share one proof."""
         (self.folder / "screen").write_text("")
         up = self.enter_context(Process("setpriv", "--pdeathsig", "TERM", self.tandem, "testnet", "up", "--dir",
                                         self.dir, "--base-port", self.base, *self.l1_options, *options,
-                                        log=self.folder / "screen", cwd=ROOT))
+                                        *([] if short_batches else ["--no-wait"]), log=self.folder / "screen",
+                                        cwd=ROOT))
         self.callback(up.stop)
         up.says("Chain id", PATIENCE_S)
         self.keys = re.findall(r"key (0x\w{64})", up.text())
