@@ -90,18 +90,20 @@ class Predeploys(unittest.TestCase):
         return abi.word(r) + abi.word(s) + bytes([27 + parity])
 
     def test_each_is_what_its_deployment_leaves_on_mainnet(self):
-        with Anvil("--chain-id", 1) as mainnet:
+        # anvil can stop answering when a request meets the making of a block, so blocks come only between requests.
+        with Anvil("--chain-id", 1, "--no-mining") as mainnet:
             sent = []
             for address, signer in SIGNERS.items():
                 mainnet.set_balance(signer, 10 * abi.ETHER)
                 sent.append(mainnet("eth_sendRawTransaction", "0x" + self.published(address).hex()))
+                mainnet.mine()
             mainnet.set_balance(PAYEE, 1000 * abi.ETHER)
             for address, salt in ENTRY_POINTS.values():
                 data = abi.word(salt) + self.published(address)
                 sent.append(mainnet.submit(PAYEE, PROXY, "0x" + data.hex(), gas=GAS))
+                mainnet.mine()
             created = {}
             for tx in sent:
-                mainnet.receipt(tx)
                 changed = mainnet("debug_traceTransaction", tx, {"tracer": "prestateTracer",
                                                                  "tracerConfig": {"diffMode": True}})["post"]
                 created |= {address: account for address, account in changed.items() if "code" in account}
