@@ -184,6 +184,8 @@ TD_MUST_CHECK enum td_error store_chain_block_height(struct store_chain_reader *
 /* Greatest final and greatest executed height; 0 = none. */
 TD_MUST_CHECK enum td_error store_chain_heights(struct store_chain_reader *r, uint64_t *final,
                                                 uint64_t *executed);
+/* Gives the least executed height that is not pruned, or 0 if there is none. */
+TD_MUST_CHECK enum td_error store_chain_oldest(struct store_chain_reader *r, uint64_t *executed);
 TD_MUST_CHECK enum td_error store_chain_receipts(struct store_chain_reader *r, uint64_t height,
                                                  struct td_arena *arena, struct td_bytes *out);
 TD_MUST_CHECK enum td_error store_chain_tx(struct store_chain_reader *r, const struct td_hash *hash,

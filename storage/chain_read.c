@@ -20,6 +20,7 @@ static int prepare_queries(struct store_chain_reader *r, bool off)
         [STORE_Q_BLOCK_BY_HASH] = {STORE_BLOCKS, "WHERE hash = ?1"},
         [STORE_Q_BLOCK_LAST] = {STORE_BLOCKS, "ORDER BY height DESC LIMIT 1"},
         [STORE_Q_EXECUTED] = {STORE_EXECUTED, "WHERE height = ?1"},
+        [STORE_Q_EXECUTED_FIRST] = {STORE_EXECUTED, "ORDER BY height LIMIT 1"},
         [STORE_Q_EXECUTED_LAST] = {STORE_EXECUTED, "ORDER BY height DESC LIMIT 1"},
         [STORE_Q_RECEIPTS] = {STORE_RECEIPTS, "WHERE height = ?1"},
         [STORE_Q_TX] = {STORE_TXS, "WHERE hash = ?1"},
@@ -431,6 +432,11 @@ enum td_error store_chain_heights(struct store_chain_reader *r, uint64_t *final,
     if (entered)
         store_chain_read_end(r);
     return err;
+}
+
+enum td_error store_chain_oldest(struct store_chain_reader *r, uint64_t *executed)
+{
+    return last_height(r, STORE_Q_EXECUTED_FIRST, STORE_EXECUTED, executed);
 }
 
 /* ---- many rows */

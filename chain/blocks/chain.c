@@ -319,6 +319,18 @@ enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
+static enum td_error open_lookup(struct node_chain *c, struct store_chain_reader *reader,
+                                 struct store_error *error)
+{
+    const enum td_error err = node_lookup_mark_get(&c->lookup, reader);
+    if (err != TD_OK)
+        return fail(error, err,
+                    "chain database, the mark of the lookup index: %s.\n"
+                    "See docs/operate/troubleshooting.md, \"Damaged database\".",
+                    td_error_text(err));
+    return TD_OK;
+}
+
 /* `writer` NULL, and `in_use`: see node_chain_check. */
 static enum td_error open_chain(struct node_chain **out, const struct node_chain_options *options,
                                 struct store_chain *writer, struct store_chain_reader *reader,
@@ -356,6 +368,8 @@ static enum td_error open_chain(struct node_chain **out, const struct node_chain
         err = open_history(c, options, writer, reader, &arena, error);
     if (err == TD_OK && options->archive != NULL && !in_use)
         err = open_pack(c, options, reader, error);
+    if (err == TD_OK)
+        err = open_lookup(c, reader, error);
     td_mem_arena_free(&arena);
     if (err != TD_OK) {
         node_chain_close(c);

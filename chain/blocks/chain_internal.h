@@ -9,6 +9,7 @@
 #include "chain/batch/closed.h"
 #include "chain/blocks/chain.h"
 #include "chain/blocks/committer.h"
+#include "chain/blocks/lookup_mark.h"
 #include "chain/blocks/pack.h"
 #include "chain/blocks/record.h"
 
@@ -100,6 +101,7 @@ struct node_chain {
     uint64_t history_from; /* oldest block of the history on disk; UINT64_MAX: none is kept */
     struct node_past past; /* under the lock, too */
     struct node_past_journal journal;
+    struct node_lookup_mark lookup;
     pthread_rwlock_t lock; /* writer-preferring; for writing only while a block is kept */
     _Atomic uint64_t executed;
     struct node_recovered recovered;
@@ -170,11 +172,13 @@ void node_recovered_free(struct node_recovered *r);
 /* ---- changes */
 
 /* What the block last executed, and not kept yet, did.  closed: the batch it ended, or NULL.
- * history: its point is stored.  The changes own `delta`, unless they are NULL: no memory. */
+ * history: its point is stored.  indexed: it gets all its rows in `txs` and `logs`.  The changes
+ * own `delta`, unless they are NULL: no memory. */
 struct node_changes *node_changes_of_block(const struct node_ledger *l,
                                            const struct node_record *record,
                                            const struct node_closed *closed,
-                                           struct node_state_delta *delta, bool history);
+                                           struct node_state_delta *delta, bool history,
+                                           bool indexed);
 /* The off-chain tree's delta, which they then own too, and put in the same commit. */
 void node_changes_add_off(struct node_changes *c, struct node_state_delta *delta);
 /* Room for the bytes of one more row, which the caller fills at once; NULL: no memory. */

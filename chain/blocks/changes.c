@@ -229,7 +229,8 @@ static void add_callees(struct node_changes *c, const struct node_ledger *l)
 struct node_changes *node_changes_of_block(const struct node_ledger *l,
                                            const struct node_record *record,
                                            const struct node_closed *closed,
-                                           struct node_state_delta *delta, bool history)
+                                           struct node_state_delta *delta, bool history,
+                                           bool indexed)
 {
     struct node_changes *c = calloc(1, sizeof *c);
     if (c == NULL)
@@ -238,9 +239,11 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
     c->recent = node_recent_rows_new(l);
     c->failed = c->recent == NULL;
     add_executed(c, &l->result, record);
-    add_txs(c, &l->result, record->payload_count);
+    if (indexed)
+        add_txs(c, &l->result, record->payload_count);
     add_requests(c, l);
-    add_logs(c, &l->result, record->payload_count);
+    if (indexed)
+        add_logs(c, &l->result, record->payload_count);
     if (l->callees != NULL && record->receipt_count > 0)
         add_callees(c, l);
     add_cursor(c, CHANGE_ITEM, &l->next_cursor, &l->next_batch);

@@ -128,8 +128,8 @@ static enum td_error fill(const struct node_chain *c, const struct bft_header *h
     if (err != TD_OK)
         return err;
     out->state_bytes = node_state_delta_bytes(*delta);
-    out->changes =
-        node_changes_of_block(l, &record, ends ? &closed : NULL, *delta, node_chain_is_archive(c));
+    out->changes = node_changes_of_block(l, &record, ends ? &closed : NULL, *delta,
+                                         node_chain_is_archive(c), c->lookup.first == 0);
     if (out->changes == NULL)
         node_state_delta_free(*delta);
     return out->changes == NULL ? TD_E_NOMEM : TD_OK;
