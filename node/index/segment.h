@@ -34,9 +34,23 @@ struct node_segment_scan {
     void *ctx;
 };
 
+#define NODE_SEGMENT_MERGED 8u
+
+struct node_segment_merge {
+    struct node_segment inputs[NODE_SEGMENT_MERGED]; /* borrowed; they share a salt */
+    const char *paths[NODE_SEGMENT_MERGED];
+    bool (*go_on)(void *ctx); /* asked at the first page and every 8 MiB; false: TD_E_CANCELLED */
+    void *ctx;
+    size_t last_read; /* after TD_E_CORRUPT, the input that is damaged */
+};
+
 /* Atomic and synced.  entries[s->head.count] are in any order. */
 TD_MUST_CHECK enum td_error node_segment_write(struct node_segment *s, const char *path,
                                                const struct node_segment_entry *entries);
+/* Writes the entries of all inputs in the same way, with a page of each in memory.  It sets
+ * s->head.count. */
+TD_MUST_CHECK enum td_error node_segment_merge(struct node_segment *s, const char *path,
+                                               struct node_segment_merge *m);
 TD_MUST_CHECK enum td_error node_segment_open(struct node_segment *out, const char *path);
 /* Reads one page, and more only where the key has more. */
 TD_MUST_CHECK enum td_error node_segment_scan(const struct node_segment *s, const char *path,

@@ -316,6 +316,8 @@ static void storage(const struct node_ops_view *v, struct node_component_health 
             "URL`");
     else if (v->index.problem != NULL)
         say(h, NODE_AFFECTED, "address index: %.160s", v->index.problem);
+    else if (v->lookup.problem != NULL)
+        say(h, NODE_AFFECTED, "lookup index: %.160s", v->lookup.problem);
 }
 
 static void clock_skew(const struct node_ops_view *v, struct node_component_health *h)

@@ -434,6 +434,12 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     rpc(t, v);
     if (v->index.on)
         address_index(t, &v->index);
+    if (v->lookup.on) {
+        one(t, "lookup_index_bytes", "gauge", "The files that find transactions and logs.",
+            v->lookup.bytes);
+        one(t, "lookup_index_behind", "gauge", "1: it has failed or is derived again.",
+            v->lookup.problem != NULL);
+    }
     if (v->settling != NULL)
         settlement(t, v);
     if (v->l1 != NULL)

@@ -255,6 +255,7 @@ struct node_ops_view {
     bool read_only;    /* no validators continue its blocks (chain/genesis/era.h) */
     bool history_gone; /* no peer has this node's next block any more */
     struct node_ops_index index;
+    struct node_ops_index lookup; /* node/index/lookup.h, without a range */
     uint64_t missed_leader_slots, equivocations_seen, gas_used, p2p_bytes_in, p2p_bytes_out;
     struct node_ops_counts proposals, votes;              /* by result */
     struct node_ops_counts frames_rejected, sign_refused; /* by reason */

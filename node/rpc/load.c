@@ -54,23 +54,37 @@ enum td_error node_rpc_load_ref(struct node_rpc_call *c, const struct node_rpc_b
     return err != TD_OK ? err : node_rpc_load(c, height, payload, receipts, out);
 }
 
+/* Receipts that confirmed the hit are not read a second time. */
+static enum td_error load_hit(struct node_rpc_call *c, const struct node_lookup_hit *hit,
+                              struct node_block *out)
+{
+    const enum td_error err = node_rpc_load(c, hit->height, true, hit->receipts == NULL, out);
+    if (err != TD_OK || hit->receipts == NULL)
+        return err;
+    out->receipts = hit->receipts;
+    out->receipt_count = hit->receipt_count;
+    if (hit->receipts[hit->receipt_count - 1u].payload_index < out->payload_count)
+        return TD_OK;
+    node_rpc_fail_error(c, TD_E_CORRUPT, "database");
+    return TD_E_CORRUPT;
+}
+
 enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *hash,
                                struct node_block *block, const struct node_receipt **receipt)
 {
     struct td_hash key = *hash, alias;
-    uint64_t height = 0;
-    uint32_t place;
-    enum td_error err = node_rpc_request_locate(c, &key, &height, &place);
+    struct node_lookup_hit hit;
+    enum td_error err = node_rpc_request_find(c, &hit, &key);
     if (err != TD_E_NOTFOUND)
         node_rpc_fail_error(c, err, "database");
     if (err == TD_OK)
-        err = node_rpc_load(c, height, true, true, block);
+        err = load_hit(c, &hit, block);
     for (uint32_t i = 0; err == TD_OK && i < block->receipt_count; i++) {
         const struct node_receipt *r = *receipt = &block->receipts[i];
         if (td_hash_eq(&r->hash, hash))
             return TD_OK;
         /* The place is among the receipts or in the payload, depending on the key. */
-        if ((i == place || r->payload_index == place) &&
+        if ((i == hit.place || r->payload_index == hit.place) &&
             node_rpc_request_alias(&c->rpc->backend, &alias, block->payload[r->payload_index]) !=
                 NULL &&
             td_hash_eq(&alias, hash))

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/rpc/lookups.h"
+
 /* ---- criteria */
 
 static uint32_t word_count(const struct node_rpc_criteria *k)
@@ -210,14 +212,18 @@ static bool in_time(struct search *s)
 /* Keep blocks that have one of these names. */
 static void narrow(struct search *s, const struct td_hash *words, uint32_t count, size_t len)
 {
+    struct node_lookup *lookup = node_rpc_lookup(s->c->rpc);
     uint64_t has[BITS_WORDS] = {0};
     for (uint32_t i = 0; i < count && in_time(s); i++) {
         uint32_t found = 0;
-        enum td_error err =
-            store_chain_logs(s->reader, node_log_key(td_bytes_of(words[i].b, len)), s->from, s->to,
-                             s->heights, NODE_RPC_LOG_BLOCKS_MAX, &found);
+        const struct td_bytes name = td_bytes_of(words[i].b, len);
+        enum td_error err = store_chain_logs(s->reader, node_log_key(name), s->from, s->to,
+                                             s->heights, NODE_RPC_LOG_BLOCKS_MAX, &found);
+        if (lookup != NULL && (err == TD_OK || err == TD_E_NOTFOUND))
+            err = node_lookup_logs(lookup, has, s->reader, &s->c->worker->arena, name, s->from,
+                                   s->to);
         if (err != TD_OK && err != TD_E_NOTFOUND) {
-            node_rpc_fail_error(s->c, err, "log index");
+            node_rpc_fail_error(s->c, node_rpc_lookup_explain(s->c, err), "log index");
             return;
         }
         for (uint32_t h = 0; h < found; h++) {

@@ -11,6 +11,6 @@ node_rpc_lib = static_library('node_rpc',
   'revert.c', 'rpc.c', 'scan.c', 'simulator.c', 'stage.c', 'stamps.c', 'state.c', 'step_trace.c', 'text.c', 'wait.c',
   'workers.c',
   'access_list.c', 'failure.c', 'precompile_failure.c', 'preimage_trace.c',
-  'index_keys.c', 'indexer.c', 'methods_ots.c', 'requests.c', 'source.c',
+  'index_keys.c', 'indexer.c', 'lookups.c', 'methods_ots.c', 'requests.c', 'source.c',
   include_directories: root, dependencies: node_rpc_deps)
 node_rpc = declare_dependency(link_with: node_rpc_lib, dependencies: node_rpc_deps)

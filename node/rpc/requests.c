@@ -5,6 +5,7 @@
 #include "chain/blocks/messages.h"
 #include "chain/blocks/requests.h"
 #include "node/rpc/legacy/requests.h"
+#include "node/rpc/lookups.h"
 #include "node/rpc/source.h"
 
 const char *node_rpc_request_alias(const struct node_rpc_backend *b, struct td_hash *out,
@@ -21,17 +22,30 @@ const char *node_rpc_request_alias(const struct node_rpc_backend *b, struct td_h
     return NULL;
 }
 
-enum td_error node_rpc_request_locate(struct node_rpc_call *c, struct td_hash *key,
-                                      uint64_t *height, uint32_t *place)
+enum td_error node_rpc_request_find(struct node_rpc_call *c, struct node_lookup_hit *out,
+                                    struct td_hash *key)
 {
     const struct node_shell_l1 *l1 = c->rpc->backend.l1;
     uint64_t index;
-    const enum td_error err = node_rpc_tx_place(c->worker, key, height, place);
-    if (err != TD_E_NOTFOUND || l1 == NULL || l1->op_deposit == NULL ||
-        !l1->op_deposit(l1->ctx, key, &index))
-        return err;
-    node_request_key(key, index);
-    return node_rpc_tx_place(c->worker, key, height, place);
+    enum td_error err = node_rpc_tx_place(c->worker, key, out);
+    if ((err == TD_E_NOTFOUND || err == TD_E_BUSY) && l1 != NULL && l1->op_deposit != NULL &&
+        l1->op_deposit(l1->ctx, key, &index)) {
+        node_request_key(key, index);
+        err = node_rpc_tx_place(c->worker, key, out);
+    }
+    return node_rpc_lookup_explain(c, err);
+}
+
+enum td_error node_rpc_request_locate(struct node_rpc_call *c, struct td_hash *key,
+                                      uint64_t *height, uint32_t *place)
+{
+    const struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
+    struct node_lookup_hit hit;
+    const enum td_error err = node_rpc_request_find(c, &hit, key);
+    td_arena_rewind(&c->worker->arena, mark);
+    *height = hit.height;
+    *place = hit.place;
+    return err;
 }
 
 bool node_rpc_request_is_refunded(struct node_rpc_call *c, const struct node_block *block,

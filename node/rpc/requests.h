@@ -6,6 +6,7 @@
 #pragma once
 
 #include "executor/inbox.h"
+#include "node/index/lookup.h"
 #include "node/rpc/rpc_internal.h"
 
 /* Sets *out to the alias of a payload entry, and returns the name of its member in a receipt:
@@ -15,8 +16,11 @@ const char *node_rpc_request_alias(const struct node_rpc_backend *b, struct td_h
                                    struct td_bytes entry);
 
 /* Looks up a hash, an alias or a key of chain/blocks/requests.h in the index of transactions, with
- * the outputs and errors of store_chain_tx.  An OP Stack hash is not in the index, so *key is then
- * replaced by the key of the entry's index. */
+ * the outputs and errors of node_lookup_tx; only TD_E_BUSY is answered.  An OP Stack hash is not in
+ * the index, so *key is then replaced by the key of the entry's index. */
+TD_MUST_CHECK enum td_error node_rpc_request_find(struct node_rpc_call *c,
+                                                  struct node_lookup_hit *out, struct td_hash *key);
+/* Does the same, and leaves nothing in the worker's arena. */
 TD_MUST_CHECK enum td_error node_rpc_request_locate(struct node_rpc_call *c, struct td_hash *key,
                                                     uint64_t *height, uint32_t *place);
 

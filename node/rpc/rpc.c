@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "node/rpc/indexer.h"
+#include "node/rpc/lookups.h"
 #include "node/rpc/source.h"
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
@@ -333,6 +334,8 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
         err = node_rpc_filters_new(r);
     if (err == TD_OK && r->backend.address_index)
         err = node_indexer_start(r);
+    if (err == TD_OK)
+        err = node_rpc_lookups_start(r);
     const uint32_t threads = options->threads == 0 ? 1 : options->threads;
     if (err == TD_OK)
         err = node_rpc_pool_init(&r->pool, r, r->backend.source != NULL ? 0 : threads);
@@ -364,6 +367,7 @@ void node_rpc_free(struct node_rpc *r)
         request_drop(&q->job);
     }
     node_indexer_stop(r);
+    node_rpc_lookups_stop(r);
     node_rpc_filters_free(r);
     free(r->methods);
     free(r->counters);

@@ -181,7 +181,8 @@ struct node_rpc {
     struct node_rpc_counters *counters; /* [method_count] */
     struct node_rpc_request *requests;  /* under way */
     struct node_rpc_filters *filters;
-    struct node_indexer *indexer; /* NULL: no address index */
+    struct node_indexer *indexer;     /* NULL: no address index */
+    struct node_rpc_lookups *lookups; /* NULL: the database has all its rows */
     const struct td_log *log;
 };
 

@@ -1,5 +1,6 @@
 #include "node/rpc/source.h"
 
+#include "node/rpc/lookups.h"
 #include "node/rpc/recover.h"
 
 /* ---- state */
@@ -146,12 +147,13 @@ enum td_error node_rpc_block_height(struct node_rpc_worker *w, const struct td_h
 }
 
 enum td_error node_rpc_tx_place(struct node_rpc_worker *w, const struct td_hash *hash,
-                                uint64_t *height, uint32_t *place)
+                                struct node_lookup_hit *out)
 {
     const struct node_rpc_backend *b = &w->rpc->backend;
     enum td_error err;
+    *out = (struct node_lookup_hit){.receipts = NULL};
     if (b->source != NULL)
-        return b->source->tx(b->self, hash, height, place);
+        return b->source->tx(b->self, hash, &out->height, &out->place);
     struct store_chain_reader *r = index_reader(w, &err);
-    return err != TD_OK ? err : store_chain_tx(r, hash, height, place);
+    return err != TD_OK ? err : node_lookup_tx(node_rpc_lookup(w->rpc), out, r, &w->arena, hash);
 }

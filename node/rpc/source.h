@@ -8,6 +8,7 @@
 
 #include "node/rpc/rpc_internal.h"
 
+struct node_lookup_hit;   /* node/index/lookup.h */
 struct node_rpc_criteria; /* logs.h */
 struct node_rpc_watcher;  /* replay.h */
 
@@ -87,6 +88,6 @@ TD_MUST_CHECK enum td_error node_rpc_block_load(struct node_rpc_worker *w, uint6
 /* As store_chain_block_height. */
 TD_MUST_CHECK enum td_error node_rpc_block_height(struct node_rpc_worker *w,
                                                   const struct td_hash *hash, uint64_t *height);
-/* As store_chain_tx. */
+/* As node_lookup_tx, with the worker's arena. */
 TD_MUST_CHECK enum td_error node_rpc_tx_place(struct node_rpc_worker *w, const struct td_hash *hash,
-                                              uint64_t *height, uint32_t *place);
+                                              struct node_lookup_hit *out);

@@ -6,6 +6,7 @@
 #include "base/core/hex.h"
 #include "common/codes.h"
 #include "node/rpc/indexer.h"
+#include "node/rpc/lookups.h"
 #include "node/run/run_internal.h"
 #include "td_version.h"
 
@@ -53,6 +54,7 @@ struct pages {
     struct node_l1_reading reading;
     struct node_l1_standing standing;
     struct node_indexer_status index;
+    struct node_lookup_status lookup;
 };
 static struct pages pages;
 
@@ -210,6 +212,13 @@ static void fill_index(const struct run *r, struct node_ops_view *v)
     if (node_indexer_status(r->rpc, &pages.index))
         v->index = (struct node_ops_index){true, s->range.first, s->range.last, s->range.bytes,
                                            s->problem[0] == '\0' ? NULL : s->problem};
+    if (node_rpc_lookup(r->rpc) == NULL)
+        return;
+    node_lookup_status(node_rpc_lookup(r->rpc), &pages.lookup);
+    v->lookup = (struct node_ops_index){
+        .on = true,
+        .bytes = pages.lookup.bytes,
+        .problem = pages.lookup.problem[0] == '\0' ? NULL : pages.lookup.problem};
 }
 
 static void fill(const struct run *r, struct node_ops_view *v)

@@ -86,6 +86,8 @@ benchmark('sequencer', find_program('python3'), timeout: 300, env: test_env,
     meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)
 
+benchmark('lookup', executable('bench_lookup', 'lookup.c', 'timing.c', '../node/lookup_bed.c',
+  dependencies: [node_index, version_dep]), timeout: 600)
 benchmark('address-index', executable('bench_address_index', 'address_index.c', 'timing.c', '../node/rpc_inline.c',
   '../chain/chain_bed.c', '../chain/genesis_of.c', dependencies: [node_rpc, chain_snapshot, common_http]), timeout: 300)
 

@@ -14,6 +14,8 @@ foreach name, row : {
   'mempool_arrival': [[], [node_mempool], 'unit', 30],
   'mempool_model': [['mempool_model.c'], [node_mempool], 'unit', 120],
   'index': [[], [node_index], 'unit', 60],
+  'lookup': [['lookup_bed.c', '../storage/chain_folder.c'], [node_index], 'unit', 240],
+  'rpc_lookup': [[], [rpc_fixtures], 'unit', 60],
   'rpc_ots': [[], [rpc_fixtures], 'unit', 60],
   'relay': [[], [node_fixtures], 'unit', 60],
   'l1': [[], [node_watch, l1_data], 'unit', 30],
@@ -49,9 +51,12 @@ test('node-ops',
   suite: ['unit', 'node'], timeout: 30, env: test_env)
 foreach unit : ['arguments', 'batch', 'bridge', 'calls', 'chain', 'debug', 'loss', 'moments', 'pool', 'proof', 'run',
                 'simulate', 'version', 'volition']
-  test('node-rpc-' + unit,
-    executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', dependencies: [rpc_fixtures, criterion]),
-    suite: ['unit', 'node'], timeout: 60, env: test_env)
+  program = executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', dependencies: [rpc_fixtures, criterion])
+  test('node-rpc-' + unit, program, suite: ['unit', 'node'], timeout: 60, env: test_env)
+  if unit in ['bridge', 'chain'] # these find transactions, logs and withdrawals
+    test('node-rpc-' + unit + '-lookup', program,
+      suite: ['unit', 'node'], timeout: 60, env: test_env + {'TD_LOOKUP_INDEX': '1'})
+  endif
 endforeach
 test('node-rpc-tracers',
   executable('test_node_rpc_tracers', 'test_rpc_tracers.c', dependencies: [rpc_fixtures, criterion]),

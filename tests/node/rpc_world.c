@@ -1,5 +1,6 @@
 #define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
 #include "tests/node/rpc_world.h"
+#include "chain/blocks/lookup_mark.h"
 #include "node/mempool/arrival.h"
 
 #include <criterion/criterion.h>
@@ -168,6 +169,11 @@ void rpc_world_open(struct rpc_world *w, struct event_base *base)
     w->bed.archive = "l1";
     bed_init(&w->bed, 4096);
     cr_assert_not_null(w->bed.chain, "%s", w->bed.error.text);
+    if (getenv("TD_LOOKUP_INDEX") != NULL) { /* as in a converted database */
+        struct node_lookup_mark mark;
+        cr_assert_eq(node_lookup_mark_put(&mark, w->bed.writer, 1, &w->bed.error), TD_OK);
+        cr_assert_eq(bed_reopen(&w->bed, 4096), TD_OK);
+    }
     open_node(w);
     w->own_base = base == NULL;
     w->base = base == NULL ? event_base_new() : base;
