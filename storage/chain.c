@@ -13,6 +13,7 @@
 #include "base/host/folder.h"
 #include "storage/chain_writer.h"
 #include "storage/fault_internal.h"
+#include "storage/files.h"
 
 /* Pages in the log between checkpoints: 64 MiB.  A page changed often in that time is written to
  * the database once; a commit that meets the checkpoint waits for it. */
@@ -39,13 +40,18 @@ static int on_commit(void *ctx, sqlite3 *db, const char *name, int pages)
 static int writer_settings(struct store_chain *c, bool normal)
 {
     char sql[200];
-    int64_t mode = 0;
+    int64_t mode = 0, version = 0;
+    int rc = store_sql_number(c->db, "PRAGMA user_version", &version);
+    if (rc != SQLITE_OK)
+        return rc;
+    c->normal = normal;
+    c->unsynced = normal && version != STORE_CHAIN_VERSION_LOG; /* files.h, rule 3 */
     snprintf(sql, sizeof sql,
              "PRAGMA synchronous = %s; PRAGMA wal_autocheckpoint = 0;"
              "PRAGMA secure_delete = OFF;" /* or every freed page is written once more */
              "PRAGMA journal_size_limit = %d; PRAGMA cache_size = -%d;",
-             normal ? "NORMAL" : "FULL", LOG_BYTES_KEPT, WRITER_CACHE_KIB);
-    int rc = store_sql_run(c->db, sql);
+             c->unsynced ? "NORMAL" : "FULL", LOG_BYTES_KEPT, WRITER_CACHE_KIB);
+    rc = store_sql_run(c->db, sql);
     if (rc == SQLITE_OK) /* not a change, but it fails where a log cannot be kept */
         rc = store_sql_run(c->db, "PRAGMA journal_mode = WAL");
     if (rc == SQLITE_OK)
@@ -241,6 +247,9 @@ enum td_error store_chain_begin(struct store_chain *c)
     if (c->dead)
         return c->failed;
     c->full = false;
+    c->must_sync = false;
+    if (c->normal && !c->unsynced && c->log_pages > 0) /* the first commit is behind it */
+        c->unsynced = store_sql_run(c->db, "PRAGMA synchronous = NORMAL") == SQLITE_OK;
     int rc = store_sql_finish(c->statements[STORE_W_BEGIN]);
     if (rc != SQLITE_OK) {
         store_writer_fail(c, rc);
@@ -260,6 +269,8 @@ enum td_error store_chain_commit(struct store_chain *c, struct store_error *erro
         if (c->failed == TD_OK) {
             store_fault_rot(c->db);
             int rc = store_sql_finish(c->statements[STORE_W_COMMIT]);
+            if (rc == SQLITE_OK)
+                rc = store_list_committed(c);
             if (rc == SQLITE_OK)
                 rc = store_sweep_next(c);
             if (rc != SQLITE_OK)

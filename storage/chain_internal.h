@@ -61,6 +61,10 @@ static inline enum store_table store_table_selected(enum store_table table, bool
 
 enum store_meta {
     STORE_META_GENESIS = 0,
+    /* Only in a converted database (chain_list.c). */
+    STORE_META_FILES = 1,
+    STORE_META_LIST = 2,
+    STORE_META_RAISED = 3, /* empty; in rows it would have STORE_CHAIN_VERSION_RAISED */
 };
 
 /* Kinds of cells, one letter a column:

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "storage/chain_internal.h"
+#include "storage/files.h"
 
 /* Large rows in tables with row ids: in the others a row shares its page with the tree's inner
  * keys, which is where small rows belong. */
@@ -179,10 +180,10 @@ enum td_error store_schema_check(sqlite3 *db, const char *path, const struct td_
         return store_sql_fail(error, path, db, rc);
     if (id != STORE_CHAIN_APPLICATION || version < 1)
         return store_fail(error, TD_E_CORRUPT, path, "the file is no chain database");
-    if (version > (int64_t)STORE_CHAIN_VERSION_RAISED)
+    if (version > (int64_t)STORE_CHAIN_VERSION_LOG)
         return store_fail(error, TD_E_UNSUPPORTED, path,
                           "written by a newer program (version %lld, this one knows %u)",
-                          (long long)version, STORE_CHAIN_VERSION_RAISED);
+                          (long long)version, STORE_CHAIN_VERSION_LOG);
     enum td_error err = read_genesis(db, path, found, error);
     if (err == TD_OK && genesis != NULL && !td_hash_eq(genesis, found))
         err = store_fail(error, TD_E_RANGE, path,

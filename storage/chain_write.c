@@ -132,11 +132,26 @@ static void put_packed(struct store_chain *c, enum store_table table, struct sto
     put_row(c, table, cells);
 }
 
-static void run_text(struct store_chain *c, const char *sql)
+void store_writer_run(struct store_chain *c, const char *sql)
 {
     const int rc = going(c) ? store_sql_run(c->db, sql) : SQLITE_OK;
     if (rc != SQLITE_OK)
         store_writer_fail(c, rc);
+}
+
+int64_t store_writer_number(struct store_chain *c, const char *sql)
+{
+    int64_t number = 0;
+    const int rc = going(c) ? store_sql_number(c->db, sql, &number) : SQLITE_OK;
+    if (rc != SQLITE_OK)
+        store_writer_fail(c, rc);
+    return number;
+}
+
+void store_writer_put_meta(struct store_chain *c, enum store_meta number, struct td_bytes bytes)
+{
+    const struct store_cell row[] = {store_cell_number(number), store_cell_bytes(bytes)};
+    put_row(c, STORE_META, row);
 }
 
 /* Run a statement of up to two parameters. */
@@ -334,7 +349,7 @@ void store_chain_drop_redo(struct store_chain *c, uint64_t height)
     }
     snprintf(sql, sizeof sql, "DELETE FROM off_redo WHERE height <= %llu",
              (unsigned long long)height);
-    run_text(c, sql);
+    store_writer_run(c, sql);
 }
 
 void store_chain_put_history(struct store_chain *c, uint64_t place, uint64_t height,
@@ -357,14 +372,14 @@ void store_chain_drop_history(struct store_chain *c)
     const int rc = going(c) ? store_schema_has_off(c->db, &has_off) : SQLITE_OK;
     if (rc != SQLITE_OK)
         store_writer_fail(c, rc);
-    run_text(c, "DELETE FROM history; DELETE FROM points");
+    store_writer_run(c, "DELETE FROM history; DELETE FROM points");
     if (has_off)
-        run_text(c, "DELETE FROM off_history");
+        store_writer_run(c, "DELETE FROM off_history");
 }
 
 void store_chain_drop_old_state(struct store_chain *c)
 {
-    run_text(c, "DELETE FROM accounts; DELETE FROM slots; DELETE FROM leaves");
+    store_writer_run(c, "DELETE FROM accounts; DELETE FROM slots; DELETE FROM leaves");
 }
 
 /* ---- pruning */

@@ -45,6 +45,9 @@ struct store_chain {
     bool open; /* between begin and commit */
     bool full; /* what failed first was a write without space; until the next begin */
     bool dead;
+    bool normal;          /* the option */
+    bool unsynced;        /* SQLite does not sync commits now */
+    bool must_sync;       /* this commit has a list, or changes the form */
     bool off;             /* store_chain_select */
     enum td_error failed; /* the first error since begin; stays once dead */
     struct store_error why;
@@ -61,6 +64,15 @@ static inline bool going(const struct store_chain *c)
 void store_writer_fail(struct store_chain *c, int rc);
 int store_writer_prepare(struct store_chain *c);
 void store_writer_finalize(struct store_chain *c);
+/* Between begin and commit.  The number is the first column of the first row, or 0 after an error.
+ */
+void store_writer_run(struct store_chain *c, const char *sql);
+int64_t store_writer_number(struct store_chain *c, const char *sql);
+void store_writer_put_meta(struct store_chain *c, enum store_meta number, struct td_bytes bytes);
+
+/* ---- chain_list.c */
+/* After a commit: syncs it if it must be, and then deletes the unlisted files.  A SQLite code. */
+int store_list_committed(struct store_chain *c);
 
 /* ---- chain_sweep.c */
 /* After a commit: see to it that the log does not grow for ever.  A SQLite code. */

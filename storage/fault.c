@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "storage/fault.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #include "storage/fault_internal.h"
+#include "storage/files_internal.h"
 
 #define SLOW_SYNC_S 2
 
@@ -61,18 +63,49 @@ static void lose_power(sqlite3_file *f)
     (void)kill(getpid(), SIGKILL);
 }
 
+static void delay_sync(void)
+{
+    struct timespec left = {.tv_sec = SLOW_SYNC_S};
+    while (is(STORE_FAULT_SLOW) && nanosleep(&left, &left) != 0)
+        ;
+}
+
 static int file_sync(sqlite3_file *f, int flags)
 {
     if (is(STORE_FAULT_EIO))
         return SQLITE_IOERR_FSYNC;
     if (is(STORE_FAULT_TORN))
         lose_power(f);
-    if (is(STORE_FAULT_SLOW)) {
-        struct timespec left = {.tv_sec = SLOW_SYNC_S};
-        while (nanosleep(&left, &left) != 0)
-            ;
-    }
+    delay_sync();
     return real_of(f)->pMethods->xSync(real_of(f), flags);
+}
+
+/* ---- the same for the files of a converted database */
+
+static struct store_file_system real_system;
+static _Thread_local off_t half_written; /* the middle of this thread's last write; 0: synced */
+
+static int log_file_write(int fd, struct td_bytes bytes, uint64_t offset)
+{
+    if (is(STORE_FAULT_FULL)) {
+        errno = ENOSPC;
+        return -1;
+    }
+    half_written = (off_t)(offset + bytes.len / 2u);
+    return real_system.write(fd, bytes, offset);
+}
+
+static int log_file_sync(int fd)
+{
+    if (is(STORE_FAULT_EIO)) {
+        errno = EIO;
+        return -1;
+    }
+    if (is(STORE_FAULT_TORN) && (half_written == 0 || ftruncate(fd, half_written) == 0))
+        (void)kill(getpid(), SIGKILL);
+    delay_sync();
+    half_written = 0;
+    return real_system.sync(fd);
 }
 
 /* ---- what is passed on */
@@ -183,6 +216,9 @@ bool store_fault_install(void)
     sqlite3_vfs *below = sqlite3_vfs_find(NULL);
     if (below == NULL)
         return false;
+    real_system = store_file_system;
+    store_file_system.write = log_file_write;
+    store_file_system.sync = log_file_sync;
     vfs = *below; /* paths, time and the rest are the system's; they take no file of ours */
     vfs.pNext = NULL;
     vfs.zName = "tandem-fault";

@@ -1,6 +1,6 @@
-/* A disk that fails on demand, under SQLite: a file system that passes everything on to the
- * system's and refuses, or delays, what is written.  For development networks; a node installs it
- * only where [fault] enabled says so.
+/* A disk that fails on demand, under SQLite and the page log: a file system that passes everything
+ * on to the system's and refuses, or delays, what is written.  For development networks; a node
+ * installs it only where [fault] enabled says so.
  *
  *     full   nothing more is written: SQLITE_FULL, as with ENOSPC
  *     eio    a sync fails: the written may or may not be there

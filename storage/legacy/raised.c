@@ -3,18 +3,19 @@
 #include <stdio.h>
 
 #include "storage/chain_writer.h"
+#include "storage/files.h"
 
 void store_chain_mark_raised(struct store_chain *c)
 {
-    const uint32_t wanted = STORE_CHAIN_VERSION_RAISED;
-    char sql[48];
-    int64_t version = 0;
-    if (!going(c))
-        return;
-    (void)snprintf(sql, sizeof sql, "PRAGMA user_version = %u", (unsigned)wanted);
-    int rc = store_sql_number(c->db, "PRAGMA user_version", &version);
-    if (rc == SQLITE_OK && version != wanted)
-        rc = store_sql_run(c->db, sql);
-    if (rc != SQLITE_OK)
-        store_writer_fail(c, rc);
+    char sql[64];
+    const int64_t version = store_writer_number(c, "PRAGMA user_version");
+    if (version == STORE_CHAIN_VERSION_LOG) {
+        (void)snprintf(sql, sizeof sql, "SELECT count(*) FROM meta WHERE number = %d",
+                       STORE_META_RAISED);
+        if (store_writer_number(c, sql) == 0)
+            store_writer_put_meta(c, STORE_META_RAISED, td_bytes_of(NULL, 0));
+    } else if (version != STORE_CHAIN_VERSION_RAISED) {
+        (void)snprintf(sql, sizeof sql, "PRAGMA user_version = %u", STORE_CHAIN_VERSION_RAISED);
+        store_writer_run(c, sql);
+    }
 }
