@@ -11,6 +11,7 @@
 #include "chain/blocks/recent.h"
 #include "chain/state/callees.h"
 #include "chain/state/view.h"
+#include "storage/files.h"
 
 #define KEPT_BYTES ((size_t)1 << 20) /* the ledger's own tree, which stays empty */
 /* Address space for one block: whatever gas and native units can buy (executor/state.h: 144 bytes
@@ -173,7 +174,8 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
         if (err == TD_OK)
             err = node_state_open(&c->state, &state, reader, &head, error);
     }
-    if (err == TD_E_CORRUPT)
+    struct store_files files; /* the page log says itself what is wrong with it */
+    if (err == TD_E_CORRUPT && store_chain_files(reader, &files) == TD_E_NOTFOUND)
         return fail(error, err,
                     "the stored state tree does not have the root of block %llu.\n"
                     "See docs/operate/troubleshooting.md, \"Damaged database\".",

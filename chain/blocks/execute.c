@@ -274,8 +274,9 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
     if (off)
         node_state_end(c->off_state);
     if (err != TD_OK) {
+        const char *why = c->differs[0] != '\0' ? c->differs : node_state_why(c->state);
         node_executed_free(out);
-        return say(c, err, header->height, c->differs[0] != '\0' ? c->differs : text_of(err));
+        return say(c, err, header->height, why[0] != '\0' ? why : text_of(err));
     }
     if (c->committer != NULL)
         node_committer_feed(c->committer,

@@ -5,7 +5,7 @@
 
 #include "base/host/poseidon2_vector.h"
 #include "base/host/secret.h"
-#include "chain/state/state_internal.h"
+#include "chain/state/checkpoint_internal.h"
 #include "executor/tree/chunk.h"
 
 /* Entries that one unlock passes over in vain: when all are held, trimming must stay cheap. */
@@ -36,7 +36,7 @@ bool node_cache_init(struct node_state *s, size_t cache_bytes)
     s->buckets = calloc((size_t)1 << s->bucket_bits, sizeof(struct node_page *));
     s->names = calloc((size_t)1 << s->name_bits, sizeof *s->names);
     s->hints = calloc((size_t)1 << s->hint_bits, sizeof *s->hints);
-    s->bytes_max = cache_bytes - cache_bytes / 8u;
+    s->bytes_max = node_cache_room(cache_bytes);
     return s->buckets != NULL && s->names != NULL && s->hints != NULL;
 }
 
@@ -85,7 +85,8 @@ static void trim(struct node_state *s)
 {
     for (uint32_t skips = 0; s->bytes > s->bytes_max && s->oldest != NULL && skips < TRIM_SKIPS;) {
         struct node_page *p = s->oldest;
-        const bool held = p->dirty_since != 0 || p->kept_for > s->durable;
+        const bool held = p->dirty_since != 0 || p->kept_for > s->durable ||
+ p->checkpoint > s->stats.checkpoints;
         s->oldest = p->younger;
         if (held || p->used) {
             skips += held ? 1u : 0u;
@@ -240,6 +241,22 @@ static enum td_error fill_sentinel(struct node_page *p)
     return node_page_fill(p, td_bytes_of(row, NODE_PAGE_HEAD_BYTES + len));
 }
 
+static enum td_error read_logged(struct node_state *s, struct node_page **out, struct node_page *p)
+{
+    const enum td_error err = node_logged_read(s, p);
+    s->stats.misses++;
+    if (err != TD_OK) {
+        node_page_free(p);
+        return err;
+    }
+    node_logged_check(s, &p, 1);
+    if (p == NULL)
+        return TD_E_CORRUPT;
+    insert(s, p, p->id);
+    *out = p;
+    return TD_OK;
+}
+
 enum td_error node_cache_page(struct node_state *s, struct node_page **out, uint32_t tier,
                               uint32_t number, bool may_lack)
 {
@@ -256,6 +273,8 @@ enum td_error node_cache_page(struct node_state *s, struct node_page **out, uint
     const bool no_rows = s->off && s->leaf_count == 1u;
     const bool beyond =
         no_rows || (uint64_t)number << (tier + 1u) * NODE_PAGE_LEVELS >= s->leaf_count;
+    if (s->log != NULL && !beyond)
+        return read_logged(s, out, p);
     enum td_error err = beyond
                             ? TD_E_NOTFOUND
                             : store_chain_page(node_cache_db(s), tier, number, &s->scratch, &row);

@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "chain/state/state_internal.h"
+#include "chain/state/change_rows.h"
+#include "chain/state/checkpoint_internal.h"
 
 /* Entries of the log that opening replays: under a second. */
 #define REDO_ENTRIES_MAX (UINT32_C(1) << 18)
@@ -40,6 +41,12 @@ struct node_state_delta {
     bool off;
     struct segment *first, *last;
     size_t bytes;
+    /* With the page log.  The rows of pages are then only for the cache, but count as bytes, since
+     * they stand for the pages that wait there. */
+    uint8_t *changes; /* the change row; NULL: the state is in rows */
+    size_t changes_len;
+    uint32_t change_count;
+    struct store_list list; /* count 0: none */
     /* Until it is applied. */
     const struct exec_tree_update *update;
     struct new_row *rows;
@@ -125,6 +132,14 @@ static struct level level_of(const struct exec_tree_update *u, uint32_t level)
     return (struct level){l.at, end};
 }
 
+static void add_change(struct node_state_delta *d, uint32_t index, const uint8_t *leaf, size_t len)
+{
+    memcpy(d->changes + d->changes_len, &index, sizeof index);
+    memcpy(d->changes + d->changes_len + sizeof index, leaf, len);
+    d->changes_len += sizeof index + len;
+    d->change_count++;
+}
+
 /* Appends the leaf after change `c` to row[*len]. */
 static enum td_error stage_leaf(struct staging *g, uint8_t *row, size_t *len,
                                 const struct node_page *p, const struct exec_tree_change *c)
@@ -144,7 +159,10 @@ static enum td_error stage_leaf(struct staging *g, uint8_t *row, size_t *len,
     if (err == TD_OK && c->access != EXEC_TREE_NONE)
         err = g->record(g, &leaf.record, c);
     leaf.next = c->now.next;
-    *len += node_leaf_write(row + *len, &leaf);
+    const size_t used = node_leaf_write(row + *len, &leaf);
+    if (g->d->changes != NULL)
+        add_change(g->d, c->index, row + *len, used);
+    *len += used;
     return err;
 }
 
@@ -210,18 +228,24 @@ static bool begins_tier(const struct exec_tree_node *n)
 }
 
 /* History has the lowest level of each tier, but no level of one node: no proof contains that. */
+static enum td_error stage_history(const struct node_state *s, struct node_state_delta *d,
+                                   const struct exec_tree_node *n, const struct td_p2_digest *old)
+{
+    const uint32_t last = (s->leaf_count - 1u) >> n->level;
+    if (last == 0 || n->index > last)
+        return TD_OK;
+    return add_history(d, node_page_id(n->level / NODE_PAGE_LEVELS, n->index), old, sizeof *old);
+}
+
 static enum td_error stage_node(struct staging *g, const struct exec_tree_node *n)
 {
-    const uint32_t tier = n->level / NODE_PAGE_LEVELS, last = (g->s->leaf_count - 1u) >> n->level;
+    const uint32_t tier = n->level / NODE_PAGE_LEVELS;
     struct node_page *p;
     const enum td_error err = node_cache_page(g->s, &p, tier, n->index / NODE_PAGE_WIDTH, false);
     if (err != TD_OK)
         return err;
     p->kept_for = g->d->height;
-    if (last == 0 || n->index > last)
-        return TD_OK;
-    return add_history(g->d, node_page_id(tier, n->index), &p->nodes[n->index % NODE_PAGE_WIDTH],
-                       sizeof n->digest);
+    return stage_history(g->s, g->d, n, &p->nodes[n->index % NODE_PAGE_WIDTH]);
 }
 
 static enum td_error stage_nodes(struct staging *g, struct level logged)
@@ -242,6 +266,27 @@ static enum td_error stage_nodes(struct staging *g, struct level logged)
         err = node_cache_unlock(g->s, stage_node(g, &u->nodes[i]));
     }
     return err;
+}
+
+/* With the page log no node is stored, but history has them all the same. */
+static enum td_error stage_logged(const struct node_state *s, struct node_state_delta *d)
+{
+    const struct exec_tree_update *u = d->update;
+    const struct store_list *ready = &s->log->ready;
+    enum td_error err = TD_OK;
+    for (uint32_t i = 0; d->undo != NULL && i < u->node_count && err == TD_OK; i++)
+        if (begins_tier(&u->nodes[i]))
+            err = stage_history(s, d, &u->nodes[i],
+                                node_logged_node(s, u->nodes[i].level, u->nodes[i].index));
+    if (err != TD_OK || ready->count == 0)
+        return err;
+    d->list = *ready;
+    d->list.files = malloc(ready->count * sizeof *ready->files);
+    if (d->list.files == NULL)
+        return TD_E_NOMEM;
+    memcpy(d->list.files, ready->files, ready->count * sizeof *ready->files);
+    d->redo_dropped = ready->height;
+    return TD_OK;
 }
 
 /* ---- what earlier blocks left to be written.  Only this thread changes it: no lock. */
@@ -322,8 +367,15 @@ static enum td_error make_room(struct node_state *s, struct node_state_delta *d)
             return TD_E_NOMEM;
         *d->undo = (struct node_undo){.height = d->height};
     }
+    if (s->log != NULL) {
+        d->changes = malloc(NODE_CHANGE_ROW_HEAD_BYTES + u->change_count * NODE_CHANGE_BYTES_MAX);
+        if (d->changes == NULL)
+            return TD_E_NOMEM;
+        memcpy(d->changes, &s->height, NODE_CHANGE_ROW_HEAD_BYTES);
+        d->changes_len = NODE_CHANGE_ROW_HEAD_BYTES;
+    }
     node_cache_lock(s);
-    const bool room = d->rows != NULL && node_key_list_reserve(&d->inserted, inserts) &&
+    const bool room = d->rows != NULL && (s->log == NULL || node_logged_reserve(s, u->now.leaf_count)) && node_key_list_reserve(&d->inserted, inserts) &&
                       node_key_list_reserve(&s->filling, inserts);
     return node_cache_unlock(s, room ? TD_OK : TD_E_NOMEM);
 }
@@ -339,8 +391,8 @@ static enum td_error stage(struct staging *g, struct node_state_delta **out, enu
     if (err == TD_OK)
         err = stage_leaves(g);
     if (err == TD_OK)
-        err = stage_nodes(g, logged);
-    if (err == TD_OK)
+        err = g->s->log != NULL ? stage_logged(g->s, d) : stage_nodes(g, logged);
+    if (err == TD_OK && g->s->log == NULL)
         err = stage_old_nodes(g->s, d);
     if (err == TD_OK)
         err = stage_old_keys(g->s, d);
@@ -463,6 +515,36 @@ static void apply_nodes(struct node_state *s, const struct node_state_delta *d)
     s->redo[s->redo_count++] = (struct node_redo){d->height, d->redo_entries};
 }
 
+/* A checkpoint holds the changed pages from here on, and the database never gets them. */
+static void apply_logged(struct node_state *s, const struct node_state_delta *d)
+{
+    struct node_state_log *l = s->log;
+    const struct exec_tree_node *n = d->update->nodes;
+    for (uint32_t i = 0, row = 0; i < d->update->node_count && n[i].level < EXEC_TREE_DEPTH; i++) {
+        if (n[i].level >= NODE_PAGE_LEVELS) {
+            l->nodes[n[i].level][n[i].index] = n[i].digest;
+            continue;
+        }
+        if (i > 0 && n[i].level != n[i - 1u].level)
+            row = 0;
+        while (row < d->row_count &&
+               d->rows[row].page->id != node_page_number(n[i].level, n[i].index))
+            row++;
+        TD_ASSERT(row < d->row_count);
+        struct node_page *p = d->rows[row].page;
+        p->nodes[node_page_place(n[i].level, n[i].index)] = n[i].digest;
+        p->known |= 1u << node_page_place(n[i].level, n[i].index);
+    }
+    for (uint32_t i = 0; i < d->row_count; i++) {
+        node_logged_dirty(s, d->rows[i].page, d->height);
+        d->rows[i].page->kept_for = 0;
+    }
+    l->blocks++;
+    l->changes += d->change_count;
+    if (d->list.count > 0)
+        l->ready.count = 0;
+}
+
 static void apply_keys(struct node_state *s, const struct node_state_delta *d)
 {
     const struct exec_tree_update *u = d->update;
@@ -497,7 +579,7 @@ void node_state_apply(struct node_state *s, struct node_state_delta *delta)
         const bool whole = node_cache_set_row(s, r->page, r->bytes, r->len);
         TD_ASSERT(whole);
     }
-    apply_nodes(s, delta);
+    (s->log != NULL ? apply_logged : apply_nodes)(s, delta);
     apply_keys(s, delta);
     while (*end != NULL)
         end = &(*end)->newer;
@@ -554,9 +636,14 @@ void node_state_delta_put(const struct node_state_delta *delta, struct store_cha
         struct row row;
         for (size_t at = 0; at < g->len; at += sizeof row + padded(row.len)) {
             memcpy(&row, g->bytes + at, sizeof row);
-            put_row(writer, &row, g->bytes + at + sizeof row, delta->height);
+            if (row.kind != ROW_PAGE || delta->changes == NULL)
+                put_row(writer, &row, g->bytes + at + sizeof row, delta->height);
         }
     }
+    if (delta->changes != NULL)
+        store_chain_put_redo(writer, delta->height, td_bytes_of(delta->changes, delta->changes_len));
+    if (delta->list.count > 0)
+        store_chain_put_list(writer, &delta->list);
     node_state_item_encode(item, delta->height, delta->indexed);
     store_chain_put_item(writer, NODE_ITEM_STATE, td_bytes_of(item, sizeof item));
     store_chain_select(writer, false);
@@ -577,5 +664,7 @@ void node_state_delta_free(struct node_state_delta *delta)
         delta->first = g->next;
         free(g);
     }
+    free(delta->changes);
+    free(delta->list.files);
     free(delta);
 }

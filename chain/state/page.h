@@ -36,6 +36,11 @@ static inline uint32_t node_page_place(uint32_t level, uint32_t index)
     return 2u * (NODE_PAGE_WIDTH - width) + index % width;
 }
 
+static inline uint32_t node_page_count(uint32_t leaves)
+{
+    return leaves / NODE_PAGE_WIDTH + (leaves % NODE_PAGE_WIDTH != 0 ? 1u : 0u);
+}
+
 /* A page without leaves. */
 void node_page_blank(struct td_p2_digest nodes[NODE_PAGE_NODES], uint32_t tier);
 
@@ -44,6 +49,9 @@ void node_state_item_encode(uint8_t out[NODE_ITEM_STATE_BYTES], uint64_t height,
 /* Hashes the two top nodes of a row of tier 0, which has NODE_PAGE_HEAD_BYTES at least, to its node
  * of level 4. */
 void node_page_root(struct td_p2_digest *out, const uint8_t *row);
+
+/* Decodes a row of tier 0.  False: it does not have exactly `count` leaves. */
+bool node_page_leaves(struct node_leaf *out, struct td_bytes row, uint32_t count);
 
 /* Leaves first .. first + count - 1 from the database; `first` begins a page and the last leaf ends
  * one or the tree.  TD_E_CORRUPT, also for a missing page; TD_E_IO; TD_E_UNSUPPORTED: the pages are

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chain/state/state_internal.h"
+#include "chain/state/checkpoint_internal.h"
 
 #define SLICE 32u
 
@@ -230,6 +230,11 @@ static enum td_error port_nodes(void *self, uint32_t level, const uint32_t *inde
     struct node_state *s = self;
     struct node_page *pages[SLICE];
     enum td_error err = level < EXEC_TREE_DEPTH ? TD_OK : TD_E_NOTFOUND;
+    if (err == TD_OK && s->log != NULL && level >= NODE_PAGE_LEVELS) {
+        for (uint32_t i = 0; i < count; i++) /* only this thread changes them: no lock */
+            out[i] = *node_logged_node(s, level, indexes[i]);
+        return TD_OK;
+    }
     for (uint32_t at = 0; at < count && err == TD_OK; at += SLICE) {
         const uint32_t n = count - at < SLICE ? count - at : SLICE;
         node_cache_lock(s);

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "chain/state/state_internal.h"
+#include "chain/state/checkpoint_internal.h"
 
 #define WANTED_MIN 32u /* fewer are not worth a thread */
 #define SLICE 32u
@@ -157,6 +157,32 @@ static void read_page(const struct job *job, struct store_chain_reader *db, uint
     job->pages[i] = NULL;
 }
 
+static void announce_logged(const struct job *job, struct store_chain_reader *db, uint32_t i)
+{
+    (void)db;
+    node_page_log_announce(job->s->log->pages, (uint32_t)job->pages[i]->id);
+}
+
+static void read_logged(const struct job *job, struct store_chain_reader *db, uint32_t i)
+{
+    (void)db;
+    if (node_logged_read(job->s, job->pages[i]) == TD_OK)
+        return;
+    node_page_free(job->pages[i]);
+    job->pages[i] = NULL;
+}
+
+/* All are announced first, so that the disk has many reads to work on. */
+static void run_logged(struct job *job)
+{
+    job->read = announce_logged;
+    run(job);
+    job->read = read_logged;
+    job->next = 0;
+    run(job);
+    node_logged_check(job->s, job->pages, job->count);
+}
+
 /* Entries and their rows are allocated by this thread: a cache that is spread over the heaps of
  * several would leave each with free memory that the others cannot use. */
 static void list_missing(struct job *job, uint32_t tier, const uint32_t *indexes, uint32_t count)
@@ -184,13 +210,13 @@ void node_prefetch_pages(struct node_state *s, uint32_t first, const uint32_t *l
     if (count < WANTED_MIN || !open_reader(s, 0) ||
         (job.pages = calloc(count, TIERS * sizeof(struct node_page *))) == NULL)
         return;
-    for (uint32_t tier = first; tier < TIERS; tier++) {
+    for (uint32_t tier = first; tier < (s->log != NULL ? 1u : TIERS); tier++) {
         node_cache_lock(s);
         list_missing(&job, tier, leaves, count);
         (void)node_cache_unlock(s, TD_OK);
     }
     if (job.count > 0)
-        run(&job);
+        (s->log != NULL ? run_logged : run)(&job);
     for (uint32_t at = 0; at < job.count; at += SLICE) {
         node_cache_lock(s);
         for (uint32_t i = at; i < at + SLICE && i < job.count; i++)

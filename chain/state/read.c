@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chain/state/checkpoint_internal.h"
 #include "chain/state/leaf_kind.h"
-#include "chain/state/state_internal.h"
 
 static int by_place(const void *place, const void *entry)
 {
@@ -59,13 +59,16 @@ struct search {
     uint64_t least;
     /* For each list of keys that the database may lack: entries that are not tried yet. */
     uint32_t left[2];
+    bool defers; /* a page that must be read from the log ends the search with TD_E_BUSY */
 };
 
 /* TD_E_NOTFOUND: this leaf is not the one. */
 static enum td_error try_leaf(struct search *q, uint32_t index)
 {
-    const enum td_error err = node_state_leaf(q->s, q->leaf, q->when, index);
     q->index = index;
+    if (q->defers && node_cache_find(q->s, 0, index / NODE_PAGE_WIDTH) == NULL)
+        return TD_E_BUSY;
+    const enum td_error err = node_state_leaf(q->s, q->leaf, q->when, index);
     if (err != TD_OK)
         return err;
     return exec_key_cmp(&q->leaf->key, q->key) <= 0 && exec_key_cmp(q->key, &q->leaf->next) < 0
@@ -146,6 +149,19 @@ static enum td_error search_leaves(struct search *q)
     return err == TD_E_NOTFOUND ? TD_E_CORRUPT : err;
 }
 
+/* Tries the proposed leaf, if there is one, before the index. */
+static enum td_error search(struct search *q, uint32_t proposed)
+{
+    const enum td_error err = proposed < q->leaf_count ? try_leaf(q, proposed) : TD_E_NOTFOUND;
+    if (err != TD_E_NOTFOUND)
+        return err;
+    /* The index passes over about (leaves now / leaves then) later keys.  The cheaper of the two
+     * searches takes the square root of the number of leaves at most. */
+    q->least = 0;
+    return (uint64_t)q->leaf_count * q->leaf_count < q->s->leaf_count ? search_leaves(q)
+                                                                      : search_index(q);
+}
+
 enum td_error node_state_find(struct node_state *s, struct node_leaf *out, uint32_t *index,
                               const struct node_state_past *when, const struct td_p2_digest *key)
 {
@@ -153,16 +169,15 @@ enum td_error node_state_find(struct node_state *s, struct node_leaf *out, uint3
                        .when = when,
                        .key = key,
                        .leaf = out,
-                       .leaf_count = when == NULL ? s->leaf_count : when->head.leaf_count};
+                       .leaf_count = when == NULL ? s->leaf_count : when->head.leaf_count,
+                       .defers = s->log != NULL && when == NULL};
     struct node_hint *hint = node_cache_hint(s, key);
-    enum td_error err = TD_E_NOTFOUND;
-    if (hint->tag == key->e[3].v && hint->index < q.leaf_count)
-        err = try_leaf(&q, hint->index);
-    /* The index passes over about (leaves now / leaves then) later keys.  The cheaper of the two
-     * searches takes the square root of the number of leaves at most. */
-    if (err == TD_E_NOTFOUND)
-        err = (uint64_t)q.leaf_count * q.leaf_count < s->leaf_count ? search_leaves(&q)
-                                                                    : search_index(&q);
+    enum td_error err = search(&q, hint->tag == key->e[3].v ? hint->index : EXEC_TREE_NONE);
+    if (err == TD_E_BUSY && q.defers) { /* the first candidate is nearly always the one */
+        node_logged_fetch(s, q.index / NODE_PAGE_WIDTH);
+        q.defers = false;
+        err = search(&q, q.index);
+    }
     if (err == TD_OK && when == NULL)
         *hint = (struct node_hint){key->e[3].v, q.index};
     *index = q.index;
@@ -270,6 +285,10 @@ static enum td_error node_of(struct node_state *s, struct td_p2_digest *out,
         memcpy(out, bytes.ptr, sizeof *out);
     if (err != TD_E_NOTFOUND)
         return err;
+    if (s->log != NULL) {
+        *out = *node_logged_node(s, tier * NODE_PAGE_LEVELS, index);
+        return TD_OK;
+    }
     err = node_cache_page(s, &p, tier, index / NODE_PAGE_WIDTH, false);
     if (err == TD_OK)
         *out = p->nodes[index % NODE_PAGE_WIDTH];

@@ -4,13 +4,15 @@
 #include <string.h>
 
 #include "base/host/mem.h"
-#include "chain/state/state_internal.h"
+#include "chain/state/checkpoint_internal.h"
+#include "chain/state/view_internal.h"
 
 #define SCRATCH_BYTES ((size_t)EXEC_TREE_CODE_BYTES_MAX + 1u) /* address space */
 /* Keys of one run: 12 MiB, and opening reads two runs' leaves at most. */
 #define RUN_KEYS_MAX (UINT32_C(1) << 20)
 #define CACHE_BYTES_PER_RUN_KEY 256u
 #define AT_ONCE 64u
+#define LEAVES_AT_ONCE 4096u
 /* Prefetched pages take a quarter of the cache at most, so that they are there when they are used.
  */
 #define CACHE_BYTES_PER_WANTED 16384u
@@ -155,23 +157,22 @@ static enum td_error replay(struct node_state *s, const struct td_p2_digest *wan
 }
 
 /* The keys of the leaves `from` .. `end` - 1, sorted. */
-static enum td_error read_list(struct node_state *s, struct node_key_list *out, uint32_t from,
-                               uint32_t end)
+static enum td_error read_list(struct node_state *s, struct node_key_list *out,
+                               struct node_state_view *v, uint32_t from, uint32_t end)
 {
-    struct node_leaf leaves[NODE_PAGE_WIDTH];
-    if (!node_key_list_reserve(out, end - from))
-        return TD_E_NOMEM;
-    for (uint32_t at = from; at < end;) {
+    struct node_leaf *leaves = malloc(LEAVES_AT_ONCE * sizeof *leaves);
+    enum td_error err =
+        leaves != NULL && node_key_list_reserve(out, end - from) ? TD_OK : TD_E_NOMEM;
+    for (uint32_t at = from; at < end && err == TD_OK;) {
         const uint32_t first = at - at % NODE_PAGE_WIDTH, left = s->leaf_count - first;
-        const uint32_t count = left < NODE_PAGE_WIDTH ? left : NODE_PAGE_WIDTH;
-        const enum td_error err = node_pages_read(leaves, s->db, first, count);
-        if (err != TD_OK)
-            return err;
-        for (; at - first < count && at < end; at++)
+        const uint32_t count = left < LEAVES_AT_ONCE ? left : LEAVES_AT_ONCE;
+        err = node_state_view_leaves(v, leaves, first, count);
+        for (; at - first < count && at < end && err == TD_OK; at++)
             out->at[out->count++] = node_key_entry_of(&leaves[at - first].key, at);
     }
+    free(leaves);
     node_key_list_sort(out);
-    return TD_OK;
+    return err;
 }
 
 /* The run that the newest block left unfinished; an empty one if there is none. */
@@ -192,17 +193,17 @@ static enum td_error read_run(struct node_state *s, struct node_key_run *out)
 }
 
 /* The keys of the leaves that the table may lack. */
-static enum td_error read_keys(struct node_state *s)
+static enum td_error read_keys(struct node_state *s, struct node_state_view *v)
 {
     struct node_key_run run;
     enum td_error err = s->indexed == 0 && !s->off ? TD_E_CORRUPT : read_run(s, &run);
     if (err == TD_OK)
-        err = read_list(s, &s->draining, run.first, run.end);
+        err = read_list(s, &s->draining, v, run.first, run.end);
     if (err != TD_OK)
         return err;
     s->draining_end = run.end;
     s->drained = run.prefix == 0 ? 0 : node_key_list_rank(&s->draining, run.prefix - 1u);
-    return read_list(s, &s->filling, run.end, s->leaf_count);
+    return read_list(s, &s->filling, v, run.end, s->leaf_count);
 }
 
 /* ---- life */
@@ -216,21 +217,32 @@ static enum td_error load_empty(struct node_state *s)
     return TD_OK;
 }
 
-static enum td_error load(struct node_state *s, const struct exec_tree_head *head)
+static enum td_error load(struct node_state *s, const struct node_state_options *options,
+                          const struct exec_tree_head *head, struct store_error *error)
 {
+    struct node_state_view *v;
     store_chain_reader_select(s->db, s->off);
     if (s->off && head->leaf_count <= 1u)
         return load_empty(s);
-    enum td_error err = store_chain_read_begin(s->db);
+    enum td_error err = node_state_view_open(&v, s->db, error);
     if (err != TD_OK)
         return err;
+    const bool logged = v->listed.files.id != 0 && !s->off;
     s->leaf_count = head->leaf_count;
-    err = node_state_item_read(s->db, &s->height, &s->indexed);
-    s->durable = s->height;
+    if (logged)
+        err = node_state_view_load(v);
     if (err == TD_OK)
+        err = node_state_item_read(s->db, &s->height, &s->indexed);
+    s->durable = s->height;
+    if (err == TD_OK && !logged)
         err = replay(s, &head->root);
     if (err == TD_OK)
-        err = read_keys(s);
+        err = read_keys(s, v);
+    if (err == TD_OK && logged)
+        err = node_logged_open(s, v, options, &head->root, error);
+    if (v->why.text[0] != '\0')
+        *error = v->why;
+    node_state_view_close(v);
     store_chain_read_end(s->db);
     return err;
 }
@@ -252,6 +264,7 @@ enum td_error node_state_open(struct node_state **out, const struct node_state_o
     }
     if (s != NULL && node_cache_init(s, bytes) &&
         td_mem_arena_new(&s->scratch, SCRATCH_BYTES) == TD_OK) {
+        s->cache_bytes = bytes;
         s->history = options->history;
         s->off = options->off;
         s->run_keys = run_keys < RUN_KEYS_MAX ? (uint32_t)run_keys : RUN_KEYS_MAX;
@@ -263,7 +276,7 @@ enum td_error node_state_open(struct node_state **out, const struct node_state_o
     if (err == TD_OK)
         err = store_chain_reader_tune(s->db, READER_CACHE_KIB);
     if (err == TD_OK)
-        err = load(s, head);
+        err = load(s, options, head, error);
     if (err == TD_OK) {
         *out = s;
         return TD_OK;
@@ -288,6 +301,7 @@ void node_state_close(struct node_state *s)
 {
     if (s == NULL)
         return;
+    node_logged_close(s);
     store_chain_reader_close(s->db);
     for (uint32_t i = 0; i < NODE_PREFETCH_THREADS; i++)
         store_chain_reader_close(s->prefetch_db[i]);
@@ -347,7 +361,13 @@ enum td_error node_state_begin(struct node_state *s)
         turn_keys(s);
     }
     s->executing = true;
-    return node_cache_unlock(s, err);
+    err = node_cache_unlock(s, err);
+    return err == TD_OK && s->log != NULL ? node_checkpoint_turn(s) : err;
+}
+
+const char *node_state_why(const struct node_state *s)
+{
+    return s->log != NULL && s->log->failed != TD_OK ? s->log->why.text : "";
 }
 
 void node_state_end(struct node_state *s)

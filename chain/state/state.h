@@ -15,7 +15,7 @@
  * 4. The index only proposes a leaf.  The answer is the leaf with key <= wanted < next.
  * 5. Any thread may read, but not during apply: that is the caller's lock.  One thread at a time
  *    calls what is marked "executing".
- * 6. A converted database has its pages of leaves in the page log instead (checkpoint.h), and all
+ * 6. A converted database has its pages of leaves in the page log instead (page_file.h), and all
  *    nodes above them in memory.  A block then writes only the leaves that it changed.
  *
  * Errors of all that read: TD_E_CORRUPT, TD_E_IO, TD_E_NOMEM. */

@@ -13,9 +13,10 @@ struct node_page {
     uint64_t id;                  /* node_page_id */
     struct node_page *same_hash;  /* next in its bucket */
     struct node_page *younger;    /* next in the queue of eviction */
-    struct node_page *next_dirty; /* next in the queue of pages of nodes to be written */
+    struct node_page *next_dirty; /* next in the queue of pages to be written later */
     uint64_t kept_for;            /* stays until the database has this height */
     uint64_t dirty_since;         /* oldest block whose change is in no delta; 0: none */
+    uint64_t checkpoint;          /* stays until that many checkpoints are appended */
     uint8_t *bytes;               /* [len] the row of a page of leaves; a code, NULL until read */
     uint32_t len;
     uint32_t known; /* bit i: nodes[i] is filled */
@@ -94,6 +95,7 @@ struct node_state {
     struct td_arena scratch; /* one row */
     bool history, off;
     struct node_state *attached;
+    struct node_state_log *log; /* checkpoint_internal.h; NULL: the state is in rows */
     uint64_t height, durable; /* newest block; the newest that the database is known to have */
     uint32_t leaf_count;
     bool executing, reading; /* between begin and end; in a transaction */
@@ -104,7 +106,7 @@ struct node_state {
     struct node_page **buckets;
     uint32_t bucket_bits;
     struct node_page *oldest, *youngest;
-    size_t bytes, bytes_max;
+    size_t bytes, bytes_max, cache_bytes; /* of the entries; their bound; the option */
     struct node_name *names;
     struct node_hint *hints;
     uint32_t name_bits, hint_bits;
@@ -140,6 +142,12 @@ static inline uint64_t node_page_id(uint32_t tier, uint32_t number)
 }
 
 /* ---- cache.c.  Entries stay valid from lock to unlock, which is when the cache is trimmed. */
+
+/* The part of the cache that is for entries. */
+static inline size_t node_cache_room(size_t cache_bytes)
+{
+    return cache_bytes - cache_bytes / 8u;
+}
 
 bool node_cache_init(struct node_state *s, size_t cache_bytes);
 void node_cache_free(struct node_state *s);
@@ -193,7 +201,7 @@ void node_prefetch_pages(struct node_state *s, uint32_t first, const uint32_t *l
 
 TD_MUST_CHECK enum td_error node_state_leaf(struct node_state *s, struct node_leaf *out,
                                             const struct node_state_past *when, uint32_t index);
-/* The leaf with the greatest key <= *key. */
+/* The leaf with the greatest key <= *key.  It may give up the lock while it reads the page log. */
 TD_MUST_CHECK enum td_error node_state_find(struct node_state *s, struct node_leaf *out,
                                             uint32_t *index, const struct node_state_past *when,
                                             const struct td_p2_digest *key);

@@ -1,0 +1,39 @@
+/* The change rows of a converted database: in `redo`, what each block since the list has written.
+ *
+ *     row = height of the state before it 8 | for each leaf: its number 4, the leaf (leaf.h)
+ *
+ * Numbers are little-endian.  Every block that writes the state has a row, so a missing one breaks
+ * the chain of heights. */
+#pragma once
+
+#include "chain/state/page.h"
+
+#define NODE_CHANGE_ROW_HEAD_BYTES sizeof(uint64_t)
+#define NODE_CHANGE_BYTES_MAX (sizeof(uint32_t) + NODE_LEAF_BYTES_MAX)
+
+struct node_change {
+    uint32_t index, len;
+    size_t at; /* of the leaf in `bytes` */
+};
+
+/* The rows in memory.  It begins zeroed, but for the list's height. */
+struct node_change_rows {
+    uint64_t height; /* of the last row */
+    uint64_t rows, changes;
+    struct node_change *leaves; /* [count]; once sorted, the newest of each leaf by number */
+    size_t count, count_max;
+    uint8_t *bytes;
+    size_t len, cap;
+};
+
+/* Adds the next row.  TD_E_CORRUPT: it is malformed, or does not follow the last.  TD_E_NOMEM. */
+TD_MUST_CHECK enum td_error node_change_rows_add(struct node_change_rows *c, uint64_t height,
+                                                 struct td_bytes row);
+/* Is called once, after the last row. */
+void node_change_rows_sort(struct node_change_rows *c);
+void node_change_rows_free(struct node_change_rows *c);
+
+/* Lays the changes over *page, which is empty if the page is new.  If there are any, it becomes a
+ * view of `room` with its nodes hashed again.  False: they do not make a page together. */
+bool node_change_rows_apply(const struct node_change_rows *c, struct td_bytes *page,
+                            uint8_t room[NODE_PAGE_BYTES_MAX], uint32_t number);

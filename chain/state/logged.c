@@ -1,0 +1,199 @@
+/* The state of a converted database: opening it, its upper nodes, and reading its pages. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "chain/state/checkpoint_internal.h"
+#include "chain/state/view_internal.h"
+
+/* They bound what opening reads and hashes again. */
+#define CHANGES_MAX (UINT64_C(1) << 18)
+#define BLOCKS_MAX 4096u
+#define BYTES_PER_PAGE (2u * sizeof(struct td_p2_digest) + sizeof(struct node_page_place))
+#define AT_ONCE 32u
+
+/* ---- the upper nodes */
+
+/* Room that is never written takes no memory. */
+static bool grow(struct node_state_log *l, uint32_t pages)
+{
+    const uint32_t most = pages + pages / 4u;
+    for (uint32_t level = NODE_PAGE_LEVELS; level < EXEC_TREE_DEPTH; level++) {
+        const size_t count = ((size_t)most >> (level - NODE_PAGE_LEVELS)) + 1u;
+        struct td_p2_digest *nodes = realloc(l->nodes[level], count * sizeof *nodes);
+        if (nodes == NULL)
+            return false;
+        l->nodes[level] = nodes;
+    }
+    l->pages_max = most;
+    return true;
+}
+
+bool node_logged_reserve(struct node_state *s, uint32_t leaf_count)
+{
+    struct node_state_log *l = s->log;
+    const uint32_t pages = node_page_count(leaf_count);
+    const size_t bytes = pages * BYTES_PER_PAGE, half = s->cache_bytes / 2u;
+    s->bytes_max = node_cache_room(s->cache_bytes) - (bytes < half ? bytes : half);
+    return pages <= l->pages_max || grow(l, pages);
+}
+
+static void hash_nodes(struct node_state *s, struct td_p2_digest *root)
+{
+    struct td_p2_digest **nodes = s->log->nodes;
+    size_t count = node_page_count(s->leaf_count);
+    for (uint32_t level = NODE_PAGE_LEVELS; level < EXEC_TREE_DEPTH; level++)
+        count = node_tree_fold(level + 1u < EXEC_TREE_DEPTH ? nodes[level + 1u] : root,
+                               nodes[level], count, level);
+}
+
+/* ---- pages */
+
+void node_logged_dirty(struct node_state *s, struct node_page *p, uint64_t height)
+{
+    s->log->dirty_bytes += p->dirty_since == 0 ? sizeof *p + p->len : 0;
+    node_cache_dirty(s, p, height);
+}
+
+enum td_error node_logged_read(const struct node_state *s, struct node_page *p)
+{
+    uint8_t room[NODE_PAGE_RECORD_BYTES_MAX];
+    struct td_bytes row;
+    struct store_error why;
+    const enum td_error err = node_page_log_read(s->log->pages, &row, room, (uint32_t)p->id, &why);
+    return err == TD_OK ? node_page_fill(p, row) : err;
+}
+
+void node_logged_check(const struct node_state *s, struct node_page **pages, uint32_t count)
+{
+    const struct td_p2_digest *roots = s->log->nodes[NODE_PAGE_LEVELS];
+    struct td_p2_digest tops[2u * AT_ONCE];
+    struct node_page **owners[AT_ONCE];
+    for (uint32_t at = 0; at < count;) {
+        size_t n = 0;
+        for (; at < count && n < AT_ONCE; at++) {
+            if (pages[at] == NULL)
+                continue;
+            __builtin_prefetch(&roots[pages[at]->id]);
+            memcpy(&tops[2u * n], &pages[at]->nodes[NODE_PAGE_NODES - 2u], 2u * sizeof *tops);
+            owners[n++] = &pages[at];
+        }
+        (void)node_tree_fold(tops, tops, 2u * n, NODE_PAGE_LEVELS - 1u);
+        for (size_t i = 0; i < n; i++) {
+            if (td_p2_digest_eq(&tops[i], &roots[(*owners[i])->id]))
+                continue;
+            node_page_free(*owners[i]);
+            *owners[i] = NULL;
+        }
+    }
+}
+
+/* A page that has changed meanwhile fails the check like a damaged one.  The caller then finds it
+ * in the cache, or reads it again under the lock. */
+void node_logged_fetch(struct node_state *s, uint32_t number)
+{
+    struct td_p2_digest root;
+    (void)node_cache_unlock(s, TD_OK);
+    struct node_page *p = node_page_new(0, number);
+    const bool read = p != NULL && node_logged_read(s, p) == TD_OK;
+    if (read)
+        node_page_root(&root, p->bytes);
+    node_cache_lock(s);
+    if (read && td_p2_digest_eq(&root, node_logged_node(s, NODE_PAGE_LEVELS, number)))
+        node_cache_adopt(s, p);
+    else if (p != NULL)
+        node_page_free(p);
+}
+
+/* ---- life.  Nobody else has the state yet. */
+
+/* The pages that have change rows, which go into the cache as changed. */
+static enum td_error read_changed(struct node_state *s, struct node_state_view *v)
+{
+    const struct node_change_rows *c = &v->changes;
+    for (size_t i = 0; i < c->count; i++)
+        if (i == 0 ||
+            c->leaves[i - 1u].index / NODE_PAGE_WIDTH != c->leaves[i].index / NODE_PAGE_WIDTH)
+            node_page_log_announce(v->log, c->leaves[i].index / NODE_PAGE_WIDTH);
+    for (size_t i = 0; i < c->count; i++) {
+        const uint32_t number = c->leaves[i].index / NODE_PAGE_WIDTH;
+        struct td_bytes row;
+        if (c->leaves[i].index >= s->leaf_count)
+            return TD_E_CORRUPT;
+        if (i > 0 && c->leaves[i - 1u].index / NODE_PAGE_WIDTH == number)
+            continue;
+        struct node_page *p = node_page_new(0, number);
+        if (p == NULL)
+            return TD_E_NOMEM;
+        enum td_error err = node_state_view_page(v, &row, number);
+        if (err != TD_OK || (err = node_page_fill(p, row)) != TD_OK) {
+            node_page_free(p);
+            return err;
+        }
+        node_logged_dirty(s, p, s->height);
+        node_cache_adopt(s, p);
+    }
+    return TD_OK;
+}
+
+/* Takes the roots of the listed pages, and adds those of the changed ones. */
+static enum td_error take_roots(struct node_state *s, struct node_state_view *v)
+{
+    struct node_state_log *l = s->log;
+    uint32_t pages = v->listed.list.pages;
+    l->nodes[NODE_PAGE_LEVELS] = v->roots;
+    v->roots = NULL;
+    if (!node_logged_reserve(s, s->leaf_count))
+        return TD_E_NOMEM;
+    for (const struct node_page *p = s->first_dirty; p != NULL; p = p->next_dirty) {
+        node_page_root(&l->nodes[NODE_PAGE_LEVELS][p->id], p->bytes);
+        pages += p->id == pages ? 1u : 0u;
+    }
+    return pages == node_page_count(s->leaf_count) ? TD_OK : TD_E_CORRUPT;
+}
+
+enum td_error node_logged_open(struct node_state *s, struct node_state_view *v,
+                               const struct node_state_options *options,
+                               const struct td_p2_digest *root, struct store_error *error)
+{
+    struct td_p2_digest found;
+    struct node_state_log *l = s->log = calloc(1, sizeof *l);
+    if (l == NULL)
+        return TD_E_NOMEM;
+    l->opened_height = s->height;
+    l->blocks = v->changes.rows;
+    l->changes = v->changes.changes;
+    l->blocks_max = BLOCKS_MAX;
+    l->changes_max = CHANGES_MAX;
+    enum td_error err = read_changed(s, v);
+    if (err == TD_OK)
+        err = take_roots(s, v);
+    l->pages = v->log;
+    l->pages->disk = options->disk;
+    v->log = NULL;
+    if (err == TD_OK) {
+        hash_nodes(s, &found);
+        err = td_p2_digest_eq(&found, root) ? TD_OK : TD_E_CORRUPT;
+    }
+    if (err == TD_E_CORRUPT)
+        (void)snprintf(error->text, sizeof error->text,
+                       "the page log does not have the root of block %llu.\n"
+                       "See docs/operate/troubleshooting.md, \"Damaged database\".",
+                       (unsigned long long)s->height);
+    return err;
+}
+
+void node_logged_close(struct node_state *s)
+{
+    struct node_state_log *l = s->log;
+    if (l == NULL)
+        return;
+    atomic_store(&l->pages->stop, true);
+    node_checkpoint_wait(s);
+    node_page_log_free(l->pages);
+    node_page_batch_free(&l->batch);
+    for (uint32_t level = NODE_PAGE_LEVELS; level < EXEC_TREE_DEPTH; level++)
+        free(l->nodes[level]);
+    free(l->ready.files);
+    free(l);
+}
