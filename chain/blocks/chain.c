@@ -152,8 +152,9 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
                                 struct store_chain *writer, struct store_chain_reader *reader,
                                 struct store_error *error)
 {
-    const struct node_state_options state = {
-        .cache_bytes = options->cache_bytes, .history = options->keep_history, .disk = options->disk};
+    const struct node_state_options state = {.cache_bytes = options->cache_bytes,
+                                             .history = options->keep_history,
+                                             .disk = options->disk};
     struct node_chain_point at;
     enum td_error err = read_point(&at, reader);
     if (err == TD_E_NOTFOUND && writer == NULL)

@@ -85,8 +85,8 @@ static void trim(struct node_state *s)
 {
     for (uint32_t skips = 0; s->bytes > s->bytes_max && s->oldest != NULL && skips < TRIM_SKIPS;) {
         struct node_page *p = s->oldest;
-        const bool held = p->dirty_since != 0 || p->kept_for > s->durable ||
- p->checkpoint > s->stats.checkpoints;
+        const bool held =
+            p->dirty_since != 0 || p->kept_for > s->durable || p->checkpoint > s->stats.checkpoints;
         s->oldest = p->younger;
         if (held || p->used) {
             skips += held ? 1u : 0u;

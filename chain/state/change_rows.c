@@ -124,7 +124,8 @@ bool node_change_rows_apply(const struct node_change_rows *c, struct td_bytes *p
     for (; count < NODE_PAGE_WIDTH && (at < page->len || is_in(c, next, number)); count++) {
         struct td_bytes leaf = td_bytes_of(NULL, 0);
         if (at < page->len) {
-            leaf = td_bytes_of(page->ptr + at, node_leaf_read(NULL, page->ptr + at, page->len - at));
+            leaf =
+                td_bytes_of(page->ptr + at, node_leaf_read(NULL, page->ptr + at, page->len - at));
             at += leaf.len;
         }
         if (is_in(c, next, number) && c->leaves[next].index % NODE_PAGE_WIDTH == count) {

@@ -12,6 +12,7 @@
 
 #include "chain/state/page_log_internal.h"
 #include "chain/state/state_internal.h"
+#include "chain/state/view.h"
 
 struct node_state_log {
     struct node_page_log *pages;

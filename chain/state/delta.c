@@ -375,8 +375,9 @@ static enum td_error make_room(struct node_state *s, struct node_state_delta *d)
         d->changes_len = NODE_CHANGE_ROW_HEAD_BYTES;
     }
     node_cache_lock(s);
-    const bool room = d->rows != NULL && (s->log == NULL || node_logged_reserve(s, u->now.leaf_count)) && node_key_list_reserve(&d->inserted, inserts) &&
-                      node_key_list_reserve(&s->filling, inserts);
+    const bool room =
+        d->rows != NULL && (s->log == NULL || node_logged_reserve(s, u->now.leaf_count)) &&
+        node_key_list_reserve(&d->inserted, inserts) && node_key_list_reserve(&s->filling, inserts);
     return node_cache_unlock(s, room ? TD_OK : TD_E_NOMEM);
 }
 
@@ -641,7 +642,8 @@ void node_state_delta_put(const struct node_state_delta *delta, struct store_cha
         }
     }
     if (delta->changes != NULL)
-        store_chain_put_redo(writer, delta->height, td_bytes_of(delta->changes, delta->changes_len));
+        store_chain_put_redo(writer, delta->height,
+                             td_bytes_of(delta->changes, delta->changes_len));
     if (delta->list.count > 0)
         store_chain_put_list(writer, &delta->list);
     node_state_item_encode(item, delta->height, delta->indexed);

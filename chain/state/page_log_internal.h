@@ -44,8 +44,8 @@ struct node_page_log {
 
     /* The appending thread's. */
     uint64_t live_bytes;
-    uint32_t file_bytes_min; /* tests make it small */
-    uint32_t last;           /* slot of the open file, unless there are no slots */
+    uint32_t file_bytes_min;           /* tests make it small */
+    uint32_t last;                     /* slot of the open file, unless there are no slots */
     struct node_page_entry *directory; /* of the open file */
     uint32_t directory_max;
     int out; /* the open file for writing, or -1 */

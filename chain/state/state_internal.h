@@ -96,7 +96,7 @@ struct node_state {
     bool history, off;
     struct node_state *attached;
     struct node_state_log *log; /* checkpoint_internal.h; NULL: the state is in rows */
-    uint64_t height, durable; /* newest block; the newest that the database is known to have */
+    uint64_t height, durable;   /* newest block; the newest that the database is known to have */
     uint32_t leaf_count;
     bool executing, reading; /* between begin and end; in a transaction */
     uint32_t reads;          /* of that transaction */

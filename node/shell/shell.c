@@ -367,6 +367,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
     struct node_chain_options chain = chain_options(s);
     chain.progress = tell_migration;
     chain.progress_ctx = &migration;
+    chain.disk = shell_disk_waiter(s);
     if (err == TD_OK)
         err = node_chain_open(&s->chain, &chain, s->database, s->reader, &error);
     if (err != TD_OK)

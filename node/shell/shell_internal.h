@@ -553,9 +553,12 @@ void shell_disk_queued(struct node_shell *s);
 bool shell_disk_has_room(const struct node_shell *s);
 #define SHELL_WAITS_WRITER 1u
 #define SHELL_WAITS_SIGNER 2u
+#define SHELL_WAITS_PAGES 4u
 /* Writer or signer thread: wait before another try; false: the node stops instead. */
 bool shell_disk_wait(struct node_shell *s, uint32_t who);
 void shell_disk_written(struct node_shell *s, uint32_t who);
+/* Both, for the thread of the page log. */
+struct node_disk_waiter shell_disk_waiter(struct node_shell *s);
 
 /* ---- restore.c */
 bool shell_restore(struct node_shell *s, struct node_shell_error *error);

@@ -91,3 +91,18 @@ void shell_disk_written(struct node_shell *s, uint32_t who)
         TD_LOG(s->o.log, TD_LOG_INFO, "storage", "the disk has space again",
                TD_LOG_STR("database", s->o.database_path));
 }
+
+static bool pages_wait(void *s)
+{
+    return shell_disk_wait(s, SHELL_WAITS_PAGES);
+}
+
+static void pages_written(void *s)
+{
+    shell_disk_written(s, SHELL_WAITS_PAGES);
+}
+
+struct node_disk_waiter shell_disk_waiter(struct node_shell *s)
+{
+    return (struct node_disk_waiter){pages_wait, pages_written, s};
+}
