@@ -1,6 +1,6 @@
 chain_fixtures_deps = [chain_blocks]
 chain_fixtures = declare_dependency(dependencies: chain_fixtures_deps, link_with: static_library('chain_fixtures',
-  'chain_bed.c', 'genesis_of.c',
+  'chain_bed.c', 'genesis_of.c', 'to_log.c',
   dependencies: [chain_fixtures_deps, criterion]))
 
 envelope_vectors = declare_dependency(
@@ -31,6 +31,11 @@ foreach name, row : {
       c_args: chain_args),
     suite: [row[2], 'chain'], timeout: row[3], env: test_env, depends: chain_images)
 endforeach
+# TD_CUTS=10000 makes a campaign of its power cuts.
+test('chain-page-log',
+  executable('test_chain_page_log', 'test_page_log.c', 'test_page_log_crash.c', 'log_bed.c', '../storage/fault_vfs.c',
+    dependencies: [chain_fixtures, criterion]),
+  suite: ['faults', 'chain'], timeout: 600, env: test_env)
 test('chain-store',
   executable('test_chain_store', 'test_chain_store.c', '../storage/fault_vfs.c',
     dependencies: [chain_fixtures, criterion]),

@@ -1,12 +1,18 @@
+#define _POSIX_C_SOURCE 200809L
 #include "tests/storage/fault_vfs.h"
 
+#include <errno.h>
 #include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
+#include "storage/files_internal.h"
 
-#define FILES_MAX 8u
+#define FILES_MAX 64u
+#define DESCRIPTORS_MAX 1024
 #define NAME_MAX_BYTES 128u
 #define PENDING_MAX 4096u
 #define SHM_REGIONS_MAX 8u
@@ -33,6 +39,7 @@ struct shm {
 struct node {
     char name[NAME_MAX_BYTES];
     bool exists, durable_name;
+    bool real; /* a file of storage/files.h, which has the live bytes */
     struct bytes live, durable;
     struct change *pending;
     size_t pending_count;
@@ -50,6 +57,7 @@ struct handle {
 
 static struct {
     struct node files[FILES_MAX];
+    struct node *by_fd[DESCRIPTORS_MAX];
     enum fault_kind kind;
     uint64_t at, count;
     bool stopped;
@@ -149,6 +157,8 @@ static struct node *create(const char *name)
         TD_ASSERT(strlen(name) < sizeof n->name);
         memcpy(n->name, name, strlen(name) + 1u);
         n->exists = true;
+        n->real = false;
+        forget_pending(n);
         n->live.len = 0;
         n->durable.len = 0;
         return n;
@@ -209,7 +219,9 @@ static int file_sync(sqlite3_file *f, int flags)
     if (rc != SQLITE_OK)
         return rc;
     copy(&n->durable, &n->live);
-    n->durable_name = n->exists;
+    for (struct node *any = disk.files; any < disk.files + FILES_MAX && n->exists; any++)
+        if (strcmp(any->name, n->name) == 0) /* a deleted one of this name is now gone for good */
+            any->durable_name = any == n;
     forget_pending(n);
     return SQLITE_OK;
 }
@@ -434,17 +446,124 @@ static sqlite3_vfs VFS = {.iVersion = 1,
                           .xSleep = vfs_sleep,
                           .xCurrentTime = vfs_time};
 
+/* ---- real files */
+
+static struct store_file_system system_calls;
+
+/* As `operation`, with errno.  A full disk does not fail what needs no space. */
+static bool may_call(bool needs_space, bool *tear)
+{
+    const int rc = operation(SQLITE_IOERR, tear);
+    errno = rc == SQLITE_FULL ? ENOSPC : EIO;
+    return rc == SQLITE_OK || (rc == SQLITE_FULL && !needs_space);
+}
+
+/* A file that was made by other means is durable. */
+static struct node *find_real(const char *path)
+{
+    size_t len;
+    uint8_t *bytes = find(path) == NULL ? td_file_read(path, SIZE_MAX / 2u, &len) : NULL;
+    if (bytes != NULL) {
+        fault_vfs_add(path, bytes, len);
+        find(path)->real = true;
+        free(bytes);
+    }
+    return find(path);
+}
+
+static int real_open(const char *path, bool empty)
+{
+    bool tear;
+    struct node *n = find_real(path);
+    const int fd = !empty || may_call(true, &tear) ? system_calls.open(path, empty) : -1;
+    if (fd >= 0 && empty) {
+        if (n != NULL)
+            n->exists = false;
+        n = create(path);
+        n->real = true;
+    }
+    TD_ASSERT(fd < DESCRIPTORS_MAX);
+    if (fd >= 0)
+        disk.by_fd[fd] = n;
+    return fd;
+}
+
+static int real_write(int fd, struct td_bytes bytes, uint64_t offset)
+{
+    bool tear;
+    const bool whole = may_call(true, &tear);
+    const int error = errno;
+    if (!whole)
+        bytes.len = tear || error == ENOSPC ? bytes.len / 2u : 0;
+    if (bytes.len > 0) {
+        change(disk.by_fd[fd], false, offset, bytes.ptr, bytes.len);
+        TD_ASSERT(system_calls.write(fd, bytes, offset) == 0);
+    }
+    errno = error;
+    return whole ? 0 : -1;
+}
+
+static int real_sync(int fd)
+{
+    bool tear;
+    if (!may_call(false, &tear))
+        return -1;
+    copy(&disk.by_fd[fd]->durable, &disk.by_fd[fd]->live);
+    forget_pending(disk.by_fd[fd]);
+    return 0;
+}
+
+static int real_sync_folder(const char *folder)
+{
+    bool tear;
+    if (!may_call(false, &tear))
+        return -1;
+    for (struct node *n = disk.files; n < disk.files + FILES_MAX; n++)
+        if (n->real && strncmp(n->name, folder, strlen(folder)) == 0)
+            n->durable_name = n->exists;
+    return 0;
+}
+
+static int real_remove(const char *path)
+{
+    bool tear;
+    struct node *n = find_real(path);
+    if (!may_call(false, &tear))
+        return -1;
+    if (n != NULL)
+        n->exists = false;
+    return system_calls.remove(path);
+}
+
+/* After a power loss. */
+static void rewrite_real(struct node *n)
+{
+    const int fd = system_calls.open(n->name, true);
+    if (fd < 0 && errno == ENOENT) { /* its folder is gone */
+        n->exists = n->durable_name = false;
+        return;
+    }
+    TD_ASSERT(fd >= 0 && system_calls.write(fd, td_bytes_of(n->live.at, n->live.len), 0) == 0 &&
+              close(fd) == 0);
+}
+
 /* ---- for tests */
 
 void fault_vfs_install(void)
 {
     TD_ASSERT(sqlite3_vfs_register(&VFS, 1) == SQLITE_OK);
+    if (system_calls.open == NULL)
+        system_calls = store_file_system;
+    store_file_system =
+        (struct store_file_system){real_open, real_write, real_sync, real_sync_folder, real_remove};
 }
 
 void fault_vfs_reset(void)
 {
     for (size_t i = 0; i < FILES_MAX; i++) {
         struct node *n = &disk.files[i];
+        if (n->real && n->exists)
+            (void)unlink(n->name);
         forget_pending(n);
         free(n->pending);
         free(n->live.at);
@@ -501,6 +620,10 @@ void fault_vfs_power_loss(uint64_t seed)
     for (size_t i = 0; i < FILES_MAX; i++) {
         struct node *n = &disk.files[i];
         bool name_kept = n->durable_name || (n->exists && draw(&seed) % 2u == 0);
+        if (n->real && n->exists)
+            (void)unlink(n->name);
+        if (n->real && !n->exists && n->durable_name)
+            name_kept = draw(&seed) % 2u == 0;
         uint64_t keep = seed == 0 ? 0 : draw(&seed) % 4u; /* of four: none, some, most, all */
         for (size_t k = 0; k < n->pending_count; k++) {
             const struct change *c = &n->pending[k];
@@ -513,6 +636,12 @@ void fault_vfs_power_loss(uint64_t seed)
         n->exists = name_kept;
         n->durable_name = name_kept;
         copy(&n->live, &n->durable);
+    }
+    for (struct node *n = disk.files; n < disk.files + FILES_MAX; n++) {
+        if (n->exists && find(n->name) != n) /* of a file and its replacement, one is left */
+            n->exists = n->durable_name = false;
+        if (n->real && n->exists)
+            rewrite_real(n);
     }
     fault_vfs_restart();
 }

@@ -7,7 +7,10 @@
  * 1. Registered as SQLite's default: the code under test opens files as always.
  * 2. A file's name is durable once the file was synced (SQLite syncs the folder with a new log's
  * first sync); a deletion is durable at once where SQLite asks for it, else it may be undone.
- * 3. Operations that change something are counted from 1: create, write, truncate, sync, delete. */
+ * 3. Operations that change something are counted from 1: create, write, truncate, sync, delete.
+ * 4. It covers the files of storage/files.h too.  They are real, so that they can be read, and a
+ *    power loss rewrites them.  Only a sync of their folder makes creations and deletions durable;
+ *    until then the seed keeps or undoes each.  One thread at a time may use all this. */
 #pragma once
 
 #include <stdbool.h>

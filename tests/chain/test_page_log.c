@@ -1,0 +1,427 @@
+/* The page log's files: cleaning, views, and damage.  test_chain_state.c compares its results. */
+#define _POSIX_C_SOURCE 200809L
+#include <criterion/criterion.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/host/file.h"
+#include "chain/state/change_rows.h"
+#include "storage/files_internal.h"
+#include "storage/legacy/raised.h"
+#include "tests/chain/log_bed.h"
+
+static struct store_files files;
+static struct store_list list;
+
+static void set_up(void)
+{
+    log_bed_init(LOG_BED_BLOCKS);
+    log_bed_convert();
+    lb.sequential = true;
+    cr_assert_eq(log_bed_open(), TD_OK, "%s", lb.error.text);
+    cr_assert_eq(store_chain_files(lb.reader, &files), TD_OK);
+}
+
+static void tear_down(void)
+{
+    free(list.files);
+    log_bed_free();
+}
+
+TestSuite(page_files, .init = set_up, .fini = tear_down);
+
+static void read_list(void)
+{
+    free(list.files);
+    cr_assert_eq(store_chain_list(lb.reader, &list), TD_OK);
+}
+
+static const char *path_of(uint64_t number)
+{
+    static char path[STORE_FILES_PATH_BYTES];
+    store_files_path(&files, path, number);
+    return path;
+}
+
+struct contents {
+    uint64_t count, bytes;
+};
+
+static void add_entry(void *ctx, const struct store_files_entry *e)
+{
+    struct contents *c = ctx;
+    c->count++;
+    c->bytes += e->bytes;
+}
+
+static struct contents contents(void)
+{
+    struct contents c = {0, 0};
+    store_files_each(&files, add_entry, &c);
+    return c;
+}
+
+static int64_t sql(const char *text)
+{
+    sqlite3 *db;
+    sqlite3_stmt *q;
+    cr_assert(sqlite3_open(lb.path, &db) == SQLITE_OK &&
+              sqlite3_prepare_v2(db, text, -1, &q, NULL) == SQLITE_OK);
+    const int rc = sqlite3_step(q);
+    cr_assert(rc == SQLITE_ROW || rc == SQLITE_DONE);
+    const int64_t number = rc == SQLITE_ROW ? sqlite3_column_int64(q, 0) : 0;
+    cr_assert(sqlite3_finalize(q) == SQLITE_OK && sqlite3_close(db) == SQLITE_OK);
+    return number;
+}
+
+static void reopen(void)
+{
+    log_bed_close();
+    cr_assert_eq(log_bed_open(), TD_OK, "%s", lb.error.text);
+}
+
+/* ---- a whole log */
+
+Test(page_files, cleaning_bounds_the_files_and_spares_those_of_others)
+{
+    char foreign[STORE_FILES_PATH_BYTES];
+    struct store_files other = files;
+    other.id ^= 1u;
+    store_files_path(&other, foreign, 1);
+    cr_assert_eq(td_file_replace(foreign, 0600, NULL, 0), 0);
+    for (uint64_t height = 10; height <= LOG_BED_BLOCKS; height += 10u) {
+        uint64_t closed = 0;
+        log_bed_run(height);
+        read_list();
+        for (uint32_t i = 0; i + 1u < list.count; i++)
+            closed += list.files[i].bytes;
+        cr_assert_leq(closed, 2u * lb.state->log->pages->live_bytes);
+        cr_assert_eq(contents().count, list.count + 1u);
+        cr_assert_eq(sql("SELECT count(*) FROM redo"), (int64_t)(height - list.height));
+        reopen();
+        cr_assert_eq(log_bed_read_accounts(), TD_OK);
+    }
+    cr_expect_gt(list.files[list.count - 1u].number, 50);
+    cr_expect_eq(access(foreign, F_OK), 0);
+}
+
+/* As a growing state leaves them: full of live pages, and small beside the newer ones. */
+Test(page_files, too_many_small_files_are_joined)
+{
+    uint8_t page[NODE_PAGE_HEAD_BYTES + NODE_PAGE_WIDTH * NODE_LEAF_BYTES_MIN] = {0};
+    struct node_page_batch batch = {.bytes = NULL};
+    struct store_listed listed = {.files = files};
+    cr_assert_eq(store_files_create(&listed.files, &lb.error), TD_OK);
+    struct node_page_log *l = node_page_log_new(&listed);
+    l->file_bytes_min = 1;
+    for (uint32_t i = 0; i < 1000u; i++) {
+        batch.len = batch.count = 0;
+        cr_assert(
+            node_page_batch_add(&batch, i, td_bytes_of(page, sizeof page), exec_tree_empty(4)));
+        node_page_batch_seal(&batch);
+        cr_assert(node_page_log_grow(l, i + 1u, &lb.error) == TD_OK &&
+                  node_page_log_append(l, &batch, &lb.error) == TD_OK);
+    }
+    cr_assert_gt(l->slots, 100);
+    cr_assert(node_page_log_clean(l, &lb.error) == TD_OK &&
+              node_page_log_sync(l, &list, &lb.error) == TD_OK);
+    cr_expect_leq(list.count, 97);
+    node_page_batch_free(&batch);
+    node_page_log_free(l);
+}
+
+Test(page_files, a_checkpoint_is_due_after_so_many_blocks_or_changes)
+{
+    log_bed_run(20);
+    lb.state->cache_bytes = SIZE_MAX / 2u;
+    lb.state->log->blocks_max = 8;
+    const uint64_t before = lb.state->stats.checkpoints;
+    log_bed_run(52);
+    cr_expect_eq(lb.state->stats.checkpoints, before + 4u);
+    lb.state->log->blocks_max = UINT64_MAX;
+    log_bed_run(80);
+    cr_expect_eq(lb.state->stats.checkpoints, before + 4u);
+    reopen(); /* which counts the rows that there are */
+    lb.state->cache_bytes = SIZE_MAX / 2u;
+    lb.state->log->changes_max = 50;
+    cr_assert(log_bed_execute() == TD_OK && log_bed_execute() == TD_OK);
+    cr_expect_eq(lb.state->stats.checkpoints, 0, "nothing of this process is committed yet");
+    cr_assert(log_bed_commit() == TD_OK && log_bed_execute() == TD_OK);
+    cr_expect_eq(lb.state->stats.checkpoints, 1);
+}
+
+Test(page_files, the_raise_survives_both_conversions)
+{
+    for (uint32_t version = STORE_CHAIN_VERSION; version <= STORE_CHAIN_VERSION_RAISED; version++) {
+        for (uint32_t round = 0; round < 2u; round++) {
+            cr_assert_eq(store_chain_begin(lb.writer), TD_OK);
+            if (version == STORE_CHAIN_VERSION_RAISED && round == 0)
+                store_chain_mark_raised(lb.writer);
+            cr_assert_eq(store_chain_commit(lb.writer, &lb.error), TD_OK);
+            cr_expect_eq(sql("PRAGMA user_version"), STORE_CHAIN_VERSION_LOG);
+            cr_assert_eq(store_chain_begin(lb.writer), TD_OK);
+            store_chain_mark_rows(lb.writer);
+            cr_assert_eq(store_chain_commit(lb.writer, &lb.error), TD_OK);
+            cr_expect_eq(sql("PRAGMA user_version"), version);
+            cr_expect_eq(sql("SELECT count(*) FROM meta"), 1);
+            cr_assert_eq(store_chain_begin(lb.writer), TD_OK);
+            store_chain_mark_converted(lb.writer, &files);
+            cr_assert_eq(store_chain_commit(lb.writer, &lb.error), TD_OK);
+        }
+    }
+}
+
+/* ---- views and readers */
+
+Test(page_files, a_view_keeps_its_state_while_its_files_are_deleted)
+{
+    struct node_state_view *early, *late;
+    struct store_chain_reader *r;
+    struct node_leaf leaf;
+    log_bed_run(22);
+    read_list();
+    cr_expect_eq(node_pages_read(&leaf, lb.reader, 0, 1), TD_E_UNSUPPORTED);
+    cr_assert_eq(store_chain_reader_another(&r, lb.reader, &lb.error), TD_OK);
+    cr_assert_eq(node_state_view_open(&early, r, &lb.error), TD_OK);
+    log_bed_run(60);
+    cr_assert_neq(access(path_of(list.files[0].number), F_OK), 0);
+    cr_expect_eq(node_state_view_open(&late, r, &lb.error), TD_E_BUSY);
+    cr_assert_eq(node_state_view_load(early), TD_OK);
+    store_chain_read_end(r);
+    cr_expect_eq(log_bed_read_view(early, 22), TD_OK);
+    cr_expect_eq(log_bed_read_new_view(), TD_OK);
+    node_state_view_close(early);
+    store_chain_reader_close(r);
+}
+
+static pthread_mutex_t applying = PTHREAD_MUTEX_INITIALIZER;
+static atomic_bool finished;
+
+static void *read_until_finished(void *failures)
+{
+    do {
+        pthread_mutex_lock(&applying);
+        *(uint32_t *)failures += log_bed_read_accounts() != TD_OK;
+        pthread_mutex_unlock(&applying);
+        const enum td_error err = log_bed_read_new_view();
+        *(uint32_t *)failures += err != TD_OK && err != TD_E_BUSY;
+    } while (!atomic_load(&finished));
+    return NULL;
+}
+
+Test(page_files, readers_and_views_go_on_beside_checkpoints)
+{
+    pthread_t thread;
+    uint32_t failures = 0;
+    lb.sequential = false;
+    cr_assert_eq(pthread_create(&thread, NULL, read_until_finished, &failures), 0);
+    while (lb.height < LOG_BED_BLOCKS) {
+        pthread_mutex_lock(&applying);
+        const enum td_error err = log_bed_execute();
+        pthread_mutex_unlock(&applying);
+        cr_assert(err == TD_OK && log_bed_commit() == TD_OK);
+    }
+    atomic_store(&finished, true);
+    pthread_join(thread, NULL);
+    cr_expect_eq(failures, 0);
+    reopen();
+    cr_expect_eq(log_bed_read_accounts(), TD_OK);
+}
+
+/* ---- a disk that fails */
+
+static int failing_sync(int fd)
+{
+    (void)fd;
+    errno = EIO;
+    return -1;
+}
+
+Test(page_files, a_failed_sync_ends_execution_but_not_reading)
+{
+    const struct store_file_system real = store_file_system;
+    log_bed_run(20);
+    read_list();
+    const uint64_t listed = list.height;
+    store_file_system.sync = failing_sync;
+    while (log_bed_execute() == TD_OK)
+        cr_assert_eq(log_bed_commit(), TD_OK);
+    store_file_system = real;
+    cr_expect_eq(log_bed_execute(), TD_E_IO);
+    cr_expect_not_null(strstr(node_state_why(lb.state), "chain.db.pages/"));
+    cr_expect_eq(log_bed_read_accounts(), TD_OK);
+    read_list();
+    cr_expect_eq(list.height, listed);
+    reopen();
+    log_bed_run(40);
+}
+
+/* ---- damage */
+
+/* Opening or reading must fail, for the node and for a view, and leave the files. */
+static void expect_refused(const char *text)
+{
+    const struct contents before = contents();
+    log_bed_close();
+    enum td_error err = log_bed_open();
+    if (err == TD_OK && text == NULL)
+        err = log_bed_read_accounts();
+    cr_assert_eq(err, TD_E_CORRUPT);
+    cr_assert(text == NULL || strstr(lb.error.text, text) != NULL, "%s", lb.error.text);
+    cr_assert_neq(log_bed_read_new_view(), TD_OK);
+    log_bed_close();
+    cr_assert(contents().count == before.count && contents().bytes == before.bytes);
+}
+
+/* Exchanges bytes of a file with those given. */
+static void exchange(uint64_t number, uint32_t offset, uint8_t *bytes, size_t len)
+{
+    uint8_t old[NODE_PAGE_RECORD_BYTES_MAX];
+    const int fd = open(path_of(number), O_RDWR);
+    cr_assert(pread(fd, old, len, offset) == (ssize_t)len &&
+              pwrite(fd, bytes, len, offset) == (ssize_t)len && close(fd) == 0);
+    memcpy(bytes, old, len);
+}
+
+static void flip(uint64_t number, uint32_t offset)
+{
+    uint8_t byte = 0;
+    exchange(number, offset, &byte, 1);
+    byte ^= (uint8_t)(1u << offset % 8u);
+    exchange(number, offset, &byte, 1);
+}
+
+struct location {
+    uint64_t file;
+    uint32_t offset, bytes;
+};
+
+static struct location locate(uint32_t page)
+{
+    const struct node_page_log *l = lb.state->log->pages;
+    const struct node_page_place place = l->places[page];
+    return (struct location){l->files[place.slot].is.number, place.offset, place.bytes};
+}
+
+Test(page_files, a_flipped_bit_in_a_live_record_or_a_directory_is_refused)
+{
+    struct location places[32];
+    uint32_t count = 0;
+    log_bed_run(40);
+    read_list();
+    for (uint32_t page = 0; page < list.pages; page++)
+        places[count++] = locate(page);
+    cr_assert_gt(list.count, 1);
+    for (const struct store_file *f = list.files; f + 1 < list.files + list.count; f++) {
+        const uint32_t bytes = (uint32_t)node_page_directory_bytes(f->records);
+        places[count++] = (struct location){f->number, f->bytes - bytes, bytes};
+    }
+    for (const struct location *at = places; at < places + count; at++) {
+        const uint32_t offsets[] = {1, 8, 12, 100 % at->bytes, at->bytes - 1u};
+        for (size_t i = 0; i < sizeof offsets / sizeof offsets[0]; i++) {
+            flip(at->file, at->offset + offsets[i]);
+            expect_refused(NULL);
+            flip(at->file, at->offset + offsets[i]);
+        }
+    }
+    reopen();
+    cr_expect_eq(log_bed_read_accounts(), TD_OK);
+}
+
+/* As after a write that the disk dropped: the record is whole, and of the same page. */
+Test(page_files, an_outdated_record_is_refused)
+{
+    uint8_t old[4][NODE_PAGE_RECORD_BYTES_MAX], room[NODE_PAGE_RECORD_BYTES_MAX];
+    uint32_t in_closed = 0, in_open = 0, number;
+    struct td_bytes page;
+    log_bed_run(20);
+    for (uint32_t i = 0; i < 4u; i++)
+        cr_assert_eq(node_page_log_read(lb.state->log->pages, &page, old[i], i, &lb.error), TD_OK);
+    for (uint32_t i = 0; i < 12u; i++) {
+        log_bed_run(40u + i / 4u * 5u);
+        read_list();
+        const struct location at = locate(i % 4u);
+        cr_assert_eq(node_page_record_read(&number, &page, td_bytes_of(old[i % 4u], at.bytes)),
+                     at.bytes);
+        (*(at.file == list.files[list.count - 1u].number ? &in_open : &in_closed))++;
+        memcpy(room, old[i % 4u], at.bytes);
+        exchange(at.file, at.offset, room, at.bytes);
+        expect_refused(NULL);
+        exchange(at.file, at.offset, room, at.bytes);
+        reopen();
+    }
+    cr_expect(in_closed > 0 && in_open > 0);
+}
+
+Test(page_files, cleaning_does_not_copy_a_damaged_record)
+{
+    log_bed_run(40);
+    struct node_page_log *l = lb.state->log->pages;
+    uint32_t page = 0;
+    while (l->places[page].slot == l->last)
+        page++;
+    const struct location at = locate(page);
+    flip(at.file, at.offset + 300u);
+    l->live_bytes = 0; /* so that every closed file is due */
+    cr_expect_eq(node_page_log_clean(l, &lb.error), TD_E_CORRUPT);
+    cr_expect_not_null(strstr(lb.error.text, "a record is damaged"), "%s", lb.error.text);
+    cr_expect_eq(locate(page).file, at.file);
+}
+
+Test(page_files, a_short_or_missing_file_is_refused)
+{
+    log_bed_run(40);
+    read_list();
+    for (const struct store_file *f = list.files; f < list.files + list.count; f++) {
+        struct td_bytes whole;
+        uint8_t *bytes = td_file_read(path_of(f->number), 1u << 20, &whole.len);
+        whole.ptr = bytes;
+        cr_assert_eq(truncate(path_of(f->number), f->bytes - 1u), 0);
+        expect_refused("is shorter");
+        cr_assert_eq(unlink(path_of(f->number)), 0);
+        expect_refused("is missing");
+        cr_assert_eq(td_file_replace(path_of(f->number), 0600, &whole, 1), 0);
+        free(bytes);
+    }
+    reopen();
+}
+
+/* Block 28 is empty, so no root would show that its row is gone. */
+Test(page_files, a_missing_change_row_is_refused)
+{
+    char text[80];
+    log_bed_run(26);
+    lb.state->cache_bytes = SIZE_MAX / 2u;
+    log_bed_run(30);
+    read_list();
+    (void)sql("CREATE TABLE kept AS SELECT * FROM redo");
+    for (uint64_t height = list.height + 1u; height <= 30u; height++) {
+        (void)snprintf(text, sizeof text, "DELETE FROM redo WHERE height = %u", (unsigned)height);
+        (void)sql(text);
+        expect_refused("are missing or damaged");
+        (void)sql("INSERT OR IGNORE INTO redo SELECT * FROM kept");
+    }
+    reopen();
+}
+
+Test(page_files, decoders_refuse_every_truncation)
+{
+    uint8_t record[NODE_PAGE_RECORD_BYTES_MAX], row[8u + NODE_CHANGE_BYTES_MAX] = {0};
+    struct td_bytes page;
+    uint32_t number;
+    cr_assert_eq(node_page_log_read(lb.state->log->pages, &page, record, 0, &lb.error), TD_OK);
+    const size_t whole = NODE_PAGE_RECORD_HEAD_BYTES + page.len;
+    for (size_t len = 0; len <= whole; len++)
+        cr_assert_eq(node_page_record_read(&number, &page, td_bytes_of(record, len)),
+                     len == whole ? whole : 0);
+    for (size_t len = 0; len <= 12u + NODE_LEAF_BYTES_MIN; len++) {
+        struct node_change_rows rows = {.height = 0};
+        cr_assert_eq(node_change_rows_add(&rows, 1, td_bytes_of(row, len)),
+                     len == 8u || len == 12u + NODE_LEAF_BYTES_MIN ? TD_OK : TD_E_CORRUPT);
+        node_change_rows_free(&rows);
+    }
+}
