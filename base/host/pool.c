@@ -1,28 +1,32 @@
+#define _GNU_SOURCE /* sched_getaffinity */
 #include "base/host/pool.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/scheduling.h"
 
 struct td_pool {
     pthread_mutex_t turn; /* held by the thread whose run is in progress */
     pthread_mutex_t lock; /* guards everything below except `next` */
-    pthread_cond_t work;  /* a new run has begun, or stop */
+    pthread_cond_t work;  /* a run wants workers, or stop */
     pthread_cond_t done;  /* busy fell to 0 */
-    unsigned long run;    /* number of the current run */
-    size_t busy;          /* workers that have not finished the current run */
+    size_t wanted;        /* workers that may still join the current run */
+    size_t busy;          /* workers that have joined it and not finished */
     bool stop;
 
-    /* The current run; constant while busy > 0. */
+    /* The current run; constant while workers are wanted or busy. */
     void (*fn)(void *ctx, size_t index);
     void *ctx;
     size_t count;
     atomic_size_t next; /* next index to hand out; may pass count */
 
+    const char *name; /* NULL: that of the thread that made the pool */
     size_t thread_count;
     pthread_t threads[];
 };
@@ -45,18 +49,20 @@ static void drain(struct td_pool *pool)
 static void *worker(void *arg)
 {
     struct td_pool *pool = arg;
-    unsigned long seen = 0;
-
+    if (pool->name != NULL)
+        td_thread_name(pool->name);
     pthread_mutex_lock(&pool->lock);
     for (;;) {
-        while (!pool->stop && pool->run == seen)
+        while (!pool->stop && pool->wanted == 0)
             pthread_cond_wait(&pool->work, &pool->lock);
         if (pool->stop)
             break;
-        seen = pool->run;
+        pool->wanted--;
+        pool->busy++;
         pthread_mutex_unlock(&pool->lock);
         drain(pool);
         pthread_mutex_lock(&pool->lock);
+        pool->wanted = 0; /* no index is left */
         if (--pool->busy == 0)
             pthread_cond_signal(&pool->done);
     }
@@ -66,13 +72,21 @@ static void *worker(void *arg)
 
 size_t td_processor_count(void)
 {
-    const long online = sysconf(_SC_NPROCESSORS_ONLN);
+    cpu_set_t allowed; /* of 1,024 processors: the call fails on a larger machine */
+    const long online = sched_getaffinity(0, sizeof allowed, &allowed) == 0
+                            ? CPU_COUNT(&allowed)
+                            : sysconf(_SC_NPROCESSORS_ONLN);
     return online < 1                           ? 1u
            : online > (long)TD_POOL_THREADS_MAX ? TD_POOL_THREADS_MAX + 1u
                                                 : (size_t)online;
 }
 
 struct td_pool *td_pool_new(size_t threads)
+{
+    return td_pool_new_named(threads, NULL);
+}
+
+struct td_pool *td_pool_new_named(size_t threads, const char *name)
 {
     if (threads > TD_POOL_THREADS_MAX)
         return NULL;
@@ -84,6 +98,7 @@ struct td_pool *td_pool_new(size_t threads)
     pthread_cond_init(&pool->work, NULL);
     pthread_cond_init(&pool->done, NULL);
     atomic_init(&pool->next, 0);
+    pool->name = name;
     while (pool->thread_count < threads) {
         if (pthread_create(&pool->threads[pool->thread_count], NULL, worker, pool) != 0) {
             td_pool_free(pool);
@@ -131,16 +146,19 @@ void td_pool_run(struct td_pool *pool, void (*fn)(void *ctx, size_t index), void
     pool->ctx = ctx;
     pool->count = count;
     atomic_store_explicit(&pool->next, 0, memory_order_relaxed);
-    pool->busy = pool->thread_count;
-    pool->run++;
-    pthread_cond_broadcast(&pool->work);
+    const size_t others = count > 0 ? count - 1u : 0;
+    pool->wanted = others < pool->thread_count ? others : pool->thread_count;
     pthread_mutex_unlock(&pool->lock);
+    if (others >= pool->thread_count)
+        pthread_cond_broadcast(&pool->work);
+    else
+        for (size_t i = 0; i < others; i++)
+            pthread_cond_signal(&pool->work);
 
     drain(pool);
 
-    /* Every worker takes part, even if only to find nothing left: then none can still be looking
-     * at this run when the next one begins. */
     pthread_mutex_lock(&pool->lock);
+    pool->wanted = 0; /* a worker that wakes late must not look at this run */
     while (pool->busy > 0)
         pthread_cond_wait(&pool->done, &pool->lock);
     pthread_mutex_unlock(&pool->lock);

@@ -8,7 +8,9 @@
  * 2. When td_pool_run returns, every call has returned, and their writes are visible.
  * 3. Runs from several threads queue up; a run from inside the function is a bug (it would wait
  *    for itself) and aborts.
- * 4. With 0 threads everything happens inline on the caller: same results, no threads at all. */
+ * 4. With 0 threads everything happens inline on the caller: same results, no threads at all.
+ * 5. A run wakes fewer workers than it has indices, and waits only for those that have begun.  So
+ *    a single index stays on the caller, and a worker that gets no processor delays nobody. */
 #pragma once
 
 #include <stddef.h>
@@ -18,12 +20,14 @@
 
 struct td_pool;
 
-/* Counts the processors that are online: 1 to TD_POOL_THREADS_MAX + 1. */
+/* Counts the processors that this thread may run on: 1 to TD_POOL_THREADS_MAX + 1. */
 size_t td_processor_count(void);
 
 /* Start `threads` workers (0 .. TD_POOL_THREADS_MAX; the caller of run works too).  NULL when the
  * system refuses memory or a thread, or `threads` is out of range; nothing is left behind then. */
 struct td_pool *td_pool_new(size_t threads);
+/* The same, with workers that take this name (td_thread_name), which must outlive the pool. */
+struct td_pool *td_pool_new_named(size_t threads, const char *name);
 
 /* Stop and join the workers; no run may be in progress.  NULL is allowed. */
 void td_pool_free(struct td_pool *pool);

@@ -3,6 +3,7 @@
 
 #include <sched.h>
 #include <stdint.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -36,4 +37,9 @@ void td_schedule_promptly(void)
 void td_schedule_as_batch(void)
 {
     schedule(SCHED_BATCH, 0);
+}
+
+void td_thread_name(const char *name)
+{
+    (void)prctl(PR_SET_NAME, name);
 }

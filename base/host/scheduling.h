@@ -7,3 +7,5 @@
 void td_schedule_promptly(void);
 /* The default slice, and it preempts nobody when it wakes. */
 void td_schedule_as_batch(void);
+/* Sets the name that `top -H` and profilers show; Linux keeps 15 bytes of it. */
+void td_thread_name(const char *name);

@@ -1,6 +1,9 @@
 /* base/host/pool: every index exactly once, for any number of threads; no nested run. */
+#define _GNU_SOURCE /* pthread_getname_np */
+#include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #include <criterion/criterion.h>
 
@@ -34,6 +37,31 @@ Test(base_pool, every_index_once)
         }
         td_pool_free(pool);
     }
+}
+
+static pthread_barrier_t all_there;
+
+static void meet_and_count_named(void *named, size_t index)
+{
+    char name[16] = "";
+    (void)index;
+    pthread_getname_np(pthread_self(), name, sizeof name);
+    atomic_fetch_add((atomic_uint *)named, strcmp(name, "helper") == 0);
+    pthread_barrier_wait(&all_there);
+}
+
+Test(base_pool, a_run_gets_the_caller_and_a_named_worker_for_each_further_index)
+{
+    struct td_pool *pool = td_pool_new_named(4, "helper");
+    for (unsigned repeat = 0; repeat < 20; repeat++) {
+        const unsigned count = 1u + repeat % 5u;
+        atomic_uint named = 0;
+        pthread_barrier_init(&all_there, NULL, count);
+        td_pool_run(pool, meet_and_count_named, &named, count);
+        cr_assert_eq(named, count - 1u);
+        pthread_barrier_destroy(&all_there);
+    }
+    td_pool_free(pool);
 }
 
 Test(base_pool, too_many_threads_are_refused)
