@@ -13,6 +13,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/host/scheduling.h"
+
 #define NAME_BYTES 254u
 
 /* Shared by the loop and the thread; whichever lets go last frees it. */
@@ -127,6 +129,7 @@ static void let_go(struct p2p_lookup *l)
 static void *resolve(void *arg)
 {
     struct p2p_lookup *l = arg;
+    td_thread_name("resolve");
     uint32_t kept = 0, count = l->options.resolver(l->host, l->options.port, l->found);
     for (uint32_t i = 0; i < count; i++)
         if (is_destination(&l->found[i]))

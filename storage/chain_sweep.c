@@ -38,6 +38,7 @@ static void *sweep(void *arg)
     struct store_chain *c = arg;
     struct store_error why;
     sqlite3 *db;
+    td_thread_name("sweep");
     td_schedule_as_batch();
     c->sweep_rc = SQLITE_OK;
     /* Without a connection the writer does it all. */

@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "base/host/scheduling.h"
 #include "chain/state/checkpoint_internal.h"
 
 #define WANTED_MIN 32u /* fewer are not worth a thread */
@@ -58,6 +59,12 @@ static void *work(void *arg)
     return NULL;
 }
 
+static void *help(void *worker)
+{
+    td_thread_name("prefetch");
+    return work(worker);
+}
+
 static bool open_reader(struct node_state *s, uint32_t i)
 {
     struct store_error error;
@@ -74,7 +81,7 @@ static void run(struct job *job)
     while (count < NODE_PREFETCH_THREADS && count * SLICE < job->count &&
            open_reader(job->s, count)) {
         workers[count] = (struct worker){.job = job, .db = job->s->prefetch_db[count]};
-        if (pthread_create(&workers[count].thread, NULL, work, &workers[count]) != 0)
+        if (pthread_create(&workers[count].thread, NULL, help, &workers[count]) != 0)
             break;
         count++;
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/host/scheduling.h"
 #include "common/codes.h"
 #include "node/watch/watch_internal.h"
 #include "settlement/client/freshness.h"
@@ -259,6 +260,7 @@ static bool rest(struct node_l1_watch *w, bool more)
 static void *run(void *arg)
 {
     struct node_l1_watch *w = arg;
+    td_thread_name("l1-watch");
     while (rest(w, node_l1_watch_step(w)))
         ;
     return NULL;
