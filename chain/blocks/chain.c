@@ -55,7 +55,8 @@ static struct node_chain *make(const struct node_chain_options *options)
         free(c);
         return NULL;
     }
-    if (!node_key_cache_init(&c->known)) {
+    c->known = node_key_cache_new(node_key_cache_capacity(options->mempool_txs));
+    if (c->known == NULL) {
         pthread_rwlock_destroy(&c->lock);
         free(c);
         return NULL;
@@ -82,7 +83,7 @@ void node_chain_close(struct node_chain *c)
     if (c == NULL)
         return;
     node_recovered_free(&c->recovered);
-    node_key_cache_free(&c->known);
+    node_key_cache_free(c->known);
     node_committer_free(c->committer);
     node_pack_close(&c->pack);
     node_paranoid_free(c->paranoid);

@@ -67,7 +67,8 @@ struct node_chain_options {
     /* Or NULL.  Called now and then while a state of version 1 is converted, last with all. */
     void (*progress)(void *ctx, uint64_t done, uint64_t all);
     void *progress_ctx;
-    struct td_pool *pool; /* for key recovery; NULL: this thread */
+    uint32_t mempool_txs; /* the most that wait for a block: their keys are remembered */
+    struct td_pool *pool; /* borrowed; helps the executing thread, and no other; NULL: none */
     bool paranoid;        /* execute twice, the second time in the guest emulator */
     const char *guest;    /* path of its image; needed with paranoid only */
     const char *archive;  /* folder for L1 and provers (chain/batch/archive.h), or NULL; borrowed */

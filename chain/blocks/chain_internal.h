@@ -9,25 +9,10 @@
 #include "chain/batch/closed.h"
 #include "chain/blocks/chain.h"
 #include "chain/blocks/committer.h"
+#include "chain/blocks/key_cache.h"
 #include "chain/blocks/lookup_mark.h"
 #include "chain/blocks/pack.h"
 #include "chain/blocks/record.h"
-
-/* A question that was asked, and its answer. */
-struct node_key {
-    bool used, found;
-    uint32_t parity;
-    struct td_hash digest;
-    uint8_t r[32], s[32], xy[64];
-};
-
-/* Keys that somebody recovered lately: two blocks of the greatest size, 6 MiB when full. */
-#define NODE_KEY_WAYS 4u
-#define NODE_KEY_SETS (2u * TD_TXS_PER_BLOCK_MAX / NODE_KEY_WAYS)
-struct node_key_cache {
-    pthread_mutex_t lock;
-    struct node_key (*sets)[NODE_KEY_WAYS]; /* [NODE_KEY_SETS] */
-};
 
 /* Keys of the block at hand, in the order in which it will ask. */
 struct node_recovered {
@@ -105,7 +90,7 @@ struct node_chain {
     pthread_rwlock_t lock; /* writer-preferring; for writing only while a block is kept */
     _Atomic uint64_t executed;
     struct node_recovered recovered;
-    struct node_key_cache known;
+    struct node_key_cache *known;
     struct exec_recoverer recoverer;
     struct node_committer *committer; /* NULL: closing blocks hash whole chunks */
     struct node_paranoid *paranoid;   /* NULL: each block runs once */
@@ -155,10 +140,6 @@ bool node_past_slot_at(struct exec_u256 *out, const struct node_past *p, uint64_
                        const struct td_addr *addr, const struct exec_u256 *slot);
 
 /* ---- keys */
-
-/* False without memory. */
-bool node_key_cache_init(struct node_key_cache *k);
-void node_key_cache_free(struct node_key_cache *k);
 
 /* List the signatures of `entries`, so that they are recovered in batches as the block asks.
  * TD_E_NOMEM, TD_E_NOSPACE. */

@@ -2,7 +2,7 @@
 chain_blocks_deps = [chain_batch, chain_genesis, rv32]
 chain_blocks_lib = static_library('chain_blocks',
   'block_load.c', 'chain.c', 'changes.c', 'chunks.c', 'committer.c', 'encode.c', 'era_mark.c', 'escape.c', 'execute.c',
-  'first_state.c', 'messages.c', 'oldest.c', 'pack.c', 'paranoid.c', 'past.c', 'past_file.c',
+  'first_state.c', 'key_cache.c', 'messages.c', 'oldest.c', 'pack.c', 'paranoid.c', 'past.c', 'past_file.c',
   'past_journal.c', 'payload.c', 'recent.c', 'record.c', 'recover.c', 'requests.c', 'state_at.c', 'legacy/migrate.c',
   'lookup_mark.c',
   include_directories: root, dependencies: chain_blocks_deps)

@@ -12,15 +12,9 @@
 static void fill_key(struct node_key *k, const struct td_hash *digest, const uint8_t r[32],
                      const uint8_t s[32], uint32_t parity)
 {
-    *k = (struct node_key){.used = true, .digest = *digest, .parity = parity};
+    *k = (struct node_key){.digest = *digest, .parity = parity};
     memcpy(k->r, r, sizeof k->r);
     memcpy(k->s, s, sizeof k->s);
-}
-
-static bool same_question(const struct node_key *a, const struct node_key *b)
-{
-    return td_hash_eq(&a->digest, &b->digest) && memcmp(a->r, b->r, sizeof a->r) == 0 &&
-           memcmp(a->s, b->s, sizeof a->s) == 0 && a->parity == b->parity;
 }
 
 static void signed_of(struct td_secp_signed *out, const struct node_key *k)
@@ -48,70 +42,15 @@ static void recover_one(const struct node_chain *c, struct node_key *k)
 
 /* ---- remembered keys */
 
-bool node_key_cache_init(struct node_key_cache *k)
-{
-    k->sets = calloc(NODE_KEY_SETS, sizeof *k->sets); /* touched as it fills */
-    if (k->sets == NULL)
-        return false;
-    if (pthread_mutex_init(&k->lock, NULL) == 0)
-        return true;
-    free(k->sets);
-    k->sets = NULL;
-    return false;
-}
-
-void node_key_cache_free(struct node_key_cache *k)
-{
-    if (k->sets == NULL)
-        return;
-    pthread_mutex_destroy(&k->lock);
-    free(k->sets);
-    k->sets = NULL;
-}
-
-/* Equal transactions of different senders have one digest, but not one s.  Who makes many fall
- * together only loses what was remembered. */
-static struct node_key *set_of(struct node_key_cache *k, const struct node_key *key)
-{
-    uint32_t digest, s;
-    memcpy(&digest, key->digest.b, sizeof digest);
-    memcpy(&s, key->s + sizeof key->s - sizeof s, sizeof s);
-    return k->sets[(digest ^ s) % NODE_KEY_SETS];
-}
-
-static bool recall(struct node_key_cache *cache, struct node_key *key)
-{
-    bool hit = false;
-    pthread_mutex_lock(&cache->lock);
-    const struct node_key *set = set_of(cache, key);
-    for (uint32_t i = 0; i < NODE_KEY_WAYS && !hit; i++) {
-        hit = set[i].used && same_question(&set[i], key);
-        if (hit)
-            *key = set[i];
-    }
-    pthread_mutex_unlock(&cache->lock);
-    return hit;
-}
-
-static void remember(struct node_key_cache *cache, const struct node_key *key)
-{
-    pthread_mutex_lock(&cache->lock);
-    struct node_key *set = set_of(cache, key);
-    /* The oldest goes: its transaction is the least likely to be waiting still. */
-    memmove(set + 1, set, (NODE_KEY_WAYS - 1u) * sizeof *set);
-    set[0] = *key;
-    pthread_mutex_unlock(&cache->lock);
-}
-
 static bool recover_known(void *self, uint8_t out_xy[64], const struct td_hash *digest,
                           const uint8_t r[32], const uint8_t s[32], uint32_t parity)
 {
     struct node_chain *c = self;
     struct node_key key;
     fill_key(&key, digest, r, s, parity);
-    if (!recall(&c->known, &key)) {
+    if (!node_key_cache_find(c->known, &key)) {
         recover_one(c, &key);
-        remember(&c->known, &key);
+        node_key_cache_put(c->known, &key);
     }
     memcpy(out_xy, key.xy, sizeof key.xy);
     return key.found;
@@ -136,13 +75,13 @@ void node_chain_recover_ahead(struct node_chain *c, const struct exec_tx *const 
             continue;
         fill_key(&keys[asked], &sender.digest, sender.r, sender.s, sender.parity);
         signed_of(&items[asked], &keys[asked]);
-        asked += recall(&c->known, &keys[asked]) ? 0u : 1u;
+        asked += node_key_cache_find(c->known, &keys[asked]) ? 0u : 1u;
     }
     if (asked > 0)
         (void)td_secp_recover_many(c->ledger.secp, NULL, signers, items, asked);
     for (uint32_t i = 0; i < asked; i++) {
         answer(&keys[i], &signers[i]);
-        remember(&c->known, &keys[i]);
+        node_key_cache_put(c->known, &keys[i]);
     }
 }
 
@@ -196,7 +135,7 @@ static enum td_error add(struct node_chain *c, struct td_bytes entry, uint32_t r
     for (uint32_t i = 0; i < count; i++) {
         struct node_key *key = &r->keys[r->count];
         fill_key(key, &found[i].digest, found[i].r, found[i].s, found[i].parity);
-        if (!recall(&c->known, key)) {
+        if (!node_key_cache_find(c->known, key)) {
             signed_of(&r->items[r->ask_count], key);
             r->asked[r->ask_count++] = r->count;
         }
@@ -253,14 +192,14 @@ bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *
     struct node_key key;
     fill_key(&key, digest, r, s, parity);
     for (uint32_t i = list->next; i < list->count; i++) {
-        if (!same_question(&list->keys[i], &key))
+        if (!node_key_same_signature(&list->keys[i], &key))
             continue;
         list->next = i + 1u;
         recover_listed(c, i);
         memcpy(out_xy, list->keys[i].xy, sizeof list->keys[i].xy);
         return list->keys[i].found;
     }
-    if (!recall(&c->known, &key))
+    if (!node_key_cache_find(c->known, &key))
         recover_one(c, &key);
     memcpy(out_xy, key.xy, sizeof key.xy);
     return key.found;

@@ -24,6 +24,7 @@ foreach name, row : {
   'committer': [[], [chain_blocks], 'unit', 30],
   'envelope': [['envelope_bed.c'], [chain_envelope, envelope_vectors], 'unit', 60],
   'genesis': [[], [chain_fixtures], 'unit', 60],
+  'key_cache': [[], [chain_blocks], 'unit', 30],
   'settling': [[], [home], 'unit', 60],
 }
   test('chain-' + name.replace('chain_', ''),

@@ -512,24 +512,15 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
     bed_free(&bed);
 }
 
-Test(chain, many_signatures_of_one_digest_are_remembered)
+Test(chain, a_block_finds_a_remembered_key_without_listing_it)
 {
-    uint8_t xy[64], r[32] = {[31] = 1};
-    struct td_hash s = {{0}};
-    uint32_t kept = 0;
+    /* Recovery would find a key: only the cache has this answer. */
+    const struct node_key key = {.digest = {{7}}, .r = {[31] = 1}, .s = {1}, .found = false};
+    uint8_t xy[64];
     begin(CACHE_BYTES);
-    const struct exec_recoverer by = node_chain_recoverer(bed.chain);
-    for (uint8_t i = 1; i <= 2u * NODE_KEY_WAYS; i++) {
-        memset(s.b, i, sizeof s.b);
-        cr_assert(by.recover(by.self, xy, &(struct td_hash){{7}}, r, s.b, 0));
-    }
-    for (uint32_t i = 0; i < NODE_KEY_SETS * NODE_KEY_WAYS; i++)
-        kept += bed.chain->known.sets[i / NODE_KEY_WAYS][i % NODE_KEY_WAYS].used;
-    cr_expect_eq(kept, 2u * NODE_KEY_WAYS);
-    /* A block finds them without listing them: only the cache has this answer. */
-    for (uint32_t i = 0; i < NODE_KEY_SETS; i++)
-        bed.chain->known.sets[i][0].found = false;
-    cr_expect_not(node_chain_recovered(bed.chain, xy, &(struct td_hash){{7}}, r, s.b, 0));
+    cr_expect(node_chain_recovered(bed.chain, xy, &key.digest, key.r, key.s, 0));
+    node_key_cache_put(bed.chain->known, &key);
+    cr_expect_not(node_chain_recovered(bed.chain, xy, &key.digest, key.r, key.s, 0));
     bed_free(&bed);
 }
 
