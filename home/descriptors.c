@@ -19,8 +19,10 @@ static uint32_t share(uint64_t wanted, uint64_t room, uint64_t all_wanted)
 struct node_descriptors node_descriptors_plan(const struct node_config *config)
 {
     const uint64_t rpc = (uint64_t)node_config_number(config, NODE_OPT_RPC_MAX_CONNS);
-    const uint64_t reserved =
-        OWN_FILES + PEERS_PENDING + (uint64_t)node_config_number(config, NODE_OPT_P2P_MAX_PEERS);
+    /* Each has a connection to the database; OWN_FILES covers the default. */
+    const uint64_t workers = (uint64_t)node_config_number(config, NODE_OPT_RPC_THREADS);
+    const uint64_t reserved = OWN_FILES + 3u * workers + PEERS_PENDING +
+                              (uint64_t)node_config_number(config, NODE_OPT_P2P_MAX_PEERS);
     const uint64_t servers = 2u * rpc + OPS_CONNS;
     struct node_descriptors out = {.needed = reserved + servers,
                                    .allowed = UINT64_MAX,

@@ -164,13 +164,34 @@ static bool affordable(struct node_mempool *m, const struct adding *a)
     return true;
 }
 
+/* Takes the account from the offer or from the pool's record, where that is as new as the last
+ * block settled; a later block's settle then corrects it.  An offer never changes a record, which
+ * may be the newer of the two. */
+static bool meet_offered(const struct node_mempool *m, struct adding *a)
+{
+    const struct node_mempool_sender *offered = m->offered;
+    if (offered == NULL)
+        return false;
+    if (a->account == NULL) {
+        a->nonce = offered->nonce;
+        a->balance = offered->balance;
+        return !m->offered_is_old;
+    }
+    a->nonce = a->account->nonce;
+    a->balance = a->account->balance;
+    return m->offered_is_old ||
+           (a->nonce == offered->nonce && exec_u256_eq(&a->balance, &offered->balance));
+}
+
 /* The account as it is now: what it says may be newer than the last block settled here.
  * False: it cannot be read. */
 static bool meet(struct node_mempool *m, struct adding *a)
 {
+    a->account = node_mempool_account_find(m, &a->tx->sender);
+    if (meet_offered(m, a))
+        return true;
     if (!m->options.account(m->options.accounts_self, &a->tx->sender, &a->nonce, &a->balance))
         return false;
-    a->account = node_mempool_account_find(m, &a->tx->sender);
     if (a->account == NULL ||
         (a->account->nonce == a->nonce && exec_u256_eq(&a->account->balance, &a->balance)))
         return true;
@@ -457,6 +478,13 @@ void node_mempool_count_refused(struct node_mempool *m, enum node_mempool_verdic
 void node_mempool_allow_slack(struct node_mempool *m, bool allowed)
 {
     m->slack = allowed;
+}
+
+void node_mempool_offer_sender(struct node_mempool *m, const struct node_mempool_sender *sender,
+                               uint64_t executed)
+{
+    m->offered = sender;
+    m->offered_is_old = sender != NULL && sender->height < executed;
 }
 
 bool node_mempool_is_paused(const struct node_mempool *m)

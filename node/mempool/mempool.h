@@ -111,6 +111,17 @@ enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct 
  * from a peer, from a file, or beside other requests.  Initially false. */
 void node_mempool_allow_slack(struct node_mempool *m, bool allowed);
 
+/* A sender's account as another thread has read it, after block `height` or a later one. */
+struct node_mempool_sender {
+    uint64_t height, nonce;
+    struct exec_u256 balance;
+};
+/* Lends the pool the account of the transaction that is added next, until a call with NULL.  It
+ * then asks options.account only if that might tell it something new.  `executed`: the newest
+ * executed block, which is not below any that was settled. */
+void node_mempool_offer_sender(struct node_mempool *m, const struct node_mempool_sender *sender,
+                               uint64_t executed);
+
 /* The base fee of the next block.  Looks at all entries only if it passes somebody's fee cap. */
 void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
                                uint64_t now_ns);

@@ -151,10 +151,12 @@ struct mempool_arrivals {
 struct node_mempool {
     struct node_mempool_options options;
     bool paused, slack;
-    struct exec_u256 base_fee, priced_at;  /* of the next block; when room was last made */
-    uint64_t tip_min;                      /* that leaders ask, in wei a gas */
-    struct exec_u256 price_min;            /* base_fee and tip_min */
-    struct exec_u256 cap_below, cap_above; /* no fee cap lies between these; price_min does */
+    const struct node_mempool_sender *offered; /* NULL: none */
+    bool offered_is_old;                       /* a block was executed since it was read */
+    struct exec_u256 base_fee, priced_at;      /* of the next block; when room was last made */
+    uint64_t tip_min;                          /* that leaders ask, in wei a gas */
+    struct exec_u256 price_min;                /* base_fee and tip_min */
+    struct exec_u256 cap_below, cap_above;     /* no fee cap lies between these; price_min does */
     struct mempool_index by_hash, by_addr, marks;
     struct mempool_account **accounts;
     struct mempool_head *heads;

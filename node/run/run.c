@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
@@ -16,8 +15,6 @@
 #include "node/run/latency.h"
 #include "node/run/peers.h"
 #include "node/run/run_internal.h"
-
-#define RPC_THREADS_MAX 4u
 
 /* ---- events of the shell */
 
@@ -98,6 +95,8 @@ static int start_shell(struct run *r, FILE *err)
         .max_unproven_blocks = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_BLOCKS),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,
+        .admission_pool = r->admission_pool,
+        .execution_pool = r->execution_pool,
         .name = r->o.name,
         .log = r->o.log,
         .clock = r->clock,
@@ -180,15 +179,12 @@ static int start_rpc(struct run *r, FILE *err)
     const char *names[NODE_OPTION_ITEMS_MAX];
     uint32_t count = run_texts(r, names, NODE_OPT_RPC_NAMESPACES);
     char why[160] = "";
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
     run_look_at_l1(r); /* before anybody asks: tags do not move back over a restart */
     run_backend(r);
     const struct node_rpc_options o = {
         .backend = &r->backend,
         .base = r->base,
-        .threads = cores < 1                       ? 1u
-                   : cores > (long)RPC_THREADS_MAX ? RPC_THREADS_MAX
-                                                   : (uint32_t)cores,
+        .threads = run_thread_count(r, NODE_OPT_RPC_THREADS),
         .batch_max = (uint32_t)node_config_number(c, NODE_OPT_RPC_MAX_BATCH_CALLS),
         .namespaces = names,
         .namespace_count = count,
@@ -304,6 +300,7 @@ static void close_node(struct run *r)
 static void stop(struct run *r)
 {
     close_node(r);
+    run_pools_stop(r);
     for (size_t i = 0; i < sizeof r->signals / sizeof r->signals[0]; i++)
         if (r->signals[i] != NULL)
             event_free(r->signals[i]);
@@ -388,7 +385,8 @@ int node_run(const struct node_run_options *options, FILE *err)
         return NODE_EXIT_INTERNAL;
     }
     /* Signals first: one that comes while the node opens its files ends it in order as well. */
-    int code = start_events(r) ? start_faults(r, err) : NODE_EXIT_INTERNAL;
+    int code =
+        start_events(r) && run_pools_start(r, err) ? start_faults(r, err) : NODE_EXIT_INTERNAL;
     if (code == NODE_EXIT_OK)
         code = live(r, err);
     while (code == NODE_SHELL_AGAIN) {

@@ -16,7 +16,8 @@ struct run {
     struct node_descriptors descriptors;
     struct event_base *base;
     struct event *signals[3], *housekeeping, *second;
-    struct node_fault *fault; /* NULL: none are taken */
+    struct node_fault *fault;                        /* NULL: none are taken */
+    struct td_pool *admission_pool, *execution_pool; /* NULL: that stage has one thread */
     struct node_shell *shell;
     struct node_payer *payer; /* NULL: none */
     struct node_rpc_backend backend;
@@ -43,6 +44,12 @@ struct run {
 /* The items of a list option, borrowed from the configuration; returns their number. */
 uint32_t run_texts(const struct run *r, const char *out[NODE_OPTION_ITEMS_MAX],
                    enum node_option option);
+/* Gives the threads that one of the three options for them asks for, or the default for its 0. */
+uint32_t run_thread_count(const struct run *r, enum node_option option);
+/* Starts both pools.  False: `err` says why, and run_pools_stop is still due. */
+bool run_pools_start(struct run *r, FILE *err);
+/* Joins their threads, once the shell is freed. */
+void run_pools_stop(struct run *r);
 /* Carry the mempool over a restart.  Failures are logged and do not stop the node. */
 void run_mempool_save(struct run *r);
 void run_mempool_load(struct run *r);

@@ -316,6 +316,8 @@ static struct node_chain_options chain_options(const struct node_shell *s)
                                        .keep_history = s->o.keep_history,
                                        .drop_history = s->o.drop_history,
                                        .keep_callees = s->o.keep_callees,
+                                       .mempool_txs = s->o.mempool.max_txs,
+                                       .pool = s->o.execution_pool,
                                        .archive = s->o.archive,
                                        .archive_runs = s->o.archive_runs,
                                        .archive_packs =

@@ -1,4 +1,4 @@
-/* Transactions from peers: recovered on a thread, judged by the pool, passed on when new.
+/* Transactions from peers: recovered on threads, judged by the pool, passed on when new.
  *
  *     wallet ─▶ validator ─▶ every peer            n copies in all, not n from each of n
  *     wallet ─▶ follower ─▶ ENTRIES validators ─▶ every peer
@@ -12,18 +12,28 @@
  * known may have kept it. */
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "base/host/keccak_batch.h"
+#include "base/host/pool.h"
 #include "executor/call.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/gossip.h"
 #include "node/shell/pacing.h"
 
+/* Transactions that one thread takes at a time: they fill the vector lanes of recovery twice, and
+ * take about a millisecond, which is worth waking a thread for. */
+#define GROUP_TXS 16u
+_Static_assert(GROUP_TXS <= NODE_RECOVER_AHEAD_MAX, "a group is recovered together");
+
 struct tx_item {
     struct td_bytes raw; /* in the job's frame */
     struct td_hash hash;
+    void *lists;          /* EXEC_TX_ARENA_BYTES of the job's memory */
+    struct tx_item *next; /* in its group, which may span frames */
     struct exec_tx tx;
     bool good, hostile;
-    enum node_mempool_verdict funds; /* of a good one */
+    enum node_mempool_verdict funds;   /* of a good one */
+    struct node_mempool_sender sender; /* likewise */
 };
 
 /* The transactions of one frame that were new here. */
@@ -41,13 +51,15 @@ struct tx_job {
     struct tx_item items[];
 };
 
-/* ---- on the tx thread */
+/* ---- on the tx thread and its pool */
 
 /* All but its signatures. */
-static bool well_formed(const struct node_shell *s, struct td_arena *arena, struct tx_item *t)
+static bool well_formed(const struct node_shell *s, struct tx_item *t)
 {
     const struct exec_chain *params = &s->o.genesis->params;
-    if (exec_tx_decode_hashed(&t->tx, arena, t->raw, params->chain_id) != EXEC_TX_OK ||
+    struct td_arena arena;
+    td_arena_init(&arena, t->lists, EXEC_TX_ARENA_BYTES(t->raw.len));
+    if (exec_tx_decode_hashed(&t->tx, &arena, t->raw, params->chain_id) != EXEC_TX_OK ||
         t->tx.gas_limit > params->gas_limit)
         return false;
     t->tx.hash = t->hash;
@@ -55,68 +67,83 @@ static bool well_formed(const struct node_shell *s, struct td_arena *arena, stru
     return exec_tx_check_uncapped(&t->tx, params->chain_id, EXEC_VERSION_MAX) == EXEC_TX_OK;
 }
 
-/* Transactions of any frames whose senders are recovered together. */
-struct tx_group {
-    uint32_t count;
-    struct tx_item *items[NODE_RECOVER_AHEAD_MAX];
-    const struct exec_tx *txs[NODE_RECOVER_AHEAD_MAX];
-};
-
-/* Can the sender pay for this one alone?  The disk is read here and not on the loop, where the pool
- * then finds the account in the cache; and senders without funds never get that far. */
-static enum node_mempool_verdict check_funds(struct node_shell *s, const struct exec_tx *tx)
+/* Can the sender pay for this one alone?  The account is read here and not on the loop, and senders
+ * without funds never get that far. */
+static enum node_mempool_verdict check_funds(struct node_shell *s, struct tx_item *t)
 {
+    const struct exec_tx *tx = &t->tx;
     const struct exec_u256 gas = exec_u256_of(tx->gas_limit);
     struct exec_u256 cost;
     struct exec_account a;
     node_chain_lock(s->chain);
     const enum td_error err = node_chain_account(s->chain, &tx->sender, &a);
+    const uint64_t height = node_chain_cursor(s->chain)->number;
     node_chain_unlock(s->chain);
     if (err != TD_OK)
         return NODE_MEMPOOL_UNREADABLE;
+    t->sender = (struct node_mempool_sender){height, a.nonce, a.balance};
     if (exec_u256_mul_checked(&cost, &gas, &tx->fee_cap) || exec_u256_add(&cost, &cost, &tx->value))
         return NODE_MEMPOOL_FUNDS;
     return exec_u256_cmp(&cost, &a.balance) <= 0 ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FUNDS;
 }
 
-static void recover(struct node_shell *s, struct tx_group *g)
+/* All that the tx thread has at once. */
+struct tx_groups {
+    struct node_shell *s;
+    uint32_t txs;
+    struct tx_item *last;
+    struct tx_item *first[NODE_TX_MAX / GROUP_TXS];
+};
+
+static void check_group(void *groups, size_t index)
 {
+    const struct tx_groups *g = groups;
+    struct node_shell *s = g->s;
     const struct exec_recoverer by = node_chain_recoverer(s->chain); /* its block will ask again */
-    node_chain_recover_ahead(s->chain, g->txs, g->count);
-    for (uint32_t i = 0; i < g->count; i++) {
-        struct tx_item *item = g->items[i];
-        item->hostile = exec_tx_recover_by(&item->tx, &by) != EXEC_TX_OK;
-        item->good = !item->hostile;
-        if (item->good)
-            item->funds = check_funds(s, &item->tx);
+    const struct exec_tx *txs[GROUP_TXS];
+    uint32_t count = 0;
+    for (struct tx_item *t = g->first[index]; t != NULL; t = t->next) {
+        t->hostile = !well_formed(s, t); /* no honest node passes it on */
+        if (!t->hostile)
+            txs[count++] = &t->tx;
     }
-    g->count = 0;
+    node_chain_recover_ahead(s->chain, txs, count);
+    for (struct tx_item *t = g->first[index]; t != NULL; t = t->next) {
+        t->hostile = t->hostile || exec_tx_recover_by(&t->tx, &by) != EXEC_TX_OK;
+        t->good = !t->hostile;
+        if (t->good)
+            t->funds = check_funds(s, t);
+    }
 }
 
+/* Without memory the frame's transactions stay neither good nor hostile, and are lost. */
+static void add_to_groups(struct tx_groups *g, struct tx_job *job)
+{
+    size_t room = EXEC_TX_ARENA_BYTES(0);
+    for (uint32_t i = 0; i < job->count; i++)
+        room += EXEC_TX_ARENA_BYTES(job->items[i].raw.len);
+    uint8_t *lists = job->memory = malloc(room);
+    if (lists == NULL)
+        return;
+    TD_ASSERT(g->txs + job->count <= NODE_TX_MAX);
+    for (struct tx_item *t = job->items; t < job->items + job->count; t++, g->txs++) {
+        t->lists = lists;
+        lists += EXEC_TX_ARENA_BYTES(t->raw.len);
+        if (g->txs % GROUP_TXS == 0)
+            g->first[g->txs / GROUP_TXS] = t;
+        else
+            g->last->next = t;
+        g->last = t;
+    }
+}
+
+/* Groups end in any order, but the jobs return to the loop in theirs. */
 void shell_tx_run(void *ctx, struct node_job *jobs)
 {
-    struct tx_group group = {0};
-    for (struct node_job *j = jobs; j != NULL; j = j->next) {
-        struct tx_job *t = (struct tx_job *)j;
-        struct td_arena arena;
-        size_t room = EXEC_TX_ARENA_BYTES(0);
-        for (uint32_t i = 0; i < t->count; i++)
-            room += EXEC_TX_ARENA_BYTES(t->items[i].raw.len);
-        t->memory = malloc(room);
-        if (t->memory == NULL)
-            continue;
-        td_arena_init(&arena, t->memory, room);
-        for (struct tx_item *item = t->items; item < t->items + t->count; item++) {
-            item->hostile = !well_formed(ctx, &arena, item); /* no honest node passes it on */
-            if (item->hostile)
-                continue;
-            group.txs[group.count] = &item->tx;
-            group.items[group.count++] = item;
-            if (group.count == NODE_RECOVER_AHEAD_MAX)
-                recover(ctx, &group);
-        }
-    }
-    recover(ctx, &group);
+    struct tx_groups g = {.s = ctx};
+    for (struct node_job *j = jobs; j != NULL; j = j->next)
+        add_to_groups(&g, (struct tx_job *)j);
+    td_pool_run(g.s->o.admission_pool, check_group, &g, (g.txs + GROUP_TXS - 1u) / GROUP_TXS);
 }
 
 /* ---- once more */
@@ -217,6 +244,7 @@ static void tx_done(struct node_job *job)
     node_mempool_allow_slack(s->mempool, true);
     for (uint32_t i = 0; i < t->count; i++) {
         const struct tx_item *item = &t->items[i];
+        node_mempool_offer_sender(s->mempool, &item->sender, node_chain_executed(s->chain));
         if (item->good && item->funds != NODE_MEMPOOL_OK)
             node_mempool_count_refused(s->mempool, item->funds);
         else if (item->good)
@@ -225,6 +253,7 @@ static void tx_done(struct node_job *job)
         else if (item->hostile && there)
             p2p_penalize(s->net, t->peer, 10, "invalid transaction");
     }
+    node_mempool_offer_sender(s->mempool, NULL, 0);
     node_mempool_allow_slack(s->mempool, false);
     node_mempool_admitted(s->mempool, t->stamp);
     tx_drop(job);

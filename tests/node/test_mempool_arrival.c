@@ -366,3 +366,34 @@ Test(arrival, a_block_is_a_prefix_of_the_executable_queue)
     }
     cr_expect(total > 1000 && cut > 1000, "%u executed, %u blocks full", total, cut);
 }
+
+/* ---- a sender's account that another thread has read */
+
+static enum node_mempool_verdict offer_as_read(uint64_t nonce, uint64_t balance, uint64_t height,
+                                               uint64_t executed)
+{
+    const struct node_mempool_sender read = {.height = height, .balance = exec_u256_of(balance)};
+    node_mempool_offer_sender(pool, &read, executed);
+    const enum node_mempool_verdict v = offer((struct offer){.sender = 1, .nonce = nonce});
+    node_mempool_offer_sender(pool, NULL, 0);
+    return v;
+}
+
+Test(arrival, an_offered_account_is_read_again_only_if_that_can_tell_something_new)
+{
+    const uint64_t cost = UINT64_C(100) * 21000;
+    const struct td_addr sender = pool_addr(1);
+    chain.balance[1] = exec_u256_of(0);
+    cr_expect_eq(offer_as_read(0, cost, 4, 5), NODE_MEMPOOL_FUNDS, "block 5 has spent it");
+    cr_expect_eq(chain.asked, 1);
+    chain.balance[1] = exec_u256_of(2u * cost);
+    cr_expect_eq(offer_as_read(0, 2u * cost, 6, 6), NODE_MEMPOOL_OK);
+    cr_expect_eq(offer_as_read(1, 0, 5, 6), NODE_MEMPOOL_OK, "the pool's record is newer");
+    cr_expect_eq(offer_as_read(2, 2u * cost, 6, 6), NODE_MEMPOOL_FUNDS);
+    cr_expect_eq(chain.asked, 1);
+    chain.balance[1] = exec_u256_of(3u * cost);
+    cr_expect_eq(offer_as_read(2, 3u * cost, 7, 7), NODE_MEMPOOL_OK, "block 7 is not settled");
+    chain.balance[1] = exec_u256_of(3u * cost + 1u);
+    node_mempool_settle(pool, &(struct td_hash){{8}}, NULL, 0, &sender, 1, now);
+    cr_expect_eq(offer_as_read(3, 9u * cost, 3, 8), NODE_MEMPOOL_FUNDS, "it was rich long ago");
+}

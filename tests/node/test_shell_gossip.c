@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "base/host/pool.h"
 #include "node/mempool/mempool_internal.h"
 #include "node/shell/gossip.h"
 #include "tests/chain/genesis_of.h"
@@ -25,15 +26,21 @@ static uint32_t pooled(uint32_t node)
 }
 
 /* Two of four validators make no blocks: what the second has came by gossip. */
-static void start_two(uint32_t version)
+static void start_two_tuned(uint32_t version, void (*tune)(struct node_shell_options *o))
 {
     shell_bed_init_as(
         &bed, &(struct shell_bed_chain){.validators = 4, .interval_ms = 1000, .version = version});
+    bed.node[1].tune = tune;
     shell_bed_start(&bed, 0);
     shell_bed_start(&bed, 1);
     SHELL_BED_UNTIL(&bed, 20,
                     p2p_peer_count(bed.node[0].shell->net) == 1 &&
                         p2p_peer_count(bed.node[1].shell->net) == 1);
+}
+
+static void start_two(uint32_t version)
+{
+    start_two_tuned(version, NULL);
 }
 
 static uint64_t frames_for_transfers(uint32_t version)
@@ -66,6 +73,47 @@ Test(shell_gossip, a_peer_keeps_transactions_that_overtake_their_predecessor, .f
     for (uint32_t nonce = 1; nonce <= TRANSFERS; nonce++)
         cr_assert_eq(shell_bed_transfer(&bed, 0, 2, nonce, &hash), NODE_MEMPOOL_OK);
     SHELL_BED_UNTIL(&bed, 20, pooled(1) == TRANSFERS);
+}
+
+static struct td_pool *admission_pool;
+
+/* So that no reservation expires, however slow the machine is. */
+static uint64_t stopped_clock(void *ctx)
+{
+    (void)ctx;
+    return 1;
+}
+
+static void tune_admission(struct node_shell_options *o)
+{
+    o->clock.mono_ns = stopped_clock;
+    o->mempool.by_arrival = true;
+    o->admission_pool = admission_pool;
+}
+
+Test(shell_gossip, arrival_order_holds_with_1_2_and_16_threads)
+{
+    enum { COUNT = 203 }; /* many groups, and a short last one */
+    static const size_t THREADS[] = {1, 2, 16};
+    for (size_t t = 0; t < sizeof THREADS / sizeof THREADS[0]; t++) {
+        struct td_hash hashes[COUNT];
+        struct node_mempool_tx tx = {.arrival = 0};
+        admission_pool = td_pool_new(THREADS[t] - 1u);
+        start_two_tuned(2, tune_admission);
+        for (uint32_t i = 0; i < COUNT; i++) {
+            cr_assert_eq(shell_bed_transfer(&bed, 0, i % 4u, i / 4u, &hashes[i]), NODE_MEMPOOL_OK);
+            if (i % 37u == 0) /* groups span frames */
+                shell_gossip_flush(bed.node[0].shell);
+        }
+        SHELL_BED_UNTIL(&bed, 20, pooled(1) == COUNT);
+        for (uint32_t i = 0; i < COUNT; i++) {
+            const uint64_t before = tx.arrival;
+            cr_assert(node_mempool_find(bed.node[1].shell->mempool, &hashes[i], &tx));
+            cr_assert_gt(tx.arrival, before, "%zu threads, transaction %u", THREADS[t], i);
+        }
+        shell_bed_free(&bed);
+        td_pool_free(admission_pool);
+    }
 }
 
 static bool everybody_is_rich(void *self, const struct td_addr *addr, uint64_t *nonce,

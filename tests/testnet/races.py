@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Four validators, and one sequencer with a follower, settlement and a data committee, built with ThreadSanitizer: under
-load, asked everything that RPC and pages answer, killed, started again and stopped in order. Any report of any process
-is a failure. `make tsan` builds and runs it.
+load, asked everything that RPC and pages answer, killed, started again and stopped in order. And the order of
+arrival with 1, 2 and 16 threads. Any report of any process is a failure. `make tsan` builds and runs it.
 
 Usage: races.py TANDEM [--seconds 60]"""
 import argparse
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -22,6 +23,7 @@ from tests.lib.network import MEMBER, NODES, Network
 from tests.lib.paths import ANVIL
 from tests.lib.rpc import page
 from tests.lib.waiting import until
+from tests.lib.wallet import DEV_KEYS, PAYEE, Key, sign_many
 
 DEADLINE_S = 180  # a busy machine, and everything ten times slower
 WHO = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
@@ -37,6 +39,7 @@ CALLS = [
     ("eth_syncing",), ("net_peerCount",), ("tandem_status",), ("tandem_validators",), ("tandem_consensus",),
     ("tandem_getFinality", "latest"), ("tandem_getQuorumCertificate", "latest"), ("tandem_estimateFee", CALL),
 ]
+THREAD_OPTIONS = ("node.admission_threads", "node.execution_threads", "rpc.threads")
 PAGES = ["/", "/status", "/metrics", "/healthz", "/readyz"]
 
 PARSER = argparse.ArgumentParser()
@@ -73,7 +76,8 @@ class Races(unittest.TestCase):
                     self.answers += page(f"{rpc}/healthz")[0] == 200
 
     def start(self, node, *options):
-        self.nodes[node] = self.net.start_node(node, *options)
+        threads = (16, 2, 1)[node % 3]
+        self.nodes[node] = self.net.start_node(node, *(f"--{name}={threads}" for name in THREAD_OPTIONS), *options)
 
     def load(self, nodes):
         self.net.start("testnet", "load", "--tps", 50, "--seconds", 36000, "--dir", self.net.dir)
@@ -123,6 +127,30 @@ class Races(unittest.TestCase):
             until(f"n{node} goes on", lambda n=node, h=self.net.head((node + 1) % NODES): self.net.head(n) > h, DEADLINE_S)
             turn += 1
         self.finish(turn)
+
+    def test_arrival_order_with_1_2_and_16_threads(self):
+        """Whoever leads, a block has a batch's transactions in their order, although later ones offer more. Requests
+        side by side have no order that a client could know."""
+        net = self.net
+        net.make_homes("-n", NODES, "--block-interval", 500, "--ordering", "arrival", how=signal.SIGKILL)
+        for node in range(NODES):
+            self.start(node)
+        until("the first blocks", lambda: min(map(net.head, range(NODES))) >= 2, DEADLINE_S)
+        keys = [Key(key) for key in DEV_KEYS[:2 * NODES]]
+        for turn in range(2 * NODES):
+            rpc = net.rpc(turn % NODES)
+            batches = [[[raw] for tip in range(1, 21)
+                        for raw in sign_many(rpc, [(key, PAYEE, 1, 100_000) for key in pair], tip=tip)]
+                       for pair in zip(keys[::2], keys[1::2])]
+            with concurrent.futures.ThreadPoolExecutor(len(batches)) as clients:
+                sent = list(clients.map(lambda raws, to=rpc: to.many("eth_sendRawTransaction", raws), batches))
+            until("all have executed them", lambda: all(net.rpc(node).nonce(key.address) == key.nonce
+                                                        for node in range(NODES) for key in keys), DEADLINE_S)
+            for hashes in sent:
+                receipts = [rpc.receipt(one) for one in hashes]
+                places = [(int(one["blockNumber"], 16), int(one["transactionIndex"], 16)) for one in receipts]
+                self.assertEqual(places, sorted(places))
+        self.finish(0)
 
     @unittest.skipUnless(ANVIL, NO_ANVIL)
     def test_one_sequencer_and_a_committee(self):
