@@ -337,6 +337,14 @@ bool node_rpc_request_unfinished(const struct node_rpc_request *q)
     return false;
 }
 
+bool node_rpc_request_answered(const struct node_rpc_request *q)
+{
+    for (uint32_t i = 0; i < q->count; i++)
+        if (!q->calls[i].done)
+            return false;
+    return true;
+}
+
 void node_rpc_request_finish(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
     for (uint32_t i = 0; i < q->count; i++)
@@ -443,6 +451,22 @@ void node_rpc_request_text(struct node_rpc_request *q, struct node_text *out)
     }
 }
 
+void node_rpc_request_seal(struct node_rpc_request *q)
+{
+    node_rpc_request_text(q, &q->answer);
+    q->sealed = true;
+    for (uint32_t i = 0; i < q->count; i++) {
+        struct node_rpc_call *c = &q->calls[i];
+        json_decref(c->root);
+        c->params = c->root = NULL;
+        node_text_free(&c->out);
+        if (c->method == NULL || c->method->replied == NULL) {
+            free(c->keep);
+            c->keep = c->signed_tx = NULL;
+        }
+    }
+}
+
 void node_rpc_request_reset(struct node_rpc_request *q)
 {
     for (uint32_t i = 0; i < q->count; i++) {
@@ -453,6 +477,7 @@ void node_rpc_request_reset(struct node_rpc_request *q)
         node_text_free(&c->out);
         free(c->keep);
     }
+    node_text_free(&q->answer);
     free(q->calls);
     q->calls = NULL;
     q->count = 0;

@@ -8,6 +8,7 @@
 #include "node/rpc/loss.h"
 #include "node/rpc/raw.h"
 #include "node/rpc/revert.h"
+#include "node/rpc/source.h"
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
@@ -24,6 +25,7 @@ struct send {
     struct exec_tx tx; /* views of raw, lists in memory */
     struct td_bytes raw;
     struct td_arena arena;
+    struct node_mempool_sender sender;
     uint64_t timeout_ms; /* of eth_sendRawTransactionSync */
     uint8_t bytes[];     /* raw, then the arena's */
 };
@@ -111,16 +113,20 @@ static void read_raw(struct node_rpc_call *c)
         c->signed_tx = &s->tx;
 }
 
-/* The sender's account is read here, so that the pool on the loop finds it in the cache. */
+/* The sender's account is read here, so that the loop need not. */
 static void recover(struct node_rpc_call *c)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
     const struct exec_recoverer by = node_rpc_recoverer(b);
+    struct send *s = c->keep;
     struct exec_account account;
     if (!judge(c, c->signed_tx, exec_tx_recover_by(c->signed_tx, &by)) ||
         !node_rpc_loss_check_tx(c, c->signed_tx))
         return;
-    node_rpc_fail_error(c, node_rpc_account(b, &c->signed_tx->sender, &account), "state");
+    const uint64_t height = node_rpc_executed(b); /* first, so that the account is no older */
+    node_rpc_fail_error(c, node_rpc_account(b, &s->tx.sender, &account), "state");
+    if (!c->done)
+        s->sender = (struct node_mempool_sender){height, account.nonce, account.balance};
 }
 
 void node_rpc_recover_senders(struct node_rpc_call *all, uint32_t all_count,
@@ -146,6 +152,8 @@ static void send_prepare(struct node_rpc_call *c)
 {
     if (node_rpc_params(c, 1, 1))
         read_raw(c);
+    if (!c->done) /* the answer, unless an error replaces it */
+        node_text_hex(&c->out, c->signed_tx->hash.b, TD_HASH_BYTES);
 }
 
 static bool submit_encrypted(struct node_rpc_call *c, const struct send *s)
@@ -165,7 +173,7 @@ static bool submit(struct node_rpc_call *c, enum node_rpc_code unready)
     const struct send *s = c->keep;
     if (c->request->encrypted)
         return submit_encrypted(c, s);
-    enum node_mempool_verdict v = node_rpc_stamps_submit(c, &s->tx, s->raw);
+    enum node_mempool_verdict v = node_rpc_stamps_submit(c, &s->tx, s->raw, &s->sender);
     const bool later = v == NODE_MEMPOOL_PAUSED || v == NODE_MEMPOOL_FULL;
     if (v == NODE_MEMPOOL_UNDERPRICED && exec_u256_is_zero(&s->tx.fee_cap))
         node_rpc_fail(c, NODE_RPC_SERVER, "transaction gas price below minimum: %s",
@@ -177,10 +185,8 @@ static bool submit(struct node_rpc_call *c, enum node_rpc_code unready)
 
 static void send_loop(struct node_rpc_call *c)
 {
-    const struct send *s = c->keep;
     if (submit(c, NODE_RPC_SERVER))
-        node_text_hex(&c->out, s->tx.hash.b, TD_HASH_BYTES);
-    node_rpc_answer(c);
+        node_rpc_answer(c);
 }
 
 /* ---- receipts */

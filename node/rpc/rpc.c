@@ -11,6 +11,9 @@
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
+/* From so many calls on, a reply costs the loop more than handing it to a worker does. */
+#define LONG_BATCH_CALLS 16u
+
 /* ---- methods */
 
 static const struct node_rpc_method *const TABLES[] = {
@@ -127,11 +130,14 @@ uint32_t node_rpc_stats(const struct node_rpc *r, struct node_rpc_method_stats *
 
 static void count_calls(struct node_rpc *r, const struct node_rpc_request *q)
 {
+    uint32_t index = 0;
     for (uint32_t i = 0; i < q->count; i++) {
         const struct node_rpc_call *c = &q->calls[i];
         if (c->method == NULL)
             continue;
-        struct node_rpc_counters *n = &r->counters[find(r, c->method->name)];
+        if (r->methods[index] != c->method) /* batches tend to repeat one */
+            index = find(r, c->method->name);
+        struct node_rpc_counters *n = &r->counters[index];
         n->calls++;
         n->errors += c->code != 0;
         n->total_ns += c->ns;
@@ -156,10 +162,9 @@ static void request_drop(struct node_rpc_job *job)
 
 static void request_reply(struct node_rpc *r, struct node_rpc_request *q)
 {
-    struct node_text out;
-    node_rpc_request_text(q, &out);
-    node_http_reply(q->http, 200, "application/json", td_bytes_of(out.ptr, out.len));
-    node_text_free(&out);
+    if (!q->sealed)
+        node_rpc_request_seal(q);
+    node_http_reply(q->http, 200, "application/json", td_bytes_of(q->answer.ptr, q->answer.len));
     count_calls(r, q);
     for (uint32_t i = 0; q->scan == NODE_RPC_SCAN_OK && i < q->count; i++)
         if (q->calls[i].method != NULL && q->calls[i].method->replied != NULL)
@@ -177,9 +182,8 @@ static void serve_in_order(struct node_rpc_request *q, struct node_rpc_worker *w
     q->finishing = true;
 }
 
-static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
+static void run_parts(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
-    struct node_rpc_request *q = (struct node_rpc_request *)job;
     if (q->finishing) {
         node_rpc_request_finish(q, w);
         return;
@@ -193,6 +197,14 @@ static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
     q->deferred = node_rpc_stamps_forfeited(q);
     if (!q->deferred)
         node_rpc_request_prepare(q, w);
+}
+
+static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
+{
+    struct node_rpc_request *q = (struct node_rpc_request *)job;
+    run_parts(q, w);
+    if (!q->deferred && node_rpc_request_answered(q))
+        node_rpc_request_seal(q);
 }
 
 static bool waits_on(const struct node_rpc_request *q)
@@ -212,10 +224,13 @@ static void request_done(struct node_rpc_job *job, struct node_rpc *r)
         return;
     }
     if (!q->finishing) {
+        if (node_rpc_stamps_wait(q))
+            return;
         node_rpc_request_loop(q);
-        node_rpc_stamps_release(q);
+        node_rpc_stamps_pass(q);
     }
-    const bool more = q->finishing ? waits_on(q) : node_rpc_request_unfinished(q);
+    const bool seals = !q->sealed && q->scan == NODE_RPC_SCAN_OK && q->count >= LONG_BATCH_CALLS;
+    const bool more = q->finishing ? waits_on(q) : seals || node_rpc_request_unfinished(q);
     q->finishing = true;
     if (more)
         node_rpc_wait_schedule(q);

@@ -2,7 +2,7 @@
  *
  *     loop                worker                     loop                  worker       loop
  *     request ─▶ queue ─▶ scan, parse, prepare.. ─▶ loop parts in order ─▶ finish.. ─▶ reply
- *                                                 └─── none wants to finish ─────────▶ reply
+ *                                                 └─ few, and none wants to finish ──▶ reply
  *
  * 1. A call belongs to one thread at a time, and goes from one to the next under the pool's lock.
  * 2. A call without an answer after its last part is a bug of its method: it is answered -32603.
@@ -134,10 +134,13 @@ struct node_rpc_request {
     struct td_bytes body;
     uint64_t stamp; /* of its first call (stamps.h); 0: none */
     bool deferred;  /* parsed; its prepare parts wait until the loop has released the stamps */
+    struct node_rpc_job *overtakers; /* later requests that wait for its loop parts (stamps.h) */
     bool finishing;
-    bool parked;         /* it waits on the loop */
-    struct event *timer; /* owned, or NULL */
-    uint64_t timer_ns;   /* the deadline that it is set for */
+    bool sealed;             /* by node_rpc_request_seal */
+    struct node_text answer; /* owned, once sealed */
+    bool parked;             /* it waits on the loop */
+    struct event *timer;     /* owned, or NULL */
+    uint64_t timer_ns;       /* the deadline that it is set for */
     bool batch;
     uint32_t count;
     struct node_rpc_call *calls; /* [count] */
@@ -240,6 +243,11 @@ void node_rpc_request_loop(struct node_rpc_request *q);
 /* Does a call still want its finish part? */
 bool node_rpc_request_unfinished(const struct node_rpc_request *q);
 void node_rpc_request_finish(struct node_rpc_request *q, struct node_rpc_worker *w);
+/* Whether every call has its answer. */
+bool node_rpc_request_answered(const struct node_rpc_request *q);
+/* Puts the text of the reply into q->answer, and frees of the calls all that their counters and
+ * `replied` parts do not need.  A worker does this where it can, to spare the loop. */
+void node_rpc_request_seal(struct node_rpc_request *q);
 /* The answer's text; empty for notifications alone. */
 void node_rpc_request_text(struct node_rpc_request *q, struct node_text *out);
 /* Frees what the request holds, not *q. */
@@ -254,6 +262,8 @@ TD_MUST_CHECK enum td_error node_rpc_pool_init(struct node_rpc_pool *p, struct n
 void node_rpc_pool_reset(struct node_rpc_pool *p);
 /* False: the queue is full (never when `forced`: for work that was admitted before). */
 bool node_rpc_pool_add(struct node_rpc_pool *p, struct node_rpc_job *job, bool forced);
+/* Has the loop call the job's `done`; any thread.  Not for a pool that works on the loop. */
+void node_rpc_pool_return(struct node_rpc_pool *p, struct node_rpc_job *job);
 /* On the loop, when event_fd is readable: the jobs done so far, oldest first. */
 struct node_rpc_job *node_rpc_pool_take(struct node_rpc_pool *p);
 

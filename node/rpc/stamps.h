@@ -8,8 +8,14 @@
 void node_rpc_stamps_reserve(struct node_rpc_request *q);
 /* [worker] Whether the parsed request has stamps and calls another method, which may take long. */
 bool node_rpc_stamps_forfeited(const struct node_rpc_request *q);
-/* [loop] Its loop parts have run, or it has forfeited its stamps. */
+/* [loop] It needs its stamps no more, or has forfeited them. */
 void node_rpc_stamps_release(struct node_rpc_request *q);
-/* [loop] Hand in the call's transaction under the call's stamp. */
+/* [loop] Whether the prepared request must wait for an earlier one, since the mempool might refuse
+ * its transactions for the gap.  If so, node_rpc_stamps_pass hands it to the loop again. */
+bool node_rpc_stamps_wait(struct node_rpc_request *q);
+/* [loop] Its loop parts have run: those that waited for it go on. */
+void node_rpc_stamps_pass(struct node_rpc_request *q);
+/* [loop] Hand in the call's transaction under the call's stamp, with its sender's account. */
 enum node_mempool_verdict node_rpc_stamps_submit(struct node_rpc_call *c, const struct exec_tx *tx,
-                                                 struct td_bytes raw);
+                                                 struct td_bytes raw,
+                                                 const struct node_mempool_sender *sender);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/host/mem.h"
+#include "base/host/scheduling.h"
 #include "node/rpc/rpc_internal.h"
 
 /* Address space; pages come when touched.  A block's payload and receipts, its entries and their
@@ -101,11 +102,22 @@ static void append(struct node_rpc_job **first, struct node_rpc_job **last,
     *last = job;
 }
 
+void node_rpc_pool_return(struct node_rpc_pool *p, struct node_rpc_job *job)
+{
+    const uint64_t one = 1;
+    pthread_mutex_lock(&p->lock);
+    const bool first = p->done_first == NULL; /* else the loop has been woken */
+    append(&p->done_first, &p->done_last, job);
+    pthread_mutex_unlock(&p->lock);
+    if (first) /* fails only when the counter is full, and then the loop is awake anyway */
+        (void)!write(p->event_fd, &one, sizeof one);
+}
+
 static void *run(void *arg)
 {
     struct node_rpc_worker *w = arg;
     struct node_rpc_pool *p = &w->rpc->pool;
-    const uint64_t one = 1;
+    td_thread_name("rpc");
     pthread_mutex_lock(&p->lock);
     for (;;) {
         while (p->first == NULL && !p->stop)
@@ -116,12 +128,7 @@ static void *run(void *arg)
         pthread_mutex_unlock(&p->lock);
         job->work(job, w);
         node_rpc_worker_clean(w);
-        pthread_mutex_lock(&p->lock);
-        append(&p->done_first, &p->done_last, job);
-        pthread_mutex_unlock(&p->lock);
-        /* Fails only when the counter is full, and then the loop is awake anyway. */
-        ssize_t put = write(p->event_fd, &one, sizeof one);
-        (void)put;
+        node_rpc_pool_return(p, job);
         pthread_mutex_lock(&p->lock);
     }
     pthread_mutex_unlock(&p->lock);

@@ -49,8 +49,8 @@ test('node-ops',
     dependencies: [node_ops, jansson, criterion],
     c_args: '-DTD_MONITORING="' + meson.project_source_root() / 'docs/monitoring' + '"'),
   suite: ['unit', 'node'], timeout: 30, env: test_env)
-foreach unit : ['arguments', 'batch', 'bridge', 'calls', 'chain', 'debug', 'loss', 'moments', 'pool', 'proof', 'run',
-                'simulate', 'version', 'volition']
+foreach unit : ['admission', 'arguments', 'batch', 'bridge', 'calls', 'chain', 'debug', 'loss', 'moments', 'pool',
+                'proof', 'run', 'simulate', 'version', 'volition']
   program = executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', dependencies: [rpc_fixtures, criterion])
   test('node-rpc-' + unit, program, suite: ['unit', 'node'], timeout: 60, env: test_env)
   if unit in ['bridge', 'chain'] # these find transactions, logs and withdrawals

@@ -14,7 +14,7 @@ struct node_http_request {
     bool replied;
     int status;
     char *text;
-    char body[1024]; /* of rpc_begin */
+    char body[]; /* of rpc_begin */
 };
 
 struct rpc_push rpc_pushes[RPC_PUSHES_MAX];
@@ -127,24 +127,22 @@ const char *rpc_call(struct rpc_world *w, uint64_t conn, const char *method, con
 struct node_http_request *rpc_begin(struct rpc_world *w, const char *method, const char *params,
                                     ...)
 {
-    struct node_http_request *q = calloc(1, sizeof *q);
-    char inner[800];
+    char inner[800], body[1024];
     va_list args;
     va_start(args, params);
     vsnprintf(inner, sizeof inner, params, args);
     va_end(args);
-    cr_assert_not_null(q);
-    snprintf(q->body, sizeof q->body,
-             "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":[%s]}", method, inner);
-    node_rpc_request(&w->port, q, NODE_HTTP_POST, "/", td_bytes_of_text(q->body));
-    return q;
+    snprintf(body, sizeof body, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":[%s]}",
+             method, inner);
+    return rpc_begin_text(w, body);
 }
 
 struct node_http_request *rpc_begin_text(struct rpc_world *w, const char *body)
 {
-    struct node_http_request *q = calloc(1, sizeof *q);
+    const size_t len = strlen(body);
+    struct node_http_request *q = calloc(1, sizeof *q + len + 1u);
     cr_assert_not_null(q);
-    cr_assert_lt(snprintf(q->body, sizeof q->body, "%s", body), (int)sizeof q->body);
+    memcpy(q->body, body, len);
     node_rpc_request(&w->port, q, NODE_HTTP_POST, "/", td_bytes_of_text(q->body));
     return q;
 }

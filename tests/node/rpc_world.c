@@ -120,6 +120,7 @@ static void leave_folder(void)
 }
 
 bool rpc_world_by_arrival;
+uint32_t rpc_world_threads = 2, rpc_world_max_txs = 1000;
 
 static enum node_mempool_verdict submit_stamped(void *self, const struct exec_tx *tx,
                                                 struct td_bytes raw, uint64_t stamp)
@@ -131,7 +132,7 @@ static enum node_mempool_verdict submit_stamped(void *self, const struct exec_tx
 static void open_node(struct rpc_world *w)
 {
     const struct node_genesis *g = w->bed.genesis;
-    const struct node_mempool_options options = {.max_txs = 1000,
+    const struct node_mempool_options options = {.max_txs = rpc_world_max_txs,
                                                  .per_account = 16,
                                                  .max_bytes = 8u << 20,
                                                  .chain_id = g->chain_id,
@@ -180,7 +181,7 @@ void rpc_world_open(struct rpc_world *w, struct event_base *base)
     cr_assert_not_null(w->base);
     const struct node_rpc_options options = {.backend = &w->backend,
                                              .base = w->base,
-                                             .threads = 2,
+                                             .threads = rpc_world_threads,
                                              .namespaces = ALL,
                                              .namespace_count = sizeof ALL / sizeof ALL[0]};
     cr_assert_eq(node_rpc_new(&w->rpc, &options, why), TD_OK, "%s", why);

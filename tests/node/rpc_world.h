@@ -32,3 +32,5 @@ extern const size_t RPC_CONTRACT_BYTES;
 
 /* Whether worlds opened from now on order by arrival. */
 extern bool rpc_world_by_arrival;
+/* Their workers, and the size of their mempool. */
+extern uint32_t rpc_world_threads, rpc_world_max_txs;
