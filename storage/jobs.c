@@ -477,6 +477,15 @@ enum td_error store_jobs_get(struct store_jobs *jobs, uint64_t id, struct store_
     return store_call_end(&call);
 }
 
+enum td_error store_jobs_count(struct store_jobs *jobs, uint64_t most, uint64_t *count,
+                               struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    *count = store_call_number(&call, "SELECT count(*) FROM (SELECT 1 FROM jobs LIMIT $1) j",
+                               SQL_WITH(SQL_NUMBER(most)));
+    return store_call_end(&call);
+}
+
 enum td_error store_jobs_needs(struct store_jobs *jobs, uint64_t id, uint64_t *out, size_t cap,
                                size_t *count, struct store_error *error)
 {

@@ -117,6 +117,9 @@ void store_jobs_close(struct store_jobs *jobs);
 /* The highest id among the jobs; 0 without any. */
 TD_MUST_CHECK enum td_error store_jobs_last_id(struct store_jobs *jobs, uint64_t *id,
                                                struct store_error *error);
+/* Counts the jobs, but stops at `most`, which bounds the cost. */
+TD_MUST_CHECK enum td_error store_jobs_count(struct store_jobs *jobs, uint64_t most,
+                                             uint64_t *count, struct store_error *error);
 /* A store that never had a job gives out ids above `id`, so that one number names one job in this
  * store and another together.  Any other store stays as it is. */
 TD_MUST_CHECK enum td_error store_jobs_begin_after(struct store_jobs *jobs, uint64_t id,

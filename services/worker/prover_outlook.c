@@ -1,3 +1,4 @@
+#define _POSIX_C_SOURCE 200809L
 #include "services/worker/prover_outlook.h"
 
 #include <inttypes.h>
@@ -10,6 +11,9 @@
 
 #define PAGE 64u
 #define FAILURES_SHOWN 16u
+/* If a worker read a queue of any length after each job, the store's load would grow with the
+ * square of that length. */
+#define SUMMARY_JOBS_MAX (2u * PAGE)
 
 /* In millions of cells at set B.  Only their proportions count: the pace is measured. */
 static double work_of(const struct store_job *job)
@@ -184,6 +188,28 @@ void prover_outlook_print(FILE *to, const struct prover_outlook *o)
     if (o->failed > 0)
         fprintf(to, "; %" PRIu32 " failed%s: see why, then `tandem prover retry ID`", o->failed,
                 o->stuck > o->failed ? " and hold up others" : "");
+}
+
+void prover_outlook_summary(char out[PROVER_SUMMARY_BYTES], struct store_jobs *jobs)
+{
+    struct prover_outlook o = {.lines = NULL};
+    struct store_error error;
+    uint64_t count;
+    memset(out, 0, PROVER_SUMMARY_BYTES);
+    FILE *to = fmemopen(out, PROVER_SUMMARY_BYTES - 1u, "w");
+    if (to == NULL)
+        return;
+    enum td_error err = store_jobs_count(jobs, SUMMARY_JOBS_MAX + 1u, &count, &error);
+    if (err == TD_OK && count > SUMMARY_JOBS_MAX) {
+        fprintf(to, "the store has more than %u jobs", SUMMARY_JOBS_MAX);
+    } else if (err == TD_OK && prover_outlook_get(&o, jobs, prover_now_ms(), &error) == TD_OK) {
+        o.workers++; /* the caller goes on */
+        prover_outlook_print(to, &o);
+    } else {
+        fputs(error.text, to);
+    }
+    prover_outlook_free(&o);
+    fclose(to);
 }
 
 static void print_waiting(FILE *to, const struct prover_outlook *o, const struct prover_line *line,

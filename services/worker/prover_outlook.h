@@ -34,4 +34,9 @@ void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms)
 /* "2 of 5 jobs proven, 1 worker, about 3 min left"; no line end. */
 void prover_outlook_print(FILE *to, const struct prover_outlook *o);
 
+#define PROVER_SUMMARY_BYTES (STORE_JOB_TEXT_BYTES + 80u)
+/* Writes that line, or the store's error, for a worker that has finished a job.  Of a long queue
+ * it says only that, so its cost is bounded. */
+void prover_outlook_summary(char out[PROVER_SUMMARY_BYTES], struct store_jobs *jobs);
+
 int prover_list(struct node_worker *c);

@@ -283,20 +283,11 @@ static enum td_error give_back(struct worker *w, enum td_error err, const char *
 
 static void say_done(struct worker *w, const struct node_proof *proof)
 {
-    struct prover_outlook o;
-    struct store_error error;
-    enum td_error err = prover_outlook_get(&o, w->jobs, prover_now_ms(), &error);
-    char queue[STORE_JOB_TEXT_BYTES + 80u] = "";
-    FILE *text = err == TD_OK ? fmemopen(queue, sizeof queue - 1u, "w") : NULL;
-    if (text != NULL) {
-        o.workers++; /* this one goes on */
-        prover_outlook_print(text, &o);
-        fclose(text);
-    }
+    char queue[PROVER_SUMMARY_BYTES];
+    prover_outlook_summary(queue, w->jobs);
     prover_tell(w->c, w->c->config.out, "job done",
                 "job %" PRIu64 " done: %" PRIu64 " cycles, %zu KiB; %s", w->job.id, proof->cycles,
-                proof->len >> 10, err == TD_OK ? queue : error.text);
-    prover_outlook_free(&o);
+                proof->len >> 10, queue);
 }
 
 static enum td_error hand_in(struct worker *w, const struct node_proof *proof,

@@ -108,6 +108,18 @@ Test(storage_jobs, only_a_new_store_begins_after_another)
     store_jobs_close(jobs);
 }
 
+Test(storage_jobs, counting_stops_where_it_is_told_to)
+{
+    struct store_jobs *jobs = open_jobs();
+    add(jobs, "one", 10);
+    add(jobs, "two", 10);
+    for (uint64_t count, most = 0; most < 4; most++) {
+        cr_assert_eq(store_jobs_count(jobs, most, &count, &e), TD_OK, "%s", e.text);
+        cr_expect_eq(count, most < 2 ? most : 2);
+    }
+    store_jobs_close(jobs);
+}
+
 Test(storage_jobs, a_job_from_start_to_end)
 {
     struct store_jobs *jobs = open_jobs();
