@@ -6,7 +6,7 @@
 #include "chain/batch/archive.h"
 
 /* About 16 segments: enough that the padding of a run's last one weighs little, and few enough that
- * planning, which is sequential, does not keep workers waiting. */
+ * a proof has runs for many threads to plan: one run is planned by one thread. */
 #define NODE_RUN_UNITS UINT64_C(60000000)
 #define NODE_RUN_BYTES ((size_t)64 << 20)
 

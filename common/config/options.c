@@ -178,6 +178,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     BYTES(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
           "a worker's memory, on the host and again on its GPU; proofs need 3 GiB; `tandem "
           "settle` plans segments for its own value"),
+    INTEGER(PROVER_PLAN_THREADS, "prover", "plan_threads", "0", 0, 1024,
+            "threads that cut runs into segments; 0: one for each core, but at most one for each "
+            "GiB of memory"),
     INTEGER(PROVER_BATCH_BLOCKS, "prover", "batch_blocks", "300", 1, 100000,
             "most blocks in one proof of several batches"),
     TEXT(PROVER_QUEUE, "prover", "queue", "sqlite",

@@ -10,7 +10,6 @@
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/mem.h"
-#include "chain/batch/runs.h"
 #include "common/exit_codes.h"
 #include "l1/calls/legacy/guest.h"
 #include "services/worker/proof_cut.h"
@@ -22,24 +21,6 @@ static enum td_error fail(struct node_escape_proof *p, enum td_error err, const 
                           const char *why)
 {
     (void)snprintf(p->text, sizeof p->text, "%.40s: %.150s", what, why);
-    return err;
-}
-
-static enum td_error add_runs(struct node_escape_proof *p, struct node_graph *graph,
-                              const char *archive, const struct node_closed *batch,
-                              const struct td_addr *beneficiary)
-{
-    enum td_error err = TD_OK;
-    for (uint64_t height = batch->first_block; height <= batch->last_block && err == TD_OK;) {
-        struct td_bytes run;
-        err = node_runs_next(&run, archive, &height, batch->last_block);
-        if (err == TD_OK)
-            err = node_runs_set_beneficiary(&run, beneficiary);
-        if (err != TD_OK)
-            return fail(p, err, "the batch's witnesses", td_error_text(err));
-        err = node_graph_add_run(graph, run, p->text);
-        free((void *)(uintptr_t)run.ptr);
-    }
     return err;
 }
 
@@ -167,7 +148,8 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct 
         return fail(p, TD_E_BUSY, "job store", "it cannot be opened");
     prover_adding_init(&adding, &p->worker, p->programs, p->jobs);
     adding.stop = p->stop;
-    err = add_runs(p, &adding.graph, archive, &batch->closed, beneficiary);
+    err = prover_adding_add_blocks(&adding, archive, batch->closed.first_block,
+                                   batch->closed.last_block, beneficiary, p->text);
     if (err == TD_OK)
         err = node_graph_finish(&adding.graph, &job, p->text);
     p->job = job;

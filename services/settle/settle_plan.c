@@ -1,7 +1,6 @@
-/* Which batches a proof covers, and their jobs.  A thread with a connection of its own reads the
- * runs from the archive, one at a time, and adds each job as soon as it is planned. */
+/* Which batches a proof covers, and their jobs.  A thread with a connection of its own adds the
+ * jobs in order, while further threads read the runs from the archive and plan them. */
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
@@ -132,34 +131,14 @@ static enum td_error make_witnesses(struct settle *s)
 static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
 {
     struct settle_planning *p = &s->proving.planning;
-    uint64_t height = 0, last = 0;
-    enum td_error err = find_blocks(s, &height, &last);
+    uint64_t first = 0, last = 0;
+    enum td_error err = find_blocks(s, &first, &last);
     if (err != TD_OK && make_witnesses(s) == TD_OK)
-        err = find_blocks(s, &height, &last);
-    while (err == TD_OK && height <= last) {
-        char why[NODE_PROVER_TEXT_BYTES];
-        struct td_bytes run;
-        const uint64_t first = height;
-        err = node_runs_next(&run, s->config.archive, &height, last);
-        if (err == TD_OK)
-            err = node_runs_set_beneficiary(&run, &p->graph.beneficiary);
-        if (err != TD_OK) {
-            snprintf(p->text, sizeof p->text, "the witnesses from block %" PRIu64 " on: %s", height,
-                     td_error_text(err));
-            return err;
-        }
-        err = node_graph_add_run(&adding->graph, run, why);
-        /* A witness that is wrong stops this prover just as a flaw of the guest does. */
-        p->unprovable = err != TD_OK && err != TD_E_NOMEM && err != TD_E_CANCELLED &&
-                        adding->store_err == TD_OK;
-        if (p->unprovable)
-            snprintf(p->text, sizeof p->text, "blocks %" PRIu64 " to %" PRIu64 ": %.140s", first,
-                     height - 1u, why);
-        else if (err != TD_OK)
-            memcpy(p->text, why, sizeof why);
-        free((void *)(uintptr_t)run.ptr);
-        p->segments = adding->graph.segments;
-    }
+        err = find_blocks(s, &first, &last);
+    if (err == TD_OK)
+        err = prover_adding_add_blocks(adding, s->config.archive, first, last,
+                                       &p->graph.beneficiary, p->text);
+    p->unprovable = adding->unprovable;
     return err;
 }
 
@@ -185,6 +164,7 @@ static void *plan(void *self)
     if (!p->store_failed) {
         prover_adding_init(&adding, &s->c, s->programs, jobs);
         adding.stop = &p->stop;
+        adding.segments = &p->segments;
         adding.graph.wrap_key = p->wraps ? &p->wrap_key : NULL;
         if (add_runs(s, &adding) == TD_OK &&
             node_graph_finish(&adding.graph, &final, p->text) == TD_OK) {

@@ -52,11 +52,31 @@ enum td_error node_claim_guest(uint32_t output[RV32_OUTPUT_WORDS],
     return err;
 }
 
+static bool holds_its_length(struct td_bytes witness)
+{
+    const uint32_t *words = (const void *)witness.ptr;
+    return witness.len >= 4 && witness.len % 4 == 0 && words[0] % 4 == 0 && words[0] < witness.len;
+}
+
+enum td_error node_claim_start(struct exec_statement *out, struct td_bytes witness)
+{
+    const uint32_t *words = (const void *)witness.ptr;
+    struct exec_run_start start;
+    size_t start_words;
+    if (!holds_its_length(witness) ||
+        exec_run_get_start(&start, &start_words, words + 1, words[0] / 4) != TD_OK)
+        return TD_E_MALFORMED;
+    *out = (struct exec_statement){.whitelist = start.whitelist, .program = start.program};
+    exec_chain_digest_for(&out->chain, &start.chain, &start.beneficiary);
+    exec_point_digest(&out->before, &start.cursor, &start.batch);
+    return TD_OK;
+}
+
 enum td_error node_claim_run(struct exec_statement *out, struct td_bytes witness)
 {
     const uint32_t *words = (const void *)witness.ptr;
     struct td_arena memory;
-    if (witness.len < 4 || witness.len % 4 != 0 || words[0] % 4 != 0 || words[0] >= witness.len)
+    if (!holds_its_length(witness))
         return TD_E_MALFORMED;
     if (td_mem_arena_new(&memory, EXEC_MEMORY) != TD_OK)
         return TD_E_NOMEM;

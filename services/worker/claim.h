@@ -16,3 +16,7 @@ TD_MUST_CHECK enum td_error node_claim_guest(uint32_t output[RV32_OUTPUT_WORDS],
 /* What a run of blocks states, by executing it natively.  witness: the guest's input region, its
  * length first, aligned to words.  TD_E_MALFORMED, TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_claim_run(struct exec_statement *out, struct td_bytes witness);
+
+/* Reads all of that but `after`, which stays zero, from the run's start, and executes nothing.
+ * TD_E_MALFORMED means that the witness has no such start. */
+TD_MUST_CHECK enum td_error node_claim_start(struct exec_statement *out, struct td_bytes witness);

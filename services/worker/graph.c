@@ -1,60 +1,15 @@
 #include "services/worker/graph.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "services/worker/claim.h"
 #include "services/worker/wrapper.h"
-
-#define KEYS_AT 5u /* word of a witness, its length counted: W, then the program */
 
 void node_graph_init(struct node_graph *g, const struct node_aggregator *a,
                      struct node_graph_sink sink, uint64_t budget_bytes)
 {
     *g = (struct node_graph){.aggregator = a, .sink = sink, .budget_bytes = budget_bytes};
 }
-
-/* ---- runs */
-
-/* *words: a malloc'ed copy of the witness with W and the program filled in; NULL after an error. */
-static enum td_error open_run(uint32_t **words, struct exec_statement *statement,
-                              const struct node_aggregator *a, struct td_bytes witness,
-                              char text[NODE_PROVER_TEXT_BYTES])
-{
-    uint32_t *own = NULL;
-    enum td_error err = TD_E_MALFORMED;
-    if (witness.len >= 4 * (size_t)(KEYS_AT + 2 * TD_P2_DIGEST)) {
-        own = malloc(witness.len);
-        err = TD_E_NOMEM;
-    }
-    if (own != NULL) {
-        memcpy(own, witness.ptr, witness.len);
-        memcpy(own + KEYS_AT, &a->circuits.whitelist, sizeof a->circuits.whitelist);
-        memcpy(own + KEYS_AT + TD_P2_DIGEST, &a->program, sizeof a->program);
-        err = node_claim_run(statement, td_bytes_of(own, witness.len));
-    }
-    if (err != TD_OK) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES, "%s",
-                 err == TD_E_NOMEM ? "no memory to execute the run"
-                                   : "not a witness of `tandem exec block --witness`");
-        free(own);
-        own = NULL;
-    }
-    *words = own;
-    return err;
-}
-
-enum td_error node_run_statement(struct exec_statement *out, const struct node_aggregator *a,
-                                 struct td_bytes witness, char text[NODE_PROVER_TEXT_BYTES])
-{
-    uint32_t *words;
-    enum td_error err = open_run(&words, out, a, witness, text);
-    free(words);
-    return err;
-}
-
-/* ---- jobs */
 
 static struct node_job job_of(const struct exec_statement *s, uint32_t kind, uint32_t need_count)
 {
@@ -96,74 +51,54 @@ static enum td_error push(struct node_graph *g, struct node_subtree leaf,
     return err;
 }
 
-static enum td_error add_segment(struct node_graph *g, const struct exec_statement *run,
-                                 const struct prv_planned *planned,
+static enum td_error begin_run(struct node_graph *g, const struct node_job *first,
+                               char text[NODE_PROVER_TEXT_BYTES])
+{
+    if (g->runs > 0 && !(td_hash_eq(&first->chain, &g->statement.chain) &&
+                         td_hash_eq(&first->before, &g->statement.after))) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "it does not begin where the one before it ends");
+        return TD_E_RANGE;
+    }
+    if (g->runs++ == 0)
+        g->statement = node_job_statement(first);
+    g->statement.after = first->after;
+    return TD_OK;
+}
+
+static enum td_error add_segment(void *self, struct td_bytes input,
                                  char text[NODE_PROVER_TEXT_BYTES])
 {
-    const struct node_prover *prover = g->aggregator->prover;
-    const struct prv_leaf leaf = {prover->image_root, run->chain,          run->before,
-                                  run->after,         planned->index == 0, planned->publics};
-    struct node_job job = job_of(
-        run, NODE_JOB_SEGMENT | (uint32_t)(planned->cells / 1000000u) << NODE_JOB_KIND_BITS, 0);
-    struct prv_span span;
-    const char *why = prv_span_of_leaf(&span, &run->whitelist, &prover->key.key.id, &leaf);
-    if (why != NULL) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES,
-                 "the guest image is not of this build: it executes the run otherwise (%.100s)",
-                 why);
-        return TD_E_MALFORMED;
-    }
-    job.before = run->before;
-    job.after = run->after;
-    job.ends[0] = span.from;
-    job.ends[1] = span.to;
-    job.shape = planned->shape;
-    job.first = leaf.first;
-
-    struct node_subtree made = {.from = span.from, .to = span.to};
-    uint8_t *input = malloc(sizeof job + planned->bytes.len);
-    if (input == NULL) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES, "no memory for a segment");
-        return TD_E_NOMEM;
-    }
-    memcpy(input, &job, sizeof job);
-    memcpy(input + sizeof job, planned->bytes.ptr, planned->bytes.len);
-    enum td_error err =
-        g->sink.add(g->sink.self, &made.id, &job,
-                    td_bytes_of(input, sizeof job + planned->bytes.len), NULL, text);
-    free(input);
+    struct node_graph *g = self;
+    struct node_job job;
+    memcpy(&job, input.ptr, sizeof job);
+    struct node_subtree made = {.from = job.ends[0], .to = job.ends[1]};
+    enum td_error err = job.first ? begin_run(g, &job, text) : TD_OK;
+    if (err == TD_OK)
+        err = g->sink.add(g->sink.self, &made.id, &job, input, NULL, text);
     return err == TD_OK ? push(g, made, text) : err;
+}
+
+/* Other threads call this, so it reads only what node_graph_init has set. */
+static enum td_error plan_run(const void *self, struct td_bytes witness,
+                              const struct td_hash *after, const struct node_sink *out,
+                              char text[NODE_PROVER_TEXT_BYTES])
+{
+    const struct node_graph *g = self;
+    return node_run_plan(out, g->aggregator, witness, after, g->budget_bytes, text);
 }
 
 enum td_error node_graph_add_run(struct node_graph *g, struct td_bytes witness,
                                  char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct prv_planner *planner = NULL;
-    struct prv_planned planned = {.halted = false};
-    struct exec_statement run;
-    uint32_t *words;
-    enum td_error err = open_run(&words, &run, g->aggregator, witness, text);
-    if (err == TD_OK && g->runs > 0 &&
-        !(td_hash_eq(&run.chain, &g->statement.chain) &&
-          td_hash_eq(&run.before, &g->statement.after))) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES, "it does not begin where the one before it ends");
-        err = TD_E_RANGE;
-    }
-    if (err == TD_OK) {
-        if (g->runs++ == 0)
-            g->statement = run;
-        g->statement.after = run.after;
-        err = node_prover_plan(&planner, g->aggregator->prover, td_bytes_of(words, witness.len),
-                               g->budget_bytes, text);
-    }
-    free(words);
-    while (err == TD_OK && !planned.halted) {
-        err = node_prover_plan_next(planner, &planned, text);
-        if (err == TD_OK)
-            err = add_segment(g, &run, &planned, text);
-    }
-    prv_planner_free(planner);
-    return err;
+    return plan_run(g, witness, NULL, &(struct node_sink){.write = add_segment, .self = g}, text);
+}
+
+enum td_error node_graph_add_runs(struct node_graph *g, struct node_run_failure *failure,
+                                  struct node_run_source source, uint32_t threads,
+                                  char text[NODE_PROVER_TEXT_BYTES])
+{
+    return node_run_pool_map(failure, &(struct node_sink){.write = add_segment, .self = g}, source,
+                             (struct node_run_work){plan_run, g}, threads, text);
 }
 
 static enum td_error add_closing(struct node_graph *g, enum node_job_kind kind, uint64_t *id,

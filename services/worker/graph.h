@@ -9,10 +9,11 @@
  * 1. A job is handed over as soon as it is known, behind all that it needs: workers begin while
  *    the rest is planned, and memory does not grow with the number of runs.
  * 2. n segments take ceil((n - 1) / 3) joins, the least there can be.
- * 3. Equal runs and budgets give equal jobs. */
+ * 3. Equal runs and budgets give equal jobs in equal order, however many threads plan them. */
 #pragma once
 
-#include "services/worker/job.h"
+#include "services/worker/run_plan.h"
+#include "services/worker/run_pool.h"
 
 /* Subtrees that wait for a join: three of each depth, and 4^16 segments are never reached. */
 #define NODE_GRAPH_OPEN_MAX (3u * 16u + 1u)
@@ -49,19 +50,18 @@ struct node_graph {
 void node_graph_init(struct node_graph *g, const struct node_aggregator *a,
                      struct node_graph_sink sink, uint64_t budget_bytes);
 
-/* What a run states, by executing it natively.  witness: the guest's input region, its length
- * first, of any protocol version from TD_PROTOCOL_FIRST on.  TD_E_MALFORMED, TD_E_NOMEM, and
- * `text`. */
-TD_MUST_CHECK enum td_error node_run_statement(struct exec_statement *out,
-                                               const struct node_aggregator *a,
-                                               struct td_bytes witness,
-                                               char text[NODE_PROVER_TEXT_BYTES]);
-
-/* Plan the next run and hand over its jobs.  Errors of node_run_statement, of the planner and of
- * the sink; TD_E_RANGE when it does not begin where the one before it ends.  After an error the
- * graph is of no more use. */
+/* Plan the next run on this thread and hand over its jobs.  Errors of node_run_plan and of the
+ * sink; TD_E_RANGE when it does not begin where the one before it ends.  After an error the graph
+ * is of no more use. */
 TD_MUST_CHECK enum td_error node_graph_add_run(struct node_graph *g, struct td_bytes witness,
                                                char text[NODE_PROVER_TEXT_BYTES]);
+/* Does the same for all runs of a source, which `threads` other threads plan; only this one calls
+ * the sink.  Unless a run fails, only the last is executed natively.  The source's errors come on
+ * top, and *failure says which run an error is about. */
+TD_MUST_CHECK enum td_error node_graph_add_runs(struct node_graph *g,
+                                                struct node_run_failure *failure,
+                                                struct node_run_source source, uint32_t threads,
+                                                char text[NODE_PROVER_TEXT_BYTES]);
 
 /* Hand over the remaining joins, last and final, whose id is *final.  After a run at least. */
 TD_MUST_CHECK enum td_error node_graph_finish(struct node_graph *g, uint64_t *final,

@@ -53,7 +53,7 @@ struct node_wrap_job {
     struct plonk_key key;
 };
 
-/* Of last, final and wrap. */
+/* Of last, final and wrap; of a segment, that of its run. */
 struct exec_statement node_job_statement(const struct node_job *job);
 
 /* False when the input is no job of this kind for a's guest and circuits.

@@ -8,7 +8,9 @@
 
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
+#include "chain/batch/runs.h"
 #include "common/exit_codes.h"
+#include "home/home.h"
 #include "home/image.h"
 #include "services/worker/prover_take.h"
 
@@ -39,6 +41,8 @@ static enum td_error add_job(void *self, uint64_t *id, const struct node_job *jo
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
         return a->store_err = err;
     }
+    if (a->segments != NULL && node_job_kind_of(job->kind) == NODE_JOB_SEGMENT)
+        ++*a->segments;
     char children[PRV_JOIN_CHILDREN * 21u + 4u] = "";
     size_t len = 0;
     for (uint32_t i = 0; i < job->need_count; i++)
@@ -66,47 +70,141 @@ uint32_t prover_batch_need_count(const struct store_job *job)
                : kind == NODE_JOB_LAST || kind == NODE_JOB_FINAL || kind == NODE_JOB_WRAP;
 }
 
+/* ---- blocks of the archive */
+
+struct blocks {
+    const char *archive;
+    uint64_t height, last;
+    const struct td_addr *beneficiary;
+};
+
+static enum td_error read_blocks(void *self, struct node_run *out,
+                                 char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct blocks *b = self;
+    if (b->height > b->last)
+        return TD_OK;
+    out->first = b->height;
+    enum td_error err = node_runs_next(&out->witness, b->archive, &b->height, b->last);
+    out->last = b->height - 1u;
+    if (err == TD_OK)
+        err = node_runs_set_beneficiary(&out->witness, b->beneficiary);
+    if (err != TD_OK)
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "the witnesses from block %" PRIu64 " on: %s",
+                 out->first, td_error_text(err));
+    return err;
+}
+
+enum td_error prover_adding_add_blocks(struct prover_adding *a, const char *archive, uint64_t first,
+                                       uint64_t last, const struct td_addr *beneficiary,
+                                       char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct blocks blocks = {archive, first, last, beneficiary};
+    struct node_run_failure failure;
+    char why[NODE_PROVER_TEXT_BYTES];
+    enum td_error err =
+        node_graph_add_runs(&a->graph, &failure, (struct node_run_source){read_blocks, &blocks},
+                            prover_plan_threads(a->c), why);
+    /* A witness that is wrong stops this prover just as a flaw of the guest does. */
+    a->unprovable = err != TD_OK && err != TD_E_NOMEM && err != TD_E_CANCELLED && !failure.unread &&
+                    a->store_err == TD_OK;
+    if (a->unprovable)
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "blocks %" PRIu64 " to %" PRIu64 ": %.140s",
+                 failure.first, failure.last, why);
+    else if (err != TD_OK)
+        memcpy(text, why, sizeof why);
+    return err;
+}
+
 /* ---- `tandem prover batch` */
+
+/* Runs are named by their index in `paths`. */
+struct files {
+    const char *const *paths;
+    size_t count, index;
+    /* Files are read ahead, so the complaint about one waits until it is the first error. */
+    char complaint[NODE_PATH_BYTES + NODE_PROVER_TEXT_BYTES];
+};
+
+static enum td_error read_file(void *self, struct node_run *out, char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct files *f = self;
+    (void)text;
+    if (f->index == f->count)
+        return TD_OK;
+    FILE *err = fmemopen(f->complaint, sizeof f->complaint - 1u, "w");
+    out->first = out->last = f->index++;
+    out->witness.ptr = node_guest_input_read(err != NULL ? err : stderr, "prover batch",
+                                             f->paths[out->first], &out->witness.len);
+    if (err != NULL)
+        fclose(err);
+    return out->witness.ptr != NULL ? TD_OK : TD_E_IO;
+}
+
+static int unreadable(const struct node_worker *c, const struct files *f)
+{
+    fputs(f->complaint, c->config.err);
+    return NODE_EXIT_NO_INPUT;
+}
+
+static enum td_error execute_run(const void *aggregator, struct td_bytes witness,
+                                 const struct td_hash *after, const struct node_sink *out,
+                                 char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct exec_statement run;
+    (void)after;
+    enum td_error err = node_run_statement(&run, aggregator, witness, text);
+    return err == TD_OK ? out->write(out->self, td_bytes_of(&run, sizeof run), text) : err;
+}
+
+/* *self is the statement of the run before, or zero. */
+static enum td_error check_order(void *self, struct td_bytes statement,
+                                 char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct exec_statement *before = self, run;
+    (void)text;
+    memcpy(&run, statement.ptr, sizeof run);
+    const bool follows =
+        td_hash_is_zero(&before->chain) ||
+        (td_hash_eq(&run.chain, &before->chain) && td_hash_eq(&run.before, &before->after));
+    *before = run;
+    return follows ? TD_OK : TD_E_RANGE;
+}
 
 /* All witnesses are executed before any job is added, so that a mistake leaves none behind. */
 static int check_runs(struct node_worker *c, const struct prover_programs *programs,
                       const char *const *paths, size_t count)
 {
-    struct exec_statement before = {0}, run;
+    struct files files = {.paths = paths, .count = count};
+    struct exec_statement before = {0};
+    struct node_run_failure failure;
     char text[NODE_PROVER_TEXT_BYTES];
-    for (size_t i = 0; i < count; i++, before = run) {
-        const char *path = paths[i];
-        size_t len;
-        uint8_t *witness = node_guest_input_read(c->config.err, "prover batch", path, &len);
-        if (witness == NULL)
-            return NODE_EXIT_NO_INPUT;
-        enum td_error err =
-            node_run_statement(&run, &programs->aggregator, td_bytes_of(witness, len), text);
-        free(witness);
-        if (err != TD_OK)
-            return prover_fail(c, NODE_EXIT_CHECK_FAILED, "%s: %s", path, text);
-        if (i > 0 &&
-            !(td_hash_eq(&run.chain, &before.chain) && td_hash_eq(&run.before, &before.after)))
-            return prover_fail(c, NODE_EXIT_CHECK_FAILED,
-                               "%s does not begin where the one before it ends", path);
-    }
-    return NODE_EXIT_OK;
+    enum td_error err = node_run_pool_map(
+        &failure, &(struct node_sink){.write = check_order, .self = &before},
+        (struct node_run_source){read_file, &files},
+        (struct node_run_work){execute_run, &programs->aggregator}, prover_plan_threads(c), text);
+    if (err == TD_OK)
+        return NODE_EXIT_OK;
+    if (failure.unread)
+        return unreadable(c, &files);
+    if (err == TD_E_RANGE)
+        return prover_fail(c, NODE_EXIT_CHECK_FAILED,
+                           "%s does not begin where the one before it ends", paths[failure.first]);
+    return prover_fail(c, NODE_EXIT_CHECK_FAILED, "%s: %s", paths[failure.first], text);
 }
 
 static int add_runs(struct prover_adding *a, const char *const *paths, size_t count)
 {
     struct node_worker *c = a->c;
+    struct files files = {.paths = paths, .count = count};
+    struct node_run_failure failure;
     char text[NODE_PROVER_TEXT_BYTES];
-    enum td_error err = TD_OK;
     uint64_t final = 0;
-    for (size_t i = 0; i < count && err == TD_OK; i++) {
-        size_t len;
-        uint8_t *witness = node_guest_input_read(c->config.err, "prover batch", paths[i], &len);
-        if (witness == NULL)
-            return NODE_EXIT_NO_INPUT;
-        err = node_graph_add_run(&a->graph, td_bytes_of(witness, len), text);
-        free(witness);
-    }
+    enum td_error err =
+        node_graph_add_runs(&a->graph, &failure, (struct node_run_source){read_file, &files},
+                            prover_plan_threads(c), text);
+    if (err != TD_OK && failure.unread)
+        return unreadable(c, &files);
     if (err == TD_OK)
         err = node_graph_finish(&a->graph, &final, text);
     if (a->store_err != TD_OK) {

@@ -14,6 +14,9 @@
 
 /* A path and a reason. */
 #define REPORT_BYTES (NODE_PATH_BYTES + 512u)
+/* Of the machine's memory, for each planning thread.  One takes a fraction of this for a witness,
+ * the guest's memory and the jobs that it holds, and the node needs the rest. */
+#define PLAN_THREAD_BYTES (UINT64_C(1) << 30)
 
 uint64_t prover_now_ns(void)
 {
@@ -76,6 +79,29 @@ void prover_tell(const struct node_worker *c, FILE *to, const char *message, con
 size_t prover_pool_threads(const struct node_worker *c)
 {
     return (c->config.threads != 0 ? c->config.threads : td_processor_count()) - 1;
+}
+
+/* Returns the machine's memory, or that of this process's container if it is less. */
+static uint64_t memory_bytes(void)
+{
+    const uint64_t all = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    char line[32];
+    FILE *file = fopen("/sys/fs/cgroup/memory.max", "re");
+    if (file == NULL)
+        return all;
+    /* Without a limit it says "max". */
+    const uint64_t limit = fgets(line, sizeof line, file) != NULL ? strtoull(line, NULL, 10) : 0;
+    fclose(file);
+    return limit != 0 && limit < all ? limit : all;
+}
+
+uint32_t prover_plan_threads(const struct node_worker *c)
+{
+    const int64_t chosen = node_config_number(c->config.options, NODE_OPT_PROVER_PLAN_THREADS);
+    if (chosen != 0)
+        return (uint32_t)chosen;
+    const uint64_t cores = prover_pool_threads(c) + 1, fit = memory_bytes() / PLAN_THREAD_BYTES;
+    return (uint32_t)(fit == 0 ? 1 : fit < cores ? fit : cores);
 }
 
 int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **elf, size_t *len,

@@ -71,6 +71,8 @@ int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **
                       const char *path, enum node_guest guest);
 /* Threads beside the caller's. */
 size_t prover_pool_threads(const struct node_worker *c);
+/* Returns how many threads plan runs: prover.plan_threads, or what cores and memory allow. */
+uint32_t prover_plan_threads(const struct node_worker *c);
 void prover_close(struct node_worker *c);
 
 /* Report why something ends or cannot begin; returns `code`. */

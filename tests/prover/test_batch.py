@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A batch's jobs: what `tandem prover batch` asks for, in which order workers may take it, and what it refuses.  That they
 are proven is tests/settlement/test_final.py's part.  Usage: test_batch.py TANDEM BAD_WORKER"""
+import contextlib
 import pathlib
 import sqlite3
 import subprocess
@@ -41,6 +42,19 @@ class Batch(unittest.TestCase):
         again = self.prover("batch", *runs).splitlines()
         self.assertEqual(again[:-1], [line + " (it was there already)" for line in said])
         self.assertEqual(len(self.prover("list").splitlines()), 32)
+
+    def test_planning_goes_on_after_a_kill_with_other_threads_and_the_same_jobs(self):
+        runs = write_runs(TANDEM, self.path / "run", 12)
+        with Process(TANDEM, "prover", "batch", *runs, "--home", self.path, "--prover.plan_threads=16",
+                     stdout=subprocess.PIPE) as killed:
+            self.assertEqual(killed.stdout.readline(), "job 1  execution\n")
+        self.assertIn("job 1  execution (it was there already)", self.prover("batch", *runs, "--prover.plan_threads=2"))
+        run(TANDEM, "prover", "batch", *runs, "--home", self.path / "whole", "--prover.plan_threads=1")
+        jobs = []
+        for home in (self.path, self.path / "whole"):
+            with contextlib.closing(sqlite3.connect(home / "data/jobs.db")) as db:
+                jobs.append(db.execute("SELECT id, key, kind, input FROM jobs ORDER BY id").fetchall())
+        self.assertEqual((len(jobs[0]), jobs[0]), (18, jobs[1]))
 
     def test_a_long_run_is_cut_for_the_workers_memory(self):
         (run,) = write_runs(TANDEM, self.path / "run", 1, 250)
@@ -84,7 +98,9 @@ class Batch(unittest.TestCase):
         for wrong in ([two, one], [one, three], [one, one]):
             self.assertIn(f"{wrong[1]} does not begin where", self.prover("batch", *wrong, code=1))
         two.write_bytes(b"no witness")
-        self.assertIn("not a witness", self.prover("batch", one, two, code=1))
+        three.unlink()  # it is read ahead, but only the first error is reported
+        self.assertRegex(self.prover("batch", one, two, three, code=1), r"\A.*run.2: not a witness.*\n\Z")
+        self.assertIn(f"cannot open {three}", self.prover("batch", one, three, code=66))
         self.assertIn("no jobs", self.prover("list"))
 
     def test_a_join_takes_no_bad_proof(self):

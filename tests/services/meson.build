@@ -6,6 +6,7 @@ foreach name, row : {
   'da_snapshot': [['rpc_stub.c'], [services_da, l1_fixtures], 'unit', 240],
   'deadlines': [['rpc_stub.c', '../storage/chain_folder.c'], [services_settle], 'unit', 60],
   'escape': [[], [services_escape, l1_fixtures], 'unit', 60],
+  'run_pool': [[], [services_worker], 'unit', 120],
   'signer': [[], [node_fixtures], 'unit', 240],
 }
   test('services-' + name.replace('_', '-'),
@@ -16,6 +17,12 @@ test('services-daemons',
   executable('test_services_daemons', 'test_daemons.c', dependencies: [services_settle, chain_fixtures, criterion],
     c_args: guest_images.has_key('hello-guest') ? ['-DTD_GUEST="' + guest_images['hello-guest'].full_path() + '"'] : []),
   suite: ['unit', 'services'], timeout: 120, env: test_env, depends: chain_images)
+if guest_images.has_key('tandem-guest')
+  test('services-graph',
+    executable('test_services_graph', 'test_graph.c', dependencies: [services_worker, cli_devtools, criterion],
+      c_args: '-DTD_GUEST="' + guest_images['tandem-guest'].full_path() + '"', link_args: '-Wl,--wrap=node_claim_run'),
+    suite: ['unit', 'services'], timeout: 300, env: test_env, depends: chain_images)
+endif
 
 relayer_fakes = []
 foreach name : ['td_clock_system', 'nanosleep', 'node_l1_connect', 'l1_txmgr_open', 'node_l1_read_status',
