@@ -22,8 +22,9 @@ struct prover_block {
     uint32_t transfers; /* 0: not planned; the image is not this release's guest */
     uint32_t segments;
     uint64_t cells, cells_used;
-    const char *name; /* of a loop; static */
-    uint64_t units;   /* native, of a loop */
+    double plan_seconds; /* of a core, to plan it */
+    const char *name;    /* of a loop; static */
+    uint64_t units;      /* native, of a loop */
 };
 
 struct prover_figures {

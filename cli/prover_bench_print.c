@@ -1,5 +1,6 @@
 #include <inttypes.h>
 #include <jansson.h>
+#include <math.h>
 
 #include "cli/prover_bench.h"
 #include "common/exit_codes.h"
@@ -52,6 +53,27 @@ static double block_gas(const struct prover_figures *f)
 static double provers_needed(const struct prover_command *c, const struct prover_figures *f)
 {
     return per((double)f->gas_rate * block_effort(c, f), block_gas(f));
+}
+
+static double planning_cores(const struct prover_figures *f)
+{
+    return per((double)f->gas_rate * f->block.plan_seconds, block_gas(f));
+}
+
+/* A GPU works on one proof at a time, in the steps between execution and verification.  It is
+ * never idle if enough other proofs are in the host's two steps meanwhile. */
+static uint32_t advised_in_flight(const struct prover_figures *f)
+{
+    const struct prover_sample *const samples[] = {&f->runs[0], &f->runs[1], &f->leaves, &f->join};
+    double host = 0, device = 0;
+    for (size_t i = 0; i < sizeof samples / sizeof samples[0]; i++) {
+        const double weight = samples[i] == &f->join ? f->leaves.count * JOINS_PER_SEGMENT : 1;
+        for (uint32_t s = 0; s < NODE_PROVER_STEPS; s++)
+            *(s == NODE_PROVER_EXECUTE || s == NODE_PROVER_VERIFY ? &host : &device) +=
+                weight * samples[i]->proof.seconds[s];
+    }
+    const double most = (double)node_option_info(NODE_OPT_PROVER_IN_FLIGHT)->most;
+    return (uint32_t)fmin(1 + ceil(per(host, device)), most);
 }
 
 /* Native units a second by the clock, of this machine or GPU. */
@@ -153,6 +175,10 @@ static void print_needs(const struct prover_command *c, const struct prover_figu
     fprintf(c->out, "%.1f ns of a %s per padded cell; aggregation %s %.1f %s-seconds a segment\n",
             1e9 * effort_per_cell(c, f), unit, f->join.count > 0 ? "takes" : "should take",
             aggregation_effort(c, f), unit);
+    if (c->w.has_gpu)
+        fprintf(c->out,
+                "prover.in_flight = %" PRIu32 " keeps this GPU busy, with a core for each\n",
+                advised_in_flight(f));
     if (f->block.transfers == 0) {
         fprintf(c->out, "a million cycles/s of this program need %.1f %ss, without aggregation\n",
                 per(1e6 * effort(c, &f->runs[0]), (double)f->runs[0].proof.cycles), unit);
@@ -167,6 +193,10 @@ static void print_needs(const struct prover_command *c, const struct prover_figu
     fprintf(c->out,
             "%" PRIu64 " gas/s of transfers need %.1f %ss (--gas-rate N for another rate)\n",
             f->gas_rate, provers_needed(c, f), unit);
+    fprintf(c->out,
+            "planning them needs %.2f cores where `tandem settle` runs, and prover.plan_threads "
+            "of %.0f or more\n",
+            planning_cores(f), ceil(planning_cores(f)));
     print_capacity(c, f);
 }
 
@@ -228,12 +258,13 @@ static json_t *block_json(const struct prover_command *c, const struct prover_fi
 {
     if (f->block.transfers == 0)
         return NULL;
-    return json_pack("{si si sI sI sf sI sf}", "transfers", (int)f->block.transfers, "segments",
-                     (int)f->block.segments, "cells", (json_int_t)f->block.cells, "cells_used",
-                     (json_int_t)f->block.cells_used,
+    return json_pack("{si si sI sI sf sI sf sf sf}", "transfers", (int)f->block.transfers,
+                     "segments", (int)f->block.segments, "cells", (json_int_t)f->block.cells,
+                     "cells_used", (json_int_t)f->block.cells_used,
                      c->w.has_gpu ? "device_seconds" : "core_seconds", block_effort(c, f),
                      "gas_per_second", (json_int_t)f->gas_rate, c->w.has_gpu ? "devices" : "cores",
-                     provers_needed(c, f));
+                     provers_needed(c, f), "planning_core_seconds", f->block.plan_seconds,
+                     "planning_cores", planning_cores(f));
 }
 
 static int print_json(const struct prover_command *c, const struct prover_figures *f)
@@ -252,6 +283,8 @@ static int print_json(const struct prover_command *c, const struct prover_figure
     json_object_set_new(all, "proving_capacity",
                         f->block.transfers > 0 ? json_integer((json_int_t)capacity(f))
                                                : json_null());
+    json_object_set_new(all, "advised_in_flight",
+                        c->w.has_gpu ? json_integer(advised_in_flight(f)) : json_null());
     bool good = json_dumpf(all, c->out, JSON_REAL_PRECISION(6)) == 0;
     fputc('\n', c->out);
     json_decref(all);

@@ -1,6 +1,7 @@
 /* The blocks that `tandem prover bench` only plans: a full one of transfers, and loops whose native
  * units are dear.  Units leave out padding, so a loop that fills one table alone costs most. */
 #include <string.h>
+#include <time.h>
 
 #include "base/core/assert.h"
 #include "cli/devtools/sample.h"
@@ -34,6 +35,7 @@ static enum td_error plan(struct prover_block *out, const struct node_prover *p,
 {
     struct prv_planned planned = {.halted = false};
     struct prv_planner *planner;
+    const clock_t begun = clock();
     enum td_error err = node_prover_plan(&planner, p, witness, p->memory_bytes, text);
     while (err == TD_OK && !planned.halted &&
            (err = node_prover_plan_next(planner, &planned, text)) == TD_OK) {
@@ -47,6 +49,7 @@ static enum td_error plan(struct prover_block *out, const struct node_prover *p,
         out->cells_used += planned.cells_used;
     }
     prv_planner_free(planner);
+    out->plan_seconds = (double)(clock() - begun) / CLOCKS_PER_SEC;
     return err;
 }
 

@@ -2,6 +2,7 @@
 """`tandem prover` as a shell sees it: one real proof of the hello guest, then everything one does with proofs.
 Usage: test_cli.py TANDEM HELLO_ELF OTHER_ELF"""
 import json
+import re
 import sys
 import unittest
 
@@ -116,13 +117,17 @@ class Prover(unittest.TestCase):
         [run] = told["runs"]
         self.assertAlmostEqual(told["ns_per_padded_cell"] * run["cells"] / 1e9 / run["core_seconds"], 1, places=3)
         self.assertEqual((told["join"], told["block"], run["proofs"]), (None, None, 1))
+        self.assertIsNone(told["advised_in_flight"])  # the CPU makes one proof at a time
         self.refused(64, "--gas-rate is 1 ..", "bench", "--gas-rate", "fast")
 
     def test_the_capacity_is_twice_the_rate_of_the_dearest_loop(self):
         blocks, witness = self.path / "empty.json", self.path / "empty.witness"
         blocks.write_text('{"chain": {"version": "0x2"}, "pre": {}, "blocks": [{"transactions": []}]}')
         run(TANDEM, "exec", "block", blocks, "--witness", witness)
-        table, last = self.prover("bench", witness).stdout.split("native units/s\n")[1].split("\n\n")
+        said = self.prover("bench", witness, "--gas-rate", "210000000").stdout
+        cores, threads = re.search(r"planning them needs (\S+) cores .* prover.plan_threads of (\d+)", said).groups()
+        self.assertTrue(0 < float(cores) <= int(threads) <= float(cores) + 1, said)
+        table, last = said.split("native units/s\n")[1].split("\n\n")
         cells, rates = zip(*(map(int, line.split()[-2:]) for line in table.splitlines()))
         self.assertAlmostEqual(int(last.split(": ")[1].split()[0]), 2 * rates[cells.index(max(cells))], delta=2)
         self.assertTrue(10 < cells[0] < 25 and 140 < max(cells) < 170, cells)
