@@ -46,6 +46,9 @@ if guest_images.has_key('tandem-guest')
     dependencies: [services_worker, cli_devtools]), timeout: 600,
     args: [guest_images['tandem-guest'], guest_images['hello-guest-soft']])
 
+  benchmark('planning', find_program('python3'), args: [files('planning.py'), tandem], timeout: 900, env: test_env,
+    depends: guest_images['tandem-guest'])
+
   # Tandem's side of the table of peers, with the cores that a gas rate needs; then the same for GPUs.
   bench_prover_machine = executable('bench_prover_machine', 'prover_machine.c', '../prover/run.c',
     '../executor/rv32/random.c',
@@ -58,6 +61,11 @@ if guest_images.has_key('tandem-guest')
   benchmark('gpu-ceilings', find_program('python3'), timeout: 300,
     args: [files('../prover/cuda/pipes.py'), nvcc.found() ? [prover_fatbin, '--nvcc', nvcc.full_path()] : [],
       '--transfers', bench_prover_machine, guest_images['tandem-guest']])
+endif
+
+if libpq.found()
+  benchmark('job-store', find_program('python3'), timeout: 600, env: test_env,
+    args: [files('job_store.py'), executable('bench_job_store', 'job_store.c', dependencies: services_worker)])
 endif
 
 benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',

@@ -25,10 +25,10 @@ def skip(reason):
 class Postgres:
     """A context manager.  Where no server can be had, the whole test program is skipped.
     With `tls` it is set up as docs/operate/fleet.md recommends: it takes nothing but TLS, and `queue` is an address that verifies it and has
-    no password, which children of this process find in a password file."""
+    no password, which children of this process find in a password file. `settings` are options of the server."""
 
-    def __init__(self, tls=False):
-        self.tls = tls
+    def __init__(self, tls=False, settings="-c fsync=off -c shared_buffers=16MB"):
+        self.tls, self.settings = tls, settings
         if tls and shutil.which("openssl") is None:
             skip("no openssl to make a certificate with (Debian: openssl)")
         initdb = shutil.which("initdb") or max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=None)
@@ -89,7 +89,7 @@ class Postgres:
 
     def start(self):
         self.run("pg_ctl", "start", "-D", "data", "-l", "log", "-o",
-                 f"-h 127.0.0.1 -p {self.port} -k '' -c fsync=off -c shared_buffers=16MB")
+                 f"-h 127.0.0.1 -p {self.port} -k '' {self.settings}")
 
     def crash(self):
         """No checkpoint: the next start recovers from the log."""
