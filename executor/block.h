@@ -29,7 +29,8 @@ struct exec_published {
     struct td_bytes on, off;
 };
 
-struct exec_recent; /* executor/recent.h */
+struct exec_recent;    /* executor/recent.h */
+struct exec_shortcuts; /* executor/shortcuts.h */
 
 /* Where the native and the proven run differ. */
 struct exec_ports {
@@ -63,6 +64,7 @@ struct exec_ports {
     /* keccak of each payload entry, from who has checked that they give the header's root; NULL:
      * both are done here, as the guest does. */
     const struct td_hash *payload_hashes;
+    const struct exec_shortcuts *shortcuts; /* or NULL */
 #endif
 };
 

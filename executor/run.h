@@ -104,9 +104,8 @@ struct exec_run_key {
 };
 
 /* Bytes of the witness's input section for a block; arena memory.  slopes: for a guest without
- * chips. */
-TD_MUST_CHECK enum td_error exec_run_block_input(struct td_bytes *out,
-                                                 const struct exec_block *block,
-                                                 const struct exec_run_key *keys,
-                                                 uint32_t key_count, bool slopes,
-                                                 struct td_arena *arena);
+ * chips.  `workers`, which may be NULL, share the keys' hints. */
+TD_MUST_CHECK enum td_error
+exec_run_block_input(struct td_bytes *out, const struct exec_block *block,
+                     const struct exec_run_key *keys, uint32_t key_count, bool slopes,
+                     const struct exec_workers *workers, struct td_arena *arena);

@@ -42,6 +42,7 @@
 
 #include "executor/state.h"
 #include "executor/tree.h"
+#include "executor/workers.h"
 
 #define EXEC_WITNESS_MAGIC UINT32_C(0x57574454) /* "TDWW" */
 #define EXEC_WITNESS_VERSION 1u
@@ -165,6 +166,7 @@ struct exec_witness_source {
     /* exec_code_digest of a stored code. */
     enum td_error (*code_digest)(void *self, const struct td_hash *code_hash,
                                  struct td_p2_digest *out);
+    const struct exec_workers *workers; /* or NULL; they call only the hasher */
 };
 
 struct exec_witness_built {

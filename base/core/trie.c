@@ -33,6 +33,7 @@ struct branch {
 
 struct fold {
     const struct td_trie_pair *pairs;
+    const struct td_hash *leaves; /* the hash of each pair's leaf; NULL: not known yet */
     struct td_arena *arena;
     struct branch *open; /* [NIBBLES_MAX] */
     uint32_t open_count;
@@ -126,6 +127,13 @@ static void node_begin(struct fold *f, struct td_writer *w, size_t bytes)
     td_writer_init(w, at, at == NULL ? 0 : bytes);
 }
 
+static void hash_ref(const struct fold *f, struct ref *out)
+{
+    out->len = 33;
+    out->b[0] = 0x80 + TD_HASH_BYTES;
+    memcpy(out->b + 1, f->hash.b, TD_HASH_BYTES);
+}
+
 /* The node's reference; gives its room back. */
 static void node_end(struct fold *f, struct ref *out, const struct td_writer *w,
                      struct td_arena_mark mark)
@@ -134,9 +142,7 @@ static void node_end(struct fold *f, struct ref *out, const struct td_writer *w,
         TD_ASSERT(w->err == TD_OK);
         if (w->len > INLINE_MAX || f->whole) {
             td_keccak256(&f->hash, w->ptr, w->len);
-            out->len = 33;
-            out->b[0] = 0x80 + TD_HASH_BYTES;
-            memcpy(out->b + 1, f->hash.b, TD_HASH_BYTES);
+            hash_ref(f, out);
         } else {
             out->len = (uint8_t)w->len;
             memcpy(out->b, w->ptr, w->len);
@@ -145,19 +151,28 @@ static void node_end(struct fold *f, struct ref *out, const struct td_writer *w,
     td_arena_rewind(f->arena, mark);
 }
 
-static void leaf_ref(struct fold *f, struct ref *out, const struct td_trie_pair *p, uint32_t depth)
+static void put_leaf(struct td_writer *w, const struct td_trie_pair *p, uint32_t depth)
 {
     uint8_t path_buf[TD_TRIE_KEY_BYTES_MAX + 1];
     struct td_bytes path = hex_prefix(path_buf, p->key, depth, nibble_count(p->key), true);
-    size_t payload =
-        td_rlp_bytes_size(path.ptr, path.len) + td_rlp_bytes_size(p->value.ptr, p->value.len);
+    td_rlp_put_list(w, td_rlp_bytes_size(path.ptr, path.len) +
+                           td_rlp_bytes_size(p->value.ptr, p->value.len));
+    td_rlp_put_bytes(w, path.ptr, path.len);
+    td_rlp_put_bytes(w, p->value.ptr, p->value.len);
+}
+
+static void leaf_ref(struct fold *f, struct ref *out, const struct td_trie_pair *p, uint32_t depth)
+{
+    if (f->leaves != NULL) {
+        f->hash = f->leaves[p - f->pairs];
+        hash_ref(f, out);
+        return;
+    }
     struct td_arena_mark mark = td_arena_mark(f->arena);
     struct td_writer w;
 
-    node_begin(f, &w, td_rlp_list_size(payload));
-    td_rlp_put_list(&w, payload);
-    td_rlp_put_bytes(&w, path.ptr, path.len);
-    td_rlp_put_bytes(&w, p->value.ptr, p->value.len);
+    node_begin(f, &w, p->value.len + TD_TRIE_LEAF_EXTRA_BYTES);
+    put_leaf(&w, p, depth);
     node_end(f, out, &w, mark);
 }
 
@@ -307,8 +322,6 @@ size_t td_trie_arena_bytes(size_t count, size_t value_bytes_max)
 enum td_error td_trie_root(struct td_hash *root, struct td_trie_pair *pairs, size_t count,
                            struct td_arena *arena)
 {
-    struct fold f = {.pairs = pairs, .arena = arena};
-
     *root = (struct td_hash){{0}};
     enum td_error err = drop_absent(pairs, &count);
     if (err != TD_OK)
@@ -322,8 +335,28 @@ enum td_error td_trie_root(struct td_hash *root, struct td_trie_pair *pairs, siz
         if (td_bytes_eq(pairs[i - 1].key, pairs[i].key))
             return TD_E_EXISTS;
     }
+    return td_trie_root_of_leaves(root, pairs, NULL, count, arena);
+}
 
+/* A leaf hangs in the branch at which its key parts from the nearest other. */
+void td_trie_leaf_encode(struct td_writer *w, const struct td_trie_pair *sorted, size_t count,
+                         size_t index)
+{
+    const struct td_bytes key = sorted[index].key;
+    const uint32_t left = index > 0 ? key_common(sorted[index - 1].key, key) + 1 : 0;
+    const uint32_t right = index + 1 < count ? key_common(sorted[index + 1].key, key) + 1 : 0;
+    put_leaf(w, &sorted[index], left > right ? left : right);
+}
+
+/* With `leaves` NULL it hashes them itself, and takes any sorted pairs. */
+enum td_error td_trie_root_of_leaves(struct td_hash *root, const struct td_trie_pair *sorted,
+                                     const struct td_hash *leaves, size_t count,
+                                     struct td_arena *arena)
+{
+    struct fold f = {.pairs = sorted, .leaves = leaves, .arena = arena};
     struct td_arena_mark mark = td_arena_mark(arena);
+
+    *root = (struct td_hash){{0}};
     f.open = td_arena_get(arena, NIBBLES_MAX * sizeof *f.open, _Alignof(struct branch));
     if (f.open == NULL)
         return TD_E_NOSPACE;

@@ -16,6 +16,7 @@
 #pragma once
 
 #include "base/core/arena.h"
+#include "base/core/codec.h"
 #include "base/core/error.h"
 #include "base/core/types.h"
 
@@ -50,3 +51,19 @@ TD_MUST_CHECK enum td_error td_trie_secure_root(struct td_hash *root,
 /* The same over a list: key i is rlp(i).  An empty item is TD_E_RANGE: a list has no gaps. */
 TD_MUST_CHECK enum td_error td_trie_list_root(struct td_hash *root, const struct td_bytes *items,
                                               size_t count, struct td_arena *arena);
+
+/* ---- in two steps, for a caller that hashes the leaves in bulk.  `sorted` has count > 0 pairs in
+ * order of key.  No key begins with another, and each value has at least 32 bytes. */
+
+/* The most that a leaf is longer than its value: three headers and a path. */
+#define TD_TRIE_LEAF_EXTRA_BYTES (3u * 9u + TD_TRIE_KEY_BYTES_MAX + 1u)
+
+/* Appends the leaf of pair `index`.  Of the other pairs it reads only keys. */
+void td_trie_leaf_encode(struct td_writer *w, const struct td_trie_pair *sorted, size_t count,
+                         size_t index);
+/* Sets *root from the keccak256 of each pair's leaf; no value is read.  The arena is scratch.
+ * TD_E_NOSPACE, and *root is zero. */
+TD_MUST_CHECK enum td_error td_trie_root_of_leaves(struct td_hash *root,
+                                                   const struct td_trie_pair *sorted,
+                                                   const struct td_hash *leaves, size_t count,
+                                                   struct td_arena *arena);

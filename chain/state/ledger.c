@@ -9,6 +9,7 @@
 #include "base/host/secret.h"
 #include "chain/state/callees.h"
 #include "executor/genesis.h"
+#include "executor/shortcuts.h"
 #include "settlement/client/kzg.h"
 
 #define ENTRY_BYTES_MAX ((size_t)TD_PAYLOAD_BYTES_MAX)
@@ -370,13 +371,18 @@ static uint64_t now(const struct node_ledger *l)
     return l->clock == NULL ? 0 : l->clock();
 }
 
+static const struct exec_workers *workers_of(const struct node_ledger *l)
+{
+    return l->shortcuts == NULL ? NULL : l->shortcuts->workers;
+}
+
 static enum td_error build(struct node_ledger *l, const struct exec_state *state,
                            struct exec_cursor *cursor, struct td_bytes input)
 {
     const struct exec_tree_head old = {cursor->tree_root, cursor->leaf_count};
     const struct exec_tree_store own = exec_tree_memory_store(&l->tree);
     const struct exec_witness_source source = {l->store != NULL ? l->store : &own, &l->hasher, l,
-                                               code_digest};
+                                               code_digest, workers_of(l)};
     enum td_error err = exec_witness_build(&l->witness, state, &old, &source, input, &l->work);
     if (err != TD_OK)
         return err;
@@ -390,7 +396,8 @@ static enum td_error build_off(struct node_ledger *l, const struct exec_state *s
 {
     const struct exec_tree_store own = exec_tree_memory_store(&l->off_tree);
     const struct exec_witness_source source = {.tree = l->off_store != NULL ? l->off_store : &own,
-                                               .hasher = &l->hasher};
+                                               .hasher = &l->hasher,
+                                               .workers = workers_of(l)};
     enum td_error err = TD_OK;
     if (l->off_store == NULL && l->off_tree.leaf_count == 0)
         err = exec_tree_memory_init(&l->off_tree, l->tree.capacity, &l->kept);
@@ -409,7 +416,8 @@ static enum td_error close_block(void *self, const struct exec_state *state,
     enum td_error err = TD_OK;
     uint64_t begin = now(l);
     if (l->hints)
-        err = exec_run_block_input(&input, &l->block, l->keys, l->key_count, l->slopes, &l->work);
+        err = exec_run_block_input(&input, &l->block, l->keys, l->key_count, l->slopes,
+                                   workers_of(l), &l->work);
     uint64_t hinted = now(l);
     if (err == TD_OK)
         err = build(l, state, cursor, input);
@@ -652,7 +660,8 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
         .open_chunk = {l->recent->chunk, l->batch.on.chunk_bytes},
         .off_open_chunk = {l->recent->off_chunk, l->batch.off.chunk_bytes},
         .tracer = l->callees == NULL ? NULL : trace_callees,
-        .payload_hashes = hashes};
+        .payload_hashes = hashes,
+        .shortcuts = l->shortcuts};
     struct td_writer w;
     td_arena_reset(&l->work);
     l->times = (struct node_ledger_times){0};

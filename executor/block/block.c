@@ -5,6 +5,7 @@
 #include "base/core/payload.h"
 #include "executor/block/abi.h"
 #include "executor/block/block_internal.h"
+#include "executor/shortcuts.h"
 #include "executor/system.h"
 #include "executor/tree/diff.h"
 
@@ -359,6 +360,18 @@ static enum td_error publish_and_advance(struct run *r, const struct exec_publis
     return chunks ? exec_block_v2_publish(r) : TD_OK;
 }
 
+static enum td_error hash_receipts(struct run *r)
+{
+    struct exec_result *o = r->out;
+#if __STDC_HOSTED__
+    const struct exec_shortcuts *s = r->ports->shortcuts;
+    if (s != NULL)
+        return s->receipts_root(&o->receipts_root, o, r->block->payload_count, s->workers,
+                                r->arena);
+#endif
+    return exec_receipts_root(&o->receipts_root, o, r->block->payload_count, r->arena);
+}
+
 static void add_inputs(struct run *r)
 {
     struct td_keccak k;
@@ -510,7 +523,7 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
     if (err == TD_OK)
         err = publish_and_advance(&r, &diff);
     if (err == TD_OK && ports->results)
-        err = exec_receipts_root(&result->receipts_root, result, block->payload_count, arena);
+        err = hash_receipts(&r);
     if (err != TD_OK)
         return err;
     batch_block(&r);

@@ -9,6 +9,7 @@
 #include "executor/block/costs.h"
 #include "executor/crypto/secp.h"
 #include "executor/envelope_keys.h"
+#include "executor/shortcuts.h"
 #include "executor/system.h"
 #include "executor/tx/tx_internal.h"
 #include "executor/volition.h"
@@ -84,6 +85,21 @@ static enum exec_tx_verdict apply(struct run *r, const struct exec_tx *tx, uint6
     return v;
 }
 
+/* What the node has decoded of these very bytes, or NULL. */
+static const struct exec_decoded *hint_for(const struct run *r, uint32_t index,
+                                           struct td_bytes bytes)
+{
+#if __STDC_HOSTED__
+    const struct exec_shortcuts *s = r->ports->shortcuts;
+    if (s != NULL && index < s->decoded_count && bytes.len > 0 &&
+        s->decoded[index].bytes.ptr == bytes.ptr && s->decoded[index].bytes.len == bytes.len)
+        return &s->decoded[index];
+#else
+    (void)r, (void)index, (void)bytes;
+#endif
+    return NULL;
+}
+
 /* The gas limit is tested before the signature, and nonce and balance before the authorities are
  * recovered, so that skipping is cheap. */
 static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
@@ -93,8 +109,12 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
     struct exec_tx tx;
     if (bytes.len > TD_TX_BYTES_MAX_V2)
         return EXEC_TX_SIZE;
-    /* Its lists lie below its frames, and go with them. */
-    enum exec_tx_verdict v = exec_tx_decode_hashed(&tx, &r->vm_arena, bytes, r->chain->chain_id);
+    const struct exec_decoded *hint = hint_for(r, x->payload_index, bytes);
+    enum exec_tx_verdict v = EXEC_TX_OK;
+    if (hint != NULL)
+        tx = hint->tx;
+    else /* its lists lie below its frames, and go with them */
+        v = exec_tx_decode_hashed(&tx, &r->vm_arena, bytes, r->chain->chain_id);
     o->native_used += exec_native_decoding(bytes.len);
     if (v == EXEC_TX_OK)
         v = exec_tx_check(&tx, &o->env);
@@ -106,7 +126,9 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
     if (v == EXEC_TX_OK) {
         o->native_used += EXEC_NATIVE_V2_SENDER;
         exec_state_memory_add(o->state, MEMORY_SIGNATURE);
-        v = exec_tx_recover_sender(&tx, r->ports->recoverer);
+        v = hint != NULL && hint->key != NULL
+                ? exec_tx_confirm_sender(&tx, r->ports->recoverer, hint->key)
+                : exec_tx_recover_sender(&tx, r->ports->recoverer);
     }
     if (v == EXEC_TX_OK && tx.auth_count > 0)
         v = exec_tx_validate(&r->vm, &tx, r->gas_left, UINT64_MAX);

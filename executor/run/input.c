@@ -226,11 +226,28 @@ static void put_block(struct exec_run_writer *w, const struct exec_block *block)
     }
 }
 
+/* Each hint is first written to room of its own, since its length is known only afterwards. */
+struct hinting {
+    const struct exec_run_key *keys;
+    bool slopes;
+    uint32_t *words, *used; /* for each key: `room` words; how many of them its hint has */
+    size_t room;
+};
+
+static void hint_key(void *ctx, size_t i)
+{
+    const struct hinting *h = ctx;
+    uint32_t scratch[8u * EXEC_SECP_SLOPES_MAX];
+    struct exec_run_writer w;
+    exec_run_writer_init(&w, h->words + i * h->room, h->room);
+    put_key(&w, &h->keys[i], h->slopes ? scratch : NULL);
+    h->used[i] = (uint32_t)w.need;
+}
+
 enum td_error exec_run_block_input(struct td_bytes *out, const struct exec_block *block,
                                    const struct exec_run_key *keys, uint32_t key_count, bool slopes,
-                                   struct td_arena *arena)
+                                   const struct exec_workers *workers, struct td_arena *arena)
 {
-    uint32_t scratch[8u * EXEC_SECP_SLOPES_MAX];
     struct exec_run_writer w;
     *out = (struct td_bytes){0};
     if (block->header.len != EXEC_HEADER_BYTES)
@@ -241,13 +258,17 @@ enum td_error exec_run_block_input(struct td_bytes *out, const struct exec_block
     if (slopes)
         hint_words += 8u * EXEC_SECP_SLOPES_MAX;
     size_t cap = w.need + key_count * hint_words;
-    uint32_t *words = TD_ARENA_NEW(arena, uint32_t, cap);
+    uint32_t *words = TD_ARENA_NEW(arena, uint32_t, cap + key_count);
     if (words == NULL)
         return TD_E_NOSPACE;
     exec_run_writer_init(&w, words, cap);
     put_block(&w, block);
-    for (uint32_t i = 0; i < key_count; i++)
-        put_key(&w, &keys[i], slopes ? scratch : NULL);
+    struct hinting h = {keys, slopes, words + w.need, words + cap, hint_words};
+    exec_workers_run(workers, hint_key, &h, key_count);
+    for (uint32_t i = 0; i < key_count; i++) {
+        memmove(words + w.need, h.words + i * h.room, h.used[i] * sizeof *words);
+        w.need += h.used[i];
+    }
     *out = td_bytes_of(words, 4u * w.need);
     return TD_OK;
 }

@@ -11,14 +11,39 @@ struct building {
     uint32_t code_count; /* of the state; 0 for the off-chain tree */
 };
 
+/* Accesses that a worker plans at a time; an account takes up to five permutations. */
+#define PLAN_PART 128u
+
+struct planning {
+    const struct building *b;
+    bool *too_long; /* for each part: a code does not fit an account's record */
+};
+
+static void plan_part(void *ctx, size_t part)
+{
+    const struct planning *g = ctx;
+    struct exec_plan p = g->b->plan;
+    struct exec_hash_queue queue;
+    const size_t end = exec_part_end((size_t)p.account_count + p.slot_count, PLAN_PART, part);
+    queue.hasher = g->b->source->hasher;
+    queue.count = 0;
+    p.queue = &queue;
+    for (uint32_t i = (uint32_t)(part * PLAN_PART); i < end; i++) {
+        if (i >= p.account_count)
+            exec_plan_slot(&p, i - p.account_count);
+        else if (exec_plan_account(&p, i, &g->b->digests[i]) != TD_OK)
+            g->too_long[part] = true;
+    }
+    exec_hash_flush(&queue);
+}
+
 static enum td_error plan_accesses(struct building *b)
 {
-    struct exec_plan *p = &b->plan;
-    p->queue = td_arena_get(b->arena, sizeof *p->queue, _Alignof(struct exec_hash_queue));
-    if (p->queue == NULL)
+    const struct exec_plan *p = &b->plan;
+    const size_t parts = exec_part_count((size_t)p->account_count + p->slot_count, PLAN_PART);
+    struct planning g = {b, TD_ARENA_NEW(b->arena, bool, parts)};
+    if (g.too_long == NULL)
         return TD_E_NOSPACE;
-    p->queue->hasher = b->source->hasher;
-    p->queue->count = 0;
     for (uint32_t i = 0; i < p->account_count; i++) {
         const struct exec_account *o = &exec_state_account_at(p->state, i)->original;
         enum td_error err = TD_OK;
@@ -27,12 +52,11 @@ static enum td_error plan_accesses(struct building *b)
             err = b->source->code_digest(b->source->self, &o->code_hash, &b->digests[i]);
         if (err != TD_OK)
             return err;
-        if (exec_plan_account(p, i, &b->digests[i]) != TD_OK)
-            return TD_E_LIMIT;
     }
-    for (uint32_t i = 0; i < p->slot_count; i++)
-        exec_plan_slot(p, i);
-    exec_hash_flush(p->queue);
+    exec_workers_run(b->source->workers, plan_part, &g, parts);
+    for (size_t i = 0; i < parts; i++)
+        if (g.too_long[i])
+            return TD_E_LIMIT;
     return TD_OK;
 }
 
@@ -199,7 +223,8 @@ static enum td_error build(struct exec_witness_built *out, const struct exec_sta
     if (err == TD_OK)
         err = check_values(&b);
     if (err == TD_OK)
-        err = exec_tree_apply(&out->update, &out->batch, source->tree, source->hasher, arena);
+        err = exec_tree_apply_by(source->workers, &out->update, &out->batch, source->tree,
+                                 source->hasher, arena);
     if (err == TD_OK)
         err = put_words(&b, input);
     if (err == TD_OK)

@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "executor/tree.h"
+#include "executor/workers.h"
 
 #define EXEC_TREE_LEAF_ELEMENTS 27u
 
@@ -76,6 +77,12 @@ static inline bool is_empty_subtree(uint32_t level, uint32_t index, uint32_t lea
 {
     return index > (leaf_count - 1u) >> level;
 }
+
+/* exec_tree_apply, of whose wide levels `workers` share the hashing, unless they are NULL. */
+TD_MUST_CHECK enum td_error
+exec_tree_apply_by(const struct exec_workers *workers, struct exec_tree_update *out,
+                   struct exec_tree_batch *batch, const struct exec_tree_store *store,
+                   const struct exec_tree_hasher *hasher, struct td_arena *arena);
 
 /* Stable merge sort of numbers by what they stand for; `before(owner, a, b)` = a goes first.
  * tmp[count]. */

@@ -101,57 +101,59 @@ enum td_error exec_tree_prepare(struct exec_tree_batch *out, const struct exec_t
 
 /* ---- hashing in bulk */
 
-struct bulk {
-    const struct exec_tree_hasher *hasher;
-    struct td_kb (*states)[TD_P2_WIDTH]; /* [HASH_CHUNK] */
-};
-
-/* Leaf hashes: 27 elements are one full block and one of 12. */
-static void hash_leaves(struct bulk *b, struct td_p2_digest *out,
-                        const struct exec_tree_change *const *leaves, uint32_t count)
-{
-    for (uint32_t at = 0; at < count; at += HASH_CHUNK) {
-        uint32_t n = count - at < HASH_CHUNK ? count - at : HASH_CHUNK;
-        for (uint32_t i = 0; i < n; i++) {
-            struct td_kb *s = b->states[i];
-            memcpy(s, &leaves[at + i]->now, TD_P2_RATE * sizeof *s);
-            memset(s + TD_P2_RATE, 0, (TD_P2_WIDTH - TD_P2_RATE) * sizeof *s);
-            s[TD_P2_RATE].v = TD_P2_STATE_LEAF;
-            s[TD_P2_RATE + 1u].v = EXEC_TREE_LEAF_ELEMENTS;
-        }
-        b->hasher->permute(b->states, n);
-        for (uint32_t i = 0; i < n; i++) {
-            struct td_kb *s = b->states[i];
-            const struct td_kb *rest = leaf_elements(&leaves[at + i]->now) + TD_P2_RATE;
-            memcpy(s, rest, (EXEC_TREE_LEAF_ELEMENTS - TD_P2_RATE) * sizeof *s);
-            memset(s + 12, 0, 3u * sizeof *s);
-        }
-        b->hasher->permute(b->states, n);
-        for (uint32_t i = 0; i < n; i++)
-            memcpy(out[at + i].e, b->states[i], sizeof out->e);
-    }
-}
-
 struct node_job {
     const struct td_p2_digest *l, *r;
 };
 
-static void hash_nodes(struct bulk *b, struct td_p2_digest *out, const struct node_job *jobs,
-                       uint32_t count)
+/* `count` leaves or nodes, of which a worker takes HASH_CHUNK at a time. */
+struct bulk {
+    const struct exec_tree_hasher *hasher;
+    const struct exec_tree_change *const *leaves;
+    const struct node_job *jobs;
+    struct td_p2_digest *out;
+    uint32_t count;
+};
+
+/* Leaf hashes: 27 elements are one full block and one of 12. */
+static void hash_leaves(void *ctx, size_t part)
 {
-    for (uint32_t at = 0; at < count; at += HASH_CHUNK) {
-        uint32_t n = count - at < HASH_CHUNK ? count - at : HASH_CHUNK;
-        for (uint32_t i = 0; i < n; i++) {
-            struct td_kb *s = b->states[i];
-            memcpy(s, jobs[at + i].l, TD_P2_DIGEST * sizeof *s);
-            memcpy(s + TD_P2_DIGEST, jobs[at + i].r, TD_P2_DIGEST * sizeof *s);
-            memset(s + 2u * TD_P2_DIGEST, 0, (TD_P2_WIDTH - 2u * TD_P2_DIGEST) * sizeof *s);
-            s[2u * TD_P2_DIGEST].v = TD_P2_STATE_NODE;
-        }
-        b->hasher->permute(b->states, n);
-        for (uint32_t i = 0; i < n; i++)
-            memcpy(out[at + i].e, b->states[i], sizeof out->e);
+    const struct bulk *b = ctx;
+    const size_t at = part * HASH_CHUNK, n = exec_part_end(b->count, HASH_CHUNK, part) - at;
+    _Alignas(64) struct td_kb states[HASH_CHUNK][TD_P2_WIDTH];
+    for (size_t i = 0; i < n; i++) {
+        struct td_kb *s = states[i];
+        memcpy(s, &b->leaves[at + i]->now, TD_P2_RATE * sizeof *s);
+        memset(s + TD_P2_RATE, 0, (TD_P2_WIDTH - TD_P2_RATE) * sizeof *s);
+        s[TD_P2_RATE].v = TD_P2_STATE_LEAF;
+        s[TD_P2_RATE + 1u].v = EXEC_TREE_LEAF_ELEMENTS;
     }
+    b->hasher->permute(states, n);
+    for (size_t i = 0; i < n; i++) {
+        struct td_kb *s = states[i];
+        const struct td_kb *rest = leaf_elements(&b->leaves[at + i]->now) + TD_P2_RATE;
+        memcpy(s, rest, (EXEC_TREE_LEAF_ELEMENTS - TD_P2_RATE) * sizeof *s);
+        memset(s + 12, 0, 3u * sizeof *s);
+    }
+    b->hasher->permute(states, n);
+    for (size_t i = 0; i < n; i++)
+        memcpy(b->out[at + i].e, states[i], sizeof b->out->e);
+}
+
+static void hash_nodes(void *ctx, size_t part)
+{
+    const struct bulk *b = ctx;
+    const size_t at = part * HASH_CHUNK, n = exec_part_end(b->count, HASH_CHUNK, part) - at;
+    _Alignas(64) struct td_kb states[HASH_CHUNK][TD_P2_WIDTH];
+    for (size_t i = 0; i < n; i++) {
+        struct td_kb *s = states[i];
+        memcpy(s, b->jobs[at + i].l, TD_P2_DIGEST * sizeof *s);
+        memcpy(s + TD_P2_DIGEST, b->jobs[at + i].r, TD_P2_DIGEST * sizeof *s);
+        memset(s + 2u * TD_P2_DIGEST, 0, (TD_P2_WIDTH - 2u * TD_P2_DIGEST) * sizeof *s);
+        s[2u * TD_P2_DIGEST].v = TD_P2_STATE_NODE;
+    }
+    b->hasher->permute(states, n);
+    for (size_t i = 0; i < n; i++)
+        memcpy(b->out[at + i].e, states[i], sizeof b->out->e);
 }
 
 /* ---- climbing */
@@ -163,7 +165,8 @@ struct item {
 };
 
 struct climb {
-    struct bulk bulk;
+    const struct exec_tree_hasher *hasher;
+    const struct exec_workers *workers;
     const struct exec_tree_store *store;
     uint32_t level, leaf_count;
     struct item *items;
@@ -275,8 +278,9 @@ static enum td_error climb_level(struct climb *c)
         return err;
     if (c->count > c->node_cap - c->node_count)
         return TD_E_NOSPACE;
-    uint32_t jobs = pair_up(c);
-    hash_nodes(&c->bulk, &c->digests[c->node_count], c->jobs, jobs);
+    struct bulk b = {.hasher = c->hasher, .jobs = c->jobs, .out = &c->digests[c->node_count]};
+    b.count = pair_up(c);
+    exec_workers_run(c->workers, hash_nodes, &b, exec_part_count(b.count, HASH_CHUNK));
     c->level++;
     keep_nodes(c);
     return TD_OK;
@@ -307,9 +311,8 @@ static enum td_error start(struct climb *c, struct exec_tree_change *changes, ui
     c->jobs = TD_ARENA_NEW(arena, struct node_job, count);
     c->digests =
         td_arena_get(arena, c->node_cap * sizeof *c->digests, _Alignof(struct td_p2_digest));
-    c->bulk.states = td_arena_get(arena, HASH_CHUNK * sizeof *c->bulk.states, 64);
     if (written == NULL || c->items == NULL || c->asked == NULL || c->answer == NULL ||
-        c->sent == NULL || c->jobs == NULL || c->digests == NULL || c->bulk.states == NULL)
+        c->sent == NULL || c->jobs == NULL || c->digests == NULL)
         return TD_E_NOSPACE;
     uint32_t n = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -320,7 +323,8 @@ static enum td_error start(struct climb *c, struct exec_tree_change *changes, ui
         }
     }
     c->count = count;
-    hash_leaves(&c->bulk, c->digests, written, n);
+    struct bulk b = {.hasher = c->hasher, .leaves = written, .out = c->digests, .count = n};
+    exec_workers_run(c->workers, hash_leaves, &b, exec_part_count(n, HASH_CHUNK));
     keep_nodes(c);
     return TD_OK;
 }
@@ -355,6 +359,13 @@ enum td_error exec_tree_apply(struct exec_tree_update *out, struct exec_tree_bat
                               const struct exec_tree_store *store,
                               const struct exec_tree_hasher *hasher, struct td_arena *arena)
 {
+    return exec_tree_apply_by(NULL, out, batch, store, hasher, arena);
+}
+
+enum td_error exec_tree_apply_by(const struct exec_workers *workers, struct exec_tree_update *out,
+                                 struct exec_tree_batch *batch, const struct exec_tree_store *store,
+                                 const struct exec_tree_hasher *hasher, struct td_arena *arena)
+{
     struct exec_tree_change *changes;
     *out = (struct exec_tree_update){.now = batch->old};
     enum td_error err = verdict_error(exec_tree_link(&changes, batch, arena));
@@ -370,7 +381,8 @@ enum td_error exec_tree_apply(struct exec_tree_update *out, struct exec_tree_bat
     size_t most = nodes_max(count, leaf_count) + count;
     if (most > UINT32_MAX)
         return TD_E_NOSPACE;
-    struct climb c = {.bulk = {.hasher = hasher},
+    struct climb c = {.hasher = hasher,
+                      .workers = workers,
                       .store = store,
                       .leaf_count = leaf_count,
                       .node_cap = (uint32_t)most,

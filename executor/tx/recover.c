@@ -55,6 +55,20 @@ enum exec_tx_verdict exec_tx_recover_sender(struct exec_tx *tx, const struct exe
     return recover(by, &tx->sender, &x) ? EXEC_TX_OK : EXEC_TX_BAD_SIGNATURE;
 }
 
+enum exec_tx_verdict exec_tx_confirm_sender(struct exec_tx *tx, const struct exec_recoverer *by,
+                                            const uint8_t key[64])
+{
+    struct exec_signature x;
+    uint8_t xy[64];
+    sender_signature(&x, tx);
+    if (!(by != NULL ? by->recover(by->self, xy, &x.digest, x.r, x.s, x.parity)
+                     : exec_secp_recover(xy, &x.digest, x.r, x.s, x.parity)))
+        return EXEC_TX_BAD_SIGNATURE;
+    if (memcmp(xy, key, sizeof xy) != 0)
+        exec_secp_address(&tx->sender, xy);
+    return EXEC_TX_OK;
+}
+
 void exec_tx_recover_authorities(struct exec_tx *tx, const struct exec_recoverer *by)
 {
     struct exec_signature x;

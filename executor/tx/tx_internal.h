@@ -33,6 +33,10 @@ enum exec_tx_native_cost {
 /* The two halves of exec_tx_recover_by, for a signed transaction. */
 enum exec_tx_verdict exec_tx_recover_sender(struct exec_tx *tx, const struct exec_recoverer *by);
 void exec_tx_recover_authorities(struct exec_tx *tx, const struct exec_recoverer *by);
+/* exec_tx_recover_sender where tx->sender is the address of `key`: if that key is the answer, it is
+ * not hashed again. */
+enum exec_tx_verdict exec_tx_confirm_sender(struct exec_tx *tx, const struct exec_recoverer *by,
+                                            const uint8_t key[64]);
 
 /* The verdict that exec_tx_apply will give a signed transaction; it needs the sender only. */
 enum exec_tx_verdict exec_tx_validate(struct exec_vm *vm, const struct exec_tx *tx,

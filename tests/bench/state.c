@@ -258,7 +258,8 @@ static void block(uint64_t among)
     static struct td_addr touched[INSERTS];
     const struct exec_reader reader = node_state_reader(state);
     const struct exec_tree_store tree = node_state_tree(state);
-    const struct exec_witness_source source = {&tree, &HASHER, state, node_state_code_digest};
+    const struct exec_witness_source source = {
+        .tree = &tree, .hasher = &HASHER, .self = state, .code_digest = node_state_code_digest};
     const struct exec_u256 wei = exec_u256_of(1);
     struct exec_witness_built built;
     struct node_state_delta *delta;
