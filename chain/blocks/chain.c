@@ -8,6 +8,7 @@
 #include "base/host/mem.h"
 #include "chain/batch/archive.h"
 #include "chain/blocks/chain_internal.h"
+#include "chain/blocks/lookahead.h"
 #include "chain/blocks/recent.h"
 #include "chain/state/callees.h"
 #include "chain/state/view.h"
@@ -21,6 +22,8 @@
 _Static_assert(WORK_BYTES >= EXEC_BLOCK_ARENA_BYTES, "no block of version 2 runs out of room");
 /* The cursor and a block's header and record. */
 #define ITEM_BYTES ((size_t)1 << 16)
+/* With as many workers in the pool, the node has cores to spare. */
+#define SPARE_THREADS 3u
 
 static __attribute__((format(printf, 3, 4))) enum td_error
 fail(struct store_error *error, enum td_error err, const char *format, ...)
@@ -72,8 +75,17 @@ static struct node_chain *make(const struct node_chain_options *options)
     c->ledger.params = options->genesis->params;
     c->recoverer = (struct exec_recoverer){c, node_chain_recovered};
     c->ledger.recoverer = &c->recoverer;
-    /* In parts a commitment costs more, which pays only where blocks follow each other at once. */
-    if (c->genesis->block_interval_ms == 0 && (c->committer = node_committer_new()) != NULL)
+    c->lookahead = node_lookahead_new(c);
+    if (c->lookahead == NULL) {
+        node_chain_close(c);
+        return NULL;
+    }
+    /* In parts a commitment costs more, which pays only where blocks follow each other at once, or
+     * cores are idle. */
+    const bool spare = c->pool != NULL && td_pool_threads(c->pool) >= SPARE_THREADS;
+    if (c->genesis->block_interval_ms == 0 || spare)
+        c->committer = node_committer_new(spare ? c->pool : NULL);
+    if (c->committer != NULL)
         c->ledger.kzg = (struct exec_kzg){c->committer, node_committer_hash};
     return c;
 }
@@ -82,7 +94,7 @@ void node_chain_close(struct node_chain *c)
 {
     if (c == NULL)
         return;
-    node_recovered_free(&c->recovered);
+    node_lookahead_free(c->lookahead); /* its thread uses the cache of keys */
     node_key_cache_free(c->known);
     node_committer_free(c->committer);
     node_pack_close(&c->pack);

@@ -13,6 +13,7 @@
 #include "chain/blocks/lookup_mark.h"
 #include "chain/blocks/pack.h"
 #include "chain/blocks/record.h"
+#include "executor/shortcuts.h"
 
 /* Keys of the block at hand, in the order in which it will ask. */
 struct node_recovered {
@@ -89,7 +90,8 @@ struct node_chain {
     struct node_lookup_mark lookup;
     pthread_rwlock_t lock; /* writer-preferring; for writing only while a block is kept */
     _Atomic uint64_t executed;
-    struct node_recovered recovered;
+    struct node_lookahead *lookahead;
+    struct node_recovered *recovered; /* of the block at hand; the lookahead's */
     struct node_key_cache *known;
     struct exec_recoverer recoverer;
     struct node_committer *committer; /* NULL: closing blocks hash whole chunks */
@@ -141,10 +143,16 @@ bool node_past_slot_at(struct exec_u256 *out, const struct node_past *p, uint64_
 
 /* ---- keys */
 
-/* List the signatures of `entries`, so that they are recovered in batches as the block asks.
- * TD_E_NOMEM, TD_E_NOSPACE. */
-TD_MUST_CHECK enum td_error node_chain_recover(struct node_chain *c, const struct td_bytes *entries,
-                                               uint32_t count);
+/* Makes an empty list with room for `cap` signatures.  False without memory; free it either way. */
+bool node_recovered_init(struct node_recovered *r, uint32_t cap);
+void node_recovered_reset(struct node_recovered *r);
+/* Lists the signatures of a signed transaction, as far as there is room, which there must be for
+ * one.  Those that the cache lacks are recovered in batches as the block asks.  Returns the
+ * sender's. */
+const struct node_key *node_recovered_add(struct node_recovered *r, const struct node_chain *c,
+                                          const struct exec_tx *tx);
+/* Looks those up again that the cache lacked; before the block runs. */
+void node_recovered_recall(struct node_recovered *r, const struct node_chain *c);
 /* struct exec_recoverer's, of the block at hand; self is the chain. */
 bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *digest,
                           const uint8_t r[32], const uint8_t s[32], uint32_t parity);

@@ -11,8 +11,11 @@
 /* Shorter sums cost more for each coefficient, and a closing block waits for the one under way. */
 #define STEP_BYTES_MIN ((size_t)64 * L1_KZG_COEFFICIENT_BYTES)
 #define STEP_BYTES_MAX ((size_t)1024 * L1_KZG_COEFFICIENT_BYTES)
+/* Of a closing block's bytes, for the pool; a whole chunk has 256 coefficients for each. */
+#define PARTS_MAX 16u
 
 struct node_committer {
+    struct td_pool *pool;
     pthread_t thread;
     pthread_mutex_t
         mutex; /* of all below; while `busy`, the thread reads bytes[0 .. len) without */
@@ -64,11 +67,12 @@ static void destroy(struct node_committer *c)
     free(c);
 }
 
-struct node_committer *node_committer_new(void)
+struct node_committer *node_committer_new(struct td_pool *pool)
 {
     struct node_committer *c = calloc(1, sizeof *c);
     if (c == NULL)
         return NULL;
+    c->pool = pool;
     pthread_mutex_init(&c->mutex, NULL);
     pthread_cond_init(&c->changed, NULL);
     if (pthread_create(&c->thread, NULL, work, c) != 0) {
@@ -103,6 +107,42 @@ void node_committer_feed(struct node_committer *c, struct td_bytes open)
     pthread_mutex_unlock(&c->mutex);
 }
 
+struct closing {
+    struct td_bytes chunk;
+    size_t part_bytes;
+    struct l1_kzg_sum parts[PARTS_MAX];
+    enum td_error errors[PARTS_MAX];
+};
+
+static void sum_part(void *ctx, size_t i)
+{
+    struct closing *g = ctx;
+    const size_t at = g->parts[i].bytes, left = g->chunk.len - at;
+    g->errors[i] = l1_kzg_sum_add(
+        &g->parts[i], td_bytes_of(g->chunk.ptr + at, left < g->part_bytes ? left : g->part_bytes));
+}
+
+/* Adds what *sum lacks of the chunk, in at most one part for each thread. */
+static enum td_error sum_rest(struct td_pool *pool, struct l1_kzg_sum *sum, struct td_bytes chunk)
+{
+    const size_t threads = pool == NULL ? 1u : 1u + td_pool_threads(pool);
+    const size_t share = ((chunk.len - sum->bytes) / L1_KZG_COEFFICIENT_BYTES / threads + 1u) *
+                         L1_KZG_COEFFICIENT_BYTES;
+    struct closing g = {.chunk = chunk, .part_bytes = L1_CHUNK_BYTES / PARTS_MAX};
+    size_t count = 0;
+    if (share > g.part_bytes)
+        g.part_bytes = share;
+    for (size_t at = sum->bytes; at < chunk.len; at += g.part_bytes)
+        g.parts[count++].bytes = at;
+    td_pool_run(pool, sum_part, &g, count);
+    for (size_t i = 0; i < count; i++) {
+        if (g.errors[i] != TD_OK)
+            return g.errors[i];
+        l1_kzg_sum_join(sum, &g.parts[i]);
+    }
+    return TD_OK;
+}
+
 enum td_error node_committer_hash(void *self, struct td_bytes chunk, struct td_hash *out)
 {
     struct node_committer *c = self;
@@ -113,10 +153,11 @@ enum td_error node_committer_hash(void *self, struct td_bytes chunk, struct td_h
     struct l1_kzg_sum sum = c->sum;
     c->sum = (struct l1_kzg_sum){.bytes = 0};
     pthread_mutex_unlock(&c->mutex);
-    if (sum.bytes == 0 || sum.bytes > chunk.len || memcmp(c->bytes, chunk.ptr, sum.bytes) != 0)
-        return l1_kzg_versioned_hash(out, chunk);
-    const struct td_bytes rest = td_bytes_of(chunk.ptr + sum.bytes, chunk.len - sum.bytes);
-    const enum td_error err = rest.len == 0 ? TD_OK : l1_kzg_sum_add(&sum, rest);
+    if (chunk.len == 0 || chunk.len > L1_CHUNK_BYTES)
+        return TD_E_RANGE;
+    if (sum.bytes > chunk.len || memcmp(c->bytes, chunk.ptr, sum.bytes) != 0)
+        sum = (struct l1_kzg_sum){.bytes = 0};
+    const enum td_error err = sum_rest(c->pool, &sum, chunk);
     if (err == TD_OK)
         l1_kzg_sum_versioned_hash(out, &sum);
     return err;

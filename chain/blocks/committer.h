@@ -5,16 +5,18 @@
  *
  * A commitment is a sum over the chunk's coefficients, so the block that closes a chunk waits for
  * its last few instead of all 4,096.  The hash depends on the chunk alone: a sum over other bytes
- * is dropped.  One thread calls these functions. */
+ * is dropped.  A large block brings most of its chunk itself, and a pool can share that.  One
+ * thread calls these functions. */
 #pragma once
 
 #include "base/core/error.h"
 #include "base/core/types.h"
+#include "base/host/pool.h"
 
 struct node_committer;
 
-/* NULL without memory or a thread. */
-struct node_committer *node_committer_new(void);
+/* Borrows `pool`, which may be NULL.  Returns NULL without memory or a thread. */
+struct node_committer *node_committer_new(struct td_pool *pool);
 /* NULL is allowed. */
 void node_committer_free(struct node_committer *c);
 

@@ -7,6 +7,9 @@
 #include "base/host/clock.h"
 #include "chain/batch/archive.h"
 #include "chain/blocks/chain_internal.h"
+#include "chain/blocks/lookahead.h"
+#include "chain/blocks/prepare.h"
+#include "chain/blocks/receipts_root.h"
 #include "executor/control.h"
 
 static enum td_error say(struct node_chain *c, enum td_error err, uint64_t height, const char *what)
@@ -210,13 +213,37 @@ static enum td_error archive(struct node_chain *c, const struct bft_header *h, u
     return err;
 }
 
+static void run_on_pool(void *pool, void (*fn)(void *ctx, size_t index), void *ctx, size_t count)
+{
+    td_pool_run(pool, fn, ctx, count);
+}
+
+/* node_ledger_execute_as, with what other threads have done and can do. */
+static enum td_error execute(struct node_chain *c, const struct bft_header *header,
+                             struct td_bytes payload, const struct td_bytes *entries,
+                             uint32_t count, const struct td_hash *hashes)
+{
+    struct node_prepared *p = node_lookahead_take(c->lookahead, header->height, payload);
+    const struct exec_workers workers = {c->pool, run_on_pool};
+    const struct exec_shortcuts shortcuts = {.decoded = p->decoded,
+                                             .decoded_count = p->decoded_count,
+                                             .workers = &workers,
+                                             .receipts_root = node_receipts_root};
+    for (uint32_t i = 0; i < p->account_count; i++)
+        node_state_expect(c->state, &p->accounts[i]);
+    c->recovered = &p->recovered;
+    c->ledger.shortcuts = &shortcuts;
+    const enum td_error err = node_ledger_execute_as(&c->ledger, header, entries, count, hashes);
+    c->ledger.shortcuts = NULL;
+    node_lookahead_release(c->lookahead, header->height);
+    return err;
+}
+
 static enum td_error run(struct node_chain *c, const struct bft_header *header,
-                         const struct td_bytes *entries, uint32_t count,
+                         struct td_bytes payload, const struct td_bytes *entries, uint32_t count,
                          const struct td_hash *hashes, struct node_executed *out)
 {
     enum td_error err = check(c, header, entries, count);
-    if (err == TD_OK)
-        err = node_chain_recover(c, entries, count);
     struct node_ledger *l = &c->ledger;
     struct node_state_delta *delta = NULL, *off_delta = NULL;
     size_t start_words = 0, run_words = 0;
@@ -224,7 +251,7 @@ static enum td_error run(struct node_chain *c, const struct bft_header *header,
         err = node_ledger_run_begin(l, NULL, NULL);
     start_words = l->writer.need;
     if (err == TD_OK)
-        err = node_ledger_execute_as(l, header, entries, count, hashes);
+        err = execute(c, header, payload, entries, count, hashes);
     if (err == TD_OK && c->runs)
         err = node_ledger_run_add(l);
     if (err == TD_OK && c->runs)
@@ -269,7 +296,7 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
     if (err == TD_OK && off)
         err = node_state_begin(c->off_state);
     if (err == TD_OK)
-        err = run(c, header, entries, count, hashes, out);
+        err = run(c, header, payload, entries, count, hashes, out);
     node_state_end(c->state);
     if (off)
         node_state_end(c->off_state);

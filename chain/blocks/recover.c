@@ -87,23 +87,15 @@ void node_chain_recover_ahead(struct node_chain *c, const struct exec_tx *const 
 
 /* ---- the block at hand */
 
-static bool grow(struct node_recovered *r, uint32_t want)
+bool node_recovered_init(struct node_recovered *r, uint32_t cap)
 {
-    if (want <= r->cap)
-        return true;
-    uint32_t cap = want > 2u * r->cap ? want : 2u * r->cap;
-    struct node_key *keys = realloc(r->keys, cap * sizeof *keys);
-    r->keys = keys != NULL ? keys : r->keys;
-    uint32_t *asked = realloc(r->asked, cap * sizeof *asked);
-    r->asked = asked != NULL ? asked : r->asked;
-    struct td_secp_signed *items = realloc(r->items, cap * sizeof *items);
-    r->items = items != NULL ? items : r->items;
-    struct td_secp_signer *signers = realloc(r->signers, cap * sizeof *signers);
-    r->signers = signers != NULL ? signers : r->signers;
-    if (keys == NULL || asked == NULL || items == NULL || signers == NULL)
-        return false;
-    r->cap = cap;
-    return true;
+    const size_t room = (size_t)cap + 1u; /* never 0; touched as it fills */
+    *r = (struct node_recovered){.keys = malloc(room * sizeof *r->keys),
+                                 .cap = cap,
+                                 .asked = malloc(room * sizeof *r->asked),
+                                 .items = malloc(room * sizeof *r->items),
+                                 .signers = malloc(room * sizeof *r->signers)};
+    return r->keys != NULL && r->asked != NULL && r->items != NULL && r->signers != NULL;
 }
 
 void node_recovered_free(struct node_recovered *r)
@@ -115,55 +107,47 @@ void node_recovered_free(struct node_recovered *r)
     *r = (struct node_recovered){.keys = NULL};
 }
 
-static enum td_error add(struct node_chain *c, struct td_bytes entry, uint32_t room)
+void node_recovered_reset(struct node_recovered *r)
 {
-    struct node_recovered *r = &c->recovered;
-    struct td_arena *work = &c->ledger.work;
-    struct exec_signature found[SIGNATURES];
-    struct exec_tx tx;
-    if (td_arena_left(work) < EXEC_TX_ARENA_BYTES(entry.len))
-        return TD_E_NOSPACE;
-    if (exec_tx_decode_hashed(&tx, work, entry, c->ledger.params.chain_id) != EXEC_TX_OK)
-        return TD_OK;
-    node_state_expect(c->state, &tx.to);
-    uint32_t most = room < SIGNATURES ? room : SIGNATURES;
-    uint32_t count = exec_tx_signatures(found, most, &tx);
-    if (count > most)
-        count = most;
-    if (!grow(r, r->count + count))
-        return TD_E_NOMEM;
-    for (uint32_t i = 0; i < count; i++) {
-        struct node_key *key = &r->keys[r->count];
-        fill_key(key, &found[i].digest, found[i].r, found[i].s, found[i].parity);
-        if (!node_key_cache_find(c->known, key)) {
-            signed_of(&r->items[r->ask_count], key);
-            r->asked[r->ask_count++] = r->count;
-        }
-        r->count++;
-    }
-    return TD_OK;
+    r->count = r->next = r->ask_count = r->ask_next = r->ask_done = r->used = r->unused = 0;
 }
 
-enum td_error node_chain_recover(struct node_chain *c, const struct td_bytes *entries,
-                                 uint32_t count)
+static void recall_or_ask(struct node_recovered *r, const struct node_chain *c, uint32_t key_index)
 {
-    struct node_recovered *r = &c->recovered;
-    enum td_error err = TD_OK;
-    r->count = r->next = r->ask_count = r->ask_next = r->ask_done = r->used = r->unused = 0;
-    const uint32_t most = node_recover_list_max(c->ledger.params.gas_limit);
-    for (uint32_t i = 0; i < count && i < most && r->count < most && err == TD_OK; i++) {
-        td_arena_reset(&c->ledger.work);
-        if (entries[i].len > 0 && entries[i].len <= TD_TX_BYTES_MAX_V2 &&
-            entries[i].ptr[0] != EXEC_TX_DEPOSIT)
-            err = add(c, entries[i], most - r->count);
+    if (node_key_cache_find(c->known, &r->keys[key_index]))
+        return;
+    signed_of(&r->items[r->ask_count], &r->keys[key_index]);
+    r->asked[r->ask_count++] = key_index;
+}
+
+const struct node_key *node_recovered_add(struct node_recovered *r, const struct node_chain *c,
+                                          const struct exec_tx *tx)
+{
+    struct exec_signature found[SIGNATURES];
+    const struct node_key *sender = &r->keys[r->count];
+    const uint32_t room = r->cap - r->count < SIGNATURES ? r->cap - r->count : SIGNATURES;
+    const uint32_t count = exec_tx_signatures(found, room, tx);
+    TD_ASSERT(room > 0);
+    TD_ASSERT(count > 0);
+    for (uint32_t i = 0; i < count && i < room; i++) {
+        fill_key(&r->keys[r->count], &found[i].digest, found[i].r, found[i].s, found[i].parity);
+        recall_or_ask(r, c, r->count++);
     }
-    return err;
+    return sender;
+}
+
+void node_recovered_recall(struct node_recovered *r, const struct node_chain *c)
+{
+    const uint32_t count = r->ask_count;
+    r->ask_count = 0;
+    for (uint32_t i = 0; i < count; i++)
+        recall_or_ask(r, c, r->asked[i]);
 }
 
 /* Only execution shows which signatures count, so batches shrink by those that did not. */
 static void recover_listed(struct node_chain *c, uint32_t key_index)
 {
-    struct node_recovered *r = &c->recovered;
+    struct node_recovered *r = c->recovered;
     for (; r->ask_next < r->ask_count && r->asked[r->ask_next] < key_index; r->ask_next++)
         r->unused += r->ask_next < r->ask_done;
     if (r->ask_next == r->ask_count || r->asked[r->ask_next] != key_index)
@@ -188,7 +172,7 @@ bool node_chain_recovered(void *self, uint8_t out_xy[64], const struct td_hash *
                           const uint8_t r[32], const uint8_t s[32], uint32_t parity)
 {
     struct node_chain *c = self;
-    struct node_recovered *list = &c->recovered;
+    struct node_recovered *list = c->recovered;
     struct node_key key;
     fill_key(&key, digest, r, s, parity);
     for (uint32_t i = list->next; i < list->count; i++) {

@@ -1,6 +1,7 @@
 /* Final blocks, one after the other, through the exec thread. */
 #include <stdlib.h>
 
+#include "chain/blocks/lookahead.h"
 #include "executor/block/costs.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
@@ -186,7 +187,21 @@ static struct shell_block *block_next(struct node_shell *s, uint64_t height)
     return b != NULL && b->header.height == height ? b : block_stored(s, height);
 }
 
-void shell_exec_next(struct node_shell *s)
+/* Has final block `height` decoded on another thread, if its payload is here and worth it. */
+static void announce(struct node_shell *s, uint64_t height)
+{
+    if (s->chain == NULL || height > s->final)
+        return;
+    const struct shell_block *b =
+        node_table_find(&s->blocks, &s->final_hash[height % NODE_BLOCKS_MAX]);
+    if (b == NULL || b->header.height != height || b->header.tx_count < NODE_LOOKAHEAD_ENTRIES_MIN)
+        return;
+    const struct shell_payload *p = node_table_find(&s->payloads, &b->header.payload_root);
+    if (p != NULL && p->bytes != NULL)
+        node_chain_announce(s->chain, height, p->bytes);
+}
+
+static void execute_next(struct node_shell *s)
 {
     if (s->executing || s->chain == NULL || s->executed >= s->final || s->exit_code != 0 ||
         s->changes_waiting >= NODE_CHANGES_MAX || shell_withholds(s))
@@ -228,7 +243,14 @@ void shell_exec_next(struct node_shell *s)
     e->out = out;
     shell_inversions_note(s, b, p);
     s->executing = true;
+    announce(s, b->header.height);
     node_thread_put(s->exec, &e->job);
+}
+
+void shell_exec_next(struct node_shell *s)
+{
+    execute_next(s);
+    announce(s, s->executed + 2u);
 }
 
 /* If this fails, the next block tries again and reports why. */

@@ -185,8 +185,8 @@ enum td_error l1_kzg_sum_add(struct l1_kzg_sum *sum, struct td_bytes more)
 {
     const size_t first = sum->bytes / COEFFICIENT_BYTES;
     struct polynomial p;
-    g1_t part, total;
-    _Static_assert(sizeof total == sizeof sum->point, "a point of blst");
+    g1_t part;
+    _Static_assert(sizeof part == sizeof sum->point, "a point of blst");
     if (sum->bytes % COEFFICIENT_BYTES != 0 || more.len > L1_CHUNK_BYTES - sum->bytes)
         return TD_E_RANGE;
     enum td_error err = polynomial_of(&p, more, 0);
@@ -196,11 +196,20 @@ enum td_error l1_kzg_sum_add(struct l1_kzg_sum *sum, struct td_bytes more)
     free(p.coefficients);
     if (err != TD_OK)
         return err;
+    struct l1_kzg_sum next = {.bytes = sum->bytes + more.len};
+    memcpy(next.point, &part, sizeof part);
+    l1_kzg_sum_join(sum, &next);
+    return TD_OK;
+}
+
+void l1_kzg_sum_join(struct l1_kzg_sum *sum, const struct l1_kzg_sum *next)
+{
+    g1_t part, total;
+    memcpy(&part, next->point, sizeof part);
     memcpy(&total, sum->point, sizeof total); /* zero is the identity */
     blst_p1_add_or_double(&total, &total, &part);
     memcpy(sum->point, &total, sizeof total);
-    sum->bytes += more.len;
-    return TD_OK;
+    sum->bytes = next->bytes;
 }
 
 void l1_kzg_sum_versioned_hash(struct td_hash *out, const struct l1_kzg_sum *sum)

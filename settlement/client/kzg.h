@@ -58,6 +58,8 @@ struct l1_kzg_sum {
 /* Add the next bytes.  TD_E_RANGE also after a part that ended within a coefficient.  After an
  * error the sum is unchanged. */
 TD_MUST_CHECK enum td_error l1_kzg_sum_add(struct l1_kzg_sum *sum, struct td_bytes more);
+/* Add a part that was summed by itself: `next` began as {.bytes = sum->bytes}. */
+void l1_kzg_sum_join(struct l1_kzg_sum *sum, const struct l1_kzg_sum *next);
 void l1_kzg_sum_versioned_hash(struct td_hash *out, const struct l1_kzg_sum *sum);
 
 /* ---- blobs */

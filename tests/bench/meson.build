@@ -104,6 +104,10 @@ benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_
   '../chain/genesis_of.c', dependencies: [node_shell, node_wallet], include_directories: root),
   timeout: 900)
 
+# Blocks of transfers through the node's execution, by thread.
+benchmark('execution', executable('bench_execution', 'execution.c', 'timing.c', '../chain/chain_bed.c',
+  '../chain/genesis_of.c', dependencies: [chain_blocks, version_dep]), timeout: 300)
+
 # Published data into a new database, under the build folder.
 benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../l1/rebuild_bed.c',
   '../chain/genesis_of.c', dependencies: [l1_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)

@@ -28,6 +28,7 @@ static enum td_error open_chain(struct bed *b, uint32_t cache_bytes)
                                                .keep_history = b->keep_history,
                                                .drop_history = b->drop_history,
                                                .keep_callees = b->keep_callees,
+                                               .pool = b->pool,
                                                .paranoid = b->guest != NULL,
                                                .guest = b->guest,
                                                .archive = b->archive,

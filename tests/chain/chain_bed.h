@@ -15,6 +15,7 @@ struct bed {
     bool keep_history, drop_history; /* may change before bed_reopen */
     bool keep_callees;               /* likewise */
     bool packs;                      /* likewise; of the archive */
+    struct td_pool *pool;            /* likewise; borrowed, or NULL */
 
     char folder[32], own_path[48];
     struct node_genesis *genesis;

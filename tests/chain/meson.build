@@ -20,6 +20,7 @@ foreach name, row : {
   'chain_past': [['past_file.c'], [chain_fixtures], ['unit', 'heavy'], 60],
   'chain_record': [[], [chain_fixtures], 'unit', 30],
   'chain_state': [[], [chain_fixtures], 'unit', 240],
+  'chain_threads': [[], [chain_fixtures], 'unit', 120],
   'chain_version': [[], [chain_fixtures], 'unit', 240],
   'committer': [[], [chain_blocks], 'unit', 30],
   'envelope': [['envelope_bed.c'], [chain_envelope, envelope_vectors], 'unit', 60],

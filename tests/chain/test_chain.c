@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "chain/blocks/chain_internal.h"
+#include "chain/blocks/lookahead.h"
+#include "chain/blocks/prepare.h"
 #include "chain/blocks/recover.h"
 #include "tests/chain/chain_bed.h"
 
@@ -499,15 +501,15 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
     }
     bed_block(&bed, false);
     execute(&e);
-    cr_expect_eq(bed.chain->recovered.count, 2);
-    cr_expect_eq(bed.chain->recovered.ask_count, 0, "both were known");
+    cr_expect_eq(bed.chain->recovered->count, 2);
+    cr_expect_eq(bed.chain->recovered->ask_count, 0, "both were known");
     cr_expect(changed(&e, &txs[0].sender) && changed(&e, &txs[1].sender));
     cr_expect(changed(&e, &TARGET), "the mempool hears of more than senders");
     node_executed_free(&e);
     bed_transfer(&bed, 2, &TARGET, 7);
     bed_block(&bed, false);
     execute(&e);
-    cr_expect_eq(bed.chain->recovered.ask_count, 1, "a new one");
+    cr_expect_eq(bed.chain->recovered->ask_count, 1, "a new one");
     node_executed_free(&e);
     bed_free(&bed);
 }
@@ -518,6 +520,7 @@ Test(chain, a_block_finds_a_remembered_key_without_listing_it)
     const struct node_key key = {.digest = {{7}}, .r = {[31] = 1}, .s = {1}, .found = false};
     uint8_t xy[64];
     begin(CACHE_BYTES);
+    bed.chain->recovered = &(struct node_recovered){.count = 0};
     cr_expect(node_chain_recovered(bed.chain, xy, &key.digest, key.r, key.s, 0));
     node_key_cache_put(bed.chain->known, &key);
     cr_expect_not(node_chain_recovered(bed.chain, xy, &key.digest, key.r, key.s, 0));
@@ -536,9 +539,10 @@ Test(chain, about_one_batch_of_signatures_is_recovered_in_vain)
         else /* refused before its signature */
             bed_send(&bed, 2, &(struct exec_tx){.nonce = i, .gas_limit = 1});
     }
-    struct node_recovered *r = &bed.chain->recovered;
-    cr_assert_eq(node_chain_recover(bed.chain, bed.entries, bed.count), TD_OK);
+    struct node_recovered *r =
+        &node_lookahead_take(bed.chain->lookahead, 1, td_bytes_of(NULL, 0))->recovered;
     memset(r->signers, 0, r->cap * sizeof *r->signers);
+    node_lookahead_release(bed.chain->lookahead, 1);
     bed_block(&bed, false);
     execute(&e);
     for (uint32_t i = 0; i < r->ask_count; i++)

@@ -13,7 +13,7 @@ static void setup(void)
 {
     for (size_t i = 0; i < sizeof bytes; i++)
         bytes[i] = (uint8_t)(i * i / 7u + i);
-    committer = node_committer_new();
+    committer = node_committer_new(NULL);
     cr_assert_not_null(committer);
 }
 
@@ -58,6 +58,22 @@ Test(committer, a_chunk_may_close_while_the_thread_works)
     for (size_t len = 4000; len < 4010; len++) {
         node_committer_feed(committer, td_bytes_of(bytes, len));
         expect_hash(len + 40u);
+    }
+}
+
+Test(committer, a_pool_shares_the_closing_block)
+{
+    static const size_t WORKERS[] = {2, 20};
+    for (size_t i = 0; i < sizeof WORKERS / sizeof WORKERS[0]; i++) {
+        struct td_pool *pool = td_pool_new(WORKERS[i]);
+        node_committer_free(committer);
+        committer = node_committer_new(pool);
+        expect_hash(sizeof bytes);
+        feed(3100);
+        expect_hash(30001);
+        node_committer_free(committer);
+        committer = NULL;
+        td_pool_free(pool);
     }
 }
 

@@ -1,0 +1,111 @@
+/* The CPU time that a transfer takes the node's execution thread, and all threads that help it.
+ *
+ *     bench_execution [ACCOUNTS [THREADS [prover]]]
+ *
+ * Full blocks of transfers between ACCOUNTS (256) random accounts run on a chain database, with a
+ * pool of THREADS (2) threads, the executing one included.  Senders are recovered beforehand, as
+ * the mempool does.  With `prover`, blocks also make their hints for provers.  A helper that finds
+ * no free core leaves its share to the execution thread. */
+#define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/core/assert.h"
+#include "base/core/rng.h"
+#include "chain/blocks/chain_internal.h"
+#include "chain/blocks/lookahead.h"
+#include "tests/bench/timing.h"
+#include "tests/chain/chain_bed.h"
+
+#define BLOCK_TXS 1400u /* nearly the default gas limit */
+#define WARM_BLOCKS 2u  /* each slot of the lookahead touches its memory */
+#define FUNDERS 4u
+#define ACCOUNTS_MAX 60000u
+#define FEE_CAP_WEI UINT64_C(10000000000000)
+#define FUNDS_WEI UINT64_C(1000000000000000000)
+
+static struct bed bed;
+static struct td_addr addrs[ACCOUNTS_MAX];
+static uint64_t nonces[ACCOUNTS_MAX];
+
+static void transfer(uint32_t from, uint32_t to, uint64_t wei)
+{
+    struct exec_tx tx = {.nonce = nonces[from]++,
+                         .gas_limit = 21000,
+                         .fee_cap = exec_u256_of(FEE_CAP_WEI),
+                         .tip_cap = exec_u256_of(1),
+                         .to = addrs[to],
+                         .value = exec_u256_of(wei)};
+    const struct exec_recoverer by = node_chain_recoverer(bed.chain);
+    bed_send(&bed, from, &tx);
+    TD_ASSERT(exec_tx_decode(&tx, &bed.arena, bed.entries[bed.count - 1u], 0) == EXEC_TX_OK);
+    TD_ASSERT(exec_tx_recover_by(&tx, &by) == EXEC_TX_OK);
+}
+
+/* Executes the bed's entries, and sets the nanoseconds that each took. */
+static void run_block(double *own_ns, double *all_ns)
+{
+    static struct td_hash hashes[BLOCK_TXS];
+    struct node_executed e;
+    const uint32_t count = bed.count;
+    bed_block(&bed, false);
+    struct node_blob *payload = node_blob_copy(td_bytes_of(bed.payload, bed.payload_len));
+    TD_ASSERT(payload != NULL);
+    TD_ASSERT(node_chain_payload_valid(bed.genesis, &bed.header, node_blob_view(payload), hashes));
+    const uint64_t own = bench_now_ns(BENCH_CPU), all = bench_now_ns(BENCH_PROCESS);
+    node_chain_announce(bed.chain, bed.header.height, payload);
+    TD_ASSERT(node_chain_execute(bed.chain, &bed.header, node_blob_view(payload), hashes, &e) ==
+              TD_OK);
+    *own_ns = (double)(bench_now_ns(BENCH_CPU) - own) / count;
+    *all_ns = (double)(bench_now_ns(BENCH_PROCESS) - all) / count;
+    TD_ASSERT(e.tx_count == count);
+    bed_commit(&bed, &e);
+    node_executed_free(&e);
+    node_blob_drop(payload);
+}
+
+static void fund(uint32_t accounts)
+{
+    struct td_secp_key key;
+    double unused;
+    for (uint32_t i = FUNDERS; i < accounts; i++) {
+        genesis_key(bed.wallet.secp, &key, i);
+        node_ledger_key_addr(&bed.wallet, &addrs[i], &key);
+        transfer(i % FUNDERS, i, FUNDS_WEI);
+        if (bed.count == BLOCK_TXS / 2u || i + 1u == accounts) /* the base fee stays */
+            run_block(&unused, &unused);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    const unsigned long accounts = argc > 1 ? strtoul(argv[1], NULL, 10) : 256u;
+    const unsigned long threads = argc > 2 ? strtoul(argv[2], NULL, 10) : 2u;
+    struct bench_series own, all;
+    struct td_rng rng;
+    if (accounts == 0 || accounts > ACCOUNTS_MAX - FUNDERS || threads == 0 || threads > 256u) {
+        (void)fprintf(stderr, "usage: bench_execution [ACCOUNTS [THREADS [prover]]]\n");
+        return EXIT_FAILURE;
+    }
+    genesis_version = 2;
+    bed_init(&bed, 0);
+    bed.pool = threads > 1u ? td_pool_new(threads - 1u) : NULL;
+    TD_ASSERT(bed_reopen(&bed, 0) == TD_OK);
+    fund(FUNDERS + (uint32_t)accounts);
+    bed.chain->ledger.hints = argc > 3;
+    td_rng_init(&rng, 1);
+    for (uint32_t block = 0; block < WARM_BLOCKS + BENCH_RUNS; block++) {
+        const uint32_t run = block < WARM_BLOCKS ? 0 : block - WARM_BLOCKS;
+        while (bed.count < BLOCK_TXS) {
+            const uint32_t from = FUNDERS + (uint32_t)td_rng_below(&rng, accounts);
+            transfer(from, FUNDERS + (uint32_t)td_rng_below(&rng, accounts), 1);
+        }
+        run_block(&own.value[run], &all.value[run]);
+    }
+    bench_group("A transfer in a full block");
+    bench_row("the execution thread", BENCH_US, &own, 0);
+    bench_row("all threads", BENCH_US, &all, 0);
+    bed_free(&bed);
+    td_pool_free(bed.pool);
+    return EXIT_SUCCESS;
+}
