@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "base/host/poseidon2_vector.h"
 #include "base/host/secret.h"
 #include "chain/state/checkpoint_internal.h"
@@ -81,9 +82,19 @@ static void insert(struct node_state *s, struct node_page *p, uint64_t id)
     enqueue(s, p);
 }
 
+/* The pages that wait for the page log leave a quarter of the cache to a block's reads, which would
+ * otherwise be evicted before the block is done with them. */
+static size_t bound_of(const struct node_state *s)
+{
+    const size_t least =
+        s->log == NULL ? 0 : s->log->dirty_bytes + s->log->appending_bytes + s->cache_bytes / 4u;
+    return s->bytes_max > least ? s->bytes_max : least;
+}
+
 static void trim(struct node_state *s)
 {
-    for (uint32_t skips = 0; s->bytes > s->bytes_max && s->oldest != NULL && skips < TRIM_SKIPS;) {
+    const size_t bound = bound_of(s);
+    for (uint32_t skips = 0; s->bytes > bound && s->oldest != NULL && skips < TRIM_SKIPS;) {
         struct node_page *p = s->oldest;
         const bool held =
             p->dirty_since != 0 || p->kept_for > s->durable || p->checkpoint > s->stats.checkpoints;
@@ -184,6 +195,25 @@ bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t
 {
     s->bytes = s->bytes - p->len + len;
     return set_row(p, row, len);
+}
+
+void node_cache_set_leaf(struct node_state *s, struct node_page *p, uint32_t i,
+                         struct td_bytes leaf)
+{
+    TD_ASSERT(i <= p->leaf_count);
+    if (p->leaf_count == 0)
+        p->at[0] = NODE_PAGE_HEAD_BYTES;
+    if (i == p->leaf_count)
+        p->at[++p->leaf_count] = p->at[i];
+    const size_t old_end = p->at[i + 1u], end = p->at[i] + leaf.len;
+    if (end != old_end) {
+        memmove(p->bytes + end, p->bytes + old_end, p->at[p->leaf_count] - old_end);
+        for (uint32_t k = i + 1u; k <= p->leaf_count; k++)
+            p->at[k] = (uint16_t)(p->at[k] + end - old_end);
+    }
+    memcpy(p->bytes + p->at[i], leaf.ptr, leaf.len);
+    s->bytes = s->bytes - p->len + p->at[p->leaf_count];
+    p->len = p->at[p->leaf_count];
 }
 
 struct node_page *node_page_new(uint32_t tier, uint32_t number)

@@ -3,6 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A row of tier 0 begins with a node for each quarter of its leaves, and the two above them. */
+#define QUARTERS 4u
+#define QUARTER_LEAVES (NODE_PAGE_WIDTH / QUARTERS)
+#define NODE_BYTES sizeof(struct td_p2_digest)
+#define AT_ONCE 16u
+
 /* Makes room for a row of `len` bytes and its leaves. */
 static bool make_room(struct node_change_rows *c, size_t len)
 {
@@ -100,46 +106,99 @@ static bool is_in(const struct node_change_rows *c, size_t i, uint32_t number)
     return i < c->count && c->leaves[i].index / NODE_PAGE_WIDTH == number;
 }
 
-/* Writes the nodes that a row begins with. */
-static void hash_head(uint8_t *row, const struct node_leaf *leaves, uint32_t count)
+bool node_change_rows_apply(const struct node_change_rows *c, struct node_changed_page *out,
+                            struct td_bytes page, uint32_t number)
 {
-    struct td_p2_digest nodes[NODE_PAGE_NODES];
-    node_leaves_hash(nodes, leaves, count);
-    for (uint32_t i = count; i < NODE_PAGE_WIDTH; i++)
-        nodes[i] = *exec_tree_empty(0);
-    for (uint32_t level = 0; level + 1u < NODE_PAGE_LEVELS; level++)
-        (void)node_tree_fold(&nodes[node_page_place(level + 1u, 0)],
-                             &nodes[node_page_place(level, 0)], NODE_PAGE_WIDTH >> level, level);
-    memcpy(row, &nodes[NODE_PAGE_STORED_FROM], NODE_PAGE_HEAD_BYTES);
-}
-
-bool node_change_rows_apply(const struct node_change_rows *c, struct td_bytes *page,
-                            uint8_t room[NODE_PAGE_BYTES_MAX], uint32_t number)
-{
-    struct node_leaf leaves[NODE_PAGE_WIDTH];
-    size_t next = first_from(c, number), at = NODE_PAGE_HEAD_BYTES, len = NODE_PAGE_HEAD_BYTES;
-    uint32_t count = 0;
+    size_t next = first_from(c, number), at = NODE_PAGE_HEAD_BYTES;
+    out->quarters = 0;
     if (!is_in(c, next, number))
-        return page->len > 0;
-    for (; count < NODE_PAGE_WIDTH && (at < page->len || is_in(c, next, number)); count++) {
+        return page.len > 0;
+    for (size_t i = 0; i < QUARTERS; i++)
+        memcpy(out->row + i * NODE_BYTES,
+               page.len > 0 ? (const void *)(page.ptr + i * NODE_BYTES) : exec_tree_empty(2),
+               NODE_BYTES);
+    out->len = NODE_PAGE_HEAD_BYTES;
+    for (uint32_t i = 0; i < NODE_PAGE_WIDTH && (at < page.len || is_in(c, next, number)); i++) {
         struct td_bytes leaf = td_bytes_of(NULL, 0);
-        if (at < page->len) {
-            leaf =
-                td_bytes_of(page->ptr + at, node_leaf_read(NULL, page->ptr + at, page->len - at));
+        if (at < page.len) {
+            leaf = td_bytes_of(page.ptr + at, node_leaf_read(NULL, page.ptr + at, page.len - at));
             at += leaf.len;
         }
-        if (is_in(c, next, number) && c->leaves[next].index % NODE_PAGE_WIDTH == count) {
+        if (is_in(c, next, number) && c->leaves[next].index % NODE_PAGE_WIDTH == i) {
             leaf = td_bytes_of(c->bytes + c->leaves[next].at, c->leaves[next].len);
+            out->quarters |= 1u << i / QUARTER_LEAVES;
             next++;
         }
-        if (node_leaf_read(&leaves[count], leaf.ptr, leaf.len) == 0)
+        if (leaf.len == 0)
             return false;
-        memcpy(room + len, leaf.ptr, leaf.len);
-        len += leaf.len;
+        memcpy(out->row + out->len, leaf.ptr, leaf.len);
+        out->len += (uint32_t)leaf.len;
     }
-    if (at < page->len)
-        return false;
-    hash_head(room, leaves, count);
-    *page = td_bytes_of(room, len);
+    return at >= page.len;
+}
+
+/* ---- hashing */
+
+/* Quarters that wait to be hashed together.  A row's last may lack some leaves. */
+struct quarters {
+    struct node_leaf leaves[AT_ONCE * QUARTER_LEAVES];
+    uint32_t leaf_counts[AT_ONCE];
+    uint8_t *nodes[AT_ONCE]; /* their places in the rows */
+    size_t count;
+};
+
+static void hash_quarters(struct quarters *q)
+{
+    struct td_p2_digest nodes[AT_ONCE * QUARTER_LEAVES];
+    const size_t count = q->count * QUARTER_LEAVES;
+    node_leaves_hash(nodes, q->leaves, count);
+    for (size_t i = 0; i < count; i++)
+        if (i % QUARTER_LEAVES >= q->leaf_counts[i / QUARTER_LEAVES])
+            nodes[i] = *exec_tree_empty(0);
+    (void)node_tree_fold(nodes, nodes, node_tree_fold(nodes, nodes, count, 0), 1);
+    for (size_t i = 0; i < q->count; i++)
+        memcpy(q->nodes[i], &nodes[i], NODE_BYTES);
+    q->count = 0;
+}
+
+static bool add_quarters(struct quarters *q, const struct node_changed_page *page)
+{
+    size_t at = NODE_PAGE_HEAD_BYTES;
+    for (uint32_t quarter = 0; page->quarters >> quarter != 0; quarter++) {
+        const bool changed = (page->quarters >> quarter & 1u) != 0;
+        struct node_leaf *leaves = &q->leaves[q->count * QUARTER_LEAVES];
+        uint32_t n = 0;
+        for (size_t len; n < QUARTER_LEAVES && at < page->len; n++, at += len)
+            if ((len = node_leaf_read(changed ? &leaves[n] : NULL, page->row + at,
+                                      page->len - at)) == 0)
+                return false;
+        if (!changed)
+            continue;
+        memset(leaves + n, 0, (QUARTER_LEAVES - n) * sizeof *leaves);
+        q->leaf_counts[q->count] = n;
+        q->nodes[q->count++] = page->row + quarter * NODE_BYTES;
+        if (q->count == AT_ONCE)
+            hash_quarters(q);
+    }
+    return true;
+}
+
+bool node_changed_pages_hash(const struct node_changed_page *pages, size_t count)
+{
+    struct quarters q;
+    struct td_p2_digest nodes[AT_ONCE * QUARTERS];
+    q.count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!add_quarters(&q, &pages[i]))
+            return false;
+    hash_quarters(&q);
+    for (size_t at = 0; at < count; at += AT_ONCE) {
+        const size_t n = count - at < AT_ONCE ? count - at : AT_ONCE;
+        for (size_t i = 0; i < n; i++)
+            memcpy(&nodes[i * QUARTERS], pages[at + i].row, QUARTERS * NODE_BYTES);
+        (void)node_tree_fold(nodes, nodes, n * QUARTERS, 2);
+        for (size_t i = 0; i < n; i++)
+            memcpy(pages[at + i].row + QUARTERS * NODE_BYTES, &nodes[2u * i], 2u * NODE_BYTES);
+    }
     return true;
 }

@@ -33,7 +33,18 @@ TD_MUST_CHECK enum td_error node_change_rows_add(struct node_change_rows *c, uin
 void node_change_rows_sort(struct node_change_rows *c);
 void node_change_rows_free(struct node_change_rows *c);
 
-/* Lays the changes over *page, which is empty if the page is new.  If there are any, it becomes a
- * view of `room` with its nodes hashed again.  False: they do not make a page together. */
-bool node_change_rows_apply(const struct node_change_rows *c, struct td_bytes *page,
-                            uint8_t room[NODE_PAGE_BYTES_MAX], uint32_t number);
+/* A row of tier 0 whose nodes are older than its leaves. */
+struct node_changed_page {
+    uint8_t *row;
+    uint32_t len;
+    uint32_t quarters; /* bit i: one of the leaves 4 i .. 4 i + 3 has changed */
+};
+
+/* Lays the changes over `page`, which is empty if it is new, and writes the result to out->row,
+ * which has NODE_PAGE_BYTES_MAX.  Without any, out->quarters is 0 and nothing is written.  False:
+ * they do not make a page together. */
+bool node_change_rows_apply(const struct node_change_rows *c, struct node_changed_page *out,
+                            struct td_bytes page, uint32_t number);
+/* Brings their nodes up to date, which is several times cheaper for many pages at once.  False: a
+ * leaf is malformed. */
+bool node_changed_pages_hash(const struct node_changed_page *pages, size_t count);

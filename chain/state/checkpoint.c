@@ -51,6 +51,7 @@ static enum td_error start(struct node_state *s)
     }
     s->first_dirty = NULL;
     s->dirty_count = 0;
+    l->appending_bytes = l->dirty_bytes;
     l->blocks = l->changes = l->dirty_bytes = 0;
     return node_cache_unlock(s, TD_OK);
 }
@@ -70,6 +71,7 @@ void node_checkpoint_wait(struct node_state *s)
     l->ready = l->list;
     node_cache_lock(s);
     s->stats.checkpoints++;
+    l->appending_bytes = 0;
     (void)node_cache_unlock(s, TD_OK);
 }
 

@@ -22,8 +22,8 @@ struct node_state_log {
 
     /* The executing thread's: what has changed since the last checkpoint began, and its bounds. */
     uint64_t opened_height, blocks, changes, blocks_max, changes_max;
-    size_t dirty_bytes;
-    struct store_list ready; /* for the next delta; count 0: there is none */
+    size_t dirty_bytes, appending_bytes; /* of the cache; changed under the state's lock */
+    struct store_list ready;             /* for the next delta; count 0: there is none */
     enum td_error failed;
 
     /* The checkpoint, which is the thread's from its start until it is joined. */

@@ -41,8 +41,7 @@ struct node_state_delta {
     bool off;
     struct segment *first, *last;
     size_t bytes;
-    /* With the page log.  The rows of pages are then only for the cache, but count as bytes, since
-     * they stand for the pages that wait there. */
+    /* With the page log.  `bytes` then counts the changed pages too, which wait in the cache. */
     uint8_t *changes; /* the change row; NULL: the state is in rows */
     size_t changes_len;
     uint32_t change_count;
@@ -132,14 +131,6 @@ static struct level level_of(const struct exec_tree_update *u, uint32_t level)
     return (struct level){l.at, end};
 }
 
-static void add_change(struct node_state_delta *d, uint32_t index, const uint8_t *leaf, size_t len)
-{
-    memcpy(d->changes + d->changes_len, &index, sizeof index);
-    memcpy(d->changes + d->changes_len + sizeof index, leaf, len);
-    d->changes_len += sizeof index + len;
-    d->change_count++;
-}
-
 /* Appends the leaf after change `c` to row[*len]. */
 static enum td_error stage_leaf(struct staging *g, uint8_t *row, size_t *len,
                                 const struct node_page *p, const struct exec_tree_change *c)
@@ -159,10 +150,7 @@ static enum td_error stage_leaf(struct staging *g, uint8_t *row, size_t *len,
     if (err == TD_OK && c->access != EXEC_TREE_NONE)
         err = g->record(g, &leaf.record, c);
     leaf.next = c->now.next;
-    const size_t used = node_leaf_write(row + *len, &leaf);
-    if (g->d->changes != NULL)
-        add_change(g->d, c->index, row + *len, used);
-    *len += used;
+    *len += node_leaf_write(row + *len, &leaf);
     return err;
 }
 
@@ -204,6 +192,38 @@ static enum td_error stage_page(struct staging *g, uint32_t *next, struct level 
     return TD_OK;
 }
 
+/* The same with the page log: the written leaves go into the change row, and the page gets room for
+ * them. */
+static enum td_error stage_changes(struct staging *g, uint32_t *next)
+{
+    struct node_state_delta *d = g->d;
+    const struct exec_tree_update *u = d->update;
+    const uint32_t number = u->changes[*next].index / NODE_PAGE_WIDTH;
+    struct node_page *p;
+    enum td_error err = node_cache_page(g->s, &p, 0, number, false);
+    if (err != TD_OK)
+        return err;
+    size_t room = p->len > 0 ? p->len : NODE_PAGE_HEAD_BYTES;
+    p->kept_for = d->height;
+    for (; *next < u->change_count && u->changes[*next].index / NODE_PAGE_WIDTH == number;
+         (*next)++) {
+        const struct exec_tree_change *c = &u->changes[*next];
+        const uint32_t i = c->index % NODE_PAGE_WIDTH;
+        if (!c->written)
+            continue;
+        memcpy(d->changes + d->changes_len, &c->index, sizeof c->index);
+        const size_t begin = d->changes_len += sizeof c->index;
+        if ((err = stage_leaf(g, d->changes, &d->changes_len, p, c)) != TD_OK)
+            return err;
+        const size_t old = i < p->leaf_count ? (size_t)(p->at[i + 1u] - p->at[i]) : 0;
+        room += d->changes_len - begin > old ? d->changes_len - begin - old : 0;
+        d->change_count++;
+    }
+    d->bytes += room;
+    d->rows[d->row_count++] = (struct new_row){.page = p};
+    return node_cache_reserve_row(p, room) ? TD_OK : TD_E_NOMEM;
+}
+
 static enum td_error stage_leaves(struct staging *g)
 {
     const struct exec_tree_update *u = g->d->update;
@@ -215,7 +235,8 @@ static enum td_error stage_leaves(struct staging *g)
             continue;
         }
         node_cache_lock(g->s);
-        err = node_cache_unlock(g->s, stage_page(g, &next, upper));
+        err = node_cache_unlock(g->s, g->s->log != NULL ? stage_changes(g, &next)
+                                                        : stage_page(g, &next, upper));
     }
     return err;
 }
@@ -486,9 +507,14 @@ enum td_error node_state_stage_diff(struct node_state *s, struct node_state_delt
 
 /* ---- applying */
 
-static void apply_nodes(struct node_state *s, const struct node_state_delta *d)
+static void apply_rows(struct node_state *s, const struct node_state_delta *d)
 {
     struct node_page *p = NULL;
+    for (uint32_t i = 0; i < d->row_count; i++) {
+        const struct new_row *r = &d->rows[i];
+        const bool whole = node_cache_set_row(s, r->page, r->bytes, r->len);
+        TD_ASSERT(whole);
+    }
     for (size_t i = 0; i < d->pages_written; i++) {
         struct node_page *written = s->first_dirty;
         s->first_dirty = written->next_dirty;
@@ -516,30 +542,48 @@ static void apply_nodes(struct node_state *s, const struct node_state_delta *d)
     s->redo[s->redo_count++] = (struct node_redo){d->height, d->redo_entries};
 }
 
-/* A checkpoint holds the changed pages from here on, and the database never gets them. */
+/* Takes the page's leaves from the change row at *at, and its nodes from their levels. */
+static void apply_changes(struct node_state *s, struct node_page *p,
+                          const struct node_state_delta *d, size_t *at,
+                          struct level low[NODE_PAGE_LEVELS])
+{
+    for (uint32_t index; *at < d->changes_len;) {
+        memcpy(&index, d->changes + *at, sizeof index);
+        if (index / NODE_PAGE_WIDTH != p->id)
+            break;
+        const uint8_t *leaf = d->changes + *at + sizeof index;
+        const size_t len = node_leaf_read(NULL, leaf, d->changes_len - *at - sizeof index);
+        node_cache_set_leaf(s, p, index % NODE_PAGE_WIDTH, td_bytes_of(leaf, len));
+        *at += sizeof index + len;
+    }
+    for (struct level *l = low; l < low + NODE_PAGE_LEVELS; l++)
+        for (; l->at != l->end && node_page_number(l->at->level, l->at->index) == p->id; l->at++) {
+            p->nodes[node_page_place(l->at->level, l->at->index)] = l->at->digest;
+            p->known |= 1u << node_page_place(l->at->level, l->at->index);
+        }
+    memcpy(p->bytes, &p->nodes[NODE_PAGE_STORED_FROM], NODE_PAGE_HEAD_BYTES);
+    p->kept_for = 0; /* a checkpoint holds it from here on, and the database never gets it */
+    node_logged_dirty(s, p, d->height);
+}
+
 static void apply_logged(struct node_state *s, const struct node_state_delta *d)
 {
+    const struct exec_tree_update *u = d->update;
     struct node_state_log *l = s->log;
-    const struct exec_tree_node *n = d->update->nodes;
-    for (uint32_t i = 0, row = 0; i < d->update->node_count && n[i].level < EXEC_TREE_DEPTH; i++) {
-        if (n[i].level >= NODE_PAGE_LEVELS) {
-            l->nodes[n[i].level][n[i].index] = n[i].digest;
-            continue;
-        }
-        if (i > 0 && n[i].level != n[i - 1u].level)
-            row = 0;
-        while (row < d->row_count &&
-               d->rows[row].page->id != node_page_number(n[i].level, n[i].index))
-            row++;
-        TD_ASSERT(row < d->row_count);
-        struct node_page *p = d->rows[row].page;
-        p->nodes[node_page_place(n[i].level, n[i].index)] = n[i].digest;
-        p->known |= 1u << node_page_place(n[i].level, n[i].index);
-    }
+    struct level low[NODE_PAGE_LEVELS];
+    size_t at = NODE_CHANGE_ROW_HEAD_BYTES;
+    for (uint32_t level = 0; level < NODE_PAGE_LEVELS; level++)
+        low[level] = level_of(u, level);
     for (uint32_t i = 0; i < d->row_count; i++) {
-        node_logged_dirty(s, d->rows[i].page, d->height);
-        d->rows[i].page->kept_for = 0;
+        if (d->row_count - i > AHEAD) {
+            __builtin_prefetch(d->rows[i + AHEAD].page);
+            __builtin_prefetch(d->rows[i + AHEAD / 2u].page->bytes);
+        }
+        apply_changes(s, d->rows[i].page, d, &at, low);
     }
+    for (uint32_t i = 0; i < u->node_count; i++)
+        if (u->nodes[i].level >= NODE_PAGE_LEVELS && u->nodes[i].level < EXEC_TREE_DEPTH)
+            l->nodes[u->nodes[i].level][u->nodes[i].index] = u->nodes[i].digest;
     l->blocks++;
     l->changes += d->change_count;
     if (d->list.count > 0)
@@ -575,12 +619,7 @@ void node_state_apply(struct node_state *s, struct node_state_delta *delta)
 {
     struct node_undo **end = &s->undo;
     node_cache_lock(s);
-    for (uint32_t i = 0; i < delta->row_count; i++) {
-        const struct new_row *r = &delta->rows[i];
-        const bool whole = node_cache_set_row(s, r->page, r->bytes, r->len);
-        TD_ASSERT(whole);
-    }
-    (s->log != NULL ? apply_logged : apply_nodes)(s, delta);
+    (s->log != NULL ? apply_logged : apply_rows)(s, delta);
     apply_keys(s, delta);
     while (*end != NULL)
         end = &(*end)->newer;
@@ -637,8 +676,7 @@ void node_state_delta_put(const struct node_state_delta *delta, struct store_cha
         struct row row;
         for (size_t at = 0; at < g->len; at += sizeof row + padded(row.len)) {
             memcpy(&row, g->bytes + at, sizeof row);
-            if (row.kind != ROW_PAGE || delta->changes == NULL)
-                put_row(writer, &row, g->bytes + at + sizeof row, delta->height);
+            put_row(writer, &row, g->bytes + at + sizeof row, delta->height);
         }
     }
     if (delta->changes != NULL)

@@ -107,49 +107,81 @@ void node_logged_fetch(struct node_state *s, uint32_t number)
 
 /* ---- life.  Nobody else has the state yet. */
 
-/* The pages that have change rows, which go into the cache as changed. */
-static enum td_error read_changed(struct node_state *s, struct node_state_view *v)
+/* The page of change *next, which moves behind that page's changes. */
+static uint32_t next_page(const struct node_change_rows *c, size_t *next)
 {
-    const struct node_change_rows *c = &v->changes;
-    for (size_t i = 0; i < c->count; i++)
-        if (i == 0 ||
-            c->leaves[i - 1u].index / NODE_PAGE_WIDTH != c->leaves[i].index / NODE_PAGE_WIDTH)
-            node_page_log_announce(v->log, c->leaves[i].index / NODE_PAGE_WIDTH);
-    for (size_t i = 0; i < c->count; i++) {
-        const uint32_t number = c->leaves[i].index / NODE_PAGE_WIDTH;
-        struct td_bytes row;
-        if (c->leaves[i].index >= s->leaf_count)
-            return TD_E_CORRUPT;
-        if (i > 0 && c->leaves[i - 1u].index / NODE_PAGE_WIDTH == number)
-            continue;
-        struct node_page *p = node_page_new(0, number);
-        if (p == NULL)
-            return TD_E_NOMEM;
-        enum td_error err = node_state_view_page(v, &row, number);
-        if (err != TD_OK || (err = node_page_fill(p, row)) != TD_OK) {
-            node_page_free(p);
-            return err;
-        }
-        node_logged_dirty(s, p, s->height);
-        node_cache_adopt(s, p);
+    const uint32_t number = c->leaves[*next].index / NODE_PAGE_WIDTH;
+    while (*next < c->count && c->leaves[*next].index / NODE_PAGE_WIDTH == number)
+        (*next)++;
+    return number;
+}
+
+/* Puts a changed page into the cache; *changed is its row there. */
+static enum td_error read_changed(struct node_state *s, struct node_changed_page *changed,
+                                  struct node_state_view *v, uint32_t number)
+{
+    struct td_bytes listed;
+    struct node_page *p = node_page_new(0, number);
+    if (p == NULL)
+        return TD_E_NOMEM;
+    enum td_error err = node_view_read(v, changed, &listed, number);
+    if (err != TD_OK ||
+        (err = node_page_fill(p, td_bytes_of(changed->row, changed->len))) != TD_OK) {
+        node_page_free(p);
+        return err;
     }
+    changed->row = p->bytes;
+    node_logged_dirty(s, p, s->height);
+    node_cache_adopt(s, p);
     return TD_OK;
 }
 
-/* Takes the roots of the listed pages, and adds those of the changed ones. */
-static enum td_error take_roots(struct node_state *s, struct node_state_view *v)
+/* Reads and hashes the next few changed pages, and gives level 4 their roots. */
+static enum td_error replay_some(struct node_state *s, struct node_state_view *v, size_t *next,
+                                 uint32_t *page_count)
+{
+    struct node_changed_page changed[AT_ONCE];
+    struct td_p2_digest tops[2u * AT_ONCE];
+    uint32_t numbers[AT_ONCE];
+    size_t n = 0;
+    for (; n < AT_ONCE && *next < v->changes.count; n++) {
+        numbers[n] = next_page(&v->changes, next);
+        *page_count += numbers[n] == *page_count ? 1u : 0u;
+        const enum td_error err = numbers[n] < node_page_count(s->leaf_count)
+                                      ? read_changed(s, &changed[n], v, numbers[n])
+                                      : TD_E_CORRUPT;
+        if (err != TD_OK)
+            return err;
+    }
+    if (!node_changed_pages_hash(changed, n))
+        return TD_E_CORRUPT;
+    for (size_t i = 0; i < n; i++) {
+        struct node_page *p = node_cache_find(s, 0, numbers[i]);
+        memcpy(&p->nodes[NODE_PAGE_STORED_FROM], p->bytes, NODE_PAGE_HEAD_BYTES);
+        memcpy(&tops[2u * i], &p->nodes[NODE_PAGE_NODES - 2u], 2u * sizeof *tops);
+    }
+    (void)node_tree_fold(tops, tops, 2u * n, NODE_PAGE_LEVELS - 1u);
+    for (size_t i = 0; i < n; i++)
+        s->log->nodes[NODE_PAGE_LEVELS][numbers[i]] = tops[i];
+    return TD_OK;
+}
+
+/* Level 4 takes the place of the view's roots, since a page is read before its root changes. */
+static enum td_error replay(struct node_state *s, struct node_state_view *v)
 {
     struct node_state_log *l = s->log;
-    uint32_t pages = v->listed.list.pages;
+    uint32_t page_count = v->listed.list.pages;
+    if (page_count > node_page_count(s->leaf_count))
+        return TD_E_CORRUPT;
     l->nodes[NODE_PAGE_LEVELS] = v->roots;
+    enum td_error err = node_logged_reserve(s, s->leaf_count) ? TD_OK : TD_E_NOMEM;
+    v->roots = l->nodes[NODE_PAGE_LEVELS];
+    for (size_t next = 0; next < v->changes.count;)
+        node_page_log_announce(v->log, next_page(&v->changes, &next));
+    for (size_t next = 0; next < v->changes.count && err == TD_OK;)
+        err = replay_some(s, v, &next, &page_count);
     v->roots = NULL;
-    if (!node_logged_reserve(s, s->leaf_count))
-        return TD_E_NOMEM;
-    for (const struct node_page *p = s->first_dirty; p != NULL; p = p->next_dirty) {
-        node_page_root(&l->nodes[NODE_PAGE_LEVELS][p->id], p->bytes);
-        pages += p->id == pages ? 1u : 0u;
-    }
-    return pages == node_page_count(s->leaf_count) ? TD_OK : TD_E_CORRUPT;
+    return err != TD_OK || page_count == node_page_count(s->leaf_count) ? err : TD_E_CORRUPT;
 }
 
 enum td_error node_logged_open(struct node_state *s, struct node_state_view *v,
@@ -165,9 +197,7 @@ enum td_error node_logged_open(struct node_state *s, struct node_state_view *v,
     l->changes = v->changes.changes;
     l->blocks_max = BLOCKS_MAX;
     l->changes_max = CHANGES_MAX;
-    enum td_error err = read_changed(s, v);
-    if (err == TD_OK)
-        err = take_roots(s, v);
+    enum td_error err = replay(s, v);
     l->pages = v->log;
     l->pages->disk = options->disk;
     v->log = NULL;

@@ -176,6 +176,9 @@ bool node_cache_reserve_row(struct node_page *p, size_t len);
 /* Copies `row` into that room; false: it is no page of leaves. */
 bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t *row,
                         uint32_t len);
+/* Replaces leaf i of a page, or adds the one after its last, within that room. */
+void node_cache_set_leaf(struct node_state *s, struct node_page *p, uint32_t i,
+                         struct td_bytes leaf);
 void node_cache_dirty(struct node_state *s, struct node_page *p, uint64_t height);
 /* A code's entry, perhaps without its bytes; NULL: no memory. */
 struct node_page *node_cache_code(struct node_state *s, const struct td_hash *hash);

@@ -101,23 +101,35 @@ static enum td_error refuse(struct node_state_view *v, uint32_t number, const ch
     return TD_E_CORRUPT;
 }
 
-static enum td_error read_logged(struct node_state_view *v, struct td_bytes *out, uint32_t number)
+enum td_error node_view_read(struct node_state_view *v, struct node_changed_page *changed,
+                             struct td_bytes *page, uint32_t number)
 {
     struct td_p2_digest root;
     enum td_error err = node_state_view_load(v);
-    *out = td_bytes_of(NULL, 0);
+    *page = td_bytes_of(NULL, 0);
     if (err == TD_OK && number < v->listed.list.pages)
-        err = node_page_log_read(v->log, out, v->record, number, &v->why);
+        err = node_page_log_read(v->log, page, v->record, number, &v->why);
     if (err != TD_OK)
         return err;
-    if (out->len > 0) {
-        node_page_root(&root, out->ptr);
+    if (page->len > 0) {
+        node_page_root(&root, page->ptr);
         if (!td_p2_digest_eq(&root, &v->roots[number]))
             return refuse(v, number, "is not the version that its file's directory names");
     }
-    return node_change_rows_apply(&v->changes, out, v->changed, number)
+    changed->row = v->changed;
+    return node_change_rows_apply(&v->changes, changed, *page, number)
                ? TD_OK
                : refuse(v, number, "is missing, or does not fit its changes");
+}
+
+static enum td_error read_logged(struct node_state_view *v, struct td_bytes *out, uint32_t number)
+{
+    struct node_changed_page changed;
+    const enum td_error err = node_view_read(v, &changed, out, number);
+    if (err != TD_OK || changed.quarters == 0)
+        return err;
+    *out = td_bytes_of(changed.row, changed.len);
+    return node_changed_pages_hash(&changed, 1) ? TD_OK : refuse(v, number, "has a malformed leaf");
 }
 
 enum td_error node_state_view_page(struct node_state_view *v, struct td_bytes *out, uint32_t number)

@@ -16,3 +16,9 @@ struct node_state_view {
     struct store_error why;
     uint8_t record[NODE_PAGE_RECORD_BYTES_MAX], changed[NODE_PAGE_BYTES_MAX];
 };
+
+/* Reads a listed page into *page, which is empty for a later one, and lays the changes over it. The
+ * result is in the view's memory, and its nodes are not hashed yet. */
+TD_MUST_CHECK enum td_error node_view_read(struct node_state_view *v,
+                                           struct node_changed_page *changed, struct td_bytes *page,
+                                           uint32_t number);

@@ -4,7 +4,7 @@
 
 #include "chain/state/checkpoint_internal.h"
 
-#define LOG_BED_BLOCKS 120u
+#define LOG_BED_BLOCKS 80u
 #define LOG_BED_ACCOUNTS 90u
 #define LOG_BED_LAG 3u
 

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <semaphore.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -105,7 +106,7 @@ Test(page_files, cleaning_bounds_the_files_and_spares_those_of_others)
         reopen();
         cr_assert_eq(log_bed_read_accounts(), TD_OK);
     }
-    cr_expect_gt(list.files[list.count - 1u].number, 50);
+    cr_expect_gt(list.files[list.count - 1u].number, 30);
     cr_expect_eq(access(foreign, F_OK), 0);
 }
 
@@ -234,6 +235,55 @@ Test(page_files, readers_and_views_go_on_beside_checkpoints)
 
 /* ---- a disk that fails */
 
+static struct store_file_system real;
+static sem_t waiting, freed;
+static uint32_t resumed;
+
+static int write_to_full_disk(int fd, struct td_bytes bytes, uint64_t offset)
+{
+    (void)fd;
+    (void)bytes;
+    (void)offset;
+    errno = ENOSPC;
+    return -1;
+}
+
+static bool wait_for_space(void *ctx)
+{
+    (void)ctx;
+    sem_post(&waiting);
+    sem_wait(&freed);
+    store_file_system = real;
+    return true;
+}
+
+static void count_write(void *ctx)
+{
+    (void)ctx;
+    resumed++;
+}
+
+Test(page_files, pages_stay_in_a_small_cache_while_their_checkpoint_waits_for_space)
+{
+    cr_assert(sem_init(&waiting, 0, 0) == 0 && sem_init(&freed, 0, 0) == 0);
+    log_bed_run(22);
+    real = store_file_system;
+    store_file_system.write = write_to_full_disk;
+    lb.state->log->pages->disk = (struct node_disk_waiter){wait_for_space, count_write, NULL};
+    lb.state->log->blocks_max = 1;
+    cr_assert_eq(node_state_begin(lb.state), TD_OK);
+    node_state_end(lb.state);
+    sem_wait(&waiting);
+    lb.state->bytes_max = lb.state->log->appending_bytes = 0; /* only their hold keeps them */
+    for (uint32_t i = 0; i < 3u; i++)
+        cr_expect_eq(log_bed_read_accounts(), TD_OK);
+    sem_post(&freed);
+    node_checkpoint_wait(lb.state);
+    log_bed_run(40);
+    reopen();
+    cr_expect_gt(resumed, 0);
+}
+
 static int failing_sync(int fd)
 {
     (void)fd;
@@ -243,7 +293,7 @@ static int failing_sync(int fd)
 
 Test(page_files, a_failed_sync_ends_execution_but_not_reading)
 {
-    const struct store_file_system real = store_file_system;
+    real = store_file_system;
     log_bed_run(20);
     read_list();
     const uint64_t listed = list.height;

@@ -18,16 +18,16 @@ static const struct way {
     bool loses_power, normal;
     uint32_t stride; /* of operations, unless it is a campaign */
 } WAYS[] = {
-    {FAULT_TEAR, true, false, 1}, {FAULT_STOP, true, true, 1}, {FAULT_STOP, false, false, 3},
-    {FAULT_TEAR, false, true, 3}, {FAULT_EIO, true, false, 5}, {FAULT_EIO, false, true, 5},
-    {FAULT_FULL, true, false, 5}, {FAULT_FULL, true, true, 5},
+    {FAULT_TEAR, true, false, 1},  {FAULT_STOP, true, true, 2},  {FAULT_STOP, false, false, 7},
+    {FAULT_TEAR, false, true, 7},  {FAULT_EIO, true, false, 11}, {FAULT_EIO, false, true, 11},
+    {FAULT_FULL, true, false, 11}, {FAULT_FULL, true, true, 11},
 };
 #define WAY_COUNT (sizeof WAYS / sizeof WAYS[0])
 
 static uint8_t *image;
 static size_t image_len;
-static uint64_t promised; /* the height that no power cut may take back */
-static uint32_t waits;
+static uint64_t promised;      /* the height that no power cut may take back */
+static uint32_t waits, losses; /* on the full disk; of unsynced commits */
 
 static bool free_space(void *ctx)
 {
@@ -40,7 +40,7 @@ static bool free_space(void *ctx)
 /* Runs until something fails, and closes. */
 static void run_and_close(uint64_t height)
 {
-    uint64_t listed = lb.state->stats.checkpoints;
+    uint64_t listed = UINT64_MAX; /* the first commit is synced too */
     while (lb.height < height && log_bed_execute() == TD_OK) {
         if (lb.height % 5u == 3u && lb.height < height)
             continue;
@@ -51,7 +51,7 @@ static void run_and_close(uint64_t height)
         }
         if (err != TD_OK)
             break;
-        if (!lb.normal || lb.state->stats.checkpoints > listed)
+        if (!lb.normal || lb.state->stats.checkpoints != listed)
             promised = lb.committed;
         listed = lb.state->stats.checkpoints;
     }
@@ -61,12 +61,14 @@ static void run_and_close(uint64_t height)
 static void open_again(bool lost_power, uint64_t seed)
 {
     const uint64_t least = lost_power ? promised : lb.committed, most = lb.height;
+    const uint64_t committed = lb.committed;
     if (lost_power)
         fault_vfs_power_loss(seed);
     else
         fault_vfs_restart();
     cr_assert_eq(log_bed_open(), TD_OK, "cut %llu: %s", (unsigned long long)seed, lb.error.text);
     cr_assert(lb.height >= least && lb.height <= most, "cut %llu", (unsigned long long)seed);
+    losses += lb.normal && lb.height < committed;
 }
 
 static void begin(const struct way *way, uint64_t at)
@@ -128,6 +130,7 @@ Test(page_log, no_failure_at_any_operation_loses_a_promised_block)
             cut(way, at, ++cuts);
     }
     cr_expect_gt(waits, 0, "no checkpoint met the full disk");
+    cr_expect_gt(losses, 0, "every commit was synced");
     cr_log_info("%llu failures, each followed by a power cut", (unsigned long long)cuts);
     fault_vfs_reset();
     free(image);

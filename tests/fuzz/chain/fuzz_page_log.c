@@ -59,10 +59,14 @@ static void read_page(struct node_page_log *l, const struct node_change_rows *ro
     struct store_error why;
     if (l != NULL && node_page_log_read(l, &page, record, number, &why) != TD_OK)
         page = td_bytes_of(NULL, 0);
-    if (!node_change_rows_apply(rows, &page, once, number) || page.ptr != once)
+    struct node_changed_page first = {.row = once}, second = {.row = twice};
+    if (!node_change_rows_apply(rows, &first, page, number) || first.quarters == 0 ||
+        !node_changed_pages_hash(&first, 1))
         return;
-    struct td_bytes again = page;
-    TD_ASSERT(node_change_rows_apply(rows, &again, twice, number) && td_bytes_eq(again, page));
+    page = td_bytes_of(once, first.len);
+    TD_ASSERT(node_change_rows_apply(rows, &second, page, number) &&
+              node_changed_pages_hash(&second, 1) &&
+              td_bytes_eq(td_bytes_of(twice, second.len), page));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
