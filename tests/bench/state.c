@@ -2,9 +2,12 @@
  * signatures and EVM.  Times are those of a core, in all threads and in execution alone, and of the
  * clock.
  *
- *     bench_state FILE [ACCOUNTS]     a million, unless told otherwise
+ *     bench_state [--log] [--warm | --cold] FILE [ACCOUNTS]     a million, unless told otherwise
  *
  * A FILE that is not there is built in bulk first, as from a snapshot; it stays for the next run.
+ * --log converts it to the page log.  --warm and --cold measure only transfers between two random
+ * accounts, in a page log once cleaning has begun.  Before each block, and outside the figures, the
+ * first locks the files into memory, and the second drops them from the system's cache.
  *
  *     bench_state --enlarge FILE LEAVES
  *
@@ -28,11 +31,16 @@
 #include "chain/state/state.h"
 #include "executor/tree/chunk.h"
 #include "executor/witness.h"
+#include "storage/files.h"
+#include "tests/bench/file_cache.h"
+#include "tests/chain/to_log.h"
 
 #define TRANSFERS 5000u /* a block */
 #define INSERTS 30000u
 #define HOT_ACCOUNTS 10000u
 #define ITEM_HEAD 0u
+#define FILLING_BLOCKS 14u /* fill the cache */
+#define RANDOM_BLOCKS 34u  /* in rows, the pages of nodes are written in waves of about so many */
 
 struct stored {
     struct exec_tree_head head;
@@ -50,7 +58,11 @@ static struct td_p2_digest *keys;
 /* With --enlarge, the node's own leaves, of which every `stride`th in the new tree is one. */
 static struct node_leaf *own;
 static uint32_t own_count, stride;
-static double began_cpu, began_wall, executing_cpu;
+static struct usage {
+    double cpu, wall, written; /* µs, µs, bytes */
+    long peak_kib;
+} began;
+static double executing_cpu;
 
 static void must(enum td_error err)
 {
@@ -67,22 +79,28 @@ static double thread_us(void)
     return 1e6 * (double)t.tv_sec + (double)t.tv_nsec / 1e3;
 }
 
-/* Prints the time since the last call, for each of `count`; what NULL: nothing. */
-static void lap(const char *what, double count, const char *unit)
+static struct usage usage(void)
 {
     const struct td_clock clock = td_clock_system();
     struct rusage use;
     getrusage(RUSAGE_SELF, &use);
-    const double cpu = 1e6 * (double)(use.ru_utime.tv_sec + use.ru_stime.tv_sec) +
-                       (double)(use.ru_utime.tv_usec + use.ru_stime.tv_usec);
-    const double wall = (double)td_clock_mono_ns(&clock) / 1e3;
+    return (struct usage){1e6 * (double)(use.ru_utime.tv_sec + use.ru_stime.tv_sec) +
+                              (double)(use.ru_utime.tv_usec + use.ru_stime.tv_usec),
+                          (double)td_clock_mono_ns(&clock) / 1e3, 512.0 * (double)use.ru_oublock,
+                          use.ru_maxrss};
+}
+
+/* Prints the time since the last call, for each of `count`; what NULL: nothing. */
+static void lap(const char *what, double count, const char *unit)
+{
+    const struct usage u = usage();
     if (what != NULL)
-        printf("| %s | %.1f %s | %.1f %s | %.1f %s | %ld MiB |\n", what, (cpu - began_cpu) / count,
-               unit, executing_cpu / count, unit, (wall - began_wall) / count, unit,
-               use.ru_maxrss >> 10);
+        printf("| %s | %.1f %s | %.1f %s | %.1f %s | %ld MiB | %.0f |\n", what,
+               (u.cpu - began.cpu) / count, unit, executing_cpu / count, unit,
+               (u.wall - began.wall) / count, unit, u.peak_kib >> 10,
+               (u.written - began.written) / count);
     fflush(stdout);
-    began_cpu = cpu;
-    began_wall = wall;
+    began = u;
     executing_cpu = 0;
 }
 
@@ -230,16 +248,36 @@ static void enlarge(const char *path, uint32_t leaves)
 
 /* ---- blocks */
 
-static void open_state(const char *path, const char *what)
+static struct store_chain_reader *read_head(const char *path)
 {
-    const struct node_state_options options = {.cache_bytes = NODE_STATE_CACHE_BYTES};
     struct store_chain_reader *reader;
     struct td_bytes row;
-    node_state_close(state);
-    lap(NULL, 0, NULL);
     must(store_chain_reader_open(&reader, path, &genesis, &why));
     must(store_chain_item(reader, ITEM_HEAD, &arena, &row));
     memcpy(&now, row.ptr, sizeof now);
+    return reader;
+}
+
+static void convert(const char *path)
+{
+    struct store_files files;
+    open_writer(path, true);
+    struct store_chain_reader *reader = read_head(path);
+    lap(NULL, 0, NULL);
+    if (store_chain_files(reader, &files) == TD_E_NOTFOUND) {
+        must(to_log(writer, reader, path, &now.head, &why));
+        lap("a leaf, converted", now.head.leaf_count, "µs");
+    }
+    store_chain_reader_close(reader);
+    store_chain_close(writer);
+}
+
+static void open_state(const char *path, const char *what)
+{
+    const struct node_state_options options = {.cache_bytes = NODE_STATE_CACHE_BYTES};
+    node_state_close(state);
+    lap(NULL, 0, NULL);
+    struct store_chain_reader *reader = read_head(path);
     must(node_state_open(&state, &options, reader, &now.head, &why));
     store_chain_reader_close(reader);
     lap(what, 1e3, "ms");
@@ -252,8 +290,8 @@ static uint64_t any_of(uint64_t accounts)
     return 1u + (x >> 24) % (accounts < now.accounts ? accounts : now.accounts);
 }
 
-/* Transfers from HOT_ACCOUNTS to the first `among` accounts; among 0: new accounts instead. */
-static void block(uint64_t among)
+/* Transfers from the first `senders` accounts to the first `among`; among 0: new accounts. */
+static void block(uint64_t senders, uint64_t among)
 {
     static struct td_addr touched[INSERTS];
     const struct exec_reader reader = node_state_reader(state);
@@ -271,8 +309,7 @@ static void block(uint64_t among)
     exec_state_tx_begin(s);
     const uint32_t count = among == 0 ? INSERTS : 2u * TRANSFERS;
     for (uint32_t i = 0; i < count; i++) {
-        touched[i] =
-            address(among == 0 ? ++now.accounts : any_of(i % 2u == 0 ? HOT_ACCOUNTS : among));
+        touched[i] = address(among == 0 ? ++now.accounts : any_of(i % 2u == 0 ? senders : among));
         if (among != 0) /* new leaves are a contract's, which nobody can foresee */
             node_state_expect(state, &touched[i]);
     }
@@ -296,40 +333,103 @@ static void measure(const char *what, uint64_t among, uint32_t warming, uint32_t
     for (uint32_t i = 0; i < warming + blocks; i++) {
         if (i == warming)
             lap(NULL, 0, NULL);
-        block(among);
+        block(HOT_ACCOUNTS, among);
     }
     lap(what, (double)blocks * (among == 0 ? INSERTS : TRANSFERS), "µs");
 }
 
-int main(int argc, char **argv)
+/* Whether it is a page log that has all the files that it ever had. */
+static bool awaits_cleaning(struct store_chain_reader *reader)
 {
-    int status = 0;
-    if (argc < 2) {
-        fputs("usage: bench_state FILE [ACCOUNTS]\n", stderr);
-        return 2;
+    struct store_list list;
+    const bool whole = store_chain_list(reader, &list) == TD_OK &&
+                       list.files[list.count - 1u].number == list.count;
+    free(list.files);
+    return whole;
+}
+
+static void measure_random(const char *path, bool warm)
+{
+    struct store_chain_reader *reader = read_head(path);
+    if (warm)
+        file_cache_set(path, true);
+    for (uint32_t i = 0; i < FILLING_BLOCKS || awaits_cleaning(reader); i++)
+        block(UINT64_MAX, UINT64_MAX);
+    store_chain_reader_close(reader);
+    lap(NULL, 0, NULL);
+    for (uint32_t i = 0; i < RANDOM_BLOCKS; i++) {
+        began.cpu -= thread_us();
+        began.wall -= usage().wall;
+        file_cache_set(path, warm);
+        began.cpu += thread_us();
+        began.wall += usage().wall;
+        block(UINT64_MAX, UINT64_MAX);
     }
-    puts("| | core | executing | clock | peak memory |\n| --- | --: | --: | --: | --: |");
-    fflush(stdout);
-    must(td_mem_arena_new(&arena, (size_t)4 << 30));
-    if (argc == 4 && strcmp(argv[1], "--enlarge") == 0) {
-        enlarge(argv[2], (uint32_t)strtoul(argv[3], NULL, 10));
-        return 0;
-    }
-    if (access(argv[1], F_OK) != 0 && fork() == 0) {
-        build(argv[1], argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 1000000u);
-        commit();
-        store_chain_close(writer);
-        _exit(0);
-    }
-    if (wait(&status) > 0 && status != 0)
-        return 1;
-    open_writer(argv[1], false);
-    open_state(argv[1], "opening");
+    lap(warm ? "a transfer between any accounts, warm (memory: with the files)"
+             : "a transfer between any accounts, cold",
+        RANDOM_BLOCKS * TRANSFERS, "µs");
+}
+
+static void measure_all(void)
+{
     measure("a transfer among 10,000 accounts", HOT_ACCOUNTS, 5, 10);
     measure("a transfer to any account, the first 60,000", UINT64_MAX, 0, 12);
     measure("the same after 300,000", UINT64_MAX, 48, 12);
     measure("a new leaf", 0, 1, 4);
-    open_state(argv[1], "opening again");
+}
+
+/* In a process of its own, whose memory does not count. */
+static bool prepare(const char *path, uint32_t accounts, bool log)
+{
+    int status = 0;
+    if (fork() == 0) {
+        if (access(path, F_OK) != 0) {
+            build(path, accounts);
+            commit();
+            store_chain_close(writer);
+        }
+        if (log)
+            convert(path);
+        _exit(0);
+    }
+    return wait(&status) > 0 && status == 0;
+}
+
+static bool take_flag(char ***argv, const char *flag)
+{
+    const bool found = (*argv)[1] != NULL && strcmp((*argv)[1], flag) == 0;
+    *argv += found ? 1 : 0;
+    return found;
+}
+
+int main(int argc, char **argv)
+{
+    const bool enlarges = argc == 4 && take_flag(&argv, "--enlarge");
+    const bool log = take_flag(&argv, "--log"), warm = take_flag(&argv, "--warm");
+    const bool cold = !warm && take_flag(&argv, "--cold");
+    const char *path = argv[1];
+    if (path == NULL || path[0] == '-') {
+        fputs("usage: bench_state [--log] [--warm | --cold] FILE [ACCOUNTS]\n", stderr);
+        return 2;
+    }
+    const uint32_t count = argv[2] != NULL ? (uint32_t)strtoul(argv[2], NULL, 10) : 1000000u;
+    puts("| | core | executing | clock | peak memory | bytes written |\n"
+         "| --- | --: | --: | --: | --: | --: |");
+    fflush(stdout);
+    must(td_mem_arena_new(&arena, (size_t)4 << 30));
+    if (enlarges) {
+        enlarge(path, count);
+        return 0;
+    }
+    if (!prepare(path, count, log))
+        return 1;
+    open_writer(path, false);
+    open_state(path, "opening");
+    if (warm || cold)
+        measure_random(path, warm);
+    else
+        measure_all();
+    open_state(path, "opening again");
     node_state_close(state);
     store_chain_close(writer);
     return 0;
