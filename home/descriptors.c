@@ -1,9 +1,15 @@
 #include "home/descriptors.h"
 
 #include <sys/resource.h>
+#include <unistd.h>
+
+#include "storage/files.h"
 
 /* Three for each connection to a database, and snapshots, L1's endpoints, logs and pipes. */
 #define OWN_FILES 192u
+/* A page log has up to 96 closed files, and a checkpoint adds some before it cleans.  The state and
+ * two views have them open.  A state beyond 32 GiB can have three for each GiB. */
+#define PAGE_LOG_FILES (3u * 128u)
 /* Peers' connections that are not counted yet: handshakes (128 incoming), dials and lookups. */
 #define PEERS_PENDING 192u
 #define OPS_CONNS 256u /* monitors and a few browsers */
@@ -16,12 +22,20 @@ static uint32_t share(uint64_t wanted, uint64_t room, uint64_t all_wanted)
     return (uint32_t)(scaled > least ? scaled : least);
 }
 
-struct node_descriptors node_descriptors_plan(const struct node_config *config)
+static bool has_page_log(const char *database)
+{
+    struct store_files files;
+    return store_files_locate(&files, database) && access(files.folder, F_OK) == 0;
+}
+
+struct node_descriptors node_descriptors_plan(const struct node_config *config,
+                                              const char *database)
 {
     const uint64_t rpc = (uint64_t)node_config_number(config, NODE_OPT_RPC_MAX_CONNS);
     /* Each has a connection to the database; OWN_FILES covers the default. */
     const uint64_t workers = (uint64_t)node_config_number(config, NODE_OPT_RPC_THREADS);
-    const uint64_t reserved = OWN_FILES + 3u * workers + PEERS_PENDING +
+    const uint64_t reserved = OWN_FILES + (has_page_log(database) ? PAGE_LOG_FILES : 0u) +
+                              3u * workers + PEERS_PENDING +
                               (uint64_t)node_config_number(config, NODE_OPT_P2P_MAX_PEERS);
     const uint64_t servers = 2u * rpc + OPS_CONNS;
     struct node_descriptors out = {.needed = reserved + servers,

@@ -13,7 +13,8 @@ struct node_descriptors {
     uint32_t ops_conns; /* of the server for health, metrics and the dashboard; likewise */
 };
 
-/* The budget under this process's hard limit. */
-struct node_descriptors node_descriptors_plan(const struct node_config *config);
+/* The budget under this process's hard limit, for a node with the chain database at this path. */
+struct node_descriptors node_descriptors_plan(const struct node_config *config,
+                                              const char *database);
 /* Raises the soft limit as far as the budget needs; never lowers it. */
 void node_descriptors_claim(const struct node_descriptors *budget);

@@ -29,7 +29,9 @@ static uint64_t number_of(const struct doctor *d, enum node_option option)
 
 static void check_files(struct doctor *d)
 {
-    const struct node_descriptors budget = node_descriptors_plan(&d->cli.config);
+    char database[NODE_PATH_BYTES];
+    node_cli_path(database, &d->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    const struct node_descriptors budget = node_descriptors_plan(&d->cli.config, database);
     if (budget.allowed >= budget.needed)
         doctor_say(d, "open files", DOCTOR_PASS, "%" PRIu64 " needed at most", budget.needed);
     else

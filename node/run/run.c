@@ -350,7 +350,7 @@ static int live(struct run *r, FILE *err)
 
 static void claim_descriptors(struct run *r)
 {
-    r->descriptors = node_descriptors_plan(r->o.config);
+    r->descriptors = node_descriptors_plan(r->o.config, r->o.database_path);
     node_descriptors_claim(&r->descriptors);
     if (r->descriptors.allowed >= r->descriptors.needed)
         return;
