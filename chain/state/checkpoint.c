@@ -22,6 +22,7 @@ static void write_checkpoint(struct node_state_log *l)
 static void *work(void *arg)
 {
     struct node_state_log *l = arg;
+    td_thread_name("pages");
     td_schedule_as_batch();
     write_checkpoint(l);
     atomic_store(&l->done, true);
