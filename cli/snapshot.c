@@ -176,9 +176,10 @@ static int load(struct context *c, FILE *out)
     struct store_error why;
     uint64_t height;
     if (access(c->database, F_OK) == 0)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CANT_CREATE,
-                             "%s is there already\nMove it away first, with its -wal and -shm.",
-                             c->database);
+        return node_cli_fail(
+            &c->cli, c->err, NODE_EXIT_CANT_CREATE,
+            "%s is there already\nMove it away first, with its -wal, -shm and .pages.",
+            c->database);
     enum td_error err =
         node_snapshot_load(c->file, c->database, &c->genesis, c->secp, &progress, &height, &why);
     if (err == TD_OK)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "storage/chain_form.h"
 #include "storage/chain_writer.h"
 
 /* Everything `from` sees, into the file `draft`, synced. */
@@ -27,15 +28,55 @@ static enum td_error copy_into(sqlite3 *from, const char *draft, const char *to,
     return err;
 }
 
+/* TD_E_UNSUPPORTED: the file alone is not the whole database. */
+static enum td_error expect_rows(struct store_chain_reader *r, struct store_error *error)
+{
+    struct store_files files;
+    const enum td_error err = store_chain_files(r, &files);
+    if (err == TD_OK)
+        return store_fail(error, TD_E_UNSUPPORTED, r->path,
+                          "its state is in a page log; `tandem db backup --database` makes one "
+                          "file of both");
+    return err == TD_E_NOTFOUND
+               ? TD_OK
+               : store_fail(error, err, r->path, "cannot be read: %s", td_error_text(err));
+}
+
+/* The draft has had a writer, whose lock file must go, and whose log must be gone. */
+static enum td_error finish_converted(const char *draft, const char *to, enum td_error err,
+                                      struct store_error *error)
+{
+    char lock[PATH_MAX + sizeof ".lock"];
+    (void)snprintf(lock, sizeof lock, "%s.lock", draft);
+    (void)unlink(lock);
+    if (err == TD_OK && store_has_log(draft))
+        return store_fail(error, TD_E_IO, to, "it could not be closed; is the disk full?");
+    return err;
+}
+
+enum td_error store_chain_backup_converted(struct store_chain_reader *r, const char *to,
+                                           enum td_error (*to_rows)(void *ctx, const char *copy),
+                                           void *ctx, struct store_error *error)
+{
+    char draft[PATH_MAX];
+    enum td_error err = expect_rows(r, error);
+    const bool converted = err == TD_E_UNSUPPORTED && to_rows != NULL;
+    if (err != TD_OK && !converted)
+        return err;
+    error->text[0] = '\0';
+    err = store_draft_make(draft, to, error);
+    if (err != TD_OK)
+        return err;
+    err = copy_into(r->db, draft, to, error);
+    if (err == TD_OK && converted)
+        err = finish_converted(draft, to, to_rows(ctx, draft), error);
+    return store_draft_end(draft, to, err, error);
+}
+
 enum td_error store_chain_backup(struct store_chain_reader *r, const char *to,
                                  struct store_error *error)
 {
-    char draft[PATH_MAX];
-    error->text[0] = '\0';
-    enum td_error err = store_draft_make(draft, to, error);
-    if (err != TD_OK)
-        return err;
-    return store_draft_end(draft, to, copy_into(r->db, draft, to, error), error);
+    return store_chain_backup_converted(r, to, NULL, NULL, error);
 }
 
 /* Whether a file's log says nothing: then the file is read alone, so that a backup on a medium that
@@ -62,11 +103,13 @@ enum td_error store_chain_restore(const char *from, const char *to, const struct
     struct store_chain_reader *r;
     struct td_hash found;
     char draft[PATH_MAX];
-    int lock;
+    int lock = -1;
     enum td_error err = store_reader_open(&r, from, genesis, lone(from), &found, error);
     if (err != TD_OK)
         return err;
-    err = store_lock_take(&lock, to, error);
+    err = expect_rows(r, error);
+    if (err == TD_OK)
+        err = store_lock_take(&lock, to, error);
     if (err == TD_OK)
         err = store_draft_make(draft, to, error);
     if (err == TD_OK) {

@@ -8,12 +8,15 @@
 
 #include "base/host/file.h"
 #include "base/host/folder.h"
+#include "storage/chain_form.h"
 #include "storage/chain_internal.h"
 
 /* With the lock held.  The log first: left alone it would be read into whatever takes the name. */
 static enum td_error remove_parts(const char *path, struct store_error *error)
 {
     static const char *const ENDS[] = {"-wal", "-shm", ""};
+    struct store_files files;
+    store_chain_own_files(&files, path);
     for (size_t i = 0; i < sizeof ENDS / sizeof ENDS[0]; i++) {
         char name[PATH_MAX];
         if ((size_t)snprintf(name, sizeof name, "%s%s", path, ENDS[i]) >= sizeof name)
@@ -21,6 +24,9 @@ static enum td_error remove_parts(const char *path, struct store_error *error)
         if (unlink(name) != 0 && errno != ENOENT)
             return store_fail(error, TD_E_IO, path, "cannot remove it: %s", strerror(errno));
     }
+    if (files.id != 0 && (td_folder_sync(path) != 0 || !store_files_remove(&files)))
+        return store_fail(error, TD_E_IO, path, "cannot remove its files (.pages): %s",
+                          strerror(errno));
     return TD_OK;
 }
 

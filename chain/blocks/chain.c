@@ -149,7 +149,7 @@ static enum td_error check_block(const struct node_chain *c, struct store_chain_
     return TD_OK;
 }
 
-static enum td_error read_point(struct node_chain_point *out, struct store_chain_reader *reader)
+enum td_error node_chain_read_point(struct node_chain_point *out, struct store_chain_reader *reader)
 {
     uint8_t memory[NODE_CURSOR_BYTES_MAX];
     struct td_arena arena;
@@ -169,11 +169,11 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
                                              .history = options->keep_history,
                                              .disk = options->disk};
     struct node_chain_point at;
-    enum td_error err = read_point(&at, reader);
+    enum td_error err = node_chain_read_point(&at, reader);
     if (err == TD_E_NOTFOUND && writer == NULL)
         return TD_E_CANCELLED;
     if (err == TD_E_NOTFOUND && (err = node_chain_first_state(c->genesis, writer, error)) == TD_OK)
-        err = read_point(&at, reader);
+        err = node_chain_read_point(&at, reader);
     if (err != TD_OK)
         return error->text[0] != '\0'
                    ? err
@@ -312,13 +312,13 @@ static enum td_error open_pack(struct node_chain *c, const struct node_chain_opt
                                td_error_text(err));
 }
 
-enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error *error)
+static enum td_error verify_trees(struct store_chain_reader *r, struct store_error *error)
 {
     struct node_chain_point at;
     enum td_error err = store_chain_read_begin(r);
     if (err != TD_OK)
         return fail(error, err, "chain database: %s", td_error_text(err));
-    err = read_point(&at, r);
+    err = node_chain_read_point(&at, r);
     if (err == TD_OK) {
         const struct exec_tree_head head = {at.cursor.tree_root, at.cursor.leaf_count};
         err = node_state_verify(r, &head, error);
@@ -333,6 +333,14 @@ enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error
     }
     store_chain_read_end(r);
     return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
+enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error *error)
+{
+    enum td_error err = TD_E_BUSY;
+    while (err == TD_E_BUSY) /* a running node has just deleted a file of the page log */
+        err = verify_trees(r, error);
+    return err;
 }
 
 static enum td_error open_lookup(struct node_chain *c, struct store_chain_reader *reader,
@@ -371,9 +379,7 @@ static enum td_error open_chain(struct node_chain **out, const struct node_chain
         err = fail(error, TD_E_NOMEM, "no memory to open the chain with");
     struct td_bytes unfinished;
     if (err == TD_OK && store_chain_item(reader, NODE_ITEM_REBUILD, &arena, &unfinished) == TD_OK)
-        err = fail(error, TD_E_BUSY,
-                   "its rebuild from L1 is not finished.\nRun `tandem rebuild --from-l1` again, "
-                   "with the same options.");
+        err = fail(error, TD_E_BUSY, NODE_REBUILD_UNFINISHED);
     if (err == TD_OK && !in_use)
         err = open_state(c, options, writer, reader, error);
     if (err == TD_OK && !in_use)

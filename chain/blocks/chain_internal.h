@@ -103,6 +103,14 @@ struct node_chain {
     char why[240];                    /* of the exec thread's last error */
 };
 
+#define NODE_REBUILD_UNFINISHED                                                                    \
+    "its rebuild from L1 is not finished.\nRun `tandem rebuild --from-l1` again, with the same "   \
+    "options."
+
+/* Reads the stored cursor.  TD_E_NOTFOUND: the database has no state.  TD_E_CORRUPT, TD_E_IO. */
+TD_MUST_CHECK enum td_error node_chain_read_point(struct node_chain_point *out,
+                                                  struct store_chain_reader *reader);
+
 /* ---- a database without a state: errors as node_chain_open, whose text may be left empty */
 
 TD_MUST_CHECK enum td_error node_chain_first_state(const struct node_genesis *genesis,

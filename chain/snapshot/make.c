@@ -9,6 +9,7 @@
 #include "chain/snapshot/check.h"
 #include "chain/snapshot/origin.h"
 #include "chain/snapshot/sets.h"
+#include "chain/state/view.h"
 
 /* A block's record and header, certificates of 256 signers. */
 #define ARENA_BYTES ((size_t)1 << 20)
@@ -24,6 +25,7 @@ struct node_snapshot_making {
     uint64_t sets_written; /* the last epoch whose change is in a part of its own */
     /* of begin */
     struct store_chain_reader *reader;
+    struct node_state_view *view;
     struct node_leaf *leaves;   /* [EXEC_CHUNK_LEAVES] */
     struct td_p2_digest *nodes; /* the same */
     struct node_snapshot_codes needed;
@@ -71,7 +73,7 @@ static enum td_error write_chunk(struct node_snapshot_making *m, struct td_p2_di
                                  uint32_t first, uint32_t count)
 {
     size_t len = 0;
-    const enum td_error err = node_pages_read(m->leaves, m->reader, first, count);
+    const enum td_error err = node_state_view_leaves(m->view, m->leaves, first, count);
     if (err != TD_OK)
         return err;
     node_leaves_root(root, m->nodes, m->leaves, count, EXEC_CHUNK_LEVEL);
@@ -270,6 +272,15 @@ static enum td_error read_block_hashes(struct node_snapshot_making *m)
     return bytes == NULL ? TD_E_NOMEM : node_recent_window_read(bytes, &m->head.cursor, m->reader);
 }
 
+/* If the node has deleted a file of the page log since the transaction began, this state is gone.
+ */
+static enum td_error open_view(struct node_snapshot_making *m)
+{
+    struct store_error why;
+    const enum td_error err = node_state_view_open(&m->view, m->reader, &why);
+    return err == TD_E_BUSY ? TD_E_NOTFOUND : err;
+}
+
 static enum td_error take_memory(struct node_snapshot_making *m)
 {
     const size_t chunks = (size_t)node_snapshot_chunks(m->head.cursor.leaf_count) +
@@ -314,6 +325,8 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
     td_arena_init(&arena, memory, ARENA_BYTES);
     enum td_error err = read_state(m, &arena);
     if (err == TD_OK)
+        err = open_view(m);
+    if (err == TD_OK)
         err = read_excluded(m, &arena);
     if (err == TD_OK)
         err = read_block_hashes(m);
@@ -337,6 +350,8 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
         err = write_off_leaves(m);
     free(memory);
     drop_memory(m);
+    node_state_view_close(m->view);
+    m->view = NULL;
     m->reader = NULL;
     if (err != TD_OK)
         node_snapshot_making_free(m);

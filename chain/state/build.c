@@ -14,7 +14,7 @@
 struct node_state_build {
     struct store_chain *writer;
     struct store_error *error;
-    bool off;
+    bool off, only_pages;
     uint32_t leaf_count, waiting; /* in all; of them in `leaves` */
     struct node_key_list keys;
     /* The page of each tier that is being filled, and how many nodes its lowest level has had. */
@@ -40,6 +40,11 @@ struct node_state_build *node_state_build_new(struct store_chain *writer, struct
 void node_state_build_off(struct node_state_build *b)
 {
     b->off = true;
+}
+
+void node_state_build_only_pages(struct node_state_build *b)
+{
+    b->only_pages = true;
 }
 
 void node_state_build_free(struct node_state_build *b)
@@ -133,7 +138,9 @@ enum td_error node_state_build_add(struct node_state_build *b, const struct node
     for (uint32_t i = 0; i < count && err == TD_OK; i++) {
         if (!node_key_list_reserve(&b->keys, 1))
             return TD_E_NOMEM;
-        b->keys.at[b->keys.count++] = node_key_entry_of(&leaves[i].key, b->leaf_count++);
+        if (!b->only_pages)
+            b->keys.at[b->keys.count++] = node_key_entry_of(&leaves[i].key, b->leaf_count);
+        b->leaf_count++;
         b->leaves[b->waiting++] = leaves[i];
         if (b->waiting == CHUNK_LEAVES)
             write_chunk(b);
@@ -159,6 +166,8 @@ enum td_error node_state_build_end(struct node_state_build *b, uint64_t height,
     store_chain_select(b->writer, false);
     if (!td_p2_digest_eq(&b->root, &want->root))
         return TD_E_CORRUPT;
+    if (b->only_pages)
+        return TD_OK;
     const enum td_error err = write_keys(b);
     node_state_item_encode(item, height, b->leaf_count);
     if (err != TD_OK)

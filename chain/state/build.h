@@ -17,6 +17,9 @@ struct node_state_build *node_state_build_new(struct store_chain *writer,
                                               struct store_error *error);
 /* Before the first leaf: it is the off-chain tree. */
 void node_state_build_off(struct node_state_build *b);
+/* Before the first leaf: the database has this state in the page log, and so has its keys and its
+ * height already.  Only the pages are written. */
+void node_state_build_only_pages(struct node_state_build *b);
 /* NULL is allowed. */
 void node_state_build_free(struct node_state_build *b);
 

@@ -19,6 +19,7 @@
 #include "l1/era/copy.h"
 #include "l1/rebuild/snapshot.h"
 #include "l1/session/client.h"
+#include "storage/chain_form.h"
 
 #define TELL_NS UINT64_C(2000000000)
 /* For nodes and members to supply off-chain data; the next run continues. */
@@ -206,12 +207,17 @@ static int set_aside(const struct context *c, const char *why)
 {
     const char *const paths[] = {c->archive, c->database};
     const long long now = (long long)time(NULL);
+    char aside[NODE_PATH_BYTES + 32u];
+    struct store_files files;
+    store_chain_own_files(&files, c->database);
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        char aside[NODE_PATH_BYTES + 32u];
         snprintf(aside, sizeof aside, "%s.replaced-%lld", paths[i], now);
         if (td_file_rename(paths[i], aside) != 0)
             return FAIL(c, NODE_EXIT_IO, "%s: %s", paths[i], strerror(errno));
     }
+    if (!store_files_move(&files, aside))
+        node_cli_warn(c->flags->cli, c->flags->err, "%s: files of %s are left here: %s",
+                      files.folder, aside, strerror(errno));
     fprintf(c->flags->err, "%s; it is now %s.replaced-%lld\n", why, c->database, now);
     return take_chunks_back(c, now);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "chain/batch/mark.h"
+#include "chain/blocks/convert.h"
 #include "common/codes.h"
 #include "home/notify.h"
 #include "l1/calls/entries.h"
@@ -99,7 +100,7 @@ static enum td_error from_source(const struct node_era_copy *c, struct store_err
     if (err == TD_OK)
         err = find_fork(&fork, c, &s, error);
     if (err == TD_OK && fork.height > 0 && fork.height == s.tip.final)
-        err = store_chain_backup(s.reader, c->target, error);
+        err = node_chain_backup(s.reader, c->target, error);
     else if (err == TD_OK && fork.height > 0)
         err = node_era_source_replay(&s, c, fork.height, false, error);
     if (err == TD_OK && fork.needs_closing)

@@ -16,6 +16,7 @@
 #include "chain/batch/mark.h"
 #include "executor/control.h"
 #include "l1/era/home.h"
+#include "storage/chain_form.h"
 
 #define ARENA_BYTES ((size_t)8 << 20) /* a payload, and small rows */
 #define NUMBER_MAX ((uint64_t)INT64_MAX)
@@ -215,7 +216,8 @@ static enum td_error close_old(struct swap *s)
 static enum td_error rename_over(struct swap *s, bool loses_off_tree)
 {
     char path[PATH_MAX], suffix[48];
-    const bool drops = s->tip.final > s->fork.height;
+    struct store_files files;
+    const bool drops = s->tip.final > s->fork.height, keeps = drops || loses_off_tree;
     const enum td_error err = close_old(s);
     if (err != TD_OK)
         return err;
@@ -226,9 +228,13 @@ static enum td_error rename_over(struct swap *s, bool loses_off_tree)
     do
         (void)snprintf(suffix, sizeof suffix, ".dropped-%lld", stamp++);
     while (access(beside(path, s->copy.source, suffix), F_OK) == 0);
-    if (((drops || loses_off_tree) && link(s->copy.source, path) != 0) ||
+    store_chain_own_files(&files, s->copy.source);
+    if ((keeps && link(s->copy.source, path) != 0) ||
         td_file_rename(s->copy.target, s->copy.source) != 0)
         return node_era_fail(s->error, TD_E_IO, "%.150s: %s", s->copy.source, strerror(errno));
+    /* The era has begun, whatever becomes of them; `tandem doctor` names files that are left. */
+    if (files.id != 0)
+        (void)(keeps ? store_files_move(&files, path) : store_files_remove(&files));
     if (drops)
         TD_LOG(s->copy.log, TD_LOG_INFO, "era", "dropped blocks are kept aside",
                TD_LOG_U64("from", s->fork.height + 1u), TD_LOG_U64("to", s->tip.final),

@@ -2,6 +2,7 @@
 
 #include "chain/batch/mark.h"
 #include "chain/batch/runs.h"
+#include "chain/blocks/convert.h"
 #include "home/options.h"
 
 static bool has_history(struct node_era_source *s, const struct node_era_copy *c, uint64_t last)
@@ -62,7 +63,7 @@ enum td_error node_unproven_end_batch(struct node_era_source *s, const struct no
     struct node_era_tip now;
     enum td_error err = store_chain_remove(c->target, error);
     if (err == TD_OK)
-        err = store_chain_backup(s->reader, c->target, error);
+        err = node_chain_backup(s->reader, c->target, error);
     if (err == TD_OK)
         err = node_era_tip_read(&now, c->genesis, c->source, error);
     /* The closing block must not take the place of a real one in the archive. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/host/clock.h"
+#include "chain/blocks/convert.h"
 #include "services/da/store.h"
 
 #define STEP_NS UINT64_C(500000000)
@@ -177,7 +178,7 @@ enum td_error node_da_replica_reset(struct node_da_replica *r, const struct node
     if (err == TD_OK && from != NULL && from->batches > 0)
         err = store_chain_reader_open(&reader, from->database, &r->genesis->genesis_hash, &error);
     if (err == TD_OK && reader != NULL)
-        err = store_chain_backup(reader, r->database, &error);
+        err = node_chain_backup(reader, r->database, &error);
     store_chain_reader_close(reader);
     const enum td_error read = node_da_replica_open(r);
     return err == TD_OK ? read : fail(r, err, error.text);

@@ -4,18 +4,18 @@
 #include <string.h>
 
 #include "base/host/clock.h"
-#include "chain/state/page.h"
+#include "chain/state/view.h"
 
 #define KEEP_NS (UINT64_C(3600) * 1000000000)
 #define RETRY_NS (UINT64_C(60) * 1000000000)
 #define STEP_PARTS 8u /* offers are answered between two steps */
 
-static enum td_error put_part(struct node_da_snapshot *s, struct store_chain_reader *reader,
+static enum td_error put_part(struct node_da_snapshot *s, struct node_state_view *view,
                               struct node_leaf *leaves, uint8_t *bytes, uint32_t left)
 {
     const uint32_t count = left < EXEC_CHUNK_LEAVES ? left : EXEC_CHUNK_LEAVES;
     const enum td_error err =
-        node_pages_read(leaves, reader, s->part_count * EXEC_CHUNK_LEAVES, count);
+        node_state_view_leaves(view, leaves, s->part_count * EXEC_CHUNK_LEAVES, count);
     size_t len = 0;
     if (err != TD_OK)
         return err;
@@ -58,6 +58,7 @@ static enum td_error put_parts(struct node_da_snapshot *s, const struct node_da_
     struct node_leaf *leaves = malloc(EXEC_CHUNK_LEAVES * sizeof *leaves);
     uint8_t *bytes = malloc((size_t)EXEC_CHUNK_LEAVES * NODE_LEAF_BYTES_MAX);
     struct store_chain_reader *reader = NULL;
+    struct node_state_view *view = NULL;
     struct store_error error;
     uint32_t leaf_count = 0;
     enum td_error err = leaves == NULL || bytes == NULL
@@ -65,12 +66,15 @@ static enum td_error put_parts(struct node_da_snapshot *s, const struct node_da_
                             : store_chain_reader_open(&reader, final->database,
                                                       &final->genesis->genesis_hash, &error);
     if (err == TD_OK)
+        err = node_state_view_open(&view, reader, &error);
+    if (err == TD_OK)
         err = count_leaves(&leaf_count, final, reader);
     for (uint32_t i = 0; err == TD_OK && i < STEP_PARTS && s->making; i++) {
         const uint32_t left = leaf_count - s->part_count * EXEC_CHUNK_LEAVES;
-        err = put_part(s, reader, leaves, bytes, left);
+        err = put_part(s, view, leaves, bytes, left);
         s->making = left > EXEC_CHUNK_LEAVES;
     }
+    node_state_view_close(view);
     store_chain_reader_close(reader);
     free(bytes);
     free(leaves);

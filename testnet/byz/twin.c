@@ -19,6 +19,7 @@
 #include "cli/start.h"
 #include "common/exit_codes.h"
 #include "node/shell/byz.h"
+#include "storage/files.h"
 
 /* Everything of a home but the transport key, which is the twin's own: peers would take two
  * connections with one key for one node. */
@@ -49,6 +50,33 @@ static int make_folder(const char *path)
     return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : -1;
 }
 
+struct page_files {
+    struct store_files from, to;
+    int result;
+};
+
+static void copy_page_file(void *ctx, const struct store_files_entry *e)
+{
+    struct page_files *p = ctx;
+    char from[STORE_FILES_PATH_BYTES], to[STORE_FILES_PATH_BYTES];
+    p->from.id = p->to.id = e->id;
+    store_files_path(&p->from, from, e->number);
+    store_files_path(&p->to, to, e->number);
+    if (make_folder(p->to.folder) != 0 || copy(from, to) != 0)
+        p->result = -1;
+}
+
+static int copy_page_log(const char *home, const char *twin)
+{
+    struct page_files p = {.result = 0};
+    char from[4096], to[4096];
+    snprintf(from, sizeof from, "%s/data/chain.db", home);
+    snprintf(to, sizeof to, "%s/data/chain.db", twin);
+    if (store_files_locate(&p.from, from) && store_files_locate(&p.to, to))
+        store_files_each(&p.from, copy_page_file, &p);
+    return p.result;
+}
+
 static int copy_home(const char *home, const char *twin)
 {
     char from[4096], to[4096];
@@ -65,6 +93,8 @@ static int copy_home(const char *home, const char *twin)
         if (copy(from, to) != 0)
             return -1;
     }
+    if (copy_page_log(home, twin) != 0)
+        return -1;
     snprintf(to, sizeof to, "%s/keys/transport.key", twin);
     int fd = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     td_secret_random(key, sizeof key);

@@ -1,6 +1,7 @@
 /* `tandem rebuild`, a new era and the keeper on a chain with off-chain storage, over JSON-RPC. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -263,6 +264,52 @@ Test(off_chain, a_replaced_database_is_rebuilt_with_the_kept_chunks)
     replaces = true;
     expect_rebuild("2", NODE_EXIT_OK, ".replaced-");
     cr_expect(has_tree());
+}
+
+/* The database is in rows now.  `aside` is the pattern of the old one's suffix, or NULL. */
+static void expect_pages_followed(const char *aside)
+{
+    char name[sizeof bed->database + 32u];
+    struct store_chain_reader *r;
+    struct store_error error;
+    glob_t found;
+    cr_expect(has_tree());
+    (void)snprintf(name, sizeof name, "%s*.pages", bed->database);
+    cr_expect_eq(glob(name, 0, NULL, &found) == 0 ? found.gl_pathc : 0, aside != NULL);
+    globfree(&found);
+    if (aside == NULL)
+        return;
+    (void)snprintf(name, sizeof name, "%s%s", bed->database, aside);
+    cr_assert_eq(glob(name, 0, NULL, &found), 0);
+    cr_assert_eq(store_chain_inspect(&r, found.gl_pathv[0], NULL, &error), TD_OK);
+    cr_expect_eq(node_chain_verify(r, &error), TD_OK, "%s", error.text);
+    store_chain_reader_close(r);
+    globfree(&found);
+}
+
+Test(off_chain, a_replaced_database_takes_its_page_log_along)
+{
+    make_database(BATCHES, true);
+    rebuild_bed_convert(bed);
+    replaces = true;
+    expect_rebuild("2", NODE_EXIT_OK, ".replaced-");
+    expect_pages_followed(".replaced-*[0-9]");
+}
+
+Test(off_chain, an_era_keeps_the_page_log_of_dropped_blocks)
+{
+    make_database(BATCHES, true);
+    rebuild_bed_convert(bed);
+    expect_era(3, TD_OK);
+    expect_pages_followed(".dropped-*[0-9]");
+}
+
+Test(off_chain, an_era_continues_a_copy_of_a_converted_database_in_rows)
+{
+    make_database(2, true);
+    rebuild_bed_convert(bed);
+    expect_era(BATCHES, TD_OK);
+    expect_pages_followed(NULL);
 }
 
 Test(off_chain, the_keeper_begins_anew_with_another_database)

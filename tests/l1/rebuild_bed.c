@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "chain/blocks/convert.h"
 #include "tests/chain/off_chain.h"
 
 static void must(enum td_error err)
@@ -133,6 +134,18 @@ struct node_rebuild_options rebuild_bed_options(struct rebuild_bed *b)
                                          .archive = b->archive,
                                          .batches = b->batch_count,
                                          .source = &b->source};
+}
+
+void rebuild_bed_convert(const struct rebuild_bed *b)
+{
+    const struct store_chain_options options = {.genesis = b->genesis.genesis_hash};
+    struct store_error error;
+    struct node_conversion c = {.path = b->database, .error = &error};
+    TD_ASSERT(store_chain_open(&c.writer, c.path, &options, &error) == TD_OK &&
+              store_chain_reader_open(&c.reader, c.path, &options.genesis, &error) == TD_OK &&
+              node_convert_to_log(&c) == TD_OK);
+    store_chain_reader_close(c.reader);
+    store_chain_close(c.writer);
 }
 
 /* ---- blocks */

@@ -34,6 +34,8 @@ struct rebuild_bed *rebuild_bed_new(uint32_t leaves, const char *parent);
 void rebuild_bed_free(struct rebuild_bed *b);
 /* Options for all batches so far. */
 struct node_rebuild_options rebuild_bed_options(struct rebuild_bed *b);
+/* Converts the home's database, which is closed, to the page log. */
+void rebuild_bed_convert(const struct rebuild_bed *b);
 
 /* A request on L1; sender, index and, if 0, gas are filled here.  It waits for the next block. */
 void rebuild_bed_request(struct rebuild_bed *b, struct exec_inbox_op op);

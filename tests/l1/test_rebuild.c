@@ -1,10 +1,12 @@
 /* A chain database from published data and escape batches alone. */
 #include <criterion/criterion.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/host/mem.h"
 #include "chain/blocks/chunks.h"
 #include "chain/blocks/messages.h"
+#include "storage/files.h"
 #include "tests/l1/rebuild_bed.h"
 
 static struct rebuild_bed *bed;
@@ -204,6 +206,28 @@ Test(rebuild, version_1_an_upgrade_escapes_and_a_new_era)
     cr_expect_eq(result.at.escapes, 2);
     cr_expect_eq(result.at.unchecked, 0);
     cr_expect_eq(count_messages(1), 1);
+}
+
+Test(rebuild, a_converted_database_goes_on_as_a_page_log)
+{
+    struct store_list list;
+    open_bed(2);
+    batch();
+    rebuild_all();
+    close_home();
+    rebuild_bed_convert(bed);
+    for (uint32_t i = 0; i < 4; i++)
+        batch();
+    escape();
+    bed->epoch = 1;
+    batch();
+    struct node_rebuild_options options = rebuild_bed_options(bed);
+    options.cache_bytes = 16384; /* checkpoints come faster than commits */
+    cr_assert_eq(node_rebuild(&options, &result), TD_OK, "%s", result.why);
+    expect_same();
+    cr_assert_eq(store_chain_list(reader, &list), TD_OK);
+    cr_expect_gt(list.height, 3);
+    free(list.files);
 }
 
 Test(rebuild, the_home_escapes_from_version_1_as_the_chain_would)
