@@ -79,7 +79,7 @@ static const struct {
      node_governance_cli_run},
     {OPERATE, "guard", "show, export and import the slashing-protection database", node_guard_run},
     {OPERATE, "top", "watch a running node in the terminal", node_top_run},
-    {OPERATE, "db", "check, back up or restore the chain database", node_db_run},
+    {OPERATE, "db", "check, back up, restore or convert the chain database", node_db_run},
     {OPERATE, "snapshot", "write the chain's state to a file, or start a node from one",
      node_snapshot_run},
     {OPERATE, "rebuild", "rebuild a node's home from L1", node_rebuild_run},

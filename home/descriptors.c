@@ -22,10 +22,11 @@ static uint32_t share(uint64_t wanted, uint64_t room, uint64_t all_wanted)
     return (uint32_t)(scaled > least ? scaled : least);
 }
 
-static bool has_page_log(const char *database)
+static bool has_page_log(const struct node_config *config, const char *database)
 {
     struct store_files files;
-    return store_files_locate(&files, database) && access(files.folder, F_OK) == 0;
+    return node_config_number(config, NODE_OPT_STORAGE_FORM) != 0 ||
+           (store_files_locate(&files, database) && access(files.folder, F_OK) == 0);
 }
 
 struct node_descriptors node_descriptors_plan(const struct node_config *config,
@@ -34,7 +35,7 @@ struct node_descriptors node_descriptors_plan(const struct node_config *config,
     const uint64_t rpc = (uint64_t)node_config_number(config, NODE_OPT_RPC_MAX_CONNS);
     /* Each has a connection to the database; OWN_FILES covers the default. */
     const uint64_t workers = (uint64_t)node_config_number(config, NODE_OPT_RPC_THREADS);
-    const uint64_t reserved = OWN_FILES + (has_page_log(database) ? PAGE_LOG_FILES : 0u) +
+    const uint64_t reserved = OWN_FILES + (has_page_log(config, database) ? PAGE_LOG_FILES : 0u) +
                               3u * workers + PEERS_PENDING +
                               (uint64_t)node_config_number(config, NODE_OPT_P2P_MAX_PEERS);
     const uint64_t servers = 2u * rpc + OPS_CONNS;

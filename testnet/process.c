@@ -27,7 +27,13 @@
 
 /* ---- start */
 
-/* The caller's environment without TANDEM_…, which would be every node's at once; malloc'ed. */
+bool testnet_variable_passes(const char *entry)
+{
+    static const char FORM[] = "TANDEM_STORAGE_FORM=";
+    return strncmp(entry, "TANDEM_", 7) != 0 || strncmp(entry, FORM, sizeof FORM - 1u) == 0;
+}
+
+/* What passes of the caller's environment; malloc'ed. */
 static char **clean_environment(void)
 {
     size_t count = 0, kept = 0;
@@ -36,7 +42,7 @@ static char **clean_environment(void)
     char **out = calloc(count + 1u, sizeof *out);
     TD_ASSERT(out != NULL);
     for (size_t i = 0; i < count; i++)
-        if (strncmp(environ[i], "TANDEM_", 7) != 0)
+        if (testnet_variable_passes(environ[i]))
             out[kept++] = environ[i];
     return out;
 }

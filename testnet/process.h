@@ -44,3 +44,7 @@ void testnet_last_line(FILE *out, const char *path);
 
 /* How waitpid's status reads: "exit code 74", "signal 9 (Killed)". */
 void testnet_end_text(char out[64], int status);
+
+/* Tells whether a network's processes inherit this NAME=VALUE.  TANDEM_… would set an option of
+ * every node at once, which is wanted only of storage.form. */
+bool testnet_variable_passes(const char *entry);

@@ -20,7 +20,7 @@ static void set_environment(const struct scenario_script *script)
 {
     size_t kept = 0;
     for (size_t i = 0; environ[i] != NULL; i++)
-        if (strncmp(environ[i], "TANDEM_", 7) != 0)
+        if (testnet_variable_passes(environ[i]))
             environ[kept++] = environ[i];
     environ[kept] = NULL;
     for (size_t i = 0; i < script->variable_count; i++) {

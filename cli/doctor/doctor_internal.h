@@ -41,6 +41,9 @@ static inline bool doctor_has_l1(const struct doctor *d)
 
 void doctor_check_home(struct doctor *d);
 void doctor_check_database(struct doctor *d, const char *path);
+/* Advises on the form and size of that database, and names page files that are not its own. */
+struct store_chain_reader;
+void doctor_check_form(struct doctor *d, const char *path, struct store_chain_reader *reader);
 void doctor_check_stores(struct doctor *d);
 /* Whether `tandem settle` finds its outbox on this L1. */
 struct l1_rpc;

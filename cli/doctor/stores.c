@@ -97,6 +97,8 @@ void doctor_check_database(struct doctor *d, const char *database)
         doctor_say(d, "database", DOCTOR_WARN, "%s is not checked without a genesis", path);
     else
         check_chain(d, path, reader);
+    if ((err == TD_OK || err == TD_E_NOTFOUND) && strcmp(path, database) == 0)
+        doctor_check_form(d, path, reader);
     store_chain_reader_close(reader);
 }
 

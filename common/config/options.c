@@ -148,6 +148,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "the same for L1"),
 
     TEXT(STORAGE_PATH, "storage", "path", "", "chain database; empty: HOME/data/chain.db"),
+    CHOICE(STORAGE_FORM, "storage", "form", "keep", "keep log",
+           "log: a database in rows is converted at the start, for a large state; keep: it stays "
+           "in the form that it has"),
     CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",
            "normal, for followers only, may lose the newest blocks in a power cut; the sign guard "
            "is always full"),

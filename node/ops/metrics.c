@@ -215,7 +215,7 @@ static void inversions(struct node_ops_text *t, const struct node_ops_view *v)
 static void machine(struct node_ops_text *t, const struct node_ops_view *v)
 {
     histogram(t, "db_fsync_seconds", "Commits of the chain database.", v->db_fsync);
-    one(t, "db_size_bytes", "gauge", "Size of the chain database.", v->db_bytes);
+    one(t, "db_size_bytes", "gauge", "Size of the chain database, with its page log.", v->db_bytes);
     one(t, "db_oldest_block", "gauge", "Oldest block kept in full; 0: all since genesis.",
         v->oldest);
     one(t, "state_leaves", "gauge", "Accounts and slots in the state tree.", v->state_leaves);
@@ -229,6 +229,10 @@ static void machine(struct node_ops_text *t, const struct node_ops_view *v)
         v->state_misses);
     one(t, "state_read_errors_total", "counter", "Reads of the state that failed.",
         v->state_errors);
+    one(t, "state_checkpoints_total", "counter", "Checkpoints appended to the page log.",
+        v->checkpoints);
+    one(t, "state_checkpoint_waits_total", "counter", "Checkpoints that execution waited for.",
+        v->checkpoint_waits);
     one(t, "db_mended_total", "counter", "Damaged blocks on disk that peers made whole again.",
         v->rows_mended);
     if (v->disk_known)

@@ -249,6 +249,7 @@ struct node_ops_view {
     /* Totals since the start. */
     uint64_t rows_mended;
     uint64_t state_leaves, state_oldest, state_cache_bytes, state_hits, state_misses, state_errors;
+    uint64_t checkpoints, checkpoint_waits; /* of the page log */
     bool off_chain_open, off_chain_missing; /* the storage; this node lacks its tree */
     uint64_t oldest;                        /* block kept in full; 0: all since genesis */
     const char *prune_held;                 /* why it is not pruned; plain ASCII, or NULL */

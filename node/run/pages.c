@@ -4,6 +4,7 @@
 #include <sys/statvfs.h>
 
 #include "base/core/hex.h"
+#include "chain/blocks/form.h"
 #include "common/codes.h"
 #include "node/rpc/indexer.h"
 #include "node/rpc/lookups.h"
@@ -203,7 +204,9 @@ static void fill_state(const struct run *r, struct node_ops_view *v)
     v->state_hits = stats.hits;
     v->state_misses = stats.misses;
     v->state_errors = stats.errors;
-    v->db_bytes = store_chain_file_bytes(r->o.database_path);
+    v->checkpoints = stats.checkpoints;
+    v->checkpoint_waits = stats.checkpoint_waits;
+    v->db_bytes = node_form_bytes(r->o.database_path);
 }
 
 static void fill_index(const struct run *r, struct node_ops_view *v)

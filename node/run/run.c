@@ -82,6 +82,7 @@ static int start_shell(struct run *r, FILE *err)
         .min_free_bytes = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_MIN_FREE_BYTES),
         .sync_normal = node_config_number(c, NODE_OPT_STORAGE_SYNCHRONOUS) != 0,
         .cache_bytes = (size_t)node_config_number(c, NODE_OPT_STORAGE_CACHE_BYTES),
+        .page_log = node_config_number(c, NODE_OPT_STORAGE_FORM) != 0,
         .keep_history = node_config_boolean(c, NODE_OPT_STORAGE_ARCHIVE),
         .drop_history = node_config_boolean(c, NODE_OPT_STORAGE_DROP_ARCHIVE),
         .keep_callees = node_config_boolean(c, NODE_OPT_STORAGE_ADDRESS_INDEX),

@@ -251,6 +251,7 @@ static void changes_written(struct node_shell *s, const struct node_executed *e)
     if (s->o.on_block != NULL)
         s->o.on_block(s->o.ctx, height);
     shell_snapshot_block(s, height);
+    shell_form_advise(s, height);
     if (e->pack_full)
         shell_exec_write_pack(s);
     shell_exec_next(s);

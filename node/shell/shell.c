@@ -365,6 +365,8 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
     if (err == TD_OK)
         err =
             store_chain_reader_open(&s->serve_reader, s->o.database_path, &g->genesis_hash, &error);
+    if (err == TD_OK && s->o.page_log)
+        err = shell_form_convert(s, &error);
     struct migration migration = {.s = s};
     struct node_chain_options chain = chain_options(s);
     chain.progress = tell_migration;
@@ -376,6 +378,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         return refuse_database(e, err, &error);
     atomic_store(&s->reusable_bytes, store_chain_free_bytes(s->database));
     load_past(s);
+    shell_form_advise(s, 0);
     return shell_era_database(s, e);
 }
 

@@ -84,6 +84,7 @@ struct node_shell_options {
     const char *guard_path;                  /* with key or remote */
     const char *database_path;
     bool create;                /* make the database where there is none */
+    bool page_log;              /* convert it if it is in rows */
     bool sync_normal;           /* power loss may take its newest commits: never with key */
     uint64_t min_free_bytes;    /* with less free disk nothing is written */
     struct p2p_net_options net; /* base, chain, secp, self, frame_* and log filled here */

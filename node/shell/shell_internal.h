@@ -551,6 +551,11 @@ bool shell_disk_behind(const struct node_shell *s);
 void shell_disk_queued(struct node_shell *s);
 /* Whether what the operator wants kept free is. */
 bool shell_disk_has_room(const struct node_shell *s);
+/* Converts the database to the page log before its chain is opened.  As node_convert_to_log. */
+TD_MUST_CHECK enum td_error shell_form_convert(const struct node_shell *s,
+                                               struct store_error *error);
+/* [loop] At height 0 and then rarely, warns if a large database is in rows. */
+void shell_form_advise(const struct node_shell *s, uint64_t height);
 #define SHELL_WAITS_WRITER 1u
 #define SHELL_WAITS_SIGNER 2u
 #define SHELL_WAITS_PAGES 4u

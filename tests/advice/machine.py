@@ -89,6 +89,37 @@ class Pruning(Operator):
         self.assertIn("row 5 of blocks is damaged", self.obey(hint, "tandem db check", 82))
 
 
+class Large(Operator):
+    @follows("stop the node, and run `tandem db convert --to log`", 'set storage.form = "log" and restart',
+             "`tandem db backup --database` makes one file of both", "so the next start converts it again")
+    def test_a_long_history(self):
+        ops, self.home = self.found_alone(), self.folder / "v"
+        self.env |= {"TANDEM_HOME": self.home, "TANDEM_STORAGE_FORM": "keep"}
+        self.start("v", ops).stop()
+        self.assertNotIn("page log", self.type("tandem doctor"))
+
+        def sample(statement):
+            """These 1,000 hashes are those that the estimate counts among 4 million."""
+            with contextlib.closing(sqlite3.connect(self.home / "data/chain.db")) as database, database:
+                database.executemany(statement, ([number.to_bytes(32, "big")] for number in range(1000)))
+        sample("INSERT INTO txs VALUES (?, 1, 0, 0)")
+        node = self.type("tandem start")
+        hint = node.says("code=T1215.*")[0].replace('\\"', '"')
+        node.stop()
+        self.obey(self.type("tandem doctor"), "tandem db convert")
+        self.assertIn("leaves in the page log", self.type("tandem doctor"))
+        sample("DELETE FROM txs WHERE hash = ?")
+
+        del self.env["TANDEM_STORAGE_FORM"]
+        self.set(hint, "storage.form")
+        self.type("tandem db convert --to rows")
+        self.works(self.type("tandem start")).stop()
+        self.type("mkdir old; mv v/data/chain.db* old")
+        refusal = self.type("tandem db restore old/chain.db", 78)
+        self.type(self.quote(refusal, "tandem db backup") + " old/chain.db copy; tandem db restore copy")
+        self.works(self.type("tandem start"))
+
+
 class Tools(Operator):
     @follows("`tandem guest run ……` must put out", "or name one with --elf FILE",
              "than those of release 0.1; name its image with --elf", "`tandem prover verify` says whether it is valid")

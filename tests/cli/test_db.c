@@ -120,6 +120,20 @@ Test(db, damage_is_named)
     cr_expect_neq(access(database, F_OK), 0, "a damaged copy is not put in place");
 }
 
+Test(db, convert_refuses_with_the_reason)
+{
+    cr_expect_eq(run("convert", "--home", home, NULL, NULL), NODE_EXIT_USAGE);
+    cr_expect_eq(run("convert", "--home", home, "--to", "pages"), NODE_EXIT_USAGE);
+    cr_expect_eq(run("check", "--home", home, "--to", "log"), NODE_EXIT_USAGE);
+    cr_expect_eq(run("convert", "--database", copy, "--to", "log"), NODE_EXIT_NO_INPUT);
+    cr_expect_eq(run("convert", "--database", copy, "--to", "rows"), NODE_EXIT_NO_INPUT);
+    cr_expect_eq(run("convert", "--home", home, "--to", "log"), NODE_EXIT_CONFIG);
+    cr_expect_not_null(strstr(complained, "no state yet"), "%s", complained);
+    struct store_chain *c = open_database();
+    cr_expect_eq(run("convert", "--home", home, "--to", "log"), NODE_EXIT_RUNNING);
+    store_chain_close(c);
+}
+
 Test(db, backup_and_restore)
 {
     cr_expect_eq(run("backup", "--home", home, copy, NULL), NODE_EXIT_OK, "%s", complained);

@@ -11,6 +11,8 @@ test('compat-migration',
   suite: ['faults', 'compat', 'long'], timeout: 600, env: test_env)
 test('compat-answers', find_program('python3'), args: [files('test_answers.py'), tandem],
   suite: ['unit', 'compat'], timeout: 120, env: test_env)
+test('compat-convert', find_program('python3'), args: [files('test_convert.py'), tandem],
+  suite: ['unit', 'compat'], timeout: 300, env: test_env)
 
 compat_blocks = executable('test_compat_blocks', 'test_blocks.c', dependencies: [chain_fixture, criterion])
 foreach release : ['0.2', '0.3']

@@ -17,10 +17,11 @@ COMMAND_S, STOP_S = 900, 60
 LOGS: set[pathlib.Path] = set()  # whose ends show_logs() prints
 LOGS_SHOWN, LINES_SHOWN = 12, 8
 SETTINGS = ("TANDEM_", "XDG_", "MESON_", "WATCHDOG_", "DESTDIR", "NOTIFY_SOCKET", "CREDENTIALS_DIRECTORY")
+FORM = "TANDEM_STORAGE_FORM"  # passed on, so that `log` runs every test on converted databases
 
 
 def environment(more=None):
-    kept = {name: value for name, value in os.environ.items() if not name.startswith(SETTINGS)}
+    kept = {name: value for name, value in os.environ.items() if name == FORM or not name.startswith(SETTINGS)}
     return kept | {name: str(value) for name, value in (more or {}).items()}
 
 

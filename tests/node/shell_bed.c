@@ -249,6 +249,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
     TD_ASSERT(n->shell == NULL);
     if (!n->follower && !n->no_guard)
         make_guard(b, i);
+    const char *form = getenv("TANDEM_STORAGE_FORM");
     struct node_shell_options o = {
         .base = b->base,
         .genesis = b->genesis,
@@ -258,6 +259,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .guard_path = n->guard,
         .database_path = n->database,
         .create = true,
+        .page_log = form != NULL && strcmp(form, "log") == 0,
         .mempool = {.max_txs = 10000, .per_account = 64, .max_bytes = 64u << 20},
         .cache_bytes = b->cache_bytes,
         .archive = b->node[i].archive,

@@ -126,6 +126,8 @@ Test(ops, metrics_that_are_promised_are_there)
         {"state_cache_hits_total", "counter"},
         {"state_cache_misses_total", "counter"},
         {"state_read_errors_total", "counter"},
+        {"state_checkpoints_total", "counter"},
+        {"state_checkpoint_waits_total", "counter"},
         {"db_mended_total", "counter"},
         {"disk_free_bytes", "gauge"},
         {"clock_skew_seconds", "gauge"},

@@ -122,7 +122,7 @@ class Halt(Case):
         again = wait_for("the dropped transfer", lambda: self.l2("eth_getTransactionReceipt", lost))
         self.assertNotEqual(again["blockHash"], self.lost["blockHash"])
         self.assertEqual(self.l2("eth_getTransactionReceipt", self.kept["transactionHash"]), self.kept)
-        self.assertEqual(len(list(self.dir.glob("n0/data/chain.db.dropped-*"))), 1)
+        self.assertEqual(len(list(self.dir.glob("n0/data/chain.db.dropped-*[0-9]"))), 1)
         wait_for("its second epoch on L1", lambda: self.status()["lastBlock"] > self.base_block + EPOCH)
 
     def join_later(self):

@@ -28,6 +28,8 @@ test('testnet-descriptors', find_program('python3'), args: [files('descriptors.p
   suite: ['e2e', 'testnet'], timeout: 120, env: test_env)
 test('testnet-prune', find_program('python3'), args: [files('prune.py'), tandem],
   suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
+test('testnet-convert', find_program('python3'), args: [files('convert.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
 test('testnet-snapshot', find_program('python3'), args: [files('snapshot.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
 # Four short scenarios of faults on ports of their own; the others by `make scenarios`.

@@ -44,7 +44,7 @@ class SnapshotL1(unittest.TestCase):
         data = self.dir / f"n{JOINER}/data"
         self.net.testnet("fault", "stop", f"n{JOINER}")
         for file in data.glob("chain.db*"):
-            file.unlink()
+            shutil.rmtree(file) if file.is_dir() else file.unlink()
         for folder in ("blocks", "batches", "certs"):
             shutil.rmtree(data / "l1" / folder)
         for node in range(JOINER + 1):

@@ -175,7 +175,7 @@ class Walk:
         stop_members(net, [0])
         shutil.rmtree(home / "data/l1")
         for file in home.glob("data/chain.db*"):
-            file.unlink()
+            shutil.rmtree(file) if file.is_dir() else file.unlink()
         net.warp(OVERDUE_S * 2 // 3)  # the chain counts as halted
         unproven = "--batches", net.status()["committed"]
         assert MISSING in rebuild(net, home, *unproven).text()

@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""The databases that releases stored, converted to the page log and back. They keep their rows, and a node answers the
+same from each form. With release 0.3 as OLD, every home is converted, and that release is asked too.
+Usage: test_convert.py TANDEM [OLD]"""
+import contextlib
+import json
+import shutil
+import sqlite3
+import sys
+import tarfile
+import unittest
+
+from tests.lib import ports
+from tests.lib.counted import run_counted
+from tests.lib.paths import FIXTURES, scratch, secret
+from tests.lib.process import FORM, Process, run
+from tests.lib.rpc import Client
+
+TANDEM, OLD = (*sys.argv[1:], None)[:2]
+KEEP = {FORM: "keep"}
+
+
+def contents(path):
+    """The version and all rows, but for the nodes above the leaves, which a node in rows writes late."""
+    with contextlib.closing(sqlite3.connect(f"file:{path}?immutable=1", uri=True)) as db:
+        tables = {name for name, in db.execute("SELECT name FROM sqlite_schema WHERE type = 'table'")} - {"redo"}
+        rows = {name: set(db.execute(f"SELECT * FROM {name}" + " WHERE place >> 32 = 0" * (name == "pages")))
+                for name in tables}
+        return rows | {"version": db.execute("PRAGMA user_version").fetchone()[0]}
+
+
+def questions(ask):
+    """About every block with transactions, and the state of whoever took part."""
+    head = ask.height()
+    blocks = [block for block in ask.many("eth_getBlockByNumber", [(hex(n), True) for n in range(head + 1)])
+              if block["transactions"]]
+    txs = [tx for block in blocks for tx in block["transactions"]]
+    people = sorted({tx[side] for tx in txs for side in ("from", "to")} - {None})
+    emitters = sorted({log["address"] for log in ask("eth_getLogs", {"fromBlock": "0x0"})})
+    return [*(("eth_getBlockByNumber", block["number"], True) for block in blocks),
+            *(("eth_getTransactionReceipt", tx["hash"]) for tx in txs),
+            *(("eth_getLogs", {"fromBlock": "0x0", "address": who}) for who in emitters),
+            *((method, who, hex(head)) for who in people for method in ("eth_getBalance", "eth_getCode")),
+            *(("eth_getStorageAt", who, "0x0", hex(head)) for who in people)]
+
+
+class Convert(unittest.TestCase):
+    def answers(self, binary, home, database):
+        """Of a follower without peers and L1, on a copy."""
+        with scratch() as copy:
+            others = shutil.ignore_patterns("l1", "da", "peers.txt", "*.mempool")
+            shutil.copytree(database.parent, copy / "data", ignore=others)
+            genesis = json.loads((home / "genesis.json").read_text())
+            for validator in genesis["validators"]:
+                validator.update(host="127.0.0.1", port=self.nobody)  # hints, which configHash leaves out
+            (copy / "genesis.json").write_text(json.dumps(genesis))
+            (copy / "keys").mkdir()
+            secret(copy / "keys/transport.key", "11" * 32)
+            ask = Client(f"http://{self.listening['rpc.http']}")
+            with Process(binary, "start", "--home", copy, "--node.role=follower", "--storage.min_free_bytes=0",
+                         *ports.flags(self.listening), env=KEEP) as node:
+                node.until("the node", lambda: ask.head() > 0, every=0.02)
+                self.asked = self.asked or questions(ask)
+                return [ask(*question) for question in self.asked]
+
+    def there_and_back(self, home):
+        database, backup, self.asked = home / "data/chain.db", home / "backup/chain.db", None
+        backup.parent.mkdir()
+        wanted = {binary: self.answers(binary, home, database) for binary in (TANDEM, OLD) if binary}
+        self.assertTrue(any(question[0] == "eth_getTransactionReceipt" for question in self.asked))
+
+        def db(*words, binary=TANDEM, code=0):
+            return run(binary, "db", *words, "--database", database, code=code).text()
+        with contextlib.closing(sqlite3.connect(database)) as stored:
+            stored.execute("PRAGMA wal_checkpoint")  # some were killed
+        before = contents(database)
+        self.assertIn("already", db("convert", "--to", "rows"))
+        self.assertEqual(contents(database), before)
+
+        db("convert", "--to", "log")
+        converted = contents(database)
+        self.assertEqual((converted["version"], converted["pages"]), (4, set()))
+        db("check")
+        self.assertEqual(self.answers(TANDEM, home, database), wanted[TANDEM])
+        if OLD:
+            self.assertIn("newer program", db("check", binary=OLD, code=78))
+
+        db("backup", backup)
+        self.assertEqual(list(backup.parent.iterdir()), [backup])
+        db("convert", "--to", "rows")
+        self.assertEqual(list(home.glob("data/chain.db.pages*")), [])
+        after = contents(database)
+        self.assertTrue(contents(backup) == after, "the backup differs")
+        self.assertEqual(after["version"], max(before["version"], 2))
+        if before["version"] > 1:  # which is migrated
+            self.assertEqual([table for table in before if before[table] != after[table]], [])
+        for binary in wanted:
+            db("check", binary=binary)
+            self.assertEqual(self.answers(binary, home, backup), wanted[binary])
+
+    def test_there_and_back(self):
+        self.nobody, self.listening = ports.free_port(), ports.listening()
+        archives = sorted(FIXTURES.glob("release-*/**/*.tar.xz"))
+        self.assertGreaterEqual(len(archives), 5)
+        for path in archives:
+            with scratch() as folder, tarfile.open(path) as archive:
+                archive.extractall(folder)
+                for database in sorted(folder.glob("**/data/chain.db" if OLD else "*/n0/data/chain.db")):
+                    with self.subTest(archive=str(path.relative_to(FIXTURES)), database=database.relative_to(folder)):
+                        self.there_and_back(database.parents[1])
+
+
+if __name__ == "__main__":
+    del sys.argv[1:]
+    sys.exit(run_counted(__name__))
