@@ -126,7 +126,7 @@ static bool run_keccakf(struct rv32_machine *m)
 
 static bool run_secp(struct rv32_machine *m)
 {
-    uint32_t p[POINT_WORDS], q[POINT_WORDS], slope[COORDINATE_WORDS];
+    uint32_t p[POINT_WORDS], q[POINT_WORDS];
     uint8_t *at = operand(m, m->x[A0], POINT_WORDS, true);
     if (at == NULL)
         return false;
@@ -138,12 +138,12 @@ static bool run_secp(struct rv32_machine *m)
             operand(m, i == 0 ? m->x[A1] : rv32_points_y2_address(m), words, false);
         if (from == NULL)
             return false;
-        memcpy(q + COORDINATE_WORDS * i, from, sizeof slope);
+        memcpy(q + COORDINATE_WORDS * i, from, sizeof q / 2);
     }
     const enum rv32_points_fault fault = rv32_points_refused(m->x[A7], p, q);
     if (fault != RV32_POINTS_NONE)
         return stop(m, RV32_STOP_CALL_POINT, m->x[fault == RV32_POINTS_FIRST ? A0 : A1]);
-    td_secp_step(m->x[A7], p, q, slope);
+    td_secp_step(m->x[A7], p, q, m->slope);
     memcpy(at, p, sizeof p);
     return true;
 }

@@ -17,6 +17,8 @@ enum {
 _Static_assert(LOOP_OP_COUNT == sizeof((struct rv32_meter *)0)->ops / sizeof(uint64_t), "counters");
 
 #define SINK 32u /* register that takes the writes to x0 */
+#define OPCODE_MASK 0x7Fu
+#define OPCODE_AUIPC 0x17u
 
 static uint32_t round_up(uint32_t v)
 {
@@ -260,12 +262,26 @@ static uint32_t value_of(const struct rv32_machine *m, uint32_t address)
     return word;
 }
 
+/* The instruction as rv32_decode gives it: undoes `prepare`, where that has lost nothing. */
+static struct rv32_insn restore(struct rv32_insn i, uint32_t word)
+{
+    const bool is_auipc = (word & OPCODE_MASK) == OPCODE_AUIPC;
+    if (is_auipc || i.op == RV32_ILLEGAL || i.op >= RV32_OP_COUNT) {
+        struct rv32_insn whole;
+        rv32_decode(&whole, word);
+        return whole;
+    }
+    i.rd %= SINK;
+    i.imm *= i.op >= RV32_JAL && i.op <= RV32_BGEU && i.op != RV32_JALR ? 4 : 1;
+    return i;
+}
+
 static void watch_begin(const struct rv32_machine *m, const struct rv32_insn *ip, uint64_t clk,
                         struct rv32_row *row)
 {
     *row = (struct rv32_row){
         .clk = clk, .pc = m->text_address + 4 * (uint32_t)(ip - m->code), .word = word_at(m, ip)};
-    rv32_decode(&row->insn, row->word);
+    row->insn = restore(*ip, row->word);
     row->rs1 = m->x[row->insn.rs1];
     row->rs2 = m->x[row->insn.rs2];
     row->rd_before = m->x[row->insn.rd];

@@ -89,6 +89,7 @@ struct rv32_machine {
     enum rv32_stop stop;                /* of the latest run */
     uint32_t fault;                     /* the address, target, word or call number at fault */
     uint32_t output[RV32_OUTPUT_WORDS]; /* after RV32_STOP_HALT */
+    uint32_t slope[8];                  /* of the latest call on points, which the prover needs */
 
     /* Borrowed memory; sizes are multiples of 4. */
     struct rv32_insn *code; /* text_words + 1, in the form the loop runs */

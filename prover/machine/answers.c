@@ -35,31 +35,43 @@ static bool is_first(enum prv_riscv_table table)
     return BY_TABLE[table].chip != NULL && BY_TABLE[table].first == table;
 }
 
-size_t prv_answers_row_bytes(void)
-{
-    size_t bytes = 0;
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
-        bytes += is_first(t) ? BY_TABLE[t].chip->row_bytes : 0;
-    return bytes;
-}
-
-bool prv_answers_start(struct prv_answers *a, uint32_t rows_max, struct td_arena *arena)
+bool prv_answers_start(struct prv_answers *a, const uint32_t capacity[PRV_TABLE_COUNT],
+                       struct td_arena *arena)
 {
     *a = (struct prv_answers){{NULL}};
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
-        if (is_first(t) && (a->traces[t] = BY_TABLE[t].chip->start(rows_max, arena)) == NULL)
+    for (uint32_t first = 0; first < PRV_TABLE_COUNT; first++) {
+        uint32_t rows_max = 0;
+        if (!is_first(first))
+            continue;
+        for (uint32_t t = first; BY_TABLE[t].first == first; t++)
+            rows_max = capacity[t] > rows_max ? capacity[t] : rows_max;
+        a->traces[first] = BY_TABLE[first].chip->start(rows_max, arena);
+        if (a->traces[first] == NULL)
             return false;
     }
     return true;
 }
 
+static const struct answer *answer_to(const struct rv32_machine *m)
+{
+    uint32_t number = m->x[17];
+    const struct answer *by = &BY_TABLE[number < sizeof BY_NUMBER ? BY_NUMBER[number] : 0];
+    TD_ASSERT(by->chip != NULL);
+    return by;
+}
+
 bool prv_answers_record(struct prv_answers *a, const struct rv32_machine *m, uint32_t ts,
                         uint32_t rows, const struct prv_touch *touch)
 {
-    uint32_t number = m->x[17];
-    enum prv_riscv_table first = number < sizeof BY_NUMBER ? BY_NUMBER[number] : 0;
-    TD_ASSERT(BY_TABLE[first].chip != NULL);
-    return BY_TABLE[first].chip->record(a->traces[first], m, ts, rows, touch);
+    const struct answer *by = answer_to(m);
+    return by->chip->record(a->traces[by->first], m, ts, rows, touch);
+}
+
+void prv_answers_finish(struct prv_answers *a, const struct rv32_machine *m)
+{
+    const struct answer *by = answer_to(m);
+    if (by->chip->finish != NULL)
+        by->chip->finish(a->traces[by->first], m);
 }
 
 uint32_t prv_answers_rows(const struct prv_answers *a, enum prv_riscv_table table)

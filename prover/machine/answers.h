@@ -10,15 +10,18 @@ struct prv_answers {
     void *traces[PRV_TABLE_COUNT]; /* by a chip's first table */
 };
 
-/* Address space for each of rows_max rows. */
-size_t prv_answers_row_bytes(void);
-TD_MUST_CHECK bool prv_answers_start(struct prv_answers *a, uint32_t rows_max,
+/* Take room for `capacity` rows of each table from the arena; false when it has too little. */
+TD_MUST_CHECK bool prv_answers_start(struct prv_answers *a,
+                                     const uint32_t capacity[PRV_TABLE_COUNT],
                                      struct td_arena *arena);
 
 /* Remember a call that the emulator is about to run: it knows none that has no table.  False when a
  * table is full. */
 TD_MUST_CHECK bool prv_answers_record(struct prv_answers *a, const struct rv32_machine *m,
                                       uint32_t ts, uint32_t rows, const struct prv_touch *touch);
+
+/* Complete that record, once the emulator has run the call without a trap. */
+void prv_answers_finish(struct prv_answers *a, const struct rv32_machine *m);
 
 /* 0 for tables that answer no call. */
 uint32_t prv_answers_rows(const struct prv_answers *a, enum prv_riscv_table table);

@@ -43,13 +43,14 @@ TD_MUST_CHECK bool prv_operand(uint32_t *out, const struct rv32_machine *m, uint
 
 /* What the recorder asks of the tables that answer a call; `table` counts the chip's own. */
 struct call_chip {
-    size_t row_bytes; /* address space for each row that there may be */
-    /* What it remembers of a run, from the arena; NULL: no memory. */
+    /* What it remembers of a run, from the arena, which may hold anything; NULL: no memory. */
     void *(*start)(uint32_t rows_max, struct td_arena *arena);
     /* Remember a call that is about to run: m as it is before, at ts.  False when a table is full.
      * A call that the emulator will refuse leaves nothing. */
     bool (*record)(void *trace, const struct rv32_machine *m, uint32_t ts, uint32_t rows,
                    const struct prv_touch *touch);
+    /* Add what the emulator has computed for that call: m as it is after.  NULL: nothing. */
+    void (*finish)(void *trace, const struct rv32_machine *m);
     uint32_t (*rows)(const void *trace, uint32_t table);
     /* What the rows follow from; it lives as long as the trace. */
     struct prv_records (*records)(const void *trace, uint32_t table);

@@ -168,10 +168,5 @@ static void fill(struct prv_records records, uint32_t table, uint32_t *cells, si
                        pool);
 }
 
-const struct call_chip PRV_CALL_KECCAK = {.row_bytes = sizeof(struct prv_keccak_round) +
-                                                       sizeof(struct prv_keccak_part),
-                                          .start = start,
-                                          .record = record,
-                                          .rows = rows_of,
-                                          .records = records_of,
-                                          .fill = fill};
+const struct call_chip PRV_CALL_KECCAK = {
+    .start = start, .record = record, .rows = rows_of, .records = records_of, .fill = fill};

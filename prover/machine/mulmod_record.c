@@ -96,15 +96,10 @@ static struct prv_records records_of(const void *trace, uint32_t table)
     return (struct prv_records){t->calls, rows_of(t, table), sizeof *t->calls};
 }
 
-const struct call_chip PRV_CALL_MULMOD = {.row_bytes = sizeof(struct prv_mulmod_call),
-                                          .start = start,
-                                          .record = record,
-                                          .rows = rows_of,
-                                          .records = records_of,
-                                          .fill = fill};
+const struct call_chip PRV_CALL_MULMOD = {
+    .start = start, .record = record, .rows = rows_of, .records = records_of, .fill = fill};
 
-const struct call_chip PRV_CALL_MULMOD_WIDE = {.row_bytes = sizeof(struct prv_mulmod_call),
-                                               .start = start_wide,
+const struct call_chip PRV_CALL_MULMOD_WIDE = {.start = start_wide,
                                                .record = record,
                                                .rows = rows_of,
                                                .records = records_of,

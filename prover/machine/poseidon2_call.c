@@ -239,10 +239,5 @@ static struct prv_records records_of(const void *trace, uint32_t table)
                       : (struct prv_records){t->rows, t->row_count, sizeof *t->rows};
 }
 
-const struct call_chip PRV_CALL_P2 = {.row_bytes = sizeof(struct prv_p2_row) +
-                                                   sizeof(struct prv_p2_call_row),
-                                      .start = start,
-                                      .record = record,
-                                      .rows = rows_of,
-                                      .records = records_of,
-                                      .fill = fill};
+const struct call_chip PRV_CALL_P2 = {
+    .start = start, .record = record, .rows = rows_of, .records = records_of, .fill = fill};

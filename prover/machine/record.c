@@ -12,6 +12,8 @@
 
 #define A0 10u
 #define A7 17u
+#define CACHE_LINE_BYTES 64u
+#define PREFETCH_BYTES 1024u
 #define GOLDEN UINT32_C(0x9E3779B1) /* 2^32 over the golden ratio: spreads neighbours */
 
 enum td_error prv_record_fail(struct prv_recorder *r, enum td_error error, const char *format, ...)
@@ -61,12 +63,18 @@ static uint32_t renew(struct prv_line_row *line, uint32_t word, uint32_t ts)
 static uint32_t touch(void *self, uint32_t address, uint32_t ts)
 {
     struct prv_recorder *r = self;
-    uint32_t slot = *slot_of(r, address / PRV_LINE_BYTES);
-    if (slot != 0)
-        return renew(&r->lines[slot - 1], address % PRV_LINE_BYTES / 4, ts);
-    prv_record_fail(r, TD_E_MALFORMED, "the segment touches 0x%08" PRIx32 " but lacks its line",
-                    address);
-    return 0;
+    const uint32_t number = address / PRV_LINE_BYTES;
+    uint32_t *place = &r->recent[number % PRV_RECENT_LINES];
+    if (r->lines[*place].number != number) {
+        const uint32_t slot = *slot_of(r, number);
+        if (slot == 0) {
+            prv_record_fail(r, TD_E_MALFORMED,
+                            "the segment touches 0x%08" PRIx32 " but lacks its line", address);
+            return 0;
+        }
+        *place = slot - 1;
+    }
+    return renew(&r->lines[*place], address % PRV_LINE_BYTES / 4, ts);
 }
 
 /* The refreshes that are due before ts; the register has had `value` since its last access. */
@@ -158,6 +166,14 @@ static void record_enter(struct prv_recorder *r, const struct rv32_row *row)
     prv_touch_words(&(struct prv_touch){r, touch}, e->before, e->tp, RV32_CONTEXT_WORDS, e->ts + 2);
 }
 
+/* The log is far larger than any cache, and stores that miss soon stall all others. */
+static void prefetch_step(const struct prv_step *step)
+{
+    const uintptr_t ahead = (uintptr_t)step + PREFETCH_BYTES;
+    __builtin_prefetch((const void *)ahead, 1);
+    __builtin_prefetch((const void *)(ahead + CACHE_LINE_BYTES), 1);
+}
+
 static void on_row(void *self, const struct rv32_row *row)
 {
     struct prv_recorder *r = self;
@@ -171,6 +187,7 @@ static void on_row(void *self, const struct rv32_row *row)
         return;
     }
     struct prv_step *step = &r->steps[table][r->rows[table] - 1];
+    prefetch_step(step);
     prv_decode(step, &row->insn, row->pc);
     record_step(r, step, prv_table_original(table), row);
     if (row->user) {
@@ -202,9 +219,16 @@ static void on_call(void *self, const struct rv32_machine *m, uint32_t number, u
     struct prv_recorder *r = self;
     struct prv_call_use use;
 
-    if (done && r->error == TD_OK) /* only now known of a call with links */
-        r->ecalls[r->rows[PRV_TABLE_ECALL] - 1].rows = rows;
-    if (done || r->error != TD_OK || !prv_record_rows(r, PRV_TABLE_ECALL, 1))
+    if (r->error != TD_OK)
+        return;
+    if (done) {
+        if (rv32_call_has_links(number)) /* its rows are known only now */
+            r->ecalls[r->rows[PRV_TABLE_ECALL] - 1].rows = rows;
+        else if (number != TD_CHIP_HALT)
+            prv_answers_finish(&r->answers, m);
+        return;
+    }
+    if (!prv_record_rows(r, PRV_TABLE_ECALL, 1))
         return;
     prv_call_use(&use, m, rows);
     for (uint32_t t = 0; t < PRV_TABLE_ALU; t++) {
@@ -307,55 +331,39 @@ static enum td_error check_start(struct prv_recorder *r, const struct rv32_progr
 
 /* ---- memory */
 
-static uint32_t call_rows_max(const struct prv_recorder *r)
+/* Room for as many rows as the shape has of a table; *good becomes false without it. */
+static void *room_for(const struct prv_recorder *r, bool *good, struct td_arena *arena,
+                      enum prv_riscv_table table, size_t row_bytes)
 {
-    uint32_t most = 0;
-    for (uint32_t t = PRV_TABLE_MULMOD; t < PRV_TABLE_ALU; t++)
-        most = r->capacity[t] > most ? r->capacity[t] : most;
-    return most;
+    void *at = td_arena_get(arena, r->capacity[table] * row_bytes, 64);
+    *good = *good && at != NULL;
+    return at;
 }
 
-static size_t link_bytes(const struct prv_recorder *r, uint32_t kind)
+/* The arena may hold an earlier log.  Rows are written whole; only lines and slots begin as zeros.
+ */
+static bool log_new(struct prv_recorder *r, struct td_arena *arena)
 {
-    return (size_t)r->capacity[PRV_TABLE_LINKS + kind] * rv32_link_bytes(kind);
-}
-
-/* Address space: the system backs what is written, and fresh pages are zeros already. */
-static bool log_new(struct prv_recorder *r, bool dense)
-{
-    const size_t enter_bytes = r->capacity[PRV_TABLE_ENTER] * sizeof *r->enters;
-    const size_t fetch_bytes = r->capacity[PRV_TABLE_FETCH] * sizeof *r->fetches;
-    size_t lines = r->rows[PRV_TABLE_LINE], ecalls = r->capacity[PRV_TABLE_ECALL];
-    size_t refresh_bytes = r->rows[PRV_TABLE_REFRESH] * sizeof *r->refreshes;
+    const size_t lines = r->rows[PRV_TABLE_LINE];
     while (UINT32_C(1) << r->log_slots < 2 * lines)
         r->log_slots++;
-    size_t bytes = lines * sizeof *r->lines + (sizeof *r->slots << r->log_slots) +
-                   ecalls * sizeof *r->ecalls + call_rows_max(r) * prv_answers_row_bytes() +
-                   prv_opening_bytes(r->rows[PRV_TABLE_LINE], r->capacity[PRV_TABLE_NODE]) +
-                   refresh_bytes + enter_bytes + fetch_bytes + (1u << 20);
+    r->lines = TD_ARENA_NEW(arena, struct prv_line_row, lines);
+    r->slots = TD_ARENA_NEW(arena, uint32_t, (size_t)1 << r->log_slots);
+
+    bool good = r->lines != NULL && r->slots != NULL;
     for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_COUNT; t++)
         if (prv_table_has_steps(t))
-            bytes += r->capacity[t] * sizeof(struct prv_step);
+            r->steps[t] = room_for(r, &good, arena, t, sizeof(struct prv_step));
     for (uint32_t kind = 0; kind < RV32_LINK_KINDS; kind++)
-        bytes += link_bytes(r, kind);
-    if (td_mem_arena_new(&r->log, bytes) != TD_OK)
-        return false;
-    if (dense)
-        td_mem_arena_dense(&r->log);
-    for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_COUNT; t++)
-        if (prv_table_has_steps(t))
-            r->steps[t] = td_arena_get(&r->log, r->capacity[t] * sizeof(struct prv_step), 64);
-    for (uint32_t kind = 0; kind < RV32_LINK_KINDS; kind++)
-        r->links[kind] = td_arena_get(&r->log, link_bytes(r, kind), 64);
-    r->lines = td_arena_get(&r->log, lines * sizeof *r->lines, 64);
-    r->slots = td_arena_get(&r->log, sizeof *r->slots << r->log_slots, 64);
-    r->ecalls = td_arena_get(&r->log, ecalls * sizeof *r->ecalls, 64);
-    r->refreshes = td_arena_get(&r->log, refresh_bytes, 64);
-    r->enters = td_arena_get(&r->log, enter_bytes, 64);
-    r->fetches = td_arena_get(&r->log, fetch_bytes, 64);
-    return prv_answers_start(&r->answers, call_rows_max(r), &r->log);
+        r->links[kind] = room_for(r, &good, arena, PRV_TABLE_LINKS + kind, rv32_link_bytes(kind));
+    r->ecalls = room_for(r, &good, arena, PRV_TABLE_ECALL, sizeof *r->ecalls);
+    r->refreshes = room_for(r, &good, arena, PRV_TABLE_REFRESH, sizeof *r->refreshes);
+    r->enters = room_for(r, &good, arena, PRV_TABLE_ENTER, sizeof *r->enters);
+    r->fetches = room_for(r, &good, arena, PRV_TABLE_FETCH, sizeof *r->fetches);
+    return good && prv_answers_start(&r->answers, r->capacity, arena);
 }
 
+/* A fresh mapping: the guest must find zeros outside its lines, and touches few of the pages. */
 static bool machine_new(struct prv_recorder *r, struct td_arena *guest,
                         const struct rv32_program *program, uint32_t input_bytes)
 {
@@ -449,13 +457,17 @@ static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
     return r->error;
 }
 
+enum td_error prv_record_check(struct prv_recorder *r, const struct rv32_program *program,
+                               const struct prv_segment *segment)
+{
+    return check_shape(r, segment) == TD_OK ? check_start(r, program, segment) : r->error;
+}
+
 enum td_error prv_record(struct prv_recorder *r, const struct rv32_program *program,
-                         const struct prv_segment *segment, bool dense)
+                         const struct prv_segment *segment, struct td_arena *arena)
 {
     struct td_arena guest = {0};
-    if (check_shape(r, segment) != TD_OK || check_start(r, program, segment) != TD_OK)
-        return r->error;
-    enum td_error err = log_new(r, dense) && machine_new(r, &guest, program, segment->input_bytes)
+    enum td_error err = log_new(r, arena) && machine_new(r, &guest, program, segment->input_bytes)
                             ? run(r, segment)
                             : prv_record_fail(r, TD_E_NOMEM, "no memory to run the segment in");
     td_mem_arena_free(&guest);

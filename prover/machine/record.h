@@ -8,6 +8,8 @@
 #include "prover/machine/refresh.h"
 #include "prover/machine/segment.h"
 
+#define PRV_RECENT_LINES 1024u
+
 struct prv_ecall {
     uint32_t ts, pc, number, rows, arguments[4];
     uint32_t before[5]; /* a7, a0 .. a3 */
@@ -25,7 +27,7 @@ struct prv_recorder {
     uint32_t sink; /* register 32 before the instruction at hand */
     uint32_t rows[PRV_TABLE_COUNT], capacity[PRV_TABLE_COUNT];
 
-    struct td_arena log; /* mapped, whatever comes of it; holds all below, and a prv_opening */
+    /* The log, in the caller's arena. */
     struct prv_step *steps[PRV_TABLE_COUNT];
     uint8_t *links[RV32_LINK_KINDS]; /* rv32_link_bytes for each row */
     struct prv_ecall *ecalls;
@@ -38,13 +40,19 @@ struct prv_recorder {
     struct prv_line_row *lines; /* as the segment has them */
     uint32_t *slots; /* by a hash of its number: 1 + a line's place; half at least are 0 */
     uint32_t log_slots;
+    uint32_t recent[PRV_RECENT_LINES]; /* by its number's low bits: a line's place, or another's */
 };
 
-/* Check the segment but for its kept nodes, and run it.  dense: the log in large pages; where no
- * table is filled, first touches of small ones are much of the time.  Errors as prv_segment_trace.
- */
+/* Check the segment but for its kept nodes, before anything is sized by it.  Errors as
+ * prv_segment_trace. */
+TD_MUST_CHECK enum td_error prv_record_check(struct prv_recorder *r,
+                                             const struct rv32_program *program,
+                                             const struct prv_segment *segment);
+
+/* Run a segment that has passed the check.  The log stays in `arena`, whose memory need not be
+ * zero. Errors as prv_segment_trace. */
 TD_MUST_CHECK enum td_error prv_record(struct prv_recorder *r, const struct rv32_program *program,
-                                       const struct prv_segment *segment, bool dense);
+                                       const struct prv_segment *segment, struct td_arena *arena);
 
 /* Count rows; false, and TD_E_LIMIT, when the shape has no room for them. */
 TD_MUST_CHECK bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind,

@@ -58,10 +58,6 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     memcpy(c.numbers[SECP_Y1], p + NUMBER_WORDS, SECP_BYTES);
     memcpy(c.numbers[SECP_U], doubles ? p + NUMBER_WORDS : q, SECP_BYTES);
     memcpy(c.numbers[SECP_Y2], q + NUMBER_WORDS, SECP_BYTES);
-    td_secp_step(c.number, p, q, c.slope);
-    memcpy(c.numbers[SECP_X3], p, SECP_BYTES);
-    memcpy(c.numbers[SECP_Y3], p + NUMBER_WORDS, SECP_BYTES);
-    bias_slope(c.slope);
     if (!doubles) {
         prv_touch_words(touch, c.before[2], c.arguments[1], NUMBER_WORDS, ts + 4 + 1);
         prv_touch_words(touch, c.before[3], y2, NUMBER_WORDS, ts + 4 + 2);
@@ -71,6 +67,19 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
                         ts + 4 + 3);
     t->calls[t->call_count++] = c;
     return true;
+}
+
+/* The slope costs an inversion, so it is taken from the emulator. */
+static void finish(void *trace, const struct rv32_machine *m)
+{
+    struct prv_secp_trace *t = trace;
+    struct prv_secp_call *c = &t->calls[t->call_count - 1];
+    const bool written =
+        prv_operand(c->numbers[SECP_X3], m, c->arguments[0], NUMBER_WORDS) &&
+        prv_operand(c->numbers[SECP_Y3], m, c->arguments[0] + SECP_BYTES, NUMBER_WORDS);
+    TD_ASSERT(written);
+    memcpy(c->slope, m->slope, sizeof c->slope);
+    bias_slope(c->slope);
 }
 
 static void fill_tile(const void *self, uint32_t *tile, size_t stride, uint32_t first,
@@ -100,9 +109,9 @@ static struct prv_records records_of(const void *trace, uint32_t table)
     return (struct prv_records){t->calls, rows_of(t, table), sizeof *t->calls};
 }
 
-const struct call_chip PRV_CALL_SECP = {.row_bytes = sizeof(struct prv_secp_call),
-                                        .start = start,
+const struct call_chip PRV_CALL_SECP = {.start = start,
                                         .record = record,
+                                        .finish = finish,
                                         .rows = rows_of,
                                         .records = records_of,
                                         .fill = fill};

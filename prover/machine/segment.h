@@ -56,7 +56,6 @@ struct prv_riscv_trace {
 /* The execution log: of the tables that are logged and have rows; else empty. */
 struct prv_riscv_log {
     struct prv_records tables[PRV_TABLE_COUNT];
-    struct td_arena memory; /* mapped; the caller's to free, after a failure too */
 };
 
 /* Run a segment and fill its tables.
@@ -64,8 +63,9 @@ struct prv_riscv_log {
  * log    NULL; or for a GPU, which expands the log and counts lookups itself: the tables in the log
  *        and those that count (program, u16, byte) then get their heights, but no columns
  * fixed  from prv_riscv_load
- * arena  keeps the main columns, four bytes a cell.  About 80 bytes for each instruction, and the
- *        guest's touched pages, are mapped beside it during the call
+ * arena  keeps the main columns, four bytes a cell, and the log: about 80 bytes for each row of an
+ *        instruction.  Without `log`, that room is given back.  It need not hold zeros.  The
+ *        guest's touched pages are mapped beside it during the call
  * Returns TD_E_MALFORMED when the segment is not one of this program (its lines, kept nodes, pc,
  * clocks or heights are impossible, or it traps), TD_E_LIMIT when a table has more rows than its
  * height allows, TD_E_NOMEM; each with out->text.  Wrong words or digests that make sense give the

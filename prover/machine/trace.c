@@ -4,7 +4,6 @@
  *                              ╰──────────fill───────────╯─▶ main columns ─lookups.c─▶ counts */
 #include <inttypes.h>
 
-#include "base/host/mem.h"
 #include "prover/machine/ecall.h"
 #include "prover/machine/links.h"
 #include "prover/machine/lookups.h"
@@ -22,8 +21,13 @@ static const struct cpu_chip *const CHIPS[PRV_TABLE_KINDS] = {
 
 /* ---- the tree and the public values */
 
+static enum td_error lack_memory(struct prv_recorder *r)
+{
+    return prv_record_fail(r, TD_E_NOMEM, "too little memory for the segment's tables");
+}
+
 static enum td_error open_tree(struct prv_opening *tree, struct prv_recorder *r,
-                               const struct prv_segment *s)
+                               const struct prv_segment *s, struct td_arena *arena)
 {
     uint32_t ancestors = prv_tree_ancestors(s->lines, s->line_count);
     uint32_t kept = prv_tree_kept_count(ancestors, s->line_count);
@@ -41,7 +45,9 @@ static enum td_error open_tree(struct prv_opening *tree, struct prv_recorder *r,
     }
     if (!prv_record_rows(r, PRV_TABLE_KEPT, kept) || !prv_record_rows(r, PRV_TABLE_NODE, ancestors))
         return r->error;
-    prv_opening_init(tree, r->lines, s->line_count, s->kept, ancestors, &r->log);
+    if (td_arena_left(arena) < prv_opening_bytes(s->line_count, ancestors))
+        return lack_memory(r);
+    prv_opening_init(tree, r->lines, s->line_count, s->kept, ancestors, arena);
     return prv_record_rows(r, PRV_TABLE_NODE, tree->node_count - ancestors) ? TD_OK : r->error;
 }
 
@@ -197,24 +203,33 @@ static void clear_column(void *ctx, size_t column)
 }
 
 /* For a GPU only halt, ecall, refresh, enter, fetch and links; false when the arena is full. */
-static bool fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *r,
-                        const struct prv_records *records, bool for_gpu, struct td_pool *pool,
-                        struct td_arena *arena)
+static bool place_columns(struct prv_riscv_trace *out, const struct prv_riscv *machine,
+                          bool for_gpu, struct td_arena *arena)
 {
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
         struct prv_table *table = &out->main[t];
         if (table->log_rows == PRV_ABSENT ||
             (for_gpu && (t < PRV_TABLE_HALT || prv_table_is_logged(t))))
             continue;
-        size_t words = (size_t)r->machine->chips[t].main_count << table->log_rows;
+        size_t words = (size_t)machine->chips[t].main_count << table->log_rows;
         table->columns = td_arena_get(arena, words * sizeof *table->columns, 64);
         if (table->columns == NULL)
             return false;
+    }
+    return true;
+}
+
+static void fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *r,
+                        const struct prv_records *records, struct td_pool *pool)
+{
+    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+        struct prv_table *table = &out->main[t];
+        if (table->columns == NULL)
+            continue;
         td_pool_run(pool, clear_column, table, r->machine->chips[t].main_count);
         if (out->rows[t] > 0)
             fill_table(table, r, prv_table_kind(t), &records[t], pool);
     }
-    return true;
 }
 
 enum td_error prv_segment_trace(struct prv_riscv_trace *out, struct prv_riscv_log *log,
@@ -223,30 +238,31 @@ enum td_error prv_segment_trace(struct prv_riscv_trace *out, struct prv_riscv_lo
                                 struct td_pool *pool, struct td_arena *arena)
 {
     struct prv_recorder r = {.machine = machine, .text = out->text};
-    struct prv_riscv_log own = {.memory = {0}};
+    struct prv_records records[PRV_TABLE_COUNT] = {{0}};
     struct prv_opening tree;
 
     *out = (struct prv_riscv_trace){.text = ""};
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
         out->main[t].log_rows = segment->log_rows[t];
-    if (prv_record(&r, program, segment, log != NULL) == TD_OK &&
-        open_tree(&tree, &r, segment) == TD_OK) {
-        set_publics(out, &r, &tree, segment->pc_in);
-        memcpy(out->rows, r.rows, sizeof out->rows);
-        prv_rows_spread(out->rows, segment->log_rows);
-        spread_records(own.tables, &r, &tree, out->rows);
-        if (!fill_tables(out, &r, own.tables, log != NULL, pool, arena) ||
-            (log == NULL && !prv_lookups_count(out, machine, fixed, pool, arena)))
-            prv_record_fail(&r, TD_E_NOMEM, "too little memory for the segment's tables");
+    if (prv_record_check(&r, program, segment) != TD_OK)
+        return r.error;
+    /* The log lies behind the columns, so that a proof on the CPU can use its pages again. */
+    if (!place_columns(out, machine, log != NULL, arena))
+        return lack_memory(&r);
+    const struct td_arena_mark columns = td_arena_mark(arena);
+    if (prv_record(&r, program, segment, arena) != TD_OK ||
+        open_tree(&tree, &r, segment, arena) != TD_OK)
+        return r.error;
+    set_publics(out, &r, &tree, segment->pc_in);
+    memcpy(out->rows, r.rows, sizeof out->rows);
+    prv_rows_spread(out->rows, segment->log_rows);
+    spread_records(records, &r, &tree, out->rows);
+    fill_tables(out, &r, records, pool);
+    if (log == NULL) {
+        td_arena_rewind(arena, columns);
+        return prv_lookups_count(out, machine, fixed, pool, arena) ? TD_OK : lack_memory(&r);
     }
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
-        if (!prv_table_is_logged(t))
-            own.tables[t] = (struct prv_records){0};
-    }
-    own.memory = r.log;
-    if (log != NULL)
-        *log = own;
-    else
-        td_mem_arena_free(&own.memory);
-    return r.error;
+    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
+        log->tables[t] = prv_table_is_logged(t) ? records[t] : (struct prv_records){0};
+    return TD_OK;
 }

@@ -69,7 +69,8 @@ static uint64_t recorder_bytes(const struct prv_machine *machine, const uint8_t 
     return bytes;
 }
 
-/* The log is gone before the proof begins, but the arena keeps its pages from the proof before. */
+/* The log is counted beside the proof, although they share pages: segments are cut by this figure.
+ */
 uint64_t prv_catalogue_bytes(const struct prv_machine *machine,
                              const uint8_t log_rows[PRV_TABLE_COUNT])
 {

@@ -73,7 +73,6 @@ static enum td_error trace_segment(void *self, struct node_trace *out, const str
     struct tracing *t = self;
     struct prv_riscv_log *log = for_gpu ? &t->log : NULL;
 
-    td_mem_arena_free(&t->log.memory);
     enum td_error err = prv_segment_trace(&t->trace, log, &t->p->riscv, &t->p->program, t->p->fixed,
                                           &t->segment, job->pool, job->arena);
     if (err != TD_OK) {
@@ -126,7 +125,6 @@ enum td_error node_prover_prove_segment(struct node_proof *out, const struct nod
         snprintf(text, NODE_PROVER_TEXT_BYTES, "the segment cannot be read: %s",
                  err == TD_E_MALFORMED ? why : td_error_text(err));
     }
-    td_mem_arena_free(&t.log.memory);
     td_mem_arena_free(&arena);
     return err;
 }

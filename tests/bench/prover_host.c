@@ -52,7 +52,6 @@ static uint64_t record(void *ctx, uint64_t rounds)
         struct prv_riscv_log log;
         MUST(prv_segment_trace(&trace, &log, &p->riscv, &p->program, p->fixed, &s->segment, NULL,
                                &s->arena));
-        td_mem_arena_free(&log.memory);
         td_arena_rewind(&s->arena, mark);
     }
     return bench_now_ns(BENCH_CPU) - begun_ns;

@@ -41,6 +41,8 @@ void one_call_record(struct one_call *c, const struct call_chip *chip, void *tra
     cr_assert_gt(rows, 0, "%s", rv32_stop_text(c->box.m.stop));
     cr_assert(chip->record(trace, &c->box.m, ONE_CALL_TS, rows, &touches));
     cr_assert(rv32_call_run(&c->box.m, NULL, &rows), "%s", rv32_stop_text(c->box.m.stop));
+    if (chip->finish != NULL)
+        chip->finish(trace, &c->box.m);
     if (result != NULL)
         memcpy(result, one_call_word(c, c->box.m.x[A0]), 4 * result_words);
     box_close(&c->box);

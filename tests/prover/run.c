@@ -60,6 +60,12 @@ enum td_error run_trace(struct run *r, struct prv_riscv_trace *out, struct prv_r
                              &r->arena);
 }
 
+void run_soil(const struct td_arena *arena, size_t bytes)
+{
+    TD_ASSERT(bytes <= td_arena_left(arena));
+    memset(arena->base + arena->used, 0xA5, bytes);
+}
+
 enum td_error run_next(struct run *r)
 {
     const char *why;

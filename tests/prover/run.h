@@ -40,6 +40,9 @@ TD_MUST_CHECK enum td_error run_next(struct run *r);
 TD_MUST_CHECK enum td_error run_trace(struct run *r, struct prv_riscv_trace *out,
                                       struct prv_riscv_log *log);
 
+/* Fill the arena's next bytes with garbage, as an earlier proof leaves them. */
+void run_soil(const struct td_arena *arena, size_t bytes);
+
 /* A whole file; aborts when it cannot be read.  The caller frees its bytes. */
 struct td_bytes run_read(const char *path);
 

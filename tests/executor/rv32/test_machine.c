@@ -526,6 +526,32 @@ static void record(void *self, const struct rv32_row *row)
     r->rows[r->count++] = *row;
 }
 
+/* The loop runs another form of these: targets, auipc's sum and the destination x0. */
+Test(rv32_machine, a_watcher_sees_instructions_as_they_decode)
+{
+    const uint32_t words[] = {0x00001297 /* auipc t0, 1 */,
+                              0x00001037 /* lui x0, 1 */,
+                              enc_b(1, 0, 0, -4),
+                              enc_b(1, 0, 0, 2048),
+                              enc_b(7, 0, 0, 4),
+                              0x0040006F /* j 4 */,
+                              enc_s(2, RB, 0, 8),
+                              ENC_EBREAK};
+    struct box b;
+    struct recording r = {.count = 0};
+    box_open(&b, words, 8);
+    b.m.x[RB] = RV32_RAM_BASE;
+    cr_expect_eq(rv32_run_watched(&b.m, 1000, &(struct rv32_watch){.self = &r, .row = record}),
+                 RV32_STOP_BREAK);
+    cr_assert_eq(r.count, 7);
+    for (size_t i = 0; i < r.count; i++) {
+        struct rv32_insn expected;
+        rv32_decode(&expected, words[i]);
+        cr_expect_arr_eq(&r.rows[i].insn, &expected, sizeof expected, "%zu", i);
+    }
+    box_close(&b);
+}
+
 Test(rv32_machine, a_watcher_sees_every_operand_and_the_same_run)
 {
     const uint32_t words[] = {ENC_ADDI(RD, RA, -1), enc_s(0, RB, RA, 5), ENC_LOAD(5, RA, RB, 4),

@@ -305,7 +305,6 @@ Test(gpu_faults, a_wrong_proof_names_the_kernel_that_expands_the_log)
     cr_assert_eq(gpu_open(&g, standin_open, 0, 64 * MIB), TD_OK);
     cr_expect_eq(prove(), TD_E_IO);
     cr_expect_str_eq(outcome.text, "its proof is wrong (kernel td_expand differs from the CPU)");
-    td_mem_arena_free(&log.memory);
     run_free(&run);
 }
 

@@ -211,7 +211,6 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
         free(got);
     }
     gpu_close(&g);
-    td_mem_arena_free(&log.memory);
     run_free(&run);
 }
 
@@ -241,7 +240,6 @@ Test(gpu_check, each_kernel_of_a_proof_is_compared)
         cr_expect_gt(v.kernels[k].launches, 0, "%s", symbol);
     }
     gpu_close(&g);
-    td_mem_arena_free(&log.memory);
     run_free(&run);
 }
 
@@ -268,7 +266,6 @@ Test(gpu_proofs, a_run_from_its_log)
     t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows};
     emulator.eager_transfers = true;
     expect_same_in(&t, ample_plan(&t).bytes);
-    td_mem_arena_free(&log.memory);
     twins_free(&t);
     run_free(&run);
 }
@@ -385,6 +382,5 @@ Test(gpu_plan, free_heights_fit_every_limit_that_admits_them)
         }
     }
     cr_expect_gt(admitted, 1000);
-    td_mem_arena_free(&log.memory);
     run_free(&run);
 }

@@ -162,6 +162,49 @@ Test(prover_segments, a_text_beyond_the_program_table_is_refused)
     cr_expect_not_null(strstr(prv_riscv_refusal(&p), "entry point"));
 }
 
+/* ---- memory */
+
+Test(prover_segments, garbage_in_the_arena_changes_no_cell)
+{
+    struct prv_riscv_trace trace;
+    struct run run;
+
+    open_victim(&run, 3000, 0);
+    const size_t before = run.arena.used;
+    cr_assert_eq(run_next(&run), TD_OK);
+    run_soil(&run.arena, run.arena.peak - before);
+    cr_assert_eq(run_trace(&run, &trace, NULL), TD_OK, "%s", trace.text);
+    cr_expect_arr_eq(trace.publics, run.trace.publics, sizeof trace.publics);
+    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t = prv_next_kind(t)) {
+        const struct air_chip *chip = &run_machine()->chips[t];
+        cr_assert(t < PRV_TABLE_HALT || trace.rows[t] > 0, "%s", chip->name);
+        cr_expect(memcmp(trace.main[t].columns, run.trace.main[t].columns,
+                         sizeof(uint32_t) * chip->main_count << trace.main[t].log_rows) == 0,
+                  "%s", chip->name);
+    }
+    run_free(&run);
+}
+
+/* Down from what it takes: the tree's rows, the log, and then the columns find no room. */
+Test(prover_segments, an_arena_of_any_size_gives_a_trace_or_an_error)
+{
+    struct prv_riscv_trace trace;
+    struct prv_riscv_log log;
+    struct run run;
+
+    open_victim(&run, 0, 0);
+    cr_assert_eq(run_next(&run), TD_OK);
+    const struct td_arena whole = run.arena;
+    cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
+    const size_t needed = run.arena.used - whole.used;
+    for (size_t lack = 1; lack < needed; lack += lack / 2 + 1) {
+        td_arena_init(&run.arena, whole.base + whole.used, needed - lack);
+        cr_assert_eq(run_trace(&run, &trace, &log), TD_E_NOMEM, "%zu", lack);
+    }
+    run.arena = whole;
+    run_free(&run);
+}
+
 /* ---- damage */
 
 struct damaged {
