@@ -70,6 +70,23 @@ void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes)
     gpu_submit(g, (struct gpu_command){.verb = GPU_WAIT, .event = g->turn ^ 1});
 }
 
+void gpu_upload_table(struct gpu *g, uint64_t to, const void *from, size_t bytes)
+{
+    /* That of the buffer which was filled last: the next one need not wait for this upload. */
+    const uint32_t event = g->turn ^ 1;
+    if (bytes == 0 || !gpu_region_holds(g, from, bytes)) {
+        gpu_upload(g, to, from, bytes);
+        return;
+    }
+    gpu_submit(g, (struct gpu_command){.verb = GPU_UPLOAD,
+                                       .stream = GPU_TRANSFER,
+                                       .to = to,
+                                       .host = (void *)from,
+                                       .bytes = bytes});
+    gpu_submit(g, (struct gpu_command){.verb = GPU_RECORD, .stream = GPU_TRANSFER, .event = event});
+    gpu_submit(g, (struct gpu_command){.verb = GPU_WAIT, .event = event});
+}
+
 bool gpu_finish(struct gpu *g)
 {
     gpu_submit(g, (struct gpu_command){.verb = GPU_RECORD, .event = DOWNLOADS});

@@ -32,10 +32,19 @@ void gpu_submit(struct gpu *g, struct gpu_command command);
  * kernels wait for it, but it does not wait for earlier ones: none that is unfinished may use `to`.
  */
 void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes);
+/* The same for bytes that stay as they are until gpu_finish: in a region, without those buffers. */
+void gpu_upload_table(struct gpu *g, uint64_t to, const void *from, size_t bytes);
 /* These two wait for everything before. */
 TD_MUST_CHECK bool gpu_download(struct gpu *g, void *to, uint64_t from, size_t bytes);
 TD_MUST_CHECK bool gpu_finish(struct gpu *g);
 void gpu_fill(struct gpu *g, uint64_t to, uint32_t word, uint64_t bytes);
+
+/* Make these bytes a region, unless the port has none or refuses; one with this base grows. */
+void gpu_region_add(struct gpu *g, const void *base, size_t bytes);
+/* Does one region hold all these bytes? */
+bool gpu_region_holds(const struct gpu *g, const void *from, size_t bytes);
+/* Give up the regions that begin at an address from `first` to end - 1. */
+void gpu_regions_drop(struct gpu *g, uintptr_t first, uintptr_t end);
 
 /* A launch: `threads` in a row, rounded up to blocks, or so many `blocks`; that `y` times (0:
  * once). */

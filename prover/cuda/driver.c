@@ -119,19 +119,42 @@ static bool submit(void *self, const struct gpu_command *c, char text[GPU_TEXT_B
     return false;
 }
 
-/* Errors are not looked at: after a fault every call repeats it. */
-static bool release(void *self)
+static bool register_host(void *self, const void *host, size_t bytes, char text[GPU_TEXT_BYTES])
 {
-    struct driver *d = self;
+    const struct driver *d = self;
+    return CU(CtxSetCurrent, d->context) && CU(MemHostRegister, (void *)host, bytes, 0);
+}
+
+/* ---- giving back; errors are not looked at, since after a fault every call repeats it */
+
+/* False: the device hangs, and giving anything back would wait for it. */
+static bool drain(struct driver *d)
+{
     if (d->context != NULL)
         d->CtxSetCurrent(d->context);
     for (uint32_t i = 0; i < GPU_STREAMS && d->streams[i] != NULL; i++) {
-        if (await(d, NULL, d->streams[i], CLOSING_MS) == GPU_CU_NOT_READY) {
-            free(d); /* giving anything back would wait for the device */
+        if (await(d, NULL, d->streams[i], CLOSING_MS) == GPU_CU_NOT_READY)
             return false;
-        }
-        d->StreamDestroy(d->streams[i]);
     }
+    return true;
+}
+
+static void unregister_host(void *self, const void *host)
+{
+    struct driver *d = self;
+    if (drain(d))
+        d->MemHostUnregister((void *)host);
+}
+
+static bool release(void *self)
+{
+    struct driver *d = self;
+    if (!drain(d)) {
+        free(d);
+        return false;
+    }
+    for (uint32_t i = 0; i < GPU_STREAMS && d->streams[i] != NULL; i++)
+        d->StreamDestroy(d->streams[i]);
     for (uint32_t i = 0; i < GPU_EVENTS && d->events[i] != NULL; i++)
         d->EventDestroy(d->events[i]);
     if (d->pinned != NULL)
@@ -258,7 +281,10 @@ static bool allocate(struct driver *d, struct gpu_port *port, uint64_t bytes_max
 enum td_error gpu_driver_open_with(struct gpu_port *out, const char *library, const void *fatbin,
                                    uint32_t ordinal, uint64_t bytes_max, char text[GPU_TEXT_BYTES])
 {
-    *out = (struct gpu_port){.submit = submit, .close = release};
+    *out = (struct gpu_port){.submit = submit,
+                             .close = release,
+                             .register_host = register_host,
+                             .unregister_host = unregister_host};
     if (fatbin == NULL) {
         snprintf(text, GPU_TEXT_BYTES, "this program was built without CUDA");
         return TD_E_UNSUPPORTED;

@@ -40,6 +40,8 @@ struct CUstream_st;
     X(MemFree, _v2, (unsigned long long))                                                          \
     X(MemAllocHost, _v2, (void **, size_t))                                                        \
     X(MemFreeHost, , (void *))                                                                     \
+    X(MemHostRegister, _v2, (void *, size_t, unsigned))                                            \
+    X(MemHostUnregister, , (void *))                                                               \
     X(StreamCreate, , (struct CUstream_st **, unsigned))                                           \
     X(StreamQuery, , (struct CUstream_st *))                                                       \
     X(StreamDestroy, _v2, (struct CUstream_st *))                                                  \

@@ -44,6 +44,7 @@ enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal, uint6
 
 void gpu_close(struct gpu *g)
 {
+    gpu_regions_drop(g, 0, UINTPTR_MAX);
     if (g->port.self != NULL && !g->port.close(g->port.self))
         g->lost = true;
     td_pool_free(g->copiers);
@@ -101,6 +102,22 @@ static bool fits(struct gpu_proof *w, const struct prv_key *key, const struct pr
     return false;
 }
 
+static void add_regions(const struct gpu_proof *w, const struct prv_program *program,
+                        const struct td_arena *arena)
+{
+    const uint32_t *first = NULL, *end = NULL;
+    for (const struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++) {
+        if (chip->air->fixed_count == 0)
+            continue;
+        const uint32_t *from = program->values[chip->index];
+        const uint32_t *to = from + ((size_t)chip->air->fixed_count << chip->log_rows);
+        first = first == NULL || from < first ? from : first;
+        end = end == NULL || to > end ? to : end;
+    }
+    gpu_region_add(w->g, arena->base, arena->used);
+    gpu_region_add(w->g, first, (uintptr_t)end - (uintptr_t)first);
+}
+
 enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof, const struct prv_program *program,
                           const struct gpu_trace *trace, const struct prv_job *job)
 {
@@ -122,9 +139,12 @@ enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof, const struct pr
     if (!fits(&w, &program->key, &shape))
         return TD_E_LIMIT;
     list_chips(&w, program->key.machine);
+    if (trace->in_place)
+        add_regions(&w, program, job->arena);
     g->peak_bytes = w.plan.bytes;
     enum td_error err = prv_prove_by(&STAGES, &w, proof, program, trace->main, trace->publics, job);
-    /* What a cancelled proof has left running must not meet the next one's uploads. */
+    /* What a cancelled proof has left running must meet neither the next one's uploads, nor the
+     * next trace in this memory. */
     return gpu_finish(g) ? err : TD_E_IO;
 }
 
@@ -209,8 +229,13 @@ static enum td_error take_turn(struct turn t, struct td_bytes *proof,
     if (gpu_is_usable(g) && g->port.self == NULL)
         open_again(g);
     if (gpu_is_usable(g)) {
+        const bool has_refused = g->why_copied[0] != '\0';
         g->traffic_bytes = 0;
         err = gpu_attempt(g, proof, program, trace, &job);
+        if (err == TD_E_IO && !has_refused) /* a device that has failed refuses everything */
+            g->why_copied[0] = '\0';
+        else if (!has_refused)
+            memcpy(t.outcome->why_copied, g->why_copied, sizeof g->why_copied);
         book_traffic(&t);
         t.outcome->peak_bytes = g->peak_bytes;
         if (err == TD_E_IO)

@@ -9,8 +9,10 @@
  * 2. After GPU_STRIKES_MAX proofs in a row that failed twice, the device is left alone.  The first
  *    such proof only makes it change to the plain kernels, if it has them.
  * 3. Any number of threads may be in gpu_prove.  They take turns on the device and its one arena;
- *    each verifies while the next has its turn.  All else is for one thread.
+ *    each verifies while the next has its turn.  All else but gpu_forget is for one thread.
  * 4. Who waits for a turn reports progress, and can be cancelled, as long as the device makes some.
+ * 5. When gpu_prove returns, every upload has ended, unless the device is lost: then the trace's
+ *    memory may be unmapped, but must not be written.
  */
 #pragma once
 
@@ -22,6 +24,16 @@
 
 #define GPU_STRIKES_MAX 3u
 #define GPU_PATIENCE_MS 60000u /* for one answer; the longest stage should take under a second */
+
+/* One for each of 32 threads and for each program's fixed columns; what finds no place is copied.
+ */
+#define GPU_REGIONS_MAX 96u
+
+/* Host memory that the driver was asked to register. */
+struct gpu_region {
+    const uint8_t *base;
+    size_t bytes; /* 0: it refused, and is not asked again */
+};
 
 struct gpu_counts {
     uint64_t proofs;    /* made and verified */
@@ -49,6 +61,9 @@ struct gpu {
     struct td_pool
         *copiers;  /* while open, or NULL; a job's pool may be busy with a proof on the CPU */
     uint32_t turn; /* the buffer of the next upload */
+    struct gpu_region regions[GPU_REGIONS_MAX]; /* while open */
+    uint32_t region_count;
+    char why_copied[GPU_TEXT_BYTES]; /* empty until the driver refuses to register a region */
     union gpu_round_constants constants[2]; /* Poseidon2's, keccak's */
     struct gpu_frobenius frobenius;
 };
@@ -60,13 +75,17 @@ struct gpu_trace {
     /* Both NULL, or what prv_riscv_record gave beside these. */
     const struct prv_riscv_log *log;
     const uint32_t *rows;
+    /* Register two regions, so that the device reads them without a copy: what job->arena holds,
+     * and the program's fixed columns.  Each lies in one mapping, which needs gpu_forget. */
+    bool in_place;
 };
 
 /* What became of one proof. */
 struct gpu_outcome {
     struct gpu_counts counts;
-    char text[GPU_TEXT_BYTES]; /* why, where there are failures or fallbacks */
-    bool turned_plain;         /* later proofs use the plain kernels */
+    char text[GPU_TEXT_BYTES];       /* why, where there are failures or fallbacks */
+    bool turned_plain;               /* later proofs use the plain kernels */
+    char why_copied[GPU_TEXT_BYTES]; /* empty, but for the device's first refused region */
     /* Of the last attempt. */
     uint64_t verify_ns, peak_bytes, traffic_bytes[PRV_STAGE_COUNT];
 };
@@ -94,6 +113,10 @@ TD_MUST_CHECK enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof,
                                       struct gpu_outcome *outcome,
                                       const struct prv_program *program,
                                       const struct gpu_trace *trace, const struct prv_job *job);
+
+/* Unregister whatever lies in this mapping, before it is unmapped.  From any thread; it waits for
+ * the proof that has the device. */
+void gpu_forget(struct gpu *g, const struct td_arena *mapping);
 
 /* One attempt, neither verified nor counted.  Errors of prv_prove; TD_E_LIMIT when the device is
  * too small, TD_E_IO when it fails. */

@@ -3,7 +3,8 @@
  *
  * 1. Commands of one stream run in order, at any time before an event behind them is awaited.
  * Between streams there is no order but by events.
- * 2. The host's side of a copy lies in the pinned memory, and is the device's until then.
+ * 2. The host's side of a copy lies in the pinned memory, or for an upload within one registered
+ * region, and is the device's until then.
  * 3. A failure may be reported by any later call.  After it only `close` is of use.
  * 4. One thread at a time, not always the same. */
 #pragma once
@@ -57,6 +58,11 @@ struct gpu_port {
         used_bytes; /* of the device once it is open: with the driver's own, and other processes' */
     uint8_t *pinned; /* [GPU_EVENTS][GPU_BUFFER_BYTES] */
     char name[128];  /* for people */
+    /* Let uploads read a region of the caller's memory, which overlaps no other.  A refusal, with
+     * `text`, is no failure of the device.  NULL: this port registers nothing. */
+    bool (*register_host)(void *self, const void *host, size_t bytes, char text[GPU_TEXT_BYTES]);
+    /* Wait for all uploads, and undo that.  Due before `close`, after a failure too. */
+    void (*unregister_host)(void *self, const void *host);
 };
 
 /* Open a device with an arena of bytes_max, or of what is free.  After a failure nothing is held,

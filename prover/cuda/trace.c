@@ -46,7 +46,7 @@ void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trac
     gpu_fill(g, to.at, 0, gpu_bytes(to.width, to.log_rows));
     if (records->count == 0)
         return;
-    gpu_upload(g, room, records->at, bytes);
+    gpu_upload_table(g, room, records->at, bytes);
     if (prv_table_has_steps(table)) {
         struct gpu_expand a = {to.at, room, prv_table_original(table) - PRV_TABLE_ALU,
                                records->count, to.log_rows};
@@ -67,7 +67,7 @@ static void load_main(const struct prv_prover *p, const struct gpu_chip *chip, u
     struct gpu_matrix m = gpu_columns(w, chip, PRV_MAIN);
 
     if (columns != NULL || w->trace->log == NULL)
-        gpu_upload(w->g, m.at, columns, gpu_bytes(m.width, m.log_rows));
+        gpu_upload_table(w->g, m.at, columns, gpu_bytes(m.width, m.log_rows));
     else
         gpu_expand_table(w->g, m, w->trace, chip->index, room);
 }
@@ -99,8 +99,8 @@ bool gpu_load_trace(const struct prv_prover *p)
         struct gpu_matrix fixed = gpu_columns(w, chip, PRV_FIXED);
         if (!gpu_program_load(p, chip))
             return false;
-        gpu_upload(w->g, fixed.at, p->program->values[chip->index],
-                   gpu_bytes(fixed.width, fixed.log_rows));
+        gpu_upload_table(w->g, fixed.at, p->program->values[chip->index],
+                         gpu_bytes(fixed.width, fixed.log_rows));
         load_main(p, chip, room);
         room += gpu_log_bytes(w->trace, chip->index);
         if (w->trace->log != NULL && w->trace->rows[chip->index] > 0)

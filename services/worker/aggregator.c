@@ -8,6 +8,7 @@
 
 #include "base/host/mem.h"
 #include "prover/stark/memory.h"
+#include "services/worker/mappings.h"
 
 enum td_error node_aggregator_init(struct node_aggregator *a, const struct node_prover *prover)
 {
@@ -23,8 +24,8 @@ enum td_error node_aggregator_init(struct node_aggregator *a, const struct node_
 
 void node_aggregator_free(struct node_aggregator *a)
 {
-    for (uint32_t i = 0; i < PRV_CIRCUIT_COUNT; i++)
-        td_mem_arena_free(&a->commitments[i].memory);
+    for (uint32_t i = 0; i < PRV_CIRCUIT_COUNT && a->prover != NULL; i++)
+        node_mapping_free(a->prover->gpu, &a->commitments[i].memory);
     td_mem_arena_free(&a->keep);
 }
 
@@ -47,7 +48,7 @@ static bool evict(struct node_aggregator *a, uint64_t bytes)
             return true;
         if (oldest == NULL)
             return false;
-        td_mem_arena_free(&oldest->memory);
+        node_mapping_free(a->prover->gpu, &oldest->memory);
     }
 }
 
@@ -72,6 +73,16 @@ void node_aggregator_make_room(struct node_aggregator *a, uint64_t bytes)
     pthread_mutex_lock(&a->lock);
     make_room(a, bytes, 0);
     pthread_mutex_unlock(&a->lock);
+}
+
+static void on_cpu_proof(void *a, uint64_t bytes)
+{
+    node_aggregator_make_room(a, bytes);
+}
+
+struct node_room node_aggregator_room(struct node_aggregator *a, uint64_t bytes)
+{
+    return (struct node_room){on_cpu_proof, a, bytes};
 }
 
 /* Pages behind what the arena holds go back to the system. */
@@ -112,8 +123,8 @@ static enum td_error commit(struct node_aggregator *a, uint32_t circuit,
     return TD_E_RANGE;
 }
 
-/* On success the commitment has one more user. */
-static enum td_error acquire(struct node_aggregator *a, uint32_t circuit,
+/* On success the commitment has one more user.  *cpu_bytes: what its proof takes on the CPU. */
+static enum td_error acquire(struct node_aggregator *a, uint64_t *cpu_bytes, uint32_t circuit,
                              char text[NODE_PROVER_TEXT_BYTES])
 {
     const struct prv_key *key = &a->circuits.keys[circuit];
@@ -127,6 +138,7 @@ static enum td_error acquire(struct node_aggregator *a, uint32_t circuit,
     }
     const size_t building = prv_circuit_bytes(&a->circuits, circuit);
     const size_t proving = need.tables + need.fast;
+    *cpu_bytes = proving > building ? proving : building;
     pthread_mutex_lock(&a->lock);
     c->users++;
     c->last_use = ++a->uses;
@@ -134,9 +146,7 @@ static enum td_error acquire(struct node_aggregator *a, uint32_t circuit,
         make_room(a, 0, building + need.program);
         err = commit(a, circuit, text);
     }
-    if (err == TD_OK)
-        make_room(a, proving > building ? proving : building, 0);
-    else
+    if (err != TD_OK)
         c->users--;
     pthread_mutex_unlock(&a->lock);
     return err;
@@ -194,13 +204,15 @@ enum td_error node_aggregator_prove(struct node_proof *out, uint32_t *bad_child,
 {
     struct node_commitment *c = &a->commitments[in->circuit];
     struct tracing t = {.a = a, .in = in};
+    uint64_t cpu_bytes;
     *out = (struct node_proof){0};
-    enum td_error err = acquire(a, in->circuit, text);
+    enum td_error err = acquire(a, &cpu_bytes, in->circuit, text);
     if (err != TD_OK)
         return err;
     const struct node_task task = {.program = &c->program,
                                    .trace = trace,
                                    .self = &t,
+                                   .room = node_aggregator_room(a, cpu_bytes),
                                    .cpu_only = in->circuit == PRV_CIRCUIT_OUTER,
                                    .beside_bytes = a->prover->keep.peak + c->memory.used};
     err = node_prover_prove_task(out, a->prover, &task, watch, text);

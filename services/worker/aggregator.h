@@ -2,8 +2,8 @@
  * and GPU.
  *
  * 1. A circuit's fixed columns are committed on first use and compared with the checked-in root.
- * 2. Commitments are kept while they fit into the prover's memory_bytes beside the proof at hand;
- *    the one that was unused for longest goes first.
+ * 2. Commitments are kept while they fit into the prover's memory_bytes beside a proof on the CPU,
+ *    if there is one; the one that was unused for longest goes first.
  * 3. Threads may share one struct.  It must not be moved: keys point into it. */
 #pragma once
 
@@ -38,6 +38,8 @@ void node_aggregator_free(struct node_aggregator *a);
 
 /* Drop commitments until a proof that takes `bytes` of the prover's arena fits beside the rest. */
 void node_aggregator_make_room(struct node_aggregator *a, uint64_t bytes);
+/* For a task: the same, once it is known that the CPU makes the proof. */
+struct node_room node_aggregator_room(struct node_aggregator *a, uint64_t bytes);
 
 /* What one circuit verifies; all is borrowed and none of it trusted. */
 struct node_circuit_input {

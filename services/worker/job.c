@@ -129,8 +129,9 @@ static enum td_error prove_segment(struct node_proof *out, struct node_aggregato
     struct node_proof own;
     uint32_t bad_child;
     /* That figure has the guest's key in it, which is there already. */
-    node_aggregator_make_room(a, bytes > prover->keep.peak ? bytes - prover->keep.peak : 0);
-    enum td_error err = node_prover_prove_segment(&own, prover, segment, &watch->step, text);
+    const struct node_room room =
+        node_aggregator_room(a, bytes > prover->keep.peak ? bytes - prover->keep.peak : 0);
+    enum td_error err = node_prover_prove_segment(&own, prover, segment, &room, &watch->step, text);
     const struct node_circuit_input in = {.circuit = job->shape,
                                           .leaf = {prover->image_root, job->chain, job->before,
                                                    job->after, job->first == 1, own.publics},

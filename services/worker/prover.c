@@ -10,6 +10,7 @@
 #include "base/host/mem.h"
 #include "prover/air/build.h"
 #include "prover/segment/run_tree.h"
+#include "services/worker/mappings.h"
 
 /* Fixed columns, their extension and tree: address space, backed as it is used. */
 #define KEEP_BYTES ((size_t)1 << 30)
@@ -77,7 +78,8 @@ enum td_error node_prover_init(struct node_prover *p, struct td_bytes elf,
 void node_prover_free(struct node_prover *p)
 {
     td_pool_free(p->pool);
-    td_mem_arena_free(&p->keep);
+    node_mappings_rest();
+    node_mapping_free(p->gpu, &p->keep);
     p->pool = NULL;
 }
 
@@ -158,12 +160,17 @@ static enum td_error prove_on_gpu(struct run *r, const struct node_prover *p,
                                   const struct prv_job *job, struct td_bytes *proof)
 {
     const struct gpu_trace tables = {trace->main, trace->publics, trace->log,
-                                     trace->log != NULL ? trace->rows : NULL};
+                                     trace->log != NULL ? trace->rows : NULL, .in_place = true};
     struct gpu_outcome *o = &r->out->gpu;
     enum td_error err = gpu_prove(r->gpu, proof, o, program, &tables, job);
+    char text[sizeof o->text + 96u];
+    if (p->gpu_log != NULL && o->why_copied[0] != '\0') {
+        snprintf(text, sizeof text, "GPU %" PRIu32 ": %s; uploads need a copy, which is slower",
+                 r->gpu->ordinal, o->why_copied);
+        p->gpu_log(p->gpu_log_ctx, text);
+    }
     if (p->gpu_log != NULL && err != TD_E_CANCELLED &&
         o->counts.failures + o->counts.fallbacks > 0) {
-        char text[sizeof o->text + 96u];
         snprintf(text, sizeof text, "GPU %" PRIu32 ": %s; %s", r->gpu->ordinal, o->text,
                  err == TD_OK      ? "the second attempt succeeded"
                  : o->turned_plain ? "the CPU makes this proof, and the plain kernels the next"
@@ -248,7 +255,7 @@ static enum td_error prove_in(struct run *r, const struct node_prover *p,
         return TD_E_NOMEM;
     size_t bytes = p->memory_bytes - task->beside_bytes;
     if (mapping->cap < bytes || mapping->peak > bytes) {
-        td_mem_arena_free(mapping);
+        node_mapping_free(r->gpu, mapping);
         if (td_mem_arena_new(mapping, p->memory_bytes) != TD_OK) {
             snprintf(text, NODE_PROVER_TEXT_BYTES,
                      "the system gives no %" PRIu64 " MiB of address space", p->memory_bytes >> 20);
@@ -266,6 +273,8 @@ static enum td_error prove_on_cpu(struct run *r, const struct node_prover *p,
                                   const struct node_task *task, char text[NODE_PROVER_TEXT_BYTES])
 {
     r->gpu = NULL;
+    if (task->room.make != NULL)
+        task->room.make(task->room.self, task->room.bytes);
     if (!wait_for_cpu(r))
         return TD_E_CANCELLED;
     enum td_error err = prove_in(r, p, task, &cpu_arena, text);
@@ -287,9 +296,13 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
     *out = (struct node_proof){0};
     r.since_ns = td_clock_mono_ns(&r.clock);
     if (r.gpu != NULL) {
-        struct td_arena mapping = {0};
+        struct td_arena mapping = node_mapping_take(r.gpu);
         err = prove_in(&r, p, task, &mapping, text);
-        td_mem_arena_free(&mapping);
+        /* The CPU needs that memory, and a device that hangs may still read it. */
+        if (out->gpu.counts.fallbacks > 0 || !gpu_is_usable(r.gpu))
+            node_mapping_free(r.gpu, &mapping);
+        else
+            node_mapping_keep(r.gpu, &mapping);
     }
     if (r.gpu == NULL || out->gpu.counts.fallbacks > 0)
         err = prove_on_cpu(&r, p, task, text);
@@ -300,6 +313,7 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
 
 void node_prover_rest(void)
 {
+    node_mappings_rest();
     if (pthread_mutex_trylock(&cpu_lock) != 0)
         return;
     td_mem_arena_free(&cpu_arena);

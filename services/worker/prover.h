@@ -11,7 +11,8 @@
  * 3. Threads may prove at once, with one struct or several.  On a GPU they overlap; on the CPU,
  *    where one proof takes all cores and its whole memory, a process makes one at a time, all in
  *    one arena, whose pages stay from proof to proof.
- * 4. With a GPU, that is tried first; what it does not prove the CPU does, from the start. */
+ * 4. With a GPU, that is tried first; what it does not prove the CPU does, from the start.  Each
+ *    thread's trace for it lies in a further mapping (mappings.h). */
 #pragma once
 
 #include <stdio.h>
@@ -51,7 +52,7 @@ struct node_prover {
     struct td_arena keep;           /* mapped: all of the above */
     struct td_pool *pool;
     uint64_t memory_bytes;
-    /* NULL after init; borrowed. */
+    /* NULL after init; borrowed until node_prover_free. */
     struct gpu *gpu;
     /* Gets a line, without its end, for each proof that the GPU had trouble with. */
     void (*gpu_log)(void *ctx, const char *text);
@@ -105,6 +106,13 @@ struct node_trace {
     const struct prv_riscv_log *log; /* of a segment on a GPU; otherwise NULL */
 };
 
+/* Asked for `bytes` of the CPU's arena just before a proof there, and not for one on a GPU. */
+struct node_room {
+    void (*make)(void *self, uint64_t bytes); /* NULL: nobody has memory to give up */
+    void *self;
+    uint64_t bytes;
+};
+
 struct node_task {
     /* Read after `trace`, which may commit to it.  NULL: `trace` is all the work. */
     const struct prv_program *program;
@@ -114,6 +122,7 @@ struct node_task {
                            bool for_gpu, char text[NODE_PROVER_TEXT_BYTES]);
     void *self;
     uint64_t beside_bytes; /* of memory_bytes, what the caller holds outside the arena */
+    struct node_room room;
     bool cpu_only;
 };
 
@@ -126,8 +135,8 @@ TD_MUST_CHECK enum td_error node_prover_prove_task(struct node_proof *out,
                                                    const struct node_prover_watch *watch,
                                                    char text[NODE_PROVER_TEXT_BYTES]);
 
-/* Give the CPU's arena back to the system, unless a proof is using it: for who will be idle, or is
- * about to fill other memory. */
+/* Give the CPU's arena and the mappings for a GPU back to the system, but those that a proof is
+ * using: for who will be idle, or is about to fill other memory. */
 void node_prover_rest(void);
 
 /* prv_verify with memory of its own. */
@@ -147,12 +156,11 @@ TD_MUST_CHECK enum td_error node_prover_plan_next(struct prv_planner *planner,
 
 /* Prove prv_planned.bytes, which may come from anywhere: TD_E_MALFORMED when they are no segment of
  * this program, otherwise as node_prover_prove_task.  A shape beyond memory_bytes is tried all the
- * same, at the prover's lower speed. */
-TD_MUST_CHECK enum td_error node_prover_prove_segment(struct node_proof *out,
-                                                      const struct node_prover *p,
-                                                      struct td_bytes segment,
-                                                      const struct node_prover_watch *watch,
-                                                      char text[NODE_PROVER_TEXT_BYTES]);
+ * same, at the prover's lower speed.  room may be NULL. */
+TD_MUST_CHECK enum td_error
+node_prover_prove_segment(struct node_proof *out, const struct node_prover *p,
+                          struct td_bytes segment, const struct node_room *room,
+                          const struct node_prover_watch *watch, char text[NODE_PROVER_TEXT_BYTES]);
 
 /* ---- whole runs: the file of prover/segment/chain.h */
 

@@ -97,7 +97,7 @@ static uint64_t beside_bytes(const struct prv_machine *machine, const uint8_t *l
 }
 
 enum td_error node_prover_prove_segment(struct node_proof *out, const struct node_prover *p,
-                                        struct td_bytes segment,
+                                        struct td_bytes segment, const struct node_room *room,
                                         const struct node_prover_watch *watch,
                                         char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -117,6 +117,7 @@ enum td_error node_prover_prove_segment(struct node_proof *out, const struct nod
     }
     if (err == TD_OK) {
         task.beside_bytes = beside_bytes(&p->riscv.machine, t.segment.log_rows);
+        task.room = room != NULL ? *room : (struct node_room){0};
         err = node_prover_prove_task(out, p, &task, watch, text);
         out->segments = 1;
         out->cycles = t.segment.clocks;
@@ -191,7 +192,7 @@ static enum td_error prove_planned(struct node_proof *sum, const struct node_pro
                                    char text[NODE_PROVER_TEXT_BYTES])
 {
     struct node_proof proof;
-    enum td_error err = node_prover_prove_segment(&proof, p, planned->bytes, watch, text);
+    enum td_error err = node_prover_prove_segment(&proof, p, planned->bytes, NULL, watch, text);
     uint32_t len = (uint32_t)proof.len;
 
     if (err == TD_OK && memcmp(proof.publics, planned->publics, sizeof planned->publics) != 0) {

@@ -88,7 +88,7 @@ static void rows_of(const char *title, const char *path, struct td_bytes input, 
     bench_time_row("planning", BENCH_US, &(struct bench_work){plan, &s, 1}, 0);
     bench_time_row("execution log", BENCH_US, &(struct bench_work){record, &s, 1}, 0);
     if (verifies) {
-        MUST(node_prover_prove_segment(&s.proof, &s.prover, planned.bytes, NULL, text));
+        MUST(node_prover_prove_segment(&s.proof, &s.prover, planned.bytes, NULL, NULL, text));
         bench_time_row("verifying its proof", BENCH_US, &(struct bench_work){verify, &s, 1}, 0);
         node_proof_free(&s.proof);
     }

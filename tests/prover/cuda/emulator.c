@@ -9,6 +9,7 @@
 #define QUEUE 1024u
 #define ARGUMENT_BYTES_MAX 4096u
 #define GRID_Y_MAX 65535u
+#define REGIONS_MAX 128u
 
 struct emulator_settings emulator;
 
@@ -28,6 +29,10 @@ struct device {
     struct gpu_port port;
     struct mark events[GPU_EVENTS];
     uint64_t submitted[GPU_STREAMS], done[GPU_STREAMS];
+    struct region {
+        uintptr_t base, end;
+    } regions[REGIONS_MAX];
+    uint32_t region_count;
     struct pending queues[GPU_STREAMS][QUEUE];
 };
 
@@ -46,6 +51,17 @@ static uint32_t *pinned(const struct device *d, const struct gpu_command *c)
 {
     return inside((uintptr_t)c->host, c->bytes, (uintptr_t)d->port.pinned,
                   GPU_EVENTS * GPU_BUFFER_BYTES);
+}
+
+static const void *source(const struct device *d, const struct gpu_command *c)
+{
+    for (const struct region *r = d->regions; r < d->regions + d->region_count; r++) {
+        if ((uintptr_t)c->host >= r->base && (uintptr_t)c->host < r->end) {
+            emulator.in_place_bytes += c->bytes;
+            return inside((uintptr_t)c->host, c->bytes, r->base, r->end - r->base);
+        }
+    }
+    return pinned(d, c);
 }
 
 static void download(uint32_t *to, const uint32_t *from, uint64_t words)
@@ -69,7 +85,7 @@ static void run_to(struct device *d, struct mark mark)
         const struct gpu_command *c = &p->command;
         switch (c->verb) {
         case GPU_UPLOAD:
-            memcpy(on_device(d, c->to, c->bytes), pinned(d, c), c->bytes);
+            memcpy(on_device(d, c->to, c->bytes), source(d, c), c->bytes);
             break;
         case GPU_DOWNLOAD:
             download(pinned(d, c), on_device(d, c->from, c->bytes), c->bytes / 4);
@@ -118,9 +134,34 @@ static bool submit(void *self, const struct gpu_command *c, char text[GPU_TEXT_B
     return true;
 }
 
+static bool register_host(void *self, const void *host, size_t bytes, char text[GPU_TEXT_BYTES])
+{
+    struct device *d = self;
+    const struct region added = {(uintptr_t)host, (uintptr_t)host + bytes};
+    (void)text;
+    TD_ASSERT(bytes > 0 && d->region_count < REGIONS_MAX);
+    for (const struct region *r = d->regions; r < d->regions + d->region_count; r++)
+        TD_ASSERT(added.end <= r->base || r->end <= added.base);
+    d->regions[d->region_count++] = added;
+    emulator.registrations++;
+    return true;
+}
+
+static void unregister_host(void *self, const void *host)
+{
+    struct device *d = self;
+    struct region *r = d->regions;
+    run_to(d, (struct mark){GPU_TRANSFER, d->submitted[GPU_TRANSFER]});
+    while (r < d->regions + d->region_count && r->base != (uintptr_t)host)
+        r++;
+    TD_ASSERT(r < d->regions + d->region_count);
+    *r = d->regions[--d->region_count];
+}
+
 static bool release(void *self)
 {
     struct device *d = self;
+    TD_ASSERT(d->region_count == 0);
     free((void *)(uintptr_t)d->port.arena);
     free(d->port.pinned);
     free(d);
@@ -138,7 +179,8 @@ enum td_error emulator_open(struct gpu_port *out, uint32_t ordinal, uint64_t byt
     TD_ASSERT(d != NULL && buffers != NULL && posix_memalign(&arena, 256, bytes_max) == 0);
     memset(d, 0, offsetof(struct device, queues));
     memset(arena, 0xA5, bytes_max);
-    *out = d->port = (struct gpu_port){d,         submit,    release, (uintptr_t)arena,
-                                       bytes_max, bytes_max, buffers, "emulator"};
+    *out = d->port =
+        (struct gpu_port){d,         submit,  release,    (uintptr_t)arena, bytes_max,
+                          bytes_max, buffers, "emulator", register_host,    unregister_host};
     return TD_OK;
 }

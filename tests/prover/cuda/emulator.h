@@ -6,7 +6,8 @@
  * 2. Blocks of a launch, and threads of a phase, run in an order that changes each time.
  * 3. The arena and each block's shared memory begin with garbage, and are exactly as large as
  * asked, for ASan.
- * 4. Launches beyond CUDA's limits, and copies outside the arena or the pinned memory, abort.
+ * 4. Launches beyond CUDA's limits, and copies outside the arena, the pinned memory and
+ * registered regions, abort.  So do regions that overlap, or that are left at the end.
  *
  * It has no warps, and threads do not interleave within a phase: a missing atomic goes unnoticed.
  * Linked with ptx/ instead of kernels.c, it runs nvcc's output and finds that too (ptx/machine.h).
@@ -20,6 +21,7 @@ struct emulator_settings {
     /* Downloads so far; those numbered from .. end - 1 arrive with every word xor `damage`. */
     uint64_t downloads, damaged_from, damaged_end;
     uint32_t damage;
+    uint64_t registrations, in_place_bytes; /* so far; the bytes of uploads that have run */
 };
 
 extern struct emulator_settings emulator;

@@ -34,9 +34,12 @@ HANDLE(CUfunc_st) functions[GPU_KERNEL_COUNT];
 HANDLE(CUstream_st) streams[GPU_STREAMS];
 HANDLE(CUevent_st) events[GPU_EVENTS];
 
-struct standin standin = {.block_registers = 65536, .major = 9, .free_bytes = (size_t)64 << 30};
+struct standin standin = {.block_registers = 65536,
+                          .major = 9,
+                          .free_bytes = (size_t)64 << 30,
+                          .lockable_bytes = SIZE_MAX};
 static _Thread_local struct CUctx_st *current;
-static bool initialised, spoiled, has_arena, has_pinned;
+static bool initialised, spoiled, has_arena, has_pinned, is_uploading;
 static struct gpu_port port;
 static struct fatbin_needs needs[GPU_KERNEL_COUNT];
 static const void *loaded;
@@ -208,6 +211,26 @@ unsigned cuMemFreeHost(void *at)
     return ended(&has_pinned);
 }
 
+unsigned cuMemHostRegister_v2(void *at, size_t bytes, unsigned flags)
+{
+    char text[GPU_TEXT_BYTES];
+    TD_ASSERT(has_arena && flags == 0);
+    if (fails_in_context())
+        return FAULT;
+    standin.registrations++;
+    if (bytes > standin.lockable_bytes || !port.register_host(port.self, at, bytes, text))
+        return NO_MEMORY;
+    standin.alive++;
+    return 0;
+}
+
+unsigned cuMemHostUnregister(void *at)
+{
+    TD_ASSERT(current == &context && !is_uploading);
+    port.unregister_host(port.self, at);
+    return ended(&(bool){true});
+}
+
 unsigned cuStreamCreate(struct CUstream_st **out, unsigned flags)
 {
     TD_ASSERT(flags == GPU_CU_NON_BLOCKING);
@@ -242,10 +265,11 @@ static unsigned submit(struct CUstream_st *stream, struct CUevent_st *event, str
     return fails_in_context() || !port.submit(port.self, &c, text) ? FAULT : 0;
 }
 
-/* Only asked before the end, where the emulator drops what is left. */
+/* Only asked before something is given back, where the emulator drops or runs what is left. */
 unsigned cuStreamQuery(struct CUstream_st *stream)
 {
     TD_ASSERT(stream->alive);
+    is_uploading = is_uploading && (standin.hangs || stream != &streams[GPU_TRANSFER]);
     return fails_in_context() ? FAULT : standin.hangs ? GPU_CU_NOT_READY : 0;
 }
 
@@ -274,6 +298,7 @@ unsigned cuMemcpyHtoDAsync_v2(unsigned long long to, const void *from, size_t by
                               struct CUstream_st *stream)
 {
     struct gpu_command c = {.verb = GPU_UPLOAD, .to = to, .host = (void *)from, .bytes = bytes};
+    is_uploading = true;
     return submit(stream, events, c);
 }
 

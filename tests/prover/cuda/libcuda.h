@@ -2,7 +2,8 @@
  * handle that is not alive and on a call without a current context.  Tests find `standin` with
  * dlsym; for other processes cuInit reads free_bytes from TD_STANDIN_FREE, and fails while the file
  * TD_STANDIN_GONE exists.  Outside the plain fatbin, the kernel named in TD_STANDIN_FAULT has a
- * sticky fault, and that in TD_STANDIN_IDLE does nothing.  Launches have a real driver's limits. */
+ * sticky fault, and that in TD_STANDIN_IDLE does nothing.  Launches have a real driver's limits.
+ * An upload reads the host's memory only once somebody waits for it. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,6 +21,8 @@ struct standin {
     unsigned block_registers;
     int major;
     size_t free_bytes;
+    size_t lockable_bytes;  /* a larger region is refused */
+    unsigned registrations; /* so far, refused ones included */
 };
 
 #define STANDIN_FATBIN_MAGIC 0xBA55ED50u

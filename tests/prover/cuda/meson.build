@@ -17,6 +17,10 @@ test('prover_cuda',
     c_args: [gpu_test_args, prover_cuda_args], link_with: gpu_emulator,
     dependencies: [prover_cuda, prover_cells, prover_tests]),
   depends: gpu_standin, suite: ['unit', 'prover', 'long'], env: test_env, timeout: 300)
+test('prover_cuda_worker',
+  executable('test_prover_cuda_worker', 'test_worker.c', 'twins.c', '../samples.c', rv32_random_src,
+    link_with: gpu_emulator, dependencies: [services_worker, criterion]),
+  suite: ['unit', 'prover'], env: test_env, timeout: 300)
 
 if guest_images.has_key('hello-guest')
   test('prover_devices', find_program('python3'),

@@ -68,6 +68,13 @@ static void set_up(void)
     sample_walk(&sample, 7, 100);
     twins_init(&t, &sample.machine, twins_set(PRV_SET_TEST_FINAL), sample.fixed, sample.main,
                sample.publics);
+    /* As in a worker, the columns lie in the job's arena and are read there. */
+    for (uint32_t c = 0; c < sample.machine.chip_count; c++) {
+        const size_t bytes = gpu_bytes(sample.chips[c].main_count, sample.main[c].log_rows);
+        sample.main[c].columns =
+            memcpy(td_arena_get(&t.arena, bytes, 64), sample.main[c].columns, bytes);
+    }
+    t.trace.in_place = true;
 }
 
 static void tear_down(void)
@@ -238,9 +245,75 @@ Test(gpu_faults, a_device_that_hangs_is_lost, .timeout = 100)
 Test(gpu_faults, a_device_that_refuses_the_process_is_lost)
 {
     cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    t.trace.in_place = false; /* so that the second call is a launch */
     standin->sticky = true;
     standin->fail_at = standin->calls + 2;
     expect_lost("td_twiddles: CUDA error 719");
+}
+
+/* ---- uploads without a copy; a proof has two regions */
+
+static uint64_t table_bytes(void)
+{
+    uint64_t bytes = 0;
+    for (uint32_t c = 0; c < sample.machine.chip_count; c++)
+        bytes += gpu_bytes(sample.chips[c].fixed_count + sample.chips[c].main_count,
+                           sample.main[c].log_rows);
+    return bytes;
+}
+
+Test(gpu_faults, regions_stay_until_they_grow_or_are_forgotten)
+{
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    const unsigned handles = standin->alive;
+    cr_expect(prove() == TD_OK && prove() == TD_OK && standin->registrations == 2);
+    cr_assert_not_null(td_arena_get(&t.arena, MIB, 64));
+    cr_expect(prove() == TD_OK && standin->registrations == 3 && standin->alive == handles + 2);
+    gpu_forget(&g, &t.arena);
+    cr_expect_eq(standin->alive, handles + 1);
+    cr_expect(prove() == TD_OK && standin->registrations == 4 && outcome.counts.failures == 0);
+    cr_expect_str_empty(outcome.why_copied);
+    gpu_close(&g);
+    cr_expect_eq(standin->alive, 0);
+}
+
+Test(gpu_faults, a_refused_region_is_copied_and_said_once)
+{
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    standin->lockable_bytes = 0;
+    cr_expect(prove() == TD_OK && outcome.counts.failures == 0);
+    cr_expect_not_null(strstr(outcome.why_copied, "cuMemHostRegister: CUDA error 2"));
+    cr_expect(prove() == TD_OK && standin->registrations == 2);
+    cr_expect_str_empty(outcome.why_copied);
+
+    gpu_forget(&g, &t.arena);
+    standin->lockable_bytes = t.arena.used;
+    cr_expect(prove() == TD_OK && standin->registrations == 3);
+    cr_assert_not_null(td_arena_get(&t.arena, MIB, 64)); /* it is refused as it grows */
+    cr_expect(prove() == TD_OK && standin->registrations == 4 && outcome.counts.failures == 0);
+    gpu_close(&g);
+    cr_expect_eq(standin->alive, 0);
+}
+
+/* With some sizes of the arena, the proof ends between two tables, before any download. */
+Test(gpu_faults, no_upload_outlasts_a_proof_that_ends_early)
+{
+    const size_t cap = t.arena.cap;
+    uint32_t cut_short = 0;
+    cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
+    for (t.arena.cap = t.arena.used; emulator.downloads == 0; t.arena.cap += 64) {
+        const uint64_t before = emulator.in_place_bytes;
+        cr_assert_eq(prove(), TD_E_NOMEM);
+        const uint64_t after = emulator.in_place_bytes;
+        gpu_forget(&g, &t.arena); /* this runs every upload that is left */
+        cr_assert_eq(emulator.in_place_bytes, after);
+        cut_short += after > before && emulator.downloads == 0;
+    }
+    cr_expect_gt(cut_short, 0);
+    t.arena.cap = cap;
+    emulator.in_place_bytes = 0;
+    cr_expect_eq(prove(), TD_OK);
+    cr_expect_eq(emulator.in_place_bytes, table_bytes());
 }
 
 /* ---- the self-check; the emulator stands for the plain kernels */
@@ -298,7 +371,7 @@ Test(gpu_faults, a_wrong_proof_names_the_kernel_that_expands_the_log)
          c++) /* quick, since the proof is to be wrong anyway */
         run.fixed[c].log_rows = run.trace.main[c].log_rows = PRV_LOG_ROWS_MIN;
     t.set = twins_set(PRV_SET_TEST);
-    t.trace = (struct gpu_trace){run.trace.main, run.trace.publics, &log, run.trace.rows};
+    t.trace = (struct gpu_trace){run.trace.main, run.trace.publics, &log, run.trace.rows, true};
     cr_assert_eq(prv_program_init(&t.program, &run_machine()->machine, &t.set, run.fixed, &t.job),
                  TD_OK);
     setenv("TD_STANDIN_IDLE", "td_expand", 1);

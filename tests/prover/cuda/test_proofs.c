@@ -193,13 +193,14 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
     struct gpu g;
 
     run_everything(&run, 2000, 21);
+    run_soil(&run.arena, 32 * MIB);
     cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
     twins_open(&g, 128 * MIB);
     for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_COUNT; c++) {
         if (!prv_table_is_logged(c) || c >= PRV_TABLE_COPIES)
             continue;
         const struct air_chip *chip = &run_machine()->chips[c];
-        struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows};
+        struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows, false};
         struct gpu_matrix m = {g.port.arena + gpu_log_bytes(&tables, c), chip->main_count,
                                trace.main[c].log_rows, 1};
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "%s", chip->name);
@@ -225,7 +226,7 @@ Test(gpu_check, each_kernel_of_a_proof_is_compared)
 
     run_everything(&run, 200, 21);
     cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
-    const struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows};
+    const struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows, false};
     twins_open(&g, GPU_CHECK_BYTES);
     cr_expect_eq(gpu_check(&g, &v, true), TD_OK, "%s", v.first);
     cr_expect_eq(gpu_check_log(&g, &v, &run_machine()->machine, &tables), TD_OK, "%s", v.first);
@@ -258,12 +259,15 @@ Test(gpu_proofs, a_run_from_its_log)
     if (!twins_long()) /* the emulator is slow at hashing, most of all with Poseidon2 */
         set.hash = PRV_HASH_KECCAK;
     run_everything(&run, 0, 2);
-    cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
+    twins_init(&t, &run_machine()->machine, set, run.fixed, run.trace.main, run.trace.publics);
+    run_soil(&t.arena, 32 * MIB);
+    cr_assert_eq(prv_segment_trace(&trace, &log, run_machine(), &run.program, run.fixed,
+                                   &run.segment, NULL, &t.arena),
+                 TD_OK);
     cr_assert(trace.rows[PRV_TABLE_ADDI_2] > 0 && trace.rows[PRV_TABLE_JUMP_2] == 0);
     for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_KINDS; c++)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "table %u", c);
-    twins_init(&t, &run_machine()->machine, set, run.fixed, run.trace.main, run.trace.publics);
-    t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows};
+    t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows, true};
     emulator.eager_transfers = true;
     expect_same_in(&t, ample_plan(&t).bytes);
     twins_free(&t);

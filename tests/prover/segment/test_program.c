@@ -74,19 +74,19 @@ Test(prover_program, a_damaged_segment_is_not_proven, .init = load_image, .fini 
     memcpy(bytes, planned.bytes.ptr, planned.bytes.len);
 
     cr_expect_eq(node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len - 1),
-                                           NULL, text),
+                                           NULL, NULL, text),
                  TD_E_MALFORMED);
     cr_expect_not_null(strstr(text, "truncated"), "%s", text);
     bytes[54]++; /* 2^16 clocks more than there are before the halt */
-    cr_expect_eq(
-        node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len), NULL, text),
-        TD_E_MALFORMED);
+    cr_expect_eq(node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len), NULL,
+                                           NULL, text),
+                 TD_E_MALFORMED);
     cr_expect_not_null(strstr(text, "not a segment of this program"), "%s", text);
     bytes[54]--;
     p.memory_bytes = (uint64_t)200 << 20; /* a worker with less than the planner reckoned with */
-    cr_expect_eq(
-        node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len), NULL, text),
-        TD_E_NOMEM);
+    cr_expect_eq(node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len), NULL,
+                                           NULL, text),
+                 TD_E_NOMEM);
     cr_expect_not_null(strstr(text, "prover.mem_limit"), "%s", text);
     free(bytes);
     prv_planner_free(planner);
