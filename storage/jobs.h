@@ -43,6 +43,7 @@
 #define STORE_JOB_CAPABILITY_SHIFT 24u
 #define STORE_JOB_PAUSE_MS UINT64_C(2000)       /* after the first failure; doubles with each */
 #define STORE_JOB_PAUSE_MAX_MS UINT64_C(600000) /* and stays there */
+#define STORE_JOB_WAKE_GAP_MS 500u
 
 enum store_job_state {
     STORE_JOB_WAITING = 0,
@@ -153,8 +154,9 @@ TD_MUST_CHECK enum td_error store_jobs_lease(struct store_jobs *jobs, const char
                                              struct store_error *error);
 
 /* Sleep until it is worth asking for a lease again, a signal comes, or timeout_ms are over.  A
- * server tells of every change since the last wait; a file is polled.  Nobody tells of the end of a
- * pause or a lease: the timeout is for those. */
+ * server tells of every change since the last wait, but such news end at most one wait in
+ * STORE_JOB_WAKE_GAP_MS, which may prolong a wait by that much; a file is polled.  Nobody tells of
+ * the end of a pause or a lease: the timeout is for those. */
 void store_jobs_wait(struct store_jobs *jobs, uint32_t timeout_ms);
 
 /* The three below answer TD_E_NOTFOUND when the lease (id, attempt) is no longer held. */

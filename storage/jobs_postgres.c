@@ -69,9 +69,10 @@ _Static_assert(FIRST_VERSION + sizeof MIGRATIONS / sizeof MIGRATIONS[0] == STORE
 
 struct server {
     struct store_jobs jobs;
-    PGconn *conn;   /* NULL: the next statement connects */
-    bool listening; /* on this connection */
-    bool notified;  /* since the last wait */
+    PGconn *conn;      /* NULL: the next statement connects */
+    bool listening;    /* on this connection */
+    bool notified;     /* since the last wait */
+    uint64_t woken_ns; /* monotonic: when news last ended a wait */
     char *url;
     char schema[32];
     char session[sizeof SESSION + 64]; /* with the schema */
@@ -316,6 +317,19 @@ static void server_rollback(struct store_jobs *jobs)
         disconnect(s);
 }
 
+/* Every new or finished job wakes all idle workers, and each then asks for a lease.  Without this
+ * pause, a fleet's spare workers could leave the server no time to add jobs. */
+static void space_wakeups(struct server *s, uint32_t timeout_ms)
+{
+    const struct td_clock clock = td_clock_system();
+    const uint64_t since_ms = (td_clock_mono_ns(&clock) - s->woken_ns) / 1000000u;
+    if (since_ms < STORE_JOB_WAKE_GAP_MS) {
+        const uint64_t left_ms = STORE_JOB_WAKE_GAP_MS - since_ms;
+        (void)poll(NULL, 0, (int)(left_ms < timeout_ms ? left_ms : timeout_ms));
+    }
+    s->woken_ns = td_clock_mono_ns(&clock);
+}
+
 static void server_wait(struct store_jobs *jobs, uint32_t timeout_ms)
 {
     struct server *s = server_of(jobs);
@@ -331,6 +345,8 @@ static void server_wait(struct store_jobs *jobs, uint32_t timeout_ms)
         else
             disconnect(s);
     }
+    if (s->notified)
+        space_wakeups(s, timeout_ms);
     s->notified = false;
 }
 

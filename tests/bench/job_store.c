@@ -21,11 +21,12 @@
 #define SEGMENT_BYTES ((size_t)1000 << 10)
 #define PROOF_BYTES ((size_t)1950 << 10) /* of a leaf or a join */
 #define LEASE_MS 60000u
-#define POLL_MS 200u
+#define POLL_MS 2000u
 
 static const char *url;
 static long job_ms;
 static atomic_uint_fast64_t jobs_left;
+static uint64_t proven_ns; /* when the last job was done */
 static _Thread_local struct store_error error;
 
 static void must(enum td_error err)
@@ -97,7 +98,8 @@ static void *work(void *self)
         }
         must(err);
         pretend(jobs, &job, proof, &arena);
-        jobs_left--;
+        if (--jobs_left == 0)
+            proven_ns = prover_now_ns();
     }
     td_mem_arena_free(&arena);
     free(proof);
@@ -162,10 +164,11 @@ int main(int argc, char **argv)
     const double added_s = seconds_since(begun_ns);
     for (size_t i = 0; i < workers; i++)
         pthread_join(threads[i], NULL);
-    const double proven_s = seconds_since(begun_ns);
+    const uint64_t dropping_ns = prover_now_ns();
     must(store_jobs_drop(jobs, last, &error));
-    (void)printf("{\"transfers\": %" PRIu64 ", \"added\": %f, \"proven\": %f, \"dropped\": %f}\n",
-                 segments * SEGMENT_TRANSFERS, added_s, proven_s, seconds_since(begun_ns));
+    (void)printf("{\"transfers\": %" PRIu64 ", \"added\": %f, \"proven\": %f, \"dropping\": %f}\n",
+                 segments * SEGMENT_TRANSFERS, added_s, (double)(proven_ns - begun_ns) / 1e9,
+                 seconds_since(dropping_ns));
     store_jobs_close(jobs);
     free(threads);
     return 0;

@@ -44,14 +44,14 @@ def main():
         log_bytes = int(server.sql("SELECT pg_current_wal_lsn() - '0/0'"))
     told = json.loads(said)
     transfers = told["transfers"]
-    rate = transfers / told["dropped"]
+    rate = transfers / (told["proven"] + told["dropping"])
     row(f"job store: transfers a second with {args.workers} workers", f"{rate:.0f}",
         f"≥ {RATE_TARGET}", rate >= RATE_TARGET)
     row("while adding, which one connection does", f"{transfers / told['added']:.0f}")
     row("the server's CPU time a transfer", f"{1e6 * cpu / transfers:.1f} µs")
     row("its write-ahead log a transfer", f"{log_bytes / transfers / 1000:.1f} KB")
     row("dropping a million transfers' jobs, while no job can be added or end",
-        f"{1e6 * (told['dropped'] - told['proven']) / transfers:.1f} s")
+        f"{1e6 * told['dropping'] / transfers:.1f} s")
 
 
 if __name__ == "__main__":

@@ -122,6 +122,18 @@ static void cut_connections(void)
                 " WHERE datname = current_database() AND application_name = 'tandem'");
 }
 
+Test(storage_jobs_postgres, a_stream_of_news_does_not_keep_an_idle_worker_asking)
+{
+    struct store_jobs *jobs = open_jobs(), *waiter = open_jobs();
+    const uint64_t begun = now_ms();
+    cr_assert(woken(waiter, LONG_MS), "it did not listen before");
+    add(jobs, "one", 0);
+    cr_assert(woken(waiter, LONG_MS));
+    cr_expect_geq(now_ms() - begun, STORE_JOB_WAKE_GAP_MS);
+    store_jobs_close(waiter);
+    store_jobs_close(jobs);
+}
+
 Test(storage_jobs_postgres, who_waits_is_told_also_after_a_lost_connection)
 {
     struct store_jobs *jobs = open_jobs(), *waiter = open_jobs();
