@@ -256,7 +256,9 @@ static bool branch_taken(unsigned op, uint32_t a, uint32_t b)
 static uint32_t value_of(const struct rv32_machine *m, uint32_t address)
 {
     uint32_t word = 0;
-    const uint8_t *p = rv32_memory_at(m, address, sizeof word, false);
+    const uint8_t *p = inside(address, sizeof word, RV32_RAM_BASE, m->ram_bytes)
+                           ? m->ram + (address - RV32_RAM_BASE)
+                           : rv32_memory_at(m, address, sizeof word, false);
     if (p != NULL)
         memcpy(&word, p, sizeof word);
     return word;

@@ -22,13 +22,16 @@ static void *start(uint32_t rows_max, struct td_arena *arena)
     return t->rounds == NULL || t->parts == NULL ? NULL : t;
 }
 
-/* state: the input, and then the output. */
-static void record_rounds(struct prv_keccak_round *r, uint64_t state[KECCAK_LANES], uint32_t ts)
+/* state: the input, and then the output.  Inlined and unrolled, a round's lanes share its parities.
+ */
+static __attribute__((flatten)) void record_rounds(struct prv_keccak_round *restrict r,
+                                                   uint64_t *restrict state, uint32_t ts)
 {
     for (uint32_t n = 0; n < KECCAK_ROUNDS; n++, r++) {
         *r = (struct prv_keccak_round){
             .constant = TD_KECCAK_ROUND_CONSTANTS[n], .ts = ts, .number = n};
         memcpy(r->input, state, sizeof r->input);
+#pragma GCC unroll 25
         for (uint32_t i = 0; i < KECCAK_LANES; i++)
             state[i] = keccak_output(r, i);
     }

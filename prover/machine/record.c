@@ -28,7 +28,7 @@ enum td_error prv_record_fail(struct prv_recorder *r, enum td_error error, const
     return r->error;
 }
 
-bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t count)
+static inline bool add_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t count)
 {
     if (count > r->capacity[kind] - r->rows[kind]) {
         prv_record_fail(r, TD_E_LIMIT,
@@ -39,6 +39,11 @@ bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t
     }
     r->rows[kind] += count;
     return true;
+}
+
+bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t count)
+{
+    return add_rows(r, kind, count);
 }
 
 /* ---- times */
@@ -87,7 +92,8 @@ static void refresh(struct prv_recorder *r, uint32_t index, uint32_t ts, uint32_
     }
 }
 
-static uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts, uint32_t value)
+static inline uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts,
+                                      uint32_t value)
 {
     refresh(r, index, ts, value);
     return renew(&r->lines[index / PRV_LINE_WORDS], index % PRV_LINE_WORDS, ts);
@@ -177,10 +183,11 @@ static void prefetch_step(const struct prv_step *step)
 static void on_row(void *self, const struct rv32_row *row)
 {
     struct prv_recorder *r = self;
-    enum prv_riscv_table table = prv_table_of_row(row);
+    const enum prv_riscv_table original = prv_table_of_op(row->insn.op);
+    const enum prv_riscv_table table = original + (row->user ? PRV_TABLE_USER : 0);
     /* A slice can outlast the segment's clocks, and with them its refreshes. */
     if (r->error != TD_OK || row->clk >= r->clk_end || table == PRV_TABLE_ECALL ||
-        !prv_record_rows(r, table, 1))
+        !add_rows(r, table, 1))
         return;
     if (table == PRV_TABLE_ENTER) {
         record_enter(r, row);
@@ -189,7 +196,7 @@ static void on_row(void *self, const struct rv32_row *row)
     struct prv_step *step = &r->steps[table][r->rows[table] - 1];
     prefetch_step(step);
     prv_decode(step, &row->insn, row->pc);
-    record_step(r, step, prv_table_original(table), row);
+    record_step(r, step, original, row);
     if (row->user) {
         step->code = r->m.context.code;
         step->base = r->m.context.base;
