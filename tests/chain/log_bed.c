@@ -136,6 +136,7 @@ static void pay(struct exec_state *s, uint64_t height)
 {
     const struct exec_u256 wei = exec_u256_of(1);
     struct td_rng rng;
+    cr_assert_leq(height, LOG_BED_BLOCKS);
     td_rng_init(&rng, height);
     memcpy(balances[height], balances[height - 1u], sizeof balances[0]);
     exec_state_tx_begin(s);

@@ -144,7 +144,7 @@ Test(page_files, a_checkpoint_is_due_after_so_many_blocks_or_changes)
     log_bed_run(52);
     cr_expect_eq(lb.state->stats.checkpoints, before + 4u);
     lb.state->log->blocks_max = UINT64_MAX;
-    log_bed_run(80);
+    log_bed_run(76);
     cr_expect_eq(lb.state->stats.checkpoints, before + 4u);
     reopen(); /* which counts the rows that there are */
     lb.state->cache_bytes = SIZE_MAX / 2u;
