@@ -9,9 +9,10 @@
 #include "base/core/rng.h"
 #include "chain/blocks/chain_internal.h"
 #include "chain/state/build.h"
-#include "chain/state/state_internal.h"
+#include "chain/state/checkpoint_internal.h"
 #include "tests/chain/ambiguous.h"
 #include "tests/chain/chain_bed.h"
+#include "tests/chain/to_log.h"
 
 #define CACHE_BYTES 32768u
 #define BLOCKS 300u /* more than NODE_REDO_BLOCKS */
@@ -183,6 +184,10 @@ static void run_block(void)
     cr_assert_eq(node_ledger_keep(&model), TD_OK);
     cr_assert_eq(bed_execute(&bed, &waiting[waiting_count].executed), TD_OK, "%s",
                  node_chain_why(bed.chain));
+    const struct exec_witness_built *witness = &bed.chain->ledger.witness;
+    cr_assert(witness->word_count == model.witness.word_count &&
+              memcmp(witness->words, model.witness.words, sizeof(uint32_t) * witness->word_count) ==
+                  0);
     waiting[waiting_count].header = bed.header;
     waiting[waiting_count++].hash = bed.hash;
     look(&seen[number]);
@@ -195,6 +200,17 @@ static void reopen(uint32_t cache_bytes)
 {
     commit_waiting();
     cr_assert_eq(bed_reopen(&bed, cache_bytes), TD_OK, "%s", bed.error.text);
+    if (bed.chain->state->log != NULL)
+        bed.chain->state->log->pages->file_bytes_min = 16384;
+}
+
+static void convert(void)
+{
+    const struct exec_tree_head head = {model.cursor.tree_root, model.cursor.leaf_count};
+    commit_waiting();
+    cr_assert_eq(to_log(bed.writer, bed.reader, bed.path, &head, &bed.error), TD_OK, "%s",
+                 bed.error.text);
+    reopen(CACHE_BYTES);
 }
 
 static void run_to(uint64_t number)
@@ -203,7 +219,7 @@ static void run_to(uint64_t number)
         run_block();
 }
 
-Test(chain_state, a_small_cache_and_restarts_change_no_result)
+static void run_with_restarts(void)
 {
     struct node_state_stats stats;
     for (uint64_t number = 13; number <= BLOCKS; number += 41u) {
@@ -217,6 +233,19 @@ Test(chain_state, a_small_cache_and_restarts_change_no_result)
     cr_expect_gt(stats.misses, stats.leaves / NODE_PAGE_WIDTH, "pages were read again");
     cr_expect_lt(stats.cache_bytes, stats.leaves * NODE_LEAF_BYTES_MIN * 2u);
     cr_expect_eq(stats.errors, 0);
+    cr_expect_eq(stats.checkpoints > 0, bed.chain->state->log != NULL);
+}
+
+Test(chain_state, a_small_cache_and_restarts_change_no_result)
+{
+    run_with_restarts();
+}
+
+Test(chain_state, the_page_log_changes_no_result)
+{
+    run_to(5);
+    convert();
+    run_with_restarts();
 }
 
 /* Pays 200 accounts, in the model too. */
@@ -236,7 +265,7 @@ static void pay_many(void)
     expect_state(model.cursor.number, true);
 }
 
-Test(chain_state, expected_accounts_are_read_ahead_and_change_no_result)
+static void expect_reading_ahead(void)
 {
     struct exec_account account;
     struct node_state_stats before, after;
@@ -245,6 +274,8 @@ Test(chain_state, expected_accounts_are_read_ahead_and_change_no_result)
         reopen(round == 1u ? 1u << 20 : 0);
         pay_many();
     }
+    reopen(CACHE_BYTES); /* a page log gets the changed pages, and the cache is left empty */
+    run_to(model.cursor.number + 6u);
     reopen(0);
     struct node_state *s = bed.chain->state;
     const struct exec_reader reader = node_state_reader(s);
@@ -263,6 +294,17 @@ Test(chain_state, expected_accounts_are_read_ahead_and_change_no_result)
     cr_expect_eq(after.misses, before.misses);
 }
 
+Test(chain_state, expected_accounts_are_read_ahead_and_change_no_result)
+{
+    expect_reading_ahead();
+}
+
+Test(chain_state, expected_accounts_are_read_ahead_from_the_page_log)
+{
+    convert();
+    expect_reading_ahead();
+}
+
 Test(chain_state, what_opening_redoes_is_bounded)
 {
     reopen(0);
@@ -275,12 +317,14 @@ Test(chain_state, what_opening_redoes_is_bounded)
     expect_state(BLOCKS, true);
 }
 
-Test(chain_state, an_archive_answers_for_every_block_as_it_did_then)
+static void expect_archive(uint64_t converted_at)
 {
     bed.keep_history = true;
     reopen(CACHE_BYTES);
     for (uint64_t number = 1; number <= 120u; number++) {
         run_block();
+        if (number == converted_at)
+            convert();
         if (number > 3u) /* the last ones may not be in the database yet */
             expect_state(number - 1u - number % 3u, true);
     }
@@ -288,6 +332,16 @@ Test(chain_state, an_archive_answers_for_every_block_as_it_did_then)
     cr_expect_eq(node_chain_oldest(bed.chain), 0);
     for (uint64_t number = 1; number <= 120u; number++)
         expect_state(number, true);
+}
+
+Test(chain_state, an_archive_answers_for_every_block_as_it_did_then)
+{
+    expect_archive(0);
+}
+
+Test(chain_state, a_converted_archive_answers_alike)
+{
+    expect_archive(30);
 }
 
 Test(chain_state, an_archive_begins_when_it_is_switched_on_and_ends_only_on_request)
