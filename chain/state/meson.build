@@ -1,5 +1,5 @@
 # Accounts, slots, code and their tree: in memory, and in the chain database behind a cache.
-chain_state_deps = [executor, consensus, base_host, l1_kzg, storage, threads]
+chain_state_deps = [executor, consensus, base_host, l1_kzg, storage, threads, dependency('libisal')]
 chain_state_lib = static_library('chain_state',
   'build.c', 'cache.c', 'callees.c', 'change_rows.c', 'checkpoint.c', 'delta.c', 'keys.c', 'leaf.c', 'ledger.c',
   'logged.c', 'page.c', 'page_append.c', 'page_file.c', 'page_log.c', 'page_log_build.c', 'ports.c', 'prefetch.c',

@@ -1,9 +1,8 @@
 #include "chain/state/page_file.h"
 
+#include <isa-l/crc64.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "base/host/checksum.h"
 
 struct record_head {
     uint64_t checksum;
@@ -12,9 +11,14 @@ struct record_head {
 _Static_assert(sizeof(struct record_head) == NODE_PAGE_RECORD_HEAD_BYTES, "no padding");
 _Static_assert(sizeof(struct node_page_entry) == 44u, "no padding");
 
+uint64_t node_page_checksum(struct td_bytes bytes)
+{
+    return crc64_ecma_refl(0, bytes.ptr, bytes.len);
+}
+
 static uint64_t checksum_of(const uint8_t *record, size_t len)
 {
-    return td_checksum(td_bytes_of(record + sizeof(uint64_t), len - sizeof(uint64_t)));
+    return node_page_checksum(td_bytes_of(record + sizeof(uint64_t), len - sizeof(uint64_t)));
 }
 
 static bool is_record_size(uint64_t len)
@@ -38,7 +42,7 @@ size_t node_page_record_read(uint32_t *number, struct td_bytes *page, struct td_
 
 void node_page_directory_seal(struct node_page_entry *entries, uint32_t count)
 {
-    const uint64_t checksum = td_checksum(td_bytes_of(entries, count * sizeof *entries));
+    const uint64_t checksum = node_page_checksum(td_bytes_of(entries, count * sizeof *entries));
     memcpy(entries + count, &checksum, sizeof checksum);
 }
 
@@ -47,7 +51,7 @@ bool node_page_directory_check(const struct node_page_entry *entries, uint32_t c
 {
     uint64_t checksum, end = record_bytes;
     memcpy(&checksum, entries + count, sizeof checksum);
-    if (td_checksum(td_bytes_of(entries, count * sizeof *entries)) != checksum)
+    if (node_page_checksum(td_bytes_of(entries, count * sizeof *entries)) != checksum)
         return false;
     for (uint32_t i = count; i-- > 0; end = entries[i].offset)
         if (!is_record_size(end - entries[i].offset))

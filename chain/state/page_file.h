@@ -1,4 +1,4 @@
-/* A file of the page log.  Numbers are little-endian, and checksums are td_checksum.
+/* A file of the page log.  Numbers are little-endian.
  *
  *     file       records | directory, once it is closed
  *     record     checksum 8 of the rest | page's number 4 | page's length 4 | page (page.h)
@@ -25,6 +25,9 @@ struct node_page_batch {
     size_t len, cap;
     uint32_t count, count_max;
 };
+
+/* CRC-64/XZ, which is several times faster than the SipHash of rows.  The value is on disk. */
+uint64_t node_page_checksum(struct td_bytes bytes);
 
 /* Checks the record that `bytes` begin with, and returns its length, or 0 if there is no whole one.
  */

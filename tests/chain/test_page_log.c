@@ -458,6 +458,12 @@ Test(page_files, a_missing_change_row_is_refused)
     reopen();
 }
 
+/* The standard's check value, since converted databases have these checksums on disk. */
+Test(page_format, the_checksum_is_crc_64_xz)
+{
+    cr_expect_eq(node_page_checksum(td_bytes_of("123456789", 9)), UINT64_C(0x995dc9bbdf1939fa));
+}
+
 Test(page_files, decoders_refuse_every_truncation)
 {
     uint8_t record[NODE_PAGE_RECORD_BYTES_MAX], row[8u + NODE_CHANGE_BYTES_MAX] = {0};

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "base/host/checksum.h"
 #include "chain/state/change_rows.h"
 #include "chain/state/page_log_internal.h"
 
@@ -30,12 +29,12 @@ static void repair(uint8_t *bytes, const struct store_file *f, bool closed)
         memcpy(&len, bytes + at + 12, sizeof len);
         if (len > end - at - NODE_PAGE_RECORD_HEAD_BYTES)
             break;
-        sum = td_checksum(td_bytes_of(bytes + at + sizeof sum, sizeof sum + len));
+        sum = node_page_checksum(td_bytes_of(bytes + at + sizeof sum, sizeof sum + len));
         memcpy(bytes + at, &sum, sizeof sum);
     }
     if (!closed)
         return;
-    sum = td_checksum(td_bytes_of(bytes + end, directory - sizeof sum));
+    sum = node_page_checksum(td_bytes_of(bytes + end, directory - sizeof sum));
     memcpy(bytes + f->bytes - sizeof sum, &sum, sizeof sum);
 }
 
