@@ -4,13 +4,12 @@
 TRANSFERS is bench_transfers. The figure is the node's processor time for a transfer, up to its exit, so that it
 includes sorting and writing the index."""
 import os
-import pathlib
 import sys
 
 from tests.bench.figures import row
 from tests.bench.sequencer import GAS_LIMIT, SENDERS, fund, throughput
 from tests.lib.network import Network
-from tests.lib.process import run, stat
+from tests.lib.process import run, stat, thread_seconds
 from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
 
@@ -18,8 +17,7 @@ ROUNDS = 300
 
 
 def thread_microseconds(pid: int, name: str) -> float:
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
-               if (task / "comm").read_text().strip() == name) / 1000
+    return 1e6 * sum(seconds for (_, its_name), seconds in thread_seconds(pid).items() if its_name == name)
 
 
 def microseconds_each(tandem: str, raws: list[bytes], indexed: bool) -> float:

@@ -29,3 +29,11 @@ def percentile(values, percent):
 
 def row(name, value, target="", good=True):
     print(f"{name:<68}{value:>16}  {target:<14}{'' if not target else 'ok' if good else 'MISS'}", flush=True)
+
+
+def at_most(name: str, value: float, bound: float) -> None:
+    row(name, f"{value:.2f}", f"<= {bound}", value <= bound)
+
+
+def at_least(name: str, value: float, bound: float) -> None:
+    row(name, f"{value:.2f}", f">= {bound}", value >= bound)

@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from tests.bench import large_state, ordering, sequencer
-from tests.bench.figures import NoFigure, row
+from tests.bench.figures import NoFigure, at_least, at_most, row
 from tests.lib.paths import ROOT, scratch
 from tests.lib.process import run
 
@@ -38,14 +38,6 @@ def table(program: Path, *arguments: Path) -> dict[str, float]:
         log.write(said)
     rows = [line.split("|") for line in said.splitlines()[2:]]
     return {cells[1].strip(): float(cells[-2]) for cells in rows}
-
-
-def at_most(name: str, value: float, bound: float) -> None:
-    row(name, f"{value:.2f}", f"<= {bound}", value <= bound)
-
-
-def at_least(name: str, value: float, bound: float) -> None:
-    row(name, f"{value:.2f}", f">= {bound}", value >= bound)
 
 
 def block(build: Path) -> None:

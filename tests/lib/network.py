@@ -94,9 +94,9 @@ class Network(contextlib.ExitStack, Settlement):
         for chain in self.chains:
             chain.await_contracts()
 
-    def make_homes(self, *options, how=signal.SIGTERM):
+    def make_homes(self, *options, how=signal.SIGTERM, waits=False):
         """For start_node(), without an L1. The first processes end by that signal."""
-        self.up("--l1", "off", *options)
+        self.up("--l1", "off", *options, waits=waits)
         for pid in self.pids():
             os.kill(pid, how)
         until("the first processes end", lambda: not any(map(is_alive, self.pids())))

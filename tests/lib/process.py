@@ -124,6 +124,16 @@ def cpu_s(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def thread_seconds(pid):
+    """The CPU time of each living thread, by its id and name."""
+    found = {}
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            name, nanoseconds = (task / "comm").read_text().strip(), (task / "schedstat").read_text().split()[0]
+            found[int(task.name), name] = int(nanoseconds) / 1e9
+    return found
+
+
 def is_alive(pid, start=None):
     """With its start time, a later process of the same id does not count. A zombie with threads does."""
     fields = stat(pid)
