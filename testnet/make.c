@@ -1,8 +1,7 @@
-#define _XOPEN_SOURCE 700 /* nftw */
+#define _XOPEN_SOURCE 700
 #include "testnet/make.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,8 +20,6 @@
 #include "testnet/genesis.h"
 #include "testnet/links.h"
 #include "testnet/services.h"
-
-#define REMOVE_FILES 16 /* open at once while a tree is walked */
 
 /* So that a development network goes on where a laptop's disk is nearly full. */
 #define MIN_FREE_BYTES (256u << 20)
@@ -360,51 +357,4 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
     td_secp_free(secp);
     free(nodes);
     return code;
-}
-
-/* ---- removal */
-
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-    (void)st;
-    (void)kind;
-    (void)at;
-    return remove(path);
-}
-
-#define PARTS (TESTNET_NODES_MAX + 5u)
-
-/* The folders, and last the files. */
-static void part_path(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t index)
-{
-    static const char *const OTHERS[PARTS - TESTNET_NODES_MAX] = {"l1", "chain2", "faults.json",
-                                                                  "links.log", "testnet.json"};
-    if (index < TESTNET_NODES_MAX)
-        testnet_path(out, t, index, NULL);
-    else
-        snprintf(out, NODE_PATH_BYTES, "%.4050s/%s", t->dir, OTHERS[index - TESTNET_NODES_MAX]);
-}
-
-bool testnet_is_empty(const struct testnet *t)
-{
-    char path[NODE_PATH_BYTES];
-    struct stat st;
-    for (uint32_t i = 0; i < PARTS; i++) {
-        part_path(path, t, i);
-        if (lstat(path, &st) == 0)
-            return false;
-    }
-    return true;
-}
-
-int testnet_remove(const struct testnet *t, const struct node_cli *cli, FILE *err)
-{
-    char path[NODE_PATH_BYTES];
-    for (uint32_t i = 0; i < PARTS; i++) {
-        part_path(path, t, i);
-        if (nftw(path, remove_one, REMOVE_FILES, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
-            return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot remove %s: %s", path,
-                                 strerror(errno));
-    }
-    return NODE_EXIT_OK;
 }

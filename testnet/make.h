@@ -12,9 +12,3 @@ int testnet_read_genesis(struct testnet *t, const struct node_cli *cli, FILE *er
 
 /* The same, and write the nodes' tandem.toml again, for other ports than they were made with. */
 int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err);
-
-/* Remove what testnet_make and the nodes put into t->dir: DIR/nK, DIR/l1 and the
- * files beside them. */
-int testnet_remove(const struct testnet *t, const struct node_cli *cli, FILE *err);
-/* Whether t->dir has nothing that testnet_remove would remove. */
-bool testnet_is_empty(const struct testnet *t);

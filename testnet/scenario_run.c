@@ -24,6 +24,7 @@
 #include "testnet/abuse.h"
 #include "testnet/accounts.h"
 #include "testnet/commands.h"
+#include "testnet/folder.h"
 #include "testnet/links.h"
 #include "testnet/make.h"
 #include "testnet/process.h"
@@ -355,10 +356,6 @@ static int make_network(struct scenario_run *r)
         code = choose_ports(r);
     if (code == NODE_EXIT_OK && r->dir != NULL) {
         code = testnet_dir(r->net.dir, &r->cli, r->err, r->dir);
-        if (code == NODE_EXIT_OK)
-            code = node_home_folder(&r->cli, r->err, r->net.dir, NULL);
-        if (code == NODE_EXIT_OK)
-            code = testnet_remove(&r->net, &r->cli, r->err);
     } else if (code == NODE_EXIT_OK) {
         char made[256];
         snprintf(made, sizeof made, "%s/tandem-run.XXXXXX",
@@ -369,7 +366,7 @@ static int make_network(struct scenario_run *r)
                                    strerror(errno));
     }
     r->net.raises = true;
-    return code == NODE_EXIT_OK ? testnet_make(&r->net, &r->cli, r->err) : code;
+    return code == NODE_EXIT_OK ? testnet_create(&r->net, &r->cli, r->err, true) : code;
 }
 
 /* The contracts come before the first block, so that a scenario meets the same chain every time. */

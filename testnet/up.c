@@ -20,6 +20,7 @@
 #include "home/home.h"
 #include "testnet/commands.h"
 #include "testnet/fault.h"
+#include "testnet/folder.h"
 #include "testnet/l1_node.h"
 #include "testnet/links.h"
 #include "testnet/make.h"
@@ -40,21 +41,6 @@ static int save(struct up *u)
                                u->net.dir, strerror(errno));
 }
 
-/* Keys that a refused genesis left behind would make the next try fail. */
-static int make_folders(struct up *u)
-{
-    if (u->existing)
-        return testnet_configure(&u->net, &u->cli, u->err);
-    const bool was_empty = testnet_is_empty(&u->net);
-    int code = node_home_folder(&u->cli, u->err, u->net.dir, NULL);
-    if (code != NODE_EXIT_OK)
-        return code;
-    code = testnet_make(&u->net, &u->cli, u->err);
-    if (code != NODE_EXIT_OK && was_empty)
-        (void)testnet_remove(&u->net, &u->cli, u->err);
-    return code;
-}
-
 static int prepare(struct up *u)
 {
     struct testnet *t = &u->net;
@@ -68,10 +54,9 @@ static int prepare(struct up *u)
         code = testnet_ports_pick(t, &u->cli, u->out, u->err, testnet_chains_ports(t, &u->chains));
     if (code == NODE_EXIT_OK)
         code = testnet_ports_check(t, &u->cli, u->err);
-    if (code == NODE_EXIT_OK && u->fresh) /* only now, so that a refused option loses nothing */
-        code = testnet_remove(t, &u->cli, u->err);
     if (code == NODE_EXIT_OK)
-        code = make_folders(u);
+        code = u->existing ? testnet_configure(t, &u->cli, u->err)
+                           : testnet_create(t, &u->cli, u->err, u->fresh);
     if (code == NODE_EXIT_OK)
         code = save(u);
     return code == NODE_EXIT_OK ? up_catch_signals(u) : code;

@@ -6,6 +6,7 @@
 #include "home/argument.h"
 #include "testnet/accounts.h"
 #include "testnet/committee.h"
+#include "testnet/folder.h"
 #include "testnet/make.h"
 #include "testnet/mock.h"
 #include "testnet/services.h"
@@ -133,16 +134,6 @@ static int choose_proofs(struct up *u)
 
 /* ---- what the folder has */
 
-static bool any_alive(const struct testnet *t)
-{
-    bool alive = testnet_alive(&t->supervisor) || testnet_alive(&t->links);
-    for (uint32_t i = 0; i < testnet_count(t); i++)
-        alive |= testnet_alive(&t->nodes[i]);
-    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++)
-        alive |= testnet_alive(&t->services[i]);
-    return alive;
-}
-
 /* An option that is left out means what the folder has. */
 static int compare(struct up *u, struct testnet *old)
 {
@@ -233,7 +224,7 @@ static int resume(struct up *u)
     memset(&old, 0, sizeof old);
     memcpy(old.dir, u->net.dir, sizeof old.dir);
     enum td_error e = testnet_load(&old);
-    if (e == TD_OK && any_alive(&old))
+    if (e == TD_OK && testnet_any_alive(&old))
         return FAIL(u, NODE_EXIT_RUNNING,
                     "the network in %s runs already\nStop it: tandem testnet down --dir %s",
                     old.dir, old.dir);

@@ -81,7 +81,18 @@ class Commands(unittest.TestCase):
     def test_fresh_with_a_refused_option_removes_nothing(self):
         self.describe()
         self.tandem(64, "up", "--fresh", "--prover", "mock", "--l1", "off", text="an L1 that this command starts")
-        self.assertTrue((self.dir / "testnet.json").exists())
+        self.tandem(66, "up", "--fresh", "--base-port", 0, "--l1", "off", "--alloc", self.dir / "none", text="No such")
+        genesis = self.dir.with_name("genesis.json")
+        run(BINARY, "genesis", "new", "--profile", "development", "--no-l1", "--chain-id", 5000, "validatorsMax=4",
+            "--genesis", genesis)
+        self.tandem(78, "up", "--fresh", "--base-port", 0, "--l1", "off", "-n", 5, "--genesis", genesis)
+        self.assertEqual([path.name for path in self.dir.iterdir()], ["testnet.json"])
+
+    def test_files_of_no_network_are_not_replaced(self):
+        (self.dir / "l1").mkdir(parents=True)
+        for words in ("up", "--fresh", "--l1", "off"), ("run", ROOT / "testnet/scenarios/kill_all.toml"):
+            self.tandem(78, *words, "--dir", self.dir, "--base-port", free_base(), text="l1 is in the way")
+        self.assertEqual([path.name for path in self.dir.iterdir()], ["l1"])
 
     def test_a_network_keeps_its_kind_of_proofs(self):
         for members in ({}, {"prover": "off"}, {"prover": "cpu"}):
