@@ -206,6 +206,8 @@ static void watch_run(struct scenario_run *r, uint32_t i, bool closed)
     int status;
     if (waitpid(st->keeper, &status, WNOHANG) == st->keeper) {
         st->keeper = 0;
+        if (WIFEXITED(status)) /* the shell had ended, and only its children were left */
+            st->stop = SCENARIO_NOT_STOPPED;
         if (st->stop == SCENARIO_TIMED_OUT)
             count_run(r, i, EXIT_TIMEOUT);
         else if (st->stop == SCENARIO_NOT_STOPPED)

@@ -15,6 +15,7 @@
 #include "testnet/process.h"
 
 #define LOOK_NS 20000000L /* an adoption sends no signal */
+#define ASKED_MAX 1024u
 
 static void set_environment(const struct scenario_script *script)
 {
@@ -44,34 +45,55 @@ static _Noreturn void become_shell(const struct scenario_script *script)
     _exit(SCENARIO_EXIT_NOT_RUN);
 }
 
-/* Signal this process's children outside `group`.  waitid tells them from other processes, and a
- * child's id is not used again before it is reaped, so no stranger is hit. */
-static void signal_children(int number, pid_t group)
+/* The children that had their SIGTERM.  A second one would interrupt their clean-up. */
+struct asked {
+    pid_t pids[ASKED_MAX];
+    size_t count;
+};
+
+static bool is_first_time(struct asked *asked, pid_t pid)
+{
+    for (size_t i = 0; i < asked->count; i++)
+        if (asked->pids[i] == pid)
+            return false;
+    if (asked->count < ASKED_MAX)
+        asked->pids[asked->count++] = pid;
+    return true;
+}
+
+/* Signal this process's children outside `group`, with `asked` each only once.  waitid tells them
+ * from other processes, and a child's id is not used again before it is reaped, so no stranger is
+ * hit. */
+static void signal_children(int number, pid_t group, struct asked *asked)
 {
     DIR *all = opendir("/proc");
     for (const struct dirent *e; all != NULL && (e = readdir(all)) != NULL;) {
         const pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
         siginfo_t info;
         if (pid > 0 && waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-            getpgid(pid) != group)
+            getpgid(pid) != group && (asked == NULL || is_first_time(asked, pid)))
             (void)kill(pid, number);
     }
     if (all != NULL)
         closedir(all);
 }
 
-/* Until the shell ends or SIGTERM comes.  The shell stays unreaped, which keeps its group's id. */
-static void await_end(pid_t shell, const sigset_t *signals)
+/* True once the shell has ended; false if SIGTERM comes first.  The shell stays unreaped, which
+ * keeps its group's id. */
+static bool await_end(pid_t shell, const sigset_t *signals)
 {
-    while (sigwaitinfo(signals, NULL) != SIGTERM) {
+    int number;
+    do {
+        number = sigwaitinfo(signals, NULL);
         siginfo_t ended = {0};
         while (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid != 0) {
             if (ended.si_pid == shell)
-                return;
+                return true;
             (void)waitpid(ended.si_pid, NULL, 0);
             ended.si_pid = 0;
         }
-    }
+    } while (number != SIGTERM);
+    return false;
 }
 
 /* Returns the shell's exit status once no child is left. */
@@ -80,15 +102,17 @@ static int end_all(pid_t shell, const sigset_t *signals)
     const struct td_clock clock = td_clock_system();
     const uint64_t deadline_ns = td_clock_mono_ns(&clock) + TESTNET_GRACE_MS * UINT64_C(1000000);
     int code = SCENARIO_EXIT_NOT_RUN, status;
+    struct asked asked = {.count = 0};
     (void)kill(-shell, SIGTERM);
-    signal_children(SIGTERM, shell);
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) >= 0;) {
         if (pid == shell)
             code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
         if (pid > 0)
             continue;
-        if (td_clock_mono_ns(&clock) >= deadline_ns)
-            signal_children(SIGKILL, 0); /* their children are next, once adopted */
+        if (td_clock_mono_ns(&clock) < deadline_ns) /* their children are next, once adopted */
+            signal_children(SIGTERM, shell, &asked);
+        else
+            signal_children(SIGKILL, 0, NULL);
         (void)sigtimedwait(signals, NULL, &(struct timespec){.tv_nsec = LOOK_NS});
     }
     return code;
@@ -100,9 +124,10 @@ static _Noreturn void keep(const struct scenario_script *script, pid_t parent)
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGCHLD);
-    /* In a group of its own it survives what kills the parent's. */
-    if (setpgid(0, 0) != 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
-        prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+    /* With a group and a name of its own it survives what kills the parent by either. */
+    if (setpgid(0, 0) != 0 || prctl(PR_SET_NAME, "keeper") != 0 ||
+        prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 ||
+        getppid() != parent)
         _exit(SCENARIO_EXIT_NOT_RUN);
     const int in = open("/dev/null", O_RDONLY);
     const int out = open(script->log, O_WRONLY | O_CREAT | O_APPEND, 0644);
@@ -116,8 +141,11 @@ static _Noreturn void keep(const struct scenario_script *script, pid_t parent)
     if (shell < 0)
         _exit(SCENARIO_EXIT_NOT_RUN);
     (void)setpgid(shell, shell); /* here too, so that the group exists before it is signalled */
-    await_end(shell, &signals);
-    _exit(end_all(shell, &signals));
+    const bool ended = await_end(shell, &signals);
+    const int code = end_all(shell, &signals);
+    if (!ended)
+        (void)raise(SIGKILL); /* any exit status could be the shell's own */
+    _exit(code);
 }
 
 pid_t scenario_keeper_start(const struct scenario_script *script)

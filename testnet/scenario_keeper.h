@@ -25,6 +25,7 @@ struct scenario_script {
 };
 
 /* Returns the keeper, for the caller to reap, or -1 with errno.  It exits once nothing of the
- * script is left, with the shell's exit status, or 128 + n after signal n.  The caller has SIGTERM
- * and SIGCHLD blocked. */
+ * script is left, with the shell's exit status, or 128 + n after signal n.  If its own SIGTERM
+ * came before the shell's end, it dies of a signal instead.  The caller has SIGTERM and SIGCHLD
+ * blocked. */
 pid_t scenario_keeper_start(const struct scenario_script *script);

@@ -105,6 +105,18 @@ class Commands(unittest.TestCase):
         self.assertIn("passed: 6 expectations, 7 checks", done.stdout)
         self.assertFalse(self.lives("left") or self.lives("served"))
 
+    def test_a_command_that_ended_counts_while_its_children_clean_up(self):
+        (self.dir / "child").write_text("trap 'touch asked; until [ -e go ]; do sleep 0.05; done; exit' TERM\n"
+                                        "touch $1; while :; do sleep 0.05; done\n")
+        words = self.words(command("fails", "sh child ready & until [ -e ready ]; do sleep 0.05; done; exit 3",
+                                   background=True),
+                           command("waits", "until [ -e asked ] && [ -e armed ]; do sleep 0.05; done"),
+                           command("nested", "setsid -w sh -c 'trap \"touch go; exit\" TERM; touch armed; "
+                                             "while :; do sleep 0.05; done'; true", background=True),
+                           equals("fails", "exit_code", 3))
+        run(*words, "--dir", self.dir / "net")
+        self.assertTrue((self.dir / "go").exists(), "a process outside the shell's group gets SIGTERM too")
+
     def test_a_failure_without_an_expectation_fails_and_one_in_the_set_up_ends_the_run(self):
         junit = self.dir / "out.xml"
         done = run(*self.words(command("job", "echo broken >&2; exit 3"), equals("job", "runs", 1)),
@@ -125,6 +137,8 @@ class Commands(unittest.TestCase):
             with Process(*words, "--dir", self.dir / how.name.lower()) as scenario:
                 scenario.until("the daemon", (self.dir / f"{how.name}.up").exists)
                 self.assertTrue(self.lives(how.name))
+                again = run(*words[:4], "--base-port", ports.free_base(), "--dir", self.dir / how.name.lower(), code=83)
+                self.assertIn("runs already", again.stderr)
                 self.assertEqual(scenario.stop(how), 130 if how == signal.SIGINT else -how)
             if how == signal.SIGKILL:  # its keeper ends them afterwards
                 until("their end", lambda: not self.lives(how.name) and not self.lives("shell"))
