@@ -102,8 +102,9 @@ def make(build: pathlib.Path, manual: pathlib.Path, anvil: pathlib.Path, folder:
     content |= libraries(programs) | {f"bin/{program.name}": relocated(program) for program in programs}
     top = f"tandem-{layout.version(build)}"
     archive = folder / f"{top}-linux-{os.uname().machine}{'' if has_kernels else '-nocuda'}.tar.gz"
-    for older in folder.glob("tandem-*-linux-*.tar.gz*"):
-        older.unlink()
+    if folder == build / "dist":  # where scripts expect one tarball; any other folder is the user's
+        for older in folder.glob("tandem-*-linux-*.tar.gz*"):
+            older.unlink()
     write(archive, top, content, int(os.environ.get("SOURCE_DATE_EPOCH") or programs[0].stat().st_mtime))
     return archive
 
@@ -118,7 +119,7 @@ def main() -> int:
     options = parser.parse_args()
     try:
         print(make(options.build.absolute(), options.manual or options.build / "manual", options.anvil,
-                   options.out or options.build / "dist", not options.without_kernels))
+                   options.out or options.build.absolute() / "dist", not options.without_kernels))
     except (layout.Missing, OSError) as error:
         print(f"dist: {error}", file=sys.stderr)
         return 1
