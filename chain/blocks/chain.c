@@ -343,15 +343,25 @@ enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error
     return err;
 }
 
-static enum td_error open_lookup(struct node_chain *c, struct store_chain_reader *reader,
-                                 struct store_error *error)
+/* A converted database stops indexing in rows with the next block.  On a full disk that waits for
+ * the next start. */
+static enum td_error open_lookup(struct node_chain *c, struct store_chain *writer,
+                                 struct store_chain_reader *reader, struct store_error *error)
 {
-    const enum td_error err = node_lookup_mark_get(&c->lookup, reader);
+    struct store_files files;
+    enum td_error err = node_lookup_mark_get(&c->lookup, reader);
     if (err != TD_OK)
         return fail(error, err,
                     "chain database, the mark of the lookup index: %s.\n"
                     "See docs/operate/troubleshooting.md, \"Damaged database\".",
                     td_error_text(err));
+    if (writer == NULL || c->lookup.first != 0 || store_chain_files(reader, &files) != TD_OK)
+        return TD_OK;
+    err = node_lookup_mark_put(&c->lookup, writer, c->ledger.cursor.number + 1u, error);
+    if (err == TD_OK || !store_chain_full(writer))
+        return err;
+    c->lookup.first = 0;
+    error->text[0] = '\0';
     return TD_OK;
 }
 
@@ -391,7 +401,7 @@ static enum td_error open_chain(struct node_chain **out, const struct node_chain
     if (err == TD_OK && options->archive != NULL && !in_use)
         err = open_pack(c, options, reader, error);
     if (err == TD_OK)
-        err = open_lookup(c, reader, error);
+        err = open_lookup(c, writer, reader, error);
     td_mem_arena_free(&arena);
     if (err != TD_OK) {
         node_chain_close(c);

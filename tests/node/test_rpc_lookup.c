@@ -7,11 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chain/blocks/convert.h"
 #include "node/index/lookup.h"
 #include "tests/node/rpc_fake.h"
 
 #define BLOCKS 7u
-#define MARKED 4u
+#define MARKED 4u /* the first block after the conversion */
 #define ALL_LOGS                                                                                   \
     "{\"fromBlock\":\"0x1\",\"address\":\"0xf2e246bb76df876cef8b38ae84130f4f55de395b\"}"
 #define INDEXING "-32000,\"message\":\"transaction indexing is in progress: "
@@ -44,15 +45,23 @@ static void start(void)
     w.port.rpc = w.rpc;
 }
 
+static void convert(enum td_error (*to)(const struct node_conversion *))
+{
+    const struct node_conversion c = {
+        .path = w.bed.path, .writer = w.bed.writer, .reader = w.bed.reader, .error = &w.bed.error};
+    node_chain_close(w.bed.chain);
+    w.bed.chain = NULL;
+    cr_assert_eq(to(&c), TD_OK, "%s", w.bed.error.text);
+}
+
 /* Each block but the first has a log. */
 static void begin(void)
 {
-    struct node_lookup_mark mark;
     rpc_world_open(&w, NULL);
     for (uint32_t h = 1; h <= BLOCKS; h++) {
         if (h == MARKED) {
             stop();
-            cr_assert_eq(node_lookup_mark_put(&mark, w.bed.writer, h, &w.bed.error), TD_OK);
+            convert(node_convert_to_log);
             start();
         }
         sent[h] = h == 1 ? bed_create(&w.bed, 0, td_bytes_of(RPC_CONTRACT, RPC_CONTRACT_BYTES))
@@ -98,7 +107,7 @@ Test(rpc_lookup, answers_are_the_same_across_the_mark_and_back_in_rows)
     expect_all(false);
     stop();
     cr_assert_eq(mkdir("memory" NODE_LOOKUP_SUFFIX, 0700), 0);
-    cr_assert_eq(node_lookup_restore_rows(w.bed.writer, w.bed.reader, &w.bed.error), TD_OK);
+    convert(node_convert_to_rows);
     start();
     expect_all(true);
     cr_expect_neq(access("memory" NODE_LOOKUP_SUFFIX, F_OK), 0);
