@@ -15,8 +15,9 @@
 
 #include "chain/blocks/lookup_mark.h"
 
-/* Either fills a buffer, which then takes 12 MiB and is read again after a restart. */
-#define NODE_LOOKUP_ENTRIES (1u << 19)
+/* Either fills a buffer, which is read again after a restart.  With one more block of transfers,
+ * the entries still fit a table of 2^19, which takes 12 MiB. */
+#define NODE_LOOKUP_ENTRIES 500000u
 #define NODE_LOOKUP_BLOCKS (1u << 16)
 #define NODE_LOOKUP_PROBLEM_BYTES 160u
 
