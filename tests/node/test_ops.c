@@ -473,6 +473,16 @@ Test(ops, encryption_that_has_stopped_affects_health)
     }
 }
 
+Test(ops, a_gap_in_the_lookup_index_affects_health)
+{
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    fixture.view.lookup = (struct node_ops_index){.on = true, .problem = "cannot read block 4"};
+    (void)node_ops_health(&fixture.view, c);
+    cr_expect(c[NODE_COMPONENT_STORAGE].health == NODE_AFFECTED);
+    cr_assert_eq(page("/metrics"), 200);
+    cr_expect_not_null(strstr(text.data, "\ntandem_lookup_index_behind 1\n"));
+}
+
 Test(ops, a_replaced_envelope_key_affects_health_until_it_counts)
 {
     struct node_component_health c[NODE_COMPONENT_COUNT];
