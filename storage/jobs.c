@@ -120,12 +120,19 @@ static struct store_call begin_with_artefact(struct store_jobs *jobs, const stru
     return call;
 }
 
-static void sweep_artefacts(struct store_call *call)
+/* So many proofs are a quarter of a GiB.  Nothing can be added or finished while they are deleted.
+ */
+#define SWEEP_MAX 128u
+
+/* Deletes artefacts that no job has, and returns whether more may be left. */
+static bool sweep_artefacts(struct store_call *call)
 {
-    store_call_run(call,
-                   "DELETE FROM artefacts WHERE hash IN (SELECT hash FROM artefacts"
-                   " EXCEPT SELECT input FROM jobs EXCEPT SELECT proof FROM jobs)",
-                   NULL);
+    uint64_t deleted[SWEEP_MAX];
+    return store_call_numbers(call,
+                              "DELETE FROM artefacts WHERE hash IN (SELECT hash FROM artefacts"
+                              " EXCEPT SELECT input FROM jobs EXCEPT SELECT proof FROM jobs"
+                              " LIMIT $1) RETURNING 1",
+                              SQL_WITH(SQL_NUMBER(SWEEP_MAX)), deleted, SWEEP_MAX) == SWEEP_MAX;
 }
 
 struct artefact_copy {
@@ -461,7 +468,12 @@ enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store
                    NULL);
     store_call_run(
         &call, "DELETE FROM failures WHERE NOT EXISTS (SELECT 1 FROM jobs WHERE id = job)", NULL);
-    sweep_artefacts(&call);
+    while (sweep_artefacts(&call)) {
+        enum td_error err = store_call_end(&call);
+        if (err != TD_OK)
+            return err;
+        call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
+    }
     return store_call_end(&call);
 }
 

@@ -185,7 +185,8 @@ TD_MUST_CHECK enum td_error store_jobs_retry(struct store_jobs *jobs, uint64_t i
                                              struct store_error *error);
 
 /* Remove a job, and all that it needs, directly or not, and no remaining job does: in any state,
- * with inputs and proofs.  Their leases are lost, and their ids are never used again.
+ * with inputs and proofs.  Their leases are lost, and their ids are never used again.  The jobs go
+ * at once; the bytes may take further transactions, and the next drop takes any that a kill leaves.
  * TD_E_NOTFOUND: no such job; TD_E_EXISTS: another job needs it, and nothing is removed. */
 TD_MUST_CHECK enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id,
                                             struct store_error *error);

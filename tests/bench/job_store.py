@@ -50,8 +50,7 @@ def main():
     row("while adding, which one connection does", f"{transfers / told['added']:.0f}")
     row("the server's CPU time a transfer", f"{1e6 * cpu / transfers:.1f} µs")
     row("its write-ahead log a transfer", f"{log_bytes / transfers / 1000:.1f} KB")
-    row("dropping a million transfers' jobs, while no job can be added or end",
-        f"{1e6 * told['dropping'] / transfers:.1f} s")
+    row("dropping a million transfers' jobs", f"{1e6 * told['dropping'] / transfers:.1f} s")
 
 
 if __name__ == "__main__":

@@ -562,6 +562,26 @@ Test(storage_jobs, a_job_waits_for_what_it_needs)
     store_jobs_close(jobs);
 }
 
+Test(storage_jobs, a_large_drop_leaves_only_the_bytes_of_other_jobs)
+{
+    static struct store_fleet fleet;
+    struct store_jobs *jobs = open_jobs();
+    uint64_t parts[140]; /* more than one transaction deletes */
+    const size_t count = sizeof parts / sizeof parts[0];
+    for (size_t i = 0; i < count; i++) {
+        char input[16];
+        snprintf(input, sizeof input, "part %zu", i);
+        parts[i] = add(jobs, input, 10);
+    }
+    const uint64_t other = add(jobs, "other", 10);
+    cr_assert_eq(store_jobs_drop(jobs, add_after(jobs, "all", parts, count), &e), TD_OK, "%s",
+                 e.text);
+    cr_assert_eq(store_fleet_get(jobs, 10, &fleet, &e), TD_OK, "%s", e.text);
+    cr_expect_eq(fleet.artefacts, 1);
+    expect_text(jobs, other, false, "other");
+    store_jobs_close(jobs);
+}
+
 Test(storage_jobs, a_dropped_job_takes_along_what_only_it_needs)
 {
     struct store_jobs *jobs = open_jobs();
