@@ -1,4 +1,4 @@
-foreach unit : ['bridge_amount', 'commands', 'db', 'exec', 'exec_block', 'guard_import', 'top']
+foreach unit : ['bridge_amount', 'commands', 'db', 'exec', 'exec_block', 'guard_import', 'prover_advice', 'top']
   test('cli-' + unit.replace('_', '-'),
     executable('test_cli_' + unit, 'test_' + unit + '.c', dependencies: [cli, criterion, version_dep],
       c_args: '-DTD_CASES="' + meson.current_source_dir() + '"'),
