@@ -37,7 +37,8 @@ nav:
                            operate/tee.md]
       - Keep it running: [operate/watch.md, operate/dashboard.md, operate/explorer.md,
                           {Metrics and alerts: monitoring/README.md},
-                          operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/move.md,
+                          operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/large-state.md,
+                          operate/move.md,
                           operate/upgrade.md, operate/troubleshooting.md]
   - Reference:
       - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
@@ -50,7 +51,8 @@ nav:
       - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-snapshots.md,
                     internals/protocol-versions.md, internals/protocol-eras.md, internals/protocol-envelopes.md,
                     internals/envelopes.md, model/README.md]
-      - Execution: [internals/executor.md, internals/state.md, internals/data.md, internals/programs.md,
+      - Execution: [internals/executor.md, internals/state.md, internals/lookup.md,
+                    internals/data.md, internals/programs.md,
                     internals/volition.md, internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/user-mode.md, internals/evm-tables.md,
                         internals/segments.md, internals/packing.md,

@@ -86,6 +86,10 @@ upgrade-0-3: programs ## a running network of release 0.3, then a proof and a wi
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.3)); python3 tests/testnet/upgrade_0_3.py $(ARGS) "$$old" $(BUILD)/tandem
 
+convert-0-3: programs ## every stored database converted and back, and a converted validator, read by release 0.3
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.3)); python3 tests/compat/test_convert.py $(BUILD)/tandem "$$old" && \
+		python3 tests/testnet/convert.py $(BUILD)/tandem "$$old"
+
 native-walk: programs payload npm-dapps ## native programs beside their Solidity twins, finalized on L1; ARGS=--no-proof
 	@python3 tests/testnet/native_walk.py $(ARGS) $(BUILD)/tandem
 
@@ -313,6 +317,9 @@ gpu-emulated: deps ## without a GPU: nvcc's PTX on the host (minutes); more with
 	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),fast plain kernels block) --emulated
 
 ##@ Measure
+
+scale: test-build ## many cores, a large state, a long history and provers, beside release 0.3 (an hour); ARGS names parts
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.3)); python3 -m tests.bench.scale $(BUILD) "$$old" $(ARGS)
 
 bench-programs: deps build npm-dapps ## gas, cells and speed of native programs (minutes)
 	@ninja -C $(BUILD) tests/prover/segment/show_plans

@@ -64,7 +64,7 @@ def copy_in_pages(source: str, target: str) -> None:
     shutil.copymode(source, target)
 
 
-def cold_rate(build: Path, state: Path, name: str) -> float:
+def cold_rate(build: Path, state: Path, name: str, form: str) -> float:
     recipients, rng = RECIPIENTS[name], random.Random(1)
 
     def recipient() -> str:
@@ -73,6 +73,8 @@ def cold_rate(build: Path, state: Path, name: str) -> float:
     with scratch(dir=state.parent) as folder, Chain(build / "tandem", folder / name) as chain:
         node = chain.add(free_base())
         shutil.copytree(state / name, node.home, copy_function=copy_in_pages)
+        if form == "log":
+            node.command("db", "convert", "--to", form)
         senders = start(node)
         rate: float = transfers_a_second(node, requests(node, senders, recipient), senders)
         assert node.metric("state_leaves") == recipients.stop, "all recipients had a leaf"
@@ -80,12 +82,12 @@ def cold_rate(build: Path, state: Path, name: str) -> float:
     return rate
 
 
-def cold_rates(build: Path, state: Path) -> tuple[float, float]:
+def cold_rates(build: Path, state: Path, form: str = "rows") -> tuple[float, float]:
     """Transfers a second on the large state, and on the small one."""
     build, state = build.resolve(), state.resolve()
     if not state.exists():
         make_chains(build, state)
-    return cold_rate(build, state, "large"), cold_rate(build, state, "small")
+    return cold_rate(build, state, "large", form), cold_rate(build, state, "small", form)
 
 
 if __name__ == "__main__":

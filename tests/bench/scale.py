@@ -9,11 +9,14 @@ import argparse
 import collections
 import contextlib
 import gc
+import itertools
 import statistics
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from tests.bench import sequencer
+from tests.bench import large_state, sequencer
 from tests.bench.figures import NoFigure, at_least, at_most, percentile, row
 from tests.lib.network import Network
 from tests.lib.paths import scratch
@@ -28,8 +31,10 @@ POOL_OF = {"rpc": "rpc", "tandem": "rpc", "tx": "tx", "tx-pool": "tx", "exec-poo
 
 
 class Bench:
-    def __init__(self, build: Path, old: Path) -> None:
-        self.build, self.new, self.old = build, build / "tandem", old
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.build = build = options.build.resolve()
+        self.new, self.old = build / "tandem", options.old.resolve()
+        self.leaves, self.transactions = options.leaves, options.transactions
         lines = run(build / "tests/bench/bench_transfers", CHAIN_ID, sequencer.SENDERS, ROUNDS).stdout.encode().split()
         self.funding, self.transfers = lines[:sequencer.SENDERS], lines[sequencer.SENDERS:]
 
@@ -71,7 +76,7 @@ def cores(bench: Bench) -> None:
         for stage in sorted({*old, *new}):
             if max(side.get(stage, (0, 1))[0] for side in (old, new)) >= 1:
                 row(f"{role}, {stage}: µs a transfer / threads, before and now",
-                    "; ".join(f"{side[stage][0]:.1f}/{side[stage][1]}" if stage in side else "-" for side in (old, new)))
+                    "; ".join("{:.1f}/{}".format(*side.get(stage, (0, 0))) for side in (old, new)))
         slowest = [max(time / threads for time, threads in side.values()) for side in (old, new)]
         total = [sum(time for time, _ in side.values()) for side in (old, new)]
         row(f"{role}: all threads, before and now", f"{total[0]:.0f}; {total[1]:.0f}")
@@ -80,7 +85,7 @@ def cores(bench: Bench) -> None:
 
 
 def receipts(bench: Bench) -> None:
-    """One sequencer with its default options: the p99 of a receipt at 1,000 transfers a second, and its highest rate."""
+    """One sequencer with default options: the p99 of a receipt at 1,000 transfers a second, and its highest rate."""
     def measure(tandem: Path) -> tuple[float, float]:
         paced = -(-LATENCY_S * sequencer.RATE // sequencer.SENDERS) * sequencer.SENDERS
         with bench.network(tandem, 1) as (net, _):
@@ -92,7 +97,49 @@ def receipts(bench: Bench) -> None:
     at_least(f"transfers a second: {rate:,.0f} over {old_rate:,.0f}", rate / old_rate, 0.95)
 
 
-PARTS: dict[str, Callable[[Bench], None]] = {part.__name__: part for part in (cores, receipts)}
+def store(bench: Bench) -> None:
+    """The page log over rows, which are the earlier release's form: CPU time and bytes written for a transfer."""
+    def measure(database: Path, *flags: str) -> tuple[float, float]:
+        said = run(bench.build / "tests/bench/bench_state", *flags, database, bench.leaves, timeout=None).stdout
+        cells = next(line for line in said.splitlines() if "between any accounts" in line).split("|")
+        return float(cells[2].split()[0]), float(cells[-2])
+    with scratch(dir=bench.build) as folder:
+        # Rows come first, since --log converts the same file.
+        rows, log = ({cache: measure(folder / "state.db", *form, f"--{cache}") for cache in ("warm", "cold")}
+                     for form in ((), ("--log",)))
+    for cache, bound in ("warm", 0.4), ("cold", 0.55):
+        (time, written), (old_time, old_written) = log[cache], rows[cache]
+        at_most(f"the store, {cache}: {time:.0f} µs over {old_time:.0f}", time / old_time, bound)
+        at_most(f"... its bytes written: {written:,.0f} over {old_written:,.0f}", written / old_written, 0.35)
+
+
+def state(bench: Bench) -> None:
+    """A converted node's rate among 20 M leaves, over that in a small state. BUILD/large-state keeps both, 3 GB."""
+    large, small = large_state.cold_rates(bench.build, bench.build / "large-state", "log")
+    at_least("the rate among 20 M leaves, over a small state's", large / small, 0.55)
+
+
+def history(bench: Bench) -> None:
+    """A converted sequencer's rate at the end of a long history, over that at its start."""
+    count = max(2 * TURNS, bench.transactions // len(bench.transfers))
+    words = bench.build / "tests/bench/bench_transfers", CHAIN_ID, sequencer.SENDERS, count * ROUNDS
+    with Process(*words, stdout=subprocess.PIPE) as signer, \
+            bench.network(bench.new, 1, "--storage.form=log") as (net, _):
+        lines = (line.rstrip().encode() for line in itertools.islice(signer.stdout or (), sequencer.SENDERS, None))
+        rates = [sequencer.throughput(net.base, list(itertools.islice(lines, len(bench.transfers))), 600)
+                 for _ in range(count)]
+    first, last = statistics.median(rates[:TURNS]), statistics.median(rates[-TURNS:])
+    at_least(f"rate after {count * len(bench.transfers):,} transfers: {last:,.0f} over {first:,.0f}", last / first, 0.9)
+
+
+def provers(bench: Bench) -> None:
+    """Planning, recording, and the time under a stand-in GPU's lock."""
+    for words in ("planning", bench.new, "--old", bench.old), ("prover_feed", bench.build, bench.old):
+        run(sys.executable, "-m", f"tests.bench.{words[0]}", *words[1:], timeout=None, stdout=None)
+
+
+PARTS: dict[str, Callable[[Bench], None]] = {part.__name__: part
+                                             for part in (cores, receipts, store, state, history, provers)}
 
 
 def main() -> None:
@@ -101,10 +148,12 @@ def main() -> None:
     parser.add_argument("build", type=Path)
     parser.add_argument("old", type=Path)
     parser.add_argument("parts", nargs="*", metavar="PART")
-    options = parser.parse_args()
+    parser.add_argument("--leaves", type=int, default=20_000_000, help="for `store`")
+    parser.add_argument("--transactions", type=int, default=10_000_000, help="for `history`")
+    options = parser.parse_intermixed_args()
     if unknown := set(options.parts) - set(PARTS):
         parser.error(f"no part {', '.join(sorted(unknown))}; there are {', '.join(PARTS)}")
-    bench = Bench(options.build.resolve(), options.old.resolve())
+    bench = Bench(options)
     gc.disable()  # a collection would show in the latencies
     for name in options.parts or PARTS:
         try:
