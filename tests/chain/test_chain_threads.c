@@ -154,6 +154,29 @@ Test(chain_threads, so_are_the_hints_for_provers)
     expect_same_with_any_threads(20, true);
 }
 
+Test(chain_threads, the_next_block_is_prepared_while_one_runs)
+{
+    enum { BLOCKS = 5 };
+    struct node_blob *payloads[BLOCKS];
+    for (uint32_t i = 0; i < BLOCKS; i++) {
+        for (uint32_t k = 0; k < 2u * BLOCKS - i; k++) /* a slot's next block is shorter */
+            bed_transfer(&bed, k % SENDERS, &TARGET, 1);
+        admit(bed.count, 2);
+        payloads[i] = close_block(false);
+    }
+    for (uint32_t i = 0; i < BLOCKS; i++) {
+        const struct td_bytes bytes = node_blob_view(payloads[i]);
+        cr_assert_eq(node_payload_decode(bytes, bed.entries, &bed.count), TD_OK);
+        bed_block(&bed, false);
+        const struct outcome plain = by_ledger(bytes, NULL);
+        for (uint32_t k = i; k < BLOCKS; k++) /* only two find a slot */
+            node_chain_announce(bed.chain, k + 1u, payloads[k]);
+        cr_expect(same(by_chain(payloads[i]), plain) && plain.tx_count == 2u * BLOCKS - i);
+        node_blob_drop(payloads[i]);
+    }
+    cr_expect_eq(node_lookahead_hits(bed.chain->lookahead), BLOCKS);
+}
+
 Test(chain_threads, an_announcement_of_other_bytes_is_ignored)
 {
     bed_transfer(&bed, 0, &TARGET, 5);
