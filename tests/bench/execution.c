@@ -1,18 +1,17 @@
 /* The CPU time that a transfer takes the node's execution thread, and all threads that help it.
  *
- *     bench_execution [ACCOUNTS [THREADS [prover]]]
+ *     bench_execution [ACCOUNTS [THREADS [FOLDER]]]
  *
  * Full blocks of transfers between ACCOUNTS (256) random accounts run on a chain database, with a
  * pool of THREADS (2) threads, the executing one included.  Senders are recovered beforehand, as
- * the mempool does.  With `prover`, blocks also make their hints for provers.  A helper that finds
- * no free core leaves its share to the execution thread. */
-#define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
+ * the mempool does.  With a FOLDER, blocks also write their witnesses for provers there.  A helper
+ * that finds no free core leaves its share to the execution thread. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/core/assert.h"
 #include "base/core/rng.h"
-#include "chain/blocks/chain_internal.h"
+#include "base/host/pool.h"
 #include "chain/blocks/lookahead.h"
 #include "tests/bench/timing.h"
 #include "tests/chain/chain_bed.h"
@@ -84,15 +83,15 @@ int main(int argc, char **argv)
     struct bench_series own, all;
     struct td_rng rng;
     if (accounts == 0 || accounts > ACCOUNTS_MAX - FUNDERS || threads == 0 || threads > 256u) {
-        (void)fprintf(stderr, "usage: bench_execution [ACCOUNTS [THREADS [prover]]]\n");
+        (void)fprintf(stderr, "usage: bench_execution [ACCOUNTS [THREADS [FOLDER]]]\n");
         return EXIT_FAILURE;
     }
     genesis_version = 2;
     bed_init(&bed, 0);
     bed.pool = threads > 1u ? td_pool_new(threads - 1u) : NULL;
+    bed.archive = argc > 3 ? argv[3] : NULL;
     TD_ASSERT(bed_reopen(&bed, 0) == TD_OK);
     fund(FUNDERS + (uint32_t)accounts);
-    bed.chain->ledger.hints = argc > 3;
     td_rng_init(&rng, 1);
     for (uint32_t block = 0; block < WARM_BLOCKS + BENCH_RUNS; block++) {
         const uint32_t run = block < WARM_BLOCKS ? 0 : block - WARM_BLOCKS;

@@ -234,9 +234,10 @@ Test(chain_threads, the_receipts_root_is_the_executors)
     static struct exec_tx_result txs[2u * 4113u];
     static struct exec_log logs[3];
     for (uint32_t i = 0; i < 3u; i++)
-        logs[i] = (struct exec_log){.addr = {{(uint8_t)i}},
-                                    .topic_count = i,
-                                    .data = td_bytes_of(DATA, i == 2u ? sizeof DATA : 40u * i)};
+        logs[i] =
+            (struct exec_log){.addr = {{(uint8_t)i}},
+                              .topic_count = i,
+                              .data = td_bytes_of(DATA, i == 2u ? sizeof DATA : (size_t)40 * i)};
     for (uint32_t i = 0; i < sizeof txs / sizeof txs[0]; i++)
         txs[i] = (struct exec_tx_result){.verdict = i % 2u == 0 ? EXEC_TX_OK : EXEC_TX_MALFORMED,
                                          .receipt = {.type = (uint8_t)(i % 3u),
