@@ -22,6 +22,9 @@
 _Static_assert(WORK_BYTES >= EXEC_BLOCK_ARENA_BYTES, "no block of version 2 runs out of room");
 /* The cursor and a block's header and record. */
 #define ITEM_BYTES ((size_t)1 << 16)
+
+const char NODE_REBUILD_UNFINISHED[] = "its rebuild from L1 is not finished.\nRun `tandem rebuild "
+                                       "--from-l1` again, with the same options.";
 /* With as many workers in the pool, the node has cores to spare. */
 #define SPARE_THREADS 3u
 
@@ -389,7 +392,7 @@ static enum td_error open_chain(struct node_chain **out, const struct node_chain
         err = fail(error, TD_E_NOMEM, "no memory to open the chain with");
     struct td_bytes unfinished;
     if (err == TD_OK && store_chain_item(reader, NODE_ITEM_REBUILD, &arena, &unfinished) == TD_OK)
-        err = fail(error, TD_E_BUSY, NODE_REBUILD_UNFINISHED);
+        err = fail(error, TD_E_BUSY, "%s", NODE_REBUILD_UNFINISHED);
     if (err == TD_OK && !in_use)
         err = open_state(c, options, writer, reader, error);
     if (err == TD_OK && !in_use)

@@ -103,9 +103,8 @@ struct node_chain {
     char why[240];                    /* of the exec thread's last error */
 };
 
-#define NODE_REBUILD_UNFINISHED                                                                    \
-    "its rebuild from L1 is not finished.\nRun `tandem rebuild --from-l1` again, with the same "   \
-    "options."
+/* The error's text for a database that has NODE_ITEM_REBUILD. */
+extern const char NODE_REBUILD_UNFINISHED[];
 
 /* Reads the stored cursor.  TD_E_NOTFOUND: the database has no state.  TD_E_CORRUPT, TD_E_IO. */
 TD_MUST_CHECK enum td_error node_chain_read_point(struct node_chain_point *out,

@@ -79,7 +79,7 @@ static enum td_error read_cursor(const struct node_conversion *c, struct exec_cu
     uint8_t byte;
     td_arena_init(&none, &byte, sizeof byte);
     if (store_chain_item(c->reader, NODE_ITEM_REBUILD, &none, &row) == TD_E_NOSPACE)
-        return fail(c, TD_E_UNSUPPORTED, NODE_REBUILD_UNFINISHED);
+        return fail(c, TD_E_UNSUPPORTED, "%s", NODE_REBUILD_UNFINISHED);
     enum td_error err = node_chain_read_point(&at, c->reader);
     if (err == TD_E_NOTFOUND && c->genesis == NULL)
         return fail(c, TD_E_UNSUPPORTED, "the database has no state yet; start its node once");

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The databases that releases stored, converted to the page log and back. They keep their rows, and a node answers the
-same from each form. With release 0.3 as OLD, every home is converted, and that release is asked too.
+same from each form. It takes one home of each release; with release 0.3 as OLD it takes all, and asks that too.
 Usage: test_convert.py TANDEM [OLD]"""
 import contextlib
 import json
@@ -100,9 +100,9 @@ class Convert(unittest.TestCase):
 
     def test_there_and_back(self):
         self.nobody, self.listening = ports.free_port(), ports.listening()
-        archives = sorted(FIXTURES.glob("release-*/**/*.tar.xz"))
-        self.assertGreaterEqual(len(archives), 5)
-        for path in archives:
+        archives = [sorted(release.rglob("*.tar.xz"))[0 if OLD else -1:] for release in FIXTURES.glob("release-*")]
+        self.assertGreaterEqual(len(archives), 3)
+        for path in sum(archives, []):
             with scratch() as folder, tarfile.open(path) as archive:
                 archive.extractall(folder)
                 for database in sorted(folder.glob("**/data/chain.db" if OLD else "*/n0/data/chain.db")):

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Two validators, of which one is converted to the page log, so that no block is attested unless both forms agree.
-While its log is cleaned it is backed up, checked and asked for a snapshot. With release 0.3 as OLD, that release also
-reads the backup. Usage: convert.py TANDEM [OLD]"""
+While its log is cleaned it is backed up, checked and asked for a snapshot. With release 0.3 as OLD, that release makes
+the homes, reads the copies, and takes the node over once it is in rows again. Usage: convert.py TANDEM [OLD]"""
 import concurrent.futures
+import os
 import re
 import signal
 import sys
@@ -11,9 +12,10 @@ import unittest
 from tests.lib import abi, wallet
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.process import FORM, run
+from tests.lib.process import FORM, Process, run
 
 TANDEM, OLD = (*sys.argv[1:], None)[:2]
+os.environ.pop(FORM, None)  # this test chooses the forms
 ROWS, LOG = 0, 1
 # Called with (count, step, base), it writes the block's number to every step-th slot above base, and logs that number.
 RUNTIME = bytes.fromhex("5f35 5b 43 81 604035 01 55 602035 90 03 80 600257 435f5fa1")
@@ -23,14 +25,14 @@ SLOTS, AT_ONCE = 3200, 200  # their pages fill more than a quarter of the smalle
 
 class Convert(unittest.TestCase):
     def start(self, node, *options, binary=TANDEM):
-        self.net.tandem, tandem = binary, self.net.tandem
-        self.nodes[node] = self.net.start_node(node, "--storage.cache_bytes=1MiB", "--storage.archive=true", *options,
-                                               env={FORM: "keep"})
-        self.net.tandem = tandem
+        home = self.net.home(node)
+        self.nodes[node] = self.net.enter_context(Process(
+            binary, "start", "--home", home, "--storage.cache_bytes=1MiB", "--storage.archive=true", *options,
+            log=home / "log"))
         self.nodes[node].until("it answers", lambda: self.net.head(node) >= 0)
 
     def tandem(self, *words, code=0):
-        return run(TANDEM, *words, "--home", self.net.home(LOG), code=code, env={FORM: "keep"}).text()
+        return run(TANDEM, *words, "--home", self.net.home(LOG), code=code).text()
 
     def send(self, to, data):
         raw, = wallet.sign_many(self.net.l2, [(self.key, to, 0, 8_000_000, data)])
@@ -53,8 +55,9 @@ class Convert(unittest.TestCase):
         self.write()
         top = self.receipts[-1]["blockNumber"]
         self.nodes[LOG].until("it has that block", lambda: self.net.head(LOG) >= int(top, 16))
+        slots = [[self.contract, "0xa", one["blockNumber"]] for one in self.receipts]
         rows, log = ([rpc.many("eth_getTransactionReceipt", [[one["transactionHash"]] for one in self.receipts]),
-                      rpc.many("eth_getStorageAt", [[self.contract, "0xa", one["blockNumber"]] for one in self.receipts]),
+                      rpc.many("eth_getStorageAt", slots),
                       rpc("eth_getLogs", {"fromBlock": "0x0", "toBlock": top, "address": self.contract})]
                      for rpc in map(self.net.rpc, (ROWS, LOG)))
         self.assertEqual(log, rows)
@@ -78,12 +81,12 @@ class Convert(unittest.TestCase):
         for backup in backups:
             home = backup.with_suffix(".home")
             run(OLD or TANDEM, "db", "check", "--database", backup)
-            run(TANDEM, "init", "--home", home, "--genesis", self.net.home() / "genesis.json")
+            run(OLD or TANDEM, "init", "--home", home, "--genesis", self.net.home() / "genesis.json")
             run(OLD or TANDEM, "snapshot", "load", "--home", home, backup.with_suffix(".snap"))
         return backups[-1]
 
     def test_a_converted_validator(self):
-        self.net = net = self.enterContext(Network(TANDEM))
+        self.net = net = self.enterContext(Network(OLD or TANDEM))
         self.nodes, self.receipts, self.key = {}, [], wallet.Key(wallet.FIRST_KEY)
         net.make_homes("-n", 2, "--block-interval", 20, "--epoch-length", 1 << 16)
         data = net.home(LOG) / "data"
