@@ -67,6 +67,7 @@ static struct node_chain *make(const struct node_chain_options *options)
         free(c);
         return NULL;
     }
+    pthread_mutex_init(&c->admission, NULL);
     if (node_ledger_new(&c->ledger, &limits) != TD_OK || !node_past_init(&c->past) ||
         (options->keep_callees &&
          (c->ledger.callees = calloc(1, sizeof *c->ledger.callees)) == NULL)) {
@@ -110,6 +111,7 @@ void node_chain_close(struct node_chain *c)
         free(c->ledger.callees->items);
     free(c->ledger.callees);
     node_ledger_free(&c->ledger);
+    pthread_mutex_destroy(&c->admission);
     pthread_rwlock_destroy(&c->lock);
     free(c);
 }

@@ -88,7 +88,8 @@ struct node_chain {
     struct node_past past; /* under the lock, too */
     struct node_past_journal journal;
     struct node_lookup_mark lookup;
-    pthread_rwlock_t lock; /* writer-preferring; for writing only while a block is kept */
+    pthread_rwlock_t lock;     /* writer-preferring; for writing only while a block is kept */
+    pthread_mutex_t admission; /* taken before `lock` (admission.h) */
     _Atomic uint64_t executed;
     struct node_lookahead *lookahead;
     struct node_recovered *recovered; /* of the block at hand; the lookahead's */

@@ -5,6 +5,6 @@ chain_blocks_lib = static_library('chain_blocks',
   'first_state.c', 'key_cache.c', 'messages.c', 'oldest.c', 'pack.c', 'paranoid.c', 'past.c', 'past_file.c',
   'past_journal.c', 'payload.c', 'recent.c', 'record.c', 'recover.c', 'requests.c', 'state_at.c', 'legacy/migrate.c',
   'convert.c', 'form.c', 'lookup_mark.c',
-  'lookahead.c', 'prepare.c', 'receipts_root.c',
+  'admission.c', 'lookahead.c', 'prepare.c', 'receipts_root.c',
   include_directories: root, dependencies: chain_blocks_deps)
 chain_blocks = declare_dependency(link_with: chain_blocks_lib, dependencies: chain_blocks_deps)

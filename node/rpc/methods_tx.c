@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chain/blocks/admission.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
 #include "node/rpc/loss.h"
@@ -123,8 +124,12 @@ static void recover(struct node_rpc_call *c)
     if (!judge(c, c->signed_tx, exec_tx_recover_by(c->signed_tx, &by)) ||
         !node_rpc_loss_check_tx(c, c->signed_tx))
         return;
-    const uint64_t height = node_rpc_executed(b); /* first, so that the account is no older */
-    node_rpc_fail_error(c, node_rpc_account(b, &s->tx.sender, &account), "state");
+    uint64_t height = node_rpc_executed(b);
+    const enum td_error err =
+        b->source != NULL
+            ? node_rpc_account(b, &s->tx.sender, &account)
+            : node_chain_admission_account(b->chain, &account, &height, &s->tx.sender);
+    node_rpc_fail_error(c, err, "state");
     if (!c->done)
         s->sender = (struct node_mempool_sender){height, account.nonce, account.balance};
 }

@@ -15,6 +15,7 @@
 #include "base/core/assert.h"
 #include "base/host/keccak_batch.h"
 #include "base/host/pool.h"
+#include "chain/blocks/admission.h"
 #include "executor/call.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/gossip.h"
@@ -75,11 +76,8 @@ static enum node_mempool_verdict check_funds(struct node_shell *s, struct tx_ite
     const struct exec_u256 gas = exec_u256_of(tx->gas_limit);
     struct exec_u256 cost;
     struct exec_account a;
-    node_chain_lock(s->chain);
-    const enum td_error err = node_chain_account(s->chain, &tx->sender, &a);
-    const uint64_t height = node_chain_cursor(s->chain)->number;
-    node_chain_unlock(s->chain);
-    if (err != TD_OK)
+    uint64_t height;
+    if (node_chain_admission_account(s->chain, &a, &height, &tx->sender) != TD_OK)
         return NODE_MEMPOOL_UNREADABLE;
     t->sender = (struct node_mempool_sender){height, a.nonce, a.balance};
     if (exec_u256_mul_checked(&cost, &gas, &tx->fee_cap) || exec_u256_add(&cost, &cost, &tx->value))
