@@ -7,6 +7,9 @@
 #include "node/rpc/source.h"
 
 static const char METHOD[] = "eth_sendRawTransaction"; /* also the start of its synchronous form */
+/* Ten times what recovering a long batch takes.  An earlier request that needs more has slow calls,
+ * and may be anybody's. */
+static const struct timeval WAIT_LIMIT = {.tv_sec = 1};
 
 void node_rpc_stamps_reserve(struct node_rpc_request *q)
 {
@@ -66,12 +69,44 @@ static bool may_exceed_slack(const struct node_rpc_request *q)
            first->nonce > node_mempool_nonce(b->mempool(b->self), &first->sender);
 }
 
+static void wake_overtakers(struct node_rpc_request *q)
+{
+    while (q->overtakers != NULL) {
+        struct node_rpc_job *job = q->overtakers;
+        q->overtakers = job->next;
+        node_rpc_pool_return(&q->rpc->pool, job);
+    }
+}
+
+/* Earlier requests stop waiting too, and go first, since they may have the lower nonces.  A later
+ * one that this wakes still has its time, and waits again. */
+static void on_wait_limit(evutil_socket_t fd, short what, void *ctx)
+{
+    struct node_rpc_request *q = ctx, *o = q;
+    (void)fd, (void)what;
+    while (o->after != NULL)
+        o = o->after;
+    for (; o != q; o = o->before) {
+        if (!o->finishing && o->timer != NULL)
+            evtimer_del(o->timer);
+        wake_overtakers(o);
+    }
+}
+
+/* The time runs from the request's first wait.  Without memory for a timer it does not wait. */
+static bool has_time(struct node_rpc_request *q)
+{
+    if (q->timer != NULL)
+        return evtimer_pending(q->timer, NULL) != 0;
+    q->timer = evtimer_new(q->rpc->base, on_wait_limit, q);
+    return q->timer != NULL && evtimer_add(q->timer, &WAIT_LIMIT) == 0;
+}
+
 bool node_rpc_stamps_wait(struct node_rpc_request *q)
 {
     struct node_rpc_request *earlier = may_exceed_slack(q) ? other_sender(q, q->after) : NULL;
-    if (earlier == NULL)
+    if (earlier == NULL || !has_time(q))
         return false;
-    node_rpc_stamps_release(q); /* behind a gap they are of no use */
     q->job.next = earlier->overtakers;
     earlier->overtakers = &q->job;
     return true;
@@ -80,11 +115,10 @@ bool node_rpc_stamps_wait(struct node_rpc_request *q)
 void node_rpc_stamps_pass(struct node_rpc_request *q)
 {
     node_rpc_stamps_release(q);
-    while (q->overtakers != NULL) {
-        struct node_rpc_job *job = q->overtakers;
-        q->overtakers = job->next;
-        node_rpc_pool_return(&q->rpc->pool, job);
-    }
+    if (q->timer != NULL)
+        event_free(q->timer);
+    q->timer = NULL;
+    wake_overtakers(q);
 }
 
 enum node_mempool_verdict node_rpc_stamps_submit(struct node_rpc_call *c, const struct exec_tx *tx,

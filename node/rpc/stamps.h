@@ -11,7 +11,8 @@ bool node_rpc_stamps_forfeited(const struct node_rpc_request *q);
 /* [loop] It needs its stamps no more, or has forfeited them. */
 void node_rpc_stamps_release(struct node_rpc_request *q);
 /* [loop] Whether the prepared request must wait for an earlier one, since the mempool might refuse
- * its transactions for the gap.  If so, node_rpc_stamps_pass hands it to the loop again. */
+ * its transactions for the gap.  If so, it keeps its stamps, and comes to the loop again after
+ * that one's node_rpc_stamps_pass.  All its waits together end after a second. */
 bool node_rpc_stamps_wait(struct node_rpc_request *q);
 /* [loop] Its loop parts have run: those that waited for it go on. */
 void node_rpc_stamps_pass(struct node_rpc_request *q);

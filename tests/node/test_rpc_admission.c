@@ -20,15 +20,17 @@ static struct rpc_world w;
 static struct td_hash sent[TXS_MAX];
 static uint32_t sent_count;
 static atomic_bool stops;
-static sem_t stopped, resumed;
+static sem_t stopped, resumed, stranger_resumed;
+static sem_t *resume = &resumed; /* what the next worker that stops waits for */
 
 /* A worker asks this for each transaction. */
 static uint64_t stop_once(void *self)
 {
     (void)self;
     if (atomic_exchange(&stops, false)) {
+        sem_t *until = resume;
         sem_post(&stopped);
-        sem_wait(&resumed);
+        sem_wait(until);
     }
     return 0;
 }
@@ -44,6 +46,7 @@ static void open_world(uint32_t threads, bool by_arrival)
     sent_count = 0;
     sem_init(&stopped, 0, 0);
     sem_init(&resumed, 0, 0);
+    sem_init(&stranger_resumed, 0, 0);
 }
 
 static void close_world(void)
@@ -127,15 +130,26 @@ Test(rpc_admission, arrival_order_holds_with_1_2_and_16_workers)
     }
 }
 
+/* Turns the loop until the newest request waits for the nearest earlier one that is unfinished.
+ * Its time limit, if it has one, becomes an hour, so that the test decides when the wait ends. */
+static struct node_rpc_request *await_waiting(const struct node_http_request *http)
+{
+    struct node_rpc_request *q = w.rpc->requests;
+    while (!rpc_is_answered(http) && q->after->overtakers != &q->job)
+        cr_assert_eq(event_base_loop(w.base, EVLOOP_ONCE), 0);
+    cr_assert(!rpc_is_answered(http), "it waits");
+    if (q->timer != NULL && evtimer_pending(q->timer, NULL))
+        cr_assert_eq(evtimer_add(q->timer, &(struct timeval){.tv_sec = 3600}), 0);
+    return q;
+}
+
 Test(rpc_admission, batches_that_overtake_by_more_than_the_slack_wait_for_their_predecessor)
 {
     open_world(16, false);
     struct node_http_request *first = send_and_stop(0);
-    const struct node_rpc_request *stopped_request = w.rpc->requests;
     expect_accepted(send_transfers(0, 600));
     struct node_http_request *third = send_transfers(0, 600);
-    while (stopped_request->overtakers == NULL && !rpc_is_answered(third))
-        cr_assert_eq(event_base_loop(w.base, EVLOOP_ONCE), 0);
+    (void)await_waiting(third);
     expect_accepted(send_transfers(1, 500)); /* it has no gap, and waits for nobody */
     sem_post(&resumed);
     expect_accepted(first);
@@ -144,6 +158,70 @@ Test(rpc_admission, batches_that_overtake_by_more_than_the_slack_wait_for_their_
     node_mempool_stats(w.pool, &stats);
     cr_expect_eq(stats.executable, sent_count);
     close_world();
+}
+
+Test(rpc_admission, a_batch_that_waits_keeps_its_place_in_the_order_of_arrival)
+{
+    open_world(16, true);
+    struct node_http_request *first = send_and_stop(0);
+    expect_accepted(send_transfers(0, 600));
+    sent[sent_count++] = bed_transfer(&w.bed, 0, &PAYEE, 1); /* only this one is behind the gap */
+    struct node_http_request *waiting = send_transfers(1, 500);
+    (void)await_waiting(waiting);
+    expect_accepted(send_transfers(2, 1));
+    sem_post(&resumed);
+    expect_accepted(first);
+    expect_accepted(waiting);
+    expect_taken(sent_count);
+    close_world();
+}
+
+/* The sender's first request fills the gap, but its batches wait for the stranger's, which came in
+ * between.  The last one's time is up first; if it went first, the mempool would refuse it. */
+Test(rpc_admission, batches_stop_waiting_for_a_slow_stranger_and_go_on_in_order)
+{
+    open_world(16, false);
+    struct node_http_request *first = send_and_stop(0);
+    resume = &stranger_resumed;
+    struct node_http_request *stranger = send_and_stop(1);
+    expect_accepted(send_transfers(0, 600));
+    struct node_http_request *second = send_transfers(0, 600);
+    (void)await_waiting(second);
+    struct node_http_request *third = send_transfers(0, 600);
+    struct event *limit = await_waiting(third)->timer;
+    sem_post(&resumed);
+    expect_accepted(first);
+    cr_expect(!rpc_is_answered(second));
+    cr_assert(limit != NULL && evtimer_pending(limit, NULL), "the wait has a limit");
+    cr_assert_eq(evtimer_add(limit, &(struct timeval){0}), 0);
+    expect_accepted(second);
+    expect_accepted(third);
+    sem_post(&stranger_resumed);
+    expect_accepted(stranger);
+    close_world();
+}
+
+Test(rpc_admission, a_node_stops_while_batches_wait)
+{
+    open_world(16, false);
+    struct node_http_request *first = send_and_stop(0);
+    expect_accepted(send_transfers(0, 600));
+    struct node_http_request *waiting = send_transfers(0, 600);
+    (void)await_waiting(waiting);
+    const int events = event_base_get_num_events(w.base, EVENT_BASE_COUNT_ADDED);
+    sem_post(&resumed);
+    node_rpc_free(w.rpc);
+    w.rpc = NULL;
+    cr_expect_leq(event_base_get_num_events(w.base, EVENT_BASE_COUNT_ADDED), events - 2,
+                  "neither the workers' event nor the timer is left");
+    free(first);
+    free(waiting);
+    close_world();
+}
+
+static void await_worker(void)
+{
+    cr_assert_eq(poll(&(struct pollfd){.fd = w.rpc->pool.event_fd, .events = POLLIN}, 1, -1), 1);
 }
 
 static struct td_addr first_account(void)
@@ -170,7 +248,7 @@ static struct node_http_request *send_balance(uint64_t nonce, uint64_t more, uin
     (void)exec_u256_sub(&tx.value, &tx.value, &minus);
     (void)bed_send(&w.bed, 0, &tx);
     struct node_http_request *q = send_entries();
-    cr_assert_eq(poll(&(struct pollfd){.fd = w.rpc->pool.event_fd, .events = POLLIN}, 1, -1), 1);
+    await_worker();
     return q;
 }
 
