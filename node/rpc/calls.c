@@ -312,6 +312,12 @@ void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *
     }
 }
 
+static void free_json(struct node_rpc_call *c)
+{
+    json_decref(c->root);
+    c->params = c->root = NULL;
+}
+
 void node_rpc_request_prepare(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
     if (q->scan != NODE_RPC_SCAN_OK)
@@ -320,6 +326,10 @@ void node_rpc_request_prepare(struct node_rpc_request *q, struct node_rpc_worker
         if (q->calls[i].method != NULL)
             node_rpc_call_part(&q->calls[i], q->calls[i].method->prepare, w);
     node_rpc_recover_senders(q->calls, q->count, w);
+    /* Transactions have been copied out of their JSON, and the loop need not free that. */
+    for (uint32_t i = 0; i < q->count; i++)
+        if (q->calls[i].signed_tx != NULL)
+            free_json(&q->calls[i]);
 }
 
 void node_rpc_request_loop(struct node_rpc_request *q)
@@ -457,8 +467,7 @@ void node_rpc_request_seal(struct node_rpc_request *q)
     q->sealed = true;
     for (uint32_t i = 0; i < q->count; i++) {
         struct node_rpc_call *c = &q->calls[i];
-        json_decref(c->root);
-        c->params = c->root = NULL;
+        free_json(c);
         node_text_free(&c->out);
         if (c->method == NULL || c->method->replied == NULL) {
             free(c->keep);

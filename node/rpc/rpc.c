@@ -11,7 +11,8 @@
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
-/* From so many calls on, a reply costs the loop more than handing it to a worker does. */
+/* From so many calls on, a reply costs the loop more than handing it to a worker does.  Only
+ * an idle one gets it, since the others may be in slow calls. */
 #define LONG_BATCH_CALLS 16u
 
 /* ---- methods */
@@ -229,7 +230,8 @@ static void request_done(struct node_rpc_job *job, struct node_rpc *r)
         node_rpc_request_loop(q);
         node_rpc_stamps_pass(q);
     }
-    const bool seals = !q->sealed && q->scan == NODE_RPC_SCAN_OK && q->count >= LONG_BATCH_CALLS;
+    const bool seals = !q->sealed && q->scan == NODE_RPC_SCAN_OK && q->count >= LONG_BATCH_CALLS &&
+                       node_rpc_pool_has_idle(&r->pool);
     const bool more = q->finishing ? waits_on(q) : seals || node_rpc_request_unfinished(q);
     q->finishing = true;
     if (more)

@@ -139,7 +139,7 @@ struct node_rpc_request {
     bool sealed;             /* by node_rpc_request_seal */
     struct node_text answer; /* owned, once sealed */
     bool parked;             /* it waits on the loop */
-    struct event *timer;     /* owned, or NULL */
+    struct event *timer;     /* owned, or NULL; of stamps.c until `finishing`, then of wait.c */
     uint64_t timer_ns;       /* the deadline that it is set for */
     bool batch;
     uint32_t count;
@@ -158,7 +158,7 @@ struct node_rpc_pool {
     pthread_cond_t wake;
     struct node_rpc_job *first, *last; /* waiting */
     struct node_rpc_job *done_first, *done_last;
-    uint32_t waiting;
+    uint32_t waiting, running;
     bool stop;
     bool on_loop; /* workers[0] has no thread: node_rpc_pool_take does its jobs */
     int event_fd;
@@ -262,6 +262,8 @@ TD_MUST_CHECK enum td_error node_rpc_pool_init(struct node_rpc_pool *p, struct n
 void node_rpc_pool_reset(struct node_rpc_pool *p);
 /* False: the queue is full (never when `forced`: for work that was admitted before). */
 bool node_rpc_pool_add(struct node_rpc_pool *p, struct node_rpc_job *job, bool forced);
+/* Whether a worker would begin another job at once. */
+bool node_rpc_pool_has_idle(struct node_rpc_pool *p);
 /* Has the loop call the job's `done`; any thread.  Not for a pool that works on the loop. */
 void node_rpc_pool_return(struct node_rpc_pool *p, struct node_rpc_job *job);
 /* On the loop, when event_fd is readable: the jobs done so far, oldest first. */

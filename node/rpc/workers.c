@@ -125,11 +125,13 @@ static void *run(void *arg)
         if (p->stop)
             break;
         struct node_rpc_job *job = take(p);
+        p->running++;
         pthread_mutex_unlock(&p->lock);
         job->work(job, w);
         node_rpc_worker_clean(w);
         node_rpc_pool_return(p, job);
         pthread_mutex_lock(&p->lock);
+        p->running--;
     }
     pthread_mutex_unlock(&p->lock);
     return NULL;
@@ -208,6 +210,14 @@ bool node_rpc_pool_add(struct node_rpc_pool *p, struct node_rpc_job *job, bool f
     if (p->on_loop)
         event_active(p->workers->rpc->event, EV_READ, 0);
     return room;
+}
+
+bool node_rpc_pool_has_idle(struct node_rpc_pool *p)
+{
+    pthread_mutex_lock(&p->lock);
+    const bool idle = p->waiting + p->running < p->thread_count;
+    pthread_mutex_unlock(&p->lock);
+    return idle;
 }
 
 /* One job at a time, so that each is answered before the next can change the chain. */

@@ -224,6 +224,20 @@ static void await_worker(void)
     cr_assert_eq(poll(&(struct pollfd){.fd = w.rpc->pool.event_fd, .events = POLLIN}, 1, -1), 1);
 }
 
+Test(rpc_admission, a_long_batch_is_answered_while_all_workers_are_busy)
+{
+    open_world(1, false);
+    struct node_http_request *batch = send_transfers(0, 20);
+    await_worker();
+    struct node_http_request *slow = send_and_stop(1);
+    cr_assert_eq(event_base_loop(w.base, EVLOOP_ONCE), 0);
+    cr_expect(rpc_is_answered(batch));
+    sem_post(&resumed);
+    expect_accepted(batch);
+    expect_accepted(slow);
+    close_world();
+}
+
 static struct td_addr first_account(void)
 {
     struct td_secp_key key;
