@@ -42,8 +42,8 @@ test('chain-store',
   executable('test_chain_store', 'test_chain_store.c', '../storage/fault_vfs.c',
     dependencies: [chain_fixtures, criterion]),
   suite: ['faults', 'chain', 'long'], timeout: 600, env: test_env)
-chain_convert = executable('test_chain_convert', 'test_convert.c', '../storage/fault_vfs.c',
-  dependencies: [chain_fixtures, criterion])
+chain_convert = executable('test_chain_convert', 'test_convert.c', '../storage/chain_query.c',
+  '../storage/fault_vfs.c', dependencies: [chain_fixtures, criterion])
 test('chain-convert', chain_convert, args: ['--filter', 'convert/*'],
   suite: ['faults', 'chain'], timeout: 240, env: test_env)
 test('chain-convert-faults', chain_convert, args: ['--filter', 'campaign/*'],

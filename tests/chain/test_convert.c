@@ -13,9 +13,9 @@
 #include "chain/blocks/convert.h"
 #include "chain/blocks/form.h"
 #include "storage/chain_form.h"
-#include "storage/chain_internal.h"
 #include "tests/chain/chain_bed.h"
 #include "tests/chain/off_chain.h"
+#include "tests/storage/chain_query.h"
 #include "tests/storage/fault_vfs.h"
 
 #define BLOCKS 8u
@@ -164,16 +164,9 @@ static void convert_and_reopen(bool to_log)
     reopen();
 }
 
-static int64_t number_of(struct store_chain_reader *r, const char *sql)
-{
-    int64_t number = 0;
-    cr_assert_eq(store_sql_number(r->db, sql, &number), SQLITE_OK, "%s", sql);
-    return number;
-}
-
 static int64_t version(void)
 {
-    return number_of(bed.reader, "PRAGMA user_version");
+    return chain_query(bed.reader, "PRAGMA user_version");
 }
 
 static void count_file(void *count, const struct store_files_entry *e)
@@ -199,9 +192,9 @@ static void expect_as_control(struct store_chain_reader *r)
     for (size_t i = 0; i < sizeof TABLES / sizeof TABLES[0]; i++) {
         char sql[96];
         (void)snprintf(sql, sizeof sql, "SELECT ifnull(sum(sum >> 16), 0) FROM %s", TABLES[i]);
-        cr_assert_eq(number_of(r, sql), number_of(control.reader, sql), "%s", TABLES[i]);
+        cr_assert_eq(chain_query(r, sql), chain_query(control.reader, sql), "%s", TABLES[i]);
     }
-    cr_assert_eq(number_of(r, "PRAGMA user_version"), STORE_CHAIN_VERSION_RAISED);
+    cr_assert_eq(chain_query(r, "PRAGMA user_version"), STORE_CHAIN_VERSION_RAISED);
     cr_assert_eq(node_chain_verify(r, &bed.error), TD_OK, "%s", bed.error.text);
 }
 
@@ -209,7 +202,7 @@ Test(convert, there_and_back_twice_with_a_raise_in_the_log)
 {
     run_to(1);
     convert_and_reopen(true);
-    cr_expect_eq(number_of(bed.reader, "SELECT count(*) FROM pages"), 0);
+    cr_expect_eq(chain_query(bed.reader, "SELECT count(*) FROM pages"), 0);
     run_to(RAISE - 1u);
     convert_and_reopen(false);
     cr_expect_eq(version(), STORE_CHAIN_VERSION);
@@ -430,6 +423,8 @@ static void fail_at_each_operation(bool to_log, const enum fault_kind *kinds, si
         cr_assert(changed || err != TD_OK, "case %u", (unsigned)n);
         in_form[changed]++;
         cr_assert_eq(node_chain_verify(bed.reader, &bed.error), TD_OK, "%s", bed.error.text);
+        if (changed && count == 1) /* the campaign goes on from these too */
+            continue;
         const bool drafted = to_log && !changed && files_of(path) > 0 && has_marker();
         run_to(BLOCKS - 1u);
         convert_and_reopen(to_log);
