@@ -25,6 +25,7 @@ foreach name, row : {
   'shell_parts': [[], [node_shell], 'unit', 60],
   'shell_sequencer': [[], [node_fixtures], 'shell', 240],
   'shell_envelopes': [[], [node_fixtures, node_payer], 'shell', 240],
+  'shell_page_log': [[], [node_fixtures], 'shell', 240],
   'shell_remote': [[], [node_fixtures], 'shell', 240],
   'relaying': [[], [node_fixtures], 'shell', 240],
   'eras': [[], [node_fixtures, l1_era, l1_fixtures], 'shell', 240],

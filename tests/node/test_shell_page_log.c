@@ -1,0 +1,86 @@
+/* A converted node whose page log alone meets a failing disk. */
+#include <criterion/criterion.h>
+#include <errno.h>
+
+#include "node/shell/shell_internal.h"
+#include "storage/files_internal.h"
+#include "tests/node/shell_bed.h"
+
+#define SLOTS 200u /* their pages fill the cache */
+
+static struct shell_bed bed;
+static struct store_file_system real;
+static _Atomic int write_error;
+static uint32_t sender;
+
+static int failing_write(int fd, struct td_bytes bytes, uint64_t offset)
+{
+    errno = atomic_load(&write_error);
+    return errno != 0 ? -1 : real.write(fd, bytes, offset);
+}
+
+static void convert(struct node_shell_options *o)
+{
+    o->page_log = true;
+}
+
+static void set_up(void)
+{
+    real = store_file_system;
+    store_file_system.write = failing_write;
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 1, .interval_ms = 10, .writer = true});
+    bed.cache_bytes = 32768;
+    bed.node[0].tune = convert;
+    shell_bed_start(&bed, 0);
+}
+
+static void tear_down(void)
+{
+    shell_bed_free(&bed);
+}
+
+TestSuite(shell_page_log, .init = set_up, .fini = tear_down);
+
+static struct node_state_stats stats(void)
+{
+    struct node_state_stats out;
+    node_chain_state_stats(bed.node[0].shell->chain, &out);
+    return out;
+}
+
+static void write_slots(int error)
+{
+    atomic_store(&write_error, error);
+    cr_assert_eq(shell_bed_write(&bed, 0, sender++, 0, SLOTS), NODE_MEMPOOL_OK);
+}
+
+static void expect_restart(void)
+{
+    shell_bed_stop(&bed, 0);
+    atomic_store(&write_error, 0);
+    shell_bed_start(&bed, 0);
+    write_slots(0);
+    SHELL_BED_UNTIL(&bed, 120, stats().checkpoints > 0);
+}
+
+Test(shell_page_log, it_waits_for_space_and_can_be_stopped_meanwhile)
+{
+    write_slots(ENOSPC);
+    SHELL_BED_UNTIL(&bed, 120, bed.node[0].shell->disk_full == SHELL_WAITS_PAGES);
+    atomic_store(&write_error, 0);
+    SHELL_BED_UNTIL(&bed, 120, !shell_disk_full(bed.node[0].shell) && stats().checkpoints > 0);
+    write_slots(ENOSPC);
+    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell));
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), 0);
+    expect_restart();
+}
+
+Test(shell_page_log, any_other_failure_stops_it)
+{
+    write_slots(EIO);
+    SHELL_BED_UNTIL(&bed, 120, node_shell_exit_code(bed.node[0].shell) != 0);
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_IO);
+    cr_expect_not_null(strstr(node_chain_why(bed.node[0].shell->chain), ".pages/"));
+    expect_restart();
+}
