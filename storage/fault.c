@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "storage/fault_internal.h"
-#include "storage/files_internal.h"
+#include "storage/file_system.h"
 
 #define SLOW_SYNC_S 2
 

@@ -14,6 +14,7 @@
 #include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "storage/chain_internal.h"
+#include "storage/file_system.h"
 #include "storage/files_internal.h"
 
 #define NAME_FORMAT "%016" PRIx64 "-%08" PRIu64

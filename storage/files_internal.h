@@ -1,19 +1,7 @@
-/* The calls that change the files of storage/files.h, which a faulty disk replaces. */
+/* What the writer needs of files.c. */
 #pragma once
 
 #include "storage/files.h"
-
-/* Each returns -1 with errno after a failure. */
-struct store_file_system {
-    int (*open)(const char *path, bool empty);
-    int (*write)(int fd, struct td_bytes bytes, uint64_t offset);
-    int (*sync)(int fd);
-    int (*sync_folder)(const char *folder);
-    int (*remove)(const char *path);
-};
-
-/* The system's own, until somebody replaces them before any thread writes. */
-extern struct store_file_system store_file_system;
 
 /* Deletes the files that `list` has given up.  What stays is tried again with the next list. */
 void store_files_remove_unlisted(const struct store_files *f, const struct store_list *list);

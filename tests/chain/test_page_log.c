@@ -11,7 +11,7 @@
 
 #include "base/host/file.h"
 #include "chain/state/change_rows.h"
-#include "storage/files_internal.h"
+#include "storage/file_system.h"
 #include "storage/legacy/raised.h"
 #include "tests/chain/log_bed.h"
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "node/shell/shell_internal.h"
-#include "storage/files_internal.h"
+#include "storage/file_system.h"
 #include "tests/node/shell_bed.h"
 
 #define SLOTS 200u /* their pages fill the cache */

@@ -9,7 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
-#include "storage/files_internal.h"
+#include "storage/file_system.h"
 
 #define FILES_MAX 64u
 #define DESCRIPTORS_MAX 1024

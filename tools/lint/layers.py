@@ -48,7 +48,7 @@ LIBRARIES = [
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p", "chain/envelope"}),
     (re.compile(r"openssl/"), {"common", "executor/crypto", "services/attest"}),
     (re.compile(r"duktape\.h$"), {"node/js"}),
-    (re.compile(r"isa-l(/|\.h$)"), {"node/shards"}),
+    (re.compile(r"isa-l(/|\.h$)"), {"node/shards", "chain/state"}),
     (re.compile(r"cuda|nvrtc|cublas"), {"prover/cuda"}),
 ]
 GENERATED = {"td_version.h"}
