@@ -278,7 +278,7 @@ enum td_error td_secp_recover(const struct td_secp *ctx, struct td_addr *addr,
     return err;
 }
 
-/* ---- tables, whose entries the library computes */
+/* ---- tables */
 
 struct td_secp_table {
     struct td_secp_point
@@ -349,11 +349,14 @@ const struct td_secp_table *td_secp_table_init(const struct td_secp *ctx, void *
                                                const struct td_secp_pub *pub)
 {
     struct td_secp_table *table = memory;
+    const secp256k1_pubkey key = pub_get(pub);
+    uint8_t xy[64];
     if (ctx->lanes == NULL)
         return NULL;
     (void)generator();
-    table_fill(ctx->lib, table->entries, TD_SECP_KEY_BITS, pub_get(pub));
-    return table;
+    coordinates_of(ctx->lib, xy, &key);
+    const struct td_secp_point point = {td_u256_from_be(xy), td_u256_from_be(xy + 32)};
+    return ctx->lanes->tabulate(table->entries, &point) ? table : NULL;
 }
 
 /* ---- many at once */
@@ -376,51 +379,77 @@ static bool invert_all(struct td_u256 *values, size_t count)
     return one.w[0] == 1 && (one.w[1] | one.w[2] | one.w[3]) == 0;
 }
 
-/* SEC 1, section 4.1.4.  Only x = r is confirmed, never x = r + n, as invariant 2 has it. */
+/* Fills confirmed[count], for at most the lanes' width of items.  SEC 1, section 4.1.4.  Only x = r
+ * is confirmed, never x = r + n, as invariant 2 has it. */
+static void confirm_group(const struct td_secp_lanes *lanes, bool *confirmed,
+                          const struct td_secp_item *items, size_t count)
+{
+    struct td_secp_verification work[TD_SECP_LANES_MAX];
+    struct td_u256 inverses[TD_SECP_LANES_MAX];
+    size_t index[TD_SECP_LANES_MAX], used = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint8_t compact[TD_SIG_BYTES];
+        confirmed[i] = false;
+        if (lanes == NULL || items[i].table == NULL || !compact_get(compact, &items[i].sig))
+            continue;
+        work[used] = (struct td_secp_verification){.table = items[i].table->entries,
+                                                   .r = td_u256_from_be(compact),
+                                                   .exact = items[i].exact,
+                                                   .odd = items[i].sig.b[32] >> 7 != 0};
+        inverses[used] = td_u256_from_be(compact + 32);
+        if (td_scalar_in_range(&work[used].r) && td_scalar_in_range(&inverses[used]))
+            index[used++] = i;
+    }
+    if (used == 0 || !invert_all(inverses, used))
+        return;
+    for (size_t i = 0; i < used; i++) {
+        const struct td_u256 z = td_scalar_reduce(td_u256_from_be(items[index[i]].digest.b));
+        work[i].u1 = td_scalar_mul(&z, &inverses[i]);
+        work[i].u2 = td_scalar_mul(&work[i].r, &inverses[i]);
+    }
+    if (used == lanes->width)
+        lanes->confirm_all(generator(), work, confirmed);
+    else
+        for (size_t i = 0; i < used; i++)
+            confirmed[index[i]] = lanes->confirm(generator(), &work[i]);
+}
+
 bool td_secp_confirm(const struct td_secp *ctx, const struct td_secp_item *item)
 {
-    uint8_t compact[TD_SIG_BYTES];
-    if (ctx->lanes == NULL || item->table == NULL || !compact_get(compact, &item->sig))
-        return false;
-    const struct td_u256 r = td_u256_from_be(compact), s = td_u256_from_be(compact + 32);
-    const struct td_u256 z = td_scalar_reduce(td_u256_from_be(item->digest.b));
-    struct td_u256 inverse = s;
-    if (!td_scalar_in_range(&r) || !td_scalar_in_range(&s) || !invert_all(&inverse, 1))
-        return false;
-    const struct td_secp_verification v = {.table = item->table->entries,
-                                           .r = r,
-                                           .u1 = td_scalar_mul(&z, &inverse),
-                                           .u2 = td_scalar_mul(&r, &inverse),
-                                           .exact = item->exact,
-                                           .odd = item->sig.b[32] >> 7 != 0};
-    return ctx->lanes->confirm(generator(), &v);
+    bool confirmed;
+    confirm_group(ctx->lanes, &confirmed, item, 1);
+    return confirmed;
 }
 
 struct many {
     const struct td_secp *ctx;
     const struct td_secp_item *items;
     bool *ok;
+    size_t count, width; /* items; of one group */
 };
 
-static void verify_one(void *arg, size_t index)
+static void verify_group(void *arg, size_t group)
 {
     const struct many *m = arg;
-    const struct td_secp_item *item = &m->items[index];
-    if (td_secp_confirm(m->ctx, item)) {
-        m->ok[index] = true;
-        return;
+    const size_t first = group * m->width;
+    const size_t count = m->count - first < m->width ? m->count - first : m->width;
+    confirm_group(m->ctx->lanes, m->ok + first, m->items + first, count);
+    for (size_t i = first; i < first + count; i++) {
+        const struct td_secp_item *item = &m->items[i];
+        if (!m->ok[i])
+            m->ok[i] = item->exact
+                           ? td_secp_verify(m->ctx, item->pub, &item->digest, &item->sig)
+                           : td_secp_verify_either(m->ctx, item->pub, &item->digest, &item->sig);
     }
-    m->ok[index] = item->exact
-                       ? td_secp_verify(m->ctx, item->pub, &item->digest, &item->sig)
-                       : td_secp_verify_either(m->ctx, item->pub, &item->digest, &item->sig);
 }
 
 size_t td_secp_verify_many(const struct td_secp *ctx, struct td_pool *pool, bool *ok,
                            const struct td_secp_item *items, size_t count)
 {
-    struct many m = {.ctx = ctx, .items = items, .ok = ok};
+    const size_t width = ctx->lanes == NULL ? 1 : ctx->lanes->width;
+    struct many m = {.ctx = ctx, .items = items, .ok = ok, .count = count, .width = width};
     size_t good = 0;
-    td_pool_run(pool, verify_one, &m, count);
+    td_pool_run(pool, verify_group, &m, (count + width - 1u) / width);
     for (size_t i = 0; i < count; i++)
         good += ok[i] ? 1u : 0u;
     return good;

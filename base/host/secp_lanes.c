@@ -17,6 +17,9 @@
 #define HALF_BITS 4u
 #define HALF_WINDOWS (129u / HALF_BITS + 1u)
 #define MULTIPLES TD_SECP_HALF(HALF_BITS)
+#define KEY_WINDOWS TD_SECP_WINDOWS(TD_SECP_KEY_BITS)
+#define KEY_MULTIPLES TD_SECP_HALF(TD_SECP_KEY_BITS)
+_Static_assert(MULTIPLES <= KEY_MULTIPLES, "struct multiples holds either");
 
 static const struct td_u256 BETA = {
     {0xC1396C28719501EE, 0x9CF0497512F58995, 0x6E64479EAC3434E9, 0x7AE96A2B657C0710}};
@@ -181,20 +184,20 @@ static void sum_add_terms(struct sum *s, const struct term terms[LANES])
 
 /* ---- recovery */
 
-/* 1 to MULTIPLES times a point, all under one Z.  Without that Z they are affine points of an
+/* 1 to `count` times a point, all under one Z.  Without that Z they are affine points of an
  * isomorphic curve, on which the formulas are the same. */
 struct multiples {
-    struct affine of[MULTIPLES];
+    struct affine of[KEY_MULTIPLES];
     struct fe z;
 };
 
-static void multiples_init(struct multiples *m, const struct affine *p)
+static void multiples_init(struct multiples *m, const struct affine *p, unsigned count)
 {
-    struct jacobian points[MULTIPLES];
-    struct fe before[MULTIPLES], after = fe_small(1);
+    struct jacobian points[KEY_MULTIPLES];
+    struct fe before[KEY_MULTIPLES], after = fe_small(1);
     points[0] = (struct jacobian){p->x, p->y, after};
     before[0] = after;
-    for (unsigned i = 1; i < MULTIPLES; i++) {
+    for (unsigned i = 1; i < count; i++) {
         points[i] = points[i % 2 == 1 ? i / 2 : i - 1];
         if (i % 2 == 1)
             double_point(&points[i]);
@@ -202,7 +205,7 @@ static void multiples_init(struct multiples *m, const struct affine *p)
             add_affine(&points[i], p);
         fe_mul(&before[i], &before[i - 1], &points[i - 1].z);
     }
-    for (unsigned i = MULTIPLES; i-- > 0;) {
+    for (unsigned i = count; i-- > 0;) {
         struct fe others;
         fe_mul(&others, &before[i], &after);
         rescale(&m->of[i], &points[i].x, &points[i].y, &others);
@@ -265,7 +268,7 @@ static void recover(const struct td_secp_point *generator, struct td_secp_recove
     for (size_t k = 0; k < LANES; k++)
         items[k] = &list[k < count ? k : 0];
     lift(&nonce, items);
-    multiples_init(&multiples, &nonce);
+    multiples_init(&multiples, &nonce, MULTIPLES);
     fe_broadcast(&beta, &BETA);
     for (unsigned window = HALF_WINDOWS; window-- > 0;) {
         add_digit(&s, &multiples, &beta, items, window, 0);
@@ -292,7 +295,7 @@ static void recover(const struct td_secp_point *generator, struct td_secp_recove
 
 /* ---- verification */
 
-#define TERMS_MAX (TD_SECP_WINDOWS(TD_SECP_GENERATOR_BITS) + TD_SECP_WINDOWS(TD_SECP_KEY_BITS))
+#define TERMS_MAX (TD_SECP_WINDOWS(TD_SECP_GENERATOR_BITS) + KEY_WINDOWS)
 
 static size_t list_terms(struct term *out, const struct td_secp_point *table, unsigned bits,
                          const struct td_u256 *k)
@@ -345,4 +348,83 @@ static bool confirm(const struct td_secp_point *generator, const struct td_secp_
     return (fe_lane(&nonce.y, 0).w[0] % 2 == 1) == v->odd;
 }
 
-const struct td_secp_lanes NAME = {LANES, recover, confirm};
+static void confirm_all(const struct td_secp_point *generator, const struct td_secp_verification *v,
+                        bool *confirmed)
+{
+    struct term terms[TERMS_MAX][LANES];
+    const struct td_u256 *rs[LANES];
+    struct sum s = {.begun = {0}};
+    bool exact = false;
+    for (unsigned k = 0; k < LANES; k++) {
+        for (unsigned i = 0; i < TERMS_MAX; i++)
+            terms[i][k] = i < KEY_WINDOWS ? term_of(v[k].table, TD_SECP_KEY_BITS, &v[k].u2, i)
+                                          : term_of(generator, TD_SECP_GENERATOR_BITS, &v[k].u1,
+                                                    i - KEY_WINDOWS);
+        rs[k] = &v[k].r;
+        exact = exact || v[k].exact;
+    }
+    for (unsigned i = 0; i < TERMS_MAX; i++)
+        sum_add_terms(&s, terms[i]);
+    struct fe difference;
+    struct affine nonce = {0};
+    fe_load(&difference, rs);
+    fe_shift_in(&difference, &s.point.z, 1, &difference);
+    fe_sub(&difference, &difference, &s.point.x);
+    if (exact)
+        to_affine(&nonce, &s.point);
+    for (unsigned k = 0; k < LANES; k++)
+        confirmed[k] = !fe_lane_is_zero(&s.point.z, k) && fe_lane_is_zero(&difference, k) &&
+                       (!v[k].exact || (fe_lane(&nonce.y, k).w[0] % 2 == 1) == v[k].odd);
+}
+
+/* ---- tables: each lane has a run of windows */
+
+#define LANE_WINDOWS ((KEY_WINDOWS + LANES - 1u) / LANES)
+
+/* The point of each lane's first window. */
+static void first_bases(struct jacobian *base, const struct td_secp_point *key)
+{
+    fe_broadcast(&base->x, &key->x);
+    fe_broadcast(&base->y, &key->y);
+    base->z = fe_small(1);
+    struct jacobian doubled = *base;
+    for (unsigned k = 1; k < LANES; k++) {
+        vec lane = {0};
+        lane[k] = UINT64_MAX;
+        for (unsigned i = 0; i < LANE_WINDOWS * TD_SECP_KEY_BITS; i++)
+            double_point(&doubled);
+        fe_select(&base->x, lane, &doubled.x);
+        fe_select(&base->y, lane, &doubled.y);
+        fe_select(&base->z, lane, &doubled.z);
+    }
+}
+
+static bool tabulate(struct td_secp_point *table, const struct td_secp_point *key)
+{
+    struct jacobian base;
+    struct multiples m;
+    struct affine entry;
+    struct fe inverse, off;
+    bool on_curve = true;
+    first_bases(&base, key);
+    for (unsigned first = 0; first < LANE_WINDOWS; first++) {
+        multiples_init(&m, &(struct affine){base.x, base.y}, KEY_MULTIPLES);
+        fe_mul(&inverse, &m.z, &base.z);
+        fe_invert(&inverse, &inverse);
+        for (unsigned i = 0; i < KEY_MULTIPLES; i++) {
+            rescale(&entry, &m.of[i].x, &m.of[i].y, &inverse);
+            off_curve(&off, &entry);
+            for (unsigned k = 0, window = first; window < KEY_WINDOWS;
+                 k++, window += LANE_WINDOWS) {
+                table[window * KEY_MULTIPLES + i] =
+                    (struct td_secp_point){fe_lane(&entry.x, k), fe_lane(&entry.y, k)};
+                on_curve = on_curve && fe_lane_is_zero(&off, k);
+            }
+        }
+        base = (struct jacobian){entry.x, entry.y, fe_small(1)};
+        double_point(&base);
+    }
+    return on_curve;
+}
+
+const struct td_secp_lanes NAME = {LANES, recover, confirm, confirm_all, tabulate};

@@ -5,8 +5,8 @@
  *    incomplete formulas do not cover, is judged by libsecp256k1.
  * 2. Adding a point to itself or to its negative makes Z zero, and Z stays zero: no result is
  *    confirmed with it.
- * 3. A recovered key is confirmed only if it lies on the curve, which an error in the field
- *    arithmetic would not leave it on. */
+ * 3. A recovered key, or a table, is confirmed only if its points lie on the curve, which an error
+ *    in the field arithmetic would not leave them on. */
 #pragma once
 
 #include <stddef.h>
@@ -50,6 +50,11 @@ struct td_secp_lanes {
                     size_t count);
     /* One signature, whose table entries are summed across the lanes. */
     bool (*confirm)(const struct td_secp_point *generator, const struct td_secp_verification *v);
+    /* `width` signatures, one in each lane, which is faster for each; fills as many `confirmed`. */
+    void (*confirm_all)(const struct td_secp_point *generator, const struct td_secp_verification *v,
+                        bool *confirmed);
+    /* Writes the table of `key`, with TD_SECP_KEY_BITS.  False: its entries are of no use. */
+    bool (*tabulate)(struct td_secp_point *table, const struct td_secp_point *key);
 };
 
 /* x86-64 only, and only where the processor has the instructions. */

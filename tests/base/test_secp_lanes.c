@@ -6,7 +6,7 @@
 
 #include "base/core/rng.h"
 #include "base/host/secp.h"
-#include "base/host/secp_scalar.h"
+#include "base/host/secp_lanes.h"
 
 #define BATCH 19u /* two groups and a rest of three */
 
@@ -149,6 +149,97 @@ static void compare_verification(struct td_secp_item item)
             if (td_secp_path_set(secp, path))
                 cr_assert_eq(td_secp_confirm(secp, &item), want, "path %d", (int)path);
     }
+}
+
+/* The public key of a secret, as the library has it. */
+static struct td_secp_point point_of(const struct td_u256 *secret, struct td_secp_pub *pub)
+{
+    struct td_secp_key key;
+    struct td_sig sig;
+    struct td_secp_signed item = {.digest = {{1}}};
+    struct td_secp_signer signer;
+    td_u256_to_be(key.secret, secret);
+    td_secp_key_pub(secp, pub, &key);
+    cr_assert_eq(td_secp_sign(secp, &key, &item.digest, &sig), TD_OK);
+    memcpy(item.r, sig.b, 32);
+    memcpy(item.s, sig.b + 32, 32);
+    item.parity = item.s[0] >> 7;
+    item.s[0] &= 0x7F;
+    cr_assert_eq(td_secp_recover_many(secp, NULL, &signer, &item, 1), 1);
+    cr_assert_not(signer.by_vector);
+    return (struct td_secp_point){td_u256_from_be(signer.xy), td_u256_from_be(signer.xy + 32)};
+}
+
+Test(secp_lanes, every_entry_of_a_table_is_the_library_s_multiple)
+{
+    enum { HALF = TD_SECP_HALF(TD_SECP_KEY_BITS), WINDOWS = TD_SECP_WINDOWS(TD_SECP_KEY_BITS) };
+    static struct td_secp_point want[WINDOWS * HALF], got[WINDOWS * HALF];
+    const struct td_u256 secret = td_scalar_reduce(uniform()), radix = {{2 * HALF}};
+    struct td_u256 base = secret;
+    struct td_secp_pub pub;
+    for (unsigned i = 0; i < WINDOWS * HALF; i++) {
+        const struct td_u256 multiple = td_scalar_mul(&base, &(struct td_u256){{i % HALF + 1}});
+        want[i] = point_of(&multiple, &pub);
+        if (i % HALF == HALF - 1)
+            base = td_scalar_mul(&base, &radix);
+    }
+    (void)point_of(&secret, &pub);
+    for (enum td_secp_path path = TD_SECP_AVX2; path < TD_SECP_PATHS; path++) {
+        if (!td_secp_path_set(secp, path))
+            continue;
+        memset(got, 0, sizeof got);
+        cr_assert_not_null(td_secp_table_init(secp, got, &pub), "path %d", (int)path);
+        cr_assert_arr_eq(got, want, sizeof want, "path %d", (int)path);
+    }
+}
+
+/* Each signature is sometimes spoilt.  Its public key is another's if `blind`: then the library
+ * refuses all, and only the lanes can say yes. */
+static void compare_batch(const struct td_secp_key *keys, struct td_secp_item *items, bool blind)
+{
+    const struct td_secp_pub *const pubs[] = {items[0].pub, items[1].pub};
+    struct td_secp_item batch[BATCH];
+    bool want[BATCH], got[BATCH];
+    for (unsigned i = 0; i < BATCH; i++) {
+        const struct td_u256 z = blind || td_rng_below(&rng, 2) == 0 ? uniform() : extreme();
+        const uint64_t harm = td_rng_below(&rng, 12), who = td_rng_below(&rng, 2);
+        struct td_secp_item *item = &batch[i];
+        *item = items[who];
+        item->exact = td_rng_below(&rng, 2) == 0;
+        td_u256_to_be(item->digest.b, &z);
+        cr_assert_eq(td_secp_sign(secp, &keys[who], &item->digest, &item->sig), TD_OK);
+        item->sig.b[32] ^= harm < 2 ? 0x80 : 0;
+        item->sig.b[td_rng_below(&rng, TD_SIG_BYTES)] ^= harm == 2;
+        item->digest.b[7] ^= harm == 3;
+        if (harm == 4 && td_rng_below(&rng, 2) == 0)
+            memset(item->sig.b + 32 * who, 0, 32);
+        want[i] = (item->exact ? td_secp_verify : td_secp_verify_either)(secp, item->pub,
+                                                                         &item->digest, &item->sig);
+        item->pub = pubs[who ^ blind];
+    }
+    for (enum td_secp_path path = TD_SECP_AVX2; path < TD_SECP_PATHS; path++) {
+        if (!td_secp_path_set(secp, path))
+            continue;
+        (void)td_secp_verify_many(secp, NULL, got, batch, BATCH);
+        cr_assert_arr_eq(got, want, sizeof want, "path %d", (int)path);
+    }
+}
+
+Test(secp_lanes, signatures_side_by_side_are_judged_each_as_by_the_library)
+{
+    static uint64_t memory[2][TD_SECP_TABLE_BYTES / sizeof(uint64_t)];
+    struct td_secp_key keys[2];
+    struct td_secp_pub pubs[2];
+    struct td_secp_item items[2];
+    for (unsigned i = 0; i < 2; i++) {
+        const struct td_u256 secret = uniform();
+        td_u256_to_be(keys[i].secret, &secret);
+        td_secp_key_pub(secp, &pubs[i], &keys[i]);
+        items[i] = (struct td_secp_item){.pub = &pubs[i],
+                                         .table = td_secp_table_init(secp, memory[i], &pubs[i])};
+    }
+    for (unsigned long n = 0; n < batches() / 4; n++)
+        compare_batch(keys, items, n % 2 == 0);
 }
 
 Test(secp_lanes, tables_confirm_good_signatures_and_nothing_else)
