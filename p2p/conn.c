@@ -51,6 +51,7 @@ struct p2p_conn *p2p_conn_new(struct p2p_net *net, struct p2p_dial *dial)
     if (c->next != NULL)
         c->next->prev = c;
     net->conns = c;
+    net->conns_due_ns = 0;
     if (dial != NULL)
         dial->conn = c;
     else
@@ -89,6 +90,14 @@ static void unlink_dirty(struct p2p_conn *c)
         }
 }
 
+static void unlink_by_key(struct p2p_conn *c)
+{
+    struct p2p_conn **at = &c->net->by_key[c->info.transport[0]];
+    while (*at != c)
+        at = &(*at)->next_by_key;
+    *at = c->next_by_key;
+}
+
 void p2p_conn_free(struct p2p_conn *c)
 {
     if (c->has_events) {
@@ -97,6 +106,8 @@ void p2p_conn_free(struct p2p_conn *c)
     }
     p2p_dial_forget_lookup(c);
     unlink_dirty(c);
+    if (c->peer != P2P_NO_PEER)
+        unlink_by_key(c);
     if (c->prev != NULL)
         c->prev->next = c->next;
     else
@@ -431,6 +442,8 @@ static void come_up(struct p2p_conn *c, const struct p2p_record *record)
     c->score_ns = now_ns;
     c->exchange_due_ns = now_ns;
     net->peers[id] = c;
+    c->next_by_key = net->by_key[c->info.transport[0]];
+    net->by_key[c->info.transport[0]] = c;
     net->peer_count++;
     (void)p2p_learn(net, record, true, p2p_ip_is_loopback(&c->ip));
     p2p_control_tick(c, now_ns);
@@ -620,17 +633,26 @@ void p2p_conn_receive(struct p2p_conn *c, const uint8_t *bytes, size_t len)
     }
 }
 
+/* A node that has itself been held up would otherwise blame all its peers at once. */
+static bool has_unread_bytes(const struct p2p_conn *c)
+{
+    uint8_t byte;
+    return recv(c->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
 void p2p_conn_tick(struct p2p_conn *c, uint64_t now_ns)
 {
     const struct p2p_timing *t = &c->net->timing;
     if (c->doomed)
         return;
+    if (c->state < P2P_UP || c->tx_budget < P2P_TX_SEND_RATE)
+        c->net->conns_due_ns = 0;
     if (c->state < P2P_UP) {
         if (now_ns >= c->deadline_ns && c->lookup == NULL) /* the resolver has its own limit */
             p2p_conn_doom(c, "handshake took too long");
         return;
     }
-    if (now_ns - c->last_in_ns >= t->dead_ns) {
+    if (now_ns - c->last_in_ns >= t->dead_ns && !has_unread_bytes(c)) {
         p2p_conn_doom(c, "silent for too long");
         return;
     }

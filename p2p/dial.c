@@ -75,6 +75,7 @@ void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns)
 {
     struct p2p_net *net = c->net;
     struct p2p_dial *d = c->dial;
+    net->dials_due_ns = 0;
     if (d == NULL)
         return;
     d->conn = NULL;
@@ -168,6 +169,7 @@ static void look_up(struct p2p_conn *c, const struct p2p_dial *d)
 static void dial(struct p2p_net *net, struct p2p_dial *d, uint64_t now_ns)
 {
     struct p2p_conn *c = p2p_conn_new(net, d);
+    net->dials_due_ns = 0; /* others may have had to wait for this one */
     if (c == NULL) {
         back_off(net, d, now_ns);
         return;
@@ -182,8 +184,11 @@ static void dial(struct p2p_net *net, struct p2p_dial *d, uint64_t now_ns)
         look_up(c, d);
 }
 
-static bool due(const struct p2p_net *net, const struct p2p_dial *d, uint64_t now_ns)
+/* If it is only too early, the tick at the right time is asked for. */
+static bool due(struct p2p_net *net, const struct p2p_dial *d, uint64_t now_ns)
 {
+    if (now_ns < d->next_ns && d->next_ns < net->dials_due_ns)
+        net->dials_due_ns = d->next_ns;
     if (d->conn != NULL || d->self || now_ns < d->next_ns)
         return false;
     return !d->has_key ||
@@ -194,18 +199,23 @@ static bool due(const struct p2p_net *net, const struct p2p_dial *d, uint64_t no
 static void dial_configured(struct p2p_net *net, struct p2p_dial *list, uint32_t count,
                             uint64_t now_ns)
 {
-    uint32_t lookups = 0;
-    for (uint32_t i = 0; i < count; i++)
-        lookups += list[i].conn != NULL && list[i].conn->lookup != NULL;
-    const uint32_t from = randombytes_uniform(count);
+    uint32_t lookups = 0, shakes = 0, dials = 0;
     for (uint32_t i = 0; i < count; i++) {
+        const struct p2p_conn *c = list[i].conn;
+        lookups += c != NULL && c->lookup != NULL;
+        shakes += c != NULL && (c->state == P2P_SHAKE || c->state == P2P_HELLO);
+    }
+    const uint32_t from = randombytes_uniform(count);
+    for (uint32_t i = 0; i < count && dials < P2P_TICK_DIALS_MAX && shakes < P2P_SHAKES_MAX; i++) {
         struct p2p_dial *d = &list[(from + i) % count];
         struct p2p_address address;
         if (!due(net, d, now_ns) ||
             (d->is_seed && d->answered && net->peer_count >= P2P_SEED_PEERS))
             continue;
-        if (p2p_address_parse(&address, d->host, d->port) || lookups++ < P2P_LOOKUPS_MAX)
+        if (p2p_address_parse(&address, d->host, d->port) || lookups++ < P2P_LOOKUPS_MAX) {
             dial(net, d, now_ns);
+            dials++;
+        }
     }
 }
 
@@ -296,6 +306,7 @@ static uint32_t dial_learnt(struct p2p_net *net, bool members, uint32_t busy, ui
 
 void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns)
 {
+    net->dials_due_ns = now_ns + P2P_REST_NS;
     dial_configured(net, net->fixed, net->fixed_count, now_ns);
     dial_configured(net, net->seeds, net->seed_count, now_ns);
     const uint32_t busy = dial_learnt(net, true, age_learnt(net), P2P_LEARNT_DIALS_MAX, now_ns);
@@ -418,6 +429,7 @@ struct p2p_learnt *p2p_learn(struct p2p_net *net, const struct p2p_record *recor
         td_addr_is_zero(&record->validator) ? NULL : learnt_of(net, &record->validator);
     const bool same_node =
         l != NULL && memcmp(record->transport, l->record.transport, P2P_NOISE_KEY_BYTES) == 0;
+    net->dials_due_ns = 0;
     if (same_node && proven) {
         met(net, l);
         if (l->dial.failures >= P2P_LEARNT_FAILURES_MAX) /* it is back: pass it on again */

@@ -135,10 +135,20 @@ void p2p_control_take(struct p2p_conn *c, struct td_bytes body)
     }
 }
 
+/* Frames in both directions show both sides that the connection lives, so it then needs a ping only
+ * for its round-trip time. */
+static bool ping_is_due(const struct p2p_conn *c, uint64_t now_ns)
+{
+    const struct p2p_timing *t = &c->net->timing;
+    const uint64_t quiet_since_ns = c->last_in_ns < c->last_out_ns ? c->last_in_ns : c->last_out_ns;
+    const bool lives = c->info.rtt_ns != 0 && now_ns < quiet_since_ns + t->ping_ns;
+    return c->ping == NULL && now_ns - c->ping_sent_ns >= (lives ? t->rtt_ns : t->ping_ns);
+}
+
 void p2p_control_tick(struct p2p_conn *c, uint64_t now_ns)
 {
     const struct p2p_timing *t = &c->net->timing;
-    if (now_ns - c->ping_sent_ns >= t->ping_ns && c->ping == NULL) {
+    if (ping_is_due(c, now_ns)) {
         randombytes_buf(&c->ping_nonce, sizeof c->ping_nonce);
         c->ping_sent_ns = now_ns;
         c->ping = nonce_body(P2P_PING, c->ping_nonce);

@@ -20,8 +20,9 @@
 #define WARN_EVERY_NS (10u * P2P_SECOND_NS)
 
 static const struct p2p_timing TIMING = {
-    .ping_ns = 5u * P2P_SECOND_NS,
-    .dead_ns = 20u * P2P_SECOND_NS, /* four pings */
+    .ping_ns = 6u * P2P_SECOND_NS, /* longer than the node leaves between two Status messages */
+    .rtt_ns = 30u * P2P_SECOND_NS,
+    .dead_ns = 20u * P2P_SECOND_NS,
     .steady_ns = 10u * P2P_SECOND_NS,
     .backoff_min_ns = P2P_TICK_NS,
     .backoff_max_ns = 30u * P2P_SECOND_NS,
@@ -95,22 +96,20 @@ bool p2p_is_static(const struct p2p_net *net, const uint8_t key[32])
 
 struct p2p_conn *p2p_net_find(const struct p2p_net *net, const uint8_t key[32])
 {
-    for (uint32_t i = 0; i < P2P_PEERS_MAX; i++) {
-        struct p2p_conn *c = net->peers[i];
-        if (c != NULL && !c->doomed && memcmp(c->info.transport, key, 32) == 0)
+    for (struct p2p_conn *c = net->by_key[key[0]]; c != NULL; c = c->next_by_key)
+        if (!c->doomed && memcmp(c->info.transport, key, 32) == 0)
             return c;
-    }
     return NULL;
 }
 
 /* ---- accepting */
 
-static bool ip_static(const struct p2p_net *net, const struct p2p_ip *ip)
+static uint32_t static_peers_at(const struct p2p_net *net, const struct p2p_ip *ip)
 {
+    uint32_t count = 0;
     for (uint32_t i = 0; i < net->fixed_count; i++)
-        if (net->fixed[i].has_ip && memcmp(&net->fixed[i].ip, ip, sizeof *ip) == 0)
-            return true;
-    return false;
+        count += net->fixed[i].has_ip && memcmp(&net->fixed[i].ip, ip, sizeof *ip) == 0;
+    return count;
 }
 
 /* Whether an address begins handshakes no faster than it may. */
@@ -131,7 +130,8 @@ static bool ip_in_pace(struct p2p_net *net, const struct p2p_ip *ip)
 static bool ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
 {
     uint32_t busy = 0;
-    bool known = ip_static(net, ip);
+    const uint32_t statics = static_peers_at(net, ip);
+    const bool known = statics > 0;
     if (!known && p2p_marks_banned_ip(net->marks, ip, p2p_now(net))) {
         net->stats.banned++;
         return false;
@@ -144,7 +144,8 @@ static bool ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
     }
     for (const struct p2p_conn *c = net->conns; c != NULL; c = c->next)
         busy += !c->outgoing && c->state < P2P_UP && memcmp(&c->ip, ip, sizeof *ip) == 0;
-    bool welcome = busy < net->options.per_ip && (known || ip_in_pace(net, ip));
+    /* Many static peers may share an address, and each needs a place. */
+    bool welcome = (busy < net->options.per_ip || busy < statics) && (known || ip_in_pace(net, ip));
     if (!welcome)
         net->stats.refused_ip++;
     return welcome;
@@ -268,10 +269,14 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)what;
     if (net->accept_paused && now_ns >= net->accept_resume_ns && event_add(&net->accept, NULL) == 0)
         net->accept_paused = false;
-    for (struct p2p_conn *c = net->conns; c != NULL; c = c->next)
-        p2p_conn_tick(c, now_ns);
-    p2p_net_reap(net);
-    p2p_dial_tick(net, now_ns);
+    if (now_ns >= net->conns_due_ns) {
+        net->conns_due_ns = now_ns + P2P_REST_NS;
+        for (struct p2p_conn *c = net->conns; c != NULL; c = c->next)
+            p2p_conn_tick(c, now_ns);
+        p2p_net_reap(net);
+    }
+    if (now_ns >= net->dials_due_ns)
+        p2p_dial_tick(net, now_ns);
     p2p_book_tick(net, now_ns);
 }
 
@@ -363,6 +368,9 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
         net->options.per_ip = P2P_PER_IP_DEFAULT;
     net->events = *events;
     net->timing = TIMING;
+    /* Where a handshake may take that long, a peer may also pause for longer. */
+    if (options->handshake_ns > (int64_t)TIMING.dead_ns / 2)
+        net->timing.dead_ns = 2u * (uint64_t)options->handshake_ns;
     net->clock = td_clock_system();
     net->listen_fd = -1;
     randombytes_buf(net->pace_salt, sizeof net->pace_salt);

@@ -21,6 +21,8 @@
 
 #define P2P_SECOND_NS UINT64_C(1000000000)
 #define P2P_TICK_NS (P2P_SECOND_NS / 10u) /* the shortest backoff */
+/* While nothing happens to them, connections and addresses are looked at only this often. */
+#define P2P_REST_NS P2P_SECOND_NS
 #define P2P_PER_IP_DEFAULT 8u
 #define P2P_PACE_MAX 1024u
 #define P2P_PACE_BURST 4u /* times per_ip; per_ip a second afterwards */
@@ -41,6 +43,11 @@
 #define P2P_HINT_FAILURES 2u /* then a newer address of that peer is tried beside it */
 #define P2P_SEED_PEERS 3u    /* with fewer peers, seeds are asked again */
 #define P2P_LOOKUPS_MAX 32u  /* threads for the names of static peers and seeds */
+
+/* Static peers or seeds that are dialled in one tick, and handshakes with them beyond which none
+ * is. Hundreds at once would outlast their deadline, and most would meet the other side's own. */
+#define P2P_TICK_DIALS_MAX 16u
+#define P2P_SHAKES_MAX 32u
 
 /* Sealed ahead of the socket: begun below one Noise message, so one more fits behind. */
 #define P2P_FILL_GOAL 65536u
@@ -183,6 +190,7 @@ struct p2p_conn {
     struct p2p_net *net;
     struct p2p_conn *prev, *next; /* of net->conns */
     struct p2p_conn *next_dirty;  /* of net->dirty */
+    struct p2p_conn *next_by_key; /* of net->by_key */
     struct p2p_dial *dial;        /* who wanted it; NULL: incoming */
     struct p2p_lookup *lookup;
     struct event read, write;
@@ -221,7 +229,7 @@ struct p2p_conn {
 
 /* Tests shorten these. */
 struct p2p_timing {
-    uint64_t ping_ns, dead_ns, steady_ns, backoff_min_ns, backoff_max_ns, exchange_ns;
+    uint64_t ping_ns, rtt_ns, dead_ns, steady_ns, backoff_min_ns, backoff_max_ns, exchange_ns;
     uint64_t ban_ns, ban_max_ns, static_ban_ns, accept_pause_ns;
 };
 
@@ -240,6 +248,8 @@ struct p2p_net {
     struct event accept, tick, flush, reap;
     struct p2p_conn *conns, *dirty;
     struct p2p_conn *peers[P2P_PEERS_MAX];
+    struct p2p_conn *by_key[UINT8_MAX + 1u]; /* the same, by their transport key's first byte */
+    uint64_t conns_due_ns, dials_due_ns;     /* a tick before then passes them over */
     uint32_t peer_count, stranger_count;
     struct p2p_dial *fixed;
     uint32_t fixed_count;
@@ -322,6 +332,7 @@ void p2p_conn_start(struct p2p_conn *c);
 /* Stop it; `why` is for the log. */
 void p2p_conn_doom(struct p2p_conn *c, const char *why);
 void p2p_conn_free(struct p2p_conn *c);
+/* Deadlines, pings and the budget of transactions; sets net->conns_due_ns if it cannot rest. */
 void p2p_conn_tick(struct p2p_conn *c, uint64_t now_ns);
 /* Take received bytes, as many as were read (tests and fuzzing call it too). */
 void p2p_conn_receive(struct p2p_conn *c, const uint8_t *bytes, size_t len);

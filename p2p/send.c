@@ -60,7 +60,10 @@ static struct p2p_body *choose(struct p2p_conn *c)
         body = p2p_queue_pop(&c->queue[P2P_BLOCKS]);
     if (body == NULL && c->tx_budget > 0) {
         body = p2p_queue_pop(&c->queue[P2P_TX]);
-        c->tx_budget -= body == NULL ? 0 : (int64_t)body->len + 64;
+        if (body != NULL) {
+            c->tx_budget -= (int64_t)body->len + 64;
+            c->net->conns_due_ns = 0;
+        }
     }
     return body;
 }

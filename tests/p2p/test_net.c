@@ -1,4 +1,5 @@
 /* p2p/net: connections between honest nodes: up, frames, priorities, dialling, peer exchange. */
+#include <poll.h>
 #include <stdlib.h>
 
 #include "tests/p2p/nets.h"
@@ -224,6 +225,76 @@ Test(net, a_name_is_looked_up)
     cr_assert_eq(nodes[2].ups, 0);
     node_stop(2);
     nets_run(20);
+}
+
+/* Returns how many pings node 0 has sent in so many seconds, with a frame each way every second if
+ * the nodes `talk`. */
+static uint32_t pings_in(uint32_t seconds, bool talk)
+{
+    struct p2p_conn *c = nodes[0].net->peers[nodes[0].last_up];
+    uint32_t pings = 0;
+    for (uint32_t s = 0; s < seconds; s++) {
+        const uint32_t seen = nodes[0].seen_count + nodes[1].seen_count;
+        const uint64_t before_ns = c->ping_sent_ns;
+        shift_ns += P2P_SECOND_NS;
+        for (uint32_t i = 0; talk && i < 2; i++)
+            send_bytes(i, nodes[i].last_up, P2P_CONSENSUS, 0, VOTE, 0, 8);
+        UNTIL(nodes[0].seen_count + nodes[1].seen_count == seen + 2u * talk);
+        p2p_conn_tick(c, p2p_now(nodes[0].net));
+        UNTIL(c->ping_nonce == 0);
+        pings += c->ping_sent_ns != before_ns;
+    }
+    return pings;
+}
+
+Test(net, a_busy_connection_is_pinged_rarely_and_a_quiet_one_stays_up)
+{
+    nets_stop_clock();
+    pair();
+    UNTIL(nodes[0].net->peers[nodes[0].last_up]->info.rtt_ns > 0);
+    cr_expect_eq(pings_in(35, true), 1);
+    (void)pings_in(45, false);
+    cr_expect_eq(nodes[0].downs + nodes[1].downs, 0);
+}
+
+Test(net, a_node_that_was_held_up_reads_before_it_calls_a_peer_silent)
+{
+    nets_stop_clock();
+    pair();
+    struct p2p_conn *c = nodes[0].net->peers[nodes[0].last_up];
+    send_bytes(1, nodes[1].last_up, P2P_CONSENSUS, 0, VOTE, 0, 8);
+    p2p_flush(nodes[1].net);
+    cr_assert_eq(poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, 10000), 1);
+    shift_ns += 21u * P2P_SECOND_NS;
+    p2p_conn_tick(c, p2p_now(nodes[0].net));
+    cr_expect_not(c->doomed);
+}
+
+Test(net, many_static_peers_are_dialled_a_few_at_a_time)
+{
+    enum { COUNT = 100 };
+    static struct p2p_static_peer many[COUNT];
+    nets_stop_clock();
+    node_prepare(0);
+    node_start(0);
+    event_del(&nodes[0].net->accept); /* connections are made, and nobody answers */
+    node_prepare(1);
+    node_knows(1, 0, false, 0);
+    for (uint32_t i = 0; i < COUNT; i++)
+        many[i] = nodes[1].peers[0];
+    nodes[1].options.peers = many;
+    nodes[1].options.peer_count = COUNT;
+    node_start(1);
+    p2p_dial_tick(nodes[1].net, p2p_now(nodes[1].net));
+    cr_expect_eq(stats_of(1).dialled, P2P_TICK_DIALS_MAX);
+    UNTIL(stats_of(1).dialled >= P2P_SHAKES_MAX);
+    for (const struct p2p_conn *c = nodes[1].net->conns; c != NULL; c = c->next)
+        UNTIL(c->state == P2P_SHAKE);
+    const uint64_t dialled = stats_of(1).dialled;
+    p2p_dial_tick(nodes[1].net, p2p_now(nodes[1].net));
+    cr_expect_eq(stats_of(1).dialled, dialled);
+    shift_ns += 6u * P2P_SECOND_NS; /* those handshakes end */
+    UNTIL(stats_of(1).dialled > dialled);
 }
 
 Test(net, backoff_doubles_to_its_limit_and_a_steady_connection_resets_it)

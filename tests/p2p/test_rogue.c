@@ -239,6 +239,24 @@ Test(rogue, silent_strangers_leave_room_for_static_peers)
         close(silent[i]);
 }
 
+Test(rogue, static_peers_that_share_an_address_have_a_handshake_each)
+{
+    struct rogue r[4];
+    nets_stop_clock();
+    node_stop(0);
+    nodes[0].options.per_ip = 1;
+    for (uint32_t i = 5; i < 8; i++)
+        node_knows(0, i, true, 9);
+    node_start(0);
+    UNTIL(nodes[0].net->fixed[0].has_ip && nodes[0].net->conns == NULL);
+    for (int i = 0; i < 4; i++)
+        rogue_connect(&r[i], 0);
+    rogue_closed(&r[3]);
+    cr_assert_eq(nodes[0].net->stranger_count, 3);
+    for (int i = 0; i < 3; i++)
+        rogue_end(&r[i]);
+}
+
 Test(rogue, a_length_costs_nothing_before_its_bytes)
 {
     struct rogue r;
