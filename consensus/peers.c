@@ -186,6 +186,8 @@ uint64_t bft_origin_quorum(const struct bft_replica *r)
         if (!self && (!r->peer[i].has_status || r->peer[i].signer == BFT_NO_SIGNER))
             continue;
         uint64_t number = self ? r->l1_number : r->peer[i].l1_number;
+        if (number <= best)
+            continue;
         struct bft_bitmap who = {{0}};
         if (r->self != BFT_NO_SIGNER && r->l1_number >= number)
             bft_bitmap_add(&who, r->self);
@@ -193,7 +195,7 @@ uint64_t bft_origin_quorum(const struct bft_replica *r)
             if (r->peer[k].has_status && r->peer[k].signer != BFT_NO_SIGNER &&
                 r->peer[k].l1_number >= number)
                 bft_bitmap_add(&who, r->peer[k].signer);
-        if (number > best && bft_set_weight(r->set_cur, &who) >= r->set_cur->quorum)
+        if (bft_set_weight(r->set_cur, &who) >= r->set_cur->quorum)
             best = number;
     }
     return best;

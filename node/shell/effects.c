@@ -150,10 +150,33 @@ static void send_proposal(struct node_shell *s, uint32_t peer, const struct bft_
         shell_send(s, peer, &full);
 }
 
+/* A commit vote shows that its sender has processed that round's QC, which is nearly all of a
+ * Status in a large set.  [P-11.2] */
+static bool has_processed(const struct shell_peer *p, const struct bft_qc *qc)
+{
+    return qc != NULL && qc->round > 0 &&
+           bft_slot_cmp(p->committed, (struct bft_slot){qc->epoch, qc->round}) == 0;
+}
+
+static void send_status(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
+{
+    struct bft_msg brief = *m;
+    struct bft_status *status = &brief.u.status;
+    if (has_processed(&s->peers[peer], status->high_qc))
+        status->high_qc = NULL;
+    if (status->entry.kind == BFT_ENTRY_QC && has_processed(&s->peers[peer], status->entry.qc))
+        status->entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
+    shell_send(s, peer, &brief);
+}
+
 static void do_send(struct node_shell *s, const struct bft_effect *fx)
 {
     if (fx->u.msg->kind == BFT_MSG_PROPOSAL) {
         send_proposal(s, fx->peer, fx->u.msg);
+        return;
+    }
+    if (fx->u.msg->kind == BFT_MSG_STATUS) {
+        send_status(s, fx->peer, fx->u.msg);
         return;
     }
     if (fx->u.msg->kind == BFT_MSG_EVIDENCE) {

@@ -110,7 +110,7 @@ static void keys_fill(struct node_shell *s, struct shell_keys *k, const struct b
             k->known = false; /* genesis was checked; a set from L1 is checked where it arrives */
 }
 
-/* A table takes 3 ms, so the loop makes one at a time. */
+/* A table takes up to a millisecond, so the loop makes one at a time. */
 static const struct timeval TABLE_PAUSE = {.tv_usec = 50000};
 
 static bool is_table_of(const struct shell_key_table *t, const struct td_secp_pub *pub)
@@ -138,12 +138,29 @@ void shell_table_tick(evutil_socket_t fd, short what, void *arg)
     }
 }
 
+/* A member who joins or leaves changes the index of all who follow it. */
+static void move_tables(struct node_shell *s)
+{
+    const struct shell_keys *members = &s->keys[1];
+    struct shell_key_table *tables = s->key_tables;
+    for (uint32_t i = 0; members->known && i < members->count; i++)
+        for (uint32_t k = 0; k < BFT_SIGNERS_MAX && !is_table_of(&tables[i], &members->pub[i]);
+             k++) {
+            if (!is_table_of(&tables[k], &members->pub[i]))
+                continue;
+            const struct shell_key_table found = tables[k];
+            tables[k] = tables[i];
+            tables[i] = found;
+        }
+}
+
 void shell_epoch_keys(struct node_shell *s)
 {
     bft_sets_get(s->replica, &s->verify_ctx.sets);
     keys_fill(s, &s->keys[0], s->verify_ctx.sets.prev);
     keys_fill(s, &s->keys[1], s->verify_ctx.sets.cur);
     keys_fill(s, &s->keys[2], s->verify_ctx.sets.next);
+    move_tables(s);
     s->tabled = 0;
     if (s->table_timer != NULL)
         event_add(s->table_timer, &TABLE_PAUSE);
@@ -188,6 +205,8 @@ static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg 
     }
     if (m->kind == BFT_MSG_VOTE)
         p->last_vote_round = m->u.vote.round;
+    if (m->kind == BFT_MSG_COMMIT)
+        p->committed = (struct bft_slot){m->u.commit.epoch, m->u.commit.round};
 }
 
 /* Sync must not fill the memory with what the disk and execution have yet to do. */
@@ -351,13 +370,18 @@ static void drain(struct node_shell *s)
     verify_next(s);
 }
 
-/* ---- the verify thread's batch: every message that waits */
+/* ---- the verify thread's batch */
+
+/* A batch has all messages that wait, but ends with so many members' votes and attestations: they
+ * may complete a quorum, which makes those behind them surplus. */
+#define BATCH_VOTES 24u
 
 struct verify_job {
     struct node_job job; /* first */
     struct node_shell *s;
     struct shell_inbound **list;
-    uint32_t count;
+    struct shell_inbound *votes[BATCH_VOTES]; /* of the list; each has one signature */
+    uint32_t count, vote_count;
 };
 
 /* Signatures are looked at in pieces, and none after a piece with a bad one. */
@@ -386,6 +410,21 @@ static bool known_bad(const struct verify_job *v, uint32_t end)
     return false;
 }
 
+/* Side by side, signatures take less time each. */
+static void verify_votes(const struct node_shell *s, const struct verify_job *v)
+{
+    struct td_secp_item items[BATCH_VOTES];
+    bool ok[BATCH_VOTES];
+    for (uint32_t i = 0; i < v->vote_count; i++)
+        items[i] = v->votes[i]->items[0];
+    if (v->vote_count > 0)
+        (void)td_secp_verify_many(s->o.secp, NULL, ok, items, v->vote_count);
+    for (uint32_t i = 0; i < v->vote_count; i++) {
+        v->votes[i]->ok[0] = ok[i];
+        v->votes[i]->checked = 1;
+    }
+}
+
 /* A message with a bad signature costs a piece, and its sender's other messages of the batch
  * nothing: else a stranger's queue of them would be what honest votes wait behind. */
 void shell_verify_run(void *ctx, struct node_job *jobs)
@@ -394,9 +433,11 @@ void shell_verify_run(void *ctx, struct node_job *jobs)
     for (struct node_job *j = jobs; j != NULL; j = j->next) {
         struct verify_job *v = (struct verify_job *)j;
         bool any = false;
+        verify_votes(s, v);
         for (uint32_t i = 0; i < v->count; i++) {
             struct shell_inbound *in = v->list[i];
-            in->failed = (any && known_bad(v, i)) || !all_good(s, in);
+            in->failed =
+                in->checked > 0 ? !in->ok[0] : (any && known_bad(v, i)) || !all_good(s, in);
             any |= in->failed;
         }
     }
@@ -455,26 +496,31 @@ static bool verify_here(struct node_shell *s)
     return true;
 }
 
+static bool is_vote(enum bft_msg_kind kind)
+{
+    return kind == BFT_MSG_VOTE || kind == BFT_MSG_COMMIT || kind == BFT_MSG_ATTEST;
+}
+
 static void verify_next(struct node_shell *s)
 {
     if (s->verifying || s->in_first == NULL)
         return;
-    uint32_t count = 0;
-    for (struct shell_inbound *in = s->in_first; in != NULL; in = in->next)
-        count += in->verified ? 0u : 1u;
-    if (count == 0)
-        return;
     struct verify_job *v = calloc(1, sizeof *v);
-    struct shell_inbound **list = calloc(count, sizeof(struct shell_inbound *));
+    struct shell_inbound **list = calloc(s->in_count, sizeof(struct shell_inbound *));
     if (v == NULL || list == NULL) {
         free(v);
         free(list);
         shell_no_memory(s);
         return;
     }
-    for (struct shell_inbound *in = s->in_first; in != NULL; in = in->next)
-        if (!in->verified)
-            list[v->count++] = in;
+    for (struct shell_inbound *in = s->in_first; in != NULL && v->vote_count < BATCH_VOTES;
+         in = in->next) {
+        if (in->verified || (in != s->in_first && may_stay_unverified(s, in)))
+            continue;
+        list[v->count++] = in;
+        if (is_vote(in->msg.kind) && shell_is_validator(s, &s->peers[in->peer].addr))
+            v->votes[v->vote_count++] = in;
+    }
     v->job.done = verify_done;
     v->job.drop = verify_drop;
     v->s = s;
@@ -535,10 +581,12 @@ static bool plan_checks(struct node_shell *s, struct shell_inbound *in, uint32_t
 
 static enum bft_verdict admit(struct node_shell *s, struct shell_inbound *in)
 {
-    in->memory = malloc(BFT_DECODE_ARENA_BYTES);
-    if (in->memory == NULL)
-        return BFT_OVERFLOW;
-    td_arena_init(&in->arena, in->memory, BFT_DECODE_ARENA_BYTES);
+    if (in->len > 0 && !is_vote((enum bft_msg_kind)in->frame[0])) { /* those need no arena */
+        in->memory = malloc(BFT_DECODE_ARENA_BYTES);
+        if (in->memory == NULL)
+            return BFT_OVERFLOW;
+        td_arena_init(&in->arena, in->memory, BFT_DECODE_ARENA_BYTES);
+    }
     if (bft_msg_decode(&in->msg, &in->arena, in->frame, in->len) != TD_OK)
         return BFT_MALFORMED;
     uint32_t count = 0;

@@ -751,15 +751,16 @@ uint32_t node_shell_validators(const struct node_shell *s, struct node_shell_val
                                                .self = td_addr_eq(&set->v[i].addr, &s->self)};
         out[i].online = out[i].self;
         out[i].last_vote_round = out[i].self ? s->view.last_voted : 0;
-        for (uint32_t p = 0; p < BFT_PEERS_MAX; p++) {
-            if (!s->peers[p].up || !td_addr_eq(&s->peers[p].addr, &out[i].addr))
-                continue;
-            struct p2p_peer_info info;
-            out[i].online = true;
-            out[i].last_vote_round = s->peers[p].last_vote_round;
-            if (p2p_peer_info(s->net, p, &info))
-                out[i].rtt_ns = info.rtt_ns;
-        }
+    }
+    for (uint32_t p = 0; n > 0 && p < BFT_PEERS_MAX; p++) {
+        const uint16_t i = s->peers[p].up ? bft_set_find(set, &s->peers[p].addr) : BFT_NO_SIGNER;
+        if (i == BFT_NO_SIGNER || i >= cap)
+            continue;
+        struct p2p_peer_info info;
+        out[i].online = true;
+        out[i].last_vote_round = s->peers[p].last_vote_round;
+        if (p2p_peer_info(s->net, p, &info))
+            out[i].rtt_ns = info.rtt_ns;
     }
     return n;
 }

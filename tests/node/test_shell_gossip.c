@@ -217,3 +217,43 @@ Test(shell_surplus, a_late_vote_is_counted_when_its_connection_ends, .fini = tea
     struct bft_event again = {.kind = BFT_EV_MESSAGE, .peer = BFT_NO_PEER, .u.msg = &vote};
     cr_expect_eq(shell_step(s, &again), BFT_DUPLICATE);
 }
+
+/* ---- Status */
+
+/* The bytes that node 0 sends for a Status with `qc` as its lock and entry certificate. */
+static uint64_t status_bytes(uint32_t peer, const struct bft_qc *qc)
+{
+    struct node_shell *s = bed.node[0].shell;
+    struct p2p_peer_info before, after;
+    const struct bft_msg m = {
+        .kind = BFT_MSG_STATUS,
+        .u.status = {.high_qc = qc, .entry = {.kind = BFT_ENTRY_QC, .qc = qc}}};
+    p2p_flush(s->net);
+    cr_assert(p2p_peer_info(s->net, peer, &before));
+    s->fx->count = 1;
+    s->fx->list[0] = (struct bft_effect){.kind = BFT_FX_SEND, .peer = peer, .u.msg = &m};
+    shell_effects(s);
+    p2p_flush(s->net);
+    cr_assert(p2p_peer_info(s->net, peer, &after));
+    return after.bytes_out - before.bytes_out;
+}
+
+Test(shell_status, only_a_qc_that_the_peer_has_processed_is_left_out, .fini = tear_down)
+{
+    const uint32_t peer = run_until_a_vote_is_late();
+    const struct shell_peer *p = &bed.node[0].shell->peers[peer];
+    SHELL_BED_UNTIL(&bed, 60, p->up && p->committed.round > 0);
+    static const struct td_sig sigs[3];
+    struct bft_qc qc = {.epoch = p->committed.epoch,
+                        .round = p->committed.round,
+                        .signers = {{7}},
+                        .sig_count = 3,
+                        .sigs = sigs};
+    const uint64_t brief = status_bytes(peer, &qc);
+    cr_expect_lt(brief, sizeof sigs);
+    qc.round++;
+    cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
+    qc.round--;
+    qc.epoch++;
+    cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
+}
