@@ -55,7 +55,8 @@ struct td_addr testnet_chains_relayer(void)
 
 static uint32_t second_base(const struct testnet *t)
 {
-    return t->base_port + 10u * (testnet_count(t) > NODES_BELOW ? testnet_count(t) : NODES_BELOW);
+    return t->base_port +
+           testnet_port_span(testnet_count(t) > NODES_BELOW ? testnet_count(t) : NODES_BELOW);
 }
 
 uint32_t testnet_chains_other_port(const struct testnet *t)
@@ -80,8 +81,8 @@ uint32_t testnet_chains_ports(const struct testnet *t, const struct testnet_chai
     if (testnet_chains_load(&second, t) == TD_OK)
         nodes = testnet_count(&second);
     else if (o->nodes != NULL)
-        (void)node_cli_number(&nodes, o->nodes, 1, TESTNET_NODES_MAX);
-    return first + 10u * (uint32_t)nodes;
+        (void)node_cli_number(&nodes, o->nodes, 1, TESTNET_FIRST_NODES);
+    return first + testnet_port_span((uint32_t)nodes);
 }
 
 /* A command line that owns its words. */
@@ -161,7 +162,7 @@ static const char *mistake_about_second(const struct testnet_chain_options *o)
     if (o->data != NULL && strcmp(o->data, "rollup") != 0 && strcmp(o->data, "validium") != 0)
         return "--second-data: rollup or validium";
     const uint64_t least = profile == NODE_PROFILE_SINGLE ? 1u : NODE_GENESIS_L1_VALIDATORS_MIN;
-    if (o->nodes != NULL && !node_cli_number(&nodes, o->nodes, least, TESTNET_NODES_MAX))
+    if (o->nodes != NULL && !node_cli_number(&nodes, o->nodes, least, TESTNET_FIRST_NODES))
         return "--second-n: 4 to 64 validators, or fewer with --second-profile single";
     return NULL;
 }

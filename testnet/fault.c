@@ -14,7 +14,7 @@
 #include "common/json/json.h"
 #include "testnet/gateway_errors.h"
 
-_Static_assert(TESTNET_NODES_MAX <= 64, "a set of nodes is a mask of 64 bits");
+_Static_assert(TESTNET_FIRST_NODES <= 64, "a set of nodes is a mask of 64 bits");
 
 static const char *const NAMES[TESTNET_FAULT_KINDS] = {
     "kill", "stop", "pause",     "partition", "link",  "clock",    "disk",
@@ -48,7 +48,7 @@ static bool mask(uint64_t *out, const json_t *object, const char *key)
     *out = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_int_t node = json_integer_value(json_array_get(list, i));
-        if (node < 0 || node >= (json_int_t)TESTNET_NODES_MAX)
+        if (node < 0 || node >= (json_int_t)TESTNET_FIRST_NODES)
             return false;
         *out |= UINT64_C(1) << node;
     }
@@ -121,7 +121,7 @@ static void print_mask(FILE *f, const char *key, uint64_t set)
 {
     const char *comma = "";
     fprintf(f, ",\"%s\":[", key);
-    for (uint32_t i = 0; i < TESTNET_NODES_MAX; i++) {
+    for (uint32_t i = 0; i < TESTNET_FIRST_NODES; i++) {
         if ((set >> i & 1u) == 0)
             continue;
         fprintf(f, "%s%" PRIu32, comma, i);
@@ -207,7 +207,7 @@ void testnet_faults_link(struct testnet_link *out, const struct testnet_faults *
 static void print_nodes(FILE *out, uint64_t set)
 {
     const char *comma = "";
-    for (uint32_t i = 0; i < TESTNET_NODES_MAX; i++) {
+    for (uint32_t i = 0; i < TESTNET_FIRST_NODES; i++) {
         if ((set >> i & 1u) == 0)
             continue;
         fprintf(out, "%sn%" PRIu32, comma, i);
@@ -279,7 +279,7 @@ bool testnet_nodes_parse(uint64_t *out, const char *text, uint32_t count)
     while (td_list_next(name, sizeof name, &text, TD_LIST_WORDS)) {
         uint64_t node;
         if (name[0] != 'n' || !node_cli_number(&node, name + 1, 0, UINT32_MAX) || node >= count ||
-            (*out >> node & 1u) != 0)
+            node >= TESTNET_FIRST_NODES || (*out >> node & 1u) != 0)
             return false;
         *out |= UINT64_C(1) << node;
     }

@@ -8,7 +8,7 @@
  *            └──▶ DIR/nK/fault/{clock,disk,point}          read by the node (common/fault/fault.h)
  *
  * 1. A fault has a number, never used twice, until it is cleared.
- * 2. Sets of nodes are bit masks: TESTNET_NODES_MAX is 64. */
+ * 2. Sets of nodes are bit masks, so they can name only the first TESTNET_FIRST_NODES. */
 #pragma once
 
 #include "testnet/network.h"
@@ -88,9 +88,14 @@ struct testnet_faults {
     struct testnet_fault list[TESTNET_FAULTS_MAX];
 };
 
+static inline bool testnet_nodes_have(uint64_t set, uint32_t node)
+{
+    return node < TESTNET_FIRST_NODES && (set >> node & 1u) != 0;
+}
+
 static inline bool testnet_fault_hits(const struct testnet_fault *f, uint32_t node)
 {
-    return f->a == 0 || (f->a >> node & 1u) != 0;
+    return f->a == 0 || testnet_nodes_have(f->a, node);
 }
 
 const char *testnet_fault_name(enum testnet_fault_kind kind);
@@ -114,7 +119,7 @@ void testnet_fault_print(const struct testnet_fault *f, FILE *out);
 
 /* ---- what people write */
 
-/* "n0,n2" or "n1", nodes below `count`. */
+/* "n0,n2" or "n1", nodes below `count` and TESTNET_FIRST_NODES. */
 bool testnet_nodes_parse(uint64_t *out, const char *text, uint32_t count);
 /* "250ms", "5s", "2m", a sign allowed with `negative`; at most `most_ms`. */
 bool testnet_duration_parse(int64_t *out_ms, const char *text, bool negative, int64_t most_ms);

@@ -15,11 +15,6 @@
 #include "testnet/fault.h"
 #include "testnet/process.h"
 
-static bool in(uint64_t set, uint32_t node)
-{
-    return (set >> node & 1u) != 0;
-}
-
 static int load(struct testnet_faults *f, const struct testnet *t, const struct node_cli *cli,
                 FILE *err)
 {
@@ -60,7 +55,7 @@ static int tell_all(const struct testnet *t, uint64_t set, const char *name, con
                     const struct node_cli *cli, FILE *err)
 {
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (in(set, i) && tell(t, i, name, text) != 0)
+        if (testnet_nodes_have(set, i) && tell(t, i, name, text) != 0)
             return node_cli_fail(cli, err, NODE_EXIT_IO, "%s/n%" PRIu32 "/fault/%s: %s", t->dir, i,
                                  name, strerror(errno));
     return NODE_EXIT_OK;
@@ -71,7 +66,7 @@ static int tell_all(const struct testnet *t, uint64_t set, const char *name, con
 static int all_run(const struct testnet *t, uint64_t set, const struct node_cli *cli, FILE *err)
 {
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (in(set, i) && !testnet_alive(&t->nodes[i]))
+        if (testnet_nodes_have(set, i) && !testnet_alive(&t->nodes[i]))
             return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                                  "n%" PRIu32 " does not run\nStart it: tandem testnet fault "
                                  "restart n%" PRIu32 " --dir %s",
@@ -82,7 +77,7 @@ static int all_run(const struct testnet *t, uint64_t set, const struct node_cli 
 static void signal_all(const struct testnet *t, uint64_t set, int number)
 {
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (in(set, i) && testnet_alive(&t->nodes[i]))
+        if (testnet_nodes_have(set, i) && testnet_alive(&t->nodes[i]))
             kill(t->nodes[i].pid, number);
 }
 
@@ -91,7 +86,7 @@ static void stop_all(const struct testnet *t, uint64_t set)
     struct testnet_process list[TESTNET_NODES_MAX] = {{0}};
     uint32_t count = 0;
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (in(set, i))
+        if (testnet_nodes_have(set, i))
             list[count++] = t->nodes[i];
     testnet_stop(list, count, TESTNET_GRACE_MS);
 }
@@ -101,7 +96,7 @@ static int start_as(struct testnet *t, uint64_t set, const char *byz, const stru
                     FILE *err, bool bound)
 {
     for (uint32_t i = 0; i < testnet_count(t); i++) {
-        if (!in(set, i) || testnet_alive(&t->nodes[i]))
+        if (!testnet_nodes_have(set, i) || testnet_alive(&t->nodes[i]))
             continue;
         if ((byz == NULL ? testnet_spawn(t, i, bound) : testnet_spawn_byz(t, i, byz, bound)) != 0)
             return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start n%" PRIu32 ": %s", i,
@@ -126,7 +121,7 @@ static int flip_guards(struct testnet *t, uint64_t set, const struct node_cli *c
     stop_all(t, set);
     for (uint32_t i = 0; i < testnet_count(t); i++) {
         testnet_path(path, t, i, "guard.db");
-        if (in(set, i) && !node_fault_guard_flip(path))
+        if (testnet_nodes_have(set, i) && !node_fault_guard_flip(path))
             return node_cli_fail(cli, err, NODE_EXIT_IO, "%s: cannot be damaged", path);
     }
     return start_all(t, set, cli, err, bound);

@@ -48,7 +48,8 @@ struct fault_command {
 static int wrong(struct fault_command *c, const char *what)
 {
     return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                         "%s\n`tandem testnet fault --help` lists what there is", what);
+                         "%s%s\n`tandem testnet fault --help` lists what there is", what,
+                         testnet_is_large(&c->net) ? "; only n0 to n63 take faults" : "");
 }
 
 static bool nodes(const struct fault_command *c, uint64_t *out, const char *text)

@@ -83,11 +83,11 @@ static int forge(struct testnet *t, const char *word, const struct node_cli *cli
     snprintf(log, sizeof log, "%.4000s/l1/forge.log", t->dir);
     (void)unlink(log);
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        signal_service(t, TESTNET_SETTLE + i, SIGSTOP);
+        signal_service(t, testnet_settle_service(i), SIGSTOP);
     if (testnet_own_program(program, "-byz") == 0 && testnet_run_program(&forger, &p) == 0)
         (void)waitpid(forger.pid, &status, 0);
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        signal_service(t, TESTNET_SETTLE + i, SIGCONT);
+        signal_service(t, testnet_settle_service(i), SIGCONT);
     testnet_tail(err, log, FORGE_LINES, "            ");
     return status == 0 ? NODE_EXIT_OK
                        : node_cli_fail(cli, err, NODE_EXIT_CHECK_FAILED,
@@ -167,7 +167,7 @@ int testnet_service_fault_begin(struct testnet *t, const struct testnet_fault *f
                    : node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "no prover runs");
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (testnet_fault_hits(f, i))
-            kill_service(t, TESTNET_SETTLE + i);
+            kill_service(t, testnet_settle_service(i));
     return saved(t, 0, cli, err);
 }
 
@@ -181,7 +181,7 @@ int testnet_service_fault_end(struct testnet *t, const struct testnet_fault *f,
         failed = replace_prover(t, TESTNET_PROVER_HONEST, bound);
     for (uint32_t i = 0; f->kind == TESTNET_FAULT_SUBMITTER && i < testnet_count(t); i++)
         if (failed == 0 && testnet_fault_hits(f, i) &&
-            !testnet_alive(&t->services[TESTNET_SETTLE + i]))
+            !testnet_alive(&t->services[testnet_settle_service(i)]))
             failed = testnet_settle_start(t, i, bound);
     return saved(t, failed, cli, err);
 }

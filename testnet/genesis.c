@@ -144,6 +144,9 @@ static void set_defaults(struct node_genesis *g, const struct testnet *t)
 {
     node_genesis_defaults(g);
     snprintf(g->name, sizeof g->name, "testnet");
+    g->delta_ms *= testnet_slowdown(t);
+    if (testnet_keyed(t) > g->validators_max)
+        g->validators_max = TD_VALIDATORS_MAX;
     if (t->has_l1) {
         g->epoch_length = 600;
         g->batch_blocks_min = 30;

@@ -24,7 +24,7 @@
 #include "testnet/fault.h"
 
 /* Connections at once: two nodes keep one and may have some on their way. */
-#define PIPES_MAX (8u * TESTNET_NODES_MAX * TESTNET_NODES_MAX)
+#define PIPES_MAX (8u * TESTNET_FIRST_NODES * TESTNET_FIRST_NODES)
 /* Arrivals that wait in one direction; more are not read. */
 #define CHUNKS_MAX 1024u
 #define SEGMENT_BYTES 1448u /* of a 1,500-byte frame */
@@ -72,7 +72,7 @@ struct links {
     const struct testnet *t;
     struct event_base *base;
     struct td_clock clock;
-    struct testnet_link link[TESTNET_NODES_MAX][TESTNET_NODES_MAX];
+    struct testnet_link link[TESTNET_FIRST_NODES][TESTNET_FIRST_NODES];
     uint64_t changed_ns; /* flapping counts from here */
     uint64_t random;
     struct pipe *pipes;
@@ -84,7 +84,7 @@ struct links {
 
 void testnet_link_host(char out[16], uint32_t from, uint32_t to)
 {
-    TD_ASSERT(from < TESTNET_NODES_MAX && to < TESTNET_NODES_MAX);
+    TD_ASSERT(from < TESTNET_FIRST_NODES && to < TESTNET_FIRST_NODES);
     snprintf(out, 16, "127.77.%" PRIu32 ".%" PRIu32, from + 1u, to + 1u);
 }
 

@@ -14,7 +14,7 @@ void testnet_live_init(struct testnet_live *l, const struct testnet *t, uint32_t
     l->t = t;
     l->clock = td_clock_system();
     for (uint32_t i = 0; i < testnet_count(t); i++)
-        testnet_rpc_init(&l->clients[i], t, i, timeout_ms);
+        testnet_rpc_init(&l->clients[i], t, i, timeout_ms * testnet_slowdown(t));
 }
 
 void testnet_live_free(struct testnet_live *l)
@@ -54,13 +54,25 @@ static void count_txs(struct testnet_live *l, struct node_http_client *c, uint64
     json_decref(root);
 }
 
+static void ask_heights(struct testnet_live *l)
+{
+    const uint64_t begin_ns = td_clock_mono_ns(&l->clock);
+    for (uint32_t asked = 0; asked < testnet_count(l->t); asked++) {
+        const uint32_t i = l->next;
+        l->next = (i + 1u) % testnet_count(l->t);
+        l->answers[i] = testnet_rpc_number(&l->heights[i], &l->clients[i], "eth_blockNumber", "[]");
+        if (l->look_ns != 0 && td_clock_mono_ns(&l->clock) - begin_ns >= l->look_ns)
+            break;
+    }
+}
+
 void testnet_live_look(struct testnet_live *l)
 {
     struct node_http_client *best = NULL;
     uint64_t best_height = 0;
+    ask_heights(l);
     l->faults = 0;
     for (uint32_t i = 0; i < testnet_count(l->t); i++) {
-        l->answers[i] = testnet_rpc_number(&l->heights[i], &l->clients[i], "eth_blockNumber", "[]");
         if (!l->answers[i]) {
             l->faults++;
         } else if (best == NULL || l->heights[i] > best_height) {
@@ -83,6 +95,21 @@ void testnet_live_look(struct testnet_live *l)
     l->looks[slot].txs = l->txs;
 }
 
+static void print_heights(const struct testnet_live *l, FILE *out)
+{
+    uint64_t lowest = l->final;
+    for (uint32_t i = 0; i < testnet_count(l->t); i++) {
+        if (!l->answers[i])
+            fprintf(out, " n%" PRIu32 " ✗", i);
+        else if (!testnet_is_large(l->t))
+            fprintf(out, " n%" PRIu32 " %" PRIu64, i, l->heights[i]);
+        else if (l->heights[i] < lowest)
+            lowest = l->heights[i];
+    }
+    if (testnet_is_large(l->t))
+        fprintf(out, " lowest %" PRIu64, lowest);
+}
+
 void testnet_live_print(const struct testnet_live *l, FILE *out)
 {
     TD_ASSERT(l->look_count > 0);
@@ -92,12 +119,7 @@ void testnet_live_print(const struct testnet_live *l, FILE *out)
     uint64_t blocks = l->looks[last].height - l->looks[first].height;
     uint64_t txs = l->looks[last].txs - l->looks[first].txs;
     fprintf(out, "final %" PRIu64 " ·", l->final);
-    for (uint32_t i = 0; i < testnet_count(l->t); i++) {
-        if (l->answers[i])
-            fprintf(out, " n%" PRIu32 " %" PRIu64, i, l->heights[i]);
-        else
-            fprintf(out, " n%" PRIu32 " ✗", i);
-    }
+    print_heights(l, out);
     if (blocks > 0)
         fprintf(out, " | %.2f s/blk", seconds / (double)blocks);
     else

@@ -11,6 +11,8 @@
 struct testnet_live {
     const struct testnet *t;
     struct td_clock clock;
+    uint64_t look_ns; /* after so long a look leaves the other nodes to the next one; 0: never */
+    uint32_t next;    /* the node that is asked next */
     struct node_http_client clients[TESTNET_NODES_MAX];
     bool answers[TESTNET_NODES_MAX];
     uint64_t heights[TESTNET_NODES_MAX];
@@ -27,7 +29,7 @@ struct testnet_live {
 void testnet_live_init(struct testnet_live *l, const struct testnet *t, uint32_t timeout_ms);
 void testnet_live_free(struct testnet_live *l);
 
-/* Ask every node; takes at most the timeout per silent one. */
+/* Ask every node, as far as look_ns allows; takes at most the timeout per silent one. */
 void testnet_live_look(struct testnet_live *l);
 
 /* Print the line, without an end. */

@@ -317,7 +317,8 @@ static int fund(struct load *l)
     }
     if (b->count > 0)
         batch_send(&s, b);
-    uint64_t until = td_clock_mono_ns(&l->clock) + DRAIN_MS * UINT64_C(3000000);
+    uint64_t until =
+        td_clock_mono_ns(&l->clock) + DRAIN_MS * UINT64_C(3000000) * testnet_slowdown(&l->net);
     zero = last != NULL;
     while (code == NODE_EXIT_OK && s.refused == 0 && zero && td_clock_mono_ns(&l->clock) < until) {
         pause_ms(WATCH_MS * 5);
@@ -483,7 +484,8 @@ static void make_senders(struct load *l)
 /* Until blocks hold everything that was accepted; others' transactions in them do not count. */
 static void drain(struct load *l, struct node_http_client *c)
 {
-    uint64_t until = td_clock_mono_ns(&l->clock) + DRAIN_MS * UINT64_C(1000000);
+    uint64_t until =
+        td_clock_mono_ns(&l->clock) + DRAIN_MS * UINT64_C(1000000) * testnet_slowdown(&l->net);
     uint64_t height = UINT64_MAX;
     size_t included = 0;
     while (included < sum_sent(l) && td_clock_mono_ns(&l->clock) < until) {

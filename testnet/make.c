@@ -15,6 +15,7 @@
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "l1/deploy/governance.h"
+#include "p2p/net.h"
 #include "testnet/chains.h"
 #include "testnet/committee.h"
 #include "testnet/genesis.h"
@@ -23,6 +24,10 @@
 
 /* So that a development network goes on where a laptop's disk is nearly full. */
 #define MIN_FREE_BYTES (256u << 20)
+
+/* While a large network starts, its nodes make tens of thousands of handshakes on one machine.
+ * Peers may then also be silent for twice as long. */
+#define LARGE_HANDSHAKE_S 60u
 
 #define PAYER_OPTIONS "envelope_payer = \"" TESTNET_PAYER_FILE "\"\nenvelopes_per_minute = 0\n"
 
@@ -86,7 +91,7 @@ static int make_key(const struct node_cli *home, FILE *err, const struct td_secp
 
 /* Two keys: what a validator signs with, and an account on L1, if there is any. */
 static int make_validator(const struct testnet *t, const struct node_cli *home, FILE *err,
-                          const struct td_secp *secp, struct bft_validator *out)
+                          const struct td_secp *secp, struct bft_validator *out, uint32_t node)
 {
     struct td_secp_pub pub;
     struct node_password password;
@@ -99,7 +104,7 @@ static int make_validator(const struct testnet *t, const struct node_cli *home, 
         return code;
     td_secp_pub_encode(secp, &out->key, &pub);
     td_secp_pub_addr(secp, &out->addr, &pub);
-    out->stake = t->founder_stake > 0 ? t->founder_stake : 1u;
+    out->stake = t->stakes[node] > 0 ? t->stakes[node] : 1u;
     if (!t->has_l1)
         return NODE_EXIT_OK;
     node_cli_home_path(path, home, "l1");
@@ -135,7 +140,7 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
         snprintf(out->host, sizeof out->host, "127.0.0.1");
         out->port = testnet_p2p_port(t, node);
     }
-    return node < testnet_keyed(t) ? make_validator(t, home, err, secp, &out->member)
+    return node < testnet_keyed(t) ? make_validator(t, home, err, secp, &out->member, node)
                                    : NODE_EXIT_OK;
 }
 
@@ -231,8 +236,12 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "%s\"%s@%s:%u\"", shown++ == 0 ? "" : ", ", ids[i], host,
                 (unsigned)testnet_p2p_port(t, i));
     }
+    fputs("]\n", f);
+    if (testnet_is_large(t))
+        fprintf(f, "max_peers = %u\nhandshake_timeout = \"%us\"\n", P2P_PEERS_MAX,
+                LARGE_HANDSHAKE_S);
     fprintf(f,
-            "]\n\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"
+            "\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"
             "ws = \"127.0.0.1:%u\"\nnamespaces = [\"eth\", \"net\", \"web3\", \"tandem\", "
             "\"txpool\", \"debug\", \"trace\", \"ots\", \"erigon\"]\n"
             "js_tracers = true\nrate_per_ip = 0\n"

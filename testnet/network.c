@@ -16,12 +16,24 @@
 #include "testnet/accounts.h"
 #include "testnet/chains.h"
 
-/* Left in a path of DIR for "/n63/keys/transport.key" and the like. */
+/* Left in a path of DIR for "/n255/keys/transport.key" and the like. */
 #define NAME_ROOM 64u
+
+/* Later nodes in each ten ports but the first, where committee and relayer listen. */
+#define LATER_NODES_A_TEN 3u
+
+uint32_t testnet_port_span(uint32_t nodes)
+{
+    return 10u * (nodes <= TESTNET_FIRST_NODES ? nodes : TESTNET_FIRST_NODES + 1u);
+}
 
 uint16_t testnet_http_port(const struct testnet *t, uint32_t node)
 {
-    return (uint16_t)(t->base_port + 10u * node);
+    if (node < TESTNET_FIRST_NODES)
+        return (uint16_t)(t->base_port + 10u * node);
+    const uint32_t later = node - TESTNET_FIRST_NODES;
+    return (uint16_t)(t->base_port + 10u * (1u + later / LATER_NODES_A_TEN) +
+                      2u * (1u + later % LATER_NODES_A_TEN));
 }
 
 uint16_t testnet_ws_port(const struct testnet *t, uint32_t node)
@@ -31,17 +43,18 @@ uint16_t testnet_ws_port(const struct testnet *t, uint32_t node)
 
 uint16_t testnet_ops_port(const struct testnet *t, uint32_t node)
 {
-    return (uint16_t)(testnet_http_port(t, node) + 1000u);
+    return (uint16_t)(testnet_http_port(t, node) + TESTNET_OPS_OFFSET);
 }
 
 uint16_t testnet_p2p_port(const struct testnet *t, uint32_t node)
 {
-    return (uint16_t)(testnet_http_port(t, node) + 22000u);
+    return (uint16_t)(testnet_http_port(t, node) + TESTNET_P2P_OFFSET);
 }
 
 uint16_t testnet_gateway_port(const struct testnet *t, uint32_t node)
 {
-    return (uint16_t)(testnet_http_port(t, node) + 8u);
+    return (uint16_t)(node < TESTNET_FIRST_NODES ? testnet_http_port(t, node) + 8u
+                                                 : testnet_ops_port(t, node) + 1u);
 }
 
 bool testnet_l1_is(const struct testnet *t, const char *node)
@@ -349,10 +362,11 @@ int testnet_save(const struct testnet *t)
     if (t->l1[0] != '\0') { /* an address without quotes: testnet/services.c saw to it */
         fprintf(f, "],\n \"l1\":\"%s\",\"l1Profile\":\"%s\",\"services\":[", t->l1,
                 testnet_profile(t->l1_profile)->name);
+        const bool has_more = testnet_has_committee(t) || t->two_chains;
         put_processes(f, t->services,
-                      testnet_has_committee(t) || t->two_chains
-                          ? TESTNET_SERVICES_MAX
-                          : TESTNET_SETTLE + testnet_count(t));
+                      has_more && !testnet_is_large(t)
+                          ? TESTNET_LATER_SETTLE
+                          : testnet_settle_service(testnet_count(t) - 1u) + 1u);
     }
     fputc(']', f);
     put_choices(f, t);

@@ -9,7 +9,8 @@
  *
  * 1. Node i listens at http base + 10 i, ws one higher, ops 1000 higher, p2p 22000 higher; an L1 of
  *    the network's own at base + 9, and node i's gateway to it at base + 10 i + 8.  geth's
- *    control port is base + 19.
+ *    control port is base + 19.  From node 64 on, HTTP ports fill the gaps: base + 12, 14, 16, 22,
+ *    24, 26 and so on, with the same distances, but for a gateway 1001 higher.
  * 2. A process is named by its id and the time it started at, so that an id used again is not taken
  *    for ours. */
 #pragma once
@@ -23,10 +24,13 @@
 #include "home/options.h"
 #include "testnet/l1_profile.h"
 
-/* Ten ports each, below the first node's ops ports. */
-#define TESTNET_NODES_MAX 64u
+#define TESTNET_NODES_MAX 256u
+/* The first nodes have ten ports each, below the first one's ops ports, and can be given faults. */
+#define TESTNET_FIRST_NODES 64u
+#define TESTNET_OPS_OFFSET 1000u
+#define TESTNET_P2P_OFFSET 22000u
 #define TESTNET_BASE_PORT 8645u
-#define TESTNET_BASE_PORT_MAX (65535u - 22000u - 10u * TESTNET_NODES_MAX)
+#define TESTNET_BASE_PORT_MAX (65535u - TESTNET_P2P_OFFSET - 10u * TESTNET_FIRST_NODES)
 
 #define TESTNET_URL_BYTES 256u
 
@@ -45,15 +49,24 @@ enum testnet_service {
     TESTNET_PROVER,
     TESTNET_GATEWAY, /* between nodes and L1, where there are faults: testnet/gateway.c */
     TESTNET_HUNG,    /* a prover that was made to hang */
-    TESTNET_SETTLE,  /* node 0's; node i's is i further */
+    TESTNET_SETTLE,  /* node 0's; see testnet_settle_service */
 };
 /* A validium's committee (testnet/committee.h). */
-#define TESTNET_MEMBER (TESTNET_SETTLE + TESTNET_NODES_MAX)
+#define TESTNET_MEMBER (TESTNET_SETTLE + TESTNET_FIRST_NODES)
 #define TESTNET_MEMBERS 4u
 /* With two chains (testnet/chains.h). */
 #define TESTNET_SECOND (TESTNET_MEMBER + TESTNET_MEMBERS)
 #define TESTNET_RELAYER (TESTNET_SECOND + 1u)
-#define TESTNET_SERVICES_MAX (TESTNET_RELAYER + 1u)
+/* These numbers are places in testnet.json, so the daemons of later nodes come last. */
+#define TESTNET_LATER_SETTLE (TESTNET_RELAYER + 1u)
+#define TESTNET_SERVICES_MAX (TESTNET_LATER_SETTLE + TESTNET_NODES_MAX - TESTNET_FIRST_NODES)
+
+/* The service that is this node's `tandem settle`. */
+static inline uint32_t testnet_settle_service(uint32_t node)
+{
+    return node < TESTNET_FIRST_NODES ? TESTNET_SETTLE + node
+                                      : TESTNET_LATER_SETTLE + node - TESTNET_FIRST_NODES;
+}
 
 struct testnet_process {
     pid_t pid;      /* 0: none */
@@ -63,8 +76,8 @@ struct testnet_process {
 struct testnet {
     char dir[NODE_PATH_BYTES];      /* absolute */
     uint32_t validators, followers; /* nodes 0 .. validators - 1 sign */
-    bool backs;             /* the deployment that this process started pays the backing in */
-    uint32_t founder_stake; /* of each validator in a new genesis; 0 means 1 */
+    bool backs; /* the deployment that this process started pays the backing in */
+    uint8_t stakes[TESTNET_NODES_MAX]; /* by validator, in a new genesis; 0 means 1 */
     uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
     bool free_ports;   /* they were picked, and are picked again when they are in use */
@@ -114,6 +127,19 @@ static inline uint32_t testnet_count(const struct testnet *t)
     return t->validators + t->spares + t->followers;
 }
 
+static inline bool testnet_is_large(const struct testnet *t)
+{
+    return testnet_count(t) > TESTNET_FIRST_NODES;
+}
+
+/* The factor, 1 to 16, by which a large network's times are longer.  All nodes share one machine,
+ * whose work for a block grows with the square of their number. */
+static inline uint32_t testnet_slowdown(const struct testnet *t)
+{
+    const uint32_t unit = TESTNET_FIRST_NODES * TESTNET_FIRST_NODES;
+    return testnet_is_large(t) ? (testnet_count(t) * testnet_count(t) + unit - 1u) / unit : 1u;
+}
+
 /* Nodes below this number have a validator's key. */
 static inline uint32_t testnet_keyed(const struct testnet *t)
 {
@@ -126,6 +152,8 @@ static inline const char *testnet_role(const struct testnet *t, uint32_t node)
     return node < t->validators ? "validator" : node < testnet_keyed(t) ? "spare" : "follower";
 }
 
+/* How many ports from the base on so many nodes take, and again at each offset. */
+uint32_t testnet_port_span(uint32_t nodes);
 uint16_t testnet_http_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_ws_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_ops_port(const struct testnet *t, uint32_t node);

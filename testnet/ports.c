@@ -80,12 +80,13 @@ static int reserve(uint32_t first_port)
 
 static bool are_free(const struct testnet *t, uint32_t span)
 {
-    for (uint32_t i = 0; i < span; i++)
-        if (!node_port_free("127.0.0.1", (uint16_t)(t->base_port + i)))
+    const uint32_t end = t->base_port + span;
+    for (uint32_t port = t->base_port; port < end; port++)
+        if (!node_port_free("127.0.0.1", (uint16_t)port))
             return false;
-    for (uint32_t node = 0; 10u * node < span; node++)
-        if (!node_port_free("127.0.0.1", testnet_ops_port(t, node)) ||
-            !node_port_free("127.0.0.1", testnet_p2p_port(t, node)))
+    for (uint32_t port = t->base_port; port < end; port += testnet_is_large(t) ? 1u : 10u)
+        if (!node_port_free("127.0.0.1", (uint16_t)(port + TESTNET_OPS_OFFSET)) ||
+            !node_port_free("127.0.0.1", (uint16_t)(port + TESTNET_P2P_OFFSET)))
             return false;
     return true;
 }
@@ -93,7 +94,7 @@ static bool are_free(const struct testnet *t, uint32_t span)
 /* A probe holds its port for a moment, so only the owner of the locks makes one. */
 static bool take(const struct testnet *t, uint32_t span)
 {
-    int locks[2u * TESTNET_NODES_MAX * 10u / RANGE + 2u];
+    int locks[2u * (TESTNET_FIRST_NODES + 1u) * 10u / RANGE + 2u];
     uint32_t count = 0, port = t->base_port / RANGE * RANGE;
     for (; port < t->base_port + span && (locks[count] = reserve(port)) >= 0; port += RANGE)
         count++;

@@ -193,7 +193,8 @@ uint32_t testnet_stop_nodes(const struct testnet *t)
     /* A prover may be busy for longer; whoever takes its job over loses nothing. */
     (void)testnet_stop(&t->services[TESTNET_DEPLOY], users, SERVICE_GRACE_MS);
     signal_living(t->nodes, testnet_count(t), SIGCONT);
-    uint32_t killed = testnet_stop(t->nodes, testnet_count(t), TESTNET_GRACE_MS);
+    uint32_t killed =
+        testnet_stop(t->nodes, testnet_count(t), TESTNET_GRACE_MS * testnet_slowdown(t));
     killed += testnet_stop(&t->links, 1, TESTNET_GRACE_MS);
     return killed + testnet_stop(&t->services[TESTNET_L1], 1, TESTNET_GRACE_MS);
 }

@@ -3,14 +3,30 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "home/descriptors.h"
 #include "l1/session/client.h"
+
+/* A client takes three descriptors, and waiting for a process another.  With one of each for all
+ * nodes, a command needs more than the usual 1,024. */
+#define LARGE_DESCRIPTORS (8u * TESTNET_NODES_MAX)
+
+static void claim_descriptors(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
+        node_descriptors_claim(
+            &(struct node_descriptors){.needed = LARGE_DESCRIPTORS, .allowed = limit.rlim_max});
+}
 
 void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint32_t node,
                       uint32_t timeout_ms)
 {
+    if (testnet_is_large(t))
+        claim_descriptors();
     node_http_client_init(c, "127.0.0.1", testnet_http_port(t, node), timeout_ms);
 }
 

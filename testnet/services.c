@@ -47,6 +47,9 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
     static const char *const names[] = {"l1", "deploy", "prover", "gateway", "hung"};
     if (service < TESTNET_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "%s", names[service]);
+    else if (service >= TESTNET_LATER_SETTLE)
+        snprintf(out, TESTNET_SERVICE_NAME_BYTES, "settle%" PRIu32,
+                 service - TESTNET_LATER_SETTLE + TESTNET_FIRST_NODES);
     else if (service >= TESTNET_SECOND)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, service == TESTNET_SECOND ? "chain2" : "relay");
     else if (service >= TESTNET_MEMBER)
@@ -55,15 +58,19 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "settle%" PRIu32, service - TESTNET_SETTLE);
 }
 
+static bool has_service(const struct testnet *t, uint32_t service)
+{
+    if (service < TESTNET_MEMBER || service >= TESTNET_LATER_SETTLE)
+        return service <= testnet_settle_service(testnet_count(t) - 1u);
+    return service >= TESTNET_SECOND ? t->two_chains : testnet_has_committee(t);
+}
+
 uint32_t testnet_service_find(const struct testnet *t, const char *name)
 {
     char known[TESTNET_SERVICE_NAME_BYTES];
     for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SERVICES_MAX; i++) {
         testnet_service_name(known, i);
-        if ((i < TESTNET_SETTLE + testnet_count(t) ||
-             (i >= TESTNET_SECOND ? t->two_chains
-                                  : testnet_has_committee(t) && i >= TESTNET_MEMBER)) &&
-            strcmp(known, name) == 0)
+        if (has_service(t, i) && strcmp(known, name) == 0)
             return i;
     }
     return TESTNET_SERVICES_MAX;
@@ -315,7 +322,7 @@ int testnet_settle_start(struct testnet *t, uint32_t node, bool bound)
     char *argv[] = {"tandem", "settle", "--home", home, NULL};
     testnet_path(home, t, node, NULL);
     return testnet_own_program(program, "") == 0
-               ? start(t, TESTNET_SETTLE + node, program, argv, bound)
+               ? start(t, testnet_settle_service(node), program, argv, bound)
                : -1;
 }
 

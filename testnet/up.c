@@ -164,7 +164,7 @@ static void stop_all(struct up *u)
     (void)save(u);
     if (killed > 0)
         fprintf(u->err, "%" PRIu32 " nodes did not end in %u s and were killed\n", killed,
-                TESTNET_GRACE_MS / 1000u);
+                TESTNET_GRACE_MS * testnet_slowdown(&u->net) / 1000u);
     else
         fprintf(u->out, "stopped\n");
 }
@@ -176,6 +176,8 @@ static int run(struct up *u, FILE *json)
     if (code != NODE_EXIT_OK)
         return code;
     testnet_live_init(&live, &u->net, UP_RPC_TIMEOUT_MS);
+    if (testnet_is_large(&u->net)) /* signals are read between two looks */
+        live.look_ns = UP_RPC_TIMEOUT_MS * UINT64_C(1000000);
     code = start(u, &live);
     if (code == NODE_EXIT_OK && !u->stop && u->cli.json)
         code = testnet_status_print_json(json, &u->net, &u->cli, u->err);
@@ -241,7 +243,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "Makes keys and genesis, starts the nodes, waits for blocks, and runs until "
             "Ctrl-C.  A network\nthat the folder holds already goes on where it was; one of "
             "release 0.1 is upgraded.\n\n"
-            "  -n N                 validators\n"
+            "  -n N                 validators; at most 256 nodes in all\n"
             "  --chain-id ID        271828; a second chain has the next one\n"
             "  --accounts N         development accounts with 10000 ETH on both layers; 10\n"
             "  --alloc FILE         further balances: lines of ADDRESS,AMOUNT, as `genesis "
@@ -256,10 +258,12 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --behind DIR         be the second chain of the network in DIR; --chains passes it\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
-            "  --stake N            each founder's, in ether: 1, or with spares 9 together\n"
+            "  --stake N            each founder's, in ether: 1, or with spares 9 together;\n"
+            "                       they take the items of a list like 5,2,1 in turn\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1, 120 with "
             "/encrypted\n"
-            "  --block-interval MS  1000, with mock proofs 250; 0: as fast as possible\n"
+            "  --block-interval MS  1000, with mock proofs 250; 0: as fast as possible.\n"
+            "                       Longer by default above 64 nodes\n"
             "  --gas-limit GAS      of a block, when the network is made; 30000000\n"
             "  --l1 L1              anvil: one of its own (if npm's packages are there); "
             "hardhat,\n"
@@ -280,7 +284,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"
             "  --base-port P        node i: HTTP P+10i, WS P+1+10i, ops P+1000+10i, p2p "
             "P+22000+10i.\n"
-            "                       0: free ones, also beside other networks\n"
+            "                       0: free ones, also beside other networks.  Nodes from 64 on "
+            "lie between\n"
             "  --detach             return once the contracts are on L1; `tandem testnet down` "
             "stops it\n"
             "  --json               when the network can be used, print what `testnet status "

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/host/list.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "testnet/accounts.h"
@@ -38,6 +39,21 @@ static bool option(uint32_t *out, const char *text, uint32_t initial, uint64_t l
     return true;
 }
 
+/* Validators take the items of the list in turn. */
+static bool read_stakes(struct testnet *t, const char *list)
+{
+    char item[8];
+    uint32_t count = 0, stake;
+    while (td_list_next(item, sizeof item, &list, TD_LIST_WORDS)) {
+        if (count == t->validators || !option(&stake, item, 0, 1, FOUNDER_STAKE_MAX))
+            return false;
+        t->stakes[count++] = (uint8_t)stake;
+    }
+    for (uint32_t i = count; count > 0 && i < t->validators; i++)
+        t->stakes[i] = t->stakes[i - count];
+    return count > 0;
+}
+
 static int read_nodes(struct up *u)
 {
     struct testnet *t = &u->net;
@@ -49,8 +65,13 @@ static int read_nodes(struct up *u)
                     TESTNET_NODES_MAX);
     /* A newcomer has no envelope key yet, so its one unit must be at most a tenth of the set. */
     const uint32_t stake = t->spares > 0 && t->validators > 1 ? 8u / t->validators + 1u : 1u;
-    if (!option(&t->founder_stake, u->stake, stake, 1, FOUNDER_STAKE_MAX))
-        return FAIL(u, NODE_EXIT_USAGE, "--stake: 1 to %u ether", FOUNDER_STAKE_MAX);
+    memset(t->stakes, (int)stake, t->validators);
+    if (u->stake != NULL && !read_stakes(t, u->stake))
+        return FAIL(u, NODE_EXIT_USAGE,
+                    "--stake: 1 to %u ether, or a list like 5,2,1 that is no longer than -n",
+                    FOUNDER_STAKE_MAX);
+    if (u->interval == NULL && testnet_inputs_file(&u->inputs) == NULL)
+        t->interval_ms *= testnet_slowdown(t);
     if (!option(&t->base_port, u->base, TESTNET_BASE_PORT, 0, TESTNET_BASE_PORT_MAX))
         return FAIL(u, NODE_EXIT_USAGE,
                     "--base-port: 1 to %u, or 0 for free ones; nodes use it and ports 22000 above",
@@ -241,6 +262,20 @@ static int resume(struct up *u)
     return code;
 }
 
+/* Of a new network or a stored one. */
+static int check_large(struct up *u)
+{
+    const struct testnet *t = &u->net;
+    const uint32_t base_max = UINT16_MAX - TESTNET_P2P_OFFSET - testnet_port_span(testnet_count(t));
+    if (t->faults)
+        return FAIL(u, NODE_EXIT_USAGE, "--faults: at most %u nodes, since it proxies every link",
+                    TESTNET_FIRST_NODES);
+    if (t->base_port > base_max)
+        return FAIL(u, NODE_EXIT_USAGE, "--base-port: at most %" PRIu32 " with so many nodes",
+                    base_max);
+    return NODE_EXIT_OK;
+}
+
 int up_choose(struct up *u)
 {
     struct testnet *t = &u->net;
@@ -256,6 +291,8 @@ int up_choose(struct up *u)
         code = read_chain(u);
     if (code == NODE_EXIT_OK)
         code = resume(u);
+    if (code == NODE_EXIT_OK && testnet_is_large(t))
+        code = check_large(u);
     /* Mock proofs are no use without an L1, so its absence is an error. */
     const char *l1 =
         u->l1 == NULL && t->mock && !u->existing && testnet_profile(t->l1_profile)->node == NULL

@@ -26,20 +26,21 @@ static bool all_above(const struct testnet_live *l, uint64_t height)
 int up_wait_blocks(struct up *u, struct testnet_live *l)
 {
     uint64_t begin = td_clock_mono_ns(&l->clock), told = begin, before = UINT64_MAX;
-    uint32_t all = testnet_count(&u->net);
+    const uint32_t all = testnet_count(&u->net), slowdown = testnet_slowdown(&u->net);
+    const uint32_t patience_ms = FIRST_BLOCK_MS * slowdown;
     while (!u->stop && u->living == all) {
-        up_wait_signals(u, WAIT_STEP_MS);
+        up_wait_signals(u, WAIT_STEP_MS * (int)slowdown);
         testnet_live_look(l);
         if (l->faults == 0 && before == UINT64_MAX)
             before = u->existing ? l->final : 0;
         if (before != UINT64_MAX && all_above(l, before))
             return NODE_EXIT_OK;
         uint64_t now = td_clock_mono_ns(&l->clock);
-        if (now - begin > FIRST_BLOCK_MS * UINT64_C(1000000))
+        if (now - begin > patience_ms * UINT64_C(1000000))
             return node_cli_fail(&u->cli, u->err, NODE_EXIT_UNAVAILABLE,
                                  "no block on every node after %u s; %" PRIu32 " of %" PRIu32
                                  " nodes answer\nTheir logs: %s/nK/log",
-                                 FIRST_BLOCK_MS / 1000u, all - l->faults, all, u->net.dir);
+                                 patience_ms / 1000u, all - l->faults, all, u->net.dir);
         if (now - told >= PROGRESS_NS) {
             told = now;
             fprintf(u->out, "… %" PRIu32 " of %" PRIu32 " nodes answer, height %" PRIu64 "\n",
@@ -136,7 +137,8 @@ static bool wait_until(struct up *u, bool (*holds)(const struct testnet *), cons
                        int step_ms)
 {
     const struct td_clock clock = td_clock_system();
-    const uint64_t end = td_clock_mono_ns(&clock) + FEATURE_MS * UINT64_C(1000000);
+    const uint64_t end =
+        td_clock_mono_ns(&clock) + FEATURE_MS * UINT64_C(1000000) * testnet_slowdown(&u->net);
     while (!u->stop && !holds(t)) {
         if (td_clock_mono_ns(&clock) > end)
             return false;

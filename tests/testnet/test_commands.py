@@ -26,7 +26,9 @@ class Commands(unittest.TestCase):
         return done
 
     def test_mistakes_are_64(self):
-        for words in ([], ["pu"], ["up", "-n", "0"], ["up", "-n", "65"], ["up", "-n", "4", "--follower", "61"],
+        for words in ([], ["pu"], ["up", "-n", "0"], ["up", "-n", "257"], ["up", "-n", "4", "--follower", "253"],
+                      ["up", "-n", "65", "--faults"], ["up", "-n", "65", "--base-port", "42890"],
+                      ["up", "--stake", "1,10"], ["up", "--stake", "1,,2"], ["up", "--stake", "1,2,3,4,5"],
                       ["up", "--base-port", "43000"], ["up", "--block-interval", "-1"], ["up", "x"], ["up", "-n"],
                       ["up", "--chain-id", "0"], ["up", "--chain-id", "0x10"], ["up", "--chain-id", 2**63],
                       ["up", "--accounts", "9"], ["up", "--accounts", "1001"], ["up", "--prover", "fake"],

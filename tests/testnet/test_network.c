@@ -11,6 +11,7 @@
 #include "base/core/hex.h"
 #include "chain/genesis/genesis.h"
 #include "testnet/accounts.h"
+#include "testnet/committee.h"
 #include "testnet/network.h"
 #include "testnet/process.h"
 #include "testnet/services.h"
@@ -64,11 +65,19 @@ Test(network, the_manual_s_ports_and_no_two_the_same)
     cr_expect_eq(testnet_ws_port(&t, 0), 8646);
     cr_expect_eq(testnet_ops_port(&t, 1), 9655);
     cr_expect_eq(testnet_p2p_port(&t, 2), 30665);
-    t.base_port = TESTNET_BASE_PORT_MAX;
+    cr_expect_eq(testnet_http_port(&t, 63), 9275);
+    cr_expect_eq(testnet_http_port(&t, 64), 8657);
+    cr_expect_eq(testnet_p2p_port(&t, 255), 31291);
+    strcpy(t.l1, TESTNET_GETH);
+    used[testnet_l1_port(&t)] = used[testnet_l1_control_port(&t)] = true;
+    for (uint32_t i = 0; i < TESTNET_MEMBERS; i++)
+        used[testnet_member_port(&t, i)] = true;
     for (uint32_t i = 0; i < TESTNET_NODES_MAX; i++) {
         const uint16_t ports[] = {testnet_http_port(&t, i), testnet_ws_port(&t, i),
-                                  testnet_ops_port(&t, i), testnet_p2p_port(&t, i)};
-        for (size_t k = 0; k < 4; k++) {
+                                  testnet_ops_port(&t, i), testnet_p2p_port(&t, i),
+                                  testnet_gateway_port(&t, i)};
+        cr_expect_lt(ports[1], t.base_port + testnet_port_span(i + 1u));
+        for (size_t k = 0; k < 5; k++) {
             cr_expect_not(used[ports[k]], "node %u, port %u", i, ports[k]);
             used[ports[k]] = true;
         }
@@ -139,6 +148,25 @@ Test(state, knows_what_serves_l1)
     cr_expect_eq(testnet_service_find(&got, "settle4"), TESTNET_SERVICES_MAX);
 }
 
+Test(state, later_nodes_move_no_service)
+{
+    struct testnet got = {0};
+    strcpy(got.dir, net.dir);
+    strcpy(net.l1, "anvil");
+    net.validators = 254;
+    net.validium = true;
+    net.nodes[254].pid = 6;
+    net.services[69].pid = 7;
+    net.services[testnet_settle_service(254)].pid = 9;
+    cr_assert_eq(testnet_save(&net), 0);
+    cr_assert_eq(testnet_load(&got), TD_OK);
+    cr_expect_eq(got.nodes[254].pid, 6);
+    cr_expect_eq(got.services[testnet_service_find(&got, "da0")].pid, 7);
+    cr_expect_eq(got.services[testnet_service_find(&got, "settle254")].pid, 9);
+    cr_expect_eq(testnet_service_find(&got, "settle255"), TESTNET_SERVICES_MAX);
+    cr_expect_eq(testnet_service_find(&got, "relay"), TESTNET_SERVICES_MAX);
+}
+
 Test(state, damage_is_said_not_believed)
 {
     static const char *const bad[] = {
@@ -146,7 +174,7 @@ Test(state, damage_is_said_not_believed)
         "{",
         "[]",
         "{\"version\":2}",
-        "{\"version\":1,\"validators\":65,\"followers\":0,\"basePort\":1,\"intervalMs\":0,"
+        "{\"version\":1,\"validators\":257,\"followers\":0,\"basePort\":1,\"intervalMs\":0,"
         "\"supervisor\":{\"pid\":0,\"start\":0},\"processes\":[]}",
         "{\"version\":1,\"validators\":1,\"followers\":0,\"basePort\":1,\"intervalMs\":0,"
         "\"supervisor\":{\"pid\":0,\"start\":0},\"processes\":[]}",
