@@ -31,6 +31,11 @@ ALL_SETTLE = range(SETTLE, SETTLE + NODES)
 FINALITY_S, ESCAPE_FINALITY_S, UPGRADE_S, OVERDUE_S, SEAL_S = 10, 60, 60, 600, 3600
 
 
+def settle_service(node):
+    """The place of its `tandem settle`."""
+    return SETTLE + node if node < ports.FIRST_NODES else RELAYER + 1 + node - ports.FIRST_NODES
+
+
 class Network(contextlib.ExitStack, Settlement):
     """A network in folder/name, by default in a scratch folder. All that it starts ends with its context, also at a
     SIGTERM. The output of start()'s commands stays in folder/logs. `l1` names the program of its L1, if that is not
@@ -162,13 +167,13 @@ class Network(contextlib.ExitStack, Settlement):
         return self.replace("processes", node, "start", "--home", self.home(node), *options)
 
     def restart_settle(self, node, *options) -> Command:
-        return self.replace("services", SETTLE + node, "settle", "--home", self.home(node), *options)
+        return self.replace("services", settle_service(node), "settle", "--home", self.home(node), *options)
 
     def stop_nodes(self, *nodes):
         """With their `tandem settle`."""
         for node in nodes:
             self.stop("processes", node)
-            self.stop("services", SETTLE + node)
+            self.stop("services", settle_service(node))
 
     def start_node(self, node, *options, **popen) -> Process:
         return self.enter_context(Process(self.tandem, "start", "--home", self.home(node), *options,
@@ -184,10 +189,10 @@ class Network(contextlib.ExitStack, Settlement):
 
     def listening(self, node) -> list[str]:
         """Flags that give another home this node's ports."""
-        return ports.flags(ports.listening(self.base + 10 * node))
+        return ports.flags(ports.listening(ports.of_node(self.base, node)))
 
     def rpc(self, node) -> Client:
-        return Client(f"http://127.0.0.1:{self.base + 10 * node}")
+        return Client(f"http://127.0.0.1:{ports.of_node(self.base, node)}")
 
     def height(self, node=0) -> int:
         return self.rpc(node).height()
@@ -197,7 +202,7 @@ class Network(contextlib.ExitStack, Settlement):
         return self.rpc(node).head()
 
     def page(self, path, node=0) -> tuple[int, str]:
-        return page(f"http://127.0.0.1:{self.base + 1000 + 10 * node}{path}")
+        return page(f"http://127.0.0.1:{ports.of_node(self.base, node) + 1000}{path}")
 
     def node_status(self, node=0):
         """Empty while it is down."""

@@ -6,6 +6,7 @@ import socket
 # A node's servers, by their distance from its RPC port in a local network (testnet/network.h).
 SERVERS = {"p2p.listen": 22000, "rpc.http": 0, "rpc.ws": 1, "ops.listen": 1000}
 NODES_A_BASE = 10
+FIRST_NODES = 64  # of a network have ten ports each; three later ones fit between two of them
 # A network also takes the ports 1,000 above its base, so every other thousand is left out.  Scenarios begin at 9000.
 # Browsers refuse port 6000, which would be the dashboard of base 5000.
 BASES = [base for base in range(3000, 8000, 100) if base // 1000 % 2 and base != 5000]
@@ -13,6 +14,12 @@ BASES = [base for base in range(3000, 8000, 100) if base // 1000 % 2 and base !=
 _BASES: collections.deque[list[socket.socket]] = collections.deque()
 _PORTS: collections.deque[socket.socket] = collections.deque()
 BASES_MAX, PORTS_MAX = 3, 64
+
+
+def of_node(base, node):
+    """Its RPC port in a local network."""
+    tens, place = divmod(node - FIRST_NODES, 3)
+    return base + 10 * node if node < FIRST_NODES else base + 10 * (tens + 1) + 2 * (place + 1)
 
 
 def free_base(ranges=1):
