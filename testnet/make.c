@@ -223,9 +223,10 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     char url[TESTNET_URL_BYTES];
     fprintf(f,
             "# Written by each `tandem testnet up`.\n"
-            "[node]\nname = \"n%" PRIu32 "\"\nrole = \"%s\"\n\n[p2p]\nlisten = \"127.0.0.1:%u\"\n"
+            "[node]\nname = \"n%" PRIu32 "\"\nrole = \"%s\"\n%s\n[p2p]\nlisten = \"127.0.0.1:%u\"\n"
             "peers = [",
             node, node < testnet_keyed(t) ? "validator" : "follower",
+            testnet_is_large(t) ? "admission_threads = 1\nexecution_threads = 1\n" : "",
             (unsigned)testnet_p2p_port(t, node));
     for (uint32_t i = 0, shown = 0; i < testnet_keyed(t); i++) {
         char host[16] = "127.0.0.1";
@@ -245,10 +246,11 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             "ws = \"127.0.0.1:%u\"\nnamespaces = [\"eth\", \"net\", \"web3\", \"tandem\", "
             "\"txpool\", \"debug\", \"trace\", \"ots\", \"erigon\"]\n"
             "js_tracers = true\nrate_per_ip = 0\n"
-            "%s%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n%s\n"
+            "%s%s%s\n[ops]\nlisten = \"127.0.0.1:%u\"\n%s\n"
             "[storage]\nmin_free_bytes = %u\n%s\n[prover]\nmode = \"%s\"\n",
             (unsigned)testnet_http_port(t, node), (unsigned)testnet_ws_port(t, node),
-            fee_cap ? FEE_CAP_OPTION : "", node == 0 && testnet_has_payer(t) ? PAYER_OPTIONS : "",
+            testnet_is_large(t) ? "threads = 2\n" : "", fee_cap ? FEE_CAP_OPTION : "",
+            node == 0 && testnet_has_payer(t) ? PAYER_OPTIONS : "",
             (unsigned)testnet_ops_port(t, node), node == 0 ? "traces = true\n" : "", MIN_FREE_BYTES,
             node == 0 && t->profile != NODE_PROFILE_SINGLE ? "address_index = true\n" : "",
             t->proves && node == 0 ? t->prover_mode : "off");
