@@ -191,6 +191,8 @@ static enum td_error open_database(struct store_chain *c, const struct store_cha
         rc = store_writer_prepare(c);
     if (rc == SQLITE_OK)
         rc = store_log_gather(&c->log, c->db);
+    if (rc == SQLITE_OK)
+        rc = store_list_opened(c);
     return rc == SQLITE_OK ? TD_OK : store_sql_fail(error, c->path, c->db, rc);
 }
 

@@ -117,6 +117,38 @@ enum td_error store_chain_list(struct store_chain_reader *r, struct store_list *
     return read_list(r->db, out);
 }
 
+struct tally {
+    uint64_t id, bytes;
+};
+
+static void add_bytes(void *ctx, const struct store_files_entry *e)
+{
+    struct tally *t = ctx;
+    t->bytes += e->id == t->id ? e->bytes : 0;
+}
+
+uint64_t store_chain_unlisted_bytes(const char *path)
+{
+    struct store_files files;
+    struct store_list list;
+    struct store_error error;
+    sqlite3 *db;
+    uint64_t listed = 0;
+    if (!store_files_locate(&files, path) || access(files.folder, F_OK) != 0 ||
+        store_sql_open(&db, path, SQLITE_OPEN_READONLY, &error) != TD_OK)
+        return 0;
+    const bool read = read_files(db, &files, path) == TD_OK && read_list(db, &list) == TD_OK;
+    sqlite3_close(db);
+    if (!read)
+        return 0;
+    struct tally all = {.id = files.id};
+    store_files_each(&files, add_bytes, &all);
+    for (uint32_t i = 0; i < list.count; i++)
+        listed += list.files[i].bytes;
+    free(list.files);
+    return all.bytes > listed ? all.bytes - listed : 0;
+}
+
 bool store_chain_reader_is_off(const struct store_chain_reader *r)
 {
     return r->off;
@@ -293,6 +325,15 @@ static int sync_log(sqlite3 *db)
                : SQLITE_IOERR_FSYNC;
 }
 
+/* If an earlier writer's sync failed, the system may show frames of the log that it will never
+ * write, and a power cut would take back every commit behind them.  So files are deleted only by a
+ * commit that was made after the log had been emptied. */
+int store_list_opened(struct store_chain *c)
+{
+    struct store_files files;
+    return read_files(c->db, &files, c->path) == TD_OK ? store_log_restart(c) : SQLITE_OK;
+}
+
 int store_list_committed(struct store_chain *c)
 {
     struct store_files files;
@@ -300,6 +341,8 @@ int store_list_committed(struct store_chain *c)
     if (!c->must_sync)
         return SQLITE_OK;
     const int rc = c->unsynced ? sync_log(c->db) : SQLITE_OK;
+    if (rc == SQLITE_OK && !c->restarted)
+        return store_log_restart(c);
     if (rc == SQLITE_OK && read_files(c->db, &files, c->path) == TD_OK &&
         read_list(c->db, &list) == TD_OK) {
         store_files_remove_unlisted(&files, &list);

@@ -62,6 +62,10 @@ TD_MUST_CHECK enum td_error store_listed_open(struct store_listed *out,
 /* Closes and frees them, also after a failed open. */
 void store_listed_close(struct store_listed *l);
 
+/* Gives the bytes of a database's files that are not listed yet, or 0 in rows or after an error.
+ * The next list frees about as many.  It opens a connection, so any thread may call it. */
+uint64_t store_chain_unlisted_bytes(const char *path);
+
 /* Tells whether store_chain_reader_select has chosen the off-chain tree, which is always in rows.
  */
 bool store_chain_reader_is_off(const struct store_chain_reader *r);

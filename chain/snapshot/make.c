@@ -309,11 +309,20 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
                                   const struct node_genesis *genesis, struct store_chain_reader *r,
                                   const char *path, const atomic_bool *stop)
 {
+    return node_snapshot_begin_with(out, genesis, r, NULL, path, stop);
+}
+
+enum td_error node_snapshot_begin_with(struct node_snapshot_making **out,
+                                       const struct node_genesis *genesis,
+                                       struct store_chain_reader *r, struct node_state_view *view,
+                                       const char *path, const atomic_bool *stop)
+{
     struct td_arena arena;
     struct node_snapshot_making *m = calloc(1, sizeof *m);
     void *memory = malloc(ARENA_BYTES);
     *out = NULL;
     if (m == NULL || memory == NULL) {
+        node_state_view_close(view);
         free(m);
         free(memory);
         return TD_E_NOMEM;
@@ -321,10 +330,11 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
     m->genesis = genesis;
     m->stop = stop;
     m->reader = r;
+    m->view = view;
     m->next_part = 1;
     td_arena_init(&arena, memory, ARENA_BYTES);
     enum td_error err = read_state(m, &arena);
-    if (err == TD_OK)
+    if (err == TD_OK && view == NULL)
         err = open_view(m);
     if (err == TD_OK)
         err = read_excluded(m, &arena);

@@ -22,6 +22,13 @@ TD_MUST_CHECK enum td_error node_snapshot_begin(struct node_snapshot_making **ou
                                                 const struct node_genesis *genesis,
                                                 struct store_chain_reader *r, const char *path,
                                                 const atomic_bool *stop);
+/* The same with a view that was opened in that transaction, which it takes; NULL: it opens one. */
+struct node_state_view;
+TD_MUST_CHECK enum td_error node_snapshot_begin_with(struct node_snapshot_making **out,
+                                                     const struct node_genesis *genesis,
+                                                     struct store_chain_reader *r,
+                                                     struct node_state_view *view, const char *path,
+                                                     const atomic_bool *stop);
 uint64_t node_snapshot_making_height(const struct node_snapshot_making *m);
 /* TD_E_NOTFOUND: a certificate is still missing, try again; TD_E_RANGE: none came in time;
  * TD_E_UNSUPPORTED: validator sets of earlier epochs are missing; TD_E_LIMIT: the head does not

@@ -66,8 +66,11 @@ void node_checkpoint_wait(struct node_state *s)
     pthread_join(l->thread, NULL);
     l->running = false;
     l->failed = l->result;
-    if (l->failed != TD_OK)
+    if (l->failed != TD_OK) {
+        node_cache_lock(s);
+        (void)node_cache_unlock(s, l->failed); /* which counts it */
         return;
+    }
     free(l->ready.files);
     l->ready = l->list;
     node_cache_lock(s);

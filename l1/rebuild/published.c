@@ -116,6 +116,8 @@ static enum td_error apply_diff(struct rebuild *r, const struct node_closed *bat
     if (err == TD_OK)
         err = stage(r, &delta, batch->version, height, diff);
     node_state_end(r->state);
+    if (err != TD_OK && node_state_why(r->state)[0] != '\0')
+        return rebuild_fail_database(r, err, node_state_why(r->state));
     if (err == TD_E_IO || err == TD_E_NOMEM)
         return rebuild_fail_database(r, err, td_error_text(err));
     if (err != TD_OK)

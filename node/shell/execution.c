@@ -1,4 +1,5 @@
 /* Final blocks, one after the other, through the exec thread. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "chain/blocks/lookahead.h"
@@ -11,6 +12,7 @@
 #include "node/shell/pacing.h"
 #include "node/shell/pool.h"
 #include "node/shell/relaying.h"
+#include "storage/files.h"
 
 struct exec_job {
     struct node_job job; /* first */
@@ -116,10 +118,30 @@ static void executed(struct node_shell *s, const struct exec_job *e)
     shell_payloads_drop(s);
 }
 
+/* Whether the page log is at fault, and not the block. */
+static bool page_log_failed(const struct node_shell *s, enum td_error err)
+{
+    struct node_state_stats stats;
+    struct store_files files;
+    node_chain_state_stats(s->chain, &stats);
+    return (err == TD_E_CORRUPT || err == TD_E_IO) && stats.errors > 0 &&
+           store_chain_files(s->reader, &files) == TD_OK;
+}
+
+static void stop_for_page_log(struct node_shell *s, enum td_error err)
+{
+    struct store_error error;
+    (void)snprintf(error.text, sizeof error.text, "%.199s", node_chain_why(s->chain));
+    shell_write_error(s, &error);
+    shell_write_stop(s, err == TD_E_CORRUPT);
+}
+
 static void cannot_execute(struct node_shell *s, enum td_error err)
 {
     if (err == TD_E_NOMEM)
         shell_no_memory(s);
+    else if (page_log_failed(s, err))
+        stop_for_page_log(s, err);
     else if (err == TD_E_UNSUPPORTED)
         shell_stop(s, NODE_EXIT_CONFIG, NODE_T_NO_OFF_TREE,
                    "a final block runs with off-chain storage open", NODE_NO_OFF_TREE);

@@ -1,6 +1,7 @@
 /* Snapshots made here, and served from their files. */
 #define _XOPEN_SOURCE 700 /* setpriority */
 #include "node/shell/snapshot.h"
+#include "chain/state/view.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -235,7 +236,9 @@ static void make_run(struct make_job *q)
         q->err = finish(n);
     } else {
         shell_snapshot_path(n->s, path, "making", 0);
-        q->err = node_snapshot_begin(&n->making, n->s->o.genesis, n->reader, path, &n->stop);
+        q->err = node_snapshot_begin_with(&n->making, n->s->o.genesis, n->reader, n->view, path,
+                                          &n->stop);
+        n->view = NULL;
         store_chain_read_end(n->reader);
     }
     q->height = n->making == NULL ? 0 : node_snapshot_making_height(n->making);
@@ -301,9 +304,14 @@ void shell_snapshot_pin(struct node_shell *s)
 {
     struct shell_snapshots *n = s->snapshots;
     enum shell_reading was = SHELL_READING_FREE;
-    if (store_chain_read_begin(n->reader) == TD_OK &&
-        !atomic_compare_exchange_strong(&n->reading, &was, SHELL_READING_PINNED))
-        store_chain_read_end(n->reader); /* not wanted any more */
+    struct store_error why;
+    /* The view opens the page log's files now, since the very next commit may delete one. */
+    if (node_state_view_open(&n->view, n->reader, &why) != TD_OK ||
+        atomic_compare_exchange_strong(&n->reading, &was, SHELL_READING_PINNED))
+        return;
+    node_state_view_close(n->view); /* not wanted any more */
+    n->view = NULL;
+    store_chain_read_end(n->reader);
 }
 
 void shell_snapshot_block(struct node_shell *s, uint64_t height)
@@ -429,6 +437,7 @@ void shell_snapshots_free(struct node_shell *s)
     for (uint32_t i = 0; i < 2; i++)
         node_snapshot_file_close(n->file[i]);
     shell_fetch_free(&n->fetch);
+    node_state_view_close(n->view);
     store_chain_reader_close(n->reader);
     free(n);
     s->snapshots = NULL;

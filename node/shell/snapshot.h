@@ -111,6 +111,7 @@ struct shell_snapshots {
     /* making */
     struct store_chain_reader *reader; /* [writer] while FREE, else [work] */
     _Atomic enum shell_reading reading;
+    struct node_state_view *view;        /* of the pinned transaction, or NULL */
     struct node_snapshot_making *making; /* [work] while `busy` */
     bool busy;
     struct shell_sets_walk sets;

@@ -12,6 +12,7 @@
 #include <time.h>
 
 #include "node/shell/shell_internal.h"
+#include "storage/files.h"
 
 /* Looked at this often; a stop of the node waits no longer than that. */
 #define LOOK_MS 200
@@ -53,9 +54,12 @@ bool shell_disk_has_room(const struct node_shell *s)
     if (wanted == 0 || statvfs(s->o.database_path, &fs) != 0)
         return true; /* where the system cannot tell, writing will */
     const uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize;
-    /* Pruning must be able to write, and what it frees stays inside the database. */
+    const uint64_t usable = left + atomic_load(&s->reusable_bytes);
+    /* Pruning must be able to write, and what it frees stays inside the database.  A checkpoint
+     * must not stop the block that lists it, whose commit deletes what it has cleaned. */
     return left >= wanted / RESERVE_PARTS &&
-           (atomic_load(&s->pruning) || left + atomic_load(&s->reusable_bytes) >= wanted);
+           (atomic_load(&s->pruning) || usable >= wanted ||
+            usable + store_chain_unlisted_bytes(s->o.database_path) >= wanted);
 }
 
 static void tell(struct node_shell *s)

@@ -233,6 +233,27 @@ Test(page_files, readers_and_views_go_on_beside_checkpoints)
     cr_expect_eq(log_bed_read_accounts(), TD_OK);
 }
 
+/* The reader keeps the log of the earlier writer, whose syncs may have failed. */
+Test(page_files, nothing_is_deleted_until_the_writer_has_emptied_the_log_that_it_found)
+{
+    struct store_chain_reader *r;
+    log_bed_run(22);
+    read_list();
+    const uint64_t oldest = list.files[0].number;
+    cr_assert(store_chain_reader_another(&r, lb.reader, &lb.error) == TD_OK &&
+              store_chain_read_begin(r) == TD_OK);
+    reopen();
+    log_bed_run(40);
+    read_list();
+    cr_assert_gt(list.files[0].number, oldest);
+    cr_expect_eq(access(path_of(oldest), F_OK), 0);
+    cr_expect_gt(store_chain_unlisted_bytes(lb.path), 0);
+    store_chain_reader_close(r);
+    log_bed_run(50);
+    cr_expect_neq(access(path_of(oldest), F_OK), 0);
+    cr_expect_eq(store_chain_unlisted_bytes(lb.path), 0);
+}
+
 /* ---- a disk that fails */
 
 static struct store_file_system real;

@@ -1,6 +1,9 @@
 /* A converted node whose page log alone meets a failing disk. */
+#define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "node/shell/shell_internal.h"
 #include "storage/file_system.h"
@@ -83,4 +86,40 @@ Test(shell_page_log, any_other_failure_stops_it)
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_IO);
     cr_expect_not_null(strstr(node_chain_why(bed.node[0].shell->chain), ".pages/"));
     expect_restart();
+}
+
+static struct store_files files_of_node(void)
+{
+    struct store_files files;
+    cr_assert_eq(store_chain_files(bed.node[0].shell->reader, &files), TD_OK);
+    return files;
+}
+
+/* A sparse file stands for the checkpoint that has taken the free space. */
+Test(shell_page_log, bytes_that_wait_for_their_list_do_not_stop_the_writer)
+{
+    struct statvfs fs;
+    const struct store_files files = files_of_node();
+    shell_bed_stop(&bed, 0);
+    cr_assert_eq(statvfs(bed.dir, &fs), 0);
+    bed.min_free_bytes = 2u * (uint64_t)fs.f_bavail * fs.f_frsize;
+    const int fd = store_file_open(&files, 1000, true);
+    cr_assert(ftruncate(fd, (off_t)bed.min_free_bytes) == 0 && close(fd) == 0);
+    shell_bed_start(&bed, 0);
+    const uint64_t head = shell_bed_head(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 0) > head + 3u);
+}
+
+Test(shell_page_log, a_damaged_page_is_no_divergence)
+{
+    char path[STORE_FILES_PATH_BYTES];
+    const struct store_files files = files_of_node();
+    write_slots(0);
+    SHELL_BED_UNTIL(&bed, 120, stats().checkpoints > 0);
+    store_files_path(&files, path, 1);
+    cr_assert_eq(truncate(path, 0), 0);
+    for (uint64_t nonce = 0; nonce < 8u; nonce++) /* their neighbours are in every page */
+        (void)shell_bed_write(&bed, 0, sender, nonce, SLOTS);
+    SHELL_BED_UNTIL(&bed, 120, node_shell_exit_code(bed.node[0].shell) != 0);
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_CORRUPT);
 }
