@@ -158,8 +158,10 @@ async function claimTimeline(client: BridgeClient, status: ClaimStatus): Promise
 
 /** Where the chain has executed that entry of its inbox. */
 async function executionOf(client: ChainClient, index: bigint): Promise<Place | undefined> {
-  const { blockNumber, transactionHash } = (await rpc(client, "tandem_getRequest", toHex(index))) ?? {};
-  return blockNumber && { blockNumber: BigInt(blockNumber), transactionHash };
+  const { blockNumber, status, hash, transactionHash } = (await rpc(client, "tandem_getRequest", toHex(index))) ?? {};
+  // Only a forced transaction has a hash other than its entry's, and a skipped entry has no receipt.
+  const receipt = status === "skipped" ? undefined : (transactionHash ?? hash);
+  return blockNumber && { blockNumber: BigInt(blockNumber), transactionHash: receipt };
 }
 
 /** Has `final`, `committed`, `proven`, `settled` and `claimed`. */
