@@ -175,6 +175,9 @@ sequencer-soak: test-build ## 200 SIGKILLs of one sequencer under load: every re
 	@tools/npm.sh sequencer-soak tests/e2e
 	@python3 tests/testnet/kill_sequencer.py $(BUILD)/tandem $(BUILD)/tests/bench/bench_transfers --seed $(SEED) $(ARGS)
 
+power-cuts: test-build ## 10,000 power cuts, kills and failed writes of the page log
+	@TD_CUTS=10000 $(BUILD)/tests/chain/test_chain_page_log --filter 'page_log/*'
+
 wan: programs ## ten validators with the delays of six regions, under faults (30 minutes)
 	@tools/deps.sh namespaces
 	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
