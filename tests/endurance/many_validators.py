@@ -108,6 +108,7 @@ class Campaign:
         net, options = self.net, self.options
         net.up("-n", self.founders, "--spare", len(self.nodes) - self.founders, "--epoch-length", EPOCH,
                "--stake", ",".join(map(str, STAKES[:self.founders])), "--prover", "off",
+               "--protocol", options.protocol,
                *["--block-interval", options.interval] * (options.interval is not None),
                *["--l1", "off"] * options.costs)
         if not options.costs:
@@ -196,6 +197,7 @@ def main():
         minutes={"type": float, "default": 30, "help": "at least; the epochs may take longer"},
         interval={"type": int, "help": "of blocks, in milliseconds; by default that of `tandem testnet up`"},
         tps={"type": int, "default": 2}, blocks={"type": int, "default": 10, "help": "empty ones that are measured"},
+        protocol={"type": int, "default": 2, "help": "3 needs about 110 MiB for each node as they start"},
         costs={"action": "store_true", "help": "only measure, without an L1; transfers too, unless --tps is 0"})
     ranges = -(-min(options.validators, ports.FIRST_NODES + 1) // ports.NODES_A_BASE)
 
