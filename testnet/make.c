@@ -15,7 +15,6 @@
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "l1/deploy/governance.h"
-#include "p2p/net.h"
 #include "testnet/chains.h"
 #include "testnet/committee.h"
 #include "testnet/genesis.h"
@@ -239,7 +238,7 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     }
     fputs("]\n", f);
     if (testnet_is_large(t))
-        fprintf(f, "max_peers = %u\nhandshake_timeout = \"%us\"\n", P2P_PEERS_MAX,
+        fprintf(f, "max_peers = %u\nhandshake_timeout = \"%us\"\n", 2u * TESTNET_NODES_MAX,
                 LARGE_HANDSHAKE_S);
     fprintf(f,
             "\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"

@@ -188,7 +188,7 @@ class Campaign:
             blocks = int(batch["lastBlock"], 16) - int(batch["firstBlock"], 16) + 1
             gas = int(net.l1.receipt(log["transactionHash"])["gasUsed"], 16)
             say(f"batch {number}: {gas} gas on L1 for {blocks} blocks, {gas // blocks} for each")
-        passed(f"n0 alone has {'proven' if net.proves else 'NOT proven, but sent a mock proof of'} {prove(net)} batches")
+        passed(f"n0 alone has sent a {'real' if net.proves else 'MOCK'} proof of {prove(net)} batches")
 
 
 def main():
