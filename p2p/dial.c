@@ -195,6 +195,13 @@ static bool due(struct p2p_net *net, const struct p2p_dial *d, uint64_t now_ns)
            (p2p_net_find(net, d->key) == NULL && !p2p_marks_banned(net->marks, d->key, now_ns));
 }
 
+/* Older ones do not count, or a few mute peers would keep all others from being dialled. */
+static bool is_young_handshake(const struct p2p_conn *c, uint64_t now_ns)
+{
+    const uint64_t left_ns = (uint64_t)c->net->options.handshake_ns / 5u * 4u;
+    return (c->state == P2P_SHAKE || c->state == P2P_HELLO) && now_ns + left_ns < c->deadline_ns;
+}
+
 /* Static peers or seeds; of those with a name, P2P_LOOKUPS_MAX at a time. */
 static void dial_configured(struct p2p_net *net, struct p2p_dial *list, uint32_t count,
                             uint64_t now_ns)
@@ -203,7 +210,7 @@ static void dial_configured(struct p2p_net *net, struct p2p_dial *list, uint32_t
     for (uint32_t i = 0; i < count; i++) {
         const struct p2p_conn *c = list[i].conn;
         lookups += c != NULL && c->lookup != NULL;
-        shakes += c != NULL && (c->state == P2P_SHAKE || c->state == P2P_HELLO);
+        shakes += c != NULL && is_young_handshake(c, now_ns);
     }
     const uint32_t from = randombytes_uniform(count);
     for (uint32_t i = 0; i < count && dials < P2P_TICK_DIALS_MAX && shakes < P2P_SHAKES_MAX; i++) {

@@ -150,12 +150,12 @@ static void send_proposal(struct node_shell *s, uint32_t peer, const struct bft_
         shell_send(s, peer, &full);
 }
 
-/* A commit vote shows that its sender has processed that round's QC, which is nearly all of a
+/* A commit vote shows that its sender has processed that block's QC, which is nearly all of a
  * Status in a large set.  [P-11.2] */
 static bool has_processed(const struct shell_peer *p, const struct bft_qc *qc)
 {
-    return qc != NULL && qc->round > 0 &&
-           bft_slot_cmp(p->committed, (struct bft_slot){qc->epoch, qc->round}) == 0;
+    return qc != NULL && qc->round > 0 && qc->epoch == p->committed.epoch &&
+           qc->round == p->committed.round && td_hash_eq(&qc->hash, &p->committed.hash);
 }
 
 static void send_status(struct node_shell *s, uint32_t peer, const struct bft_msg *m)

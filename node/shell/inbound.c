@@ -206,7 +206,7 @@ static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg 
     if (m->kind == BFT_MSG_VOTE)
         p->last_vote_round = m->u.vote.round;
     if (m->kind == BFT_MSG_COMMIT)
-        p->committed = (struct bft_slot){m->u.commit.epoch, m->u.commit.round};
+        p->committed = m->u.commit;
 }
 
 /* Sync must not fill the memory with what the disk and execution have yet to do. */
@@ -518,7 +518,10 @@ static void verify_next(struct node_shell *s)
         if (in->verified || (in != s->in_first && may_stay_unverified(s, in)))
             continue;
         list[v->count++] = in;
-        if (is_vote(in->msg.kind) && shell_is_validator(s, &s->peers[in->peer].addr))
+        /* What a peer leaves behind when it is banned goes the way of a stranger's messages. */
+        const struct shell_peer *p = &s->peers[in->peer];
+        if (is_vote(in->msg.kind) && p->up && p->serial == in->peer_serial &&
+            shell_is_validator(s, &p->addr))
             v->votes[v->vote_count++] = in;
     }
     v->job.done = verify_done;

@@ -169,7 +169,7 @@ struct shell_peer {
     uint32_t tx_count;           /* transactions of it at the tx thread */
     size_t tx_bytes;
     uint64_t last_vote_round;
-    struct bft_slot committed;        /* of the last commit vote that came from it */
+    struct bft_commit committed;      /* the last commit vote that came from it */
     struct shell_inbound *surplus[2]; /* its newest vote and commit vote, unverified; or NULL */
 };
 

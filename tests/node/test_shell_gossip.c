@@ -246,6 +246,7 @@ Test(shell_status, only_a_qc_that_the_peer_has_processed_is_left_out, .fini = te
     static const struct td_sig sigs[3];
     struct bft_qc qc = {.epoch = p->committed.epoch,
                         .round = p->committed.round,
+                        .hash = p->committed.hash,
                         .signers = {{7}},
                         .sig_count = 3,
                         .sigs = sigs};
@@ -254,6 +255,9 @@ Test(shell_status, only_a_qc_that_the_peer_has_processed_is_left_out, .fini = te
     qc.round++;
     cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
     qc.round--;
+    qc.hash.b[0] ^= 1u;
+    cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
+    qc.hash.b[0] ^= 1u;
     qc.epoch++;
     cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
 }

@@ -293,7 +293,7 @@ Test(net, many_static_peers_are_dialled_a_few_at_a_time)
     const uint64_t dialled = stats_of(1).dialled;
     p2p_dial_tick(nodes[1].net, p2p_now(nodes[1].net));
     cr_expect_eq(stats_of(1).dialled, dialled);
-    shift_ns += 6u * P2P_SECOND_NS; /* those handshakes end */
+    shift_ns += 2u * P2P_SECOND_NS; /* those handshakes are mute, and have not ended */
     UNTIL(stats_of(1).dialled > dialled);
 }
 
