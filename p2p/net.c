@@ -130,8 +130,8 @@ static bool ip_in_pace(struct p2p_net *net, const struct p2p_ip *ip)
 static bool ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
 {
     uint32_t busy = 0;
-    const uint32_t statics = static_peers_at(net, ip);
-    const bool known = statics > 0;
+    const uint32_t listed = static_peers_at(net, ip);
+    const bool known = listed > 0;
     if (!known && p2p_marks_banned_ip(net->marks, ip, p2p_now(net))) {
         net->stats.banned++;
         return false;
@@ -145,7 +145,7 @@ static bool ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
     for (const struct p2p_conn *c = net->conns; c != NULL; c = c->next)
         busy += !c->outgoing && c->state < P2P_UP && memcmp(&c->ip, ip, sizeof *ip) == 0;
     /* Many static peers may share an address, and each needs a place. */
-    bool welcome = (busy < net->options.per_ip || busy < statics) && (known || ip_in_pace(net, ip));
+    bool welcome = (busy < net->options.per_ip || busy < listed) && (known || ip_in_pace(net, ip));
     if (!welcome)
         net->stats.refused_ip++;
     return welcome;

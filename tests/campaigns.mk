@@ -182,6 +182,9 @@ wan: programs ## ten validators with the delays of six regions, under faults (30
 	@tools/deps.sh namespaces
 	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
 
+many-validators: programs geth ## 256 validators: joins, a third of the stake lost, a proof on geth (over 30 minutes)
+	@python3 tests/endurance/many_validators.py --l1 geth $(ARGS) $(BUILD)/tandem
+
 long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned and archived
 	@tools/npm.sh long-life .
 	@$(BUILD)/tandem l1 build
