@@ -208,13 +208,15 @@ enum td_error store_chain_open(struct store_chain **out, const char *path,
     }
     struct stat st;
     enum td_error err = TD_OK;
-    c->lock_fd = -1;
+    c->lock_fd = c->target_lock_fd = -1;
     c->checkpoint_pages = options->background ? SWEEP_PAGES : CHECKPOINT_PAGES;
     c->background = options->background;
     if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) /* before a lock file is left beside it */
         err = store_fail(error, TD_E_IO, path, "this is a folder, not a file");
     if (err == TD_OK)
         err = store_lock_take(&c->lock_fd, path, error);
+    if (err == TD_OK)
+        err = store_lock_target(&c->target_lock_fd, path, error);
     if (err == TD_OK)
         err = open_database(c, options, error);
     if (err != TD_OK) {
@@ -237,6 +239,8 @@ void store_chain_close(struct store_chain *c)
     TD_ASSERT(rc == SQLITE_OK);
     if (c->lock_fd >= 0)
         close(c->lock_fd);
+    if (c->target_lock_fd >= 0)
+        close(c->target_lock_fd);
     free(c->path);
     free(c);
 }

@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "storage/chain_internal.h"
+#include "storage/chain_writer.h"
 
 static enum td_error held(int fd, const char *path, struct store_error *error)
 {
@@ -46,4 +47,19 @@ enum td_error store_lock_take(int *fd, const char *path, struct store_error *err
         errno = 0;
     *fd = f;
     return TD_OK;
+}
+
+/* Only the last part of the path matters: behind a linked folder, both names are one lock file. */
+enum td_error store_lock_target(int *fd, const char *path, struct store_error *error)
+{
+    char target[PATH_MAX];
+    struct store_error why;
+    struct stat st;
+    *fd = -1;
+    if (lstat(path, &st) != 0 || !S_ISLNK(st.st_mode) || realpath(path, target) == NULL ||
+        stat(target, &st) != 0 || !S_ISREG(st.st_mode) ||
+        store_lock_take(fd, target, &why) != TD_E_BUSY)
+        return TD_OK;
+    *error = why;
+    return TD_E_BUSY;
 }

@@ -33,7 +33,7 @@ enum store_statement {
 struct store_chain {
     sqlite3 *db;
     char *path;
-    int lock_fd;
+    int lock_fd, target_lock_fd;
     sqlite3_stmt *statements[STORE_W_END];
     int log_pages, log_checkpointed; /* frames of the log; those the last checkpoint saw */
     int checkpoint_pages;            /* tests make it small */
@@ -70,6 +70,11 @@ void store_writer_finalize(struct store_chain *c);
 void store_writer_run(struct store_chain *c, const char *sql);
 int64_t store_writer_number(struct store_chain *c, const char *sql);
 void store_writer_put_meta(struct store_chain *c, enum store_meta number, struct td_bytes bytes);
+
+/* ---- chain_lock.c */
+/* If `path` is a symbolic link, takes its target's lock as store_lock_take does.  The only error is
+ * TD_E_BUSY: *fd is -1 if there is no target, or no lock file can be made beside it. */
+TD_MUST_CHECK enum td_error store_lock_target(int *fd, const char *path, struct store_error *error);
 
 /* ---- chain_list.c */
 /* After opening: readies a converted database for deleting files.  A SQLite code. */
