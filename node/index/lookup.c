@@ -26,6 +26,7 @@ _Static_assert(TD_TXS_PER_BLOCK_MAX < DATA_LOG, "a place fits");
 struct node_lookup {
     struct node_parts parts;
     struct node_lookup_options o;
+    _Atomic uint64_t keep_free;
     /* Of `work`. */
     struct store_chain_reader *reader;
     struct td_arena arena;
@@ -222,7 +223,7 @@ static bool merge(struct node_lookup *x)
 {
     enum td_error err = TD_OK;
     while (err == TD_OK && between_pages(x))
-        err = node_parts_merge(&x->parts, between_pages, x);
+        err = node_parts_merge(&x->parts, x->keep_free, between_pages, x);
     if (err == TD_E_IO || err == TD_E_NOMEM)
         (void)files_ok(x, err);
     return !node_parts_has_damage(&x->parts);
@@ -251,6 +252,11 @@ bool node_lookup_work(struct node_lookup *x)
     if (going && !merge(x))
         tell(x, "a file is damaged, and is derived again");
     return !x->failed;
+}
+
+void node_lookup_keep_free(struct node_lookup *x, uint64_t bytes)
+{
+    x->keep_free = bytes;
 }
 
 void node_lookup_status(struct node_lookup *x, struct node_lookup_status *out)

@@ -48,6 +48,9 @@ void node_lookup_remove(const char *database);
  * derives what is missing, and merges.  That can take minutes.  Returns false if something failed,
  * which the next call tries again. */
 bool node_lookup_work(struct node_lookup *x);
+/* Puts off every merge that would leave fewer bytes of the disk free; 0 at first.  Any thread may
+ * call it. */
+void node_lookup_keep_free(struct node_lookup *x, uint64_t bytes);
 
 struct node_lookup_status {
     uint64_t bytes;                          /* of the files */

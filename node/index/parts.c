@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/host/folder.h"
@@ -330,7 +331,21 @@ static size_t find_due(const struct node_parts *p)
     return best;
 }
 
-enum td_error node_parts_merge(struct node_parts *p, bool (*go_on)(void *ctx), void *ctx)
+/* The merged file is no larger than its inputs, which stay until it is whole. */
+static bool has_room(const struct node_parts *p, size_t at, uint64_t keep_free)
+{
+    struct statvfs fs;
+    uint64_t bytes = 0;
+    if (statvfs(p->folder, &fs) != 0)
+        return true; /* where the system cannot tell, writing will */
+    for (size_t i = at; i < at + NODE_SEGMENT_MERGED; i++)
+        bytes += node_segment_bytes(&p->closed[i].segment);
+    const uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize;
+    return left >= bytes && left - bytes >= keep_free;
+}
+
+enum td_error node_parts_merge(struct node_parts *p, uint64_t keep_free, bool (*go_on)(void *ctx),
+                               void *ctx)
 {
     char paths[NODE_SEGMENT_MERGED][PATH_BYTES], path[PATH_BYTES];
     struct node_segment_merge merge = {.go_on = go_on, .ctx = ctx};
@@ -338,6 +353,8 @@ enum td_error node_parts_merge(struct node_parts *p, bool (*go_on)(void *ctx), v
     const size_t at = find_due(p);
     if (at == p->count)
         return TD_E_NOTFOUND;
+    if (!has_room(p, at, keep_free))
+        return TD_E_NOSPACE;
     struct node_segment merged = {.head = *head_of(p, at + NODE_SEGMENT_MERGED - 1u)};
     merged.head.first = head_of(p, at)->first;
     for (size_t i = 0; i < NODE_SEGMENT_MERGED; i++) {

@@ -77,9 +77,9 @@ void node_parts_drop(struct node_parts *p, uint64_t first);
 bool node_parts_has_damage(const struct node_parts *p);
 /* Merges eight neighbouring files of one size, with `go_on` as in node_segment_merge, which may
  * turn and write but not insert or drop.  TD_E_NOTFOUND: no merge is due.  TD_E_CORRUPT marks the
- * damaged part. */
-TD_MUST_CHECK enum td_error node_parts_merge(struct node_parts *p, bool (*go_on)(void *ctx),
-                                             void *ctx);
+ * damaged part.  TD_E_NOSPACE: it would leave less than `keep_free` bytes of the disk. */
+TD_MUST_CHECK enum td_error node_parts_merge(struct node_parts *p, uint64_t keep_free,
+                                             bool (*go_on)(void *ctx), void *ctx);
 
 /* Visits the matching entries from the greatest value down, until `each` has enough; it must not
  * block.  TD_E_BUSY: a gap was crossed before that. */

@@ -104,6 +104,8 @@ enum td_error node_rpc_lookups_start(struct node_rpc *r)
                                                 .go_on = go_on,
                                                 .ctx = x};
     enum td_error err = node_lookup_new(&x->index, &options);
+    if (err == TD_OK)
+        node_lookup_keep_free(x->index, UINT64_MAX);
     if (err == TD_OK && pthread_create(&x->thread, NULL, run, x) != 0)
         err = TD_E_NOMEM;
     if (err == TD_OK)
@@ -123,6 +125,12 @@ void node_rpc_lookups_stop(struct node_rpc *r)
     pthread_join(x->thread, NULL);
     release(x);
     r->lookups = NULL;
+}
+
+void node_rpc_lookups_allow_merges(struct node_rpc *r, uint64_t min_free_bytes)
+{
+    if (r->lookups != NULL)
+        node_lookup_keep_free(r->lookups->index, min_free_bytes);
 }
 
 struct node_lookup *node_rpc_lookup(const struct node_rpc *r)

@@ -10,6 +10,8 @@ struct node_rpc_call;
 /* Sets r->lookups if the chain has a mark, and otherwise removes the files of an earlier one.  It
  * returns once the buffer is refilled.  Errors are those of node_lookup_new. */
 TD_MUST_CHECK enum td_error node_rpc_lookups_start(struct node_rpc *r);
+/* Lets the thread merge files, as long as that leaves so much of the disk free. */
+void node_rpc_lookups_allow_merges(struct node_rpc *r, uint64_t min_free_bytes);
 /* Ends the thread and frees the index, after the workers have ended. */
 void node_rpc_lookups_stop(struct node_rpc *r);
 /* Returns the index to any thread, or NULL if the database has all its rows. */

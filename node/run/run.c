@@ -12,6 +12,7 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/notify.h"
+#include "node/rpc/lookups.h"
 #include "node/run/latency.h"
 #include "node/run/peers.h"
 #include "node/run/run_internal.h"
@@ -194,6 +195,8 @@ static int start_rpc(struct run *r, FILE *err)
         fprintf(err, "tandem start: %s\n", why);
         return NODE_EXIT_INTERNAL;
     }
+    node_rpc_lookups_allow_merges(r->rpc,
+                                  (uint64_t)node_config_number(c, NODE_OPT_STORAGE_MIN_FREE_BYTES));
     struct node_http_options http = {
         .max_conns = r->descriptors.rpc_conns,
         .max_body_bytes = (uint64_t)node_config_number(c, NODE_OPT_RPC_MAX_BODY_BYTES),

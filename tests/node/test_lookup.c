@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -32,6 +33,16 @@ static struct store_error error;
 static uint32_t each = 3;   /* transactions of a block */
 static uint64_t oldest = 1; /* block that is not pruned */
 static _Atomic uint64_t head;
+
+/* The disk, as the product sees it in this program. */
+static uint64_t free_bytes = UINT64_C(1) << 30;
+
+int statvfs(const char *restrict name, struct statvfs *restrict out)
+{
+    (void)name;
+    *out = (struct statvfs){.f_frsize = 1, .f_bavail = free_bytes};
+    return 0;
+}
 
 static void open_database(void)
 {
@@ -204,6 +215,22 @@ Test(lookup, eight_files_of_one_size_become_one)
     work();
     cr_expect_str_eq(files(), "1-128 129-144 145-146 147-148 ");
     expect_all();
+}
+
+Test(lookup, a_merge_waits_for_room_beyond_the_reserve)
+{
+    struct node_lookup_status inputs;
+    free_bytes = 0;
+    grow(16);
+    node_lookup_status(x, &inputs);
+    node_lookup_keep_free(x, 5000);
+    free_bytes = inputs.bytes + 4999u;
+    work();
+    cr_expect_str_eq(files(), "1-2 3-4 5-6 7-8 9-10 11-12 13-14 15-16 ");
+    expect_all();
+    free_bytes++;
+    work();
+    cr_expect_str_eq(files(), "1-16 ");
 }
 
 Test(lookup, files_of_many_pages_merge_and_empty_ones_too)
