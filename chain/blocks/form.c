@@ -38,3 +38,8 @@ uint64_t node_form_bytes(const char *path)
     store_files_each(&files, add_bytes, &sum);
     return sum;
 }
+
+const char *node_form_failure(const struct node_chain *c)
+{
+    return node_state_why(c->state);
+}

@@ -3,6 +3,8 @@
 
 #include "storage/files.h"
 
+struct node_chain;
+
 /* From this many leaves or transactions on, the page log is the faster form. */
 #define NODE_FORM_LARGE 4000000u
 
@@ -19,3 +21,7 @@ TD_MUST_CHECK enum td_error node_form_read(struct node_form *out, struct store_c
 /* Adds up the bytes of the database at `path`, its write-ahead log and the files of a converted
  * one. */
 uint64_t node_form_bytes(const char *path);
+
+/* Says why the last checkpoint of the page log failed, even if no block has noticed; otherwise it
+ * is "".  Nothing may be executing, and the text is borrowed from the chain. */
+const char *node_form_failure(const struct node_chain *c);

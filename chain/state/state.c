@@ -367,7 +367,8 @@ enum td_error node_state_begin(struct node_state *s)
 
 const char *node_state_why(const struct node_state *s)
 {
-    return s->log != NULL && s->log->failed != TD_OK ? s->log->why.text : "";
+    const struct node_state_log *l = s->log;
+    return l != NULL && atomic_load(&l->done) && l->result != TD_OK ? l->why.text : "";
 }
 
 void node_state_end(struct node_state *s)

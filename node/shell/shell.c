@@ -5,6 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/secret.h"
+#include "chain/blocks/form.h"
 #include "chain/blocks/oldest.h"
 #include "home/home.h"
 #include "node/mempool/arrival.h"
@@ -602,6 +603,17 @@ static void stop_threads(struct node_shell *s)
     node_mailbox_free(s->mailbox);
 }
 
+/* A failed checkpoint stops the next block, but there may be none. */
+static void close_chain(struct node_shell *s)
+{
+    struct store_error error = {.text = ""};
+    if (s->chain != NULL)
+        (void)snprintf(error.text, sizeof error.text, "%s", node_form_failure(s->chain));
+    if (error.text[0] != '\0')
+        shell_write_error(s, &error);
+    node_chain_close(s->chain);
+}
+
 void node_shell_free(struct node_shell *s)
 {
     if (s == NULL)
@@ -631,7 +643,7 @@ void node_shell_free(struct node_shell *s)
     node_mempool_free(s->mempool);
     shell_snapshots_free(s);
     shell_prune_free(s);
-    node_chain_close(s->chain);
+    close_chain(s);
     store_chain_reader_close(s->reader);
     store_chain_reader_close(s->serve_reader);
     store_chain_close(s->database);

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -329,6 +330,20 @@ Test(page_files, a_failed_sync_ends_execution_but_not_reading)
     cr_expect_eq(list.height, listed);
     reopen();
     log_bed_run(40);
+}
+
+Test(page_files, a_failed_sync_is_known_without_another_block)
+{
+    real = store_file_system;
+    log_bed_run(22);
+    store_file_system.sync = failing_sync;
+    lb.state->log->blocks_max = 1;
+    cr_assert_eq(node_state_begin(lb.state), TD_OK);
+    node_state_end(lb.state);
+    while (!atomic_load(&lb.state->log->done))
+        sched_yield();
+    cr_expect_not_null(strstr(node_state_why(lb.state), "chain.db.pages/"));
+    store_file_system = real;
 }
 
 /* ---- damage */
