@@ -185,6 +185,8 @@ static int convert(const struct options *o, FILE *out, FILE *err, bool to_log)
     if (e != TD_OK)
         return report(o, err, e, &error);
     fprintf(out, "%s: the state is in %s\n", o->path, to_log ? "the page log" : "rows");
+    if (!to_log && error.text[0] != '\0')
+        fprintf(err, "%s: %s\n", o->path, error.text);
     if (!to_log && o->cli.loaded && node_config_number(&o->cli.config, NODE_OPT_STORAGE_FORM) != 0)
         node_cli_warn(&o->cli, err, "storage.form is \"log\", so the next start converts it again");
     return NODE_EXIT_OK;

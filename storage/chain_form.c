@@ -9,13 +9,18 @@
 
 #include "base/host/file.h"
 #include "base/host/folder.h"
-#include "storage/chain_internal.h"
+#include "storage/chain_writer.h"
 
 #define SAMPLE_SHARE 4096u /* hashes are uniform, and this share of them is below 0x0010 */
 
 bool store_chain_is_reading(const struct store_chain_reader *r)
 {
     return r->reading;
+}
+
+bool store_chain_has_emptied_log(const struct store_chain *c)
+{
+    return c->restarted;
 }
 
 void store_chain_own_files(struct store_files *out, const char *path)

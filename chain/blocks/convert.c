@@ -70,15 +70,20 @@ static enum td_error check_space(const struct node_conversion *c, uint64_t bytes
                                  (needed >> 20) + 1u, left >> 20);
 }
 
-/* The cursor, which must be that of the stored state. */
-static enum td_error read_cursor(const struct node_conversion *c, struct exec_cursor *out)
+static bool is_being_rebuilt(struct store_chain_reader *r)
 {
-    struct node_chain_point at;
     struct td_arena none;
     struct td_bytes row;
     uint8_t byte;
     td_arena_init(&none, &byte, sizeof byte);
-    if (store_chain_item(c->reader, NODE_ITEM_REBUILD, &none, &row) == TD_E_NOSPACE)
+    return store_chain_item(r, NODE_ITEM_REBUILD, &none, &row) == TD_E_NOSPACE;
+}
+
+/* The cursor, which must be that of the stored state. */
+static enum td_error read_cursor(const struct node_conversion *c, struct exec_cursor *out)
+{
+    struct node_chain_point at;
+    if (is_being_rebuilt(c->reader))
         return fail(c, TD_E_UNSUPPORTED, "%s", NODE_REBUILD_UNFINISHED);
     enum td_error err = node_chain_read_point(&at, c->reader);
     if (err == TD_E_NOTFOUND && c->genesis == NULL)
@@ -251,9 +256,12 @@ static enum td_error write_pages(const struct node_conversion *c, struct node_st
 static enum td_error write_rows(const struct node_conversion *c, struct node_state_view *v)
 {
     struct exec_cursor cursor = {.number = 0};
+    uint64_t lookup_bytes = 0;
     enum td_error err = read_cursor(c, &cursor);
     if (err == TD_OK)
-        err = check_space(c, (uint64_t)cursor.leaf_count * ROWS_LEAF_BYTES,
+        err = node_lookup_missing_bytes(&lookup_bytes, c->reader, c->error);
+    if (err == TD_OK)
+        err = check_space(c, (uint64_t)cursor.leaf_count * ROWS_LEAF_BYTES + lookup_bytes,
                           store_chain_free_bytes(c->writer));
     if (err == TD_OK)
         err = write_pages(c, v, &(struct exec_tree_head){cursor.tree_root, cursor.leaf_count});
@@ -279,8 +287,14 @@ enum td_error node_convert_to_rows(const struct node_conversion *c)
         err = node_state_view_load(v);
         store_chain_read_end(c->reader); /* or the write-ahead log would grow to hold every row */
     }
+    const bool may_delete = store_chain_has_emptied_log(c->writer);
     err = explain(c, v, err == TD_OK ? write_rows(c, v) : err);
     node_state_view_close(v);
+    if (err == TD_OK && !may_delete)
+        return fail(c, TD_OK,
+                    "the page files are kept, since a reader or a full disk kept the write-ahead "
+                    "log from being emptied; `tandem doctor` names them, and you can delete them "
+                    "once the node has run and stopped");
     if (err == TD_OK && !store_files_remove(&files))
         return fail(c, TD_E_IO, "the database is in rows, but %.100s cannot be emptied: %s",
                     files.folder, strerror(errno));
@@ -322,6 +336,10 @@ enum td_error node_chain_backup(struct store_chain_reader *r, const char *to,
 {
     struct backup b = {
         .original = r, .own_transaction = !store_chain_is_reading(r), .error = error};
+    struct store_files files;
+    if (store_chain_files(r, &files) == TD_OK && is_being_rebuilt(r)) /* before the long copy */
+        return fail(&(struct node_conversion){.error = error}, TD_E_UNSUPPORTED, "%s",
+                    NODE_REBUILD_UNFINISHED);
     enum td_error err = node_state_view_open(&b.view, r, error);
     if (err == TD_OK)
         err = store_chain_backup_converted(r, to, convert_copy, &b, error);

@@ -34,7 +34,8 @@ struct node_conversion {
 /* Migrates a state of version 1 first.  In a converted database it only deletes the rows that an
  * interruption has left. */
 TD_MUST_CHECK enum td_error node_convert_to_log(const struct node_conversion *c);
-/* Does nothing to a database in rows. */
+/* Does nothing to a database in rows.  After TD_OK, a text in *c->error says why the files are
+ * kept. */
 TD_MUST_CHECK enum td_error node_convert_to_rows(const struct node_conversion *c);
 
 /* Copies a database of either form into one file in rows, also beside a running node.  Errors are

@@ -16,6 +16,9 @@
 #define SORTED_ROWS ((size_t)1 << 20)
 #define COMMIT_ROWS ((size_t)1 << 15)
 #define PLACE_LOG UINT32_MAX
+/* Disk space for a row of `txs` and of `logs`, with its index and the unused part of its pages. */
+#define TX_ROW_BYTES 120u
+#define LOG_ROW_BYTES 56u
 
 enum td_error node_lookup_mark_get(struct node_lookup_mark *out, struct store_chain_reader *r)
 {
@@ -85,9 +88,10 @@ struct row {
 };
 
 struct restoring {
-    struct store_chain *writer;
-    struct row *rows; /* [SORTED_ROWS] */
+    struct store_chain *writer; /* NULL: only their bytes are counted */
+    struct row *rows;           /* [SORTED_ROWS] */
     size_t count;
+    uint64_t bytes;
     enum td_error err; /* of the first commit that failed */
     struct store_error *error;
 };
@@ -124,6 +128,9 @@ static void put_rows(struct restoring *s)
 
 static void add_row(struct restoring *s, const struct row *row)
 {
+    s->bytes += row->place == PLACE_LOG ? LOG_ROW_BYTES : TX_ROW_BYTES;
+    if (s->writer == NULL)
+        return;
     s->rows[s->count++] = *row;
     if (s->count == SORTED_ROWS)
         put_rows(s);
@@ -167,10 +174,8 @@ static enum td_error add_blocks(struct restoring *s, uint64_t *height,
     return TD_OK;
 }
 
-enum td_error node_lookup_restore_rows(struct store_chain *writer,
-                                       struct store_chain_reader *reader, struct store_error *error)
+static enum td_error restore(struct restoring *s, struct store_chain_reader *reader)
 {
-    struct restoring s = {.writer = writer, .error = error};
     struct td_arena arena = {.base = NULL};
     struct node_lookup_mark mark;
     enum td_error err = node_lookup_mark_get(&mark, reader);
@@ -178,20 +183,35 @@ enum td_error node_lookup_restore_rows(struct store_chain *writer,
     if (err == TD_OK && mark.first == 0)
         return TD_OK;
     if (err == TD_OK) {
-        s.rows = malloc(SORTED_ROWS * sizeof *s.rows);
-        err = s.rows == NULL ? TD_E_NOMEM : td_mem_arena_new(&arena, ARENA_BYTES);
+        s->rows = malloc(SORTED_ROWS * sizeof *s->rows);
+        err = s->rows == NULL ? TD_E_NOMEM : td_mem_arena_new(&arena, ARENA_BYTES);
     }
     if (err == TD_OK)
-        err = add_blocks(&s, &height, reader, &arena);
-    free(s.rows);
+        err = add_blocks(s, &height, reader, &arena);
+    free(s->rows);
     td_mem_arena_free(&arena);
-    if (s.err != TD_OK)
-        return s.err;
+    if (s->err != TD_OK)
+        return s->err;
     if (err == TD_OK)
-        return commit_mark(writer, td_bytes_of(NULL, 0), error);
-    (void)snprintf(error->text, sizeof error->text,
+        return s->writer == NULL ? TD_OK : commit_mark(s->writer, td_bytes_of(NULL, 0), s->error);
+    (void)snprintf(s->error->text, sizeof s->error->text,
                    "the index of transactions cannot be written back at block %" PRIu64
                    ": %s.\nSee docs/operate/troubleshooting.md, \"Damaged database\".",
                    height, td_error_text(err));
     return err;
+}
+
+enum td_error node_lookup_missing_bytes(uint64_t *out, struct store_chain_reader *reader,
+                                        struct store_error *error)
+{
+    struct restoring s = {.error = error};
+    const enum td_error err = restore(&s, reader);
+    *out = s.bytes;
+    return err;
+}
+
+enum td_error node_lookup_restore_rows(struct store_chain *writer,
+                                       struct store_chain_reader *reader, struct store_error *error)
+{
+    return restore(&(struct restoring){.writer = writer, .error = error}, reader);
 }

@@ -38,6 +38,11 @@ static inline struct td_bytes node_log_name(const struct node_log *log, uint32_t
                                 : td_bytes_of(log->addr.b, TD_ADDR_BYTES);
 }
 
+/* Estimates the disk space of the missing rows from all receipts since the mark.  It errs on the
+ * high side, as it counts a name for each log that has it.  TD_E_CORRUPT, TD_E_NOMEM, TD_E_IO. */
+TD_MUST_CHECK enum td_error node_lookup_missing_bytes(uint64_t *out,
+                                                      struct store_chain_reader *reader,
+                                                      struct store_error *error);
 /* Writes the missing rows from the receipts in small commits, and removes the mark with the last.
  * Call it outside any transaction, while no chain is open on the database.  It does nothing without
  * a mark, and may be repeated after an interruption.  TD_E_CORRUPT, TD_E_NOMEM, TD_E_IO. */

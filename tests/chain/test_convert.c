@@ -32,6 +32,16 @@ static struct {
     size_t payload_len;
 } made[BLOCKS + 1u];
 
+/* The disk, as the product sees it in this program. */
+static uint64_t free_bytes = UINT64_C(1) << 30;
+
+int statvfs(const char *restrict name, struct statvfs *restrict out)
+{
+    (void)name;
+    *out = (struct statvfs){.f_frsize = 1, .f_bavail = free_bytes};
+    return 0;
+}
+
 /* Also notes the block's version, as a node does. */
 static void commit(struct bed *b, struct node_executed *e)
 {
@@ -292,14 +302,88 @@ Test(convert, an_unfinished_rebuild_is_refused)
 
 Test(convert, a_state_that_cannot_fit_is_refused_at_once)
 {
-    struct statvfs fs;
     struct node_form form;
-    cr_assert_eq(statvfs(path, &fs), 0);
     forge_cursor(UINT32_MAX - 4096u);
     cr_assert_eq(node_form_read(&form, bed.reader, path), TD_OK);
     cr_expect(form.should_convert);
-    if ((uint64_t)fs.f_bavail * fs.f_frsize < UINT64_C(500) << 30) /* no larger state exists */
-        expect_refusal(true, TD_E_IO, "MiB are free");
+    expect_refusal(true, TD_E_IO, "MiB are free");
+}
+
+Test(convert, the_rows_of_transactions_must_fit_too)
+{
+    struct node_chain_point at;
+    convert_and_reopen(true);
+    run_to(BLOCKS);
+    cr_assert_eq(node_chain_point_at(bed.chain, BLOCKS, &at), TD_OK);
+    free_bytes = at.cursor.leaf_count * UINT64_C(144); /* enough for the state alone */
+    cr_expect_eq(node_chain_backup(bed.reader, other, &bed.error), TD_E_IO);
+    cr_expect_not_null(strstr(bed.error.text, "MiB are free"), "%s", bed.error.text);
+    expect_refusal(false, TD_E_IO, "MiB are free");
+    free_bytes += UINT64_C(2) * BLOCKS * TRANSFERS * 100u;
+    convert_and_reopen(false);
+    expect_as_control(bed.reader);
+}
+
+Test(convert, the_files_stay_if_the_write_ahead_log_was_not_emptied)
+{
+    struct store_chain_reader *r;
+    convert_and_reopen(true);
+    run_to(BLOCKS);
+    cr_assert_eq(store_chain_reader_another(&r, bed.reader, &bed.error), TD_OK);
+    cr_assert_eq(store_chain_read_begin(r), TD_OK);
+    cr_assert_gt(chain_query(r, "SELECT count(*) FROM receipts"), 0);
+    cr_assert_eq(convert(false), TD_OK, "%s", bed.error.text);
+    cr_expect_not_null(strstr(bed.error.text, "are kept"), "%s", bed.error.text);
+    cr_expect_gt(files_of(path), 0);
+    store_chain_read_end(r);
+    store_chain_reader_close(r);
+    reopen();
+    expect_as_control(bed.reader);
+}
+
+Test(convert, a_backup_refuses_an_unfinished_rebuild_before_it_makes_a_file)
+{
+    convert_and_reopen(true);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_put_item(bed.writer, NODE_ITEM_REBUILD, td_bytes_of_text("a position"));
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    char nowhere[sizeof folder + 16u];
+    (void)snprintf(nowhere, sizeof nowhere, "%s/none/copy.db", folder);
+    cr_expect_eq(node_chain_backup(bed.reader, nowhere, &bed.error), TD_E_UNSUPPORTED);
+    cr_expect_not_null(strstr(bed.error.text, "rebuild"), "%s", bed.error.text);
+}
+
+static enum td_error try_writer(const char *name)
+{
+    const struct store_chain_options options = {.genesis = bed.genesis->genesis_hash};
+    struct store_chain *writer;
+    const enum td_error err = store_chain_open(&writer, name, &options, &bed.error);
+    store_chain_close(writer);
+    return err;
+}
+
+Test(convert, a_link_and_its_target_have_one_writer)
+{
+    char name[sizeof path + 16u];
+    cr_assert_eq(symlink("chain.db", other), 0);
+    cr_expect_eq(try_writer(other), TD_E_BUSY);
+    bed.path = other;
+    reopen();
+    cr_expect_eq(try_writer(path), TD_E_BUSY);
+    cr_expect_not_null(strstr(bed.error.text, "stop that one first"), "%s", bed.error.text);
+    bed_close(&bed);
+    cr_expect_eq(try_writer(path), TD_OK, "%s", bed.error.text);
+
+    (void)snprintf(name, sizeof name, "%s/here", folder);
+    cr_assert_eq(symlink(".", name), 0);
+    (void)snprintf(name, sizeof name, "%s/here/chain.db", folder);
+    cr_expect_eq(try_writer(name), TD_OK, "a linked folder: %s", bed.error.text);
+
+    (void)snprintf(name, sizeof name, "%s.lock", path);
+    cr_assert(unlink(name) == 0 && symlink("none", name) == 0);
+    cr_expect_eq(try_writer(other), TD_OK, "no lock beside the target: %s", bed.error.text);
+    cr_assert_eq(unlink(path), 0);
+    cr_expect_eq(try_writer(other), TD_E_NOTFOUND, "%s", bed.error.text);
 }
 
 Test(convert, four_million_transactions_are_advised_to)
