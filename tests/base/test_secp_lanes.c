@@ -174,7 +174,7 @@ Test(secp_lanes, every_entry_of_a_table_is_the_library_s_multiple)
 {
     enum { HALF = TD_SECP_HALF(TD_SECP_KEY_BITS), WINDOWS = TD_SECP_WINDOWS(TD_SECP_KEY_BITS) };
     static struct td_secp_point want[WINDOWS * HALF], got[WINDOWS * HALF];
-    const struct td_u256 secret = td_scalar_reduce(uniform()), radix = {{2 * HALF}};
+    const struct td_u256 secret = td_scalar_reduce(uniform()), radix = {{UINT64_C(2) * HALF}};
     struct td_u256 base = secret;
     struct td_secp_pub pub;
     for (unsigned i = 0; i < WINDOWS * HALF; i++) {

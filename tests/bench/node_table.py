@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from tests.bench import large_state, ordering, sequencer
-from tests.bench.figures import NoFigure, at_least, at_most, row
+from tests.bench.figures import NoFigure, at_least, at_most
 from tests.lib.paths import ROOT, scratch
 from tests.lib.process import run
 

@@ -114,7 +114,7 @@ Test(page_files, cleaning_bounds_the_files_and_spares_those_of_others)
 /* As a growing state leaves them: full of live pages, and small beside the newer ones. */
 Test(page_files, too_many_small_files_are_joined)
 {
-    uint8_t page[NODE_PAGE_HEAD_BYTES + NODE_PAGE_WIDTH * NODE_LEAF_BYTES_MIN] = {0};
+    uint8_t page[NODE_PAGE_HEAD_BYTES + (size_t)NODE_PAGE_WIDTH * NODE_LEAF_BYTES_MIN] = {0};
     struct node_page_batch batch = {.bytes = NULL};
     struct store_listed listed = {.files = files};
     cr_assert_eq(store_files_create(&listed.files, &lb.error), TD_OK);
