@@ -44,7 +44,6 @@ test('chain-store',
   suite: ['faults', 'chain', 'long'], timeout: 600, env: test_env)
 chain_convert = executable('test_chain_convert', 'test_convert.c', '../storage/chain_query.c',
   '../storage/fault_vfs.c', dependencies: [chain_fixtures, criterion])
-test('chain-convert', chain_convert, args: ['--filter', 'convert/*'],
-  suite: ['faults', 'chain'], timeout: 240, env: test_env)
-test('chain-convert-faults', chain_convert, args: ['--filter', 'campaign/*'],
-  suite: ['faults', 'chain', 'campaign'], timeout: 900, env: test_env)
+test('chain-convert', chain_convert, suite: ['faults', 'chain'], timeout: 240, env: test_env)
+test('chain-convert-faults', chain_convert,
+  suite: ['faults', 'chain', 'long', 'campaign'], timeout: 900, env: test_env + {'TD_THOROUGH': '1'})

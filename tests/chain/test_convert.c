@@ -480,8 +480,13 @@ static bool has_marker(void)
     return access(marker, F_OK) == 0;
 }
 
-static void fail_at_each_operation(bool to_log, const enum fault_kind *kinds, size_t count)
+/* Cuts the power once at each operation, and with TD_THOROUGH tries all kinds of fault. */
+static void fail_at_each_operation(bool to_log)
 {
+    /* Each power cut loses other writes. */
+    static const enum fault_kind kinds[] = {FAULT_TEAR, FAULT_TEAR, FAULT_TEAR,
+                                            FAULT_STOP, FAULT_EIO,  FAULT_FULL};
+    const size_t count = getenv("TD_THOROUGH") != NULL ? sizeof kinds / sizeof kinds[0] : 1u;
     uint32_t in_form[2] = {0, 0}, left_files = 0;
     if (!to_log)
         convert_and_reopen(true);
@@ -527,28 +532,12 @@ static void fail_at_each_operation(bool to_log, const enum fault_kind *kinds, si
     free(image.file);
 }
 
-Test(convert, to_the_log_survives_a_power_cut_at_any_operation)
+Test(convert, to_the_log_survives_a_fault_at_any_operation)
 {
-    fail_at_each_operation(true, &(enum fault_kind){FAULT_TEAR}, 1);
+    fail_at_each_operation(true);
 }
 
-Test(convert, to_rows_survives_a_power_cut_at_any_operation)
+Test(convert, to_rows_survives_a_fault_at_any_operation)
 {
-    fail_at_each_operation(false, &(enum fault_kind){FAULT_TEAR}, 1);
-}
-
-TestSuite(campaign, .init = set_up, .fini = tear_down);
-
-/* Each power cut loses other writes. */
-static const enum fault_kind KINDS[] = {FAULT_STOP, FAULT_EIO,  FAULT_FULL,
-                                        FAULT_TEAR, FAULT_TEAR, FAULT_TEAR};
-
-Test(campaign, to_the_log_survives_every_fault)
-{
-    fail_at_each_operation(true, KINDS, sizeof KINDS / sizeof KINDS[0]);
-}
-
-Test(campaign, to_rows_survives_every_fault)
-{
-    fail_at_each_operation(false, KINDS, sizeof KINDS / sizeof KINDS[0]);
+    fail_at_each_operation(false);
 }
