@@ -16,7 +16,7 @@ static void write_checkpoint(struct node_state_log *l)
     if (err == TD_OK)
         err = node_page_log_sync(l->pages, &l->list, &l->why);
     l->list.height = height;
-    l->result = err;
+    atomic_store(&l->result, err);
 }
 
 static void *work(void *arg)
@@ -65,7 +65,7 @@ void node_checkpoint_wait(struct node_state *s)
         return;
     pthread_join(l->thread, NULL);
     l->running = false;
-    l->failed = l->result;
+    l->failed = atomic_load(&l->result);
     if (l->failed != TD_OK) {
         node_cache_lock(s);
         (void)node_cache_unlock(s, l->failed); /* which counts it */
@@ -94,4 +94,22 @@ enum td_error node_checkpoint_turn(struct node_state *s)
     if (due || done)
         node_checkpoint_wait(s);
     return l->failed == TD_OK && due ? start(s) : l->failed;
+}
+
+enum td_error node_state_checkpoint(struct node_state *s, struct store_chain *writer)
+{
+    struct node_state_log *l = s->log;
+    if (l == NULL)
+        return TD_OK;
+    node_checkpoint_wait(s);
+    const enum td_error err = l->failed == TD_OK && l->blocks > 0 ? start(s) : l->failed;
+    node_checkpoint_wait(s);
+    if (err != TD_OK || l->failed != TD_OK)
+        return err != TD_OK ? err : l->failed;
+    if (l->ready.count > 0) {
+        store_chain_drop_redo(writer, l->ready.height);
+        store_chain_put_list(writer, &l->ready);
+        l->ready.count = 0;
+    }
+    return TD_OK;
 }

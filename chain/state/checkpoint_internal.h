@@ -32,7 +32,7 @@ struct node_state_log {
     atomic_bool done;
     struct node_page_batch batch;
     struct store_list list;
-    enum td_error result;
+    _Atomic enum td_error result; /* any thread may read it, and `why` once it is an error */
     struct store_error why;
 };
 

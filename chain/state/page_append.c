@@ -59,6 +59,20 @@ static bool may_repeat(const struct node_page_log *l)
     return again;
 }
 
+static uint64_t spare_bytes(const struct node_page_log *l)
+{
+    return l->disk.spare != NULL ? l->disk.spare(l->disk.ctx) : UINT64_MAX;
+}
+
+/* As store_file_write, but the disk is full once only the commits' space is left. */
+static int write_spare(const struct node_page_log *l, struct td_bytes bytes, uint64_t offset)
+{
+    if (bytes.len <= spare_bytes(l))
+        return store_file_write(l->out, bytes, offset);
+    errno = ENOSPC;
+    return -1;
+}
+
 static enum td_error open_out(struct node_page_log *l, uint64_t number, bool empty,
                               struct store_error *why)
 {
@@ -86,7 +100,7 @@ static enum td_error write_out(struct node_page_log *l, struct td_bytes bytes,
     const enum td_error err = l->out < 0 ? open_out(l, f->number, false, why) : TD_OK;
     if (err != TD_OK)
         return err;
-    while (store_file_write(l->out, bytes, f->bytes) != 0)
+    while (write_spare(l, bytes, f->bytes) != 0)
         if (!may_repeat(l))
             return fail(l, why, TD_E_IO, strerror(errno));
     if (l->disk.written != NULL)
@@ -296,10 +310,17 @@ static enum td_error clean_file(struct node_page_log *l, uint32_t slot, struct s
     return err;
 }
 
+/* Cleaning frees nothing before its list is committed, so it must not wait for space.  Half of the
+ * spare bytes are left for directories, and for what others write meanwhile. */
+static bool has_room(const struct node_page_log *l, uint32_t slot)
+{
+    return l->files[slot].live_bytes <= spare_bytes(l) / 2u;
+}
+
 enum td_error node_page_log_clean(struct node_page_log *l, struct store_error *why)
 {
     enum td_error err = TD_OK;
-    for (uint32_t slot; err == TD_OK && (slot = choose(l)) != l->last;)
+    for (uint32_t slot; err == TD_OK && (slot = choose(l)) != l->last && has_room(l, slot);)
         err = clean_file(l, slot, why);
     return err;
 }

@@ -101,7 +101,8 @@ TD_MUST_CHECK enum td_error node_page_log_append(struct node_page_log *l,
                                                  const struct node_page_batch *b,
                                                  struct store_error *why);
 /* Appends the live records of the emptiest files again and gives those files up, until the closed
- * files are at most twice the live records, and there are few enough of them. */
+ * files are at most twice the live records, and there are few enough of them.  It ends early when
+ * the disk has no room for the next file's live records. */
 TD_MUST_CHECK enum td_error node_page_log_clean(struct node_page_log *l, struct store_error *why);
 /* Syncs what was appended, and gives its list without a height.  The caller frees out->files. */
 TD_MUST_CHECK enum td_error node_page_log_sync(struct node_page_log *l, struct store_list *out,

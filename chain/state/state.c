@@ -323,6 +323,7 @@ void node_state_stats(struct node_state *s, struct node_state_stats *out)
     *out = s->stats;
     out->leaves = s->leaf_count;
     out->cache_bytes = s->bytes;
+    out->checkpoint_error = s->log != NULL ? atomic_load(&s->log->result) : TD_OK;
     (void)node_cache_unlock(s, TD_OK);
 }
 
@@ -368,7 +369,7 @@ enum td_error node_state_begin(struct node_state *s)
 const char *node_state_why(const struct node_state *s)
 {
     const struct node_state_log *l = s->log;
-    return l != NULL && atomic_load(&l->done) && l->result != TD_OK ? l->why.text : "";
+    return l != NULL && atomic_load(&l->result) != TD_OK ? l->why.text : "";
 }
 
 void node_state_end(struct node_state *s)

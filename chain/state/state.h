@@ -31,8 +31,9 @@ struct node_state_delta;
 
 /* What the thread that appends to the page log does about a full disk.  Zeroed, it fails. */
 struct node_disk_waiter {
-    bool (*wait)(void *ctx);    /* returns true to have the write tried again */
-    void (*written)(void *ctx); /* that write has succeeded */
+    bool (*wait)(void *ctx);      /* returns true to have the write tried again */
+    void (*written)(void *ctx);   /* that write has succeeded */
+    uint64_t (*spare)(void *ctx); /* free bytes that commits do not need; NULL: no bound */
     void *ctx;
 };
 
@@ -60,6 +61,8 @@ struct node_state_stats {
     uint64_t errors;       /* reads that failed */
     /* Of the page log: those appended, and those that execution had to wait for. */
     uint64_t checkpoints, checkpoint_waits;
+    enum td_error checkpoint_error; /* of the one that failed, or TD_OK */
+    bool reading_keys;              /* a thread is still filling the map of keys */
 };
 void node_state_stats(struct node_state *s, struct node_state_stats *out);
 
@@ -95,7 +98,7 @@ TD_MUST_CHECK enum td_error node_state_point(struct node_state *s, struct td_byt
 /* May wait for a checkpoint of the page log, so the caller holds no lock.  Once a checkpoint has
  * failed, every begin returns its error. */
 TD_MUST_CHECK enum td_error node_state_begin(struct node_state *s);
-/* Says why that checkpoint failed; otherwise it is "". */
+/* Says why that checkpoint failed; otherwise it is "".  Any thread may ask, and takes no lock. */
 const char *node_state_why(const struct node_state *s);
 /* After every begin, failed or not. */
 void node_state_end(struct node_state *s);
@@ -132,3 +135,9 @@ void node_state_delta_put(const struct node_state_delta *delta, struct store_cha
 size_t node_state_delta_bytes(const struct node_state_delta *delta);
 /* NULL is allowed. */
 void node_state_delta_free(struct node_state_delta *delta);
+
+/* Appends all changed pages to the page log, waits for that, and has the writer's open transaction
+ * list them in place of the change rows.  It does nothing in rows.  The executing thread calls it
+ * between blocks, once all deltas are put and the writer has committed before (storage/files.h,
+ * rule 3).  Errors are those of node_state_begin. */
+TD_MUST_CHECK enum td_error node_state_checkpoint(struct node_state *s, struct store_chain *writer);

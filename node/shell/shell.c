@@ -151,12 +151,33 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     shell_step(arg, &ev);
 }
 
+/* Logs the failure of a checkpoint, if there is one. */
+static bool tell_failed_checkpoint(struct node_shell *s)
+{
+    struct store_error error;
+    (void)snprintf(error.text, sizeof error.text, "%s", node_form_failure(s->chain));
+    if (error.text[0] != '\0')
+        shell_write_error(s, &error);
+    return error.text[0] != '\0';
+}
+
+/* A failed checkpoint would stop the next block, but there may be none. */
+static void stop_if_checkpoint_failed(struct node_shell *s)
+{
+    struct node_state_stats stats;
+    if (s->exit_code != 0 || !tell_failed_checkpoint(s))
+        return;
+    node_chain_state_stats(s->chain, &stats);
+    shell_write_stop(s, stats.checkpoint_error == TD_E_CORRUPT);
+}
+
 static void on_catchup_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct node_shell *s = arg;
     (void)fd;
     (void)what;
     s->catchup = shell_catchup_now(s);
+    stop_if_checkpoint_failed(s);
 }
 
 /* ---- connections */
@@ -603,14 +624,10 @@ static void stop_threads(struct node_shell *s)
     node_mailbox_free(s->mailbox);
 }
 
-/* A failed checkpoint stops the next block, but there may be none. */
 static void close_chain(struct node_shell *s)
 {
-    struct store_error error = {.text = ""};
-    if (s->chain != NULL)
-        (void)snprintf(error.text, sizeof error.text, "%s", node_form_failure(s->chain));
-    if (error.text[0] != '\0')
-        shell_write_error(s, &error);
+    if (s->chain != NULL && s->stats.storage_error == NULL) /* it may have failed during the stop */
+        (void)tell_failed_checkpoint(s);
     node_chain_close(s->chain);
 }
 

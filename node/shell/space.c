@@ -19,6 +19,9 @@
 /* This part of min_free_bytes must be free outside the database, for its log and all other files.
  */
 #define RESERVE_PARTS 8u
+/* The page log stops at twice that, so the commit of its list, which frees space, still has room.
+ */
+#define PAGES_RESERVE_PARTS 4u
 
 bool shell_disk_full(const struct node_shell *s)
 {
@@ -47,13 +50,18 @@ void shell_disk_queued(struct node_shell *s)
                                       .field_count = 1});
 }
 
-bool shell_disk_has_room(const struct node_shell *s)
+/* UINT64_MAX: the system cannot tell, but writing will. */
+static uint64_t free_bytes(const struct node_shell *s)
 {
     struct statvfs fs;
-    const uint64_t wanted = s->o.min_free_bytes;
-    if (wanted == 0 || statvfs(s->o.database_path, &fs) != 0)
-        return true; /* where the system cannot tell, writing will */
-    const uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize;
+    return statvfs(s->o.database_path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+}
+
+bool shell_disk_has_room(const struct node_shell *s)
+{
+    const uint64_t wanted = s->o.min_free_bytes, left = wanted > 0 ? free_bytes(s) : 0;
+    if (left >= wanted)
+        return true;
     const uint64_t usable = left + atomic_load(&s->reusable_bytes);
     /* Pruning must be able to write, and what it frees stays inside the database.  A checkpoint
      * must not stop the block that lists it, whose commit deletes what it has cleaned. */
@@ -106,7 +114,14 @@ static void pages_written(void *s)
     shell_disk_written(s, SHELL_WAITS_PAGES);
 }
 
+static uint64_t pages_spare(void *ctx)
+{
+    const struct node_shell *s = ctx;
+    const uint64_t left = free_bytes(s), reserve = s->o.min_free_bytes / PAGES_RESERVE_PARTS;
+    return left > reserve ? left - reserve : 0;
+}
+
 struct node_disk_waiter shell_disk_waiter(struct node_shell *s)
 {
-    return (struct node_disk_waiter){pages_wait, pages_written, s};
+    return (struct node_disk_waiter){pages_wait, pages_written, pages_spare, s};
 }

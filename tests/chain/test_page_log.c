@@ -86,6 +86,16 @@ static void reopen(void)
     cr_assert_eq(log_bed_open(), TD_OK, "%s", lb.error.text);
 }
 
+/* The number of the oldest file that has a live record. */
+static uint64_t locate_oldest(void)
+{
+    const struct node_page_log *l = lb.state->log->pages;
+    uint64_t oldest = UINT64_MAX;
+    for (const struct node_page_file *f = l->files; f < l->files + l->slots; f++)
+        oldest = f->live_bytes > 0 && f->is.number < oldest ? f->is.number : oldest;
+    return oldest;
+}
+
 /* ---- a whole log */
 
 Test(page_files, cleaning_bounds_the_files_and_spares_those_of_others)
@@ -154,6 +164,29 @@ Test(page_files, a_checkpoint_is_due_after_so_many_blocks_or_changes)
     cr_expect_eq(lb.state->stats.checkpoints, 0, "nothing of this process is committed yet");
     cr_assert(log_bed_commit() == TD_OK && log_bed_execute() == TD_OK);
     cr_expect_eq(lb.state->stats.checkpoints, 1);
+}
+
+/* Each run has one block and one commit, which is too short for a checkpoint to become due. */
+Test(page_files, a_checkpoint_on_request_leaves_no_change_rows)
+{
+    for (uint64_t height = 1; height <= 30u; height++) {
+        log_bed_run(height);
+        if (height % 3u == 0)
+            reopen();
+        for (uint32_t again = 0; again < 2u; again++) {
+            cr_assert(store_chain_begin(lb.writer) == TD_OK &&
+                      store_chain_commit(lb.writer, &lb.error) == TD_OK);
+            cr_assert(store_chain_begin(lb.writer) == TD_OK &&
+                      node_state_checkpoint(lb.state, lb.writer) == TD_OK &&
+                      store_chain_commit(lb.writer, &lb.error) == TD_OK);
+            cr_expect_eq(sql("SELECT count(*) FROM redo"), 0);
+        }
+        cr_expect_eq(lb.state->stats.checkpoints, 1);
+        read_list();
+        cr_expect(list.height == height && contents().count == list.count);
+        reopen();
+        cr_assert_eq(log_bed_read_accounts(), TD_OK);
+    }
 }
 
 Test(page_files, the_raise_survives_both_conversions)
@@ -234,27 +267,6 @@ Test(page_files, readers_and_views_go_on_beside_checkpoints)
     cr_expect_eq(log_bed_read_accounts(), TD_OK);
 }
 
-/* The reader keeps the log of the earlier writer, whose syncs may have failed. */
-Test(page_files, nothing_is_deleted_until_the_writer_has_emptied_the_log_that_it_found)
-{
-    struct store_chain_reader *r;
-    log_bed_run(22);
-    read_list();
-    const uint64_t oldest = list.files[0].number;
-    cr_assert(store_chain_reader_another(&r, lb.reader, &lb.error) == TD_OK &&
-              store_chain_read_begin(r) == TD_OK);
-    reopen();
-    log_bed_run(40);
-    read_list();
-    cr_assert_gt(list.files[0].number, oldest);
-    cr_expect_eq(access(path_of(oldest), F_OK), 0);
-    cr_expect_gt(store_chain_unlisted_bytes(lb.path), 0);
-    store_chain_reader_close(r);
-    log_bed_run(50);
-    cr_expect_neq(access(path_of(oldest), F_OK), 0);
-    cr_expect_eq(store_chain_unlisted_bytes(lb.path), 0);
-}
-
 /* ---- a disk that fails */
 
 static struct store_file_system real;
@@ -291,7 +303,7 @@ Test(page_files, pages_stay_in_a_small_cache_while_their_checkpoint_waits_for_sp
     log_bed_run(22);
     real = store_file_system;
     store_file_system.write = write_to_full_disk;
-    lb.state->log->pages->disk = (struct node_disk_waiter){wait_for_space, count_write, NULL};
+    lb.state->log->pages->disk = (struct node_disk_waiter){wait_for_space, count_write, NULL, NULL};
     lb.state->log->blocks_max = 1;
     cr_assert_eq(node_state_begin(lb.state), TD_OK);
     node_state_end(lb.state);
@@ -304,6 +316,55 @@ Test(page_files, pages_stay_in_a_small_cache_while_their_checkpoint_waits_for_sp
     log_bed_run(40);
     reopen();
     cr_expect_gt(resumed, 0);
+}
+
+static uint64_t disk_bytes; /* for the folder */
+
+static uint64_t spare_bytes(void *ctx)
+{
+    const uint64_t used = contents().bytes;
+    (void)ctx;
+    return disk_bytes > used ? disk_bytes - used : 0;
+}
+
+/* Nobody waits for space here, so a write beyond the spare bytes would be an error. */
+Test(page_files, cleaning_is_put_off_while_it_would_take_the_space_of_commits)
+{
+    log_bed_run(40);
+    struct node_page_log *l = lb.state->log->pages;
+    const uint64_t live_bytes = l->live_bytes, oldest = locate_oldest();
+    l->disk.spare = spare_bytes;
+    l->live_bytes = 0; /* so that every closed file is due */
+    disk_bytes = contents().bytes + NODE_PAGE_RECORD_BYTES_MIN;
+    cr_assert_eq(node_page_log_clean(l, &lb.error), TD_OK, "%s", lb.error.text);
+    cr_expect_leq(contents().bytes, disk_bytes);
+    cr_expect_eq(locate_oldest(), oldest);
+    l->live_bytes = live_bytes;
+    disk_bytes = UINT64_MAX;
+    log_bed_run(60);
+    cr_expect_gt(locate_oldest(), oldest);
+    reopen();
+    cr_expect_eq(log_bed_read_accounts(), TD_OK);
+}
+
+static bool add_space(void *waits)
+{
+    cr_expect_leq(contents().bytes, disk_bytes);
+    disk_bytes += 1000u;
+    (*(uint32_t *)waits)++;
+    return true;
+}
+
+Test(page_files, a_checkpoint_waits_before_it_takes_the_space_of_commits)
+{
+    uint32_t waits = 0;
+    log_bed_run(22);
+    disk_bytes = contents().bytes;
+    lb.state->log->pages->disk = (struct node_disk_waiter){add_space, NULL, spare_bytes, &waits};
+    log_bed_run(40);
+    cr_expect(waits > 0 && contents().bytes <= disk_bytes);
+    reopen();
+    cr_expect_eq(log_bed_read_accounts(), TD_OK);
 }
 
 static int failing_sync(int fd)

@@ -5,6 +5,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "chain/blocks/chain_internal.h"
+#include "chain/state/checkpoint_internal.h"
 #include "node/shell/shell_internal.h"
 #include "storage/file_system.h"
 #include "tests/node/shell_bed.h"
@@ -96,18 +98,37 @@ static struct store_files files_of_node(void)
 }
 
 /* A sparse file stands for the checkpoint that has taken the free space. */
-Test(shell_page_log, bytes_that_wait_for_their_list_do_not_stop_the_writer)
+static void restart_with_unlisted(uint64_t times_the_free_space)
 {
     struct statvfs fs;
     const struct store_files files = files_of_node();
     shell_bed_stop(&bed, 0);
     cr_assert_eq(statvfs(bed.dir, &fs), 0);
-    bed.min_free_bytes = 2u * (uint64_t)fs.f_bavail * fs.f_frsize;
+    bed.min_free_bytes = times_the_free_space * fs.f_bavail * fs.f_frsize;
     const int fd = store_file_open(&files, 1000, true);
     cr_assert(ftruncate(fd, (off_t)bed.min_free_bytes) == 0 && close(fd) == 0);
     shell_bed_start(&bed, 0);
+}
+
+Test(shell_page_log, bytes_that_wait_for_their_list_do_not_stop_the_writer)
+{
+    restart_with_unlisted(2);
     const uint64_t head = shell_bed_head(&bed, 0);
     SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 0) > head + 3u);
+}
+
+/* A fifth of min_free_bytes is enough for the writer, but not for the page log. */
+Test(shell_page_log, it_leaves_the_last_space_to_commits_and_reports_a_full_disk)
+{
+    struct node_shell_status status;
+    restart_with_unlisted(5);
+    write_slots(0);
+    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell) || stats().checkpoints > 0);
+    cr_assert_eq(bed.node[0].shell->disk_full, SHELL_WAITS_PAGES);
+    node_shell_status(bed.node[0].shell, &status);
+    cr_expect_not_null(strstr(status.storage_error, "the disk is full"));
+    bed.node[0].shell->o.min_free_bytes = 0;
+    SHELL_BED_UNTIL(&bed, 120, !shell_disk_full(bed.node[0].shell) && stats().checkpoints > 0);
 }
 
 Test(shell_page_log, a_damaged_page_is_no_divergence)
@@ -122,4 +143,31 @@ Test(shell_page_log, a_damaged_page_is_no_divergence)
         (void)shell_bed_write(&bed, 0, sender, nonce, SLOTS);
     SHELL_BED_UNTIL(&bed, 120, node_shell_exit_code(bed.node[0].shell) != 0);
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_CORRUPT);
+}
+
+static int failing_sync(int fd)
+{
+    (void)fd;
+    errno = EIO;
+    return -1;
+}
+
+/* One of two validators makes no block, so the test begins the checkpoint in its place. */
+Test(shell_without_blocks, a_failed_sync_of_the_page_log_stops_it, .fini = tear_down)
+{
+    shell_bed_init(&bed, 2, 10);
+    bed.node[0].tune = convert;
+    shell_bed_start(&bed, 0);
+    struct node_state *s = bed.node[0].shell->chain->state;
+    struct node_page *page;
+    node_cache_lock(s);
+    cr_assert_eq(node_cache_page(s, &page, 0, 0, false), TD_OK);
+    node_logged_dirty(s, page, 1);
+    (void)node_cache_unlock(s, TD_OK);
+    s->log->blocks = 1;
+    store_file_system.sync = failing_sync;
+    cr_assert_eq(node_state_checkpoint(s, NULL), TD_E_IO);
+    SHELL_BED_UNTIL(&bed, 30, node_shell_exit_code(bed.node[0].shell) != 0);
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_IO);
+    cr_expect_eq(shell_bed_head(&bed, 0), 0);
 }
