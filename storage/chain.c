@@ -271,6 +271,7 @@ enum td_error store_chain_commit(struct store_chain *c, struct store_error *erro
     error->text[0] = '\0';
     if (!c->dead) {
         TD_ASSERT(c->open);
+        store_writer_flush(c);
         c->dead = true; /* until it is known to be on disk */
         if (c->failed == TD_OK) {
             store_fault_rot(c->db);

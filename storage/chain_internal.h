@@ -110,6 +110,9 @@ static inline struct store_cell store_cell_addr(const struct td_addr *a)
 uint64_t store_row_sum(enum store_table table, const struct store_cell *cells);
 /* A row's cells and its sum to parameters 1.. of `q`; views must stay valid until it has run. */
 int store_row_bind(sqlite3_stmt *q, enum store_table table, const struct store_cell *cells);
+/* Does the same for row number `row`, from 0, of a statement that inserts several. */
+int store_row_bind_at(sqlite3_stmt *q, uint32_t row, enum store_table table,
+                      const struct store_cell *cells);
 /* The other way: column 0.. of the row `q` stands on, as views that the next step ends.
  * TD_E_CORRUPT when a type, a size or the sum is wrong. */
 TD_MUST_CHECK enum td_error store_row_read(sqlite3_stmt *q, enum store_table table,

@@ -91,15 +91,22 @@ int store_cell_bind(sqlite3_stmt *q, int parameter, char kind, const struct stor
     return sqlite3_bind_blob64(q, parameter, cell->bytes.ptr, cell->bytes.len, SQLITE_STATIC);
 }
 
-int store_row_bind(sqlite3_stmt *q, enum store_table table, const struct store_cell *cells)
+int store_row_bind_at(sqlite3_stmt *q, uint32_t row, enum store_table table,
+                      const struct store_cell *cells)
 {
     const char *kinds = STORE_TABLES[table].kinds;
+    const int first = (int)(row * (strlen(kinds) + 1u)) + 1;
     int i = 0, rc = SQLITE_OK;
     for (; kinds[i] != '\0' && rc == SQLITE_OK; i++)
-        rc = store_cell_bind(q, i + 1, kinds[i], &cells[i]);
+        rc = store_cell_bind(q, first + i, kinds[i], &cells[i]);
     if (rc == SQLITE_OK)
-        rc = sqlite3_bind_int64(q, i + 1, (sqlite3_int64)store_row_sum(table, cells));
+        rc = sqlite3_bind_int64(q, first + i, (sqlite3_int64)store_row_sum(table, cells));
     return rc;
+}
+
+int store_row_bind(sqlite3_stmt *q, enum store_table table, const struct store_cell *cells)
+{
+    return store_row_bind_at(q, 0, table, cells);
 }
 
 static bool cell_read(sqlite3_stmt *q, int column, char kind, struct store_cell *cell)

@@ -132,8 +132,62 @@ static void put_packed(struct store_chain *c, enum store_table table, struct sto
     put_row(c, table, cells);
 }
 
+/* IGNORE cannot abort half-way, so SQLite keeps no journal of the statement's pages. */
+static int prepare_many(sqlite3 *db, sqlite3_stmt **q, const struct store_table_info *t)
+{
+    sqlite3_str *sql = sqlite3_str_new(db);
+    sqlite3_str_appendf(sql, "INSERT OR IGNORE INTO %s(%s, sum) VALUES ", t->name, t->columns);
+    for (uint32_t row = 0; row < STORE_HELD_ROWS; row++) {
+        sqlite3_str_appendall(sql, row == 0 ? "(" : ", (");
+        for (const char *kind = t->kinds; *kind != '\0'; kind++)
+            sqlite3_str_appendall(sql, "?, ");
+        sqlite3_str_appendall(sql, "?)");
+    }
+    char *text = sqlite3_str_finish(sql);
+    const int rc = text == NULL
+                       ? SQLITE_NOMEM
+                       : sqlite3_prepare_v3(db, text, -1, SQLITE_PREPARE_PERSISTENT, q, NULL);
+    sqlite3_free(text);
+    return rc;
+}
+
+/* Returns whether all held rows were new; if not, the table's own rule must settle the others. */
+static bool put_many(struct store_chain *c)
+{
+    const struct store_held *h = &c->held;
+    sqlite3_stmt **q = &c->statements[h->table == STORE_TXS ? STORE_W_MANY_TXS : STORE_W_MANY_LOGS];
+    int rc = *q == NULL ? prepare_many(c->db, q, &STORE_TABLES[h->table]) : SQLITE_OK;
+    for (uint32_t i = 0; i < STORE_HELD_ROWS && rc == SQLITE_OK; i++)
+        rc = store_row_bind_at(*q, i, h->table, h->rows[i]);
+    if (rc == SQLITE_OK)
+        rc = store_sql_finish(*q);
+    if (rc != SQLITE_OK)
+        store_writer_fail(c, rc);
+    return sqlite3_changes(c->db) == (int)STORE_HELD_ROWS;
+}
+
+void store_writer_flush(struct store_chain *c)
+{
+    struct store_held *h = &c->held;
+    if (h->count < STORE_HELD_ROWS || !going(c) || !put_many(c))
+        for (uint32_t i = 0; i < h->count; i++)
+            put_row(c, h->table, h->rows[i]);
+    h->count = 0;
+}
+
+/* Returns the index of one more held row, which the caller fills. */
+static uint32_t hold(struct store_chain *c, enum store_table table)
+{
+    TD_ASSERT(c->open || c->dead);
+    if (c->held.table != table || c->held.count == STORE_HELD_ROWS)
+        store_writer_flush(c);
+    c->held.table = table;
+    return c->held.count++;
+}
+
 void store_writer_run(struct store_chain *c, const char *sql)
 {
+    store_writer_flush(c);
     const int rc = going(c) ? store_sql_run(c->db, sql) : SQLITE_OK;
     if (rc != SQLITE_OK)
         store_writer_fail(c, rc);
@@ -142,6 +196,7 @@ void store_writer_run(struct store_chain *c, const char *sql)
 int64_t store_writer_number(struct store_chain *c, const char *sql)
 {
     int64_t number = 0;
+    store_writer_flush(c);
     const int rc = going(c) ? store_sql_number(c->db, sql, &number) : SQLITE_OK;
     if (rc != SQLITE_OK)
         store_writer_fail(c, rc);
@@ -161,6 +216,7 @@ static void run(struct store_chain *c, enum store_statement statement, const cha
     sqlite3_stmt *q = c->statements[statement];
     const struct store_cell cells[] = {first, second};
     int rc = SQLITE_OK;
+    store_writer_flush(c);
     if (!going(c))
         return;
     for (int i = 0; kinds[i] != '\0' && rc == SQLITE_OK; i++)
@@ -264,15 +320,19 @@ void store_chain_put_executed(struct store_chain *c, uint64_t height, struct td_
 void store_chain_put_tx(struct store_chain *c, const struct td_hash *hash, uint64_t height,
                         uint32_t index)
 {
-    const struct store_cell row[] = {store_cell_hash(hash), store_cell_number(height),
-                                     store_cell_number(index)};
-    put_row(c, STORE_TXS, row);
+    const uint32_t i = hold(c, STORE_TXS);
+    struct store_cell *row = c->held.rows[i];
+    c->held.hashes[i] = *hash;
+    row[0] = store_cell_hash(&c->held.hashes[i]);
+    row[1] = store_cell_number(height);
+    row[2] = store_cell_number(index);
 }
 
 void store_chain_put_log(struct store_chain *c, uint64_t key, uint64_t height)
 {
-    const struct store_cell row[] = {store_cell_number(key), store_cell_number(height)};
-    put_row(c, STORE_LOGS, row);
+    struct store_cell *row = c->held.rows[hold(c, STORE_LOGS)];
+    row[0] = store_cell_number(key);
+    row[1] = store_cell_number(height);
 }
 
 void store_chain_put_cert(struct store_chain *c, uint32_t kind, uint64_t number,

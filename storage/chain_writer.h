@@ -26,8 +26,19 @@ enum store_statement {
     STORE_W_PRUNE_RECEIPTS,
     STORE_W_PRUNE_TXS,
     STORE_W_PRUNE_LOGS,
+    STORE_W_MANY_TXS,
+    STORE_W_MANY_LOGS,
     STORE_W_PUT, /* + table: its INSERT */
     STORE_W_END = STORE_W_PUT + STORE_TABLES_END,
+};
+
+/* Rows of `txs` or `logs` that wait to be inserted by one statement. */
+#define STORE_HELD_ROWS 64u
+struct store_held {
+    enum store_table table;
+    uint32_t count;
+    struct store_cell rows[STORE_HELD_ROWS][STORE_CELLS_MAX];
+    struct td_hash hashes[STORE_HELD_ROWS]; /* what the rows of `txs` point to */
 };
 
 struct store_chain {
@@ -52,6 +63,7 @@ struct store_chain {
     bool off;             /* store_chain_select */
     enum td_error failed; /* the first error since begin; stays once dead */
     struct store_error why;
+    struct store_held held;
     struct store_log log;
 };
 
@@ -65,6 +77,8 @@ static inline bool going(const struct store_chain *c)
 void store_writer_fail(struct store_chain *c, int rc);
 int store_writer_prepare(struct store_chain *c);
 void store_writer_finalize(struct store_chain *c);
+/* Inserts the held rows.  It must precede the commit, and every statement that could see them. */
+void store_writer_flush(struct store_chain *c);
 /* Between begin and commit.  The number is the first column of the first row, or 0 after an error.
  */
 void store_writer_run(struct store_chain *c, const char *sql);

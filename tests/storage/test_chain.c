@@ -135,6 +135,44 @@ Test(chain, newest_put_wins_and_empty_removes_an_item)
     store_chain_close(c);
 }
 
+/* Rows of `txs` and `logs` are inserted many at a time. */
+Test(chain, long_runs_of_index_rows_keep_their_order_among_puts_and_pruning)
+{
+    const uint32_t count = 3u * STORE_HELD_ROWS + 5u, again = STORE_HELD_ROWS + 9u;
+    struct store_chain *c = chain_open(true);
+    uint32_t pruned, index, found;
+    uint64_t height, heights[4];
+    chain_begin(c);
+    chain_put_all(c, 1);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct td_hash tx = hash_of(9, i == again ? i - 1u : i);
+        store_chain_put_tx(c, &tx, i + 1u < count ? 2 : 1, i);
+    }
+    store_chain_prune(c, 2, 1, &pruned);
+    chain_commit(c);
+    chain_begin(c);
+    for (uint32_t i = 0; i < STORE_HELD_ROWS; i++) {
+        const struct td_hash tx = hash_of(9, i % 2u == 0 ? i : count + i);
+        store_chain_put_tx(c, &tx, 3, i);
+    }
+    for (uint32_t i = 0; i < 2u * count; i++)
+        store_chain_put_log(c, UINT64_MAX - i % count, 3);
+    chain_commit(c);
+    struct store_chain_reader *r = chain_reader();
+    for (uint32_t i = 0; i < count; i++) {
+        const struct td_hash tx = hash_of(9, i);
+        const bool gone = i == again || i + 1u == count;
+        cr_assert_eq(store_chain_tx(r, &tx, &height, &index), gone ? TD_E_NOTFOUND : TD_OK, "%u",
+                     i);
+        cr_assert(gone || height == (i < STORE_HELD_ROWS && i % 2u == 0 ? 3 : 2), "%u", i);
+        cr_assert(gone || index == (i + 1u == again ? again : i), "%u", i);
+        cr_assert_eq(store_chain_logs(r, UINT64_MAX - i, 0, 9, heights, 4, &found), TD_OK);
+        cr_assert(found == 1 && heights[0] == 3, "%u", i);
+    }
+    store_chain_reader_close(r);
+    store_chain_close(c);
+}
+
 Test(chain, another_block_at_a_final_height_kills_the_writer)
 {
     struct store_chain *c = chain_open(true);
