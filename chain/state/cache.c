@@ -163,8 +163,24 @@ void node_cache_prefetch(const struct node_state *s, uint32_t level, const uint3
             s, node_page_id(level / NODE_PAGE_LEVELS, node_page_number(level, indexes[i])));
         if (p == NULL)
             continue;
+        const struct td_p2_digest *node = &p->nodes[node_page_place(level, indexes[i])];
         __builtin_prefetch(p);
-        __builtin_prefetch(&p->nodes[node_page_place(level, indexes[i])]);
+        __builtin_prefetch(&p->known);
+        __builtin_prefetch(node);
+        __builtin_prefetch(&node->e[TD_P2_DIGEST - 1u]);
+    }
+}
+
+void node_cache_prefetch_leaves(const struct node_state *s, const uint32_t *indexes, uint32_t count)
+{
+    node_cache_prefetch(s, 0, indexes, count);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct node_page *p = node_cache_find(s, 0, indexes[i] / NODE_PAGE_WIDTH);
+        const uint32_t own = indexes[i] % NODE_PAGE_WIDTH;
+        if (p == NULL || own >= p->leaf_count)
+            continue;
+        __builtin_prefetch(p->bytes + p->at[own]);
+        __builtin_prefetch(p->bytes + p->at[own + 1u] - 1);
     }
 }
 
@@ -273,7 +289,7 @@ static enum td_error fill_sentinel(struct node_page *p)
 
 static enum td_error read_logged(struct node_state *s, struct node_page **out, struct node_page *p)
 {
-    const enum td_error err = node_logged_read(s, p);
+    const enum td_error err = node_logged_read(s, p, true);
     s->stats.misses++;
     if (err != TD_OK) {
         node_page_free(p);
@@ -435,6 +451,10 @@ void node_cache_hash_expected(struct node_state *s)
     }
     if (count > 0)
         exec_items_key(keys, items, count, &hasher);
+    for (uint32_t i = 0; i < count; i++) {
+        __builtin_prefetch(node_cache_hint(s, &keys[i]));
+        node_key_map_prefetch(s->log != NULL ? s->log->keys : NULL, &keys[i]);
+    }
     for (uint32_t i = 0; i < count; i++) { /* where two share an entry, the later one has it */
         names[i]->key = keys[i];
         node_prefetch_want(s, &keys[i]);
@@ -445,4 +465,13 @@ void node_cache_hash_expected(struct node_state *s)
 struct node_hint *node_cache_hint(const struct node_state *s, const struct td_p2_digest *key)
 {
     return &s->hints[key->e[2].v & ((1u << s->hint_bits) - 1u)];
+}
+
+uint32_t node_cache_propose(const struct node_state *s, const struct td_p2_digest *key)
+{
+    const struct node_hint *hint = node_cache_hint(s, key);
+    uint32_t index = hint->tag == key->e[3].v ? hint->index : EXEC_TREE_NONE;
+    if (index == EXEC_TREE_NONE && s->log != NULL)
+        index = node_key_map_find(s->log->keys, key);
+    return index < s->leaf_count ? index : EXEC_TREE_NONE;
 }

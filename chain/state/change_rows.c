@@ -8,11 +8,47 @@
 #define QUARTER_LEAVES (NODE_PAGE_WIDTH / QUARTERS)
 #define NODE_BYTES sizeof(struct td_p2_digest)
 #define AT_ONCE 16u
+#define KIND_SHORT 0x40u
+#define KEYS_BYTES (NODE_LEAF_BYTES_MIN - NODE_LEAF_KEY_AT)
 
-/* Makes room for a row of `len` bytes and its leaves. */
+size_t node_change_shorten(uint8_t *leaf, size_t len, const uint8_t *old)
+{
+    if (memcmp(leaf + NODE_LEAF_KEY_AT, old + NODE_LEAF_KEY_AT, KEYS_BYTES) != 0)
+        return len;
+    leaf[0] |= KIND_SHORT;
+    memmove(leaf + NODE_LEAF_KEY_AT, leaf + NODE_LEAF_BYTES_MIN, len - NODE_LEAF_BYTES_MIN);
+    return len - KEYS_BYTES;
+}
+
+size_t node_change_read(struct node_changed_leaf *out, struct td_bytes row)
+{
+    if (row.len <= sizeof out->index)
+        return 0;
+    memcpy(&out->index, row.ptr, sizeof out->index);
+    const uint8_t *leaf = row.ptr + sizeof out->index;
+    out->is_short = (leaf[0] & KIND_SHORT) != 0;
+    const size_t lacking = out->is_short ? KEYS_BYTES : 0;
+    const size_t left = row.len - sizeof out->index + lacking;
+    const size_t most = left < sizeof out->bytes ? left : sizeof out->bytes;
+    out->bytes[0] = leaf[0] & (uint8_t)~KIND_SHORT;
+    memset(out->bytes + NODE_LEAF_KEY_AT, 0, KEYS_BYTES);
+    memcpy(out->bytes + NODE_LEAF_KEY_AT + lacking, leaf + NODE_LEAF_KEY_AT,
+           most - NODE_LEAF_KEY_AT - lacking);
+    out->len = (uint32_t)node_leaf_read(NULL, out->bytes, most);
+    return out->len == 0 ? 0 : sizeof out->index + out->len - lacking;
+}
+
+void node_change_complete(uint8_t *leaf, const uint8_t *old)
+{
+    memcpy(leaf + NODE_LEAF_KEY_AT, old + NODE_LEAF_KEY_AT, KEYS_BYTES);
+}
+
+/* ---- rows */
+
+/* Makes room for one more leaf of `len` bytes. */
 static bool make_room(struct node_change_rows *c, size_t len)
 {
-    const size_t count = c->count + len / NODE_LEAF_BYTES_MIN + 1u;
+    const size_t count = c->count + 1u;
     if (len > c->cap - c->len) {
         uint8_t *bytes = realloc(c->bytes, 2u * (c->len + len));
         if (bytes == NULL)
@@ -38,22 +74,17 @@ enum td_error node_change_rows_add(struct node_change_rows *c, uint64_t height, 
     memcpy(&before, row.ptr, sizeof before);
     if (before != c->height || height <= before)
         return TD_E_CORRUPT;
-    if (!make_room(c, row.len))
-        return TD_E_NOMEM;
-    memcpy(c->bytes + c->len, row.ptr, row.len);
-    for (size_t at = sizeof before; at < row.len; c->changes++) {
-        uint32_t index;
-        if (row.len - at < sizeof index)
+    for (size_t at = sizeof before, used; at < row.len; at += used, c->changes++) {
+        struct node_changed_leaf leaf;
+        if ((used = node_change_read(&leaf, td_bytes_of(row.ptr + at, row.len - at))) == 0)
             return TD_E_CORRUPT;
-        memcpy(&index, row.ptr + at, sizeof index);
-        at += sizeof index;
-        const size_t len = node_leaf_read(NULL, row.ptr + at, row.len - at);
-        if (len == 0)
-            return TD_E_CORRUPT;
-        c->leaves[c->count++] = (struct node_change){index, (uint32_t)len, c->len + at};
-        at += len;
+        if (!make_room(c, leaf.len))
+            return TD_E_NOMEM;
+        c->leaves[c->count++] =
+            (struct node_change){leaf.index, (uint16_t)leaf.len, leaf.is_short, c->len};
+        memcpy(c->bytes + c->len, leaf.bytes, leaf.len);
+        c->len += leaf.len;
     }
-    c->len += row.len;
     c->height = height;
     c->rows++;
     return TD_OK;
@@ -72,9 +103,15 @@ void node_change_rows_sort(struct node_change_rows *c)
     size_t kept = 0;
     if (c->count > 1u)
         qsort(c->leaves, c->count, sizeof *c->leaves, by_index_and_age);
-    for (size_t i = 0; i < c->count; i++)
-        if (i + 1u == c->count || c->leaves[i + 1u].index != c->leaves[i].index)
-            c->leaves[kept++] = c->leaves[i];
+    for (size_t i = 0; i < c->count; i++) {
+        struct node_change *older = &c->leaves[i], *newer = older + 1;
+        if (i + 1u == c->count || newer->index != older->index) {
+            c->leaves[kept++] = *older;
+        } else if (newer->is_short) {
+            node_change_complete(c->bytes + newer->at, c->bytes + older->at);
+            newer->is_short = older->is_short;
+        }
+    }
     c->count = kept;
 }
 
@@ -124,14 +161,18 @@ bool node_change_rows_apply(const struct node_change_rows *c, struct node_change
             leaf = td_bytes_of(page.ptr + at, node_leaf_read(NULL, page.ptr + at, page.len - at));
             at += leaf.len;
         }
+        const struct td_bytes old = leaf;
+        bool is_short = false;
         if (is_in(c, next, number) && c->leaves[next].index % NODE_PAGE_WIDTH == i) {
             leaf = td_bytes_of(c->bytes + c->leaves[next].at, c->leaves[next].len);
             out->quarters |= 1u << i / QUARTER_LEAVES;
-            next++;
+            is_short = c->leaves[next++].is_short;
         }
-        if (leaf.len == 0)
+        if (leaf.len == 0 || (is_short && old.len == 0))
             return false;
         memcpy(out->row + out->len, leaf.ptr, leaf.len);
+        if (is_short)
+            node_change_complete(out->row + out->len, old.ptr);
         out->len += (uint32_t)leaf.len;
     }
     return at >= page.len;

@@ -2,6 +2,9 @@
  *
  *     row = height of the state before it 8 | for each leaf: its number 4, the leaf (leaf.h)
  *
+ * A leaf whose key and next are as before is *short*: it lacks them, and has 0x40 added to its
+ * kind.
+ *
  * Numbers are little-endian.  Every block that writes the state has a row, so a missing one breaks
  * the chain of heights. */
 #pragma once
@@ -11,8 +14,24 @@
 #define NODE_CHANGE_ROW_HEAD_BYTES sizeof(uint64_t)
 #define NODE_CHANGE_BYTES_MAX (sizeof(uint32_t) + NODE_LEAF_BYTES_MAX)
 
-struct node_change {
+/* Makes leaf[len] short in place if it has the key and next of `old`, and returns its length. */
+size_t node_change_shorten(uint8_t *leaf, size_t len, const uint8_t *old);
+
+/* A leaf of a row, at its full length. */
+struct node_changed_leaf {
     uint32_t index, len;
+    bool is_short; /* key and next are zero, and stand for the old ones */
+    uint8_t bytes[NODE_LEAF_BYTES_MAX];
+};
+/* Reads the number and leaf that `row` begins with, and returns their bytes; 0: it is malformed. */
+size_t node_change_read(struct node_changed_leaf *out, struct td_bytes row);
+/* Gives a short leaf the key and next of `old`. */
+void node_change_complete(uint8_t *leaf, const uint8_t *old);
+
+struct node_change {
+    uint32_t index;
+    uint16_t len;
+    bool is_short;
     size_t at; /* of the leaf in `bytes` */
 };
 
@@ -29,7 +48,7 @@ struct node_change_rows {
 /* Adds the next row.  TD_E_CORRUPT: it is malformed, or does not follow the last.  TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_change_rows_add(struct node_change_rows *c, uint64_t height,
                                                  struct td_bytes row);
-/* Is called once, after the last row. */
+/* Is called after the last row. */
 void node_change_rows_sort(struct node_change_rows *c);
 void node_change_rows_free(struct node_change_rows *c);
 

@@ -10,6 +10,7 @@
  * 3. None begins before a block of this process is in the database (storage/files.h, rule 3). */
 #pragma once
 
+#include "chain/state/key_map.h"
 #include "chain/state/page_log_internal.h"
 #include "chain/state/state_internal.h"
 #include "chain/state/view.h"
@@ -18,7 +19,9 @@ struct node_state_log {
     struct node_page_log *pages;
     /* Under the state's lock.  Each level from 4 up has its nodes that have a leaf below them. */
     struct td_p2_digest *nodes[EXEC_TREE_DEPTH];
-    uint32_t pages_max; /* room in level 4 */
+    uint32_t pages_max;        /* room in level 4 */
+    struct node_key_map *keys; /* NULL: there is none */
+    uint64_t keys_leaves_max;  /* with more leaves, the next block renews it */
 
     /* The executing thread's: what has changed since the last checkpoint began, and its bounds. */
     uint64_t opened_height, blocks, changes, blocks_max, changes_max;
@@ -59,8 +62,10 @@ bool node_logged_reserve(struct node_state *s, uint32_t leaf_count);
 /* Under the lock: the page has changed in block `height`. */
 void node_logged_dirty(struct node_state *s, struct node_page *p, uint64_t height);
 
-/* Fills an empty entry from the log; any thread, without the lock. */
-TD_MUST_CHECK enum td_error node_logged_read(const struct node_state *s, struct node_page *p);
+/* Fills an empty entry from the log; any thread, without the lock.  Unless it `waits`, a page that
+ * must come from the disk is TD_E_BUSY. */
+TD_MUST_CHECK enum td_error node_logged_read(const struct node_state *s, struct node_page *p,
+                                             bool waits);
 /* While the nodes stand still: frees the entries whose top nodes do not hash to theirs, and leaves
  * NULL for them.  Some may be NULL already. */
 void node_logged_check(const struct node_state *s, struct node_page **pages, uint32_t count);

@@ -11,6 +11,7 @@
 #define REDO_ENTRIES_MAX (UINT32_C(1) << 18)
 /* Keys that a block writes beyond twice its own, so that an idle chain finishes a run. */
 #define KEYS_PER_BLOCK 64u
+#define SLICE 32u                        /* leaves that are staged under one lock */
 #define AHEAD 8u                         /* nodes between prefetching a page and writing to it */
 #define SEGMENT_BYTES ((size_t)60 << 10) /* below malloc's threshold for mapping */
 
@@ -217,6 +218,9 @@ static enum td_error stage_changes(struct staging *g, uint32_t *next)
             return err;
         const size_t old = i < p->leaf_count ? (size_t)(p->at[i + 1u] - p->at[i]) : 0;
         room += d->changes_len - begin > old ? d->changes_len - begin - old : 0;
+        if (old > 0)
+            d->changes_len = begin + node_change_shorten(d->changes + begin, d->changes_len - begin,
+                                                         p->bytes + p->at[i]);
         d->change_count++;
     }
     d->bytes += room;
@@ -230,13 +234,19 @@ static enum td_error stage_leaves(struct staging *g)
     struct level upper[2] = {level_of(u, 2), level_of(u, 3)};
     enum td_error err = TD_OK;
     for (uint32_t next = 0; next < u->change_count && err == TD_OK;) {
-        if (!u->changes[next].written) {
-            next++;
-            continue;
-        }
+        uint32_t indexes[SLICE], count = 0, end = next;
+        for (; end < u->change_count && count < SLICE; end++)
+            if (u->changes[end].written)
+                indexes[count++] = u->changes[end].index;
         node_cache_lock(g->s);
-        err = node_cache_unlock(g->s, g->s->log != NULL ? stage_changes(g, &next)
-                                                        : stage_page(g, &next, upper));
+        node_cache_prefetch_leaves(g->s, indexes, count);
+        while (next < end && err == TD_OK) {
+            if (!u->changes[next].written)
+                next++;
+            else
+                err = g->s->log != NULL ? stage_changes(g, &next) : stage_page(g, &next, upper);
+        }
+        (void)node_cache_unlock(g->s, err);
     }
     return err;
 }
@@ -548,13 +558,14 @@ static void apply_changes(struct node_state *s, struct node_page *p,
                           struct level low[NODE_PAGE_LEVELS])
 {
     for (uint32_t index; *at < d->changes_len;) {
+        struct node_changed_leaf leaf;
         memcpy(&index, d->changes + *at, sizeof index);
         if (index / NODE_PAGE_WIDTH != p->id)
             break;
-        const uint8_t *leaf = d->changes + *at + sizeof index;
-        const size_t len = node_leaf_read(NULL, leaf, d->changes_len - *at - sizeof index);
-        node_cache_set_leaf(s, p, index % NODE_PAGE_WIDTH, td_bytes_of(leaf, len));
-        *at += sizeof index + len;
+        *at += node_change_read(&leaf, td_bytes_of(d->changes + *at, d->changes_len - *at));
+        if (leaf.is_short)
+            node_change_complete(leaf.bytes, p->bytes + p->at[index % NODE_PAGE_WIDTH]);
+        node_cache_set_leaf(s, p, index % NODE_PAGE_WIDTH, td_bytes_of(leaf.bytes, leaf.len));
     }
     for (struct level *l = low; l < low + NODE_PAGE_LEVELS; l++)
         for (; l->at != l->end && node_page_number(l->at->level, l->at->index) == p->id; l->at++) {
@@ -584,6 +595,7 @@ static void apply_logged(struct node_state *s, const struct node_state_delta *d)
     for (uint32_t i = 0; i < u->node_count; i++)
         if (u->nodes[i].level >= NODE_PAGE_LEVELS && u->nodes[i].level < EXEC_TREE_DEPTH)
             l->nodes[u->nodes[i].level][u->nodes[i].index] = u->nodes[i].digest;
+    node_key_map_add(l->keys, d->inserted.at, d->inserted.count);
     l->blocks++;
     l->changes += d->change_count;
     if (d->list.count > 0)

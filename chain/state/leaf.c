@@ -127,24 +127,12 @@ size_t node_leaf_read(struct node_leaf *out, const uint8_t *bytes, size_t len)
 
 /* ---- hashing: the layouts are those of executor/tree.h */
 
-/* Sponges of two blocks over `count` rows of `elements` words. */
-static void absorb(struct td_kb (*states)[TD_P2_WIDTH], const void *rows, size_t count,
-                   enum td_p2_tag tag, uint32_t elements)
+/* Hashes `count` rows of `elements` words. */
+static void hash_rows(struct td_p2_digest *out, const void *rows, size_t count, enum td_p2_tag tag,
+                      uint32_t elements)
 {
-    const struct td_kb *words = rows;
-    memset(states, 0, count * sizeof *states);
-    for (size_t i = 0; i < count; i++) {
-        memcpy(states[i], words + i * elements, TD_P2_RATE * sizeof *words);
-        states[i][TD_P2_RATE].v = (uint32_t)tag;
-        states[i][TD_P2_RATE + 1u].v = elements;
-    }
-    td_p2_permute_many(states, count);
-    for (size_t i = 0; i < count; i++) {
-        memset(states[i], 0, TD_P2_RATE * sizeof *words);
-        memcpy(states[i], words + i * elements + TD_P2_RATE,
-               (elements - TD_P2_RATE) * sizeof *words);
-    }
-    td_p2_permute_many(states, count);
+    td_p2_hash_rows(td_p2_path_best(count), (uint32_t *)(void *)out, tag,
+                    &(struct td_rows){rows, 1, elements, elements}, count);
 }
 
 struct record_words {
@@ -168,7 +156,7 @@ static void words_of(struct record_words *out, const struct exec_diff_record *r)
 
 static void value_some(struct exec_tree_leaf *out, const struct node_leaf *leaves, size_t count)
 {
-    struct td_kb states[AT_ONCE][TD_P2_WIDTH];
+    struct td_p2_digest values[AT_ONCE];
     struct record_words words[AT_ONCE];
     size_t accounts = 0, where[AT_ONCE];
     for (size_t i = 0; i < count; i++) {
@@ -182,9 +170,9 @@ static void value_some(struct exec_tree_leaf *out, const struct node_leaf *leave
         }
     }
     if (accounts > 0)
-        absorb(states, words, accounts, TD_P2_RECORD, RECORD_ELEMENTS);
+        hash_rows(values, words, accounts, TD_P2_RECORD, RECORD_ELEMENTS);
     for (size_t i = 0; i < accounts; i++)
-        memcpy(&out[where[i]].value, states[i], sizeof out->value);
+        out[where[i]].value = values[i];
 }
 
 void node_leaves_value(struct exec_tree_leaf *out, const struct node_leaf *leaves, size_t count)
@@ -208,37 +196,25 @@ bool node_leaf_as_slot(struct exec_u256 *out, const struct node_leaf *leaf)
 
 void node_leaves_hash(struct td_p2_digest *out, const struct node_leaf *leaves, size_t count)
 {
-    struct td_kb states[AT_ONCE][TD_P2_WIDTH];
     struct exec_tree_leaf plain[AT_ONCE];
     for (size_t at = 0; at < count; at += AT_ONCE) {
         const size_t n = count - at < AT_ONCE ? count - at : AT_ONCE;
         value_some(plain, leaves + at, n);
-        absorb(states, plain, n, TD_P2_STATE_LEAF, LEAF_ELEMENTS);
-        for (size_t i = 0; i < n; i++)
-            memcpy(&out[at + i], states[i], sizeof *out);
+        hash_rows(out + at, plain, n, TD_P2_STATE_LEAF, LEAF_ELEMENTS);
     }
 }
 
 size_t node_tree_fold(struct td_p2_digest *out, const struct td_p2_digest *nodes, size_t count,
                       uint32_t level)
 {
-    struct td_kb states[AT_ONCE][TD_P2_WIDTH];
-    const size_t above = count / 2u + count % 2u;
-    for (size_t at = 0; at < above; at += AT_ONCE) {
-        const size_t n = above - at < AT_ONCE ? above - at : AT_ONCE;
-        memset(states, 0, n * sizeof *states);
-        for (size_t i = 0; i < n; i++) {
-            const size_t left = 2u * (at + i);
-            memcpy(states[i], &nodes[left], sizeof *nodes);
-            memcpy(states[i] + TD_P2_DIGEST,
-                   left + 1u < count ? &nodes[left + 1u] : exec_tree_empty(level), sizeof *nodes);
-            states[i][TD_P2_DIGEST + TD_P2_DIGEST].v = (uint32_t)TD_P2_STATE_NODE;
-        }
-        td_p2_permute_many(states, n);
-        for (size_t i = 0; i < n; i++)
-            memcpy(&out[at + i], states[i], sizeof *out);
-    }
-    return above;
+    const uint32_t *words = (const void *)nodes;
+    const size_t pairs = count / 2u;
+    if (pairs > 0)
+        td_p2_hash_nodes(td_p2_path_best(pairs), (uint32_t *)(void *)out, TD_P2_STATE_NODE, words,
+                         words + TD_P2_DIGEST, (size_t)2 * TD_P2_DIGEST, pairs);
+    if (count % 2u != 0)
+        td_p2_node(&out[pairs], TD_P2_STATE_NODE, &nodes[count - 1u], exec_tree_empty(level));
+    return pairs + count % 2u;
 }
 
 void node_leaves_root(struct td_p2_digest *root, struct td_p2_digest *scratch,

@@ -9,6 +9,8 @@
 /* They bound what opening reads and hashes again. */
 #define CHANGES_MAX (UINT64_C(1) << 18)
 #define BLOCKS_MAX 4096u
+/* The hints of the default cache have room for as many. */
+#define UNMAPPED_LEAVES_MAX (UINT32_C(1) << 20)
 #define BYTES_PER_PAGE (2u * sizeof(struct td_p2_digest) + sizeof(struct node_page_place))
 #define AT_ONCE 32u
 
@@ -55,12 +57,13 @@ void node_logged_dirty(struct node_state *s, struct node_page *p, uint64_t heigh
     node_cache_dirty(s, p, height);
 }
 
-enum td_error node_logged_read(const struct node_state *s, struct node_page *p)
+enum td_error node_logged_read(const struct node_state *s, struct node_page *p, bool waits)
 {
     uint8_t room[NODE_PAGE_RECORD_BYTES_MAX];
     struct td_bytes row;
     struct store_error why;
-    const enum td_error err = node_page_log_read(s->log->pages, &row, room, (uint32_t)p->id, &why);
+    const enum td_error err = (waits ? node_page_log_read : node_page_log_read_cached)(
+        s->log->pages, &row, room, (uint32_t)p->id, &why);
     return err == TD_OK ? node_page_fill(p, row) : err;
 }
 
@@ -95,7 +98,7 @@ void node_logged_fetch(struct node_state *s, uint32_t number)
     struct td_p2_digest root;
     (void)node_cache_unlock(s, TD_OK);
     struct node_page *p = node_page_new(0, number);
-    const bool read = p != NULL && node_logged_read(s, p) == TD_OK;
+    const bool read = p != NULL && node_logged_read(s, p, true) == TD_OK;
     if (read)
         node_page_root(&root, p->bytes);
     node_cache_lock(s);
@@ -197,6 +200,7 @@ enum td_error node_logged_open(struct node_state *s, struct node_state_view *v,
     l->changes = v->changes.changes;
     l->blocks_max = BLOCKS_MAX;
     l->changes_max = CHANGES_MAX;
+    l->keys_leaves_max = UNMAPPED_LEAVES_MAX;
     enum td_error err = replay(s, v);
     l->pages = v->log;
     l->pages->disk = options->disk;
@@ -220,6 +224,7 @@ void node_logged_close(struct node_state *s)
         return;
     atomic_store(&l->pages->stop, true);
     node_checkpoint_wait(s);
+    node_key_map_free(l->keys);
     node_page_log_free(l->pages);
     node_page_batch_free(&l->batch);
     for (uint32_t level = NODE_PAGE_LEVELS; level < EXEC_TREE_DEPTH; level++)

@@ -1,10 +1,11 @@
 /* Opening and reading the page log. */
-#define _POSIX_C_SOURCE 200809L
+#define _GNU_SOURCE /* preadv2 */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "chain/state/page_log_internal.h"
@@ -267,9 +268,15 @@ void node_page_log_announce(struct node_page_log *l, uint32_t number)
     release(l, place.slot);
 }
 
-enum td_error node_page_log_read(struct node_page_log *l, struct td_bytes *page,
-                                 uint8_t room[NODE_PAGE_RECORD_BYTES_MAX], uint32_t number,
-                                 struct store_error *why)
+/* Whatever goes wrong is left to a read that waits, also a file system without this flag. */
+static enum td_error pread_cached(void *out, int fd, struct node_page_place place)
+{
+    const struct iovec part = {out, place.bytes};
+    return preadv2(fd, &part, 1, place.offset, RWF_NOWAIT) == place.bytes ? TD_OK : TD_E_BUSY;
+}
+
+static enum td_error read_record(struct node_page_log *l, struct td_bytes *page, uint8_t *room,
+                                 uint32_t number, bool waits, struct store_error *why)
 {
     struct node_page_place place;
     struct node_page_file file;
@@ -278,11 +285,27 @@ enum td_error node_page_log_read(struct node_page_log *l, struct td_bytes *page,
         (void)snprintf(why->text, sizeof why->text, "the page log has no page %u", number);
         return TD_E_CORRUPT;
     }
-    const enum td_error err = node_page_log_pread(l, room, place.bytes, &file, place.offset, why);
+    const enum td_error err =
+        waits ? node_page_log_pread(l, room, place.bytes, &file, place.offset, why)
+              : pread_cached(room, file.fd, place);
     release(l, place.slot);
     if (err == TD_OK &&
         (node_page_record_read(&found, page, td_bytes_of(room, place.bytes)) != place.bytes ||
          found != number))
         return node_page_log_fail(l, why, TD_E_CORRUPT, file.is.number, "a record is damaged");
     return err;
+}
+
+enum td_error node_page_log_read(struct node_page_log *l, struct td_bytes *page,
+                                 uint8_t room[NODE_PAGE_RECORD_BYTES_MAX], uint32_t number,
+                                 struct store_error *why)
+{
+    return read_record(l, page, room, number, true, why);
+}
+
+enum td_error node_page_log_read_cached(struct node_page_log *l, struct td_bytes *page,
+                                        uint8_t room[NODE_PAGE_RECORD_BYTES_MAX], uint32_t number,
+                                        struct store_error *why)
+{
+    return read_record(l, page, room, number, false, why);
 }

@@ -72,6 +72,11 @@ void node_page_log_announce(struct node_page_log *l, uint32_t number);
 TD_MUST_CHECK enum td_error node_page_log_read(struct node_page_log *l, struct td_bytes *page,
                                                uint8_t room[NODE_PAGE_RECORD_BYTES_MAX],
                                                uint32_t number, struct store_error *why);
+/* Does the same without waiting for the disk.  TD_E_BUSY: the system's cache lacks the page. */
+TD_MUST_CHECK enum td_error node_page_log_read_cached(struct node_page_log *l,
+                                                      struct td_bytes *page,
+                                                      uint8_t room[NODE_PAGE_RECORD_BYTES_MAX],
+                                                      uint32_t number, struct store_error *why);
 
 /* For page_append.c.  Fills *why with the file's path and the text, and returns `err`. */
 enum td_error node_page_log_fail(const struct node_page_log *l, struct store_error *why,

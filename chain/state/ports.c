@@ -5,7 +5,7 @@
 
 #include "chain/state/checkpoint_internal.h"
 
-#define SLICE 32u
+#define SLICE NODE_HASH_LOW_MAX
 
 /* ---- struct exec_reader */
 
@@ -137,7 +137,7 @@ static enum td_error value_leaves(struct node_state *s, struct exec_tree_leaf *o
     for (uint32_t at = 0; at < count && err == TD_OK; at += SLICE) {
         const uint32_t n = count - at < SLICE ? count - at : SLICE;
         node_cache_lock(s);
-        node_cache_prefetch(s, 0, indexes + at, n);
+        node_cache_prefetch_leaves(s, indexes + at, n);
         for (uint32_t i = 0; i < n && err == TD_OK; i++)
             err = node_state_leaf(s, &leaves[i], NULL, indexes[at + i]);
         if (node_cache_unlock(s, err) == TD_OK)
@@ -178,9 +178,8 @@ static void learn(struct node_page *p, uint32_t place, const struct td_p2_digest
     p->known |= 1u << place;
 }
 
-/* Hashes the nodes of level 0 or 1 that their pages do not know yet. */
-static enum td_error hash_low(struct node_page *const *pages, uint32_t level,
-                              const uint32_t *indexes, uint32_t count)
+enum td_error node_pages_hash_low(struct node_page *const *pages, uint32_t level,
+                                  const uint32_t *indexes, uint32_t count)
 {
     struct node_leaf leaves[2u * SLICE];
     struct td_p2_digest nodes[2u * SLICE];
@@ -207,7 +206,8 @@ static enum td_error hash_low(struct node_page *const *pages, uint32_t level,
             place[n++] = at;
         }
     }
-    node_leaves_hash(nodes, leaves, n);
+    if (n > 0)
+        node_leaves_hash(nodes, leaves, n);
     for (uint32_t i = 0; i < n; i++)
         learn(pages[owner[i]], place[i], &nodes[i]);
     n = 0;
@@ -218,7 +218,8 @@ static enum td_error hash_low(struct node_page *const *pages, uint32_t level,
                2u * sizeof *nodes);
         owner[n++] = i;
     }
-    (void)node_tree_fold(nodes, nodes, (size_t)2 * n, 0);
+    if (n > 0)
+        (void)node_tree_fold(nodes, nodes, (size_t)2 * n, 0);
     for (uint32_t i = 0; i < n; i++)
         learn(pages[owner[i]], node_page_place(1, indexes[owner[i]]), &nodes[i]);
     return TD_OK;
@@ -243,7 +244,7 @@ static enum td_error port_nodes(void *self, uint32_t level, const uint32_t *inde
             err = node_cache_page(s, &pages[i], level / NODE_PAGE_LEVELS,
                                   node_page_number(level, indexes[at + i]), false);
         if (err == TD_OK && level < 2u)
-            err = hash_low(pages, level, indexes + at, n);
+            err = node_pages_hash_low(pages, level, indexes + at, n);
         for (uint32_t i = 0; i < n && err == TD_OK; i++)
             out[at + i] = pages[i]->nodes[node_page_place(level, indexes[at + i])];
         (void)node_cache_unlock(s, err);

@@ -13,7 +13,7 @@
 #include "chain/state/checkpoint_internal.h"
 
 #define WANTED_MIN 32u /* fewer are not worth a thread */
-#define SLICE 32u
+#define SLICE NODE_HASH_LOW_MAX
 /* Sorted reads need one path of a tree, and buffers that are reused stay in the processor's cache.
  */
 #define READER_CACHE_KIB 128u
@@ -22,10 +22,12 @@
 
 struct job {
     struct node_state *s;
-    void (*read)(const struct job *job, struct store_chain_reader *db, uint32_t i);
+    void (*read)(struct job *job, struct store_chain_reader *db, uint32_t first, uint32_t end);
     uint32_t count;
     _Atomic uint32_t next;
-    struct node_page **pages; /* [count], for read_page; NULL after a failure */
+    struct node_page **pages; /* [count], when pages are read; NULL after a failure */
+    uint32_t *leaves;         /* [count]: the first wanted leaf of each */
+    atomic_bool announced;    /* some pages of the log are still to come from the disk */
 };
 
 struct worker {
@@ -36,12 +38,10 @@ struct worker {
 
 void node_prefetch_want(struct node_state *s, const struct td_p2_digest *key)
 {
-    const struct node_hint *hint = node_cache_hint(s, key);
-    const bool hinted = hint->tag == key->e[3].v && hint->index < s->leaf_count;
+    const uint32_t index = node_cache_propose(s, key);
     if (s->wanted_count < s->wanted_max &&
-        !(hinted && node_cache_find(s, 0, hint->index / NODE_PAGE_WIDTH) != NULL))
-        s->wanted[s->wanted_count++] =
-            (struct node_wanted){*key, hinted ? hint->index : EXEC_TREE_NONE};
+        (index == EXEC_TREE_NONE || node_cache_find(s, 0, index / NODE_PAGE_WIDTH) == NULL))
+        s->wanted[s->wanted_count++] = (struct node_wanted){*key, index};
 }
 
 /* ---- threads */
@@ -52,8 +52,7 @@ static void *work(void *arg)
     struct job *job = w->job;
     const bool reading = store_chain_read_begin(w->db) == TD_OK;
     for (uint32_t at; (at = atomic_fetch_add(&job->next, SLICE)) < job->count;)
-        for (uint32_t i = at; i < at + SLICE && i < job->count; i++)
-            job->read(job, w->db, i);
+        job->read(job, w->db, at, job->count - at < SLICE ? job->count : at + SLICE);
     if (reading)
         store_chain_read_end(w->db);
     return NULL;
@@ -105,15 +104,12 @@ static enum td_error offer(void *best, uint64_t prefix, uint32_t index)
     return TD_OK;
 }
 
-static void read_key(const struct job *job, struct store_chain_reader *db, uint32_t i)
+static void read_key(const struct node_state *s, struct store_chain_reader *db,
+                     struct node_wanted *w)
 {
-    const struct node_state *s = job->s;
     const struct node_key_list *const lists[] = {&s->draining, &s->filling};
-    struct node_wanted *w = &s->wanted[i];
     const uint64_t prefix = node_key_prefix(&w->key);
     struct candidate best = {.index = EXEC_TREE_NONE};
-    if (w->index != EXEC_TREE_NONE)
-        return;
     for (size_t k = 0; k < 2u; k++) {
         const uint32_t rank = node_key_list_rank(lists[k], prefix);
         if (rank > 0)
@@ -122,6 +118,12 @@ static void read_key(const struct job *job, struct store_chain_reader *db, uint3
     }
     if (best.prefix == prefix || store_chain_keys(db, prefix, s->leaf_count, offer, &best) == TD_OK)
         w->index = best.index;
+}
+
+static void read_keys(struct job *job, struct store_chain_reader *db, uint32_t first, uint32_t end)
+{
+    for (uint32_t i = first; i < end; i++)
+        read_key(job->s, db, &job->s->wanted[i]);
 }
 
 static int by_key(const void *a, const void *b)
@@ -134,9 +136,16 @@ static int by_key(const void *a, const void *b)
 /* Fills indexes[wanted_count] with the leaves, sorted; returns how many. */
 static uint32_t find_leaves(struct node_state *s, uint32_t *indexes)
 {
-    uint32_t count = 0;
-    qsort(s->wanted, s->wanted_count, sizeof *s->wanted, by_key);
-    run(&(struct job){.s = s, .read = read_key, .count = s->wanted_count});
+    uint32_t count = 0, unknown = 0;
+    for (uint32_t i = 0; i < s->wanted_count; i++) {
+        const struct node_wanted w = s->wanted[i];
+        if (w.index != EXEC_TREE_NONE)
+            continue;
+        s->wanted[i] = s->wanted[unknown];
+        s->wanted[unknown++] = w;
+    }
+    qsort(s->wanted, unknown, sizeof *s->wanted, by_key);
+    run(&(struct job){.s = s, .read = read_keys, .count = unknown});
     node_cache_lock(s);
     for (const struct node_wanted *w = s->wanted; w < s->wanted + s->wanted_count; w++) {
         if (w->index == EXEC_TREE_NONE)
@@ -150,44 +159,85 @@ static uint32_t find_leaves(struct node_state *s, uint32_t *indexes)
 
 /* ---- from leaves to pages */
 
-static void read_page(const struct job *job, struct store_chain_reader *db, uint32_t i)
+static void drop(struct node_page **p)
+{
+    node_page_free(*p);
+    *p = NULL;
+}
+
+static void read_rows(struct job *job, struct store_chain_reader *db, uint32_t first, uint32_t end)
 {
     uint8_t memory[NODE_PAGE_BYTES_MAX];
-    struct node_page *p = job->pages[i];
-    struct td_arena arena;
-    struct td_bytes row;
-    td_arena_init(&arena, memory, sizeof memory);
-    if (store_chain_page(db, (uint32_t)(p->id >> 32), (uint32_t)p->id, &arena, &row) == TD_OK &&
-        node_page_fill(p, row) == TD_OK)
-        return;
-    node_page_free(p);
-    job->pages[i] = NULL;
+    for (struct node_page **p = job->pages + first; p < job->pages + end; p++) {
+        const uint64_t id = (*p)->id;
+        struct td_arena arena;
+        struct td_bytes row;
+        td_arena_init(&arena, memory, sizeof memory);
+        if (store_chain_page(db, (uint32_t)(id >> 32), (uint32_t)id, &arena, &row) != TD_OK ||
+            node_page_fill(*p, row) != TD_OK)
+            drop(p);
+    }
 }
 
-static void announce_logged(const struct job *job, struct store_chain_reader *db, uint32_t i)
+/* Checks pages that were just read.  While they are in the processor's cache, it also hashes the
+ * two lowest siblings on the path of each wanted leaf, which the witness will ask for. */
+static void finish_logged(const struct job *job, uint32_t first, uint32_t end)
+{
+    struct node_page *pages[SLICE];
+    uint32_t siblings[2][SLICE], count = 0;
+    node_logged_check(job->s, job->pages + first, end - first);
+    for (uint32_t i = first; i < end; i++) {
+        if (job->pages[i] == NULL)
+            continue;
+        siblings[0][count] = job->leaves[i] ^ 1u;
+        siblings[1][count] = job->leaves[i] / 2u ^ 1u;
+        pages[count++] = job->pages[i];
+    }
+    for (uint32_t level = 0; level < 2u; level++)
+        if (node_pages_hash_low(pages, level, siblings[level], count) != TD_OK)
+            return;
+}
+
+/* Reads what the system has in its cache.  From the first page that it lacks, the slice is only
+ * announced, so that the disk has many reads to work on. */
+static void read_cached(struct job *job, struct store_chain_reader *db, uint32_t first,
+                        uint32_t end)
+{
+    uint32_t i = first;
+    (void)db;
+    while (i < end && node_logged_read(job->s, job->pages[i], false) == TD_OK)
+        i++;
+    if (i == end) {
+        finish_logged(job, first, end);
+        return;
+    }
+    atomic_store(&job->announced, true);
+    job->pages[i]->leaf_count = 0; /* it may be malformed, and half filled */
+    for (; i < end; i++)
+        node_page_log_announce(job->s->log->pages, (uint32_t)job->pages[i]->id);
+}
+
+/* A page has no leaves until it is read, and a slice is finished once its last page is. */
+static void read_announced(struct job *job, struct store_chain_reader *db, uint32_t first,
+                           uint32_t end)
 {
     (void)db;
-    node_page_log_announce(job->s->log->pages, (uint32_t)job->pages[i]->id);
-}
-
-static void read_logged(const struct job *job, struct store_chain_reader *db, uint32_t i)
-{
-    (void)db;
-    if (node_logged_read(job->s, job->pages[i]) == TD_OK)
+    if (job->pages[end - 1u] == NULL || job->pages[end - 1u]->leaf_count > 0)
         return;
-    node_page_free(job->pages[i]);
-    job->pages[i] = NULL;
+    for (struct node_page **p = job->pages + first; p < job->pages + end; p++)
+        if ((*p)->leaf_count == 0 && node_logged_read(job->s, *p, true) != TD_OK)
+            drop(p);
+    finish_logged(job, first, end);
 }
 
-/* All are announced first, so that the disk has many reads to work on. */
 static void run_logged(struct job *job)
 {
-    job->read = announce_logged;
+    job->read = read_cached;
     run(job);
-    job->read = read_logged;
+    job->read = read_announced;
     job->next = 0;
-    run(job);
-    node_logged_check(job->s, job->pages, job->count);
+    if (atomic_load(&job->announced))
+        run(job);
 }
 
 /* Entries and their rows are allocated by this thread: a cache that is spread over the heaps of
@@ -205,6 +255,7 @@ static void list_missing(struct job *job, uint32_t tier, const uint32_t *indexes
         } else if ((p = node_page_new(tier, number)) != NULL) {
             if (tier == 0 && node_cache_reserve_row(p, USUAL_ROW_BYTES))
                 p->len = USUAL_ROW_BYTES;
+            job->leaves[job->count] = indexes[i];
             job->pages[job->count++] = p;
         }
     }
@@ -213,10 +264,11 @@ static void list_missing(struct job *job, uint32_t tier, const uint32_t *indexes
 void node_prefetch_pages(struct node_state *s, uint32_t first, const uint32_t *leaves,
                          uint32_t count)
 {
-    struct job job = {.s = s, .read = read_page};
+    struct job job = {.s = s, .read = read_rows};
     if (count < WANTED_MIN || !open_reader(s, 0) ||
-        (job.pages = calloc(count, TIERS * sizeof(struct node_page *))) == NULL)
+        (job.pages = calloc(count, TIERS * (sizeof(struct node_page *) + sizeof *leaves))) == NULL)
         return;
+    job.leaves = (uint32_t *)(job.pages + (size_t)count * TIERS);
     for (uint32_t tier = first; tier < (s->log != NULL ? 1u : TIERS); tier++) {
         node_cache_lock(s);
         list_missing(&job, tier, leaves, count);

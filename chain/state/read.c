@@ -171,15 +171,14 @@ enum td_error node_state_find(struct node_state *s, struct node_leaf *out, uint3
                        .leaf = out,
                        .leaf_count = when == NULL ? s->leaf_count : when->head.leaf_count,
                        .defers = s->log != NULL && when == NULL};
-    struct node_hint *hint = node_cache_hint(s, key);
-    enum td_error err = search(&q, hint->tag == key->e[3].v ? hint->index : EXEC_TREE_NONE);
+    enum td_error err = search(&q, node_cache_propose(s, key));
     if (err == TD_E_BUSY && q.defers) { /* the first candidate is nearly always the one */
         node_logged_fetch(s, q.index / NODE_PAGE_WIDTH);
         q.defers = false;
         err = search(&q, q.index);
     }
     if (err == TD_OK && when == NULL)
-        *hint = (struct node_hint){key->e[3].v, q.index};
+        *node_cache_hint(s, key) = (struct node_hint){key->e[3].v, q.index};
     *index = q.index;
     return err;
 }

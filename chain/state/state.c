@@ -323,6 +323,7 @@ void node_state_stats(struct node_state *s, struct node_state_stats *out)
     *out = s->stats;
     out->leaves = s->leaf_count;
     out->cache_bytes = s->bytes;
+    out->reading_keys = s->log != NULL && node_key_map_filling(s->log->keys);
     out->checkpoint_error = s->log != NULL ? atomic_load(&s->log->result) : TD_OK;
     (void)node_cache_unlock(s, TD_OK);
 }
@@ -363,7 +364,11 @@ enum td_error node_state_begin(struct node_state *s)
     }
     s->executing = true;
     err = node_cache_unlock(s, err);
-    return err == TD_OK && s->log != NULL ? node_checkpoint_turn(s) : err;
+    if (err != TD_OK || s->log == NULL)
+        return err;
+    if (s->leaf_count > s->log->keys_leaves_max)
+        node_key_map_renew(s);
+    return node_checkpoint_turn(s);
 }
 
 const char *node_state_why(const struct node_state *s)

@@ -162,6 +162,9 @@ struct node_page *node_cache_find(const struct node_state *s, uint32_t tier, uin
 /* Has the processor fetch the pages of these nodes at once, not one after the other. */
 void node_cache_prefetch(const struct node_state *s, uint32_t level, const uint32_t *indexes,
                          uint32_t count);
+/* The same for the bytes of these leaves. */
+void node_cache_prefetch_leaves(const struct node_state *s, const uint32_t *indexes,
+                                uint32_t count);
 /* A page beyond the last leaf is blank, and with `may_lack` so is one that the database lacks. */
 TD_MUST_CHECK enum td_error node_cache_page(struct node_state *s, struct node_page **out,
                                             uint32_t tier, uint32_t number, bool may_lack);
@@ -189,6 +192,16 @@ void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct
                     const struct exec_u256 *slot);
 void node_cache_hash_expected(struct node_state *s);
 struct node_hint *node_cache_hint(const struct node_state *s, const struct td_p2_digest *key);
+/* The leaf that its hint or the map of keys proposes for a key; EXEC_TREE_NONE: there is none. */
+uint32_t node_cache_propose(const struct node_state *s, const struct td_p2_digest *key);
+
+/* ---- ports.c */
+
+#define NODE_HASH_LOW_MAX 32u
+/* Hashes node indexes[i] of level 0 or 1 for each pages[i] that does not know it yet; count is at
+ * most NODE_HASH_LOW_MAX.  TD_E_CORRUPT: a leaf is malformed. */
+TD_MUST_CHECK enum td_error node_pages_hash_low(struct node_page *const *pages, uint32_t level,
+                                                const uint32_t *indexes, uint32_t count);
 
 /* ---- prefetch.c, by the executing thread */
 

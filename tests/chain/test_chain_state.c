@@ -2,6 +2,8 @@
  * blocks in both, with a cache that holds nothing for long, commits that lag, and restarts. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <fcntl.h>
+#include <sched.h>
 #include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +43,7 @@ static struct bed bed;
 static struct td_rng rng;
 static struct node_ledger model;
 static struct td_addr contract;
-static struct seen seen[BLOCKS + 1u];
+static struct seen seen[BLOCKS + 2u];
 static struct {
     struct node_executed executed;
     struct bft_header header;
@@ -200,8 +202,10 @@ static void reopen(uint32_t cache_bytes)
 {
     commit_waiting();
     cr_assert_eq(bed_reopen(&bed, cache_bytes), TD_OK, "%s", bed.error.text);
-    if (bed.chain->state->log != NULL)
-        bed.chain->state->log->pages->file_bytes_min = 16384;
+    if (bed.chain->state->log == NULL)
+        return;
+    bed.chain->state->log->pages->file_bytes_min = 16384;
+    bed.chain->state->log->keys_leaves_max = 0;
 }
 
 static void convert(void)
@@ -241,13 +245,6 @@ Test(chain_state, a_small_cache_and_restarts_change_no_result)
     run_with_restarts();
 }
 
-Test(chain_state, the_page_log_changes_no_result)
-{
-    run_to(5);
-    convert();
-    run_with_restarts();
-}
-
 /* Pays 200 accounts, in the model too. */
 static void pay_many(void)
 {
@@ -265,6 +262,62 @@ static void pay_many(void)
     expect_state(model.cursor.number, true);
 }
 
+static void await_map(void)
+{
+    struct node_state_stats stats = {.reading_keys = true};
+    for (; stats.reading_keys; sched_yield())
+        node_chain_state_stats(bed.chain, &stats);
+}
+
+/* Of every hundred leaves from `first` on, those that the map of keys proposes. */
+static uint32_t percent_mapped(uint32_t first)
+{
+    uint32_t count = 0;
+    await_map();
+    for (uint32_t i = first; i < model.tree.leaf_count; i++)
+        count += node_key_map_find(bed.chain->state->log->keys, &model.tree.leaves[i].key) == i;
+    return 100u * count / (model.tree.leaf_count - first);
+}
+
+Test(chain_state, the_page_log_changes_no_result)
+{
+    run_to(5);
+    convert();
+    run_with_restarts();
+    pay_many(); /* after a restart, and the table has more keys than one batch */
+    cr_expect_geq(percent_mapped(0), 90);
+}
+
+Test(chain_state, the_map_of_keys_follows_a_growing_state_and_may_be_wrong)
+{
+    run_to(40);
+    convert();
+    run_to(41);
+    await_map();
+    const uint32_t known = model.tree.leaf_count;
+    run_to(44);
+    cr_expect_geq(percent_mapped(known), 20, "new leaves get the slots that are left");
+    run_to(110);
+    cr_assert_gt(model.tree.leaf_count, 2u * known);
+    cr_expect_geq(percent_mapped(0), 70);
+    for (uint32_t i = 0; i < 6000u; i++) {
+        const struct exec_u256 slot = exec_u256_of(i);
+        struct td_p2_digest key;
+        exec_key_slot(&key, &contract, &slot);
+        const struct node_key_entry wrong = node_key_entry_of(&key, i);
+        node_key_map_add(bed.chain->state->log->keys, &wrong, 1);
+    }
+    run_to(130);
+}
+
+/* Has the page log read from the disk, where the file system has a cache to drop. */
+static void drop_file_cache(void)
+{
+    const struct node_state_log *l = bed.chain->state->log;
+    for (uint32_t i = 0; l != NULL && i < l->pages->slots; i++)
+        (void)posix_fadvise(l->pages->files[i].fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
 static void expect_reading_ahead(void)
 {
     struct exec_account account;
@@ -277,6 +330,7 @@ static void expect_reading_ahead(void)
     reopen(CACHE_BYTES); /* a page log gets the changed pages, and the cache is left empty */
     run_to(model.cursor.number + 6u);
     reopen(0);
+    drop_file_cache();
     struct node_state *s = bed.chain->state;
     const struct exec_reader reader = node_state_reader(s);
     cr_assert_eq(node_state_begin(s), TD_OK);
@@ -292,6 +346,7 @@ static void expect_reading_ahead(void)
     node_state_stats(s, &after);
     node_state_end(s);
     cr_expect_eq(after.misses, before.misses);
+    pay_many(); /* its witness has the siblings that were hashed ahead */
 }
 
 Test(chain_state, expected_accounts_are_read_ahead_and_change_no_result)

@@ -578,3 +578,34 @@ Test(page_files, decoders_refuse_every_truncation)
         node_change_rows_free(&rows);
     }
 }
+
+Test(page_format, a_short_change_takes_its_keys_from_an_earlier_change_or_the_page)
+{
+    const struct node_leaf old = {.key = {{{1}}}, .next = {{{2}}}};
+    struct node_leaf leaf = old, found;
+    uint8_t page[NODE_PAGE_BYTES_MAX] = {0}, out[NODE_PAGE_BYTES_MAX];
+    uint8_t before[NODE_LEAF_BYTES_MAX], row[8u + NODE_CHANGE_BYTES_MAX] = {0};
+    const size_t len = NODE_PAGE_HEAD_BYTES + node_leaf_write(page + NODE_PAGE_HEAD_BYTES, &old);
+    struct node_changed_page changed = {.row = out};
+    struct node_change_rows rows = {.height = 0};
+    for (uint8_t height = 0; height < 5u; height++) {
+        (void)node_leaf_write(before, &leaf);
+        leaf.record.value = exec_u256_of(1u + height);
+        leaf.next.e[0].v += height == 2u;
+        row[0] = height;
+        const size_t kept = node_change_shorten(row + 12, node_leaf_write(row + 12, &leaf), before);
+        cr_expect_eq(kept, height == 2u ? NODE_LEAF_BYTES_MIN + 1u : 2u);
+        cr_expect_eq(node_change_rows_add(&rows, height + 1u, td_bytes_of(row, 11u + kept)),
+                     TD_E_CORRUPT);
+        cr_assert_eq(node_change_rows_add(&rows, height + 1u, td_bytes_of(row, 12u + kept)), TD_OK);
+        node_change_rows_sort(&rows);
+        cr_expect_eq(node_change_rows_apply(&rows, &changed, td_bytes_of(NULL, 0), 0),
+                     height >= 2u);
+        cr_assert(node_change_rows_apply(&rows, &changed, td_bytes_of(page, len), 0) &&
+                  node_page_leaves(&found, td_bytes_of(out, changed.len), 1));
+        cr_expect(td_p2_digest_eq(&found.key, &leaf.key) &&
+                  td_p2_digest_eq(&found.next, &leaf.next));
+        cr_expect_eq(found.record.value.w[0], 1u + height);
+    }
+    node_change_rows_free(&rows);
+}
