@@ -13,7 +13,7 @@
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "node/index/lookup.h"
-#include "storage/files.h"
+#include "storage/files_leftover.h"
 
 #define DATABASE_IN_HOME "data/chain.db"
 
@@ -166,7 +166,8 @@ static int convert(const struct options *o, FILE *out, FILE *err, bool to_log)
                                 .progress = isatty(fileno(err)) == 1 ? show_leaves : NULL,
                                 .ctx = err,
                                 .error = &error};
-    if (!to_log && is_in_rows(o)) {
+    struct store_leftover left;
+    if (!to_log && !store_leftover_find(&left, o->path) && is_in_rows(o)) {
         fprintf(out, "%s: the state is in rows already\n", o->path);
         return NODE_EXIT_OK;
     }
@@ -185,8 +186,9 @@ static int convert(const struct options *o, FILE *out, FILE *err, bool to_log)
     if (e != TD_OK)
         return report(o, err, e, &error);
     fprintf(out, "%s: the state is in %s\n", o->path, to_log ? "the page log" : "rows");
-    if (!to_log && error.text[0] != '\0')
-        fprintf(err, "%s: %s\n", o->path, error.text);
+    if (!to_log && store_leftover_find(&left, o->path))
+        node_cli_warn(&o->cli, err, "%s could not be emptied; the node's next start tries again",
+                      left.files.folder);
     if (!to_log && o->cli.loaded && node_config_number(&o->cli.config, NODE_OPT_STORAGE_FORM) != 0)
         node_cli_warn(&o->cli, err, "storage.form is \"log\", so the next start converts it again");
     return NODE_EXIT_OK;

@@ -18,11 +18,6 @@ bool store_chain_is_reading(const struct store_chain_reader *r)
     return r->reading;
 }
 
-bool store_chain_has_emptied_log(const struct store_chain *c)
-{
-    return c->restarted;
-}
-
 void store_chain_own_files(struct store_files *out, const char *path)
 {
     struct store_chain_reader *r = NULL;

@@ -7,10 +7,6 @@
 /* Tells whether the reader is between store_chain_read_begin and store_chain_read_end. */
 bool store_chain_is_reading(const struct store_chain_reader *r);
 
-/* Tells whether the writer has emptied the write-ahead log that it found.  Only a commit made after
- * that is certain to outlast a power cut, and may be followed by deleting files. */
-bool store_chain_has_emptied_log(const struct store_chain *c);
-
 /* Makes a backup of what the reader's transaction sees.  store_chain_backup refuses a converted
  * database with TD_E_UNSUPPORTED; here `to_rows` gets the path of the copy, which has no files, and
  * must leave it closed and in rows.  It may end the transaction.  Errors are its own, and those of

@@ -16,11 +16,13 @@
 #include "base/core/codec.h"
 #include "storage/chain_writer.h"
 #include "storage/files_internal.h"
+#include "storage/files_leftover.h"
 
 #define LIST_HEAD_BYTES 12u
 #define LIST_FILE_BYTES 16u
 /* Each further try means that a whole checkpoint ended while a few dozen files were opened. */
 #define TRIES_MAX 16u
+#define REWRITE_BYTES (64 << 10)
 
 /* ---- reading */
 
@@ -312,26 +314,90 @@ uint32_t store_chain_drop_pages(struct store_chain *c, uint32_t rows)
     return going(c) ? (uint32_t)sqlite3_changes(c->db) : 0;
 }
 
-/* ---- after a commit */
+/* ---- after opening, and after a commit */
+
+/* NULL: the write-ahead log is not open. */
+static sqlite3_file *log_of(sqlite3 *db)
+{
+    sqlite3_file *f = NULL;
+    const int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
+    return rc == SQLITE_OK && f != NULL && f->pMethods != NULL ? f : NULL;
+}
 
 /* SQLite cannot change its setting within a transaction, so this syncs its log for it. */
 static int sync_log(sqlite3 *db)
 {
-    sqlite3_file *f = NULL;
-    const int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
-    return rc == SQLITE_OK && f != NULL && f->pMethods != NULL &&
-                   f->pMethods->xSync(f, SQLITE_SYNC_NORMAL) == SQLITE_OK
-               ? SQLITE_OK
-               : SQLITE_IOERR_FSYNC;
+    sqlite3_file *f = log_of(db);
+    return f != NULL && f->pMethods->xSync(f, SQLITE_SYNC_NORMAL) == SQLITE_OK ? SQLITE_OK
+                                                                               : SQLITE_IOERR_FSYNC;
 }
 
 /* If an earlier writer's sync failed, the system may show frames of the log that it will never
- * write, and a power cut would take back every commit behind them.  So files are deleted only by a
- * commit that was made after the log had been emptied. */
+ * write, and a power cut would take back every commit behind them.  Once they are written again,
+ * the next sync covers them.  A full disk puts that off. */
+static int rewrite_log(struct store_chain *c)
+{
+    uint8_t piece[REWRITE_BYTES];
+    sqlite3_file *f = c->log_rewritten ? NULL : log_of(c->db);
+    sqlite3_int64 size = 0;
+    int rc = f == NULL ? SQLITE_OK : f->pMethods->xFileSize(f, &size);
+    for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
+        const int len = size - at < REWRITE_BYTES ? (int)(size - at) : REWRITE_BYTES;
+        rc = f->pMethods->xRead(f, piece, len, at);
+        if (rc == SQLITE_OK)
+            rc = f->pMethods->xWrite(f, piece, len, at);
+    }
+    c->log_rewritten = rc == SQLITE_OK;
+    return store_sql_full(rc) ? SQLITE_OK : rc;
+}
+
+/* Makes a synced commit that changes nothing.  Its frame takes the place of any commit that a crash
+ * could still find. */
+static int commit_nothing(sqlite3 *db)
+{
+    char sql[48];
+    int64_t version = 0;
+    int rc = store_sql_number(db, "PRAGMA user_version", &version);
+    (void)snprintf(sql, sizeof sql, "PRAGMA user_version = %d", (int)version);
+    if (rc == SQLITE_OK)
+        rc = store_sql_run(db, sql);
+    return rc == SQLITE_OK ? sync_log(db) : rc;
+}
+
+static int end_conversion(struct store_chain *c)
+{
+    struct store_leftover left;
+    struct store_files own;
+    if (!store_leftover_find(&left, c->path) || (left.undecided && !c->log_rewritten))
+        return SQLITE_OK;
+    const int rc = left.undecided ? commit_nothing(c->db) : SQLITE_OK;
+    if (rc != SQLITE_OK)
+        return store_sql_full(rc) ? SQLITE_OK : rc;
+    const enum td_error err = read_files(c->db, &own, c->path);
+    if (err == TD_OK || err == TD_E_NOTFOUND)
+        store_leftover_end(&left.files, own.id == left.files.id);
+    return SQLITE_OK;
+}
+
+enum td_error store_chain_end_conversion(struct store_chain *c, struct store_error *error)
+{
+    TD_ASSERT(!c->open);
+    const int rc = c->dead ? SQLITE_OK : end_conversion(c);
+    if (rc == SQLITE_OK)
+        return TD_OK;
+    store_writer_fail(c, rc);
+    c->dead = true;
+    *error = c->why;
+    return c->failed;
+}
+
 int store_list_opened(struct store_chain *c)
 {
-    struct store_files files;
-    return read_files(c->db, &files, c->path) == TD_OK ? store_log_restart(c) : SQLITE_OK;
+    int rc = rewrite_log(c);
+    if (rc == SQLITE_OK)
+        rc = end_conversion(c);
+    c->dead = rc != SQLITE_OK; /* so that closing does not sync again */
+    return rc;
 }
 
 int store_list_committed(struct store_chain *c)
@@ -340,10 +406,11 @@ int store_list_committed(struct store_chain *c)
     struct store_list list;
     if (!c->must_sync)
         return SQLITE_OK;
-    const int rc = c->unsynced ? sync_log(c->db) : SQLITE_OK;
-    if (rc == SQLITE_OK && !c->restarted)
-        return store_log_restart(c);
-    if (rc == SQLITE_OK && read_files(c->db, &files, c->path) == TD_OK &&
+    const bool synced = c->log_rewritten && !c->unsynced;
+    int rc = rewrite_log(c);
+    if (rc == SQLITE_OK && !synced)
+        rc = sync_log(c->db);
+    if (rc == SQLITE_OK && c->log_rewritten && read_files(c->db, &files, c->path) == TD_OK &&
         read_list(c->db, &list) == TD_OK) {
         store_files_remove_unlisted(&files, &list);
         free(list.files);

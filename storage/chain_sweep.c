@@ -83,19 +83,6 @@ int store_sweep_next(struct store_chain *c)
     return rc;
 }
 
-int store_log_restart(struct store_chain *c)
-{
-    if (c->sweeping)
-        return SQLITE_OK;
-    sqlite3_busy_timeout(c->db, READERS_WAIT_MS);
-    const int rc = sqlite3_wal_checkpoint_v2(c->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
-    sqlite3_busy_timeout(c->db, STORE_BUSY_TIMEOUT_MS);
-    c->restarted = rc == SQLITE_OK;
-    return (rc & 0xFF) == SQLITE_BUSY || (rc & 0xFF) == SQLITE_LOCKED || store_sql_full(rc)
-               ? SQLITE_OK
-               : rc;
-}
-
 void store_sweep_stop(struct store_chain *c)
 {
     if (c->sweeping)

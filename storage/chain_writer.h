@@ -58,7 +58,7 @@ struct store_chain {
     bool dead;
     bool normal;          /* the option */
     bool unsynced;        /* SQLite does not sync commits now */
-    bool restarted;       /* the log has no frame of an earlier writer: store_log_restart */
+    bool log_rewritten;   /* a sync covers an earlier writer's frames too: chain_list.c */
     bool must_sync;       /* this commit has a list, or changes the form */
     bool off;             /* store_chain_select */
     enum td_error failed; /* the first error since begin; stays once dead */
@@ -91,7 +91,8 @@ void store_writer_put_meta(struct store_chain *c, enum store_meta number, struct
 TD_MUST_CHECK enum td_error store_lock_target(int *fd, const char *path, struct store_error *error);
 
 /* ---- chain_list.c */
-/* After opening: readies a converted database for deleting files.  A SQLite code. */
+/* After opening: writes the log that it finds again, and ends an interrupted conversion.  A SQLite
+ * code. */
 int store_list_opened(struct store_chain *c);
 /* After a commit: syncs it if it must be, and then deletes the unlisted files.  A SQLite code. */
 int store_list_committed(struct store_chain *c);
@@ -99,9 +100,6 @@ int store_list_committed(struct store_chain *c);
 /* ---- chain_sweep.c */
 /* After a commit: see to it that the log does not grow for ever.  A SQLite code. */
 int store_sweep_next(struct store_chain *c);
-/* Copies the whole log into the database and empties it, unless a reader, a sweep or a full disk is
- * in the way.  Sets c->restarted if it did.  A SQLite code. */
-int store_log_restart(struct store_chain *c);
 void store_sweep_stop(struct store_chain *c);
 
 /* ---- drafts: a database is made under PATH.new and gets its name when it is whole */

@@ -1,22 +1,18 @@
 #define _POSIX_C_SOURCE 200809L
 #include "chain/blocks/convert.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
-#include "base/host/file.h"
-#include "base/host/folder.h"
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/lookup_mark.h"
 #include "chain/state/build.h"
 #include "chain/state/page_log_build.h"
 #include "chain/state/view.h"
 #include "storage/chain_form.h"
+#include "storage/files_leftover.h"
 
 /* Disk space for a leaf with its share of the nodes: 2 KiB hold a page of them in SQLite, and the
  * page log needs less. */
@@ -24,7 +20,6 @@
 #define ROWS_LEAF_BYTES 144u
 #define DROP_ROWS 8192u /* 16 MiB in one commit */
 #define STEP_LEAVES 4096u
-#define MARKER_BYTES (STORE_FILES_PATH_BYTES + 8u)
 
 static __attribute__((format(printf, 3, 4))) enum td_error
 fail(const struct node_conversion *c, enum td_error err, const char *format, ...)
@@ -96,6 +91,29 @@ static enum td_error read_cursor(const struct node_conversion *c, struct exec_cu
     return err;
 }
 
+/* A converted database never reads these rows, so on a full disk they can wait. */
+static enum td_error drop_rows(const struct node_conversion *c)
+{
+    enum td_error err = TD_OK;
+    for (uint32_t dropped = DROP_ROWS; dropped == DROP_ROWS && err == TD_OK;) {
+        err = store_chain_begin(c->writer);
+        if (err != TD_OK)
+            return err;
+        dropped = store_chain_drop_pages(c->writer, DROP_ROWS);
+        err = store_chain_commit(c->writer, c->error);
+    }
+    return store_chain_full(c->writer) ? TD_OK : err;
+}
+
+/* After the commit that changes the form, whose result is `err`. */
+static enum td_error end_conversion(const struct node_conversion *c, enum td_error err)
+{
+    struct store_error later;
+    const enum td_error ended =
+        store_chain_end_conversion(c->writer, err == TD_OK ? c->error : &later);
+    return err == TD_OK ? ended : err;
+}
+
 /* ---- to the log */
 
 static enum td_error migrate(const struct node_conversion *c, const struct exec_cursor *cursor)
@@ -109,31 +127,6 @@ static enum td_error migrate(const struct node_conversion *c, const struct exec_
     return err == TD_E_NOTFOUND
                ? node_chain_migrate(&options, cursor, c->writer, c->reader, c->error)
                : err;
-}
-
-/* Deletes the files that the marker names, and then the marker. */
-static void remove_draft(struct store_files files, const char *marker)
-{
-    size_t len;
-    uint8_t *text = td_file_read(marker, 32, &len);
-    files.id = text == NULL ? 0 : strtoull((const char *)text, NULL, 16);
-    free(text);
-    if (files.id == 0 || store_files_remove(&files))
-        (void)unlink(marker);
-}
-
-static enum td_error begin_draft(const struct node_conversion *c, struct store_files *files,
-                                 const char *marker)
-{
-    char id[24];
-    const enum td_error err = store_files_create(files, c->error);
-    if (err != TD_OK)
-        return err;
-    (void)snprintf(id, sizeof id, "%016" PRIx64 "\n", files->id);
-    const struct td_bytes text = td_bytes_of_text(id);
-    return td_file_replace(marker, 0600, &text, 1) == 0
-               ? TD_OK
-               : fail(c, TD_E_IO, "%.150s: %s", marker, strerror(errno));
 }
 
 static enum td_error append_pages(const struct node_conversion *c, struct node_page_log_build *b,
@@ -162,47 +155,32 @@ static enum td_error write_log(const struct node_conversion *c, const struct exe
 {
     struct node_page_log_build *b = NULL;
     struct store_files files;
-    char marker[MARKER_BYTES];
     uint64_t height = 0;
     if (!store_files_locate(&files, c->path))
         return fail(c, TD_E_IO, "the database's path is too long");
-    (void)snprintf(marker, sizeof marker, "%s.draft", files.folder);
-    remove_draft(files, marker);
     enum td_error err = check_space(c, (uint64_t)head->leaf_count * LOG_LEAF_BYTES, 0);
     if (err == TD_OK)
-        err = begin_draft(c, &files, marker);
+        err = store_files_create(&files, c->error);
+    if (err == TD_OK)
+        err = store_leftover_note(&files, NULL, c->error);
     if (err == TD_OK && (b = node_page_log_build_new(&files, head, c->error)) == NULL)
         err = TD_E_NOMEM;
     if (err == TD_OK)
         err = append_pages(c, b, head->leaf_count, &height);
-    if (err == TD_OK && (unlink(marker) != 0 || td_folder_sync(marker) != 0))
-        err = fail(c, TD_E_IO, "%.150s: %s", marker, strerror(errno));
+    if (err == TD_OK)
+        err = store_leftover_note(&files, c->path, c->error);
     if (err == TD_OK)
         err = store_chain_begin(c->writer);
-    if (err == TD_OK) { /* the files stay even if this fails: the commit may be on disk */
+    if (err == TD_OK) {
         node_page_log_build_put(b, c->writer, height);
-        err = store_chain_commit(c->writer, c->error);
-    } else if (files.id != 0 && store_files_remove(&files)) {
-        (void)unlink(marker);
+        err = end_conversion(c, store_chain_commit(c->writer, c->error));
+    } else if (files.id != 0) {
+        store_leftover_end(&files, false);
     }
     node_page_log_build_free(b);
     if (err == TD_OK)
         report(c, head->leaf_count, head->leaf_count);
     return err;
-}
-
-/* Nothing reads these rows any more, so on a full disk they can wait. */
-static enum td_error drop_rows(const struct node_conversion *c)
-{
-    enum td_error err = TD_OK;
-    for (uint32_t dropped = DROP_ROWS; dropped == DROP_ROWS && err == TD_OK;) {
-        err = store_chain_begin(c->writer);
-        if (err != TD_OK)
-            return err;
-        dropped = store_chain_drop_pages(c->writer, DROP_ROWS);
-        err = store_chain_commit(c->writer, c->error);
-    }
-    return store_chain_full(c->writer) ? TD_OK : err;
 }
 
 enum td_error node_convert_to_log(const struct node_conversion *c)
@@ -258,6 +236,8 @@ static enum td_error write_rows(const struct node_conversion *c, struct node_sta
     struct exec_cursor cursor = {.number = 0};
     uint64_t lookup_bytes = 0;
     enum td_error err = read_cursor(c, &cursor);
+    if (err == TD_OK) /* what an interrupted attempt wrote then counts as free space */
+        err = drop_rows(c);
     if (err == TD_OK)
         err = node_lookup_missing_bytes(&lookup_bytes, c->reader, c->error);
     if (err == TD_OK)
@@ -265,10 +245,12 @@ static enum td_error write_rows(const struct node_conversion *c, struct node_sta
                           store_chain_free_bytes(c->writer));
     if (err == TD_OK)
         err = write_pages(c, v, &(struct exec_tree_head){cursor.tree_root, cursor.leaf_count});
-    if (err == TD_OK)
-        err = node_lookup_restore_rows(c->writer, c->reader, c->error);
-    if (err == TD_OK)
-        err = store_chain_begin(c->writer);
+    return err == TD_OK ? node_lookup_restore_rows(c->writer, c->reader, c->error) : err;
+}
+
+static enum td_error commit_rows(const struct node_conversion *c)
+{
+    const enum td_error err = store_chain_begin(c->writer);
     if (err != TD_OK)
         return err;
     store_chain_mark_rows(c->writer);
@@ -287,17 +269,14 @@ enum td_error node_convert_to_rows(const struct node_conversion *c)
         err = node_state_view_load(v);
         store_chain_read_end(c->reader); /* or the write-ahead log would grow to hold every row */
     }
-    const bool may_delete = store_chain_has_emptied_log(c->writer);
-    err = explain(c, v, err == TD_OK ? write_rows(c, v) : err);
+    if (err == TD_OK)
+        err = write_rows(c, v);
+    if (err == TD_OK)
+        err = store_leftover_note(&files, c->path, c->error);
+    if (err == TD_OK)
+        err = end_conversion(c, commit_rows(c));
+    err = explain(c, v, err);
     node_state_view_close(v);
-    if (err == TD_OK && !may_delete)
-        return fail(c, TD_OK,
-                    "the page files are kept, since a reader or a full disk kept the write-ahead "
-                    "log from being emptied; `tandem doctor` names them, and you can delete them "
-                    "once the node has run and stopped");
-    if (err == TD_OK && !store_files_remove(&files))
-        return fail(c, TD_E_IO, "the database is in rows, but %.100s cannot be emptied: %s",
-                    files.folder, strerror(errno));
     return err;
 }
 
@@ -325,7 +304,9 @@ static enum td_error convert_copy(void *ctx, const char *copy)
         err = store_chain_open(&c.writer, copy, &options, b->error);
     if (err == TD_OK)
         err = store_chain_reader_open(&c.reader, copy, &options.genesis, b->error);
-    err = explain(&c, b->view, err == TD_OK ? write_rows(&c, b->view) : err);
+    if (err == TD_OK)
+        err = write_rows(&c, b->view);
+    err = explain(&c, b->view, err == TD_OK ? commit_rows(&c) : err);
     store_chain_reader_close(c.reader);
     store_chain_close(c.writer);
     return err;

@@ -7,8 +7,7 @@
  * 1. Before that commit the database is whole in its old form, and after it in the new one.  A
  *    conversion that was interrupted is simply run again.
  * 2. The commit is made only if the new pages hash to the cursor's root.
- * 3. While PATH.pages.draft exists, no database lists the files of the identifier in it.  So the
- *    next attempt can delete what an interrupted one wrote. */
+ * 3. The next writer deletes the files that an interruption has left (storage/files_leftover.h). */
 #pragma once
 
 #include "chain/genesis/genesis.h"
@@ -34,8 +33,7 @@ struct node_conversion {
 /* Migrates a state of version 1 first.  In a converted database it only deletes the rows that an
  * interruption has left. */
 TD_MUST_CHECK enum td_error node_convert_to_log(const struct node_conversion *c);
-/* Does nothing to a database in rows.  After TD_OK, a text in *c->error says why the files are
- * kept. */
+/* Does nothing to a database in rows.  Files that it cannot delete stay for the next writer. */
 TD_MUST_CHECK enum td_error node_convert_to_rows(const struct node_conversion *c);
 
 /* Copies a database of either form into one file in rows, also beside a running node.  Errors are

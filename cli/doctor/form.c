@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "cli/doctor/doctor_internal.h"
+#include "storage/files_leftover.h"
 
 /* A snapshot hashes and writes every leaf.  This many for each block are the default interval's
  * cost at the size where a state counts as large. */
@@ -11,23 +12,31 @@
 #define SNAPSHOT_LEAVES_MAX 200000000u /* chain/snapshot/make.h */
 
 struct strays {
-    uint64_t own_id, count, bytes;
+    uint64_t own_id, leftover_id, count, bytes;
     char example[64];
 };
 
 static void count_stray(void *ctx, const struct store_files_entry *e)
 {
     struct strays *s = ctx;
-    if (e->id != 0 && e->id == s->own_id)
+    if (e->id != 0 && (e->id == s->own_id || e->id == s->leftover_id))
         return;
     s->count++;
     s->bytes += e->bytes;
     (void)snprintf(s->example, sizeof s->example, "%s", e->name);
 }
 
-static void check_strays(struct doctor *d, const struct store_files *files)
+static void check_strays(struct doctor *d, const struct store_files *files, const char *path)
 {
     struct strays s = {.own_id = files->id};
+    struct store_leftover left;
+    if (store_leftover_find(&left, path) && left.files.id != files->id) {
+        s.leftover_id = left.files.id;
+        doctor_say(d, "page files", DOCTOR_WARN,
+                   "a conversion has not ended. Leave its files in %s: the node's next start "
+                   "deletes those that it does not need",
+                   files->folder);
+    }
     store_files_each(files, count_stray, &s);
     if (s.count == 0)
         return;
@@ -69,6 +78,6 @@ void doctor_check_form(struct doctor *d, const char *path, struct store_chain_re
         doctor_say(d, "state", DOCTOR_WARN,
                    "a database of this size is faster as a page log; stop the node, and run "
                    "`tandem db convert --to log`");
-    check_strays(d, &form.files);
+    check_strays(d, &form.files, path);
     check_snapshots(d, form.leaves);
 }

@@ -13,6 +13,7 @@
 #include "chain/blocks/convert.h"
 #include "chain/blocks/form.h"
 #include "storage/chain_form.h"
+#include "storage/files_leftover.h"
 #include "tests/chain/chain_bed.h"
 #include "tests/chain/off_chain.h"
 #include "tests/storage/chain_query.h"
@@ -23,6 +24,7 @@
 #define TRANSFERS 24u
 
 static uint32_t cache_bytes = 65536; /* a checkpoint every few blocks */
+static bool synced_commits;          /* of conversions */
 static struct bed bed, control;
 static char folder[] = "/tmp/td_convert_XXXXXX", path[64], other[64];
 static struct {
@@ -151,11 +153,12 @@ static void run_to(uint32_t last)
     }
 }
 
-/* Leaves the bed closed.  Commits are unsynced, so the decisive one must sync by itself. */
+/* Leaves the bed closed.  Commits are unsynced by default, so the decisive one must sync by itself.
+ */
 static enum td_error convert(bool to_log)
 {
     const struct store_chain_options options = {.genesis = bed.genesis->genesis_hash,
-                                                .normal = true};
+                                                .normal = !synced_commits};
     bed_close(&bed);
     enum td_error err = store_chain_open(&bed.writer, path, &options, &bed.error);
     if (err == TD_OK)
@@ -324,21 +327,46 @@ Test(convert, the_rows_of_transactions_must_fit_too)
     expect_as_control(bed.reader);
 }
 
-Test(convert, the_files_stay_if_the_write_ahead_log_was_not_emptied)
+Test(convert, a_second_attempt_needs_no_more_room_for_the_state)
+{
+    char note[sizeof path + 16u];
+    convert_and_reopen(true);
+    run_to(BLOCKS);
+    (void)snprintf(note, sizeof note, "%s.pages.draft", path);
+    cr_assert_eq(td_folder_make(note, NULL), 0); /* which stops it before its last commit */
+    expect_refusal(false, TD_E_IO, ".pages.draft");
+    cr_assert_eq(rmdir(note), 0);
+    free_bytes = 0;
+    convert_and_reopen(false);
+    expect_as_control(bed.reader);
+}
+
+Test(convert, a_reader_does_not_keep_the_files_from_being_deleted)
 {
     struct store_chain_reader *r;
     convert_and_reopen(true);
     run_to(BLOCKS);
     cr_assert_eq(store_chain_reader_another(&r, bed.reader, &bed.error), TD_OK);
     cr_assert_eq(store_chain_read_begin(r), TD_OK);
-    cr_assert_gt(chain_query(r, "SELECT count(*) FROM receipts"), 0);
     cr_assert_eq(convert(false), TD_OK, "%s", bed.error.text);
-    cr_expect_not_null(strstr(bed.error.text, "are kept"), "%s", bed.error.text);
-    cr_expect_gt(files_of(path), 0);
-    store_chain_read_end(r);
+    cr_expect_eq(files_of(path), 0);
     store_chain_reader_close(r);
+}
+
+/* As after a kill that follows the conversion's commit. */
+Test(convert, a_database_that_takes_the_name_spares_the_noted_files)
+{
+    struct store_files files;
+    cr_assert_eq(convert(true), TD_OK, "%s", bed.error.text);
+    store_chain_own_files(&files, path);
+    cr_assert_eq(store_leftover_note(&files, path, &bed.error), TD_OK);
+    cr_assert_eq(rename(path, other), 0);
+    cr_assert_eq(node_chain_backup(control.reader, path, &bed.error), TD_OK);
     reopen();
-    expect_as_control(bed.reader);
+    bed_close(&bed);
+    cr_assert_eq(rename(other, path), 0);
+    reopen();
+    cr_expect_eq(version(), STORE_CHAIN_VERSION_LOG);
 }
 
 Test(convert, a_backup_refuses_an_unfinished_rebuild_before_it_makes_a_file)
@@ -458,7 +486,22 @@ static void take_file(void *ctx, const struct store_files_entry *e)
     cr_assert_not_null(image.file = td_file_read(image.name, 1u << 22, &image.file_len));
 }
 
-static enum td_error convert_image(bool to_log, enum fault_kind kind, uint64_t at)
+/* Takes it from the bed, and puts the failing disk in place. */
+static void take_image(bool converted)
+{
+    if (converted)
+        convert_and_reopen(true);
+    run_to(BLOCKS - 2u);
+    bed_close(&bed);
+    cr_assert_not_null(image.database = td_file_read(path, 1u << 22, &image.database_len));
+    store_chain_own_files(&image.files, path);
+    if (converted)
+        store_files_each(&image.files, take_file, NULL);
+    cache_bytes = 1u << 22; /* no checkpoint, whose thread would use that disk too */
+    fault_vfs_install();
+}
+
+static void put_image(void)
 {
     bed_close(&bed);
     fault_vfs_reset();
@@ -469,15 +512,36 @@ static enum td_error convert_image(bool to_log, enum fault_kind kind, uint64_t a
         cr_assert(td_folder_make(image.files.folder, NULL) == 0 &&
                   td_file_replace(image.name, 0600, &bytes, 1) == 0);
     }
+}
+
+static void free_image(void)
+{
+    bed_close(&bed);
+    fault_vfs_reset();
+    free(image.database);
+    free(image.file);
+}
+
+static enum td_error convert_image(bool to_log, enum fault_kind kind, uint64_t at)
+{
+    put_image();
     fault_vfs_arm(kind, at);
     return convert(to_log);
 }
 
-static bool has_marker(void)
+static void kill_bed(void)
 {
-    char marker[sizeof path + 16u];
-    (void)snprintf(marker, sizeof marker, "%s.pages.draft", path);
-    return access(marker, F_OK) == 0;
+    fault_vfs_arm(FAULT_STOP, 1);
+    bed_close(&bed);
+}
+
+/* Once a writer has opened the database. */
+static void expect_nothing_left(uint64_t number)
+{
+    struct store_leftover left;
+    cr_assert_eq(files_of(path), version() == STORE_CHAIN_VERSION_LOG ? 1u : 0u, "case %u",
+                 (unsigned)number);
+    cr_assert_not(store_leftover_find(&left, path), "case %u", (unsigned)number);
 }
 
 /* Cuts the power once at each operation, and with TD_THOROUGH tries all kinds of fault. */
@@ -488,16 +552,7 @@ static void fail_at_each_operation(bool to_log)
                                             FAULT_STOP, FAULT_EIO,  FAULT_FULL};
     const size_t count = getenv("TD_THOROUGH") != NULL ? sizeof kinds / sizeof kinds[0] : 1u;
     uint32_t in_form[2] = {0, 0}, left_files = 0;
-    if (!to_log)
-        convert_and_reopen(true);
-    run_to(BLOCKS - 2u);
-    bed_close(&bed);
-    cr_assert_not_null(image.database = td_file_read(path, 1u << 22, &image.database_len));
-    store_chain_own_files(&image.files, path);
-    if (!to_log)
-        store_files_each(&image.files, take_file, NULL);
-    cache_bytes = 1u << 22; /* no checkpoint, whose thread would use that disk too */
-    fault_vfs_install();
+    take_image(!to_log);
     cr_assert_eq(convert_image(to_log, FAULT_NONE, 0), TD_OK, "%s", bed.error.text);
     const uint64_t operations = fault_vfs_operations();
     for (uint64_t n = 0; n < count * operations; n++) {
@@ -507,29 +562,25 @@ static void fail_at_each_operation(bool to_log)
             fault_vfs_power_loss(n);
         else
             fault_vfs_restart();
+        const bool had_files = files_of(path) > 0;
         reopen();
+        expect_nothing_left(n);
+        left_files += had_files && files_of(path) == 0;
         const bool changed = (version() == STORE_CHAIN_VERSION_LOG) == to_log;
         cr_assert(changed || err != TD_OK, "case %u", (unsigned)n);
         in_form[changed]++;
         cr_assert_eq(node_chain_verify(bed.reader, &bed.error), TD_OK, "%s", bed.error.text);
         if (changed && count == 1) /* the campaign goes on from these too */
             continue;
-        const bool drafted = to_log && !changed && files_of(path) > 0 && has_marker();
         run_to(BLOCKS - 1u);
         convert_and_reopen(to_log);
-        if (drafted)
-            cr_assert_eq(files_of(path), 1, "the draft of case %u is left", (unsigned)n);
-        left_files += drafted;
         run_to(BLOCKS);
         convert_and_reopen(false);
         expect_as_control(bed.reader);
     }
     cr_log_info("%u cases kept the form, %u changed it", in_form[false], in_form[true]);
-    cr_expect(in_form[false] > 4 && in_form[true] > 4 && (left_files > 0 || !to_log));
-    bed_close(&bed);
-    fault_vfs_reset();
-    free(image.database);
-    free(image.file);
+    cr_expect(in_form[false] > 4 && in_form[true] > 4 && left_files > 0);
+    free_image();
 }
 
 Test(convert, to_the_log_survives_a_fault_at_any_operation)
@@ -540,4 +591,72 @@ Test(convert, to_the_log_survives_a_fault_at_any_operation)
 Test(convert, to_rows_survives_a_fault_at_any_operation)
 {
     fail_at_each_operation(false);
+}
+
+/* While another process keeps the index of SQLite's log, a commit whose sync has failed stays
+ * invisible.  The first process after a crash makes that index anew, and finds it. */
+Test(convert, files_are_deleted_only_when_no_crash_can_find_the_commit_that_lists_them)
+{
+    uint32_t undecided = 0;
+    synced_commits = true;
+    take_image(false);
+    for (uint64_t n = 1; convert_image(true, FAULT_EIO, n) != TD_OK; n++) {
+        const bool had_files = files_of(path) > 0;
+        reopen();
+        expect_nothing_left(n);
+        undecided += had_files && files_of(path) == 0;
+        if (files_of(path) > 0)
+            break;
+        kill_bed();
+        fault_vfs_restart();
+        reopen();
+    }
+    cr_expect_gt(undecided, 2);
+    free_image();
+}
+
+static enum td_error commit_item(const char *text)
+{
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_put_item(bed.writer, STORE_CHAIN_ITEMS - 1u, td_bytes_of_text(text));
+    return store_chain_commit(bed.writer, &bed.error);
+}
+
+static void commit_after_a_lost_sync(bool converted)
+{
+    uint64_t n = 1;
+    take_image(converted);
+    for (;; n++) {
+        struct store_chain_reader *r;
+        put_image();
+        reopen();
+        fault_vfs_arm(FAULT_LOST, n);
+        if (commit_item("lost") == TD_OK)
+            break;
+        bed_close(&bed);
+        fault_vfs_restart();
+        cr_assert_eq(store_chain_reader_open(&r, path, NULL, &bed.error), TD_OK);
+        cr_assert_eq(store_chain_read_begin(r), TD_OK); /* so that the log cannot be emptied */
+        reopen();
+        cr_assert_eq(commit_item("confirmed"), TD_OK, "%s", bed.error.text);
+        store_chain_reader_close(r);
+        kill_bed();
+        fault_vfs_power_loss(0);
+        reopen();
+        cr_assert_eq(chain_query(bed.reader, "SELECT count(*) FROM items WHERE bytes = "
+                                             "CAST('confirmed' AS BLOB)"),
+                     1, "case %u", (unsigned)n);
+    }
+    cr_expect_gt(n, 3);
+    free_image();
+}
+
+Test(convert, rows_keep_what_is_committed_behind_a_failed_sync)
+{
+    commit_after_a_lost_sync(false);
+}
+
+Test(convert, the_log_keeps_what_is_committed_behind_a_failed_sync)
+{
+    commit_after_a_lost_sync(true);
 }

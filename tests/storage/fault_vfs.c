@@ -131,7 +131,7 @@ static int operation(int error, bool *tear)
         return SQLITE_FULL;
     if (disk.at == 0 || disk.count != disk.at || disk.kind == FAULT_NONE)
         return SQLITE_OK;
-    if (disk.kind == FAULT_EIO)
+    if (disk.kind == FAULT_EIO || disk.kind == FAULT_LOST)
         return error;
     disk.stopped = true;
     *tear = disk.kind == FAULT_TEAR;
@@ -216,9 +216,12 @@ static int file_sync(sqlite3_file *f, int flags)
     struct node *n = node_of(f);
     int rc = operation(SQLITE_IOERR_FSYNC, &tear);
     (void)flags;
+    if (rc != SQLITE_OK && disk.kind == FAULT_LOST) /* Linux marks the pages as clean */
+        forget_pending(n);
     if (rc != SQLITE_OK)
         return rc;
-    copy(&n->durable, &n->live);
+    for (size_t i = 0; i < n->pending_count; i++)
+        apply(&n->durable, &n->pending[i], n->pending[i].len);
     for (struct node *any = disk.files; any < disk.files + FILES_MAX && n->exists; any++)
         if (strcmp(any->name, n->name) == 0) /* a deleted one of this name is now gone for good */
             any->durable_name = any == n;

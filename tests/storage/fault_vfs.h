@@ -23,6 +23,7 @@ enum fault_kind {
     FAULT_TEAR, /* a write does half its work, then as STOP */
     FAULT_EIO,  /* the operation fails, later ones work */
     FAULT_FULL, /* writes fail from here on: no space left */
+    FAULT_LOST, /* as EIO, but SQLite's writes that a failed sync was for are never made durable */
 };
 
 void fault_vfs_install(void);

@@ -117,6 +117,14 @@ class Convert(unittest.TestCase):
 
         self.tandem("db", "convert", "--to", "rows")
         self.assertEqual([*data.glob("chain.db.pages*"), *data.glob("chain.db.lookup")], [])
+
+        # What a conversion leaves that is killed while it writes.
+        (data / "chain.db.pages").mkdir()
+        (data / f"chain.db.pages/{7:016x}-00000001").touch()
+        (data / "chain.db.pages.draft").write_text(f"{7:016x} 0 0\n")
+        self.assertIn("a conversion has not ended", self.tandem("doctor", code=None))
+        self.tandem("db", "convert", "--to", "rows")
+        self.assertEqual(list(data.glob("chain.db.pages*")), [])
         self.start(LOG, binary=OLD or TANDEM)
         self.agree()
         self.assertEqual(self.nodes[LOG].stop(), 0)
