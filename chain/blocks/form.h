@@ -23,5 +23,5 @@ TD_MUST_CHECK enum td_error node_form_read(struct node_form *out, struct store_c
 uint64_t node_form_bytes(const char *path);
 
 /* Says why the last checkpoint of the page log failed, even if no block has noticed; otherwise it
- * is "".  Nothing may be executing, and the text is borrowed from the chain. */
+ * is "".  Any thread may ask, and the text is borrowed from the chain. */
 const char *node_form_failure(const struct node_chain *c);

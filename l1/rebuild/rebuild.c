@@ -7,6 +7,7 @@
 #include "base/core/legacy/versions.h"
 #include "base/host/mem.h"
 #include "l1/rebuild/rebuild_internal.h"
+#include "storage/files.h"
 
 /* Address space for one block's diff, which takes 700 bytes an entry (executor/tree/diff.h). */
 #define ARENA_BYTES ((size_t)4 << 30)
@@ -85,6 +86,7 @@ enum td_error rebuild_open_chain(struct rebuild *r)
 enum td_error rebuild_begin(struct rebuild *r)
 {
     const enum td_error err = store_chain_begin(r->writer);
+    r->all_committed = false;
     return err == TD_OK ? TD_OK : rebuild_fail_database(r, err, td_error_text(err));
 }
 
@@ -109,11 +111,31 @@ enum td_error rebuild_commit(struct rebuild *r)
     const enum td_error err = store_chain_commit(r->writer, &error);
     if (err != TD_OK)
         return rebuild_fail_database(r, err, error.text);
+    r->all_committed = true;
     if (!r->off || o->only_off_chain)
         note_position(r);
     if (o->progress != NULL && !o->progress(o->ctx, &r->out->at))
         return rebuild_fail(r, TD_E_CANCELLED, "stopped at block %" PRIu64, r->at.height);
     return TD_OK;
+}
+
+/* A short run never reaches a checkpoint of the page log, and its change rows would pile up. */
+static enum td_error checkpoint(struct rebuild *r)
+{
+    struct store_files files;
+    struct store_error error = {.text = ""};
+    if (!r->all_committed || store_chain_files(r->reader, &files) != TD_OK)
+        return TD_OK;
+    enum td_error err = rebuild_open_state(r);
+    if (err == TD_OK)
+        err = rebuild_begin(r);
+    if (err != TD_OK)
+        return err;
+    err = node_state_checkpoint(r->state, r->writer);
+    if (err != TD_OK)
+        return rebuild_fail_database(r, err, node_state_why(r->state));
+    err = store_chain_commit(r->writer, &error);
+    return err == TD_OK ? TD_OK : rebuild_fail_database(r, err, error.text);
 }
 
 static enum td_error open_database(struct rebuild *r)
@@ -220,6 +242,8 @@ static enum td_error run(struct rebuild *r)
         err = check_end(r);
     while (err == TD_OK && r->at.batch < r->options->batches)
         err = next_batch(r);
+    const enum td_error failed = checkpoint(r); /* also if it was stopped, or lacks data */
+    err = failed != TD_OK ? failed : err;
     if (err != TD_OK || r->options->without_off_chain || !node_chain_lacks_off_tree(r->reader))
         return err;
     close_both(r);

@@ -32,7 +32,8 @@ struct rebuild {
     struct node_state *state;
     struct node_chain *chain;
     struct td_arena arena;
-    size_t row_bytes; /* of the state, put since the last commit */
+    size_t row_bytes;   /* of the state, put since the last commit */
+    bool all_committed; /* this run has made a commit, and begun none since */
 };
 
 /* Each returns `err` and leaves its reason in r->out->why. */

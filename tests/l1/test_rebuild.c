@@ -230,6 +230,41 @@ Test(rebuild, a_converted_database_goes_on_as_a_page_log)
     free(list.files);
 }
 
+static void expect_listed(uint64_t batches)
+{
+    struct store_list list;
+    cr_assert_eq(open_home(), TD_OK);
+    cr_assert_eq(store_chain_list(reader, &list), TD_OK);
+    cr_expect_eq(list.height, bed->batches[batches - 1u].batch.closed.last_block);
+    free(list.files);
+}
+
+Test(rebuild, a_short_run_on_a_page_log_ends_with_a_checkpoint)
+{
+    open_bed(2);
+    batch();
+    rebuild_all();
+    close_home();
+    rebuild_bed_convert(bed);
+    batch();
+    rebuild_all();
+    close_home();
+    expect_listed(2);
+    escape();
+    rebuild_all();
+    close_home();
+    expect_listed(3);
+    bed->epoch = 1;
+    batch();
+    batch();
+    bed->lost = 4;
+    cr_expect_eq(rebuild_to(5), TD_E_NOTFOUND);
+    cr_expect_str_eq(result.why, "batch 4: nobody has it");
+    expect_listed(4);
+    bed->lost = 0;
+    rebuild_all();
+}
+
 Test(rebuild, the_home_escapes_from_version_1_as_the_chain_would)
 {
     struct node_executed executed;
