@@ -168,25 +168,38 @@ bool relay_parity(const struct node_relay_plan *plan, uint8_t *const *data, uint
     return ok;
 }
 
+/* The product of x + y over the data shards' indices y, divided by that over index[needed].  Both
+ * leave out y = x. */
+static uint8_t weight(const struct node_relay_plan *plan, const uint8_t *index, uint8_t x)
+{
+    uint8_t over = 1, under = 1;
+    for (uint8_t y = 0; y < plan->needed; y++) {
+        over = x == y ? over : gf_mul(over, x ^ y);
+        under = x == index[y] ? under : gf_mul(under, x ^ index[y]);
+    }
+    return gf_mul(over, gf_inv(under));
+}
+
+/* With the Cauchy rows 1 / (x + y), shard x times the first product of weight() is the value at x
+ * of one polynomial of degree below `needed`.  So Lagrange's formula gives the coefficients, in
+ * quadratic time where inverting the matrix takes cubic time. */
 bool relay_recover(const struct node_relay_plan *plan, const uint8_t *index, uint8_t *const *have,
                    const uint8_t *lost, uint32_t lost_count, uint8_t *const *out)
 {
     const size_t k = plan->needed;
-    uint8_t *m = matrix(plan), *taken = malloc(k * k), *inverse = malloc(k * k);
-    bool ok = m != NULL && taken != NULL && inverse != NULL;
-    if (ok) {
-        for (size_t i = 0; i < k; i++)
-            memcpy(taken + i * k, m + index[i] * k, k);
-        /* Any k rows of identity over Cauchy are independent. */
-        int singular = gf_invert_matrix(taken, inverse, (int)k);
-        TD_ASSERT(singular == 0);
-        for (size_t i = 0; i < lost_count; i++)
-            memcpy(taken + i * k, inverse + lost[i] * k, k);
-        ok = multiply(node_relay_shard_bytes(plan), plan->needed, lost_count, taken, have, out);
+    uint8_t weights[NODE_RELAY_SHARDS_MAX], *rows = malloc(k * k);
+    if (rows == NULL)
+        return false;
+    for (size_t j = 0; j < k; j++)
+        weights[j] = weight(plan, index, index[j]);
+    for (size_t i = 0; i < lost_count; i++) {
+        const uint8_t own = weight(plan, index, lost[i]);
+        for (size_t j = 0; j < k; j++)
+            rows[i * k + j] = gf_mul(weights[j], gf_inv(gf_mul(own, lost[i] ^ index[j])));
     }
-    free(m);
-    free(taken);
-    free(inverse);
+    const bool ok =
+        multiply(node_relay_shard_bytes(plan), plan->needed, lost_count, rows, have, out);
+    free(rows);
     return ok;
 }
 
