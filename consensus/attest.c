@@ -80,7 +80,7 @@ void bft_attest_answer(struct bft_replica *r, uint64_t epoch, uint32_t peer)
     const struct bft_attest_slot *slot = before ? &r->genesis_cert : &r->attested;
     /* Attestations that merely arrive after the quorum's need no answer; only what is repeated
      * while no newer certificate has come says that somebody is missing this one. */
-    if (r->now_ns - r->attested_at_ns < BFT_ATTEST_FRESH_NS)
+    if (r->now_ns - r->attested_at_ns < bft_stretched_ns(r, BFT_ATTEST_FRESH_NS))
         return;
     if (peer >= BFT_PEERS_MAX || !slot->used ||
         r->peer[peer].helped_height >= slot->cert.fields.height + (before ? r->round : 0))
@@ -209,7 +209,7 @@ void bft_attest_recount(struct bft_replica *r)
 void bft_attest_resend(struct bft_replica *r)
 {
     static const struct td_sig unsigned_yet;
-    r->attest_resend_ns = r->now_ns + TD_ATTEST_RESEND_MS * NS_PER_MS;
+    r->attest_resend_ns = r->now_ns + bft_stretched_ns(r, TD_ATTEST_RESEND_MS * NS_PER_MS);
     if (r->mode == BFT_MODE_FOLLOWER)
         bft_batch_resend(r); /* [P-9.6] it may have been a member until now */
     if (!bft_active(r) || BFT_PLANT(BFT_PLANT_NO_ATTEST_RESEND))

@@ -7,6 +7,10 @@
 /* A final block is later than this node's start if its time is, by more than clocks may differ. */
 #define AFTER_START_MS (6u * TD_CLOCK_AHEAD_MS_MAX)
 
+/* With more members, repetitions alone can keep a slow network from ending a round.  [P-9.4] */
+#define LARGE_SET 64u
+#define STRETCH_DELTA_NS (500 * NS_PER_MS)
+
 static const struct td_addr no_addr;
 
 /* Recompute signer indices after the set changed, and move what was seen along by address. */
@@ -120,6 +124,17 @@ static uint32_t own_list(const struct bft_replica *r, uint16_t signer, struct bf
     return n;
 }
 
+int64_t bft_stretched_ns(const struct bft_replica *r, int64_t ns)
+{
+    const int64_t factor = r->cfg.delta_ns / STRETCH_DELTA_NS;
+    return r->set_cur->count > LARGE_SET && factor > 1 ? factor * ns : ns;
+}
+
+int64_t bft_status_interval_ns(const struct bft_replica *r)
+{
+    return bft_stretched_ns(r, TD_STATUS_INTERVAL_MS * NS_PER_MS);
+}
+
 void bft_status_send(struct bft_replica *r, uint32_t peer)
 {
     struct bft_entry entry;
@@ -140,10 +155,10 @@ void bft_status_send(struct bft_replica *r, uint32_t peer)
     s->high_qc = high;
     s->entry = entry;
     r->peer[peer].told_epoch = r->epoch;
-    r->peer[peer].status_at_ns = r->now_ns + TD_STATUS_INTERVAL_MS * NS_PER_MS;
+    r->peer[peer].status_at_ns = r->now_ns + bft_status_interval_ns(r);
 }
 
-/* Every 5 s to each peer, a bounded number per step; the rest wait for the next tick. */
+/* To each peer in turn, a bounded number per step; the rest wait for the next tick. */
 void bft_status_due(struct bft_replica *r)
 {
     uint32_t sent = 0;

@@ -368,6 +368,13 @@ uint16_t bft_leader_of(const struct bft_replica *r, uint64_t epoch, uint64_t rou
  * its quorum and can decide nothing at monotonic time `now_ns`.  [P-13.5] */
 bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_t now_ns);
 
+/* Removes from `m`, which need not be verified, each QC and TC that would change nothing here, so
+ * that nobody checks their signatures.  Returns false if `m` is nothing else.  [P-13.5] */
+bool bft_strip_processed(const struct bft_replica *r, struct bft_msg *m);
+
+/* Returns the nanoseconds between two regular Status messages to a peer.  [P-11.2] */
+int64_t bft_status_interval_ns(const struct bft_replica *r);
+
 /* The lock and the entry certificate that a PERSIST would name now.  Valid until the next step. */
 void bft_durable_get(const struct bft_replica *r, const struct bft_qc **lock,
                      struct bft_entry *entry);

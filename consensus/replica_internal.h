@@ -568,6 +568,8 @@ void bft_on_peer_up(struct bft_replica *r, uint32_t peer, const struct td_addr *
 void bft_on_peer_down(struct bft_replica *r, uint32_t peer);
 enum bft_verdict bft_on_status(struct bft_replica *r, const struct bft_status *s, uint32_t peer);
 void bft_status_due(struct bft_replica *r);
+/* Returns what an interval of `ns` between repetitions is in the current set.  [P-9.4] */
+int64_t bft_stretched_ns(const struct bft_replica *r, int64_t ns);
 void bft_status_send(struct bft_replica *r, uint32_t peer);
 void bft_start_try(struct bft_replica *r);
 void bft_start_again(struct bft_replica *r);

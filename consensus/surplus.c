@@ -1,4 +1,4 @@
-/* Messages that arrive after their quorum.  [P-13.5] */
+/* Messages that arrive after their quorum, and certificates that arrive again.  [P-13.5] */
 #include "consensus/replica_internal.h"
 
 /* The signer's newest counted message of a kind is recent, so Status lists a recent one. */
@@ -54,6 +54,42 @@ static bool surplus_commit(const struct bft_replica *r, const struct bft_commit 
            recent(r, seen->commit.epoch, seen->commit.round, c->round);
 }
 
+static bool holds_qc(const struct bft_replica *r, const struct bft_qc *qc)
+{
+    if (qc == NULL || qc->epoch != r->epoch || qc->round == 0)
+        return false;
+    const struct bft_qc *held = bft_qc_held(r, qc->round);
+    return held != NULL && td_hash_eq(&held->hash, &qc->hash);
+}
+
+static bool has_passed_tc(const struct bft_replica *r, const struct bft_tc *tc)
+{
+    return tc->epoch == r->epoch && tc->round < r->round &&
+           (tc->high_qc.round == 0 || holds_qc(r, &tc->high_qc));
+}
+
+static void strip(const struct bft_replica *r, const struct bft_qc **qc, struct bft_entry *entry)
+{
+    if (holds_qc(r, *qc))
+        *qc = NULL;
+    if ((entry->kind == BFT_ENTRY_QC && holds_qc(r, entry->qc)) ||
+        (entry->kind == BFT_ENTRY_TC && has_passed_tc(r, entry->tc)))
+        *entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
+}
+
+bool bft_strip_processed(const struct bft_replica *r, struct bft_msg *m)
+{
+    if (m->kind == BFT_MSG_STATUS)
+        strip(r, &m->u.status.high_qc, &m->u.status.entry);
+    if (m->kind == BFT_MSG_TIMEOUT)
+        strip(r, &m->u.timeout.lock_qc, &m->u.timeout.entry);
+    if (m->kind != BFT_MSG_CERTIFICATE)
+        return true;
+    const struct bft_certificate *c = &m->u.certificate;
+    return !(c->kind == BFT_CERTIFICATE_QC && holds_qc(r, c->qc)) &&
+           !(c->kind == BFT_CERTIFICATE_TC && has_passed_tc(r, c->tc));
+}
+
 bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_t now_ns)
 {
     if (m->kind == BFT_MSG_VOTE)
@@ -63,5 +99,5 @@ bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_
     return m->kind == BFT_MSG_ATTEST &&
            is_other_member(r, m->u.attest.fields.epoch, m->u.attest.signer) &&
            m->u.attest.fields.height <= r->attested_height &&
-           now_ns - r->attested_at_ns < BFT_ATTEST_FRESH_NS;
+           now_ns - r->attested_at_ns < bft_stretched_ns(r, BFT_ATTEST_FRESH_NS);
 }

@@ -369,8 +369,11 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
     net->events = *events;
     net->timing = TIMING;
     /* Where a handshake may take that long, a peer may also pause for longer. */
-    if (options->handshake_ns > (int64_t)TIMING.dead_ns / 2)
+    if (options->handshake_ns > (int64_t)TIMING.dead_ns / 2) {
         net->timing.dead_ns = 2u * (uint64_t)options->handshake_ns;
+        net->timing.ping_ns = net->timing.dead_ns / 10u * 3u;
+        net->timing.rtt_ns = net->timing.dead_ns / 2u * 3u;
+    }
     net->clock = td_clock_system();
     net->listen_fd = -1;
     randombytes_buf(net->pace_salt, sizeof net->pace_salt);

@@ -82,7 +82,7 @@ static void read_claims(const struct node_shell *s, struct shell_catchup_input *
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
         const struct shell_peer *p = &s->peers[i];
         /* A dead connection stays up for a while. */
-        const bool heard = in->now_ns - p->status_ns < 2 * MS_NS * TD_STATUS_INTERVAL_MS;
+        const bool heard = in->now_ns - p->status_ns < 2 * bft_status_interval_ns(s->replica);
         if (p->up && p->has_status && (heard || recent))
             claims[count++] = (struct claim){p->final_height, bft_set_find(set, &p->addr)};
     }

@@ -150,22 +150,29 @@ static void send_proposal(struct node_shell *s, uint32_t peer, const struct bft_
         shell_send(s, peer, &full);
 }
 
-/* A commit vote shows that its sender has processed that block's QC, which is nearly all of a
- * Status in a large set.  [P-11.2] */
+/* A commit vote or a timeout shows that its sender has processed that QC. */
 static bool has_processed(const struct shell_peer *p, const struct bft_qc *qc)
 {
-    return qc != NULL && qc->round > 0 && qc->epoch == p->committed.epoch &&
-           qc->round == p->committed.round && td_hash_eq(&qc->hash, &p->committed.hash);
+    if (qc == NULL || qc->round == 0)
+        return false;
+    return (qc->epoch == p->lock.epoch && qc->round == p->lock.round) ||
+           (qc->epoch == p->committed.epoch && qc->round == p->committed.round &&
+            td_hash_eq(&qc->hash, &p->committed.hash));
 }
 
+/* Certificates are nearly all of a Status in a large set.  An entry certificate that is a QC is the
+ * lock once more.  [P-11.2] */
 static void send_status(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
 {
+    const struct shell_peer *p = &s->peers[peer];
     struct bft_msg brief = *m;
     struct bft_status *status = &brief.u.status;
-    if (has_processed(&s->peers[peer], status->high_qc))
-        status->high_qc = NULL;
-    if (status->entry.kind == BFT_ENTRY_QC && has_processed(&s->peers[peer], status->entry.qc))
+    const bool is_lock = status->entry.kind == BFT_ENTRY_QC && status->high_qc != NULL &&
+                         status->entry.qc->round == status->high_qc->round;
+    if (is_lock || bft_slot_cmp(p->slot, (struct bft_slot){status->epoch, status->round}) >= 0)
         status->entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
+    if (has_processed(p, status->high_qc))
+        status->high_qc = NULL;
     shell_send(s, peer, &brief);
 }
 

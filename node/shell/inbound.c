@@ -110,8 +110,10 @@ static void keys_fill(struct node_shell *s, struct shell_keys *k, const struct b
             k->known = false; /* genesis was checked; a set from L1 is checked where it arrives */
 }
 
-/* A table takes up to a millisecond, so the loop makes one at a time. */
-static const struct timeval TABLE_PAUSE = {.tv_usec = 50000};
+/* A table takes up to a millisecond, so the loop makes a few at a time.  One at a time would take
+ * minutes where the loop is busy, which is where they are needed. */
+static const struct timeval TABLE_PAUSE = {.tv_usec = 200000};
+#define TABLES_A_TICK 8u
 
 static bool is_table_of(const struct shell_key_table *t, const struct td_secp_pub *pub)
 {
@@ -124,17 +126,19 @@ void shell_table_tick(evutil_socket_t fd, short what, void *arg)
     const struct shell_keys *members = &s->keys[1];
     (void)fd;
     (void)what;
-    for (; members->known && s->tabled < members->count; s->tabled++) {
+    for (uint32_t made = 0; members->known && s->tabled < members->count; s->tabled++) {
         struct shell_key_table *t = &s->key_tables[s->tabled];
         if (is_table_of(t, &members->pub[s->tabled]))
             continue;
+        if (made++ == TABLES_A_TICK) {
+            event_add(s->table_timer, &TABLE_PAUSE);
+            return;
+        }
         node_blob_drop(t->memory);
         *t = (struct shell_key_table){members->pub[s->tabled], node_blob_new(TD_SECP_TABLE_BYTES),
                                       NULL};
-        if (t->memory != NULL) /* else the library verifies, and this is tried again */
+        if (t->memory != NULL) /* else the library verifies in this epoch */
             t->table = td_secp_table_init(s->o.secp, t->memory->bytes, &t->pub);
-        event_add(s->table_timer, &TABLE_PAUSE);
-        return;
     }
 }
 
@@ -201,12 +205,15 @@ static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg 
         p->final_height = m->u.status.final_height;
         p->has_status = true;
         p->status_ns = shell_mono(s);
+        p->slot = (struct bft_slot){m->u.status.epoch, m->u.status.round};
         shell_fetch_status(s, peer);
     }
     if (m->kind == BFT_MSG_VOTE)
         p->last_vote_round = m->u.vote.round;
     if (m->kind == BFT_MSG_COMMIT)
         p->committed = m->u.commit;
+    if (m->kind == BFT_MSG_TIMEOUT)
+        p->lock = (struct bft_slot){m->u.timeout.t.epoch, m->u.timeout.t.lock_round};
 }
 
 /* Sync must not fill the memory with what the disk and execution have yet to do. */
@@ -375,6 +382,9 @@ static void drain(struct node_shell *s)
 /* A batch has all messages that wait, but ends with so many members' votes and attestations: they
  * may complete a quorum, which makes those behind them surplus. */
 #define BATCH_VOTES 24u
+/* It also ends with so many signatures in members' messages, since those behind them often repeat
+ * the same certificate. */
+#define BATCH_CHECKS 64u
 
 struct verify_job {
     struct node_job job; /* first */
@@ -389,8 +399,8 @@ struct verify_job {
 
 static bool all_good(const struct node_shell *s, struct shell_inbound *in)
 {
-    for (uint32_t at = 0; at < in->check_count; at += PIECE) {
-        uint32_t n = in->check_count - at < PIECE ? in->check_count - at : PIECE;
+    for (uint32_t at = 0; at < in->needed; at += PIECE) {
+        uint32_t n = in->needed - at < PIECE ? in->needed - at : PIECE;
         in->checked = at + n;
         if (td_secp_verify_many(s->o.secp, NULL, in->ok + at, in->items + at, n) != n)
             return false;
@@ -501,6 +511,19 @@ static bool is_vote(enum bft_msg_kind kind)
     return kind == BFT_MSG_VOTE || kind == BFT_MSG_COMMIT || kind == BFT_MSG_ATTEST;
 }
 
+/* Takes off the checks that were made for other messages while this one waited. */
+static void drop_cached_checks(struct node_shell *s, struct shell_inbound *in)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < in->needed; i++) {
+        if (bft_sigcache_has(&s->cache, &in->checks[i]))
+            continue;
+        in->checks[kept] = in->checks[i];
+        in->items[kept++] = in->items[i];
+    }
+    in->needed = kept;
+}
+
 static void verify_next(struct node_shell *s)
 {
     if (s->verifying || s->in_first == NULL)
@@ -513,16 +536,21 @@ static void verify_next(struct node_shell *s)
         shell_no_memory(s);
         return;
     }
-    for (struct shell_inbound *in = s->in_first; in != NULL && v->vote_count < BATCH_VOTES;
-         in = in->next) {
+    uint32_t checks = 0;
+    for (struct shell_inbound *in = s->in_first;
+         in != NULL && v->vote_count < BATCH_VOTES && checks < BATCH_CHECKS; in = in->next) {
         if (in->verified || (in != s->in_first && may_stay_unverified(s, in)))
             continue;
         list[v->count++] = in;
         /* What a peer leaves behind when it is banned goes the way of a stranger's messages. */
         const struct shell_peer *p = &s->peers[in->peer];
-        if (is_vote(in->msg.kind) && p->up && p->serial == in->peer_serial &&
-            shell_is_validator(s, &p->addr))
+        if (!p->up || p->serial != in->peer_serial || !shell_is_validator(s, &p->addr))
+            continue;
+        if (is_vote(in->msg.kind))
             v->votes[v->vote_count++] = in;
+        else
+            drop_cached_checks(s, in);
+        checks += in->needed;
     }
     v->job.done = verify_done;
     v->job.drop = verify_drop;
@@ -550,7 +578,7 @@ static bool plan_checks(struct node_shell *s, struct shell_inbound *in, uint32_t
     for (uint32_t i = 0; i < count; i++)
         if (!bft_sigcache_has(&s->cache, &s->scratch[i]))
             s->scratch[kept++] = s->scratch[i];
-    in->check_count = kept;
+    in->check_count = in->needed = kept;
     in->verified = kept == 0;
     if (kept == 0)
         return true;
@@ -582,18 +610,31 @@ static bool plan_checks(struct node_shell *s, struct shell_inbound *in, uint32_t
     return true;
 }
 
+/* Enough for all but a TC and answers.  Hundreds of messages may wait, each with its arena. */
+#define SMALL_ARENA_BYTES 2048u
+
+static enum bft_verdict decode(struct shell_inbound *in, size_t arena_bytes)
+{
+    free(in->memory);
+    in->memory = malloc(arena_bytes);
+    if (in->memory == NULL)
+        return BFT_OVERFLOW;
+    td_arena_init(&in->arena, in->memory, arena_bytes);
+    return bft_msg_decode(&in->msg, &in->arena, in->frame, in->len) == TD_OK ? BFT_OK
+                                                                             : BFT_MALFORMED;
+}
+
 static enum bft_verdict admit(struct node_shell *s, struct shell_inbound *in)
 {
-    if (in->len > 0 && !is_vote((enum bft_msg_kind)in->frame[0])) { /* those need no arena */
-        in->memory = malloc(BFT_DECODE_ARENA_BYTES);
-        if (in->memory == NULL)
-            return BFT_OVERFLOW;
-        td_arena_init(&in->arena, in->memory, BFT_DECODE_ARENA_BYTES);
-    }
-    if (bft_msg_decode(&in->msg, &in->arena, in->frame, in->len) != TD_OK)
-        return BFT_MALFORMED;
+    enum bft_verdict v = decode(in, SMALL_ARENA_BYTES);
+    if (v == BFT_MALFORMED)
+        v = decode(in, BFT_DECODE_ARENA_BYTES);
+    if (v != BFT_OK)
+        return v;
+    if (!bft_strip_processed(s->replica, &in->msg))
+        return BFT_DUPLICATE;
     uint32_t count = 0;
-    enum bft_verdict v = bft_verify_collect(&s->verify_ctx, &in->msg, s->scratch, &count);
+    v = bft_verify_collect(&s->verify_ctx, &in->msg, s->scratch, &count);
     if (v != BFT_OK)
         return v;
     return plan_checks(s, in, count) ? BFT_OK : BFT_OVERFLOW;

@@ -142,8 +142,9 @@ struct shell_inbound {
     void *memory;          /* of arena */
     struct td_arena arena;
     struct bft_msg msg;
-    uint32_t check_count, checked; /* checked: until a piece had a bad one */
-    struct bft_sig_check *checks;  /* [check_count] that the cache does not know */
+    uint32_t check_count;         /* signatures that the cache did not know when it came */
+    uint32_t needed, checked;     /* ... and still does not; ... until a piece had a bad one */
+    struct bft_sig_check *checks; /* [needed] */
     struct td_secp_item *items;
     struct td_secp_pub *pubs;  /* of the items: the node's tables change with the epoch */
     struct node_blob **tables; /* of the items, each with a count; NULL: none */
@@ -170,6 +171,7 @@ struct shell_peer {
     size_t tx_bytes;
     uint64_t last_vote_round;
     struct bft_commit committed;      /* the last commit vote that came from it */
+    struct bft_slot slot, lock;       /* as its last Status and its last timeout name them */
     struct shell_inbound *surplus[2]; /* its newest vote and commit vote, unverified; or NULL */
 };
 

@@ -75,6 +75,59 @@ Test(surplus, the_first_vote_of_a_signer_is_counted_for_the_start_rule)
     cr_expect_not(vote_is_surplus(3, &h, so_hash(&h)));
 }
 
+/* Whether a Status, a timeout and a Certificate keep `entry`, on which they must agree. */
+static bool is_kept(struct bft_entry entry)
+{
+    const struct bft_replica *r = s.c.node[0].replica;
+    const bool is_qc = entry.kind == BFT_ENTRY_QC;
+    struct bft_msg status = {.kind = BFT_MSG_STATUS,
+                             .u.status = {.high_qc = entry.qc, .entry = entry}};
+    struct bft_msg timeout = {.kind = BFT_MSG_TIMEOUT,
+                              .u.timeout = {.lock_qc = entry.qc, .entry = entry}};
+    struct bft_msg alone = {
+        .kind = BFT_MSG_CERTIFICATE,
+        .u.certificate = {.kind = is_qc ? BFT_CERTIFICATE_QC : BFT_CERTIFICATE_TC,
+                          .qc = entry.qc,
+                          .tc = entry.tc}};
+    cr_expect(bft_strip_processed(r, &status) && bft_strip_processed(r, &timeout));
+    const bool kept = bft_strip_processed(r, &alone);
+    cr_expect_eq(status.u.status.entry.kind, kept ? entry.kind : BFT_ENTRY_NONE);
+    cr_expect_eq(timeout.u.timeout.entry.kind, kept ? entry.kind : BFT_ENTRY_NONE);
+    cr_expect_eq(status.u.status.high_qc, kept ? entry.qc : NULL);
+    cr_expect_eq(timeout.u.timeout.lock_qc, kept ? entry.qc : NULL);
+    return kept;
+}
+
+Test(surplus, only_certificates_that_would_change_nothing_are_stripped)
+{
+    so_init(&s, NULL);
+    so_blocks(&s, 2);
+    const struct bft_qc held = s.tip_qc.qc;
+    struct bft_qc qc = held;
+    const struct bft_entry by_qc = {.kind = BFT_ENTRY_QC, .qc = &qc};
+    cr_expect_not(is_kept(by_qc));
+    qc.hash.b[0] ^= 1u;
+    cr_expect(is_kept(by_qc), "it contradicts the one that is held");
+    qc = held;
+    qc.round++;
+    cr_expect(is_kept(by_qc), "of a later round");
+    qc = held;
+    qc.epoch++;
+    cr_expect(is_kept(by_qc), "of a later epoch");
+
+    struct bft_tc tc = {.round = so_view(&s).round, .high_qc = held};
+    const struct bft_entry by_tc = {.kind = BFT_ENTRY_TC, .tc = &tc};
+    cr_expect(is_kept(by_tc), "it ends this round");
+    so_skip(&s);
+    so_skip(&s);
+    cr_expect_not(is_kept(by_tc));
+    tc.high_qc.round++;
+    tc.round++;
+    cr_expect(is_kept(by_tc), "its QC is new");
+    tc = (struct bft_tc){.epoch = 1, .round = 1};
+    cr_expect(is_kept(by_tc), "of a later epoch");
+}
+
 Test(surplus, a_repeated_attestation_is_looked_at_once_it_needs_an_answer)
 {
     struct bft_msg m;

@@ -274,6 +274,50 @@ static void good_vote(struct node_shell *s, uint32_t peer, uint64_t round)
     shell_frame(s, peer, bytes, len);
 }
 
+static void good_qc(struct node_shell *s, uint32_t peer)
+{
+    struct td_sig sigs[3];
+    struct td_hash digest;
+    struct td_writer w;
+    const struct bft_qc qc = {
+        .round = 5, .height = 1, .signers = {{7}}, .sig_count = 3, .sigs = sigs};
+    bft_digest_vote(&digest, &s->config.domain, qc.epoch, qc.round, qc.height, &qc.hash);
+    for (uint32_t i = 0; i < 3; i++) {
+        struct td_secp_key key;
+        genesis_key(bed.secp, &key, i);
+        cr_assert_eq(td_secp_sign(bed.secp, &key, &digest, &sigs[i]), TD_OK);
+    }
+    const struct bft_msg m = {.kind = BFT_MSG_CERTIFICATE,
+                              .u.certificate = {.kind = BFT_CERTIFICATE_QC, .qc = &qc}};
+    const size_t len = bft_msg_size(&m);
+    uint8_t *bytes = malloc(len);
+    td_writer_init(&w, bytes, len);
+    bft_msg_encode(&w, &m);
+    shell_frame(s, peer, bytes, len);
+}
+
+Test(shell, a_certificate_that_waits_many_times_is_checked_in_one_batch, .fini = tear_down)
+{
+    shell_bed_init(&bed, 4, 1000);
+    shell_bed_start(&bed, 0);
+    struct node_shell *s = bed.node[0].shell;
+    fake_peer(s, 7);
+    s->peers[7].addr = s->verify_ctx.sets.cur->v[1].addr;
+    const uint64_t verified = s->stats.verified;
+    for (uint32_t i = 0; i < 100; i++) {
+        s->verifying = i < 99; /* the thread is busy until the last one comes */
+        good_qc(s, 7);
+    }
+    SHELL_BED_UNTIL(&bed, 10, s->in_count == 0);
+    cr_expect_eq(s->view.high_qc_round, 5);
+    cr_expect_lt(s->stats.verified - verified, 100, "of 300");
+    cr_expect_eq(s->in_checks, 0);
+    s->verifying = true;
+    good_qc(s, 7);
+    cr_expect_eq(s->in_count, 0, "one that is held does not even wait");
+    s->verifying = s->peers[7].up = false;
+}
+
 /* Nobody can be blamed for repeating what validators once signed, but it costs as much to check as
  * what is new. */
 Test(shell, signatures_of_old_news_are_checked_only_so_often, .fini = tear_down)

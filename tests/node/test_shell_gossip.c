@@ -220,14 +220,12 @@ Test(shell_surplus, a_late_vote_is_counted_when_its_connection_ends, .fini = tea
 
 /* ---- Status */
 
-/* The bytes that node 0 sends for a Status with `qc` as its lock and entry certificate. */
-static uint64_t status_bytes(uint32_t peer, const struct bft_qc *qc)
+/* The bytes that node 0 sends for that Status. */
+static uint64_t status_bytes(uint32_t peer, const struct bft_status *status)
 {
     struct node_shell *s = bed.node[0].shell;
     struct p2p_peer_info before, after;
-    const struct bft_msg m = {
-        .kind = BFT_MSG_STATUS,
-        .u.status = {.high_qc = qc, .entry = {.kind = BFT_ENTRY_QC, .qc = qc}}};
+    const struct bft_msg m = {.kind = BFT_MSG_STATUS, .u.status = *status};
     p2p_flush(s->net);
     cr_assert(p2p_peer_info(s->net, peer, &before));
     s->fx->count = 1;
@@ -238,11 +236,11 @@ static uint64_t status_bytes(uint32_t peer, const struct bft_qc *qc)
     return after.bytes_out - before.bytes_out;
 }
 
-Test(shell_status, only_a_qc_that_the_peer_has_processed_is_left_out, .fini = tear_down)
+Test(shell_status, only_certificates_that_the_peer_does_not_need_are_left_out, .fini = tear_down)
 {
     const uint32_t peer = run_until_a_vote_is_late();
-    const struct shell_peer *p = &bed.node[0].shell->peers[peer];
-    SHELL_BED_UNTIL(&bed, 60, p->up && p->committed.round > 0);
+    struct shell_peer *p = &bed.node[0].shell->peers[peer];
+    SHELL_BED_UNTIL(&bed, 60, p->up && p->committed.round > 0 && p->has_status);
     static const struct td_sig sigs[3];
     struct bft_qc qc = {.epoch = p->committed.epoch,
                         .round = p->committed.round,
@@ -250,14 +248,31 @@ Test(shell_status, only_a_qc_that_the_peer_has_processed_is_left_out, .fini = te
                         .signers = {{7}},
                         .sig_count = 3,
                         .sigs = sigs};
-    const uint64_t brief = status_bytes(peer, &qc);
+    struct bft_status status = {
+        .round = UINT32_MAX, .high_qc = &qc, .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}};
+    p->lock = (struct bft_slot){0, 0};
+    const uint64_t brief = status_bytes(peer, &status);
     cr_expect_lt(brief, sizeof sigs);
-    qc.round++;
-    cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
-    qc.round--;
     qc.hash.b[0] ^= 1u;
-    cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
+    const uint64_t full = status_bytes(peer, &status);
+    cr_expect(full > brief + sizeof sigs && full < brief + 2u * sizeof sigs, "one copy");
     qc.hash.b[0] ^= 1u;
     qc.epoch++;
-    cr_expect_gt(status_bytes(peer, &qc), brief + 2u * sizeof sigs);
+    cr_expect_eq(status_bytes(peer, &status), full);
+    qc.epoch--;
+    qc.round++;
+    cr_expect_eq(status_bytes(peer, &status), full);
+    p->lock = (struct bft_slot){qc.epoch, qc.round};
+    cr_expect_eq(status_bytes(peer, &status), brief);
+
+    static struct bft_tc_entry entries[3];
+    const struct bft_tc tc = {
+        .round = 1, .signers = {{7}}, .entry_count = 3, .entries = entries, .high_qc = qc};
+    status.entry = (struct bft_entry){.kind = BFT_ENTRY_TC, .tc = &tc};
+    status.epoch = p->slot.epoch;
+    status.round = p->slot.round;
+    cr_assert_gt(status.round, 0);
+    cr_expect_eq(status_bytes(peer, &status), brief);
+    status.round++;
+    cr_expect_gt(status_bytes(peer, &status), full);
 }
