@@ -144,7 +144,8 @@ static void set_defaults(struct node_genesis *g, const struct testnet *t)
 {
     node_genesis_defaults(g);
     snprintf(g->name, sizeof g->name, "testnet");
-    g->delta_ms *= testnet_slowdown(t);
+    /* A round that times out costs a large network more than a block, so its timers are lax. */
+    g->delta_ms *= testnet_is_large(t) ? 2u * testnet_slowdown(t) : 1u;
     if (testnet_keyed(t) > g->validators_max)
         g->validators_max = TD_VALIDATORS_MAX;
     if (t->has_l1) {

@@ -158,9 +158,11 @@ void testnet_l1_end_hurry(struct testnet *t)
     struct node_http_client l1;
     testnet_l1_finalize(t);
     testnet_rpc_init_l1(&l1, t);
-    if (t->hurries && !stays_quick(t))
+    /* Every node reads every block of L1. */
+    const uint32_t seconds = testnet_profile(t->l1_profile)->block_seconds;
+    if ((t->hurries && !stays_quick(t)) || (testnet_is_large(t) && testnet_owns_l1(t)))
         (void)testnet_rpc_do(&l1, "evm_setIntervalMining", "[%" PRIu32 "]",
-                             testnet_profile(t->l1_profile)->block_seconds);
+                             seconds > testnet_slowdown(t) ? seconds : testnet_slowdown(t));
     node_http_client_free(&l1);
     t->hurries = false;
 }

@@ -88,7 +88,11 @@ static int spawn(struct testnet *t, uint32_t node, const char *program, const ch
     testnet_path(log, t, node, "log");
     char *const argv[] = {(char *)strrchr(program, '/') + 1, (char *)word, (char *)"--home", home,
                           NULL};
-    const struct testnet_program p = {.path = program, .argv = argv, .log = log, .bound = bound};
+    const struct testnet_program p = {.path = program,
+                                      .argv = argv,
+                                      .log = log,
+                                      .bound = bound,
+                                      .nice = testnet_is_large(t) ? TESTNET_NICE_MAX : 0};
     return testnet_run_program(&t->nodes[node], &p);
 }
 

@@ -5,6 +5,9 @@
 
 /* A node gets SIGTERM and this long to finish before SIGKILL. */
 #define TESTNET_GRACE_MS 5000u
+/* Of the prover, and of the nodes of a large network, which would leave L1 a hundredth of a core.
+ */
+#define TESTNET_NICE_MAX 19
 
 struct testnet_program {
     const char *path;

@@ -34,7 +34,6 @@
 
 /* Nodes are at 0.  A third of their share is enough to be on L1 soon. */
 #define SERVICE_NICE 5
-#define PROVER_NICE 19
 /* Seconds until a dead prover's job is taken over: nobody who kills one wants to wait a minute. */
 #define LEASE "60"
 #define FAULTS_LEASE "20"
@@ -258,7 +257,9 @@ static int start(struct testnet *t, uint32_t service, const char *path, char *co
     testnet_service_log(log, t, service);
     const bool urgent = service == TESTNET_L1 || service == TESTNET_GATEWAY ||
                         (service == TESTNET_DEPLOY && t->hurries);
-    const int nice = urgent ? 0 : service == TESTNET_PROVER ? PROVER_NICE : SERVICE_NICE;
+    const bool last =
+        service == TESTNET_PROVER || (testnet_is_large(t) && service != TESTNET_DEPLOY);
+    const int nice = urgent ? 0 : last ? TESTNET_NICE_MAX : SERVICE_NICE;
     const struct testnet_program p = {
         .path = path, .argv = argv, .log = log, .bound = bound, .nice = nice};
     return testnet_run_program(&t->services[service], &p);

@@ -70,6 +70,18 @@ static int fail_to_serve(struct up *u)
                          strerror(errno));
 }
 
+static int finish_deployment(struct up *u)
+{
+    const int code = up_wait_deployment(u, &u->net);
+    testnet_l1_end_hurry(&u->net);
+    return code;
+}
+
+static bool deploys_first(const struct testnet *t)
+{
+    return t->hurries || testnet_is_large(t);
+}
+
 static int spawn_all(struct up *u)
 {
     struct td_clock clock = td_clock_system();
@@ -88,8 +100,12 @@ static int spawn_all(struct up *u)
     }
     if (testnet_l1_start(&u->net, !u->detach) != 0)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "cannot start L1: %s", strerror(errno));
-    if (u->net.hurries && testnet_deploy_start(&u->net, !u->detach) != 0)
+    if (deploys_first(&u->net) && testnet_deploy_start(&u->net, !u->detach) != 0)
         return fail_to_serve(u);
+    /* Hundreds of nodes that start keep the machine busy for minutes. */
+    const int code = testnet_is_large(&u->net) ? finish_deployment(u) : NODE_EXIT_OK;
+    if (code != NODE_EXIT_OK || u->stop)
+        return code;
     testnet_l1_finalize(&u->net);
     for (uint32_t i = 0; i < testnet_count(&u->net); i++) {
         if (testnet_spawn(&u->net, i, !u->detach) != 0)
@@ -98,13 +114,6 @@ static int spawn_all(struct up *u)
         u->living++;
     }
     return save(u);
-}
-
-static int finish_deployment(struct up *u)
-{
-    const int code = up_wait_deployment(u, &u->net);
-    testnet_l1_end_hurry(&u->net);
-    return code;
 }
 
 /* The verifier is replaced before any `tandem settle` runs, so that each says so from the start. */
@@ -120,7 +129,7 @@ static int start_mock(struct up *u)
 static int start_services(struct up *u)
 {
     struct testnet *t = &u->net;
-    if (!t->hurries && testnet_deploy_start(t, !u->detach) != 0)
+    if (!deploys_first(t) && testnet_deploy_start(t, !u->detach) != 0)
         return fail_to_serve(u);
     int code = t->mock && t->has_l1 && !testnet_is_second(t) ? start_mock(u) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK || u->stop)

@@ -118,7 +118,7 @@ class Campaign:
         passed(f"{self.founders} validators with {sum(self.stakes[:self.founders])} units of stake make blocks")
 
     def measure(self):
-        time.sleep(len(self.nodes) / 16)  # nodes make 20 tables of keys a second
+        time.sleep(len(self.nodes) / 16)  # nodes make 40 tables of keys a second at best
         idle = costs.empty_blocks(self.net, self.pids(), self.options.blocks)
         if self.options.costs and self.options.tps:
             costs.transfers(self.net, self.pids(), idle, self.options.tps, round(idle.seconds))
@@ -137,7 +137,6 @@ class Campaign:
             join.finish(0)
         net.l1.hurry()
         net.restart_settle(0, *SETTLE)
-        net.l1("evm_setIntervalMining", max(len(self.nodes) // 20, 1))  # every node reads every block of L1
         epoch = net.height() // EPOCH
         while net.height() // EPOCH == epoch or any(mode(net, node) != "active" for node in self.nodes[self.founders:]):
             assert net.height() // EPOCH <= epoch + 3, "the newcomers are no validators after three epochs"
@@ -163,7 +162,7 @@ class Campaign:
         # What it has signed may still make the block under way final, and its parent.
         check(max(self.heights.values()) <= height + 2, f"without one more they stop, for {pause:.0f} s")
         for node in (*lost, last):
-            net.restart_node(node)
+            os.setpriority(os.PRIO_PROCESS, net.restart_node(node).pid, os.getpriority(os.PRIO_PROCESS, self.pids()[0]))
         self.await_all("signs, and has new blocks",
                        lambda node: mode(net, node) == "active" and net.height(node) > height + 3, self.nodes)
         self.run_until(1, self.nodes)
