@@ -7,9 +7,7 @@
 /* A final block is later than this node's start if its time is, by more than clocks may differ. */
 #define AFTER_START_MS (6u * TD_CLOCK_AHEAD_MS_MAX)
 
-/* With more members, repetitions alone can keep a slow network from ending a round.  [P-9.4] */
-#define LARGE_SET 64u
-#define STRETCH_DELTA_NS (500 * NS_PER_MS)
+#define STRETCH_DELTA_NS (500 * NS_PER_MS) /* [P-9.4] */
 
 static const struct td_addr no_addr;
 
@@ -127,7 +125,7 @@ static uint32_t own_list(const struct bft_replica *r, uint16_t signer, struct bf
 int64_t bft_stretched_ns(const struct bft_replica *r, int64_t ns)
 {
     const int64_t factor = r->cfg.delta_ns / STRETCH_DELTA_NS;
-    return r->set_cur->count > LARGE_SET && factor > 1 ? factor * ns : ns;
+    return r->set_cur->count > BFT_LARGE_SET && factor > 1 ? factor * ns : ns;
 }
 
 int64_t bft_status_interval_ns(const struct bft_replica *r)
@@ -374,6 +372,10 @@ void bft_start_again(struct bft_replica *r)
  * towards its start, and now claims to have got there.  Once for that epoch, at most. */
 static void repeat_status(struct bft_replica *r, struct bft_peer *p, uint64_t claimed)
 {
+    /* It may have joined the set, and should not wait for a stretched interval. */
+    const int64_t latest_ns = r->now_ns + TD_STATUS_INTERVAL_MS * NS_PER_MS;
+    if (claimed > p->epoch && p->status_at_ns > latest_ns)
+        p->status_at_ns = latest_ns;
     bool caught_up = p->epoch < p->told_epoch && claimed == p->told_epoch;
     if (!caught_up || p->signer == BFT_NO_SIGNER || p->retold_epoch == p->told_epoch)
         return;

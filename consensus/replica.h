@@ -372,6 +372,9 @@ bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_
  * that nobody checks their signatures.  Returns false if `m` is nothing else.  [P-13.5] */
 bool bft_strip_processed(const struct bft_replica *r, struct bft_msg *m);
 
+/* Above this many members, a node repeats and forwards less.  [P-5.4, P-9.4] */
+#define BFT_LARGE_SET 64u
+
 /* Returns the nanoseconds between two regular Status messages to a peer.  [P-11.2] */
 int64_t bft_status_interval_ns(const struct bft_replica *r);
 

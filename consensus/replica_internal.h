@@ -418,6 +418,8 @@ struct bft_round *bft_round_peek(struct bft_replica *r, uint64_t round); /* exis
 void bft_rounds_reset(struct bft_replica *r);
 void bft_enter_round(struct bft_replica *r, uint64_t round, const struct bft_qc *qc,
                      const struct bft_tc *tc);
+/* Returns whether `qc`, of this epoch, names another block than its round's QC or final block. */
+bool bft_qc_contradicts(const struct bft_replica *r, const struct bft_qc *qc);
 void bft_process_qc(struct bft_replica *r, const struct bft_qc *qc);
 void bft_process_tc(struct bft_replica *r, const struct bft_tc *tc);
 enum bft_verdict bft_on_vote(struct bft_replica *r, const struct bft_vote *v);

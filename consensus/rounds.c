@@ -120,7 +120,7 @@ static void try_commit_vote(struct bft_replica *r, const struct bft_qc *qc)
 }
 
 /* [P-4.6] Two certificates in one round mean that N/3 of stake signed twice: stop and say so. */
-static bool contradicts(struct bft_replica *r, const struct bft_qc *qc)
+bool bft_qc_contradicts(const struct bft_replica *r, const struct bft_qc *qc)
 {
     const struct bft_node *root = &r->tree.node[r->tree.root];
     const struct bft_qc *held = bft_qc_held(r, qc->round);
@@ -134,7 +134,7 @@ void bft_process_qc(struct bft_replica *r, const struct bft_qc *qc)
 {
     if (qc->epoch != r->epoch || qc->round == 0 || r->mode == BFT_MODE_HALTED)
         return;
-    if (contradicts(r, qc)) {
+    if (bft_qc_contradicts(r, qc)) {
         bft_halt(r, BFT_HALT_TWO_QCS);
         return;
     }

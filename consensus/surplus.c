@@ -59,7 +59,7 @@ static bool holds_qc(const struct bft_replica *r, const struct bft_qc *qc)
     if (qc == NULL || qc->epoch != r->epoch || qc->round == 0)
         return false;
     const struct bft_qc *held = bft_qc_held(r, qc->round);
-    return held != NULL && td_hash_eq(&held->hash, &qc->hash);
+    return held != NULL && !bft_qc_contradicts(r, qc);
 }
 
 static bool has_passed_tc(const struct bft_replica *r, const struct bft_tc *tc)

@@ -96,6 +96,19 @@ static uint64_t weigh(const struct bft_replica *r, const struct bft_round *s, ui
     return weight;
 }
 
+/* [P-5.4] In a large set only the next leader is sent a TC.  False: it is not connected. */
+static bool tc_receiver(const struct bft_replica *r, uint32_t *peer)
+{
+    *peer = BFT_NO_PEER;
+    if (r->set_cur->count <= BFT_LARGE_SET)
+        return true;
+    const uint16_t leader = bft_leaders_at(&r->leaders, r->round);
+    for (*peer = 0; *peer < r->peer_high; ++*peer)
+        if (r->peer[*peer].up && r->peer[*peer].signer == leader)
+            return true;
+    return false;
+}
+
 static void emit_tc(struct bft_replica *r, struct bft_round *s, const struct bft_bitmap *who,
                     const struct bft_qc *high)
 {
@@ -111,8 +124,9 @@ static void emit_tc(struct bft_replica *r, struct bft_round *s, const struct bft
     bft_process_tc(r, &tc);
     if (r->entry.kind != BFT_ENTRY_TC || r->entry.tc->round != tc.round)
         return; /* its QC led further than the TC itself */
-    const struct bft_tc *copy = bft_export_tc(r, &r->entry_tc.tc);
-    struct bft_msg *m = copy != NULL ? bft_out(r, BFT_NO_PEER, BFT_MSG_CERTIFICATE) : NULL;
+    uint32_t peer;
+    const struct bft_tc *copy = tc_receiver(r, &peer) ? bft_export_tc(r, &r->entry_tc.tc) : NULL;
+    struct bft_msg *m = copy != NULL ? bft_out(r, peer, BFT_MSG_CERTIFICATE) : NULL;
     if (m != NULL)
         m->u.certificate = (struct bft_certificate){.kind = BFT_CERTIFICATE_TC, .tc = copy};
 }

@@ -20,7 +20,7 @@
 #define WARN_EVERY_NS (10u * P2P_SECOND_NS)
 
 static const struct p2p_timing TIMING = {
-    .ping_ns = 6u * P2P_SECOND_NS, /* longer than the node leaves between two Status messages */
+    .ping_ns = 6u * P2P_SECOND_NS, /* longer than the usual interval of Status messages */
     .rtt_ns = 30u * P2P_SECOND_NS,
     .dead_ns = 20u * P2P_SECOND_NS,
     .steady_ns = 10u * P2P_SECOND_NS,

@@ -160,9 +160,10 @@ void testnet_l1_end_hurry(struct testnet *t)
     testnet_rpc_init_l1(&l1, t);
     /* Every node reads every block of L1. */
     const uint32_t seconds = testnet_profile(t->l1_profile)->block_seconds;
+    const uint32_t least = testnet_is_large(t) ? 2u * testnet_slowdown(t) : 0;
     if ((t->hurries && !stays_quick(t)) || (testnet_is_large(t) && testnet_owns_l1(t)))
         (void)testnet_rpc_do(&l1, "evm_setIntervalMining", "[%" PRIu32 "]",
-                             seconds > testnet_slowdown(t) ? seconds : testnet_slowdown(t));
+                             seconds > least ? seconds : least);
     node_http_client_free(&l1);
     t->hurries = false;
 }

@@ -103,7 +103,9 @@ static int spawn_all(struct up *u)
     if (deploys_first(&u->net) && testnet_deploy_start(&u->net, !u->detach) != 0)
         return fail_to_serve(u);
     /* Hundreds of nodes that start keep the machine busy for minutes. */
-    const int code = testnet_is_large(&u->net) ? finish_deployment(u) : NODE_EXIT_OK;
+    int code = save(u);
+    if (code == NODE_EXIT_OK && testnet_is_large(&u->net))
+        code = finish_deployment(u);
     if (code != NODE_EXIT_OK || u->stop)
         return code;
     testnet_l1_finalize(&u->net);

@@ -148,7 +148,6 @@ static void gossip(struct shell_absence *a, uint32_t except, uint16_t member,
         return;
     p2p_broadcast(a->s->net, except, P2P_CONSENSUS, 0, body);
     p2p_body_drop(body);
-    p2p_flush(a->s->net);
 }
 
 /* False: it is not held. */
@@ -177,7 +176,9 @@ static void arrived(struct shell_absence *a, uint32_t peer, const struct td_addr
     /* A day names no set, and an honest peer may know another one than this node. */
     if (signer == BFT_NO_SIGNER && a->newest.dated == 0)
         p2p_penalize(s->net, peer, POINTS_BAD, bft_verdict_text(BFT_BAD_SIGNATURE));
-    else if (signer != BFT_NO_SIGNER && keep(a, member, signer, sig))
+    /* In a large set, forwarding would make millions of frames, which push votes off the queues. */
+    else if (signer != BFT_NO_SIGNER && keep(a, member, signer, sig) &&
+             a->newest.set.count <= BFT_LARGE_SET)
         gossip(a, peer, member, sig);
 }
 

@@ -150,14 +150,38 @@ static void send_proposal(struct node_shell *s, uint32_t peer, const struct bft_
         shell_send(s, peer, &full);
 }
 
+static bool has_committed(const struct shell_peer *p, const struct bft_qc *qc)
+{
+    return qc->round > 0 && qc->epoch == p->committed.epoch && qc->round == p->committed.round &&
+           td_hash_eq(&qc->hash, &p->committed.hash);
+}
+
 /* A commit vote or a timeout shows that its sender has processed that QC. */
 static bool has_processed(const struct shell_peer *p, const struct bft_qc *qc)
 {
-    if (qc == NULL || qc->round == 0)
-        return false;
-    return (qc->epoch == p->lock.epoch && qc->round == p->lock.round) ||
-           (qc->epoch == p->committed.epoch && qc->round == p->committed.round &&
-            td_hash_eq(&qc->hash, &p->committed.hash));
+    return qc != NULL && (has_committed(p, qc) || (qc->round > 0 && qc->epoch == p->lock.epoch &&
+                                                   qc->round == p->lock.round));
+}
+
+/* A peer that has the lock and is in the round needs only the signature.  [P-5.2] */
+static void send_timeout(struct node_shell *s, const struct bft_msg *m)
+{
+    const struct bft_timeout_msg *t = &m->u.timeout;
+    const struct bft_msg brief = {.kind = BFT_MSG_TIMEOUT, .u.timeout.t = t->t};
+    const struct bft_qc *lock = t->lock_qc != NULL              ? t->lock_qc
+                                : t->entry.kind == BFT_ENTRY_TC ? &t->entry.tc->high_qc
+                                                                : t->entry.qc;
+    const struct bft_slot slot = {t->t.epoch, t->t.round};
+    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
+        const struct shell_peer *p = &s->peers[i];
+        if (!p->up)
+            continue;
+        const bool has_lock =
+            lock != NULL && lock->round == t->t.lock_round && has_committed(p, lock);
+        const bool has_entered =
+            bft_slot_cmp(p->slot, slot) >= 0 || t->t.lock_round + 1u == slot.round;
+        shell_send(s, i, has_lock && has_entered ? &brief : m);
+    }
 }
 
 /* Certificates are nearly all of a Status in a large set.  An entry certificate that is a QC is the
@@ -184,6 +208,10 @@ static void do_send(struct node_shell *s, const struct bft_effect *fx)
     }
     if (fx->u.msg->kind == BFT_MSG_STATUS) {
         send_status(s, fx->peer, fx->u.msg);
+        return;
+    }
+    if (fx->u.msg->kind == BFT_MSG_TIMEOUT && fx->peer == BFT_NO_PEER && !shell_withholds(s)) {
+        send_timeout(s, fx->u.msg);
         return;
     }
     if (fx->u.msg->kind == BFT_MSG_EVIDENCE) {

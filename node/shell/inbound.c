@@ -7,6 +7,7 @@
 #include "node/shell/relaying.h"
 #include "node/shell/snapshot.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 
 #include "base/core/assert.h"
@@ -212,8 +213,10 @@ static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg 
         p->last_vote_round = m->u.vote.round;
     if (m->kind == BFT_MSG_COMMIT)
         p->committed = m->u.commit;
-    if (m->kind == BFT_MSG_TIMEOUT)
+    if (m->kind == BFT_MSG_TIMEOUT) {
+        p->slot = (struct bft_slot){m->u.timeout.t.epoch, m->u.timeout.t.round};
         p->lock = (struct bft_slot){m->u.timeout.t.epoch, m->u.timeout.t.lock_round};
+    }
 }
 
 /* Sync must not fill the memory with what the disk and execution have yet to do. */
@@ -353,6 +356,18 @@ static bool may_stay_unverified(struct node_shell *s, const struct shell_inbound
            (in->msg.kind == BFT_MSG_ATTEST || from_its_signer(s, in));
 }
 
+/* Hundreds of certificates at once leave megabytes behind, which malloc would keep for good. */
+#define BURST_CHECKS 4096u
+
+static void return_memory(struct node_shell *s)
+{
+    s->in_burst |= s->in_checks >= BURST_CHECKS;
+    if (s->in_burst && s->in_count == 0) {
+        s->in_burst = false;
+        (void)malloc_trim(0);
+    }
+}
+
 /* Everything at the head of the queue that is verified, or need not be. */
 static void drain(struct node_shell *s)
 {
@@ -374,6 +389,7 @@ static void drain(struct node_shell *s)
         }
         inbound_free(in);
     }
+    return_memory(s);
     verify_next(s);
 }
 

@@ -171,7 +171,7 @@ struct shell_peer {
     size_t tx_bytes;
     uint64_t last_vote_round;
     struct bft_commit committed;      /* the last commit vote that came from it */
-    struct bft_slot slot, lock;       /* as its last Status and its last timeout name them */
+    struct bft_slot slot, lock;       /* as its last Status or timeout has shown them */
     struct shell_inbound *surplus[2]; /* its newest vote and commit vote, unverified; or NULL */
 };
 
@@ -344,6 +344,7 @@ struct node_shell {
     uint64_t peer_serial;
     struct shell_inbound *in_first, **in_end;
     uint32_t in_count, in_checks;
+    bool in_burst; /* the queue was long since it was last empty */
     size_t in_bytes;
     bool verifying;
     struct bft_sigcache cache;

@@ -274,19 +274,23 @@ static void good_vote(struct node_shell *s, uint32_t peer, uint64_t round)
     shell_frame(s, peer, bytes, len);
 }
 
-static void good_qc(struct node_shell *s, uint32_t peer)
+static void send_qc(struct node_shell *s, uint32_t peer, bool last_is_bad)
 {
-    struct td_sig sigs[3];
+    struct td_sig sigs[4];
     struct td_hash digest;
     struct td_writer w;
     const struct bft_qc qc = {
         .round = 5, .height = 1, .signers = {{7}}, .sig_count = 3, .sigs = sigs};
     bft_digest_vote(&digest, &s->config.domain, qc.epoch, qc.round, qc.height, &qc.hash);
-    for (uint32_t i = 0; i < 3; i++) {
-        struct td_secp_key key;
-        genesis_key(bed.secp, &key, i);
-        cr_assert_eq(td_secp_sign(bed.secp, &key, &digest, &sigs[i]), TD_OK);
+    for (uint32_t i = 0; i < 4; i++) {
+        struct td_secp_pub pub;
+        struct td_addr addr;
+        td_secp_key_pub(bed.secp, &pub, &bed.node[i].key);
+        td_secp_pub_addr(bed.secp, &addr, &pub);
+        const uint16_t signer = bft_set_find(s->verify_ctx.sets.cur, &addr);
+        cr_assert_eq(td_secp_sign(bed.secp, &bed.node[i].key, &digest, &sigs[signer]), TD_OK);
     }
+    sigs[2].b[9] ^= last_is_bad;
     const struct bft_msg m = {.kind = BFT_MSG_CERTIFICATE,
                               .u.certificate = {.kind = BFT_CERTIFICATE_QC, .qc = &qc}};
     const size_t len = bft_msg_size(&m);
@@ -306,16 +310,39 @@ Test(shell, a_certificate_that_waits_many_times_is_checked_in_one_batch, .fini =
     const uint64_t verified = s->stats.verified;
     for (uint32_t i = 0; i < 100; i++) {
         s->verifying = i < 99; /* the thread is busy until the last one comes */
-        good_qc(s, 7);
+        send_qc(s, 7, false);
     }
     SHELL_BED_UNTIL(&bed, 10, s->in_count == 0);
     cr_expect_eq(s->view.high_qc_round, 5);
     cr_expect_lt(s->stats.verified - verified, 100, "of 300");
     cr_expect_eq(s->in_checks, 0);
     s->verifying = true;
-    good_qc(s, 7);
+    send_qc(s, 7, false);
     cr_expect_eq(s->in_count, 0, "one that is held does not even wait");
     s->verifying = s->peers[7].up = false;
+}
+
+Test(shell, a_bad_signature_behind_ones_that_were_checked_meanwhile_is_found, .fini = tear_down)
+{
+    shell_bed_init(&bed, 4, 1000);
+    shell_bed_start(&bed, 0);
+    struct node_shell *s = bed.node[0].shell;
+    fake_peer(s, 7);
+    s->peers[7].addr = s->verify_ctx.sets.cur->v[1].addr;
+    const uint64_t verified = s->stats.verified;
+    s->verifying = true;
+    send_qc(s, 7, true);
+    cr_assert_eq(s->in_checks, 3);
+    const struct bft_sig_check good = s->in_first->checks[1], bad = s->in_first->checks[2];
+    bft_sigcache_add(&s->cache, &s->in_first->checks[0]);
+    bad_vote(s, 7, 1);
+    s->verifying = false;
+    bad_vote(s, 7, 2); /* now they are too many for the loop, and a batch begins */
+    SHELL_BED_UNTIL(&bed, 10, s->in_count == 0);
+    cr_expect_eq(s->stats.verified - verified, 2 + 2);
+    cr_expect_eq(s->view.high_qc_round, 0);
+    cr_expect(bft_sigcache_has(&s->cache, &good) && !bft_sigcache_has(&s->cache, &bad));
+    s->peers[7].up = false;
 }
 
 /* Nobody can be blamed for repeating what validators once signed, but it costs as much to check as

@@ -220,20 +220,24 @@ Test(shell_surplus, a_late_vote_is_counted_when_its_connection_ends, .fini = tea
 
 /* ---- Status */
 
-/* The bytes that node 0 sends for that Status. */
-static uint64_t status_bytes(uint32_t peer, const struct bft_status *status)
+/* The bytes that `peer` gets when the core of node 0 sends `m` to `to`. */
+static uint64_t bytes_for(uint32_t peer, uint32_t to, const struct bft_msg *m)
 {
     struct node_shell *s = bed.node[0].shell;
     struct p2p_peer_info before, after;
-    const struct bft_msg m = {.kind = BFT_MSG_STATUS, .u.status = *status};
     p2p_flush(s->net);
     cr_assert(p2p_peer_info(s->net, peer, &before));
     s->fx->count = 1;
-    s->fx->list[0] = (struct bft_effect){.kind = BFT_FX_SEND, .peer = peer, .u.msg = &m};
+    s->fx->list[0] = (struct bft_effect){.kind = BFT_FX_SEND, .peer = to, .u.msg = m};
     shell_effects(s);
     p2p_flush(s->net);
     cr_assert(p2p_peer_info(s->net, peer, &after));
     return after.bytes_out - before.bytes_out;
+}
+
+static uint64_t status_bytes(uint32_t peer, const struct bft_status *status)
+{
+    return bytes_for(peer, peer, &(struct bft_msg){.kind = BFT_MSG_STATUS, .u.status = *status});
 }
 
 Test(shell_status, only_certificates_that_the_peer_does_not_need_are_left_out, .fini = tear_down)
@@ -275,4 +279,19 @@ Test(shell_status, only_certificates_that_the_peer_does_not_need_are_left_out, .
     cr_expect_eq(status_bytes(peer, &status), brief);
     status.round++;
     cr_expect_gt(status_bytes(peer, &status), full);
+
+    qc.round = p->committed.round;
+    struct bft_msg m = {.kind = BFT_MSG_TIMEOUT,
+                        .u.timeout = {.t = {qc.epoch, qc.round + 1u, qc.round},
+                                      .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}}};
+    p->slot = (struct bft_slot){qc.epoch, qc.round};
+    cr_expect_lt(bytes_for(peer, BFT_NO_PEER, &m), sizeof sigs, "the QC has led it there");
+    m.u.timeout.t.round++;
+    m.u.timeout.lock_qc = &qc;
+    m.u.timeout.entry = status.entry;
+    cr_expect_gt(bytes_for(peer, BFT_NO_PEER, &m), 3u * sizeof sigs, "it may lack the TC");
+    p->slot.round = m.u.timeout.t.round;
+    cr_expect_lt(bytes_for(peer, BFT_NO_PEER, &m), sizeof sigs);
+    qc.hash.b[0] ^= 1u;
+    cr_expect_gt(bytes_for(peer, BFT_NO_PEER, &m), 3u * sizeof sigs, "another lock");
 }

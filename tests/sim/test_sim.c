@@ -79,6 +79,27 @@ static void test_seeds(void)
 }
 
 /* [P-16] */
+/* Above 64 members a TC goes to the next leader alone, and a long delta stretches repetitions. */
+static void test_large_set(void)
+{
+    static struct sim_outcome o;
+    struct sim_config cfg = quick(1, 1, 0);
+    cfg.nodes = BFT_LARGE_SET + 1u;
+    cfg.interval_ns = 20 * SIM_SEC;
+    sim_run(&cfg, &o);
+    const uint64_t sent = o.stats.sent, blocks = o.blocks;
+    cfg.delta_ns = 8 * SIM_SEC;
+    sim_run(&cfg, &o);
+    verdict("a large set with a long delta repeats less",
+            !o.violation.set && o.blocks >= blocks && blocks > 0 && 3u * o.stats.sent < 2u * sent);
+    cfg = quick(1, 2, SIM_FAULT_ALL);
+    cfg.nodes = BFT_LARGE_SET + 1u;
+    cfg.interval_ns = 4 * SIM_SEC;
+    cfg.delta_ns = SIM_SEC;
+    sim_run(&cfg, &o);
+    verdict("a large set under all faults", !o.violation.set && o.blocks > 0);
+}
+
 static void test_versions(void)
 {
     static const struct {
@@ -574,6 +595,7 @@ int main(void)
     test_real_signatures();
     test_wan();
     test_overload();
+    test_large_set();
     test_seeds();
     printf("%u passed, %u failed, %u skipped\n", passed, failed, skipped);
     return failed == 0 ? 0 : 1;
