@@ -82,7 +82,7 @@ upgrade-0-2: programs ## two chains of release 0.2, of which one raises to proto
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/upgrade_0_2.py $(ARGS) "$$old" $(BUILD)/tandem
 
-upgrade-0-3: programs ## a running network of release 0.3, then a proof and a withdrawal; ARGS="--l1 geth"
+upgrade-0-3: programs ## a running network of release 0.3, then a proof and a withdrawal; ARGS="--l1 geth --convert"
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.3)); python3 tests/testnet/upgrade_0_3.py $(ARGS) "$$old" $(BUILD)/tandem
 
@@ -182,7 +182,7 @@ wan: programs ## ten validators with the delays of six regions, under faults (30
 	@tools/deps.sh namespaces
 	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
 
-many-validators: programs geth ## 256 validators: joins, a third of the stake lost, a proof on geth (over 30 minutes)
+many-validators: programs geth ## 256 validators: joins, a third of the stake lost, a proof on geth (50 minutes)
 	@python3 tests/endurance/many_validators.py --l1 geth $(ARGS) $(BUILD)/tandem
 
 long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned and archived

@@ -13,7 +13,7 @@ from tests.endurance import costs
 from tests.lib import ports, wallet
 from tests.lib.abi import BATCH, ETHER
 from tests.lib.counted import check, expect, passed, say
-from tests.lib.network import EPOCH, NODES, Network, settle_service
+from tests.lib.network import EPOCH, NODES, PROVER, Network, settle_service
 from tests.lib.process import is_alive
 from tests.lib.proofs import NO_PROVER, prove
 from tests.lib.rpc import Refused
@@ -107,12 +107,12 @@ class Campaign:
     def start(self):
         net, options = self.net, self.options
         net.up("-n", self.founders, "--spare", len(self.nodes) - self.founders, "--epoch-length", EPOCH,
-               "--stake", ",".join(map(str, STAKES[:self.founders])), "--prover", "off",
-               "--protocol", options.protocol,
+               "--stake", ",".join(map(str, STAKES[:self.founders])), "--protocol", options.protocol,
+               "--prover", "cpu" if net.proves else "off",  # n0 must write witnesses for its proof
                *["--block-interval", options.interval] * (options.interval is not None),
                *["--l1", "off"] * options.costs)
         if not options.costs:
-            self.end("services", map(settle_service, self.nodes), signal.SIGKILL)
+            self.end("services", [*[PROVER] * net.proves, *map(settle_service, self.nodes)], signal.SIGKILL)
         self.await_all("has all its peers", lambda node: net.rpc(node)("net_peerCount") == hex(len(self.nodes) - 1),
                        self.nodes)
         passed(f"{self.founders} validators with {sum(self.stakes[:self.founders])} units of stake make blocks")
