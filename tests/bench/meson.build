@@ -92,8 +92,8 @@ benchmark('node', find_program('python3'), timeout: 600, env: test_env,
 benchmark('l1', find_program('python3'), timeout: 900, env: test_env,
   args: [files('l1.py'), tandem, meson.current_build_dir()])
 benchmark('sequencer', find_program('python3'), timeout: 300, env: test_env,
-  args: [files('sequencer.py'), tandem, executable('bench_transfers', 'transfers.c', dependencies: testnet),
-    meson.current_build_dir()])
+  args: [files('sequencer.py'), tandem, executable('bench_transfers', 'transfers.c', dependencies: testnet,
+    link_args: '-Wl,--wrap=td_secp_sign'), meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)
 
 benchmark('lookup', executable('bench_lookup', 'lookup.c', 'timing.c', '../node/lookup_bed.c',
@@ -115,8 +115,8 @@ benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../l1
   '../chain/genesis_of.c', dependencies: [l1_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
 
 # The state on disk, at a million accounts; its file stays in the build folder.
-benchmark('state', executable('bench_state', 'state.c', 'file_cache.c', '../chain/to_log.c', dependencies: chain_blocks),
-  args: [meson.current_build_dir() / 'state.db'], timeout: 900)
+benchmark('state', executable('bench_state', 'state.c', 'file_cache.c', '../chain/to_log.c',
+  dependencies: chain_blocks), args: [meson.current_build_dir() / 'state.db'], timeout: 900)
 
 # Beside evmone, blst, anvil and libhotstuff, which its --help says how to supply.
 benchmark('node-table', find_program('python3'), timeout: 3600, env: test_env,
