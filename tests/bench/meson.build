@@ -115,7 +115,7 @@ benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../l1
   '../chain/genesis_of.c', dependencies: [l1_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
 
 # The state on disk, at a million accounts; its file stays in the build folder.
-benchmark('state', executable('bench_state', 'state.c', 'file_cache.c', '../chain/to_log.c',
+benchmark('state', executable('bench_state', 'state.c', 'file_cache.c', '../chain/aged_log.c', '../chain/to_log.c',
   dependencies: chain_blocks), args: [meson.current_build_dir() / 'state.db'], timeout: 900)
 
 # Beside evmone, blst, anvil and libhotstuff, which its --help says how to supply.

@@ -5,9 +5,10 @@
  *     bench_state [--log] [--warm | --cold] FILE [ACCOUNTS]     a million, unless told otherwise
  *
  * A FILE that is not there is built in bulk first, as from a snapshot; it stays for the next run.
- * --log converts it to the page log.  --warm and --cold measure only transfers between two random
- * accounts, in a page log once cleaning has begun.  Before each block, and outside the figures, the
- * first locks the files into memory, and the second drops them from the system's cache.
+ * --log converts it to the page log, or builds it as one (aged_log.h).  --warm and --cold measure
+ * only transfers between two random accounts, in a page log once cleaning has begun.  Before each
+ * block, and outside the figures, the first locks the files into memory, and the second drops them
+ * from the system's cache.  scale.py also compiles this file against release 0.3.
  *
  *     bench_state --enlarge FILE LEAVES
  *
@@ -33,6 +34,7 @@
 #include "executor/witness.h"
 #include "storage/files.h"
 #include "tests/bench/file_cache.h"
+#include "tests/chain/aged_log.h"
 #include "tests/chain/to_log.h"
 
 #define TRANSFERS 5000u /* a block */
@@ -55,6 +57,8 @@ static struct store_error why;
 static struct td_arena arena;
 static struct stored now;
 static struct td_p2_digest *keys;
+static struct node_key_list order;
+static uint32_t *next; /* next[i] is the leaf after leaf i, or 0 */
 /* With --enlarge, the node's own leaves, of which every `stride`th in the new tree is one. */
 static struct node_leaf *own;
 static uint32_t own_count, stride;
@@ -126,9 +130,13 @@ static void commit(void)
 
 /* ---- building */
 
+/* The prefixes spare nearly all reads of whole keys, which would miss the processor's cache. */
 static int by_key(const void *a, const void *b)
 {
-    return exec_key_cmp(&keys[*(const uint32_t *)a], &keys[*(const uint32_t *)b]);
+    const struct node_key_entry *x = a, *y = b;
+    if (node_key_entry_prefix(x) != node_key_entry_prefix(y))
+        return node_key_entry_prefix(x) < node_key_entry_prefix(y) ? -1 : 1;
+    return exec_key_cmp(&keys[x->index], &keys[y->index]);
 }
 
 static const struct node_leaf *own_leaf(uint32_t i)
@@ -149,8 +157,7 @@ static struct exec_diff_record record_of(uint32_t i)
                                      .code_digest = EXEC_EMPTY_CODE_DIGEST};
 }
 
-/* next[i] is the leaf after leaf i, or 0. */
-static uint32_t fill_chunk(struct node_leaf *out, const uint32_t *next, uint32_t first)
+static uint32_t fill_chunk(struct node_leaf *out, uint32_t first)
 {
     const uint32_t left = now.head.leaf_count - first;
     const uint32_t count = left < EXEC_CHUNK_LEAVES ? left : EXEC_CHUNK_LEAVES;
@@ -163,26 +170,26 @@ static uint32_t fill_chunk(struct node_leaf *out, const uint32_t *next, uint32_t
     return count;
 }
 
-static uint32_t *link_keys(uint32_t count)
+static void link_keys(uint32_t accounts)
 {
     static struct exec_item items[EXEC_CHUNK_LEAVES];
-    uint32_t *order = calloc(count, sizeof *order), *next = calloc(count, sizeof *next);
+    const uint32_t count = now.head.leaf_count = accounts + 1u;
+    now.accounts = accounts;
+    next = calloc(count, sizeof *next);
     keys = calloc(count, sizeof *keys);
-    TD_ASSERT(order != NULL && next != NULL && keys != NULL);
+    TD_ASSERT(next != NULL && keys != NULL && node_key_list_reserve(&order, count));
     for (uint32_t first = 1, n; first < count; first += n) {
-        for (n = 0; n < EXEC_CHUNK_LEAVES && first + n < count; n++) {
+        for (n = 0; n < EXEC_CHUNK_LEAVES && first + n < count; n++)
             items[n] = (struct exec_item){.kind = EXEC_ITEM_ACCOUNT, .addr = address(first + n)};
-            order[first + n] = first + n;
-        }
         exec_items_key(keys + first, items, n, &HASHER);
     }
     for (uint32_t i = 0; i < own_count; i++)
         keys[(size_t)i * stride] = own[i].key;
-    qsort(order, count, sizeof *order, by_key);
+    for (; order.count < count; order.count++)
+        order.at[order.count] = node_key_entry_of(&keys[order.count], order.count);
+    qsort(order.at, count, sizeof *order.at, by_key);
     for (uint32_t i = 1; i < count; i++)
-        next[order[i - 1u]] = order[i];
-    free(order);
-    return next;
+        next[order.at[i - 1u].index] = order.at[i].index;
 }
 
 /* Leaves the last transaction open. */
@@ -191,22 +198,28 @@ static void build(const char *path, uint32_t accounts)
     static struct node_leaf leaves[EXEC_CHUNK_LEAVES];
     static struct td_p2_digest scratch[EXEC_CHUNK_LEAVES], roots[1u << 20];
     size_t chunks = 0;
-    now.head.leaf_count = accounts + 1u;
-    now.accounts = accounts;
-    uint32_t *next = link_keys(now.head.leaf_count);
+    link_keys(accounts);
     open_writer(path, true);
     struct node_state_build *b = node_state_build_new(writer, &why);
     lap(NULL, 0, NULL);
     must(b == NULL ? TD_E_NOMEM : store_chain_begin(writer));
     for (uint32_t first = 0, count; first < now.head.leaf_count; first += count) {
-        count = fill_chunk(leaves, next, first);
+        count = fill_chunk(leaves, first);
         node_leaves_root(&roots[chunks++], scratch, leaves, count, EXEC_CHUNK_LEVEL);
         must(node_state_build_add(b, leaves, count));
     }
     TD_ASSERT(exec_chunks_join(&now.head.root, roots, (uint32_t)chunks, &HASHER));
     must(node_state_build_end(b, now.height, &now.head));
-    free(next);
     lap("a leaf, checked and built in bulk (memory: of this generator)", accounts, "µs");
+}
+
+/* Leaves the last transaction open. */
+static void build_log(const char *path, uint32_t accounts)
+{
+    link_keys(accounts);
+    open_writer(path, true);
+    must(store_chain_begin(writer));
+    must(aged_log_write(writer, &now.head.root, path, &order, fill_chunk, &why));
 }
 
 /* The caller has emptied the table of keys, since the node's leaves move. */
@@ -348,6 +361,16 @@ static bool awaits_cleaning(struct store_chain_reader *reader)
     return whole;
 }
 
+/* Waits for the thread that fills a page log's map of keys after the first block. */
+static void await_keys(void)
+{
+#ifndef EARLIER_RELEASE
+    struct node_state_stats stats;
+    for (node_state_stats(state, &stats); stats.reading_keys; node_state_stats(state, &stats))
+        nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+#endif
+}
+
 static void measure_random(const char *path, bool warm)
 {
     struct store_chain_reader *reader = read_head(path);
@@ -356,6 +379,7 @@ static void measure_random(const char *path, bool warm)
     for (uint32_t i = 0; i < FILLING_BLOCKS || awaits_cleaning(reader); i++)
         block(UINT64_MAX, UINT64_MAX);
     store_chain_reader_close(reader);
+    await_keys();
     lap(NULL, 0, NULL);
     for (uint32_t i = 0; i < RANDOM_BLOCKS; i++) {
         began.cpu -= thread_us();
@@ -384,7 +408,7 @@ static bool prepare(const char *path, uint32_t accounts, bool log)
     int status = 0;
     if (fork() == 0) {
         if (access(path, F_OK) != 0) {
-            build(path, accounts);
+            (log ? build_log : build)(path, accounts);
             commit();
             store_chain_close(writer);
         }
