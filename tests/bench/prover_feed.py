@@ -15,18 +15,18 @@ from tests.lib.process import run
 FIGURES = {"recording_s": ("recording", 0.55), "lock_s": ("time under the lock of a stand-in GPU", 0.25)}
 
 
-def compile_against(old_build, program):
-    """With the libraries that the release's own binary is linked from."""
+def compile_against(old_build, program, *sources):
+    """With the libraries that the release's own binary is linked from, and its headers before this tree's."""
     rules = (old_build / "build.ninja").read_text()
     libraries = re.search(r"^build tandem: .*?^ LINK_ARGS = (.*?)$", rules, re.M | re.S)[1]
-    run("cc", "-O2", "-I..", "-Ibase/ckzg/blst/bindings", ROOT / "tests/bench/prover_feed.c", "-o", program,
-        *shlex.split(libraries), cwd=old_build)
+    run("cc", "-O2", "-I..", "-Ibase/ckzg/blst/bindings", f"-I{ROOT}", "-DEARLIER_RELEASE", "-o", program,
+        *(ROOT / "tests/bench" / source for source in sources), *shlex.split(libraries), cwd=old_build)
 
 
 def measure(build, old_build, transfers=1428, rounds=3):
     """{figure: (this tree's CPU seconds, the release's)}, as medians."""
     with scratch() as folder:
-        compile_against(old_build, folder / "old")
+        compile_against(old_build, folder / "old", "prover_feed.c")
         passes = {build / "tests/bench/bench_prover_feed": [], folder / "old": []}
         for _ in range(rounds):
             for program, seen in passes.items():
