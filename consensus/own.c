@@ -239,7 +239,9 @@ void bft_own_resend(struct bft_replica *r, uint32_t peer)
     if (r->sent_vote.round > 0 && r->sent_vote.epoch == r->epoch &&
         r->sent_vote.round + 1u >= r->round && (m = bft_out(r, peer, BFT_MSG_VOTE)) != NULL)
         m->u.vote = r->sent_vote;
+    /* The peer takes it to mean that the QC is here, which it is not if the chain was lost. */
     if (r->sent_commit.round > 0 && r->sent_commit.epoch == r->epoch &&
-        r->sent_commit.round + 2u >= r->round && (m = bft_out(r, peer, BFT_MSG_COMMIT)) != NULL)
+        r->sent_commit.round <= r->high_qc.qc.round && r->sent_commit.round + 2u >= r->round &&
+        (m = bft_out(r, peer, BFT_MSG_COMMIT)) != NULL)
         m->u.commit = r->sent_commit;
 }

@@ -96,17 +96,27 @@ static uint64_t weigh(const struct bft_replica *r, const struct bft_round *s, ui
     return weight;
 }
 
-/* [P-5.4] In a large set only the next leader is sent a TC.  False: it is not connected. */
-static bool tc_receiver(const struct bft_replica *r, uint32_t *peer)
+static void send_tc(struct bft_replica *r, uint32_t peer, const struct bft_tc *tc)
 {
-    *peer = BFT_NO_PEER;
-    if (r->set_cur->count <= BFT_LARGE_SET)
-        return true;
+    struct bft_msg *m = tc != NULL ? bft_out(r, peer, BFT_MSG_CERTIFICATE) : NULL;
+    if (m != NULL)
+        m->u.certificate = (struct bft_certificate){.kind = BFT_CERTIFICATE_TC, .tc = tc};
+}
+
+/* [P-5.4] In a large set only the next leader gets it, which may be a node and its standby. */
+static void announce_tc(struct bft_replica *r)
+{
+    const struct bft_tc *copy = bft_export_tc(r, &r->entry_tc.tc);
+    if (r->set_cur->count <= BFT_LARGE_SET) {
+        send_tc(r, BFT_NO_PEER, copy);
+        return;
+    }
     const uint16_t leader = bft_leaders_at(&r->leaders, r->round);
-    for (*peer = 0; *peer < r->peer_high; ++*peer)
-        if (r->peer[*peer].up && r->peer[*peer].signer == leader)
-            return true;
-    return false;
+    for (uint32_t peer = 0, sent = 0; peer < r->peer_high && sent < 2u; peer++)
+        if (r->peer[peer].up && r->peer[peer].signer == leader) {
+            send_tc(r, peer, copy);
+            sent++;
+        }
 }
 
 static void emit_tc(struct bft_replica *r, struct bft_round *s, const struct bft_bitmap *who,
@@ -124,11 +134,7 @@ static void emit_tc(struct bft_replica *r, struct bft_round *s, const struct bft
     bft_process_tc(r, &tc);
     if (r->entry.kind != BFT_ENTRY_TC || r->entry.tc->round != tc.round)
         return; /* its QC led further than the TC itself */
-    uint32_t peer;
-    const struct bft_tc *copy = tc_receiver(r, &peer) ? bft_export_tc(r, &r->entry_tc.tc) : NULL;
-    struct bft_msg *m = copy != NULL ? bft_out(r, peer, BFT_MSG_CERTIFICATE) : NULL;
-    if (m != NULL)
-        m->u.certificate = (struct bft_certificate){.kind = BFT_CERTIFICATE_TC, .tc = copy};
+    announce_tc(r);
 }
 
 /* [P-5.4] The TC carries the full highest QC, whose round equals the maximum listed.  A faulty

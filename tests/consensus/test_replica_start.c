@@ -556,6 +556,21 @@ static void same_bytes_again(enum bft_msg_kind kind, const struct cl_blob *befor
     cr_expect_eq(memcmp(now->bytes, before->bytes, before->len), 0, "kind %u", kind);
 }
 
+/* Peers would leave that QC out of what they send.  [P-5.2, P-11.2] */
+Test(replica_start, a_commit_vote_is_not_sent_again_without_its_qc)
+{
+    so_status(&s, SO_OTHERS, 0);
+    so_blocks(&s, 2);
+    const struct bft_guard guard = s.c.node[0].guard;
+    cl_restart_empty(&s.c, 0, &guard);
+    const uint32_t sent = s.c.node[0].sent[BFT_MSG_COMMIT];
+    peers_up();
+    so_status(&s, SO_OTHERS, 2);
+    cr_assert_eq(so_view(&s).mode, BFT_MODE_ACTIVE);
+    cr_assert_lt(so_view(&s).high_qc_round, guard.commit.round);
+    cr_expect_eq(s.c.node[0].sent[BFT_MSG_COMMIT], sent);
+}
+
 /* [P-10.3] In a round it voted, then timed out in, with a commit vote for the round before. */
 Test(replica_start, after_a_restart_identical_bytes_are_sent_again)
 {
