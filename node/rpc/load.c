@@ -4,6 +4,9 @@
 
 #include "node/rpc/requests.h"
 
+/* The most memory that a worker's cached block keeps; 16,384 transfers take about 7 MiB. */
+#define CACHED_BYTES_MAX (8u << 20)
+
 static struct node_rpc_heads heads_of(const struct node_rpc_call *c)
 {
     return c->rpc->backend.heads(c->rpc->backend.self);
@@ -91,6 +94,41 @@ enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *ha
             return TD_OK;
     }
     return err == TD_OK ? TD_E_NOTFOUND : err;
+}
+
+/* TD_E_NOTFOUND also if the block has been pruned since. */
+static enum td_error find_in_cached(struct node_rpc_call *c, const struct td_hash *hash,
+                                    const struct node_receipt **receipt)
+{
+    const struct node_block *b = &c->worker->cached;
+    uint64_t height;
+    for (uint32_t i = 0; i < b->receipt_count; i++) {
+        *receipt = &b->receipts[i];
+        if (td_hash_eq(&b->receipts[i].hash, hash))
+            return node_rpc_height(
+                c, &(struct node_rpc_block_ref){.by_hash = true, .hash = b->hash}, &height);
+    }
+    return TD_E_NOTFOUND;
+}
+
+enum td_error node_rpc_find_tx_cached(struct node_rpc_call *c, const struct td_hash *hash,
+                                      struct node_block *block, const struct node_receipt **receipt)
+{
+    struct node_rpc_worker *w = c->worker;
+    enum td_error err = find_in_cached(c, hash, receipt);
+    *block = w->cached;
+    if (err != TD_E_NOTFOUND)
+        return err;
+    err = node_rpc_find_tx(c, hash, block, receipt);
+    /* A source's block may lie in the source's own memory. */
+    if (err == TD_OK && c->rpc->backend.source == NULL && w->arena.peak <= CACHED_BYTES_MAX) {
+        const struct td_arena other = w->cached_arena;
+        w->cached = *block;
+        w->cached_arena = w->arena;
+        w->arena = other;
+        td_arena_reset(&w->arena);
+    }
+    return err;
 }
 
 const char *node_rpc_keeps(const struct node_rpc_call *c)

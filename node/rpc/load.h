@@ -21,6 +21,13 @@ TD_MUST_CHECK enum td_error node_rpc_load_ref(struct node_rpc_call *c,
 TD_MUST_CHECK enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *hash,
                                              struct node_block *block,
                                              const struct node_receipt **receipt);
+/* Does the same, but keeps the block for the worker's next such call, since wallets ask for one
+ * block's receipts at about the same time.  The results are valid until that call.  It may exchange
+ * the worker's arena, so the caller must hold no mark of it. */
+TD_MUST_CHECK enum td_error node_rpc_find_tx_cached(struct node_rpc_call *c,
+                                                    const struct td_hash *hash,
+                                                    struct node_block *block,
+                                                    const struct node_receipt **receipt);
 
 /* ---- state */
 

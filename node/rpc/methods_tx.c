@@ -201,7 +201,7 @@ static bool answer_receipt(struct node_rpc_call *c, const struct td_hash *hash)
 {
     struct node_block block;
     const struct node_receipt *receipt;
-    enum td_error err = node_rpc_find_tx(c, hash, &block, &receipt);
+    enum td_error err = node_rpc_find_tx_cached(c, hash, &block, &receipt);
     if (err == TD_E_NOTFOUND)
         return false;
     if (err == TD_OK)
@@ -325,7 +325,7 @@ static bool look_in_chain(struct node_rpc_call *c, const struct td_hash *hash)
 {
     struct node_block block;
     const struct node_receipt *receipt;
-    if (node_rpc_find_tx(c, hash, &block, &receipt) == TD_OK)
+    if (node_rpc_find_tx_cached(c, hash, &block, &receipt) == TD_OK)
         answer_mined(c, &block, receipt);
     return c->done;
 }

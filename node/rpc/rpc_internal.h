@@ -70,6 +70,9 @@ struct node_rpc_worker {
     /* Reset before each part of a call: arguments and stored blocks; the state of a run; its
      * frames. */
     struct td_arena arena, state_arena, vm_arena;
+    /* What node_rpc_find_tx_cached found last, and the former `arena` that holds it. */
+    struct node_block cached;
+    struct td_arena cached_arena;
 };
 
 struct node_rpc_call;

@@ -28,6 +28,8 @@ enum td_error node_rpc_worker_init(struct node_rpc_worker *w, struct node_rpc *r
     enum td_error err =
         w->parts == NULL ? TD_E_NOMEM : td_mem_arena_new(&w->arena, ARENA_BYTES + traced);
     if (err == TD_OK)
+        err = td_mem_arena_new(&w->cached_arena, ARENA_BYTES + traced);
+    if (err == TD_OK)
         err = td_mem_arena_new(&w->state_arena, STATE_BYTES + traced);
     if (err == TD_OK)
         err = td_mem_arena_new(&w->vm_arena, vm);
@@ -44,6 +46,7 @@ void node_rpc_worker_reset(struct node_rpc_worker *w)
     free(w->parts);
     w->parts = NULL;
     td_mem_arena_free(&w->arena);
+    td_mem_arena_free(&w->cached_arena);
     td_mem_arena_free(&w->state_arena);
     td_mem_arena_free(&w->vm_arena);
 }

@@ -73,6 +73,11 @@ static void expect_part(const char *text, const char *part)
     cr_expect(strstr(text, part) != NULL, "no %s in %s", part, text);
 }
 
+static const char *receipt_of(const struct td_hash *tx)
+{
+    return rpc_call(&w, 0, "eth_getTransactionReceipt", "\"%s\"", rpc_hex(tx->b, TD_HASH_BYTES));
+}
+
 #define ERROR(code, message) "{\"code\":" code ",\"message\":\"" message "\"}"
 
 Test(rpc_chain, constants_and_heads)
@@ -99,6 +104,41 @@ Test(rpc_chain, constants_and_heads)
     w.syncing = true;
     expect("eth_syncing", "",
            "{\"startingBlock\":\"0x0\",\"currentBlock\":\"0x4\",\"highestBlock\":\"0x63\"}");
+}
+
+/* Method: one worker, and receipts that cannot be read a second time. */
+Test(rpc_cached, a_block_is_read_once_for_its_receipts_and_not_served_once_pruned, .fini = drop)
+{
+    struct store_chain_block row;
+    struct td_hash txs[3];
+    struct td_arena arena;
+    static uint8_t memory[4096];
+    char want[3][2048];
+    uint32_t pruned;
+    rpc_world_threads = 1;
+    rpc_world_open(&w, NULL);
+    for (uint32_t i = 0; i < 3; i++) {
+        txs[i] = bed_transfer(&w.bed, i, &TARGET, 5);
+        if (i > 0)
+            rpc_world_block(&w);
+    }
+    for (uint32_t i = 0; i < 3; i++) {
+        snprintf(want[i], sizeof want[i], "%s", receipt_of(&txs[i]));
+        expect_part(want[i], rpc_hex(txs[i].b, TD_HASH_BYTES));
+    }
+    cr_expect_str_eq(receipt_of(&txs[0]), want[0]);
+    td_arena_init(&arena, memory, sizeof memory);
+    cr_assert_eq(store_chain_block(w.bed.reader, 1, &arena, &row), TD_OK);
+    cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+    store_chain_put_executed(w.bed.writer, 1, row.record, td_bytes_of_text("no receipts"));
+    cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+    expect_part(rpc_call(&w, 0, "eth_getBlockByNumber", "\"0x2\",true"), "\"number\":\"0x2\"");
+    cr_expect_str_eq(receipt_of(&txs[1]), want[1]);
+    cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+    store_chain_prune(w.bed.writer, 2, 1, &pruned);
+    cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+    cr_expect_str_eq(receipt_of(&txs[1]), "null");
+    cr_expect_str_eq(receipt_of(&txs[2]), want[2]);
 }
 
 Test(rpc_chain, blocks)
