@@ -25,7 +25,8 @@ if host_machine.cpu_family() == 'x86_64'
     base_host_vector += static_library('base_keccak_' + path, 'host/keccak_batch_vector.c',
       include_directories: root, c_args: ['-mno-avx512f', flag, vector_args])
   endforeach
-  foreach path, flags : {'avx2': ['-mno-avx512f', '-mavx2'], 'ifma': ['-mavx512f', '-mavx512ifma']}
+  foreach path, flags : {'avx2': ['-mno-avx512f', '-mavx2'], 'avx512': ['-mno-avx512ifma', '-mavx512f'],
+                         'ifma': ['-mavx512f', '-mavx512ifma']}
     base_host_vector += static_library('base_secp_' + path, 'host/secp_lanes.c', include_directories: root,
       c_args: flags + vector_args)
   endforeach

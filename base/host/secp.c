@@ -37,6 +37,8 @@ bool td_secp_path_set(struct td_secp *ctx, enum td_secp_path path)
 #if defined(__x86_64__)
     if (path == TD_SECP_AVX2 && __builtin_cpu_supports("avx2"))
         lanes = &td_secp_lanes_avx2;
+    if (path == TD_SECP_AVX512 && __builtin_cpu_supports("avx512f"))
+        lanes = &td_secp_lanes_avx512;
     if (path == TD_SECP_IFMA && __builtin_cpu_supports("avx512f") &&
         __builtin_cpu_supports("avx512ifma"))
         lanes = &td_secp_lanes_ifma;
@@ -54,8 +56,8 @@ struct td_secp *td_secp_new(void)
     struct td_secp *ctx = malloc(sizeof *ctx);
     if (ctx == NULL)
         return NULL;
-    if (!td_secp_path_set(ctx, TD_SECP_IFMA) && !td_secp_path_set(ctx, TD_SECP_AVX2))
-        ctx->lanes = NULL;
+    for (enum td_secp_path path = TD_SECP_LIBRARY; path < TD_SECP_PATHS; path++)
+        (void)td_secp_path_set(ctx, path); /* the last that the processor has is the fastest */
     ctx->lib = secp256k1_context_create(SECP256K1_CONTEXT_NONE);
     if (ctx->lib == NULL)
         goto fail;
@@ -531,7 +533,7 @@ static void recover_by_lanes(const struct td_secp_lanes *lanes, struct td_secp_s
     }
 }
 
-/* All lanes together cost about two recoveries by the library. */
+/* All lanes together cost two or three recoveries by the library. */
 static void recover_group(void *arg, size_t group)
 {
     const struct recoveries *m = arg;

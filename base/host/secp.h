@@ -32,7 +32,7 @@ struct td_pool;
 struct td_secp_table;
 #define TD_SECP_TABLE_BYTES ((size_t)52u << 10)
 
-enum td_secp_path { TD_SECP_LIBRARY, TD_SECP_AVX2, TD_SECP_IFMA, TD_SECP_PATHS };
+enum td_secp_path { TD_SECP_LIBRARY, TD_SECP_AVX2, TD_SECP_AVX512, TD_SECP_IFMA, TD_SECP_PATHS };
 
 /* A secret scalar, 1 .. n - 1, big-endian. */
 struct td_secp_key {

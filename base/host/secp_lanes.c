@@ -9,6 +9,8 @@
 
 #if defined(__AVX512IFMA__)
 #define NAME td_secp_lanes_ifma
+#elif defined(__AVX512F__)
+#define NAME td_secp_lanes_avx512
 #else
 #define NAME td_secp_lanes_avx2
 #endif

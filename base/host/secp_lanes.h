@@ -58,4 +58,4 @@ struct td_secp_lanes {
 };
 
 /* x86-64 only, and only where the processor has the instructions. */
-extern const struct td_secp_lanes td_secp_lanes_avx2, td_secp_lanes_ifma;
+extern const struct td_secp_lanes td_secp_lanes_avx2, td_secp_lanes_avx512, td_secp_lanes_ifma;

@@ -1,5 +1,5 @@
 /* The field of secp256k1, p = 2^256 - 2^32 - 977, with one element in each 64-bit lane: five limbs
- * of 52 bits under AVX-512 IFMA, nine of 29 bits under AVX2.  For secp_lanes.c only.
+ * of 52 bits under AVX-512 IFMA, else nine of 29 bits.  For secp_lanes.c only.
  *
  * Every function takes and gives *carried* elements: each limb but the top one is below 2^BITS, and
  * the top one is below 2^TOP_BITS + 2^12.  Results may be written over arguments. */
@@ -10,12 +10,15 @@
 
 #include "base/host/secp_scalar.h"
 
-#if defined(__AVX512IFMA__)
+#if defined(__AVX512F__)
 #define LANES 8u
+#else
+#define LANES 4u
+#endif
+#if defined(__AVX512IFMA__)
 #define LIMBS 5u
 #define BITS 52u
 #else
-#define LANES 4u
 #define LIMBS 9u
 #define BITS 29u
 #endif
@@ -84,7 +87,11 @@ INLINE vec fold_columns(vec t[2 * LIMBS])
 /* t[0] += a * b, both below 2^32. */
 INLINE void add_product(vec *t, vec a, vec b)
 {
+#if defined(__AVX512F__)
+    t[0] += (vec)_mm512_mul_epu32((__m512i)a, (__m512i)b);
+#else
     t[0] += (vec)_mm256_mul_epu32((__m256i)a, (__m256i)b);
+#endif
 }
 
 /* t += excess * 2^256, for excess < 2^40. */

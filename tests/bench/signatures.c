@@ -66,7 +66,8 @@ static int by_size(const void *a, const void *b)
 
 int main(void)
 {
-    static const char *const NAMES[TD_SECP_PATHS] = {"libsecp256k1", "AVX2", "AVX-512-IFMA"};
+    static const char *const NAMES[TD_SECP_PATHS] = {"libsecp256k1", "AVX2", "AVX-512",
+                                                     "AVX-512-IFMA"};
     double us[TD_SECP_PATHS][FIGURES][RUNS];
     struct td_secp *secp = td_secp_new();
     TD_ASSERT(secp != NULL);
