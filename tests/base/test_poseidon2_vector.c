@@ -183,6 +183,12 @@ Test(base_poseidon2_vector, nodes_hash_as_one_by_one)
             cr_assert_eq(digests[count][0], MARK, "written behind the last digest");
 
             memcpy(digests, words, count * sizeof digests[0]);
+            td_p2_hash_nodes(path, digests[0], TD_P2_NODE, digests[0], digests[1], 2 * step,
+                             count / 2);
+            for (size_t k = 0; k < count / 2; k++)
+                expect_digest(k, &want[k], "over its children", path);
+
+            memcpy(digests, words, count * sizeof digests[0]);
             for (size_t k = 0; k < count; k++)
                 node_of(&want[k], digests[k], words + step * (ROWS_MAX + k));
             td_p2_hash_nodes(path, digests[0], TD_P2_NODE, digests[0], words + step * ROWS_MAX,
