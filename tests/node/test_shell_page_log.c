@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "chain/blocks/chain_internal.h"
+#include "chain/blocks/form.h"
 #include "chain/state/checkpoint_internal.h"
 #include "node/shell/shell_internal.h"
 #include "storage/file_system.h"
@@ -86,7 +87,7 @@ Test(shell_page_log, any_other_failure_stops_it)
     write_slots(EIO);
     SHELL_BED_UNTIL(&bed, 120, node_shell_exit_code(bed.node[0].shell) != 0);
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_IO);
-    cr_expect_not_null(strstr(node_chain_why(bed.node[0].shell->chain), ".pages/"));
+    cr_expect_not_null(strstr(node_form_failure(bed.node[0].shell->chain), ".pages/"));
     expect_restart();
 }
 
