@@ -138,6 +138,17 @@ static enum td_error checkpoint(struct rebuild *r)
     return err == TD_OK ? TD_OK : rebuild_fail_database(r, err, error.text);
 }
 
+/* Also after a run that was stopped or lacks data, whose own failure is the one to report. */
+static enum td_error checkpoint_after(struct rebuild *r, enum td_error err)
+{
+    const struct node_rebuild_result before = *r->out;
+    const enum td_error failed = checkpoint(r);
+    if (failed != TD_OK && (err == TD_OK || err == TD_E_CANCELLED))
+        return failed;
+    *r->out = before;
+    return err;
+}
+
 static enum td_error open_database(struct rebuild *r)
 {
     const struct node_rebuild_options *o = r->options;
@@ -242,8 +253,7 @@ static enum td_error run(struct rebuild *r)
         err = check_end(r);
     while (err == TD_OK && r->at.batch < r->options->batches)
         err = next_batch(r);
-    const enum td_error failed = checkpoint(r); /* also if it was stopped, or lacks data */
-    err = failed != TD_OK ? failed : err;
+    err = checkpoint_after(r, err);
     if (err != TD_OK || r->options->without_off_chain || !node_chain_lacks_off_tree(r->reader))
         return err;
     close_both(r);

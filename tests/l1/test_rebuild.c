@@ -1,11 +1,13 @@
 /* A chain database from published data and escape batches alone. */
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/host/mem.h"
 #include "chain/blocks/chunks.h"
 #include "chain/blocks/messages.h"
+#include "storage/file_system.h"
 #include "storage/files.h"
 #include "tests/l1/rebuild_bed.h"
 
@@ -263,6 +265,32 @@ Test(rebuild, a_short_run_on_a_page_log_ends_with_a_checkpoint)
     expect_listed(4);
     bed->lost = 0;
     rebuild_all();
+}
+
+static int failing_sync(int fd)
+{
+    (void)fd;
+    errno = EIO;
+    return -1;
+}
+
+Test(rebuild, a_failed_checkpoint_does_not_hide_an_earlier_error)
+{
+    open_bed(2);
+    batch();
+    rebuild_all();
+    close_home();
+    rebuild_bed_convert(bed);
+    batch();
+    batch();
+    bed->lost = 2;
+    store_file_system.sync = failing_sync;
+    cr_expect_eq(rebuild_to(3), TD_E_NOTFOUND);
+    cr_expect_str_eq(result.why, "batch 2: nobody has it");
+    bed->lost = 0;
+    cr_expect_eq(rebuild_to(3), TD_E_IO);
+    cr_expect_not_null(strstr(result.why, ".pages/"), "%s", result.why);
+    expect_same();
 }
 
 Test(rebuild, the_home_escapes_from_version_1_as_the_chain_would)
