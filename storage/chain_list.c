@@ -332,13 +332,9 @@ static int sync_log(sqlite3 *db)
                                                                                : SQLITE_IOERR_FSYNC;
 }
 
-/* If an earlier writer's sync failed, the system may show frames of the log that it will never
- * write, and a power cut would take back every commit behind them.  Once they are written again,
- * the next sync covers them.  A full disk puts that off. */
-static int rewrite_log(struct store_chain *c)
+static int copy_onto_itself(sqlite3_file *f)
 {
     uint8_t piece[REWRITE_BYTES];
-    sqlite3_file *f = c->log_rewritten ? NULL : log_of(c->db);
     sqlite3_int64 size = 0;
     int rc = f == NULL ? SQLITE_OK : f->pMethods->xFileSize(f, &size);
     for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
@@ -346,6 +342,21 @@ static int rewrite_log(struct store_chain *c)
         rc = f->pMethods->xRead(f, piece, len, at);
         if (rc == SQLITE_OK)
             rc = f->pMethods->xWrite(f, piece, len, at);
+    }
+    return rc;
+}
+
+/* If an earlier writer's sync failed, the system may show frames of the log that it will never
+ * write, and a power cut would take back every commit behind them.  Once they are written again,
+ * the next sync covers them.  A full disk puts that off until after the next commit. */
+static int rewrite_log(struct store_chain *c)
+{
+    if (c->log_rewritten)
+        return SQLITE_OK;
+    int rc = store_sql_run(c->db, "BEGIN IMMEDIATE"); /* or another program could empty the log */
+    if (rc == SQLITE_OK) {
+        rc = copy_onto_itself(log_of(c->db));
+        (void)store_sql_run(c->db, "ROLLBACK");
     }
     c->log_rewritten = rc == SQLITE_OK;
     return store_sql_full(rc) ? SQLITE_OK : rc;
@@ -404,14 +415,17 @@ int store_list_committed(struct store_chain *c)
 {
     struct store_files files;
     struct store_list list;
-    if (!c->must_sync)
+    /* A crash may have come between a list's commit and the deleting. */
+    const bool deletes = c->must_sync || (!c->has_committed && c->log_pages > 0 && !c->unsynced);
+    c->has_committed |= c->log_pages > 0;
+    if (!deletes && c->log_rewritten)
         return SQLITE_OK;
     const bool synced = c->log_rewritten && !c->unsynced;
     int rc = rewrite_log(c);
     if (rc == SQLITE_OK && !synced)
         rc = sync_log(c->db);
-    if (rc == SQLITE_OK && c->log_rewritten && read_files(c->db, &files, c->path) == TD_OK &&
-        read_list(c->db, &list) == TD_OK) {
+    if (rc == SQLITE_OK && deletes && c->log_rewritten &&
+        read_files(c->db, &files, c->path) == TD_OK && read_list(c->db, &list) == TD_OK) {
         store_files_remove_unlisted(&files, &list);
         free(list.files);
     }

@@ -13,6 +13,7 @@
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "storage/chain_internal.h"
+#include "storage/file_system.h"
 
 #define NOTE_BYTES 64u
 
@@ -82,4 +83,24 @@ void store_leftover_end(const struct store_files *f, bool listed)
     char name[STORE_FILES_PATH_BYTES];
     if (listed || remove_durably(f))
         (void)unlink(note_of(name, f));
+}
+
+struct later {
+    const struct store_files *files;
+    uint64_t last;
+};
+
+static void remove_later(void *ctx, const struct store_files_entry *e)
+{
+    const struct later *l = ctx;
+    char path[STORE_FILES_PATH_BYTES];
+    if (e->id != l->files->id || e->number <= l->last)
+        return;
+    store_files_path(l->files, path, e->number);
+    (void)store_file_system.remove(path);
+}
+
+void store_files_remove_after(const struct store_files *f, uint64_t last)
+{
+    store_files_each(f, remove_later, &(struct later){f, last});
 }

@@ -1,5 +1,5 @@
-/* The files that a conversion may leave behind.  It notes their identifier in PATH.pages.draft, so
- * that the next writer can delete them if it is interrupted.
+/* The files that an interruption may leave behind.  A conversion notes their identifier in
+ * PATH.pages.draft, so that the next writer can delete them.
  *
  *     note = identifier | inode of the database | its time of birth in ns       hex, with spaces
  *
@@ -31,3 +31,7 @@ void store_leftover_end(const struct store_files *f, bool listed);
  * are those of store_chain_commit. */
 TD_MUST_CHECK enum td_error store_chain_end_conversion(struct store_chain *c,
                                                        struct store_error *error);
+
+/* Deletes the files after number `last`, which an interrupted checkpoint has begun.  Only the
+ * thread that makes new ones may call it (files.h, rule 3).  What stays is replaced later. */
+void store_files_remove_after(const struct store_files *f, uint64_t last);

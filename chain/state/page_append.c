@@ -8,6 +8,7 @@
 
 #include "base/core/assert.h"
 #include "chain/state/page_log_internal.h"
+#include "storage/files_leftover.h"
 
 #define FILE_BYTES_MAX (UINT32_C(1) << 30)
 #define FILES_PER_STATE 32u
@@ -82,6 +83,17 @@ static enum td_error open_out(struct node_page_log *l, uint64_t number, bool emp
     return TD_OK;
 }
 
+/* Before the first write.  What a crash has left beyond the list may hold the space for it. */
+static enum td_error resume(struct node_page_log *l, struct store_error *why)
+{
+    const struct store_file *f = &l->files[l->last].is;
+    store_files_remove_after(&l->folder, f->number);
+    const enum td_error err = open_out(l, f->number, false, why);
+    if (err == TD_OK && ftruncate(l->out, f->bytes) != 0)
+        return fail(l, why, TD_E_IO, strerror(errno));
+    return err;
+}
+
 static enum td_error sync_out(struct node_page_log *l, struct store_error *why)
 {
     if (l->unsynced_bytes > 0 && store_file_sync(l->out) != 0)
@@ -97,7 +109,7 @@ static enum td_error write_out(struct node_page_log *l, struct td_bytes bytes,
     const struct store_file *f = &l->files[l->last].is;
     if (atomic_load(&l->stop))
         return fail(l, why, TD_E_CANCELLED, "the state is being closed");
-    const enum td_error err = l->out < 0 ? open_out(l, f->number, false, why) : TD_OK;
+    const enum td_error err = l->out < 0 ? resume(l, why) : TD_OK;
     if (err != TD_OK)
         return err;
     while (write_spare(l, bytes, f->bytes) != 0)

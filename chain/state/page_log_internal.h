@@ -4,8 +4,8 @@
  *                    one thread:  grow ─▶ append ─▶ clean ─▶ sync ─▶ list
  *
  * 1. A page's last record, by file and offset, is its newest.  Only that one is live.
- * 2. Nothing changes a file before the first append or clean, and none is ever deleted here: the
- *    commit of a list does that (storage/files.h).
+ * 2. Nothing changes a file before the first append or clean, which removes what a crash has left
+ *    beyond the list.  No listed file is deleted here: the writer does that (storage/files.h).
  * 3. After a failed append, clean or sync the log can only be read and freed.
  *
  * Errors are TD_E_CORRUPT, TD_E_IO and TD_E_NOMEM, with a text in *why. */

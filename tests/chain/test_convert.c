@@ -2,6 +2,7 @@
  * get the same blocks, are archives, and use off-chain storage after a raise. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -622,7 +623,7 @@ static enum td_error commit_item(const char *text)
     return store_chain_commit(bed.writer, &bed.error);
 }
 
-static void commit_after_a_lost_sync(bool converted)
+static void commit_after_a_lost_sync(bool converted, enum fault_kind while_opening)
 {
     uint64_t n = 1;
     take_image(converted);
@@ -637,7 +638,9 @@ static void commit_after_a_lost_sync(bool converted)
         fault_vfs_restart();
         cr_assert_eq(store_chain_reader_open(&r, path, NULL, &bed.error), TD_OK);
         cr_assert_eq(store_chain_read_begin(r), TD_OK); /* so that the log cannot be emptied */
+        fault_vfs_arm(while_opening, 1);
         reopen();
+        fault_vfs_arm(FAULT_NONE, 0);
         cr_assert_eq(commit_item("confirmed"), TD_OK, "%s", bed.error.text);
         store_chain_reader_close(r);
         kill_bed();
@@ -653,10 +656,44 @@ static void commit_after_a_lost_sync(bool converted)
 
 Test(convert, rows_keep_what_is_committed_behind_a_failed_sync)
 {
-    commit_after_a_lost_sync(false);
+    commit_after_a_lost_sync(false, FAULT_NONE);
+}
+
+Test(convert, rows_keep_it_also_if_they_were_opened_on_a_full_disk)
+{
+    commit_after_a_lost_sync(false, FAULT_FULL);
 }
 
 Test(convert, the_log_keeps_what_is_committed_behind_a_failed_sync)
 {
-    commit_after_a_lost_sync(true);
+    commit_after_a_lost_sync(true, FAULT_NONE);
+}
+
+static sqlite3 *outsider;
+static int outsider_rc = -1;
+
+static ssize_t checkpoint_and_write(int fd, const void *bytes, size_t len, off_t offset)
+{
+    if (outsider_rc < 0) {
+        outsider_rc = 0; /* its own writes come here too */
+        outsider_rc =
+            sqlite3_wal_checkpoint_v2(outsider, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    }
+    return pwrite(fd, bytes, len, offset);
+}
+
+Test(convert, nobody_empties_the_log_while_it_is_written_again)
+{
+    sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
+    const char *call = vfs->xGetSystemCall(vfs, "pwrite") != NULL ? "pwrite" : "pwrite64";
+    cr_assert(sqlite3_open(path, &outsider) == SQLITE_OK &&
+              sqlite3_exec(outsider, "SELECT * FROM meta", NULL, NULL, NULL) == SQLITE_OK);
+    run_to(1);
+    bed_close(&bed);
+    cr_assert_eq(vfs->xSetSystemCall(vfs, call, (sqlite3_syscall_ptr)checkpoint_and_write),
+                 SQLITE_OK);
+    reopen();
+    cr_expect_eq(outsider_rc, SQLITE_BUSY);
+    cr_assert(vfs->xSetSystemCall(vfs, call, NULL) == SQLITE_OK &&
+              sqlite3_close(outsider) == SQLITE_OK);
 }

@@ -367,6 +367,35 @@ Test(page_files, a_checkpoint_waits_before_it_takes_the_space_of_commits)
     cr_expect_eq(log_bed_read_accounts(), TD_OK);
 }
 
+#define LEFTOVER_BYTES (1 << 20)
+
+static uint64_t spare_without_leftovers(void *ctx)
+{
+    (void)ctx;
+    return contents().bytes < LEFTOVER_BYTES ? UINT64_MAX : 0;
+}
+
+/* A kill leaves bytes behind the open file, files after it, or those that the list has given up. */
+Test(page_files, what_a_crash_has_left_makes_room_for_the_next_checkpoint)
+{
+    log_bed_run(22);
+    read_list();
+    const uint64_t last = list.files[list.count - 1u].number;
+    const uint64_t numbers[] = {list.files[0].number - 1u, last, last + 2u};
+    log_bed_close();
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        const int fd = open(path_of(numbers[i]), O_WRONLY | O_CREAT, 0600);
+        cr_assert(ftruncate(fd, LEFTOVER_BYTES) == 0 && close(fd) == 0);
+    }
+    lb.disk.spare = spare_without_leftovers;
+    reopen();
+    cr_expect_geq(contents().bytes, UINT64_C(3) * LEFTOVER_BYTES, "opening changes nothing");
+    log_bed_run(40);
+    cr_expect_gt(lb.state->stats.checkpoints, 0);
+    reopen();
+    cr_expect_eq(log_bed_read_accounts(), TD_OK);
+}
+
 static int failing_sync(int fd)
 {
     (void)fd;

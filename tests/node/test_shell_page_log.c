@@ -98,22 +98,22 @@ static struct store_files files_of_node(void)
     return files;
 }
 
-/* A sparse file stands for the checkpoint that has taken the free space. */
-static void restart_with_unlisted(uint64_t times_the_free_space)
+/* A sparse file stands for the checkpoint that has taken the free space.  The node's first one
+ * would delete it. */
+static void add_unlisted(uint64_t times_the_free_space)
 {
     struct statvfs fs;
     const struct store_files files = files_of_node();
-    shell_bed_stop(&bed, 0);
     cr_assert_eq(statvfs(bed.dir, &fs), 0);
-    bed.min_free_bytes = times_the_free_space * fs.f_bavail * fs.f_frsize;
+    const uint64_t bytes = times_the_free_space * fs.f_bavail * fs.f_frsize;
     const int fd = store_file_open(&files, 1000, true);
-    cr_assert(ftruncate(fd, (off_t)bed.min_free_bytes) == 0 && close(fd) == 0);
-    shell_bed_start(&bed, 0);
+    cr_assert(ftruncate(fd, (off_t)bytes) == 0 && close(fd) == 0);
+    bed.node[0].shell->o.min_free_bytes = bytes;
 }
 
 Test(shell_page_log, bytes_that_wait_for_their_list_do_not_stop_the_writer)
 {
-    restart_with_unlisted(2);
+    add_unlisted(2);
     const uint64_t head = shell_bed_head(&bed, 0);
     SHELL_BED_UNTIL(&bed, 120, shell_bed_head(&bed, 0) > head + 3u);
 }
@@ -122,14 +122,17 @@ Test(shell_page_log, bytes_that_wait_for_their_list_do_not_stop_the_writer)
 Test(shell_page_log, it_leaves_the_last_space_to_commits_and_reports_a_full_disk)
 {
     struct node_shell_status status;
-    restart_with_unlisted(5);
     write_slots(0);
-    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell) || stats().checkpoints > 0);
+    SHELL_BED_UNTIL(&bed, 120, stats().checkpoints > 0);
+    const uint64_t before = stats().checkpoints;
+    add_unlisted(5);
+    write_slots(0);
+    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell) || stats().checkpoints > before);
     cr_assert_eq(bed.node[0].shell->disk_full, SHELL_WAITS_PAGES);
     node_shell_status(bed.node[0].shell, &status);
     cr_expect_not_null(strstr(status.storage_error, "the disk is full"));
     bed.node[0].shell->o.min_free_bytes = 0;
-    SHELL_BED_UNTIL(&bed, 120, !shell_disk_full(bed.node[0].shell) && stats().checkpoints > 0);
+    SHELL_BED_UNTIL(&bed, 120, !shell_disk_full(bed.node[0].shell) && stats().checkpoints > before);
 }
 
 Test(shell_page_log, a_damaged_page_is_no_divergence)
