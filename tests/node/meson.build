@@ -42,7 +42,7 @@ endforeach
 # Whole nodes in one process: half a minute, and minutes under sanitizers.
 test('node-shell',
   executable('test_node_shell', 'test_shell.c', 'test_shell_batches.c', 'test_shell_disk.c', 'test_shell_gossip.c',
-    'test_shell_backlog.c', 'test_shell_l1.c', 'test_shell_versions.c', 'test_shell_version_3.c',
+    'test_shell_backlog.c', 'test_shell_inbound.c', 'test_shell_l1.c', 'test_shell_versions.c', 'test_shell_version_3.c',
     dependencies: [node_fixtures, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
 test('node-ops',
