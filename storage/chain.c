@@ -298,6 +298,7 @@ enum td_error store_chain_commit(struct store_chain *c, struct store_error *erro
     if (c->full) { /* no sync was tried: begin again when there is space */
         c->dead = false;
         c->failed = TD_OK;
+        c->held.count = 0;
     }
     return err;
 }

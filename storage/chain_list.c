@@ -355,6 +355,7 @@ static int rewrite_log(struct store_chain *c)
         return SQLITE_OK;
     int rc = store_sql_run(c->db, "BEGIN IMMEDIATE"); /* or another program could empty the log */
     if (rc == SQLITE_OK) {
+        c->log.gathering = false; /* every piece is written under the lock */
         rc = copy_onto_itself(log_of(c->db));
         (void)store_sql_run(c->db, "ROLLBACK");
     }

@@ -89,7 +89,8 @@ static enum td_error resume(struct node_page_log *l, struct store_error *why)
     const struct store_file *f = &l->files[l->last].is;
     store_files_remove_after(&l->folder, f->number);
     const enum td_error err = open_out(l, f->number, false, why);
-    if (err == TD_OK && ftruncate(l->out, f->bytes) != 0)
+    /* A copy-on-write file system needs space even for this, and the tail does no harm. */
+    if (err == TD_OK && ftruncate(l->out, f->bytes) != 0 && errno != ENOSPC && errno != EDQUOT)
         return fail(l, why, TD_E_IO, strerror(errno));
     return err;
 }
