@@ -281,9 +281,10 @@ Test(shell_status, only_certificates_that_the_peer_does_not_need_are_left_out, .
     cr_expect_gt(status_bytes(peer, &status), full);
 
     qc.round = p->committed.round;
-    struct bft_msg m = {.kind = BFT_MSG_TIMEOUT,
-                        .u.timeout = {.t = {qc.epoch, qc.round + 1u, qc.round},
-                                      .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}}};
+    struct bft_msg m = {
+        .kind = BFT_MSG_TIMEOUT,
+        .u.timeout = {.t = {.epoch = qc.epoch, .round = qc.round + 1u, .lock_round = qc.round},
+                      .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}}};
     p->slot = (struct bft_slot){qc.epoch, qc.round};
     cr_expect_lt(bytes_for(peer, BFT_NO_PEER, &m), sizeof sigs, "the QC has led it there");
     m.u.timeout.t.round++;
