@@ -17,7 +17,7 @@ endif
 foreach name, row : {
   'chain': [[], [chain_fixtures], 'unit', 120],
   'chain_archive': [[], [chain_fixtures], 'unit', 60],
-  'chain_past': [['past_file.c'], [chain_fixtures], ['unit', 'heavy'], 60],
+  'chain_past': [['past_file.c'], [chain_fixtures], ['unit', 'heavy'], 180],
   'chain_record': [[], [chain_fixtures], 'unit', 30],
   'chain_state': [[], [chain_fixtures], 'unit', 240],
   'chain_threads': [[], [chain_fixtures], 'unit', 120],

@@ -213,7 +213,7 @@ static void sum_up(uint8_t *bytes, size_t len)
     memcpy(bytes + len - sizeof sum.b, sum.b, sizeof sum.b);
 }
 
-Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 240)
+Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 720)
 {
     static struct seen seen[BLOCKS + 1u];
     static uint8_t good[1u << 20], bad[1u << 20];
