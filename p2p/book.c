@@ -23,7 +23,6 @@
 /* A line has 512 digits of record, 64 of id, a host of 128 bytes and three numbers. */
 #define BOOK_BYTES_MAX ((size_t)1024u * P2P_LEARNT_MAX)
 #define SAVE_GAP_NS (2u * P2P_SECOND_NS)
-#define PEERS_A_GAP 32u                    /* a longer book is written less often */
 #define REFRESH_NS (3600u * P2P_SECOND_NS) /* for times and membership, which change meanwhile */
 
 static bool read_line(struct p2p_net *net, const char *line)
@@ -133,6 +132,6 @@ void p2p_book_tick(struct p2p_net *net, uint64_t now_ns)
     const uint64_t since_ns = now_ns - net->book_saved_ns;
     if (since_ns >= REFRESH_NS && net->peer_count > 0)
         net->book_dirty = true;
-    if (since_ns >= SAVE_GAP_NS * (1u + net->peer_count / PEERS_A_GAP))
+    if (since_ns >= p2p_gap_ns(net, SAVE_GAP_NS))
         p2p_book_save(net);
 }

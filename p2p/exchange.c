@@ -11,9 +11,6 @@
 #include "base/core/codec.h"
 #include "p2p/net_internal.h"
 
-/* With more peers each gets a list less often, since all tell much the same. */
-#define PEERS_A_GAP 32u
-
 size_t p2p_control_bytes_max(uint8_t kind)
 {
     switch (kind) {
@@ -160,7 +157,7 @@ void p2p_control_tick(struct p2p_conn *c, uint64_t now_ns)
     if (now_ns >= c->exchange_due_ns && c->peers == NULL) {
         c->peers = peers_body(c);
         /* With nothing to tell yet, the peer need not wait a minute for the first addresses. */
-        const uint64_t gap_ns = t->exchange_ns * (1u + c->net->peer_count / PEERS_A_GAP);
+        const uint64_t gap_ns = p2p_gap_ns(c->net, t->exchange_ns);
         c->exchange_due_ns = now_ns + (c->peers != NULL ? gap_ns : P2P_SECOND_NS);
         p2p_conn_dirty(c);
     }

@@ -279,6 +279,13 @@ static inline uint64_t p2p_wall_s(const struct p2p_net *net)
     return td_clock_wall_ms(&net->clock) / 1000u;
 }
 
+/* Returns `ns`, and as much again for every 32 peers: the time between two writes of the address
+ * book, which grows with them, or between two lists for a peer, since all tell it much the same. */
+static inline uint64_t p2p_gap_ns(const struct p2p_net *net, uint64_t ns)
+{
+    return ns * (1u + net->peer_count / 32u);
+}
+
 /* Codes of warnings; docs/reference/codes.md names cause and remedy.  Consecutive: warned_ns is
  * indexed by the lowest four bits. */
 enum p2p_code {
