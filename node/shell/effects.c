@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "common/fault/fault.h"
 #include "node/shell/early.h"
 #include "node/shell/opening.h"
 #include "node/shell/remote.h"
@@ -76,22 +77,29 @@ static uint64_t key_of(const struct bft_msg *m)
     return 0;
 }
 
+/* NULL without memory, which is as if the network had lost the message. */
+static struct p2p_body *encode_body(const struct bft_msg *m)
+{
+    size_t len = bft_msg_size(m);
+    uint8_t *buf = malloc(len);
+    struct td_writer w;
+    if (buf == NULL)
+        return NULL;
+    td_writer_init(&w, buf, len);
+    bft_msg_encode(&w, m);
+    TD_ASSERT(w.err == TD_OK);
+    struct p2p_body *body = p2p_body_new(td_bytes_of(buf, w.len));
+    free(buf);
+    return body;
+}
+
 void shell_send(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
 {
 #ifdef TD_BYZ
     if (byz_send(s, peer, m))
         return;
 #endif
-    size_t len = bft_msg_size(m);
-    uint8_t *buf = malloc(len);
-    struct td_writer w;
-    if (buf == NULL)
-        return; /* as if the network had lost it */
-    td_writer_init(&w, buf, len);
-    bft_msg_encode(&w, m);
-    TD_ASSERT(w.err == TD_OK);
-    struct p2p_body *body = p2p_body_new(td_bytes_of(buf, w.len));
-    free(buf);
+    struct p2p_body *body = encode_body(m);
     if (body != NULL)
         shell_frame_send(s, peer, class_of(m->kind), key_of(m), body);
 }
@@ -166,13 +174,19 @@ static bool has_processed(const struct shell_peer *p, const struct bft_qc *qc)
 /* A peer that has the lock and is in the round needs only the signature.  [P-5.2] */
 static void send_timeout(struct node_shell *s, const struct bft_msg *m)
 {
+#ifdef TD_BYZ
+    if (byz_send(s, BFT_NO_PEER, m))
+        return;
+#endif
     const struct bft_timeout_msg *t = &m->u.timeout;
-    const struct bft_msg brief = {.kind = BFT_MSG_TIMEOUT, .u.timeout.t = t->t};
+    struct p2p_body *full = encode_body(m);
+    struct p2p_body *brief = encode_body(&(struct bft_msg){.kind = m->kind, .u.timeout.t = t->t});
     const struct bft_qc *lock = t->lock_qc != NULL              ? t->lock_qc
                                 : t->entry.kind == BFT_ENTRY_TC ? &t->entry.tc->high_qc
                                                                 : t->entry.qc;
     const struct bft_slot slot = {t->t.epoch, t->t.round};
-    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
+    node_fault_reached(NODE_FAULT_BEFORE_SEND);
+    for (uint32_t i = 0; full != NULL && brief != NULL && i < BFT_PEERS_MAX; i++) {
         const struct shell_peer *p = &s->peers[i];
         if (!p->up)
             continue;
@@ -180,8 +194,10 @@ static void send_timeout(struct node_shell *s, const struct bft_msg *m)
             lock != NULL && lock->round == t->t.lock_round && has_committed(p, lock);
         const bool has_entered =
             bft_slot_cmp(p->slot, slot) >= 0 || t->t.lock_round + 1u == slot.round;
-        shell_send(s, i, has_lock && has_entered ? &brief : m);
+        p2p_send(s->net, i, class_of(m->kind), key_of(m), has_lock && has_entered ? brief : full);
     }
+    p2p_body_drop(full);
+    p2p_body_drop(brief);
 }
 
 /* Certificates are nearly all of a Status in a large set.  An entry certificate that is a QC is the
