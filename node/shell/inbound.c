@@ -640,6 +640,23 @@ static enum bft_verdict decode(struct shell_inbound *in, size_t arena_bytes)
                                                                              : BFT_MALFORMED;
 }
 
+/* Frees frame and arena if the message points into neither.  After a failed round every member's
+ * timeout may bring 23 KB of certificates, of which nothing is left once they are stripped. */
+static void free_unused_bytes(struct shell_inbound *in)
+{
+    const struct bft_msg *m = &in->msg;
+    const bool unused = is_vote(m->kind) ||
+                        (m->kind == BFT_MSG_TIMEOUT && m->u.timeout.lock_qc == NULL &&
+                         m->u.timeout.entry.kind == BFT_ENTRY_NONE) ||
+                        (m->kind == BFT_MSG_STATUS && m->u.status.high_qc == NULL &&
+                         m->u.status.entry.kind == BFT_ENTRY_NONE);
+    if (!unused)
+        return;
+    free(in->frame);
+    free(in->memory);
+    in->frame = in->memory = NULL;
+}
+
 static enum bft_verdict admit(struct node_shell *s, struct shell_inbound *in)
 {
     enum bft_verdict v = decode(in, SMALL_ARENA_BYTES);
@@ -649,6 +666,7 @@ static enum bft_verdict admit(struct node_shell *s, struct shell_inbound *in)
         return v;
     if (!bft_strip_processed(s->replica, &in->msg))
         return BFT_DUPLICATE;
+    free_unused_bytes(in);
     uint32_t count = 0;
     v = bft_verify_collect(&s->verify_ctx, &in->msg, s->scratch, &count);
     if (v != BFT_OK)

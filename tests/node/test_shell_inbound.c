@@ -19,21 +19,26 @@ static void fake_peer(struct node_shell *s, uint32_t peer)
     s->peers[peer] = (struct shell_peer){.up = true, .serial = ++s->peer_serial};
 }
 
+static void receive(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
+{
+    struct td_writer w;
+    const size_t len = bft_msg_size(m);
+    uint8_t *bytes = malloc(len);
+    td_writer_init(&w, bytes, len);
+    bft_msg_encode(&w, m);
+    cr_assert_eq(w.err, TD_OK);
+    shell_frame(s, peer, bytes, len);
+}
+
 static void bad_vote(struct node_shell *s, uint32_t peer, uint64_t round)
 {
     struct bft_msg m = {.kind = BFT_MSG_VOTE};
-    struct td_writer w;
     m.u.vote.epoch = s->view.epoch;
     m.u.vote.round = round;
     m.u.vote.hash.b[0] = 1;
     m.u.vote.sig.b[31] = 1;
     m.u.vote.sig.b[63] = 1;
-    size_t len = bft_msg_size(&m);
-    uint8_t *bytes = malloc(len);
-    td_writer_init(&w, bytes, len);
-    bft_msg_encode(&w, &m);
-    cr_assert_eq(w.err, TD_OK);
-    shell_frame(s, peer, bytes, len);
+    receive(s, peer, &m);
 }
 
 Test(shell, one_peer_has_a_share_of_the_queue_and_one_bad_signature, .fini = tear_down)
@@ -66,25 +71,18 @@ static void good_vote(struct node_shell *s, uint32_t peer, uint64_t round)
     struct bft_signed vote = {.kind = BFT_SIGNED_VOTE};
     struct td_secp_key key;
     struct td_hash digest;
-    struct td_writer w;
     genesis_key(bed.secp, &key, 1);
     m.u.vote = (struct bft_vote){.epoch = s->view.epoch, .round = round, .height = 1, .signer = 1};
     vote.u.vote = m.u.vote;
     bft_digest_signed(&digest, &s->config.domain, &vote);
     cr_assert_eq(td_secp_sign(bed.secp, &key, &digest, &m.u.vote.sig), TD_OK);
-    size_t len = bft_msg_size(&m);
-    uint8_t *bytes = malloc(len);
-    td_writer_init(&w, bytes, len);
-    bft_msg_encode(&w, &m);
-    cr_assert_eq(w.err, TD_OK);
-    shell_frame(s, peer, bytes, len);
+    receive(s, peer, &m);
 }
 
 static void send_qc(struct node_shell *s, uint32_t peer, bool last_is_bad)
 {
     struct td_sig sigs[4];
     struct td_hash digest;
-    struct td_writer w;
     const struct bft_qc qc = {
         .round = 5, .height = 1, .signers = {{7}}, .sig_count = 3, .sigs = sigs};
     bft_digest_vote(&digest, &s->config.domain, qc.epoch, qc.round, qc.height, &qc.hash);
@@ -99,11 +97,7 @@ static void send_qc(struct node_shell *s, uint32_t peer, bool last_is_bad)
     sigs[2].b[9] ^= last_is_bad;
     const struct bft_msg m = {.kind = BFT_MSG_CERTIFICATE,
                               .u.certificate = {.kind = BFT_CERTIFICATE_QC, .qc = &qc}};
-    const size_t len = bft_msg_size(&m);
-    uint8_t *bytes = malloc(len);
-    td_writer_init(&w, bytes, len);
-    bft_msg_encode(&w, &m);
-    shell_frame(s, peer, bytes, len);
+    receive(s, peer, &m);
 }
 
 Test(shell, a_certificate_that_waits_many_times_is_checked_in_one_batch, .fini = tear_down)
@@ -125,6 +119,36 @@ Test(shell, a_certificate_that_waits_many_times_is_checked_in_one_batch, .fini =
     s->verifying = true;
     send_qc(s, 7, false);
     cr_expect_eq(s->in_count, 0, "one that is held does not even wait");
+    s->verifying = s->peers[7].up = false;
+}
+
+Test(shell, a_waiting_message_keeps_its_bytes_only_for_a_certificate, .fini = tear_down)
+{
+    static const struct td_sig sigs[3];
+    shell_bed_init(&bed, 4, 1000);
+    shell_bed_start(&bed, 0);
+    struct node_shell *s = bed.node[0].shell;
+    fake_peer(s, 7);
+    send_qc(s, 7, false);
+    SHELL_BED_UNTIL(&bed, 10, s->view.high_qc_round == 5);
+    struct bft_qc qc = {.round = 5, .height = 1, .signers = {{7}}, .sig_count = 3, .sigs = sigs};
+    const struct bft_entry entry = {.kind = BFT_ENTRY_QC, .qc = &qc};
+    s->verifying = true;
+    for (; qc.round <= 6; qc.round++) { /* the first is held */
+        const struct bft_timeout t = {.round = qc.round + 1u, .lock_round = qc.round};
+        const struct bft_msg all[] = {
+            {.kind = BFT_MSG_TIMEOUT, .u.timeout = {.t = t, .lock_qc = &qc}},
+            {.kind = BFT_MSG_TIMEOUT, .u.timeout = {.t = t, .entry = entry}},
+            {.kind = BFT_MSG_STATUS, .u.status = {.round = t.round, .high_qc = &qc}},
+            {.kind = BFT_MSG_STATUS, .u.status = {.round = t.round, .entry = entry}}};
+        for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+            struct shell_inbound **last = s->in_end;
+            receive(s, 7, &all[i]);
+            cr_assert_not_null(*last);
+            cr_expect_eq((*last)->frame != NULL, qc.round == 6);
+            cr_expect_eq((*last)->memory != NULL, qc.round == 6);
+        }
+    }
     s->verifying = s->peers[7].up = false;
 }
 
