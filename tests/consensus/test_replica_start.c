@@ -335,6 +335,40 @@ Test(replica_start, status_is_repeated_once_an_epoch_and_to_members_only)
     cr_expect_eq(answers(10, 0) + answers(10, 1), 0, "a follower");
 }
 
+/* The further members never speak. */
+static void large_set_with_long_delta(struct bft_config *cfg)
+{
+    struct bft_validator members[BFT_LARGE_SET + 1u];
+    cfg->validators_max = BFT_LARGE_SET + 1u;
+    cfg->delta_ns = INT64_C(8000000000);
+    for (uint32_t i = 0; i < cfg->validators_max; i++)
+        members[i] = i < 4 ? s.c.sets[0].v[i]
+                           : (struct bft_validator){
+                                 .addr = {{(uint8_t)i}}, .key = {{2, (uint8_t)i}}, .stake = 1};
+    cr_assert_eq(bft_set_init(&s.c.sets[0], 0, members, cfg->validators_max, BFT_SIGNERS_MAX),
+                 TD_OK);
+}
+
+static uint32_t statuses_within(int64_t ms)
+{
+    const uint32_t before = s.c.node[0].sent[BFT_MSG_STATUS];
+    so_pass(&s, ms);
+    return s.c.node[0].sent[BFT_MSG_STATUS] - before;
+}
+
+/* It may have joined the set, and signs nothing until a quorum has sent Status.  [P-9.4] */
+Test(replica_start, who_reports_a_later_epoch_does_not_wait_for_a_stretched_status)
+{
+    so_free(&s);
+    so_init(&s, large_set_with_long_delta);
+    cr_expect_eq(answers(1, 0), 0);
+    cr_expect_eq(statuses_within(2 * TD_STATUS_INTERVAL_MS), 0, "the interval is 80 s");
+    cr_expect_eq(answers(1, 1), 0);
+    cr_expect_eq(statuses_within(TD_STATUS_INTERVAL_MS), 1);
+    cr_expect_eq(answers(1, 1), 0);
+    cr_expect_eq(statuses_within(2 * TD_STATUS_INTERVAL_MS), 0, "that epoch is no news any more");
+}
+
 /* Two that restart in epoch 0 have heard of each other there; the quicker one owes a repeat. */
 Test(replica_start, status_is_repeated_by_a_node_that_is_starting_itself)
 {

@@ -4,13 +4,14 @@
 #include <glob.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "chain/batch/evictions.h"
 #include "chain/batch/mark.h"
 #include "l1/era/home.h"
 #include "l1/era/swap.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/absence.h"
 #include "tests/l1/l1_fake.h"
 #include "tests/node/l1_registry.h"
 #include "tests/node/signer_bed.h"
@@ -25,14 +26,14 @@ static struct node_signer_remote remote;
 static struct l1_registry l1;
 static char archives[SHELL_BED_NODES][128];
 static uint64_t absence_ms, looks;
+static struct bft_set newest;
 
 static bool newest_set(void *ctx, struct node_l1_newest *known)
 {
-    const bool news = known->set.count == 0;
+    const bool news = known->set.count != newest.count;
     (void)ctx;
     looks++;
-    *known = (struct node_l1_newest){
-        .number = SET_NUMBER, .absence_ms = absence_ms, .set = bed.genesis->set};
+    *known = (struct node_l1_newest){.number = SET_NUMBER, .absence_ms = absence_ms, .set = newest};
     return news;
 }
 
@@ -46,6 +47,7 @@ static void begin(uint32_t validators, uint32_t version, uint64_t interval_ms, b
                                                       .contract = {{has_l1 ? 0xc0 : 0}}});
     l1_registry_init(&l1, &bed);
     l1.shell.newest_set = newest_set;
+    newest = bed.genesis->set;
     signer_bed_init(&signer, &bed);
     signer_bed_start(&signer);
     remote.signer = signer.peer;
@@ -175,6 +177,55 @@ Test(eviction, nothing_is_sent_on_a_chain_of_version_1)
     order_eviction(1, 3);
     look_four_times();
     cr_expect_eq(evictions(0) + evictions(1) + evictions(2), 0);
+}
+
+/* Whether node 1 passes on node 3's signature against node 2 if the registry has `count` members.
+ */
+static bool forwards_among(uint32_t count)
+{
+    struct node_shell *s = bed.node[1].shell;
+    struct bft_validator members[BFT_LARGE_SET + 1u];
+    for (uint32_t i = 0; i < count; i++) {
+        members[i] = bed.genesis->set.v[i % 4u];
+        members[i].addr.b[0] ^= (uint8_t)(i / 4u);
+        members[i].key.b[1] ^= (uint8_t)(i / 4u);
+    }
+    cr_assert_eq(bft_set_init(&newest, 0, members, count, count), TD_OK);
+    const uint64_t looked = looks;
+    SHELL_BED_UNTIL(&bed, 60, looks > looked && s->peers[0].up);
+
+    const struct bft_chain_id id = node_genesis_id(bed.genesis);
+    const struct td_addr absent = address_of(2);
+    struct td_hash digest;
+    struct td_sig sig;
+    struct td_writer w;
+    uint8_t *frame = malloc(SHELL_ABSENT_BYTES);
+    bft_digest_absent(&digest, &id, 0, SET_NUMBER, &absent);
+    cr_assert_eq(td_secp_sign(bed.secp, &bed.node[3].key, &digest, &sig), TD_OK);
+    td_writer_init(&w, frame, SHELL_ABSENT_BYTES);
+    td_put_u8(&w, SHELL_ABSENT_KIND);
+    td_put_u64(&w, SET_NUMBER);
+    td_put_addr(&w, &absent);
+    td_put_sig(&w, &sig);
+
+    struct p2p_net_stats before, after;
+    p2p_flush(s->net);
+    p2p_net_stats(s->net, &before);
+    shell_absence_frame(s, 7, frame, w.len);
+    p2p_flush(s->net);
+    p2p_net_stats(s->net, &after);
+    return after.bytes_out > before.bytes_out;
+}
+
+Test(eviction, signatures_are_not_forwarded_in_a_large_set)
+{
+    absence_ms = UINT64_MAX;
+    begin(4, 2, 100, true);
+    bed.node[2].follower = true; /* so that only node 1 looks at the registry */
+    shell_bed_start(&bed, 1);
+    shell_bed_start(&bed, 2);
+    cr_expect(forwards_among(BFT_LARGE_SET));
+    cr_expect_not(forwards_among(BFT_LARGE_SET + 1u));
 }
 
 /* ---- a new era */
