@@ -187,7 +187,6 @@ many-validators: programs geth ## 256 validators: joins, a third of the stake lo
 
 long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned and archived
 	@tools/npm.sh long-life .
-	@$(BUILD)/tandem l1 build
 	@python3 tests/endurance/long_life.py $(BUILD)/tandem $(ARGS)
 
 snapshot-join: build ## a new validator begins with a snapshot, with an L1 (6 minutes)
