@@ -19,7 +19,7 @@ import subprocess
 from tests.bench.figures import row
 from tests.lib.blocks import chain
 from tests.lib.paths import scratch
-from tests.lib.process import Process, cpu_s, run
+from tests.lib.process import Process, cpu_s, run, thread_seconds
 
 CPU_TARGET, SERIAL_TARGET = 0.75, 0.05
 
@@ -38,7 +38,7 @@ def write_runs(tandem, folder, count, transfers):
 
 
 def main_thread_s(pid):
-    return cpu_s(f"{pid}/task/{pid}")
+    return next(seconds for (thread, _), seconds in thread_seconds(pid).items() if thread == pid)
 
 
 def batch(tandem, runs, code):

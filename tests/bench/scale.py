@@ -11,7 +11,6 @@ bytes of disk a leaf, and keeps none of that, so it runs first."""
 import argparse
 import collections
 import contextlib
-import functools
 import gc
 import os
 import re
@@ -27,7 +26,7 @@ from tests.bench.prover_feed import compile_against
 from tests.lib.counted import say
 from tests.lib.network import Network
 from tests.lib.paths import scratch
-from tests.lib.process import Process, run, thread_seconds
+from tests.lib.process import Process, cpu_s, run, thread_seconds
 from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
 
@@ -35,8 +34,9 @@ CORES, LOG = 16, "--storage.form=log"
 POOLS = [f"--{name}={CORES}" for name in ("node.admission_threads", "node.execution_threads", "rpc.threads")]
 # Threads that share one queue of work. Which of them gets a job depends on the scheduler, so each counts as their mean.
 POOL_OF = {"rpc": "rpc", "tandem": "rpc", "tx": "tx", "tx-pool": "tx", "exec-pool": "exec-pool"}
+BUFFERED = 500_000  # keys, in node/index/lookup.h
 SIZES = {
-    "turns": (3, "of each side, whose median counts: cores, receipts, state, history"),
+    "turns": (3, "of each side, whose median counts: store, cores, receipts, state"),
     "transfers": (76_800, "in a turn, rounded up to 25,600: cores, receipts, history"),
     "seconds": (10, "at a fixed rate: receipts, and twice as long for validators"),
     "leaves": (large_state.LARGE, "store, state, and the base of growth"),
@@ -88,7 +88,7 @@ class Bench:
         """By stage of the last node: microseconds a transfer in all its threads, and their number."""
         with self.network(tandem, nodes, *options) as (net, processes):
             pid = processes[-1].pid
-            before = thread_seconds(pid)
+            before, began = thread_seconds(pid), cpu_s(pid)
             sequencer.throughput(net.base, self.transfers, 600, sequencer.BATCH_CONNECTIONS // nodes)
             height = net.height()
             until("the last node has executed all", lambda: net.height(nodes - 1) >= height)
@@ -96,6 +96,8 @@ class Bench:
             for (thread, name), seconds in thread_seconds(pid).items():
                 stage = "loop" if thread == pid else POOL_OF.get(name, name)
                 stages[stage].append(1e6 * (seconds - before.get((thread, name), 0)) / len(self.transfers))
+            whole = 1e6 * (cpu_s(pid) - began) / len(self.transfers)
+            stages["threads that ended"] = [whole - sum(map(sum, stages.values()))]
         return {stage: (sum(times), len(times)) for stage, times in stages.items()}
 
 
@@ -140,7 +142,8 @@ def validators(bench: Bench) -> None:
     """A validator's CPU time for a transfer among many validators, over that among four, less idle time."""
     def measure(count: int) -> int:
         said = run(sys.executable, "-m", "tests.endurance.many_validators", bench.new, "--costs", "--validators", count,
-                   "--interval", 1000, "--blocks", 2 * bench.size.seconds, "--tps", 200).stdout
+                   "--interval", 1000, "--blocks", 2 * bench.size.seconds, "--tps", 100).stdout
+        print(said, end="")
         if not (found := re.search(r"takes (\d+) µs", said)):
             raise NoFigure(said)
         return int(found[1])
@@ -156,7 +159,6 @@ def store_cost(program: Path, folder: Path, leaves: int, *flags: str) -> tuple[f
     return float(cells[2].split()[0]), float(cells[-2])
 
 
-@functools.cache
 def kept_store_cost(program: Path, folder: Path, leaves: int, *flags: str) -> tuple[float, float]:
     first = []
     kept(folder, lambda new: first.append(store_cost(program, new, leaves, *flags)))
@@ -182,9 +184,9 @@ def store(bench: Bench) -> None:
     with scratch() as folder:
         compile_against(bench.old.parent, folder / "old", "state.c", "file_cache.c", "legacy/no_page_log.c")
         for cache, bound in ("cold", 0.55), ("warm", 0.4):
-            old_time, old_written = kept_store_cost(folder / "old", bench.folder / f"store-{leaves}-rows", leaves,
-                                                    f"--{cache}")
-            time, written = log_cost(bench, cache)
+            (old_time, old_written), (time, written) = medians([
+                [kept_store_cost(folder / "old", bench.folder / f"store-{leaves}-rows", leaves, f"--{cache}"),
+                 log_cost(bench, cache)] for _ in bench.turns])
             at_most(f"the store, {cache}: {time:.0f} µs, before {old_time:.0f}", time / old_time, bound)
             at_most(f"... its bytes written: {written:,.0f}, before {old_written:,.0f}", written / old_written, 0.35)
 
@@ -230,8 +232,10 @@ def history(bench: Bench) -> None:
         shutil.copytree(home, long.home(), copy_function=copy_in_pages)
         long.start_node(0, *long.listening(0)).until("its blocks", lambda: long.head() > 0)
         with bench.network(bench.new, 1, LOG) as (new, _):
-            (rate, base), = medians([[(bench.rate(long, rounds + turn * bench.rounds),
-                                       bench.rate(new, turn * bench.rounds))] for turn in bench.turns])
+            # A median would leave out the turn in which the full buffer is written to a sorted file.
+            turns = [(bench.rate(long, rounds + nonce), bench.rate(new, nonce))
+                     for nonce in range(0, min(rounds, BUFFERED // sequencer.SENDERS + 1), bench.rounds)]
+    rate, base = map(statistics.harmonic_mean, zip(*turns))
     at_least(f"rate after {count:,} transfers: {rate:,.0f}, new chain {base:,.0f}", rate / base, 0.9)
 
 
@@ -265,8 +269,8 @@ def main() -> None:
         gc.disable()  # a collection would show in the latencies
         try:
             PARTS[name](bench)
-        except (NoFigure, AssertionError, OSError, SystemExit) as why:
-            row(name, "no figure", str(why), False)
+        except (Exception, SystemExit) as why:  # the later parts need not fail with it
+            row(name, "no figure", repr(why), False)
             failed.append(name)
     say("done")
     sys.exit(f"no figure from {', '.join(failed)}" if failed else 0)

@@ -5,14 +5,10 @@ import re
 import time
 
 from tests.lib.counted import say
+from tests.lib.process import cpu_s
 from tests.lib.waiting import wait_for
 
 SAMPLED = 8  # nodes whose bytes are read; asking costs them time
-
-
-def cpu_s(pid):
-    """Finer than /proc's hundredths. The number is that of clock_getcpuclockid(3)."""
-    return time.clock_gettime(~pid << 3 | 2)
 
 
 def mib(pid, field):
@@ -25,14 +21,14 @@ def bytes_sent(net, node):
 
 @dataclasses.dataclass
 class Spent:
-    """By one validator, on average."""
+    """By one validator, on average. n0 is left out, since it serves the clients."""
     seconds: float
     cpu_s: float
     sent: float
 
 
 def spent(net, pids, work) -> Spent:
-    nodes = range(len(pids))[-SAMPLED:]
+    nodes, pids = range(1, len(pids))[-SAMPLED:], pids[1:]
     sent = -sum(bytes_sent(net, node) for node in nodes)
     cpu, seconds = -sum(map(cpu_s, pids)), -time.monotonic()
     work()
@@ -55,8 +51,8 @@ def empty_blocks(net, pids, count) -> Spent:
 
 
 def transfers(net, pids, idle: Spent, rate, seconds):
-    """Prints what a transfer adds to `idle`. Clients are spread over ten nodes at most."""
-    total = spent(net, pids, lambda: net.testnet("load", "--tps", rate, "--seconds", seconds))
+    """Prints what a transfer adds to `idle`. The one account sends to n0, and the others hear of it from there."""
+    total = spent(net, pids, lambda: net.testnet("load", "--tps", rate, "--seconds", seconds, "--accounts", 1))
     share, count = total.seconds / idle.seconds, rate * seconds
     say(f"{len(pids)} validators, {rate} transfers a second: each takes "
         f"{1e6 * (total.cpu_s - share * idle.cpu_s) / count:.0f} µs of CPU time for one")

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 from tests.lib.waiting import until
 
@@ -120,8 +121,8 @@ def stat(pid):
 
 
 def cpu_s(pid):
-    fields = stat(pid)
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """Of all its threads, also those that have ended. The clock's number is that of clock_getcpuclockid(3)."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def thread_seconds(pid):
