@@ -36,7 +36,7 @@ endforeach
 # TD_CUTS=10000 makes a campaign of its power cuts.
 test('chain-page-log',
   executable('test_chain_page_log', 'test_page_log.c', 'test_page_log_crash.c', 'log_bed.c', '../storage/fault_vfs.c',
-    dependencies: [chain_fixtures, criterion]),
+    dependencies: [chain_fixtures, criterion], link_args: '-Wl,--wrap=ftruncate64'),
   suite: ['faults', 'chain'], timeout: 600, env: test_env)
 test('chain-store',
   executable('test_chain_store', 'test_chain_store.c', '../storage/fault_vfs.c',

@@ -396,6 +396,40 @@ Test(page_files, what_a_crash_has_left_makes_room_for_the_next_checkpoint)
     cr_expect_eq(log_bed_read_accounts(), TD_OK);
 }
 
+static int truncate_error;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+__typeof__(ftruncate) __real_ftruncate64, __wrap_ftruncate64;
+
+/* Fails once with truncate_error. */
+int __wrap_ftruncate64(int fd, off_t len)
+{
+    errno = truncate_error;
+    truncate_error = 0;
+    return errno != 0 ? -1 : __real_ftruncate64(fd, len);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+Test(page_files, a_tail_that_cannot_be_cut_for_want_of_space_does_no_harm)
+{
+    static const int errors[] = {ENOSPC, EDQUOT};
+    log_bed_run(20);
+    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
+        reopen();
+        read_list();
+        cr_assert_eq(truncate(path_of(list.files[list.count - 1u].number), LEFTOVER_BYTES), 0);
+        truncate_error = errors[i];
+        log_bed_run(lb.height + 8u);
+        cr_assert(truncate_error == 0 && lb.state->stats.checkpoints > 0);
+        reopen();
+        cr_expect(log_bed_read_accounts() == TD_OK && log_bed_read_new_view() == TD_OK);
+    }
+    truncate_error = EIO;
+    while (log_bed_execute() == TD_OK)
+        cr_assert_eq(log_bed_commit(), TD_OK);
+    cr_expect_not_null(strstr(node_state_why(lb.state), strerror(EIO)));
+}
+
 static int failing_sync(int fd)
 {
     (void)fd;
