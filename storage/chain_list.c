@@ -417,16 +417,18 @@ int store_list_committed(struct store_chain *c)
     struct store_files files;
     struct store_list list;
     /* A crash may have come between a list's commit and the deleting. */
-    const bool deletes = c->must_sync || (!c->has_committed && c->log_pages > 0 && !c->unsynced);
+    c->must_delete |= c->must_sync || (!c->has_committed && c->log_pages > 0 && !c->unsynced);
     c->has_committed |= c->log_pages > 0;
-    if (!deletes && c->log_rewritten)
+    if (!c->must_delete && c->log_rewritten)
         return SQLITE_OK;
     const bool synced = c->log_rewritten && !c->unsynced;
     int rc = rewrite_log(c);
     if (rc == SQLITE_OK && !synced)
         rc = sync_log(c->db);
-    if (rc == SQLITE_OK && deletes && c->log_rewritten &&
-        read_files(c->db, &files, c->path) == TD_OK && read_list(c->db, &list) == TD_OK) {
+    if (rc != SQLITE_OK || !c->must_delete || !c->log_rewritten)
+        return rc;
+    c->must_delete = false;
+    if (read_files(c->db, &files, c->path) == TD_OK && read_list(c->db, &list) == TD_OK) {
         store_files_remove_unlisted(&files, &list);
         free(list.files);
     }

@@ -61,6 +61,7 @@ struct store_chain {
     bool log_rewritten;   /* a sync covers an earlier writer's frames too: chain_list.c */
     bool has_committed;   /* something, since it was opened */
     bool must_sync;       /* this commit has a list, or changes the form */
+    bool must_delete;     /* the unlisted files, once the log is rewritten */
     bool off;             /* store_chain_select */
     enum td_error failed; /* the first error since begin; stays once dead */
     struct store_error why;

@@ -131,6 +131,8 @@ static int operation(int error, bool *tear)
         return SQLITE_FULL;
     if (disk.at == 0 || disk.count != disk.at || disk.kind == FAULT_NONE)
         return SQLITE_OK;
+    if (disk.kind == FAULT_FULL_ONCE)
+        return error == SQLITE_IOERR_WRITE ? SQLITE_FULL : SQLITE_OK;
     if (disk.kind == FAULT_EIO || disk.kind == FAULT_LOST)
         return error;
     disk.stopped = true;

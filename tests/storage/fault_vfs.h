@@ -24,6 +24,7 @@ enum fault_kind {
     FAULT_EIO,  /* the operation fails, later ones work */
     FAULT_FULL, /* writes fail from here on: no space left */
     FAULT_LOST, /* as EIO, but SQLite's writes that a failed sync was for are never made durable */
+    FAULT_FULL_ONCE, /* if the operation is a write of SQLite, it alone finds no space */
 };
 
 void fault_vfs_install(void);

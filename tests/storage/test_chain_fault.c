@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "storage/chain_writer.h"
+#include "storage/files.h"
 #include "tests/storage/chain_folder.h"
 #include "tests/storage/fault_vfs.h"
 
@@ -228,4 +230,132 @@ Test(chain_fault, full_disk_stops_no_reader_and_the_writer_only_for_a_time, .tim
         expect_recovered(STEPS, STEPS, when);
     }
     cr_assert_gt(waited, 30, "commits met the full disk");
+}
+
+/* ---- corners of a full disk */
+
+static struct store_files files;
+
+static void put_list(struct store_chain *c, uint64_t number)
+{
+    store_chain_put_list(
+        c, &(struct store_list){.count = 1, .files = &(struct store_file){.number = number}});
+}
+
+/* A converted database that lists file 2.  Its last writer has left a log, which this one has had
+ * no space to rewrite. */
+static struct store_chain *open_without_rewrite(bool normal)
+{
+    struct store_error e;
+    const struct store_chain_options options = {.genesis = GENESIS, .normal = normal};
+    fault_vfs_reset();
+    fault_vfs_add(chain_path, image, image_len);
+    struct store_chain *c = chain_open(false);
+    cr_assert(store_files_locate(&files, chain_path) && store_files_create(&files, &e) == TD_OK);
+    chain_begin(c);
+    store_chain_mark_converted(c, &files);
+    put_list(c, 2);
+    chain_commit(c);
+    c->dead = true; /* so that closing keeps the log */
+    store_chain_close(c);
+    fault_vfs_arm(FAULT_FULL_ONCE, 1);
+    cr_assert_eq(store_chain_open(&c, chain_path, &options, &e), TD_OK, "%s", e.text);
+    cr_assert_not(c->log_rewritten);
+    return c;
+}
+
+/* The file is left by a crash, or given up by the first commit's list. */
+Test(chain_fault, unlisted_files_go_as_soon_as_the_log_is_rewritten)
+{
+    for (unsigned way = 0; way < 4u; way++) {
+        const bool normal = way % 2u == 1u, lists = way >= 2u;
+        unsigned put_off = 0;
+        for (uint64_t at = 1, all = 1; at <= all; at++) {
+            char path[STORE_FILES_PATH_BYTES];
+            struct store_error e;
+            struct store_chain *c = open_without_rewrite(normal);
+            store_files_path(&files, path, lists ? 2 : 1);
+            cr_assert_eq(close(store_file_open(&files, lists ? 2 : 1, true)), 0);
+            fault_vfs_arm(FAULT_FULL_ONCE, at);
+            do {
+                chain_begin(c);
+                store_chain_put_item(c, 5, bytes_of(1, 1, 10));
+                if (lists)
+                    put_list(c, 3);
+            } while (store_chain_commit(c, &e) != TD_OK);
+            all = fault_vfs_operations();
+            put_off += !c->log_rewritten;
+            cr_assert_eq(access(path, F_OK) == 0, !c->log_rewritten);
+            fault_vfs_arm(FAULT_NONE, 0);
+            chain_begin(c);
+            store_chain_put_item(c, 5, bytes_of(1, 2, 10));
+            chain_commit(c);
+            cr_assert_neq(access(path, F_OK), 0, "way %u, operation %u", way, (unsigned)at);
+            store_chain_close(c);
+            cr_assert(store_files_remove(&files));
+        }
+        cr_expect_gt(put_off, 0);
+    }
+}
+
+/* A transaction that ends before its last frame leaves the log gathering, and an empty commit does
+ * not change that.  A piece that stayed in the buffer would meet the full disk in the sync. */
+Test(chain_fault, no_space_for_any_piece_of_the_rewrite_only_puts_it_off)
+{
+    unsigned put_off = 0;
+    for (uint64_t at = 1, all = 1; at <= all; at++) {
+        struct store_error e;
+        struct store_chain *c = open_without_rewrite(false);
+        fault_vfs_arm(FAULT_FULL_ONCE, 1);
+        chain_begin(c);
+        for (uint32_t page = 0; page <= STORE_LOG_BYTES / 1000; page++)
+            store_chain_put_page(c, 0, page, bytes_of(1, page, 1500));
+        cr_assert(store_chain_commit(c, &e) != TD_OK && store_chain_full(c) && c->log.gathering);
+        fault_vfs_arm(FAULT_FULL_ONCE, at);
+        chain_begin(c);
+        chain_commit(c);
+        all = fault_vfs_operations() + !c->log_rewritten;
+        put_off += !c->log_rewritten;
+        store_chain_close(c);
+        cr_assert(store_files_remove(&files));
+    }
+    cr_expect_gt(put_off, 0);
+}
+
+static sqlite3_file *database_file(const struct store_chain *c)
+{
+    sqlite3_file *f = NULL;
+    cr_assert_eq(sqlite3_file_control(c->db, "main", SQLITE_FCNTL_FILE_POINTER, (void *)&f),
+                 SQLITE_OK);
+    return f;
+}
+
+static int index_without_space(sqlite3_file *f, int offset, int count, int flags)
+{
+    (void)f;
+    (void)offset;
+    (void)count;
+    (void)flags;
+    return SQLITE_IOERR_SHMSIZE;
+}
+
+/* Beginning writes nothing but the log's index. */
+Test(chain_fault, rows_put_after_a_failed_begin_do_not_enter_the_next_commit)
+{
+    struct store_error e;
+    const struct td_hash hash = hash_of(1, 99);
+    struct store_chain *c = chain_open(false);
+    sqlite3_file *f = database_file(c);
+    const sqlite3_io_methods *methods = f->pMethods;
+    sqlite3_io_methods failing = *methods;
+    failing.xShmLock = index_without_space;
+    f->pMethods = &failing;
+    cr_assert_neq(store_chain_begin(c), TD_OK);
+    f->pMethods = methods;
+    store_chain_put_tx(c, &hash, 99, 0);
+    cr_assert(store_chain_commit(c, &e) != TD_OK && store_chain_full(c));
+    chain_begin(c);
+    chain_commit(c);
+    cr_expect_eq(digest_now("afterwards"), digests[STEPS]);
+    store_chain_close(c);
 }
