@@ -23,6 +23,17 @@ static int copy_log(sqlite3 *db)
     return (rc & 0xFF) == SQLITE_BUSY || (rc & 0xFF) == SQLITE_LOCKED ? SQLITE_OK : rc;
 }
 
+/* SQLite syncs the database only in a checkpoint that reaches the end of the log, which a sweep
+ * beside commits does not.  The writer's sync would then wait for all of the sweep's pages. */
+static int sync_database(sqlite3 *db)
+{
+    sqlite3_file *f = NULL;
+    const int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, (void *)&f);
+    return rc == SQLITE_OK && f->pMethods->xSync(f, SQLITE_SYNC_NORMAL) == SQLITE_OK
+               ? SQLITE_OK
+               : SQLITE_IOERR_FSYNC;
+}
+
 /* The log starts over only when nobody reads it, and execution reads the state nearly all the time,
  * in short transactions: the writer waits for the one under way, but not for a long reader. */
 static int copy_rest(sqlite3 *db)
@@ -45,6 +56,8 @@ static void *sweep(void *arg)
     if (store_sql_open(&db, c->path, SQLITE_OPEN_READWRITE, &why) == TD_OK) {
         sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
         c->sweep_rc = copy_log(db);
+        if (c->sweep_rc == SQLITE_OK)
+            c->sweep_rc = sync_database(db);
         sqlite3_close(db);
     }
     atomic_store(&c->swept, true);
@@ -85,6 +98,6 @@ int store_sweep_next(struct store_chain *c)
 
 void store_sweep_stop(struct store_chain *c)
 {
-    if (c->sweeping)
-        (void)end_sweep(c);
+    if (c->sweeping && end_sweep(c) != SQLITE_OK)
+        c->dead = true; /* so that closing keeps the log */
 }

@@ -3,6 +3,7 @@
  * commit that failed all or nothing.  Method: a number over all rows, known for each step of the
  * workload from a run without faults. */
 #define _POSIX_C_SOURCE 200809L
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -358,4 +359,66 @@ Test(chain_fault, rows_put_after_a_failed_begin_do_not_enter_the_next_commit)
     chain_commit(c);
     cr_expect_eq(digest_now("afterwards"), digests[STEPS]);
     store_chain_close(c);
+}
+
+/* ---- the sweep */
+
+/* Makes two commits, and lets the sweep after the second end.  A reader keeps it from reaching the
+ * end of the log, as further commits do in a busy node. */
+static struct store_chain *sweep_in_part(enum fault_kind kind, uint64_t at)
+{
+    struct store_chain *c;
+    struct store_error e;
+    uint64_t final, executed;
+    const struct store_chain_options options = {.genesis = GENESIS, .background = true};
+    fault_vfs_reset();
+    fault_vfs_add(chain_path, image, image_len);
+    cr_assert_eq(store_chain_open(&c, chain_path, &options, &e), TD_OK, "%s", e.text);
+    struct store_chain_reader *r = chain_reader();
+    for (uint64_t k = 1; k <= 2u; k++) {
+        chain_begin(c);
+        step(c, k);
+        chain_commit(c);
+        cr_assert(k > 1u || (store_chain_read_begin(r) == TD_OK &&
+                             store_chain_heights(r, &final, &executed) == TD_OK));
+    }
+    fault_vfs_arm(kind, at);
+    c->checkpoint_pages = 1;
+    cr_assert(store_sweep_next(c) == SQLITE_OK && c->sweeping);
+    while (!atomic_load(&c->swept))
+        sched_yield();
+    store_chain_read_end(r);
+    store_chain_reader_close(r);
+    return c;
+}
+
+Test(chain_fault, a_sweep_leaves_none_of_its_pages_to_the_writers_sync)
+{
+    struct store_chain *c = sweep_in_part(FAULT_NONE, 0);
+    const size_t bytes = fault_vfs_size(chain_path);
+    cr_assert_gt(bytes, image_len);
+    c->dead = true; /* so that closing syncs nothing */
+    store_chain_close(c);
+    fault_vfs_power_loss(0);
+    cr_expect_eq(fault_vfs_size(chain_path), bytes);
+}
+
+/* Its last operation is the sync.  Whether a commit follows or not, the log must stay. */
+Test(chain_fault, a_failed_sync_of_a_sweep_ends_the_writer_and_loses_nothing)
+{
+    struct store_error e;
+    struct store_chain *c = sweep_in_part(FAULT_NONE, 0);
+    const uint64_t last = fault_vfs_operations();
+    store_chain_close(c);
+    for (unsigned commits = 0; commits < 2u; commits++) {
+        c = sweep_in_part(FAULT_LOST, last);
+        if (commits > 0) {
+            chain_begin(c);
+            cr_expect(store_chain_commit(c, &e) == TD_E_IO && !store_chain_full(c));
+        }
+        store_chain_close(c);
+        cr_expect_gt(fault_vfs_size(chain_folder_file("chain.db-wal")), 0);
+        fault_vfs_power_loss(0);
+        expect_recovered(2, 2, "after the failed sync");
+    }
 }
