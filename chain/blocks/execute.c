@@ -10,6 +10,7 @@
 #include "chain/blocks/lookahead.h"
 #include "chain/blocks/prepare.h"
 #include "chain/blocks/receipts_root.h"
+#include "chain/state/damage.h"
 #include "executor/control.h"
 
 static enum td_error say(struct node_chain *c, enum td_error err, uint64_t height, const char *what)
@@ -292,6 +293,8 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
     const bool off = runs_with_off_chain(c, header, entries, count);
     if (off && c->off_state == NULL)
         return say(c, TD_E_UNSUPPORTED, header->height, NODE_NO_OFF_TREE);
+    struct store_error damage;
+    const uint64_t damaged = node_state_damage(c->state, &damage);
     enum td_error err = node_state_begin(c->state);
     if (err == TD_OK && off)
         err = node_state_begin(c->off_state);
@@ -302,6 +305,8 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
         node_state_end(c->off_state);
     if (err != TD_OK) {
         const char *why = c->differs[0] != '\0' ? c->differs : node_state_why(c->state);
+        if (why[0] == '\0' && node_state_damage(c->state, &damage) > damaged)
+            why = damage.text;
         node_executed_free(out);
         return say(c, err, header->height, why[0] != '\0' ? why : text_of(err));
     }

@@ -3,6 +3,7 @@
 
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/lookup_mark.h"
+#include "chain/state/damage.h"
 #include "storage/chain_form.h"
 
 enum td_error node_form_read(struct node_form *out, struct store_chain_reader *r, const char *path)
@@ -42,4 +43,9 @@ uint64_t node_form_bytes(const char *path)
 const char *node_form_failure(const struct node_chain *c)
 {
     return node_state_why(c->state);
+}
+
+uint64_t node_form_new_damage(struct node_chain *c, struct store_error *why)
+{
+    return node_state_new_damage(c->state, why);
 }

@@ -25,3 +25,5 @@ uint64_t node_form_bytes(const char *path);
 /* Says why the last checkpoint of the page log failed, even if no block has noticed; otherwise it
  * is "".  Any thread may ask, and the text is borrowed from the chain. */
 const char *node_form_failure(const struct node_chain *c);
+/* Is node_state_new_damage (chain/state/damage.h) for the chain's state. */
+uint64_t node_form_new_damage(struct node_chain *c, struct store_error *why);

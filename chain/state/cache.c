@@ -289,15 +289,10 @@ static enum td_error fill_sentinel(struct node_page *p)
 
 static enum td_error read_logged(struct node_state *s, struct node_page **out, struct node_page *p)
 {
-    const enum td_error err = node_logged_read(s, p, true);
+    const enum td_error err = node_logged_load(s, p);
     s->stats.misses++;
-    if (err != TD_OK) {
-        node_page_free(p);
+    if (err != TD_OK)
         return err;
-    }
-    node_logged_check(s, &p, 1);
-    if (p == NULL)
-        return TD_E_CORRUPT;
     insert(s, p, p->id);
     *out = p;
     return TD_OK;

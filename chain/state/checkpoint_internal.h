@@ -19,9 +19,12 @@ struct node_state_log {
     struct node_page_log *pages;
     /* Under the state's lock.  Each level from 4 up has its nodes that have a leaf below them. */
     struct td_p2_digest *nodes[EXEC_TREE_DEPTH];
-    uint32_t pages_max;        /* room in level 4 */
-    struct node_key_map *keys; /* NULL: there is none */
-    uint64_t keys_leaves_max;  /* with more leaves, the next block renews it */
+    uint32_t pages_max;            /* room in level 4 */
+    struct node_key_map *keys;     /* NULL: there is none */
+    uint64_t keys_leaves_max;      /* with more leaves, the next block renews it */
+    struct store_error damage;     /* of the last read that failed (damage.h) */
+    _Atomic uint64_t damage_count; /* any thread may read it */
+    uint64_t damage_told;          /* node_state_new_damage's own */
 
     /* The executing thread's: what has changed since the last checkpoint began, and its bounds. */
     uint64_t opened_height, blocks, changes, blocks_max, changes_max;
@@ -69,6 +72,9 @@ TD_MUST_CHECK enum td_error node_logged_read(const struct node_state *s, struct 
 /* While the nodes stand still: frees the entries whose top nodes do not hash to theirs, and leaves
  * NULL for them.  Some may be NULL already. */
 void node_logged_check(const struct node_state *s, struct node_page **pages, uint32_t count);
+/* Under the lock: reads and checks an empty entry, which it frees after an error.  It notes the
+ * damage, which the other reads leave to it. */
+TD_MUST_CHECK enum td_error node_logged_load(struct node_state *s, struct node_page *p);
 /* Under the lock, which it gives up while it reads: brings a page into the cache, if it can. */
 void node_logged_fetch(struct node_state *s, uint32_t number);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "chain/state/checkpoint_internal.h"
+#include "chain/state/damage.h"
 #include "chain/state/view_internal.h"
 
 /* They bound what opening reads and hashes again. */
@@ -89,6 +90,44 @@ void node_logged_check(const struct node_state *s, struct node_page **pages, uin
             *owners[i] = NULL;
         }
     }
+}
+
+enum td_error node_logged_load(struct node_state *s, struct node_page *p)
+{
+    struct node_state_log *l = s->log;
+    const uint32_t number = (uint32_t)p->id;
+    uint8_t room[NODE_PAGE_RECORD_BYTES_MAX];
+    struct td_bytes row;
+    const enum td_error read = node_page_log_read(l->pages, &row, room, number, &l->damage);
+    const enum td_error err = read == TD_OK ? node_page_fill(p, row) : read;
+    if (err != TD_OK) {
+        node_page_free(p);
+        p = NULL;
+    }
+    node_logged_check(s, &p, 1);
+    if (p != NULL || err == TD_E_NOMEM)
+        return err;
+    l->damage_count++;
+    return read != TD_OK ? read : node_page_log_refuse(l->pages, &l->damage, number);
+}
+
+uint64_t node_state_damage(struct node_state *s, struct store_error *why)
+{
+    const uint64_t count = s->log != NULL ? atomic_load(&s->log->damage_count) : 0;
+    if (count > 0) {
+        node_cache_lock(s);
+        *why = s->log->damage;
+        (void)node_cache_unlock(s, TD_OK);
+    }
+    return count;
+}
+
+uint64_t node_state_new_damage(struct node_state *s, struct store_error *why)
+{
+    struct node_state_log *l = s->log;
+    if (l == NULL || atomic_load(&l->damage_count) < 2u * l->damage_told)
+        return 0;
+    return l->damage_told = node_state_damage(s, why);
 }
 
 /* A page that has changed meanwhile fails the check like a damaged one.  The caller then finds it

@@ -309,3 +309,13 @@ enum td_error node_page_log_read_cached(struct node_page_log *l, struct td_bytes
 {
     return read_record(l, page, room, number, false, why);
 }
+
+enum td_error node_page_log_refuse(struct node_page_log *l, struct store_error *why,
+                                   uint32_t number)
+{
+    pthread_mutex_lock(&l->lock);
+    const uint64_t file = l->files[l->places[number].slot].is.number;
+    pthread_mutex_unlock(&l->lock);
+    return node_page_log_fail(l, why, TD_E_CORRUPT, file,
+                              "a record does not match the state's root");
+}

@@ -77,6 +77,10 @@ TD_MUST_CHECK enum td_error node_page_log_read_cached(struct node_page_log *l,
                                                       struct td_bytes *page,
                                                       uint8_t room[NODE_PAGE_RECORD_BYTES_MAX],
                                                       uint32_t number, struct store_error *why);
+/* For a page that was read, but is not the one that the tree has: names its file in *why, and
+ * returns TD_E_CORRUPT. */
+enum td_error node_page_log_refuse(struct node_page_log *l, struct store_error *why,
+                                   uint32_t number);
 
 /* For page_append.c.  Fills *why with the file's path and the text, and returns `err`. */
 enum td_error node_page_log_fail(const struct node_page_log *l, struct store_error *why,

@@ -171,12 +171,32 @@ static void stop_if_checkpoint_failed(struct node_shell *s)
     shell_write_stop(s, stats.checkpoint_error == TD_E_CORRUPT);
 }
 
+/* An RPC call that meets a damaged page only fails, and its client may never tell. */
+static void tell_damage(struct node_shell *s)
+{
+    struct store_error why;
+    const uint64_t count = node_form_new_damage(s->chain, &why);
+    if (count == 0)
+        return;
+    const struct td_log_field fields[] = {TD_LOG_STR("why", why.text), TD_LOG_U64("reads", count)};
+    td_log_put(s->o.log, &(struct td_log_event){
+                             .level = TD_LOG_ERROR,
+                             .mod = "storage",
+                             .msg = "a page of the state cannot be read",
+                             .code = NODE_T_PAGE_DAMAGE,
+                             .hint = "a block that needs it stops the node; see "
+                                     "docs/operate/troubleshooting.md, \"Damaged database\"",
+                             .fields = fields,
+                             .field_count = 2});
+}
+
 static void on_catchup_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct node_shell *s = arg;
     (void)fd;
     (void)what;
     s->catchup = shell_catchup_now(s);
+    tell_damage(s);
     stop_if_checkpoint_failed(s);
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/host/file.h"
 #include "chain/state/change_rows.h"
+#include "chain/state/damage.h"
 #include "storage/file_system.h"
 #include "storage/legacy/raised.h"
 #include "tests/chain/log_bed.h"
@@ -565,6 +566,43 @@ Test(page_files, an_outdated_record_is_refused)
         reopen();
     }
     cr_expect(in_closed > 0 && in_open > 0);
+}
+
+static void expect_named(uint32_t page, const char *text)
+{
+    struct store_error why;
+    struct node_page *p;
+    node_cache_lock(lb.state);
+    cr_assert_eq(node_cache_unlock(lb.state, node_cache_page(lb.state, &p, 0, page, false)),
+                 TD_E_CORRUPT);
+    cr_assert_gt(node_state_damage(lb.state, &why), 0);
+    cr_expect(strstr(why.text, path_of(locate(page).file)) != NULL &&
+                  strstr(why.text, text) != NULL && strstr(why.text, "troubleshooting.md") != NULL,
+              "%s", why.text);
+}
+
+Test(page_files, a_failed_read_names_its_file_and_is_told_ever_more_rarely)
+{
+    uint8_t old[NODE_PAGE_RECORD_BYTES_MAX];
+    struct td_bytes page;
+    struct store_error why;
+    log_bed_run(20);
+    cr_assert_eq(node_page_log_read(lb.state->log->pages, &page, old, 0, &lb.error), TD_OK);
+    log_bed_run(40);
+    cr_assert(store_chain_begin(lb.writer) == TD_OK &&
+              node_state_checkpoint(lb.state, lb.writer) == TD_OK &&
+              store_chain_commit(lb.writer, &lb.error) == TD_OK);
+    reopen(); /* with an empty cache */
+    cr_expect_eq(node_state_new_damage(lb.state, &why), 0);
+    const struct location first = locate(0), second = locate(1);
+    exchange(first.file, first.offset, old, first.bytes);
+    flip(second.file, second.offset + 300u);
+    for (uint32_t count = 1; count <= 9u; count++) {
+        expect_named(count % 2u, count % 2u == 0 ? "does not match" : "a record is damaged");
+        cr_expect_eq(node_state_new_damage(lb.state, &why),
+                     (count & (count - 1u)) == 0 ? count : 0);
+        cr_expect_eq(node_state_new_damage(lb.state, &why), 0);
+    }
 }
 
 Test(page_files, cleaning_does_not_copy_a_damaged_record)

@@ -2,6 +2,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <stdio.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -135,18 +136,61 @@ Test(shell_page_log, it_leaves_the_last_space_to_commits_and_reports_a_full_disk
     SHELL_BED_UNTIL(&bed, 120, !shell_disk_full(bed.node[0].shell) && stats().checkpoints > before);
 }
 
+static char first_file[STORE_FILES_PATH_BYTES];
+static struct td_log_sink bed_sink;
+static atomic_bool named_by_block, named_by_read;
+
+static void watch_log(void *ctx, const char *line, size_t len)
+{
+    char text[TD_LOG_LINE_BYTES_MAX + 1u];
+    (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
+    if (strstr(text, first_file) != NULL && strstr(text, "troubleshooting.md") != NULL) {
+        named_by_block |= strstr(text, "T1201") != NULL;
+        named_by_read |= strstr(text, "T1216") != NULL;
+    }
+    bed_sink.put(ctx, line, len);
+}
+
+/* The log changes hands while no thread of the node runs. */
+static void restart_watched(void)
+{
+    const struct store_files files = files_of_node();
+    shell_bed_stop(&bed, 0);
+    store_files_path(&files, first_file, 1);
+    bed_sink = bed.log.sink;
+    bed.log.sink.put = watch_log;
+    shell_bed_start(&bed, 0);
+}
+
 Test(shell_page_log, a_damaged_page_is_no_divergence)
 {
-    char path[STORE_FILES_PATH_BYTES];
-    const struct store_files files = files_of_node();
+    restart_watched();
     write_slots(0);
     SHELL_BED_UNTIL(&bed, 120, stats().checkpoints > 0);
-    store_files_path(&files, path, 1);
-    cr_assert_eq(truncate(path, 0), 0);
+    cr_assert_eq(truncate(first_file, 0), 0);
     for (uint64_t nonce = 0; nonce < 8u; nonce++) /* their neighbours are in every page */
         (void)shell_bed_write(&bed, 0, sender, nonce, SLOTS);
     SHELL_BED_UNTIL(&bed, 120, node_shell_exit_code(bed.node[0].shell) != 0);
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_CORRUPT);
+    cr_expect(named_by_block);
+}
+
+/* One of two validators makes no block, so only this read meets the damage. */
+Test(shell_without_blocks, a_read_of_a_damaged_page_is_logged_and_stops_nothing, .fini = tear_down)
+{
+    struct exec_account account;
+    shell_bed_init(&bed, 2, 10);
+    bed.node[0].tune = convert;
+    shell_bed_start(&bed, 0);
+    restart_watched();
+    struct node_state *s = bed.node[0].shell->chain->state;
+    node_cache_lock(s);
+    s->bytes_max = s->cache_bytes = 0; /* so that unlocking empties the cache */
+    (void)node_cache_unlock(s, TD_OK);
+    cr_assert_eq(truncate(first_file, 0), 0);
+    cr_assert_eq(node_state_account(s, &account, NULL, &SHELL_BED_WRITER), TD_E_CORRUPT);
+    SHELL_BED_UNTIL(&bed, 30, named_by_read);
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), 0);
 }
 
 static int failing_sync(int fd)
