@@ -111,7 +111,7 @@ static void keys_fill(struct node_shell *s, struct shell_keys *k, const struct b
             k->known = false; /* genesis was checked; a set from L1 is checked where it arrives */
 }
 
-/* A table takes up to a millisecond, so the loop makes a few at a time.  One at a time would take
+/* A table takes about a millisecond, so the loop makes a few at a time.  One at a time would take
  * minutes where the loop is busy, which is where they are needed. */
 static const struct timeval TABLE_PAUSE = {.tv_usec = 200000};
 #define TABLES_A_TICK 8u
@@ -356,12 +356,14 @@ static bool may_stay_unverified(struct node_shell *s, const struct shell_inbound
            (in->msg.kind == BFT_MSG_ATTEST || from_its_signer(s, in));
 }
 
-/* Hundreds of certificates at once leave megabytes behind, which malloc would keep for good. */
+/* Hundreds of certificates at once, or a thousand messages of 3 KiB, leave megabytes behind, which
+ * malloc would keep for good.  A round of 256 members has 765 votes and attestations. */
 #define BURST_CHECKS 4096u
+#define BURST_MESSAGES 1024u
 
 static void return_memory(struct node_shell *s)
 {
-    s->in_burst |= s->in_checks >= BURST_CHECKS;
+    s->in_burst |= s->in_checks >= BURST_CHECKS || s->in_count >= BURST_MESSAGES;
     if (s->in_burst && s->in_count == 0) {
         s->in_burst = false;
         (void)malloc_trim(0);

@@ -64,6 +64,26 @@ Test(shell, one_peer_has_a_share_of_the_queue_and_one_bad_signature, .fini = tea
     s->peers[7].up = s->peers[8].up = false;
 }
 
+Test(shell, memory_is_returned_after_a_long_queue_of_votes, .fini = tear_down)
+{
+    shell_bed_init(&bed, 4, 1000);
+    shell_bed_start(&bed, 0);
+    struct node_shell *s = bed.node[0].shell;
+    s->verifying = true;
+    for (uint32_t peer = 7; peer < 12; peer++) {
+        fake_peer(s, peer);
+        for (uint32_t i = 0; i < 255; i++)
+            bad_vote(s, peer, 1 + i);
+        cr_expect_eq(s->in_burst, peer == 11, "with %u", s->in_count);
+    }
+    s->verifying = false;
+    bad_vote(s, 7, 1);
+    SHELL_BED_UNTIL(&bed, 10, s->in_count == 0);
+    cr_expect_not(s->in_burst);
+    for (uint32_t peer = 7; peer < 12; peer++)
+        s->peers[peer].up = false;
+}
+
 /* What validator 1 may have signed, from anybody. */
 static void good_vote(struct node_shell *s, uint32_t peer, uint64_t round)
 {
