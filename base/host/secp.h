@@ -78,7 +78,7 @@ void td_secp_free(struct td_secp *ctx);
  * it, and nothing changes. */
 bool td_secp_path_set(struct td_secp *ctx, enum td_secp_path path);
 
-/* Make the table of `pub` in memory[TD_SECP_TABLE_BYTES], aligned to 8 and the caller's; 3 ms.
+/* Make the table of `pub` in memory[TD_SECP_TABLE_BYTES], aligned to 8 and the caller's; 1 ms.
  * NULL: this path has no use for tables. */
 const struct td_secp_table *td_secp_table_init(const struct td_secp *ctx, void *memory,
                                                const struct td_secp_pub *pub);
