@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 
 #include "base/core/hex.h"
+#include "base/host/heap.h"
 #include "base/host/secret.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
@@ -245,11 +246,13 @@ static void on_hangup(evutil_socket_t number, short what, void *arg)
 
 static void on_second(evutil_socket_t fd, short what, void *arg)
 {
+    struct run *r = arg;
     (void)fd;
     (void)what;
     node_notify_alive();
-    run_look_at_l1(arg);
-    run_look_at_era(arg);
+    run_look_at_l1(r);
+    run_look_at_era(r);
+    td_heap_trim_if_grown(&r->least_resident_bytes);
 }
 
 static void on_housekeeping(evutil_socket_t fd, short what, void *arg)

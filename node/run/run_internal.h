@@ -27,6 +27,7 @@ struct run {
     const char *rpc_hosts[NODE_OPTION_ITEMS_MAX], *ops_hosts[NODE_OPTION_ITEMS_MAX];
     struct node_shell_follower followers[NODE_OPTION_ITEMS_MAX];
     int signal_seen;
+    size_t least_resident_bytes;     /* td_heap_trim_if_grown's */
     uint64_t started_ms, started_ns; /* by the wall clock and the monotonic one */
     bool stopping, era_over;
     uint64_t era_ns;                  /* when L1 first told its era */

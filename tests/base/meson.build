@@ -55,3 +55,9 @@ if get_option('b_sanitize') == 'none'
       c_args: ['-fsanitize=thread', '-g'], link_args: '-fsanitize=thread'),
     suite: ['unit', 'base'], timeout: 60, env: {'TSAN_OPTIONS': 'halt_on_error=1'})
 endif
+
+# A sanitizer brings another malloc.
+if get_option('b_sanitize') == 'none'
+  test('base_heap', executable('test_base_heap', 'test_heap.c', dependencies: [base_host, criterion]),
+    suite: ['unit', 'base'], env: test_env, timeout: 60)
+endif
