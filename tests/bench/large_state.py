@@ -145,7 +145,8 @@ class Chains:
             start_s, pid = start(node), node.processes["start"].pid
             wait_for("the map of keys", lambda: all(name != "keys" for _, name in thread_seconds(pid)))
             rate = transfers_a_second(node, bodies, senders)
-            assert node.metric("state_leaves") == leaves, "all recipients had a leaf"
+            added = node.metric("state_leaves") - leaves  # the chain itself adds a few
+            assert 0 <= added < SENDERS // 100, f"the recipients had leaves, but {added:.0f} are new"
             peak_kib = int(re.findall(r"VmHWM:\s+(\d+)", node.proc("status"))[0])
         return Figures(rate, start_s, peak_kib / 2**10, bytes_in_use(node.home) / 2**20)
 

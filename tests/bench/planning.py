@@ -31,6 +31,7 @@ def write_runs(tandem, folder, count, transfers):
     for block in document["blocks"]:
         for transfer in block["transactions"]:
             transfer["gasLimit"] = hex(21000)
+            transfer["to"] = "0x77" + transfer["to"][4:]  # so many would reach the system contracts
     (folder / "blocks.json").write_text(json.dumps(document))
     said = run(tandem, "exec", "block", folder / "blocks.json", "--each", "--witness", folder / "run").stdout
     assert said.count("success") == count * transfers, said[-1000:]
