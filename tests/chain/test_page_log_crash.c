@@ -27,7 +27,6 @@ static const struct way {
 static uint8_t *image;
 static size_t image_len;
 static uint64_t promised;      /* the height that no power cut may take back */
-static uint64_t highest;       /* that any process has executed on this disk */
 static uint32_t waits, losses; /* on the full disk; of unsynced commits */
 
 static bool free_space(void *ctx)
@@ -61,15 +60,14 @@ static void run_and_close(uint64_t height)
 
 static void open_again(bool lost_power, uint64_t seed)
 {
-    const uint64_t least = lost_power ? promised : lb.committed, committed = lb.committed;
-    /* A commit that is made again with the same bytes can revive the lost ones behind it. */
-    highest = lb.height > highest ? lb.height : highest;
+    const uint64_t least = lost_power ? promised : lb.committed, most = lb.height;
+    const uint64_t committed = lb.committed;
     if (lost_power)
         fault_vfs_power_loss(seed);
     else
         fault_vfs_restart();
     cr_assert_eq(log_bed_open(), TD_OK, "cut %llu: %s", (unsigned long long)seed, lb.error.text);
-    cr_assert(lb.height >= least && lb.height <= highest, "cut %llu", (unsigned long long)seed);
+    cr_assert(lb.height >= least && lb.height <= most, "cut %llu", (unsigned long long)seed);
     losses += lb.normal && lb.height < committed;
 }
 
@@ -78,7 +76,7 @@ static void begin(const struct way *way, uint64_t at)
     fault_vfs_reset();
     fault_vfs_add(lb.path, image, image_len);
     lb.normal = way->normal;
-    promised = highest = 0;
+    promised = 0;
     log_bed_convert();
     cr_assert_eq(log_bed_open(), TD_OK, "%s", lb.error.text);
     fault_vfs_arm(way->kind, at);
