@@ -256,7 +256,11 @@ enum td_error store_chain_begin(struct store_chain *c)
     c->must_sync = false;
     if (c->normal && !c->unsynced && c->log_pages > 0) /* the first commit is behind it */
         c->unsynced = store_sql_run(c->db, "PRAGMA synchronous = NORMAL") == SQLITE_OK;
-    int rc = store_sql_finish(c->statements[STORE_W_BEGIN]);
+    int rc = store_list_discard_tail(c);
+    if (store_sql_full(rc))
+        store_writer_fail(c, rc); /* the commit reports it, as for any write without space */
+    if (rc == SQLITE_OK || c->full)
+        rc = store_sql_finish(c->statements[STORE_W_BEGIN]);
     if (rc != SQLITE_OK) {
         store_writer_fail(c, rc);
         c->dead = true;

@@ -376,6 +376,23 @@ static int commit_nothing(sqlite3 *db)
     return rc == SQLITE_OK ? sync_log(db) : rc;
 }
 
+/* A power cut may have taken one frame of the log and left later ones.  Executing the same block
+ * again would write that frame again, and bring back commits whose files are gone by then.  The
+ * frame of an empty commit differs from it, which breaks their chain of checksums. */
+int store_list_discard_tail(struct store_chain *c)
+{
+    sqlite3_file *f = log_of(c->db);
+    sqlite3_int64 size = 0;
+    if (c->tail_discarded)
+        return SQLITE_OK;
+    int rc = f == NULL ? SQLITE_OK : f->pMethods->xFileSize(f, &size);
+    if (rc == SQLITE_OK && size > 0)
+        rc = commit_nothing(c->db);
+    c->log_pages = 0; /* the caller's first commit is still to come */
+    c->tail_discarded = rc == SQLITE_OK;
+    return rc;
+}
+
 static int end_conversion(struct store_chain *c)
 {
     struct store_leftover left;

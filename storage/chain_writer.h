@@ -58,6 +58,7 @@ struct store_chain {
     bool dead;
     bool normal;          /* the option */
     bool unsynced;        /* SQLite does not sync commits now */
+    bool tail_discarded;  /* no lost commit of an earlier writer can come back: chain_list.c */
     bool log_rewritten;   /* a sync covers an earlier writer's frames too: chain_list.c */
     bool has_committed;   /* something, since it was opened */
     bool must_sync;       /* this commit has a list, or changes the form */
@@ -96,6 +97,9 @@ TD_MUST_CHECK enum td_error store_lock_target(int *fd, const char *path, struct 
 /* After opening: writes the log that it finds again, and ends an interrupted conversion.  A SQLite
  * code. */
 int store_list_opened(struct store_chain *c);
+/* Makes sure, before the first transaction, that no commit which a power cut took can come back.
+ * Returns SQLite's code; after a full disk it may be called again. */
+int store_list_discard_tail(struct store_chain *c);
 /* After a commit: syncs it if it must be, and then deletes the unlisted files.  A SQLite code. */
 int store_list_committed(struct store_chain *c);
 

@@ -307,6 +307,7 @@ Test(chain_fault, no_space_for_any_piece_of_the_rewrite_only_puts_it_off)
     for (uint64_t at = 1, all = 1; at <= all; at++) {
         struct store_error e;
         struct store_chain *c = open_without_rewrite(false);
+        cr_assert_eq(store_list_discard_tail(c), SQLITE_OK); /* or that would meet the fault */
         fault_vfs_arm(FAULT_FULL_ONCE, 1);
         chain_begin(c);
         for (uint32_t page = 0; page <= STORE_LOG_BYTES / 1000; page++)
@@ -420,5 +421,47 @@ Test(chain_fault, a_failed_sync_of_a_sweep_ends_the_writer_and_loses_nothing)
         cr_expect_gt(fault_vfs_size(chain_folder_file("chain.db-wal")), 0);
         fault_vfs_power_loss(0);
         expect_recovered(2, 2, "after the failed sync");
+    }
+}
+
+/* One process, which makes those steps and loses power.  Returns where they begin in the log.
+ * `full`: its first write finds no space. */
+static size_t run_into_cut(uint64_t first, uint64_t last, bool full)
+{
+    struct store_error e;
+    struct store_chain *c = chain_open(false);
+    size_t start = 0;
+    cr_assert_eq(digest_now("after a cut"), digests[first - 1u]);
+    if (full) {
+        fault_vfs_arm(FAULT_FULL_ONCE, 1);
+        chain_begin(c);
+        step(c, first);
+        cr_assert(store_chain_commit(c, &e) != TD_OK && store_chain_full(c));
+        cr_assert_not(c->tail_discarded);
+    }
+    for (uint64_t k = first; k <= last; k++) {
+        chain_begin(c);
+        start = k == first ? fault_vfs_size(chain_folder_file("chain.db-wal")) : start;
+        step(c, k);
+        chain_commit(c);
+    }
+    c->dead = true; /* so that closing keeps the log */
+    store_chain_close(c);
+    fault_vfs_power_loss(0);
+    return start;
+}
+
+/* A power cut may take one frame of the log and leave later ones.  The next process executes the
+ * same block, and the same frames would make the later ones valid again. */
+Test(chain_fault, commits_behind_a_lost_frame_never_come_back)
+{
+    for (unsigned full = 0; full < 2u; full++) {
+        fault_vfs_reset();
+        fault_vfs_add(chain_path, image, image_len);
+        run_into_cut(1, 1, false); /* an empty log would start over with new salts */
+        const size_t start = run_into_cut(2, 3, false);
+        cr_assert(fault_vfs_flip(chain_folder_file("chain.db-wal"), start + 100u, 0));
+        run_into_cut(2, 2, full == 1u);
+        expect_recovered(2, 2, "after the second cut");
     }
 }
