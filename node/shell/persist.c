@@ -134,8 +134,7 @@ static enum td_error commit(struct node_shell *s, const struct node_job **jobs,
         put_one(s->database, w);
         due = shell_snapshot_due(s, w);
     }
-    if (err == TD_OK)
-        err = store_chain_commit(s->database, error);
+    err = store_chain_commit(s->database, error); /* it also reports a failed begin, and ends it */
     if (err == TD_OK)
         *jobs = j;
     if (due && err == TD_OK)
