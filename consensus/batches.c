@@ -8,6 +8,8 @@
 
 #include "base/core/memory.h"
 
+#define OFFERS_ONE_IN 8u
+
 /* The set that signs batches of `epoch`: this one's, or the one before's until its last batch is
  * certified; else NULL. */
 static const struct bft_set *batch_set(const struct bft_replica *r, uint64_t epoch)
@@ -143,6 +145,14 @@ static void make_cert(struct bft_replica *r, const struct bft_batch_round *s, ui
     out->sig_count = bft_tally_collect(&s->tally, group, r->scratch_attest.sigs);
 }
 
+/* [P-9.7] In a large set one member in eight offers a batch's certificate, chosen by its hash.  The
+ * others answer only from their next resend on. */
+static bool offers_cert(const struct bft_replica *r, const struct bft_batch_round *s)
+{
+    return r->set_cur->count <= BFT_LARGE_SET || !bft_active(r) ||
+           (r->self + s->batch_hash.b[0]) % OFFERS_ONE_IN == 0;
+}
+
 /* formed: of single attestations, some of which came too early for slower nodes. */
 static void certified(struct bft_replica *r, struct bft_batch_round *s, bool formed)
 {
@@ -154,7 +164,11 @@ static void certified(struct bft_replica *r, struct bft_batch_round *s, bool for
         bft_fx(r, BFT_FX_BATCH_CERT)->u.batch = copy;
     if (!r->cfg.has_l1)
         return;
-    struct bft_msg *m = formed && copy != NULL ? bft_out(r, BFT_NO_PEER, BFT_MSG_BATCH_CERT) : NULL;
+    const bool offers = offers_cert(r, s);
+    if (!offers)
+        memset(s->answered, 0xff, sizeof s->answered);
+    struct bft_msg *m =
+        offers && formed && copy != NULL ? bft_out(r, BFT_NO_PEER, BFT_MSG_BATCH_CERT) : NULL;
     if (m != NULL)
         m->u.batch_cert = *copy;
     bft_attest_sign_missing(r); /* [P-9.7] */

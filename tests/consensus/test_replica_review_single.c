@@ -232,6 +232,50 @@ Test(replica_review_single, one_noisy_peer_does_not_starve_others_of_a_batch_cer
     so_free(&s);
 }
 
+/* The further members never speak, have too little stake to lead, and sort last. */
+static void settling_large_set(struct bft_config *cfg)
+{
+    struct bft_validator members[BFT_LARGE_SET + 1u];
+    cfg->batch_blocks_min = cfg->batch_blocks_max = 2;
+    cfg->has_l1 = true;
+    cfg->validators_max = BFT_LARGE_SET + 1u;
+    for (uint32_t i = 0; i < cfg->validators_max; i++) {
+        members[i] = i < 4 ? s.c.sets[0].v[i]
+                           : (struct bft_validator){.addr = {{0xff, 0xff, (uint8_t)i}},
+                                                    .key = {{2, (uint8_t)i}},
+                                                    .stake = 1};
+        members[i].stake *= members[i].stake > 1u ? 1000u : 1u;
+    }
+    cr_assert_eq(bft_set_init(&s.c.sets[0], 0, members, cfg->validators_max, BFT_SIGNERS_MAX),
+                 TD_OK);
+}
+
+/* [P-9.7] */
+Test(replica_review_single, in_a_large_set_few_offer_a_batch_certificate_but_all_answer_repeats)
+{
+    uint32_t offered = 0, *sent = &s.c.node[0].sent[BFT_MSG_BATCH_CERT];
+    so_init(&s, settling_large_set);
+    for (uint32_t end = 1; end <= 30u; end++) {
+        so_blocks(&s, UINT64_C(2) * end);
+        const uint32_t before = *sent;
+        for (uint32_t i = 1; i < 4; i++) {
+            struct bft_msg m = batch_of(i);
+            (void)cl_give_verified(&s.c, 0, i, &m);
+        }
+        cr_assert_eq(s.c.node[0].fx[BFT_FX_BATCH_CERT], end);
+        struct bft_msg again = batch_of(1);
+        (void)cl_give_verified(&s.c, 0, 1, &again);
+        cr_expect(*sent == before || *sent == before + 2u, "to everyone and in answer, or neither");
+        offered += *sent > before;
+        const uint32_t quiet = *sent;
+        so_pass(&s, TD_ATTEST_RESEND_MS);
+        (void)cl_give_verified(&s.c, 0, 1, &again);
+        cr_expect_eq(*sent, quiet + 1u);
+    }
+    cr_expect(offered >= 1u && offered <= 8u, "%u of 30", offered);
+    so_free(&s);
+}
+
 /* ---- leading */
 
 /* Round r + 1, led by node 0, begins by a TC: a payload is asked for on the old tip.  Then the late
