@@ -49,7 +49,7 @@ void shell_catchup_step(struct shell_catchup *c, const struct shell_catchup_inpu
 
 struct claim {
     uint64_t height;
-    uint16_t signer;
+    const struct td_addr *addr;
 };
 
 static int highest_first(const void *a, const void *b)
@@ -74,6 +74,8 @@ static void read_claims(const struct node_shell *s, struct shell_catchup_input *
         max_of(RECENT_MS, RECENT_INTERVALS * s->o.genesis->block_interval_ms);
     const bool recent = age_ms(s, s->head_ts_ms) < recent_ms;
     const bool live = s->clock.live_ts_ms != 0 && age_ms(s, s->clock.live_ts_ms) < recent_ms;
+    /* A dead connection stays up for a while. */
+    const int64_t heard_since_ns = in->now_ns - 2 * bft_status_interval_ns(s->replica);
     const struct bft_set *set = s->verify_ctx.sets.cur;
     struct claim claims[BFT_PEERS_MAX];
     struct bft_bitmap who = {{0}};
@@ -81,17 +83,16 @@ static void read_claims(const struct node_shell *s, struct shell_catchup_input *
     uint64_t stake = 0;
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
         const struct shell_peer *p = &s->peers[i];
-        /* A dead connection stays up for a while. */
-        const bool heard = in->now_ns - p->status_ns < 2 * bft_status_interval_ns(s->replica);
-        if (p->up && p->has_status && (heard || recent))
-            claims[count++] = (struct claim){p->final_height, bft_set_find(set, &p->addr)};
+        if (p->up && p->has_status && (recent || p->status_ns > heard_since_ns))
+            claims[count++] = (struct claim){p->final_height, &p->addr};
     }
     qsort(claims, count, sizeof claims[0], highest_first);
     for (uint32_t i = 0; i < count; i++) {
-        if (claims[i].signer == BFT_NO_SIGNER || bft_bitmap_has(&who, claims[i].signer))
+        const uint16_t signer = bft_set_find(set, claims[i].addr);
+        if (signer == BFT_NO_SIGNER || bft_bitmap_has(&who, signer))
             continue;
-        bft_bitmap_add(&who, claims[i].signer);
-        stake += set->v[claims[i].signer].stake;
+        bft_bitmap_add(&who, signer);
+        stake += set->v[signer].stake;
         if (stake >= set->weak) {
             in->claimed = claims[i].height;
             in->confirmed = true;

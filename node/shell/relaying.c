@@ -253,20 +253,28 @@ static enum node_relay_verdict sort_out(struct shell_relay *r, uint32_t peer,
     return NODE_RELAY_KEPT;
 }
 
-static void pass_on(struct shell_relay *r, struct relay_job *j, uint32_t leader)
+/* It searches all peers, so it is not for every shard. */
+static uint32_t leader_peer(const struct node_shell *s, const struct node_relay_plan *plan)
+{
+    const struct bft_set *set = set_of(s, plan->epoch);
+    return set == NULL ? BFT_NO_PEER : peer_of(s, &set->v[plan->signer].addr);
+}
+
+static void pass_on(struct shell_relay *r, struct relay_job *j)
 {
     if (j->pass == NULL)
         return;
-    p2p_broadcast(r->s->net, leader, P2P_CONSENSUS, 0, j->pass);
+    p2p_broadcast(r->s->net, leader_peer(r->s, &j->plan), P2P_CONSENSUS, 0, j->pass);
     r->s->stats.relay.passed++;
 }
 
-static void whole(struct shell_relay *r, struct relay_job *j, uint32_t leader)
+static void whole(struct shell_relay *r, struct relay_job *j)
 {
     struct node_shell *s = r->s;
     s->stats.relay.whole++;
     if (j->proposal == NULL)
         return;
+    const uint32_t leader = leader_peer(s, &j->plan);
     /* Whoever brought the last shard is not to blame for what the leader says. */
     const struct shell_relayed from = {
         .peer = leader != BFT_NO_PEER ? leader : j->peer, .blame = leader, .txs = j->txs};
@@ -280,8 +288,6 @@ static void take_done(struct node_job *job)
     struct relay_job *j = (struct relay_job *)job;
     struct shell_relay *r = j->r;
     struct node_shell *s = r->s;
-    const struct bft_set *set = set_of(s, j->plan.epoch);
-    uint32_t leader = set == NULL ? BFT_NO_PEER : peer_of(s, &set->v[j->plan.signer].addr);
     enum node_relay_verdict v = j->verdict;
     r->waiting -= j->len;
     count(s, v);
@@ -295,11 +301,11 @@ static void take_done(struct node_job *job)
         if (s->peers[j->peer].up && s->peers[j->peer].serial == j->serial)
             p2p_penalize(s->net, j->peer, 50, node_relay_text(v));
     } else if (v == NODE_RELAY_UNSOUND || v == NODE_RELAY_CONFLICT) {
-        p2p_penalize(s->net, leader, 50, node_relay_text(v));
+        p2p_penalize(s->net, leader_peer(s, &j->plan), 50, node_relay_text(v));
     }
-    pass_on(r, j, leader);
+    pass_on(r, j);
     if (v == NODE_RELAY_WHOLE)
-        whole(r, j, leader);
+        whole(r, j);
     job_free(j);
 }
 

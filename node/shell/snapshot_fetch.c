@@ -501,8 +501,9 @@ void shell_fetch_status(struct node_shell *s, uint32_t peer)
         return;
     if (n->fetch.state == SHELL_FETCH_HEADS)
         ask_head(n, peer);
-    else if (n->fetch.state == SHELL_FETCH_IDLE)
-        idle(n);
+    else if (n->fetch.state == SHELL_FETCH_IDLE &&
+             n->s->peers[peer].final_height > n->s->executed + n->blocks)
+        idle(n); /* it looks at all peers, so the timer does it for the others */
 }
 
 static void head_came(struct shell_snapshots *n, uint32_t peer, const struct node_snapshot_frame *m,
