@@ -210,6 +210,8 @@ void bft_attest_resend(struct bft_replica *r)
 {
     static const struct td_sig unsigned_yet;
     r->attest_resend_ns = r->now_ns + bft_stretched_ns(r, TD_ATTEST_RESEND_MS * NS_PER_MS);
+    for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) /* an answer may have been lost */
+        memset(r->batch_round[i].answered, 0, sizeof r->batch_round[i].answered);
     if (r->mode == BFT_MODE_FOLLOWER)
         bft_batch_resend(r); /* [P-9.6] it may have been a member until now */
     if (!bft_active(r) || BFT_PLANT(BFT_PLANT_NO_ATTEST_RESEND))

@@ -8,7 +8,8 @@
 
 #include "base/core/memory.h"
 
-#define OFFERS_ONE_IN 8u
+#define OFFERING_MEMBERS 32u /* of a large set, at least about */
+#define FOLLOWERS_IN_TURN (BFT_OUT_MAX / 4u)
 
 /* The set that signs batches of `epoch`: this one's, or the one before's until its last batch is
  * certified; else NULL. */
@@ -145,12 +146,31 @@ static void make_cert(struct bft_replica *r, const struct bft_batch_round *s, ui
     out->sig_count = bft_tally_collect(&s->tally, group, r->scratch_attest.sigs);
 }
 
-/* [P-9.7] In a large set one member in eight offers a batch's certificate, chosen by its hash.  The
- * others answer only from their next resend on. */
+static bool is_follower(const struct bft_peer *p)
+{
+    return p->up && p->signer == BFT_NO_SIGNER;
+}
+
+/* [P-9.7] In a large set only some members offer a batch's certificate to the others, chosen by its
+ * hash.  So does one with more followers than a step can send to in turn. */
 static bool offers_cert(const struct bft_replica *r, const struct bft_batch_round *s)
 {
-    return r->set_cur->count <= BFT_LARGE_SET || !bft_active(r) ||
-           (r->self + s->batch_hash.b[0]) % OFFERS_ONE_IN == 0;
+    const uint32_t members = r->set_cur->count;
+    uint32_t followers = 0;
+    if (members <= BFT_LARGE_SET || !bft_active(r))
+        return true;
+    for (uint32_t i = 0; i < r->peer_high; i++)
+        followers += is_follower(&r->peer[i]);
+    return (r->self + s->batch_hash.b[0]) % (members / OFFERING_MEMBERS) == 0 ||
+           followers > FOLLOWERS_IN_TURN;
+}
+
+static bool send_cert(struct bft_replica *r, uint32_t peer, const struct bft_batch_cert *copy)
+{
+    struct bft_msg *m = copy != NULL ? bft_out(r, peer, BFT_MSG_BATCH_CERT) : NULL;
+    if (m != NULL)
+        m->u.batch_cert = *copy;
+    return m != NULL;
 }
 
 /* formed: of single attestations, some of which came too early for slower nodes. */
@@ -164,13 +184,14 @@ static void certified(struct bft_replica *r, struct bft_batch_round *s, bool for
         bft_fx(r, BFT_FX_BATCH_CERT)->u.batch = copy;
     if (!r->cfg.has_l1)
         return;
-    const bool offers = offers_cert(r, s);
-    if (!offers)
-        memset(s->answered, 0xff, sizeof s->answered);
-    struct bft_msg *m =
-        offers && formed && copy != NULL ? bft_out(r, BFT_NO_PEER, BFT_MSG_BATCH_CERT) : NULL;
-    if (m != NULL)
-        m->u.batch_cert = *copy;
+    if (!offers_cert(r, s)) {
+        memset(s->answered, 0xff, sizeof s->answered); /* until the next resend */
+        for (uint32_t i = 0; formed && i < r->peer_high; i++)
+            if (is_follower(&r->peer[i])) /* it has no attestation to repeat */
+                (void)send_cert(r, i, copy);
+    } else if (formed) {
+        (void)send_cert(r, BFT_NO_PEER, copy);
+    }
     bft_attest_sign_missing(r); /* [P-9.7] */
 }
 
@@ -181,12 +202,8 @@ static void answer(struct bft_replica *r, struct bft_batch_round *s, uint32_t pe
         return;
     struct bft_batch_cert cert;
     make_cert(r, s, 0, &cert);
-    const struct bft_batch_cert *copy = bft_export_batch(r, &cert);
-    struct bft_msg *m = copy != NULL ? bft_out(r, peer, BFT_MSG_BATCH_CERT) : NULL;
-    if (m == NULL)
-        return;
-    m->u.batch_cert = *copy;
-    s->answered[peer / 64u] |= UINT64_C(1) << (peer % 64u);
+    if (send_cert(r, peer, bft_export_batch(r, &cert)))
+        s->answered[peer / 64u] |= UINT64_C(1) << (peer % 64u);
 }
 
 /* The open or certified end these fields name, or the verdict that says why not. */
@@ -249,8 +266,6 @@ enum bft_verdict bft_on_batch_cert(struct bft_replica *r, const struct bft_batch
 void bft_batch_resend(struct bft_replica *r)
 {
     bft_batch_sign_missing(r);
-    for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) /* an answer may have been lost */
-        memset(r->batch_round[i].answered, 0, sizeof r->batch_round[i].answered);
     for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) {
         struct bft_batch_round *s =
             r->has_own_batch[i] ? batch_find(r, r->own_batch[i].height) : NULL;

@@ -250,11 +250,13 @@ static void settling_large_set(struct bft_config *cfg)
                  TD_OK);
 }
 
-/* [P-9.7] */
-Test(replica_review_single, in_a_large_set_few_offer_a_batch_certificate_but_all_answer_repeats)
+/* [P-9.7] Returns for how many of 30 batches node 0 has offered the certificate to all. */
+static uint32_t offers_with(uint32_t followers)
 {
     uint32_t offered = 0, *sent = &s.c.node[0].sent[BFT_MSG_BATCH_CERT];
     so_init(&s, settling_large_set);
+    for (uint32_t i = 0; i < followers; i++)
+        cl_event(&s.c, 0, &(struct bft_event){.kind = BFT_EV_PEER_UP, .peer = 10u + i});
     for (uint32_t end = 1; end <= 30u; end++) {
         so_blocks(&s, UINT64_C(2) * end);
         const uint32_t before = *sent;
@@ -263,17 +265,26 @@ Test(replica_review_single, in_a_large_set_few_offer_a_batch_certificate_but_all
             (void)cl_give_verified(&s.c, 0, i, &m);
         }
         cr_assert_eq(s.c.node[0].fx[BFT_FX_BATCH_CERT], end);
+        const uint32_t formed = *sent;
         struct bft_msg again = batch_of(1);
         (void)cl_give_verified(&s.c, 0, 1, &again);
-        cr_expect(*sent == before || *sent == before + 2u, "to everyone and in answer, or neither");
-        offered += *sent > before;
-        const uint32_t quiet = *sent;
+        const bool offers = *sent > formed;
+        cr_expect_eq(formed - before, offers ? 1u : followers, "to all at once, or to followers");
+        offered += offers;
         so_pass(&s, TD_ATTEST_RESEND_MS);
         (void)cl_give_verified(&s.c, 0, 1, &again);
-        cr_expect_eq(*sent, quiet + 1u);
+        cr_expect_eq(*sent, formed + offers + 1u, "everybody answers a repetition");
     }
-    cr_expect(offered >= 1u && offered <= 8u, "%u of 30", offered);
     so_free(&s);
+    return offered;
+}
+
+Test(replica_review_single, in_a_large_set_only_some_offer_a_batch_certificate_to_members)
+{
+    const uint32_t offered = offers_with(0);
+    cr_expect(offered >= 8u && offered <= 22u, "%u, but one in two should", offered);
+    cr_expect_eq(offers_with(3), offered);
+    cr_expect_eq(offers_with(17), 30);
 }
 
 /* ---- leading */
