@@ -9,6 +9,7 @@
 #include "base/core/memory.h"
 
 #define OFFERING_MEMBERS 32u /* of a large set, at least about */
+#define CHOSEN_TOLD 4u       /* if all of them are faulty, repetitions bring the certificate */
 #define FOLLOWERS_IN_TURN (BFT_OUT_MAX / 4u)
 
 /* The set that signs batches of `epoch`: this one's, or the one before's until its last batch is
@@ -152,17 +153,23 @@ static bool is_follower(const struct bft_peer *p)
 }
 
 /* [P-9.7] In a large set only some members offer a batch's certificate to the others, chosen by its
- * hash.  So does one with more followers than a step can send to in turn. */
-static bool offers_cert(const struct bft_replica *r, const struct bft_batch_round *s)
+ * hash. */
+static bool is_chosen(const struct bft_replica *r, const struct bft_batch_round *s, uint16_t signer)
 {
     const uint32_t members = r->set_cur->count;
+    return members > BFT_LARGE_SET && signer != BFT_NO_SIGNER &&
+           (signer + s->batch_hash.b[0]) % (members / OFFERING_MEMBERS) == 0;
+}
+
+/* A member with more followers than a step can send to in turn leaves nothing to the chosen. */
+static bool leaves_to_chosen(const struct bft_replica *r, const struct bft_batch_round *s)
+{
     uint32_t followers = 0;
-    if (members <= BFT_LARGE_SET || !bft_active(r))
-        return true;
+    if (r->set_cur->count <= BFT_LARGE_SET || !bft_active(r) || is_chosen(r, s, r->self))
+        return false;
     for (uint32_t i = 0; i < r->peer_high; i++)
         followers += is_follower(&r->peer[i]);
-    return (r->self + s->batch_hash.b[0]) % (members / OFFERING_MEMBERS) == 0 ||
-           followers > FOLLOWERS_IN_TURN;
+    return followers <= FOLLOWERS_IN_TURN;
 }
 
 static bool send_cert(struct bft_replica *r, uint32_t peer, const struct bft_batch_cert *copy)
@@ -171,6 +178,20 @@ static bool send_cert(struct bft_replica *r, uint32_t peer, const struct bft_bat
     if (m != NULL)
         m->u.batch_cert = *copy;
     return m != NULL;
+}
+
+/* Followers have no attestation to repeat.  And this member may be the only one that was early
+ * enough for all attestations, so a few of the chosen get the certificate to pass on. */
+static void send_narrowly(struct bft_replica *r, const struct bft_batch_round *s,
+                          const struct bft_batch_cert *copy)
+{
+    uint32_t chosen = 0;
+    for (uint32_t k = 0; k < r->peer_high; k++) {
+        const uint32_t i = (r->self + k) % r->peer_high; /* so that not all pick the same */
+        const struct bft_peer *p = &r->peer[i];
+        if (is_follower(p) || (p->up && is_chosen(r, s, p->signer) && chosen++ < CHOSEN_TOLD))
+            (void)send_cert(r, i, copy);
+    }
 }
 
 /* formed: of single attestations, some of which came too early for slower nodes. */
@@ -184,12 +205,11 @@ static void certified(struct bft_replica *r, struct bft_batch_round *s, bool for
         bft_fx(r, BFT_FX_BATCH_CERT)->u.batch = copy;
     if (!r->cfg.has_l1)
         return;
-    if (!offers_cert(r, s)) {
+    if (leaves_to_chosen(r, s)) {
         memset(s->answered, 0xff, sizeof s->answered); /* until the next resend */
-        for (uint32_t i = 0; formed && i < r->peer_high; i++)
-            if (is_follower(&r->peer[i])) /* it has no attestation to repeat */
-                (void)send_cert(r, i, copy);
-    } else if (formed) {
+        if (formed)
+            send_narrowly(r, s, copy);
+    } else if (formed || (bft_active(r) && is_chosen(r, s, r->self))) {
         (void)send_cert(r, BFT_NO_PEER, copy);
     }
     bft_attest_sign_missing(r); /* [P-9.7] */

@@ -62,6 +62,21 @@ void so_init_equal(struct solo *s, void (*edit)(struct bft_config *cfg))
     init(s, edit, true);
 }
 
+void so_enlarge(struct solo *s, struct bft_config *cfg)
+{
+    struct bft_validator members[BFT_LARGE_SET + 1u];
+    cfg->validators_max = BFT_LARGE_SET + 1u;
+    for (uint32_t i = 0; i < cfg->validators_max; i++) {
+        members[i] = i < 4 ? s->c.sets[0].v[i]
+                           : (struct bft_validator){.addr = {{0xff, 0xff, (uint8_t)i}},
+                                                    .key = {{2, (uint8_t)i}},
+                                                    .stake = 1};
+        members[i].stake *= members[i].stake > 1u ? 1000u : 1u;
+    }
+    cr_assert_eq(bft_set_init(&s->c.sets[0], 0, members, cfg->validators_max, BFT_SIGNERS_MAX),
+                 TD_OK);
+}
+
 void so_free(struct solo *s)
 {
     cr_assert(cl_canary_holds(&s->c, 0), "the replica wrote behind its region");

@@ -45,6 +45,9 @@ void so_init(struct solo *s, void (*edit)(struct bft_config *cfg));
 void so_init_equal(struct solo *s, void (*edit)(struct bft_config *cfg));
 /* Neither connected nor active yet. */
 void so_init_quiet(struct solo *s, void (*edit)(struct bft_config *cfg), bool equal);
+/* For an `edit`: makes the set a large one.  The further members never speak, have too little stake
+ * to lead, and sort last. */
+void so_enlarge(struct solo *s, struct bft_config *cfg);
 void so_free(struct solo *s);
 /* Status of nodes in mask, naming `final_height`; makes node 0 active at genesis. */
 void so_status(struct solo *s, uint32_t mask, uint64_t final_height);

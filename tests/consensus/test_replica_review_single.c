@@ -173,26 +173,35 @@ static struct bft_msg batch_of(uint32_t i)
     return (struct bft_msg){.kind = BFT_MSG_BATCH_ATTEST, .u.batch_attest = m.u.batch};
 }
 
+/* For the newest end that node 0 has signed. */
+static struct bft_msg batch_cert_of_others(struct td_sig sigs[3])
+{
+    const struct bft_batch_attest *newest = &s.c.node[0].last_signed[BFT_SIGNED_BATCH].u.batch;
+    struct bft_batch_cert cert = {.epoch = newest->epoch,
+                                  .set_hash = newest->set_hash,
+                                  .batch_hash = newest->batch_hash,
+                                  .height = newest->height,
+                                  .sigs = sigs};
+    for (uint16_t signer = 0; signer < 4; signer++) {
+        uint32_t node = cl_node_of(&s.c, signer);
+        if (node == 0)
+            continue;
+        bft_bitmap_add(&cert.signers, signer);
+        sigs[cert.sig_count++] = batch_of(node).u.batch_attest.sig;
+    }
+    return (struct bft_msg){.kind = BFT_MSG_BATCH_CERT, .u.batch_cert = cert};
+}
+
 /* The height in a BatchCert is not signed.  Whatever a relay writes there, only the end that this
  * node has executed with that batch hash is certified, and the true certificate still is taken. */
 Test(replica_review_single, a_batch_certificate_under_another_height_certifies_nothing)
 {
     so_init(&s, batches_of_seven);
     so_blocks(&s, 15);
-    static struct td_sig sigs[4];
-    struct bft_msg m = {.kind = BFT_MSG_BATCH_CERT};
+    struct td_sig sigs[3];
+    struct bft_msg m = batch_cert_of_others(sigs);
     struct bft_batch_cert *cert = &m.u.batch_cert;
-    struct bft_signed newest = s.c.node[0].last_signed[BFT_SIGNED_BATCH];
-    cr_assert_eq(newest.u.batch.height, 14);
-    *cert = (struct bft_batch_cert){
-        .set_hash = newest.u.batch.set_hash, .batch_hash = newest.u.batch.batch_hash, .sigs = sigs};
-    for (uint16_t signer = 0; signer < 4; signer++) {
-        uint32_t node = cl_node_of(&s.c, signer);
-        if (node == 0)
-            continue;
-        bft_bitmap_add(&cert->signers, signer);
-        sigs[cert->sig_count++] = batch_of(node).u.batch_attest.sig;
-    }
+    cr_assert_eq(cert->height, 14);
     static const struct {
         uint64_t height;
         enum bft_verdict want;
@@ -232,59 +241,78 @@ Test(replica_review_single, one_noisy_peer_does_not_starve_others_of_a_batch_cer
     so_free(&s);
 }
 
-/* The further members never speak, have too little stake to lead, and sort last. */
 static void settling_large_set(struct bft_config *cfg)
 {
-    struct bft_validator members[BFT_LARGE_SET + 1u];
     cfg->batch_blocks_min = cfg->batch_blocks_max = 2;
     cfg->has_l1 = true;
-    cfg->validators_max = BFT_LARGE_SET + 1u;
-    for (uint32_t i = 0; i < cfg->validators_max; i++) {
-        members[i] = i < 4 ? s.c.sets[0].v[i]
-                           : (struct bft_validator){.addr = {{0xff, 0xff, (uint8_t)i}},
-                                                    .key = {{2, (uint8_t)i}},
-                                                    .stake = 1};
-        members[i].stake *= members[i].stake > 1u ? 1000u : 1u;
-    }
-    cr_assert_eq(bft_set_init(&s.c.sets[0], 0, members, cfg->validators_max, BFT_SIGNERS_MAX),
-                 TD_OK);
+    so_enlarge(&s, cfg);
 }
 
-/* [P-9.7] Returns for how many of 30 batches node 0 has offered the certificate to all. */
-static uint32_t offers_with(uint32_t followers)
+/* Node 0 gets twelve more members as peers, six of them chosen for any batch, and followers. */
+static void connect_large_set(uint32_t followers)
 {
-    uint32_t offered = 0, *sent = &s.c.node[0].sent[BFT_MSG_BATCH_CERT];
     so_init(&s, settling_large_set);
-    for (uint32_t i = 0; i < followers; i++)
-        cl_event(&s.c, 0, &(struct bft_event){.kind = BFT_EV_PEER_UP, .peer = 10u + i});
-    for (uint32_t end = 1; end <= 30u; end++) {
-        so_blocks(&s, UINT64_C(2) * end);
-        const uint32_t before = *sent;
-        for (uint32_t i = 1; i < 4; i++) {
-            struct bft_msg m = batch_of(i);
-            (void)cl_give_verified(&s.c, 0, i, &m);
-        }
-        cr_assert_eq(s.c.node[0].fx[BFT_FX_BATCH_CERT], end);
-        const uint32_t formed = *sent;
-        struct bft_msg again = batch_of(1);
-        (void)cl_give_verified(&s.c, 0, 1, &again);
-        const bool offers = *sent > formed;
-        cr_expect_eq(formed - before, offers ? 1u : followers, "to all at once, or to followers");
-        offered += offers;
-        so_pass(&s, TD_ATTEST_RESEND_MS);
-        (void)cl_give_verified(&s.c, 0, 1, &again);
-        cr_expect_eq(*sent, formed + offers + 1u, "everybody answers a repetition");
+    for (uint32_t i = 0; i < 12u + followers; i++) {
+        struct bft_event up = {.kind = BFT_EV_PEER_UP, .peer = 10u + i};
+        if (i < 12u)
+            up.u.peer_addr = s.c.sets[0].v[10u + i].addr;
+        cl_event(&s.c, 0, &up);
     }
-    so_free(&s);
-    return offered;
 }
 
-Test(replica_review_single, in_a_large_set_only_some_offer_a_batch_certificate_to_members)
+static bool is_chosen(const struct td_hash *batch_hash)
 {
-    const uint32_t offered = offers_with(0);
-    cr_expect(offered >= 8u && offered <= 22u, "%u, but one in two should", offered);
-    cr_expect_eq(offers_with(3), offered);
-    cr_expect_eq(offers_with(17), 30);
+    return (so_view(&s).signer + batch_hash->b[0]) % 2u == 0;
+}
+
+/* [P-9.7] */
+Test(replica_review_single, in_a_large_set_only_the_chosen_offer_a_batch_certificate_to_all)
+{
+    static const uint32_t FOLLOWERS[] = {0, 3, 17};
+    const uint32_t *sent = &s.c.node[0].sent[BFT_MSG_BATCH_CERT];
+    for (uint32_t k = 0; k < 3; k++) {
+        connect_large_set(FOLLOWERS[k]);
+        for (uint32_t end = 1; end <= 30u; end++) {
+            so_blocks(&s, UINT64_C(2) * end);
+            const uint32_t before = *sent;
+            for (uint32_t i = 1; i < 4; i++) {
+                struct bft_msg m = batch_of(i);
+                (void)cl_give_verified(&s.c, 0, i, &m);
+            }
+            cr_assert_eq(s.c.node[0].fx[BFT_FX_BATCH_CERT], end);
+            const uint32_t formed = *sent;
+            struct bft_msg again = batch_of(1);
+            const bool offers = is_chosen(&again.u.batch_attest.batch_hash) || FOLLOWERS[k] > 16;
+            cr_expect_eq(formed - before, offers ? 1u : 4u + FOLLOWERS[k],
+                         "to all at once, or to four of the chosen and to followers");
+            (void)cl_give_verified(&s.c, 0, 1, &again);
+            cr_expect_eq(*sent, formed + offers);
+            so_pass(&s, TD_ATTEST_RESEND_MS);
+            (void)cl_give_verified(&s.c, 0, 1, &again);
+            cr_expect_eq(*sent, formed + offers + 1u, "everybody answers a repetition");
+        }
+        so_free(&s);
+    }
+}
+
+/* [P-9.7] Its sender may be the only member that executed before all attestations came. */
+Test(replica_review_single, the_chosen_pass_on_a_batch_certificate_that_they_did_not_form)
+{
+    const uint32_t *sent = &s.c.node[0].sent[BFT_MSG_BATCH_CERT];
+    uint32_t passed = 0;
+    connect_large_set(0);
+    for (uint32_t end = 1; end <= 30u; end++) {
+        struct td_sig sigs[3];
+        so_blocks(&s, UINT64_C(2) * end);
+        struct bft_msg m = batch_cert_of_others(sigs);
+        const uint32_t before = *sent;
+        cr_assert_eq(cl_give_verified(&s.c, 0, 1, &m), BFT_OK);
+        cr_assert_eq(cl_give_verified(&s.c, 0, 2, &m), BFT_DUPLICATE);
+        cr_expect_eq(*sent - before, is_chosen(&m.u.batch_cert.batch_hash));
+        passed += *sent - before;
+    }
+    cr_expect(passed > 0 && passed < 30u);
+    so_free(&s);
 }
 
 /* ---- leading */

@@ -335,18 +335,10 @@ Test(replica_start, status_is_repeated_once_an_epoch_and_to_members_only)
     cr_expect_eq(answers(10, 0) + answers(10, 1), 0, "a follower");
 }
 
-/* The further members never speak. */
 static void large_set_with_long_delta(struct bft_config *cfg)
 {
-    struct bft_validator members[BFT_LARGE_SET + 1u];
-    cfg->validators_max = BFT_LARGE_SET + 1u;
     cfg->delta_ns = INT64_C(8000000000);
-    for (uint32_t i = 0; i < cfg->validators_max; i++)
-        members[i] = i < 4 ? s.c.sets[0].v[i]
-                           : (struct bft_validator){
-                                 .addr = {{(uint8_t)i}}, .key = {{2, (uint8_t)i}}, .stake = 1};
-    cr_assert_eq(bft_set_init(&s.c.sets[0], 0, members, cfg->validators_max, BFT_SIGNERS_MAX),
-                 TD_OK);
+    so_enlarge(&s, cfg);
 }
 
 static uint32_t statuses_within(int64_t ms)
