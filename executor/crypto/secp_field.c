@@ -504,63 +504,55 @@ static void mod_inv(struct exec_fe *out, const struct exec_fe *a, const struct e
 #else
 
 /* Bernstein and Yang, "Fast constant-time gcd computation and modular inversion" (CHES 2019), in
- * variable time: thirty division steps look at the lowest 30 bits of f and g only and come out as a
- * matrix, which is then applied to the long numbers at once.  Numbers are nine signed limbs of 30
- * bits; f = d x and g = e x modulo m throughout (up to powers of two that the matrices divide by).
- */
-#define DIV_LIMBS 9u
-#define DIV_MASK ((UINT32_C(1) << 30) - 1u)
+ * variable time: DIV_BITS division steps look at so many of the lowest bits of f and g only and
+ * come out as a matrix, which is then applied to the long numbers at once.  Numbers are signed
+ * limbs of DIV_BITS bits; f = d x and g = e x modulo m throughout (up to powers of two that the
+ * matrices divide by). */
+#define DIV_BITS (EXEC_LIMB_BITS - 2u)
+#define DIV_LIMBS (EXEC_FE_LIMBS + 1u)
+#define DIV_MASK (ONES >> 2)
 
-struct signed30 {
-    int32_t l[DIV_LIMBS];
+#if EXEC_LIMB_BITS == 64
+typedef int64_t div_limb;
+__extension__ typedef __int128 div_wide;
+#else
+typedef int32_t div_limb;
+typedef int64_t div_wide;
+#endif
+
+struct div_number {
+    div_limb l[DIV_LIMBS];
 };
 
-/* Times 2^30 the product of thirty steps: (f, g) becomes (u f + v g, q f + r g). */
+/* Times 2^DIV_BITS the product of the steps: (f, g) becomes (u f + v g, q f + r g). */
 struct steps {
-    int32_t u, v, q, r;
+    div_limb u, v, q, r;
 };
 
-static struct signed30 signed30_of(const struct exec_fe *a)
+/* Limb i begins 2 i bits below word i. */
+static struct div_number div_number_of(const struct exec_fe *a)
 {
-    struct signed30 out;
-    uint32_t w[10] = {0};
-    exec_fe_to_words(w, a);
+    struct div_number out;
     for (uint32_t i = 0; i < DIV_LIMBS; i++) {
-        uint32_t at = 30 * i / 32, shift = 30 * i % 32;
-        uint32_t v = w[at] >> shift;
-        if (shift > 2)
-            v |= w[at + 1] << (32 - shift);
-        out.l[i] = (int32_t)(v & DIV_MASK);
+        const exec_limb low = i > 0 ? a->l[i - 1] >> (EXEC_LIMB_BITS - 2 * i) : 0;
+        const exec_limb high = i < EXEC_FE_LIMBS ? a->l[i] << 2 * i : 0;
+        out.l[i] = (div_limb)((low | high) & DIV_MASK);
     }
     return out;
 }
 
-static int32_t steps_make(struct steps *out, int32_t eta, uint32_t f, uint32_t g)
+static div_limb steps_make(struct steps *out, div_limb eta, exec_limb f, exec_limb g)
 {
-    uint32_t u = 1, v = 0, q = 0, r = 1, t;
+    exec_limb u = 1, v = 0, q = 0, r = 1, t;
+    for (exec_limb stop = DIV_MASK + 1u;;) {
 #if EXEC_LIMB_BITS == 64
-    /* The same steps with masks, since a processor cannot predict their branches. */
-    for (uint32_t stop = 1u << 30;;) {
-        const int zeros = __builtin_ctz(g | stop);
+        const int zeros = __builtin_ctzll(g | stop);
         g >>= zeros, u <<= zeros, v <<= zeros, stop >>= zeros, eta -= zeros;
-        if (stop == 1)
-            break;
-        const uint32_t swap = (uint32_t)(eta >> 31);
-        eta = eta < 0 ? -eta : eta;
-        t = (f ^ swap) - swap, g += t, f += g & swap;
-        t = (u ^ swap) - swap, q += t, u += q & swap;
-        t = (v ^ swap) - swap, r += t, v += r & swap;
-    }
 #else
-    for (uint32_t left = 30;;) {
-        while ((g & 1u) == 0 && left > 0) {
-            g >>= 1;
-            u <<= 1;
-            v <<= 1;
-            eta--;
-            left--;
-        }
-        if (left == 0)
+        while (((g | stop) & 1u) == 0)
+            g >>= 1, u <<= 1, v <<= 1, stop >>= 1, eta--;
+#endif
+        if (stop == 1)
             break;
         if (eta < 0) {
             eta = -eta;
@@ -568,71 +560,75 @@ static int32_t steps_make(struct steps *out, int32_t eta, uint32_t f, uint32_t g
             t = u, u = q, q = 0 - t;
             t = v, v = r, r = 0 - t;
         }
-        g += f;
-        q += u;
-        r += v;
+        /* The next eta + 1 steps swap nothing, so one multiple of f stands for up to six of them:
+         * an odd f has the inverse f (2 - f^2) modulo 64. */
+        const exec_limb bits = (((exec_limb)2 << (eta < 5 ? eta : 5)) - 1u) & (stop - 1u);
+        const exec_limb times = f * g * (f * f - 2u) & bits;
+        g += times * f;
+        q += times * u;
+        r += times * v;
     }
-#endif
-    *out = (struct steps){(int32_t)u, (int32_t)v, (int32_t)q, (int32_t)r};
+    *out = (struct steps){(div_limb)u, (div_limb)v, (div_limb)q, (div_limb)r};
     return eta;
 }
 
-/* (f, g) times the matrix over 2^30, exact by construction. */
-static void steps_apply(struct signed30 *f, struct signed30 *g, const struct steps *t)
+/* (f, g) times the matrix over 2^DIV_BITS, exact by construction. */
+static void steps_apply(struct div_number *f, struct div_number *g, const struct steps *t)
 {
-    int64_t cf = 0, cg = 0;
+    div_wide cf = 0, cg = 0;
     for (uint32_t i = 0; i < DIV_LIMBS; i++) {
-        int32_t x = f->l[i], y = g->l[i];
-        cf += (int64_t)t->u * x + (int64_t)t->v * y;
-        cg += (int64_t)t->q * x + (int64_t)t->r * y;
+        div_limb x = f->l[i], y = g->l[i];
+        cf += (div_wide)t->u * x + (div_wide)t->v * y;
+        cg += (div_wide)t->q * x + (div_wide)t->r * y;
         if (i > 0) {
-            f->l[i - 1] = (int32_t)((uint32_t)cf & DIV_MASK);
-            g->l[i - 1] = (int32_t)((uint32_t)cg & DIV_MASK);
+            f->l[i - 1] = (div_limb)((exec_limb)cf & DIV_MASK);
+            g->l[i - 1] = (div_limb)((exec_limb)cg & DIV_MASK);
         }
-        cf >>= 30;
-        cg >>= 30;
+        cf >>= DIV_BITS;
+        cg >>= DIV_BITS;
     }
-    f->l[DIV_LIMBS - 1] = (int32_t)cf;
-    g->l[DIV_LIMBS - 1] = (int32_t)cg;
+    f->l[DIV_LIMBS - 1] = (div_limb)cf;
+    g->l[DIV_LIMBS - 1] = (div_limb)cg;
 }
 
 /* The same for (d, e) modulo m: a multiple of m makes the division exact, another keeps both in
- * -2 m .. m.  m_inverse is 1 / m modulo 2^30. */
-static void steps_apply_mod(struct signed30 *d, struct signed30 *e, const struct steps *t,
-                            const struct signed30 *m, uint32_t m_inverse)
+ * -2 m .. m.  m_inverse is 1 / m modulo 2^DIV_BITS. */
+static void steps_apply_mod(struct div_number *d, struct div_number *e, const struct steps *t,
+                            const struct div_number *m, exec_limb m_inverse)
 {
-    int32_t below_d = d->l[DIV_LIMBS - 1] < 0 ? -1 : 0, below_e = e->l[DIV_LIMBS - 1] < 0 ? -1 : 0;
-    int32_t md = (t->u & below_d) + (t->v & below_e);
-    int32_t me = (t->q & below_d) + (t->r & below_e);
-    int64_t cd = (int64_t)t->u * d->l[0] + (int64_t)t->v * e->l[0];
-    int64_t ce = (int64_t)t->q * d->l[0] + (int64_t)t->r * e->l[0];
-    md -= (int32_t)((m_inverse * (uint32_t)cd + (uint32_t)md) & DIV_MASK);
-    me -= (int32_t)((m_inverse * (uint32_t)ce + (uint32_t)me) & DIV_MASK);
-    cd += (int64_t)m->l[0] * md;
-    ce += (int64_t)m->l[0] * me;
+    div_limb below_d = d->l[DIV_LIMBS - 1] < 0 ? -1 : 0, below_e = e->l[DIV_LIMBS - 1] < 0 ? -1 : 0;
+    div_limb md = (t->u & below_d) + (t->v & below_e);
+    div_limb me = (t->q & below_d) + (t->r & below_e);
+    div_wide cd = (div_wide)t->u * d->l[0] + (div_wide)t->v * e->l[0];
+    div_wide ce = (div_wide)t->q * d->l[0] + (div_wide)t->r * e->l[0];
+    md -= (div_limb)((m_inverse * (exec_limb)cd + (exec_limb)md) & DIV_MASK);
+    me -= (div_limb)((m_inverse * (exec_limb)ce + (exec_limb)me) & DIV_MASK);
+    cd += (div_wide)m->l[0] * md;
+    ce += (div_wide)m->l[0] * me;
     for (uint32_t i = 1; i < DIV_LIMBS; i++) {
-        int32_t x = d->l[i], y = e->l[i];
-        cd = (cd >> 30) + (int64_t)t->u * x + (int64_t)t->v * y + (int64_t)m->l[i] * md;
-        ce = (ce >> 30) + (int64_t)t->q * x + (int64_t)t->r * y + (int64_t)m->l[i] * me;
-        d->l[i - 1] = (int32_t)((uint32_t)cd & DIV_MASK);
-        e->l[i - 1] = (int32_t)((uint32_t)ce & DIV_MASK);
+        div_limb x = d->l[i], y = e->l[i];
+        cd = (cd >> DIV_BITS) + (div_wide)t->u * x + (div_wide)t->v * y + (div_wide)m->l[i] * md;
+        ce = (ce >> DIV_BITS) + (div_wide)t->q * x + (div_wide)t->r * y + (div_wide)m->l[i] * me;
+        d->l[i - 1] = (div_limb)((exec_limb)cd & DIV_MASK);
+        e->l[i - 1] = (div_limb)((exec_limb)ce & DIV_MASK);
     }
-    d->l[DIV_LIMBS - 1] = (int32_t)(cd >> 30);
-    e->l[DIV_LIMBS - 1] = (int32_t)(ce >> 30);
+    d->l[DIV_LIMBS - 1] = (div_limb)(cd >> DIV_BITS);
+    e->l[DIV_LIMBS - 1] = (div_limb)(ce >> DIV_BITS);
 }
 
-/* d = sign * d + add * m, limbs back to 30 bits. */
-static void signed30_adjust(struct signed30 *d, int32_t sign, const struct signed30 *m, int32_t add)
+/* d = sign * d + add * m, limbs back to DIV_BITS bits. */
+static void div_adjust(struct div_number *d, div_limb sign, const struct div_number *m,
+                       div_limb add)
 {
-    int32_t carry = 0;
+    div_limb carry = 0;
     for (uint32_t i = 0; i < DIV_LIMBS; i++) {
         carry += sign * d->l[i] + add * m->l[i];
-        d->l[i] = i + 1 < DIV_LIMBS ? (int32_t)((uint32_t)carry & DIV_MASK) : carry;
-        carry >>= 30;
+        d->l[i] = i + 1 < DIV_LIMBS ? (div_limb)((exec_limb)carry & DIV_MASK) : carry;
+        carry >>= DIV_BITS;
     }
 }
 
-static bool signed30_is_zero(const struct signed30 *a)
+static bool div_is_zero(const struct div_number *a)
 {
     for (uint32_t i = 0; i < DIV_LIMBS; i++) {
         if (a->l[i] != 0)
@@ -643,29 +639,24 @@ static bool signed30_is_zero(const struct signed30 *a)
 
 static void mod_inv(struct exec_fe *out, const struct exec_fe *a, const struct exec_fe *modulus)
 {
-    const struct signed30 m = signed30_of(modulus);
-    struct signed30 f = m, g = signed30_of(a), d = {{0}}, e = {{1}};
+    const struct div_number m = div_number_of(modulus);
+    struct div_number f = m, g = div_number_of(a), d = {{0}}, e = {{1}};
     struct steps t;
-    uint32_t low = (uint32_t)m.l[0], m_inverse = low, words[8] = {0};
-    int32_t eta = -1;
-    for (uint32_t i = 0; i < 4; i++) /* 3, 6, 12, 24, 48 bits */
+    exec_limb low = (exec_limb)m.l[0], m_inverse = low;
+    div_limb eta = -1;
+    for (uint32_t bits = 3; bits < DIV_BITS; bits *= 2)
         m_inverse *= 2u - low * m_inverse;
-    while (!signed30_is_zero(&g)) {
-        eta = steps_make(&t, eta, (uint32_t)f.l[0], (uint32_t)g.l[0]);
+    while (!div_is_zero(&g)) {
+        eta = steps_make(&t, eta, (exec_limb)f.l[0], (exec_limb)g.l[0]);
         steps_apply_mod(&d, &e, &t, &m, m_inverse);
         steps_apply(&f, &g, &t);
     }
     /* f is 1 or -1 (m for a = 0, with d = 0), d from -2 m to m. */
-    signed30_adjust(&d, 1, &m, d.l[DIV_LIMBS - 1] < 0 ? 1 : 0);
-    signed30_adjust(&d, f.l[DIV_LIMBS - 1] < 0 ? -1 : 1, &m, 0);
-    signed30_adjust(&d, 1, &m, d.l[DIV_LIMBS - 1] < 0 ? 1 : 0);
-    for (uint32_t i = 0; i < DIV_LIMBS; i++) {
-        uint64_t v = (uint64_t)(uint32_t)d.l[i] << 30 * i % 32;
-        words[30 * i / 32] |= (uint32_t)v;
-        if (30 * i / 32 < 7)
-            words[30 * i / 32 + 1] |= (uint32_t)(v >> 32);
-    }
-    exec_fe_from_words(out, words);
+    div_adjust(&d, 1, &m, d.l[DIV_LIMBS - 1] < 0 ? 1 : 0);
+    div_adjust(&d, f.l[DIV_LIMBS - 1] < 0 ? -1 : 1, &m, 0);
+    div_adjust(&d, 1, &m, d.l[DIV_LIMBS - 1] < 0 ? 1 : 0);
+    for (uint32_t i = 0; i < EXEC_FE_LIMBS; i++)
+        out->l[i] = (exec_limb)d.l[i] >> 2 * i | (exec_limb)d.l[i + 1] << (DIV_BITS - 2 * i);
 }
 
 void exec_fe_inv_mod(struct exec_fe *out, const struct exec_fe *a, const struct exec_fe *m)
