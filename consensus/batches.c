@@ -9,7 +9,7 @@
 #include "base/core/memory.h"
 
 #define OFFERING_MEMBERS 32u /* of a large set, at least about */
-#define CHOSEN_TOLD 4u       /* if all of them are faulty, repetitions bring the certificate */
+#define CHOSEN_TOLD 4u       /* if all are faulty or behind, repetitions bring the certificate */
 #define FOLLOWERS_IN_TURN (BFT_OUT_MAX / 4u)
 
 /* The set that signs batches of `epoch`: this one's, or the one before's until its last batch is
@@ -180,17 +180,18 @@ static bool send_cert(struct bft_replica *r, uint32_t peer, const struct bft_bat
     return m != NULL;
 }
 
-/* Followers have no attestation to repeat.  And this member may be the only one that was early
- * enough for all attestations, so a few of the chosen get the certificate to pass on. */
+/* Sends to followers, which have no attestation to repeat, and to up to `chosen` of the chosen. */
 static void send_narrowly(struct bft_replica *r, const struct bft_batch_round *s,
-                          const struct bft_batch_cert *copy)
+                          const struct bft_batch_cert *copy, uint32_t chosen)
 {
-    uint32_t chosen = 0;
+    uint32_t followers = FOLLOWERS_IN_TURN;
     for (uint32_t k = 0; k < r->peer_high; k++) {
         const uint32_t i = (r->self + k) % r->peer_high; /* so that not all pick the same */
         const struct bft_peer *p = &r->peer[i];
-        if (is_follower(p) || (p->up && is_chosen(r, s, p->signer) && chosen++ < CHOSEN_TOLD))
-            (void)send_cert(r, i, copy);
+        if (is_follower(p) && followers > 0)
+            followers -= send_cert(r, i, copy);
+        else if (p->up && is_chosen(r, s, p->signer) && chosen > 0)
+            chosen -= send_cert(r, i, copy);
     }
 }
 
@@ -207,10 +208,12 @@ static void certified(struct bft_replica *r, struct bft_batch_round *s, bool for
         return;
     if (leaves_to_chosen(r, s)) {
         memset(s->answered, 0xff, sizeof s->answered); /* until the next resend */
-        if (formed)
-            send_narrowly(r, s, copy);
+        /* No other member may have been early enough for all attestations. */
+        send_narrowly(r, s, copy, formed ? CHOSEN_TOLD : 0);
     } else if (formed || (bft_active(r) && is_chosen(r, s, r->self))) {
         (void)send_cert(r, BFT_NO_PEER, copy);
+    } else {
+        send_narrowly(r, s, copy, 0);
     }
     bft_attest_sign_missing(r); /* [P-9.7] */
 }

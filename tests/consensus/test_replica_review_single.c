@@ -300,7 +300,7 @@ Test(replica_review_single, the_chosen_pass_on_a_batch_certificate_that_they_did
 {
     const uint32_t *sent = &s.c.node[0].sent[BFT_MSG_BATCH_CERT];
     uint32_t passed = 0;
-    connect_large_set(0);
+    connect_large_set(3);
     for (uint32_t end = 1; end <= 30u; end++) {
         struct td_sig sigs[3];
         so_blocks(&s, UINT64_C(2) * end);
@@ -308,10 +308,31 @@ Test(replica_review_single, the_chosen_pass_on_a_batch_certificate_that_they_did
         const uint32_t before = *sent;
         cr_assert_eq(cl_give_verified(&s.c, 0, 1, &m), BFT_OK);
         cr_assert_eq(cl_give_verified(&s.c, 0, 2, &m), BFT_DUPLICATE);
-        cr_expect_eq(*sent - before, is_chosen(&m.u.batch_cert.batch_hash));
-        passed += *sent - before;
+        const bool chosen = is_chosen(&m.u.batch_cert.batch_hash);
+        cr_expect_eq(*sent - before, chosen ? 1u : 3u, "to all at once, or to followers");
+        passed += chosen;
     }
     cr_expect(passed > 0 && passed < 30u);
+    so_free(&s);
+}
+
+static void settling_batches_of_seven(struct bft_config *cfg)
+{
+    batches_of_seven(cfg);
+    cfg->has_l1 = true;
+}
+
+/* [P-9.7] They may hear too few members to form it themselves. */
+Test(replica_review_single, followers_get_a_batch_certificate_that_their_peer_did_not_form)
+{
+    struct td_sig sigs[3];
+    so_init(&s, settling_batches_of_seven);
+    for (uint32_t i = 0; i < 20; i++)
+        cl_event(&s.c, 0, &(struct bft_event){.kind = BFT_EV_PEER_UP, .peer = 10u + i});
+    so_blocks(&s, 8);
+    struct bft_msg m = batch_cert_of_others(sigs);
+    cr_assert_eq(cl_give_verified(&s.c, 0, 1, &m), BFT_OK);
+    cr_expect_eq(s.c.node[0].sent[BFT_MSG_BATCH_CERT], 16, "as many as a step has room for");
     so_free(&s);
 }
 
