@@ -183,6 +183,7 @@ wan: programs ## ten validators with the delays of six regions, under faults (30
 	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
 
 many-validators: programs geth ## 256 validators: joins, a third of the stake lost, a proof on geth (50 minutes)
+	@tools/npm.sh many-validators . && tools/npm.sh many-validators tests/e2e
 	@python3 tests/endurance/many_validators.py --l1 geth $(ARGS) $(BUILD)/tandem
 
 long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned and archived
