@@ -37,8 +37,9 @@ def spent(net, pids, work) -> Spent:
 
 
 def await_blocks(net, count):
+    """With a third of 256 validators down, ten of them may lead in a row, and each such round takes up to 136 s."""
     goal = net.height() + count
-    wait_for(f"block {goal}", lambda: net.height() >= goal, 600 + 60 * count, 0.25)
+    wait_for(f"block {goal}", lambda: net.height() >= goal, 1800 + 60 * count, 0.25)
 
 
 def empty_blocks(net, pids, count) -> Spent:
