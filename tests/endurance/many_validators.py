@@ -173,8 +173,11 @@ class Campaign:
         height = max(*self.reported, self.net.height())
         self.await_all(f"has block {height}", lambda node: self.net.height(node) >= height, self.nodes)
         numbers = [(hex(number), False) for number in range(1, height + 1)]
-        for node, at in itertools.product(self.nodes, range(0, height, BATCH_CALLS)):
-            self.note(self.net.rpc(node).many("eth_getBlockByNumber", numbers[at:at + BATCH_CALLS]))
+        for at in range(0, height, BATCH_CALLS):
+            asked = numbers[at:at + BATCH_CALLS]
+            for blocks in self.each(lambda node, asked=asked: self.net.rpc(node).many("eth_getBlockByNumber", asked),
+                                    self.nodes):
+                self.note(blocks)
         passed(f"all have the same {height} blocks, with {self.load.key.nonce} transfers: none is lost or contradicted")
 
     def commit_and_prove(self):
