@@ -182,7 +182,7 @@ wan: programs ## ten validators with the delays of six regions, under faults (30
 	@tools/deps.sh namespaces
 	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
 
-many-validators: programs geth ## 256 validators: joins, a third of the stake lost, a proof on geth (an hour)
+many-validators: programs geth ## 256 validators: joins, a third of the stake lost, a proof on geth (60 to 90 minutes)
 	@tools/npm.sh many-validators . && tools/npm.sh many-validators tests/e2e
 	@python3 tests/endurance/many_validators.py --l1 geth $(ARGS) $(BUILD)/tandem
 
