@@ -21,7 +21,8 @@ SOURCES = "settlement/contracts"
 LIBRARY = "node_modules/@openzeppelin/contracts"
 # The contracts that get bindings, and what C calls them.
 CONTRACTS = {
-    "Bridge": "Bridge", "Chain": "Chain", "ChainExtension": "Chain",
+    "Advance": "Advance", "Bridge": "Bridge", "Chain": "Chain", "ChainExtension": "Chain",
+    "Lockbox": "Lockbox", "Mirror": "Mirror",
     "ChainFactory": "Factory", "Council": "Council", "Scheduler": "Scheduler", "FinalVerifier": "Verifier",
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
     "ProxyAdmin": "ProxyAdmin", "Registry": "Registry", "Rewards": "Rewards", "TeeFactor": "Tee",

@@ -10,11 +10,11 @@
 #include "executor/precompiles.h"
 #include "executor/system.h"
 #include "executor/volition.h"
+#include "l1/calls/create2.h"
 #include "settlement/bindings.h"
 
 #define WORD 32u
 #define PADDING (WORD - TD_ADDR_BYTES)
-#define CLONE_BYTES 45u /* ERC-1167 */
 /* In the payload of a transfer between chains (Transfer.sol). */
 #define TRANSFER_TOKEN_AT 9u
 #define TRANSFER_RECIPIENT_AT 113u
@@ -41,18 +41,6 @@ static bool is(const struct td_addr *addr, const struct td_addr *known)
     return td_addr_eq(addr, known) && !td_addr_is_zero(known);
 }
 
-/* For a nonce whose RLP is one byte. */
-static struct td_addr created_by(const struct td_addr *creator, uint8_t nonce)
-{
-    uint8_t rlp[3u + TD_ADDR_BYTES] = {0xd6, 0x94, [2u + TD_ADDR_BYTES] = nonce};
-    struct td_hash hash;
-    struct td_addr out;
-    memcpy(rlp + 2, creator->b, TD_ADDR_BYTES);
-    td_keccak256(&hash, rlp, sizeof rlp);
-    memcpy(out.b, hash.b + PADDING, TD_ADDR_BYTES);
-    return out;
-}
-
 /* Inbox.sol: the address plus 0x1111000000000000000000000000000000001111. */
 static struct td_addr alias_of(struct td_addr addr)
 {
@@ -69,7 +57,7 @@ static const char *l2_contract(const struct node_loss_chain *chain, const struct
     const struct td_addr *proxy = &chain->l1.l2_bridge;
     if (td_addr_is_zero(proxy))
         return NULL;
-    const struct td_addr alias = alias_of(chain->l1.bridge), gateway = created_by(proxy, 2);
+    const struct td_addr alias = alias_of(chain->l1.bridge), gateway = node_l1_created_by(proxy, 2);
     return td_addr_eq(addr, proxy)      ? "the L2 bridge"
            : td_addr_eq(addr, &gateway) ? "the L2 bridge's gateway"
            : td_addr_eq(addr, &alias)   ? "the alias of L1's bridge"
@@ -106,51 +94,23 @@ static bool has_contract(const struct node_loss_chain *chain, const struct td_ad
     return account_of(chain, addr).code_bytes > NODE_PREDEPLOY_REVERT_BYTES;
 }
 
-/* The code of every bridged token. */
-static void put_clone(uint8_t out[CLONE_BYTES], const struct td_addr *l2_bridge)
-{
-    static const uint8_t HEAD[] = {0x36, 0x3d, 0x3d, 0x37, 0x3d, 0x3d, 0x3d, 0x36, 0x3d, 0x73};
-    static const uint8_t TAIL[] = {0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90, 0x3d,
-                                   0x91, 0x60, 0x2b, 0x57, 0xfd, 0x5b, 0xf3};
-    const struct td_addr template = created_by(l2_bridge, 1);
-    memcpy(out, HEAD, sizeof HEAD);
-    memcpy(out + sizeof HEAD, template.b, TD_ADDR_BYTES);
-    memcpy(out + sizeof HEAD + TD_ADDR_BYTES, TAIL, sizeof TAIL);
-}
-
 /* Other tokens may have a use for their own balance, as a Uniswap pair has. */
 static bool is_bridged_token(const struct node_loss_chain *chain, const struct td_addr *addr)
 {
-    uint8_t clone[CLONE_BYTES];
+    uint8_t clone[NODE_L1_CLONE_BYTES];
     struct td_hash hash;
     if (td_addr_is_zero(&chain->l1.l2_bridge))
         return false;
     const struct exec_account account = account_of(chain, addr);
-    if (account.code_bytes != CLONE_BYTES)
+    if (account.code_bytes != NODE_L1_CLONE_BYTES)
         return false;
-    put_clone(clone, &chain->l1.l2_bridge);
+    const struct td_addr template = node_l1_created_by(&chain->l1.l2_bridge, 1);
+    node_l1_clone_code(clone, &template);
     td_keccak256(&hash, clone, sizeof clone);
     return td_hash_eq(&hash, &account.code_hash);
 }
 
 /* ---- twins */
-
-/* As L2Bridge.l2Token: CREATE2 of a clone, with the address on L1 as salt. */
-static struct td_addr l2_token_of(const struct td_addr *l2_bridge, const struct td_addr *token)
-{
-    enum { LOADER_BYTES = 10, SALT_AT = 1 + TD_ADDR_BYTES, CODE_HASH_AT = SALT_AT + WORD };
-    uint8_t init[LOADER_BYTES + CLONE_BYTES] = {0x3d, 0x60, 0x2d, 0x80, 0x60,
-                                                0x0a, 0x3d, 0x39, 0x81, 0xf3};
-    uint8_t preimage[CODE_HASH_AT + TD_HASH_BYTES] = {0xff};
-    struct td_hash hash;
-    put_clone(init + LOADER_BYTES, l2_bridge);
-    td_keccak256(&hash, init, sizeof init);
-    memcpy(preimage + 1, l2_bridge->b, TD_ADDR_BYTES);
-    memcpy(preimage + SALT_AT + PADDING, token->b, TD_ADDR_BYTES);
-    memcpy(preimage + CODE_HASH_AT, hash.b, TD_HASH_BYTES);
-    td_keccak256(&hash, preimage, sizeof preimage);
-    return l1_abi_addr_of_word(&hash);
-}
 
 static bool is_twin(const struct td_addr *addr, const struct td_addr *l2_token)
 {
@@ -166,7 +126,7 @@ bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
         return lost(out, to, "ether's off-chain twin", OFF_CHAIN);
     if (td_addr_is_zero(token))
         return false;
-    const struct td_addr l2_token = l2_token_of(l2_bridge, token);
+    const struct td_addr l2_token = node_l1_bridged_token(l2_bridge, token);
     return is_twin(to, &l2_token) && lost(out, to, "the token's off-chain twin", OFF_CHAIN);
 }
 

@@ -1,5 +1,16 @@
+# Addresses that follow from code, and orders.
+l1_pinned_code = []
+foreach name : ['Advance', 'Lockbox']
+  l1_pinned_code += custom_target(input: '../../settlement/pinned' / name + '.hex', output: name + '.c',
+    command: [find_program('python3'), files('../../node/ops/embed.py'), '@INPUT@', 'node_pinned_' + name.to_lower(),
+              '@OUTPUT@'])
+endforeach
+l1_pinned = declare_dependency(dependencies: l1,
+  link_with: static_library('l1_pinned', 'create2.c', 'order.c', 'pinned.c', l1_pinned_code,
+    include_directories: root, dependencies: l1))
+
 # Calls and events of the chain's contracts.
-l1_calls_deps = [chain_batch, chain_genesis, common_keys, l1, home, prover]
+l1_calls_deps = [chain_batch, chain_genesis, common_keys, l1, l1_pinned, home, prover]
 l1_calls_lib = static_library('l1_calls',
   'calls.c', 'committee.c', 'double_certificate.c', 'entries.c', 'eras.c', 'events.c', 'guest.c', 'mock.c',
   'operation.c', 'stake.c', 'tee.c', 'timelock.c', 'wrap.c', 'legacy/contracts.c', 'legacy/guest.c',
@@ -7,6 +18,6 @@ l1_calls_lib = static_library('l1_calls',
 l1_calls = declare_dependency(link_with: l1_calls_lib, dependencies: l1_calls_deps)
 
 # Apart, because JSON-RPC needs nothing else of this folder.
-l1_loss_deps = [chain_genesis, chain_twin, l1]
+l1_loss_deps = [chain_genesis, chain_twin, l1, l1_pinned]
 l1_loss = declare_dependency(dependencies: l1_loss_deps,
   link_with: static_library('l1_loss', 'loss.c', include_directories: root, dependencies: l1_loss_deps))

@@ -24,6 +24,7 @@
 
 #include "base/core/arena.h"
 #include "base/core/legacy/versions.h"
+#include "l1/calls/create2.h"
 #include "l1/deploy/artifact.h"
 #include "l1/deploy/genesis_file.h"
 #include "l1/deploy/governance.h"
@@ -42,9 +43,6 @@
 
 /* Where what the account creates with this nonce will be. */
 void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_t nonce);
-/* The same for CREATE2 (EIP-1014). */
-void node_l1_created2(struct td_addr *out, const struct td_addr *creator,
-                      const struct td_hash *salt, const struct td_hash *code_hash);
 
 /* Zero where a deployment has none. */
 struct node_l1_addresses {
@@ -166,11 +164,8 @@ TD_MUST_CHECK enum td_error node_l1_plan_chain(struct node_l1_plan *out,
                                                enum node_l1_chain_stage stage,
                                                char text[NODE_L1_PLAN_TEXT_BYTES]);
 
-/* The deterministic deployment proxy, which Ethereum's networks and anvil have at this address: it
- * takes a salt and init code, and does CREATE2. */
-extern const struct td_addr NODE_L1_CREATE2_DEPLOYER;
-
-/* Whether it puts this creation code, with these arguments and salt 0, at `address`. */
+/* Whether the CREATE2 deployer puts this creation code, with these arguments and salt 0, at
+ * `address`. */
 bool node_l1_deployer_creates(const struct node_l1_artifact *code, struct td_bytes arguments,
                               const struct td_addr *address);
 

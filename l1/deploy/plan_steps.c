@@ -29,25 +29,6 @@ void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_
     *out = l1_abi_addr_of_word(&hash);
 }
 
-const struct td_addr NODE_L1_CREATE2_DEPLOYER = {{0x4e, 0x59, 0xb4, 0x48, 0x47, 0xb3, 0x79,
-                                                  0x57, 0x85, 0x88, 0x92, 0x0c, 0xa7, 0x8f,
-                                                  0xbf, 0x26, 0xc0, 0xb4, 0x95, 0x6c}};
-
-void node_l1_created2(struct td_addr *out, const struct td_addr *creator,
-                      const struct td_hash *salt, const struct td_hash *code_hash)
-{
-    static const uint8_t TAG = 0xff;
-    struct td_keccak k;
-    struct td_hash hash;
-    td_keccak_init(&k);
-    td_keccak_update(&k, &TAG, 1);
-    td_keccak_update(&k, creator->b, TD_ADDR_BYTES);
-    td_keccak_update(&k, salt->b, TD_HASH_BYTES);
-    td_keccak_update(&k, code_hash->b, TD_HASH_BYTES);
-    td_keccak_final(&k, &hash);
-    *out = l1_abi_addr_of_word(&hash);
-}
-
 bool node_l1_deployer_creates(const struct node_l1_artifact *code, struct td_bytes arguments,
                               const struct td_addr *address)
 {
@@ -60,15 +41,6 @@ bool node_l1_deployer_creates(const struct node_l1_artifact *code, struct td_byt
     td_keccak_final(&k, &hash);
     node_l1_created2(&created, &NODE_L1_CREATE2_DEPLOYER, &(struct td_hash){{0}}, &hash);
     return td_addr_eq(&created, address);
-}
-
-/* Where the deployer puts what it is sent: a salt, then init code. */
-static void created_by_deployer(struct td_addr *out, struct td_bytes sent)
-{
-    struct td_hash salt, code;
-    memcpy(salt.b, sent.ptr, L1_ABI_WORD);
-    td_keccak256(&code, sent.ptr + L1_ABI_WORD, sent.len - L1_ABI_WORD);
-    node_l1_created2(out, &NODE_L1_CREATE2_DEPLOYER, &salt, &code);
 }
 
 /* What the bridge's second request creates: its sender is the bridge's alias (Inbox.sol). */
@@ -224,7 +196,7 @@ struct td_addr plan_end_creation(struct plan_maker *m, const char *name, bool wa
     struct node_l1_step *s = &m->p->steps[m->p->count - 1u];
     s->creates = true;
     if (m->by_deployer)
-        created_by_deployer(&s->created, s->call.data);
+        s->created = node_l1_created_by_deployer(s->call.data);
     else
         node_l1_created(&s->created, &m->in->account, m->p->count - 1u);
     return s->created;

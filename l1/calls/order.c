@@ -1,0 +1,83 @@
+#include "l1/calls/order.h"
+
+#include "base/core/assert.h"
+#include "base/core/keccak.h"
+
+#define TRANSFER_TAG 0x04u
+#define ESCROW_TEMPLATE_NONCE 1u
+
+struct td_hash node_order_id(const struct abi_order *order)
+{
+    uint8_t bytes[NODE_ORDER_BYTES];
+    struct td_writer w;
+    struct td_hash id;
+    td_writer_init(&w, bytes, sizeof bytes);
+    abi_order_encode(&w, *order);
+    TD_ASSERT(w.err == TD_OK && w.len == sizeof bytes);
+    td_keccak256(&id, bytes, sizeof bytes);
+    return id;
+}
+
+struct td_addr node_order_escrow(const struct td_addr *advance, const struct td_hash *id)
+{
+    const struct td_addr template = node_l1_created_by(advance, ESCROW_TEMPLATE_NONCE);
+    return node_l1_clone_address(advance, &template, id);
+}
+
+void node_order_message(uint8_t out[NODE_ORDER_MESSAGE_BYTES], const struct abi_order *order)
+{
+    struct td_writer w;
+    td_writer_init(&w, out, NODE_ORDER_MESSAGE_BYTES);
+    td_put_addr(&w, &order->recipient);
+    td_wei_encode(td_put_space(&w, TD_WEI_BYTES), &order->fee);
+    td_put_u64(&w, order->fill_by);
+    td_put_hash(&w, &order->salt);
+    TD_ASSERT(w.err == TD_OK && w.len == NODE_ORDER_MESSAGE_BYTES);
+}
+
+static struct td_wei get_wei(struct td_reader *r)
+{
+    uint8_t bytes[TD_WEI_BYTES];
+    struct td_wei out;
+    td_get_bytes(r, bytes, sizeof bytes);
+    td_wei_decode(&out, bytes);
+    return out;
+}
+
+bool node_order_read_message(struct abi_order *out, struct td_bytes message)
+{
+    struct td_reader r;
+    if (message.len != NODE_ORDER_MESSAGE_BYTES)
+        return false;
+    td_reader_init(&r, message.ptr, message.len);
+    td_get_addr(&r, &out->recipient);
+    out->fee = get_wei(&r);
+    out->fill_by = td_get_u64(&r);
+    td_get_hash(&r, &out->salt);
+    return true;
+}
+
+bool node_order_of_transfer(struct abi_order *out, uint64_t *deadline, uint64_t source,
+                            const struct td_addr *advance, struct td_bytes payload)
+{
+    struct td_reader r;
+    struct td_addr to;
+    *out = (struct abi_order){.source = source};
+    td_reader_init(&r, payload.ptr, payload.len);
+    const uint8_t tag = td_get_u8(&r);
+    out->destination = td_get_u64(&r);
+    td_get_addr(&r, &out->token);
+    out->amount = get_wei(&r);
+    (void)get_wei(&r); /* the running total */
+    td_get_addr(&r, &out->sender);
+    td_get_addr(&r, &to);
+    *deadline = td_get_u64(&r);
+    return r.err == TD_OK && tag == TRANSFER_TAG && td_addr_eq(&to, advance) &&
+           node_order_read_message(out, td_get_view(&r, td_reader_left(&r)));
+}
+
+bool node_order_of_publication(struct abi_order *out, struct td_bytes payload)
+{
+    /* The decoder refuses a word with bits outside its type, so one order has one encoding. */
+    return payload.len == NODE_ORDER_BYTES && abi_order_decode(out, payload);
+}
