@@ -136,6 +136,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     TEXTS(PORTAL_DESTINATIONS, "portal", "destinations", "",
           "JSON-RPC URLs of the chains that it offers transfers to"),
     TEXTS(PORTAL_TOKENS, "portal", "tokens", "", "addresses on L1 of the tokens that it lists"),
+    OPTION(PORTAL_FILLERS, "portal", "fillers", LINK, true, "", NULL, 0, 0,
+           "base URLs of the fillers whose offers it shows; empty: no fast transfers"),
     TEXT(PORTAL_NAME, "portal", "name", "", "its title; empty: the chain's name"),
     TEXT(PORTAL_LOGO, "portal", "logo", "", "an SVG, PNG, JPEG or WebP file of up to 256 KiB"),
     OPTION(PORTAL_COLOR, "portal", "color", COLOR, false, "", NULL, 0, 0,

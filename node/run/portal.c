@@ -56,6 +56,8 @@ static void serve_settings(const struct run *r, struct node_http_request *q)
         if (text[0] != '\0')
             (void)json_object_set_new(settings, OPTIONAL[i].key, json_string(text));
     }
+    if (node_config_count(config, NODE_OPT_PORTAL_FILLERS) > 0)
+        (void)json_object_set_new(settings, "fillers", run_json_list(r, NODE_OPT_PORTAL_FILLERS));
     run_reply_json(q, settings);
 }
 

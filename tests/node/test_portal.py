@@ -72,11 +72,11 @@ class Serving(unittest.TestCase):
             node.until("it serves", net.node_status)
             self.assertEqual([net.page(path)[0] for path in ("/portal", "/portal.json")], [404, 404])
         self.assertIn("x: No such file", run(TANDEM, "start", "--home", net.home(), "--ops.abis=x", code=78).stderr)
-        node = net.start_node(0, "--portal.enabled=true", "--portal.tokens", 'a"b,c')
+        node = net.start_node(0, "--portal.enabled=true", "--portal.tokens", 'a"b,c', f"--portal.fillers={net.ops}")
         node.until("it serves", net.node_status)
         self.assertEqual(json.loads(net.page("/portal.json")[1]), {
             "rpc": str(net.l2), "l1Rpc": "", "destinations": [], "tokens": ['a"b', "c"], "development": True,
-            "mockProofs": False, "explorer": net.ops + "/#"})
+            "mockProofs": False, "explorer": net.ops + "/#", "fillers": [net.ops]})
         self.assertRegex(str(net.page("/portal")), "503.*make portal")
         (self.folder / "portal.html").write_text("<p>")
         self.assertEqual(net.page("/portal"), (200, "<p>"))
@@ -87,6 +87,7 @@ class Serving(unittest.TestCase):
         for flag, cause in (("portal.color=red;x:y", "a color like"), ("portal.dark_color=#12345", "a color like"),
                             ("portal.explorer=javascript:alert(1)", "must begin with http"),
                             ("portal.l1_explorer=https://me:secret@l1.test", "no password"),
+                            ("portal.fillers=https://a.test,b.test", "must begin with http"),
                             ("ops.tokens=0x12", "40 hex digits"), ("portal.logo=page.svg", "page.svg: not a PNG"),
                             ("portal.logo=big.png", "larger than 256 KiB"), ("portal.logo=none", "No such file")):
             self.assertIn(cause, self.check("--" + flag, code=None))

@@ -8,10 +8,11 @@ export type Settings = Partial<Record<keyof typeof FORMS, string>> & {
   l1Rpc: string;
   destinations: string[];
   tokens: Address[];
+  fillers?: string[];
   development: boolean;
   mockProofs?: boolean;
 };
-export type Site = Settings & { chain: Chain; hasBridge: boolean };
+export type Site = Settings & { fillers: string[]; chain: Chain; hasBridge: boolean };
 export type User = { wallet: Wallet; address: Address };
 export type Client = TandemClient<Account | undefined>;
 export type Session = { site: Site; user?: User; client: Client; others: Client[] };
@@ -65,12 +66,13 @@ export async function loadSite(): Promise<Site> {
   checkForms(settings);
   const rpc = urlOf("rpc", settings.rpc),
     l1Rpc = settings.l1Rpc && urlOf("l1_rpc", settings.l1Rpc);
-  const destinations = settings.destinations.map((url) => urlOf("destinations", url));
-  allowOnly([rpc, l1Rpc, ...destinations]);
+  const destinations = settings.destinations.map((url) => urlOf("destinations", url)),
+    fillers = (settings.fillers ?? []).map((url) => urlOf("fillers", url));
+  allowOnly([rpc, l1Rpc, ...destinations, ...fillers]);
   const chain: Chain = await fetchChain(rpc);
   if (settings.explorer && walletsAccept(settings.explorer))
     chain.blockExplorers = { default: { name: "Explorer", url: settings.explorer } };
-  return { ...settings, rpc, l1Rpc, destinations, chain, hasBridge: Boolean(l1Rpc && chain.sourceId) };
+  return { ...settings, rpc, l1Rpc, destinations, fillers, chain, hasBridge: Boolean(l1Rpc && chain.sourceId) };
 }
 
 export async function clientOf({ l1Rpc }: Site, chain: Chain, user?: User): Promise<Client> {
