@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -11,13 +10,12 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/core/keccak.h"
-#include "base/host/file.h"
 #include "common/exit_codes.h"
-#include "common/keys/keystore.h"
 #include "l1/deploy/factory.h"
 #include "testnet/accounts.h"
+#include "testnet/filler.h"
 #include "testnet/l1_node.h"
+#include "testnet/launch.h"
 #include "testnet/process.h"
 #include "testnet/rpc.h"
 #include "testnet/services.h"
@@ -27,31 +25,11 @@
 #define RELAYER_PORT 7u
 #define RELAYER_NICE 5
 #define DEPOSIT "10000ether"
-/* On L1: a million ether, for the deposits too. */
-#define L1_BALANCE "0xd3c21bcecceda1000000"
 #define WAIT_STEP_NS 100000000L
 #define WAIT_STEPS 1200u
 #define LOG_LINES 5u
-#define WORDS_MAX (40u + TESTNET_NODES_MAX)
-#define WORD_BYTES (NODE_PATH_BYTES + 32u)
 
-/* ---- accounts and places */
-
-/* Published like the others: keccak("tandem development NAME"). */
-static struct td_addr account_of(struct td_hash *secret, const char *name)
-{
-    char text[64];
-    struct td_addr address;
-    td_keccak256(secret, text, (size_t)snprintf(text, sizeof text, "tandem development %s", name));
-    TD_ASSERT(node_key_address(&address, NULL, secret->b));
-    return address;
-}
-
-struct td_addr testnet_chains_relayer(void)
-{
-    struct td_hash secret;
-    return account_of(&secret, "relayer");
-}
+/* ---- places */
 
 static uint32_t second_base(const struct testnet *t)
 {
@@ -85,48 +63,18 @@ uint32_t testnet_chains_ports(const struct testnet *t, const struct testnet_chai
     return first + testnet_port_span((uint32_t)nodes);
 }
 
-/* A command line that owns its words. */
-struct words {
-    size_t count;
-    char *argv[WORDS_MAX + 1u];
-};
-
-__attribute__((format(printf, 2, 3))) static void add(struct words *w, const char *format, ...)
-{
-    char text[WORD_BYTES];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    TD_ASSERT(w->count < WORDS_MAX && (w->argv[w->count++] = strdup(text)) != NULL);
-}
-
-static void add_text(struct words *w, const char *flag, const char *value)
+static void add_text(struct testnet_words *w, const char *flag, const char *value)
 {
     if (value == NULL)
         return;
-    add(w, "%s", flag);
-    add(w, "%s", value);
+    testnet_words_add(w, "%s", flag);
+    testnet_words_add(w, "%s", value);
 }
 
-static void add_number(struct words *w, const char *flag, uint64_t value)
+static void add_number(struct testnet_words *w, const char *flag, uint64_t value)
 {
     if (value != 0)
-        add(w, "%s=%" PRIu64, flag, value);
-}
-
-/* Frees the words.  0, or -1 with errno. */
-static int start(struct testnet *t, uint32_t service, struct words *w, int nice, bool bound)
-{
-    char program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    testnet_service_log(log, t, service);
-    const struct testnet_program p = {
-        .path = program, .argv = w->argv, .log = log, .bound = bound, .nice = nice};
-    const int failed = testnet_own_program(program, "") != 0 ||
-                       testnet_run_program(&t->services[service], &p) != 0;
-    for (size_t i = 0; i < w->count; i++)
-        free(w->argv[i]);
-    return -failed;
+        testnet_words_add(w, "%s=%" PRIu64, flag, value);
 }
 
 /* ---- what is wanted */
@@ -232,11 +180,14 @@ void testnet_contracts(struct node_l1_addresses *out, const struct testnet *t)
 
 int testnet_chains_create(struct testnet *t, const char *gift, bool bound)
 {
-    char list[(TESTNET_DEV_ACCOUNTS + 1u) * TD_ADDR_TEXT_BYTES], path[NODE_PATH_BYTES];
-    struct words w = {.count = 0};
-    for (uint32_t i = 0; i <= TESTNET_DEV_ACCOUNTS; i++) {
+    char list[(TESTNET_DEV_ACCOUNTS + 2u) * TD_ADDR_TEXT_BYTES], path[NODE_PATH_BYTES];
+    struct testnet_words w = {.count = 0};
+    for (uint32_t i = 0; i < TESTNET_DEV_ACCOUNTS + (t->has_filler ? 2u : 1u); i++) {
         const struct td_addr account =
-            i < TESTNET_DEV_ACCOUNTS ? node_genesis_published(i) : testnet_chains_relayer();
+            i < TESTNET_DEV_ACCOUNTS
+                ? node_genesis_published(i)
+                : testnet_service_account(i == TESTNET_DEV_ACCOUNTS ? TESTNET_RELAYER_ACCOUNT
+                                                                    : TESTNET_FILLER_ACCOUNT);
         td_addr_print(list + (size_t)i * TD_ADDR_TEXT_BYTES, &account);
         if (i > 0)
             list[(size_t)i * TD_ADDR_TEXT_BYTES - 1u] = ',';
@@ -247,56 +198,33 @@ int testnet_chains_create(struct testnet *t, const char *gift, bool bound)
         return -1;
     add_text(&w, "tandem", "chain");
     add_text(&w, "create", "--wait");
-    add(&w, "--sender=%s/l1/deployer", t->dir);
-    add(&w, "--home=%s/n0", t->dir);
+    testnet_words_add(&w, "--sender=%s/l1/deployer", t->dir);
+    testnet_words_add(&w, "--home=%s/n0", t->dir);
     add_text(&w, "--fund", gift);
     add_text(&w, "--deposit", DEPOSIT);
     add_text(&w, "--for", list);
     if (t->mock && !t->faults)
-        add(&w, TESTNET_HURRY_FLAG);
+        testnet_words_add(&w, TESTNET_HURRY_FLAG);
     if (t->validium)
         add_text(&w, "--data=validium", "--committee=development");
     for (uint32_t i = 0; i < testnet_keyed(t); i++)
-        add(&w, "%s/n%" PRIu32, t->dir, i);
-    return start(t, TESTNET_DEPLOY, &w, RELAYER_NICE, bound);
+        testnet_words_add(&w, "%s/n%" PRIu32, t->dir, i);
+    return testnet_launch(t, TESTNET_DEPLOY, &w, RELAYER_NICE, bound);
 }
 
 /* ---- the first chain's two further services */
 
-/* Write its key, and give it ether on L1 unless it has used some. */
-static int provide(const struct testnet *t, const char *name)
-{
-    char path[NODE_PATH_BYTES], key[2u * TD_HASH_BYTES + 1u], account[TD_ADDR_TEXT_BYTES];
-    char params[TD_ADDR_TEXT_BYTES + 16u];
-    struct node_http_client l1;
-    struct td_hash secret;
-    uint64_t nonce = 0;
-    const struct td_addr address = account_of(&secret, name);
-    td_addr_print(account, &address);
-    (void)snprintf(params, sizeof params, "[\"%s\",\"latest\"]", account);
-    testnet_rpc_init_l1(&l1, t);
-    const bool funded = testnet_rpc_number(&nonce, &l1, "eth_getTransactionCount", params) &&
-                        (nonce > 0 || testnet_rpc_do(&l1, "hardhat_setBalance",
-                                                     "[\"%s\",\"" L1_BALANCE "\"]", account));
-    node_http_client_free(&l1);
-    TD_ASSERT(td_hex_encode(key, sizeof key, TD_HEX_BARE, secret.b, sizeof secret.b) == TD_OK);
-    const struct td_bytes content = td_bytes_of_text(key);
-    (void)snprintf(path, sizeof path, "%.4050s/l1/%s", t->dir, name);
-    errno = ECONNREFUSED;
-    return funded ? td_file_replace(path, 0600, &content, 1) : -1;
-}
-
 static int start_second(struct testnet *t, const struct testnet_chain_options *o, bool bound)
 {
     char l1[TESTNET_URL_BYTES], path[NODE_PATH_BYTES];
-    struct words w = {.count = 0};
+    struct testnet_words w = {.count = 0};
     (void)snprintf(path, sizeof path, "%.4050s/chain2/testnet.json", t->dir);
     const bool is_new = access(path, F_OK) != 0;
     testnet_l1_url(l1, t);
     add_text(&w, "tandem", "testnet");
-    add(&w, "up");
-    add(&w, "--dir=%s/chain2", t->dir);
-    add(&w, "--l1-key=%s/l1/creator", t->dir);
+    testnet_words_add(&w, "up");
+    testnet_words_add(&w, "--dir=%s/chain2", t->dir);
+    testnet_words_add(&w, "--l1-key=%s/l1/creator", t->dir);
     add_text(&w, "--behind", t->dir);
     add_text(&w, "--l1", l1);
     add_number(&w, "--base-port", second_base(t));
@@ -305,6 +233,7 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
     add_text(&w, "--data", o->data);
     add_text(&w, "--ordering", o->ordering);
     add_number(&w, "--protocol", t->raises ? EXEC_VERSION_MAX : 2);
+    add_text(&w, "--filler", t->has_filler ? "on" : "off");
     add_text(&w, "--queue", t->queue);
     add_text(&w, "--prover", strcmp(testnet_prover(t), "auto") != 0 ? testnet_prover(t) : NULL);
     add_number(&w, "--chain-id", is_new ? t->chain_id + 1u : 0);
@@ -314,28 +243,28 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
     if (is_new && (o->profile == NULL || strcmp(o->profile, "single") != 0))
         add_number(&w, "--block-interval", t->interval_ms);
     if (t->faults)
-        add(&w, "--faults");
+        testnet_words_add(&w, "--faults");
     if (t->no_wait)
-        add(&w, "--no-wait");
+        testnet_words_add(&w, "--no-wait");
     if (t->awaited) /* so that it is awaited too */
-        add(&w, "--json");
-    return start(t, TESTNET_SECOND, &w, 0, bound);
+        testnet_words_add(&w, "--json");
+    return testnet_launch(t, TESTNET_SECOND, &w, 0, bound);
 }
 
 static int start_relayer(struct testnet *t, bool bound)
 {
     char l1[TESTNET_URL_BYTES];
-    struct words w = {.count = 0};
+    struct testnet_words w = {.count = 0};
     testnet_l1_url(l1, t);
     add_text(&w, "tandem", "relay");
-    add(&w, "http://127.0.0.1:%" PRIu32, t->base_port);
-    add(&w, "http://127.0.0.1:%" PRIu32, second_base(t));
+    testnet_words_add(&w, "http://127.0.0.1:%" PRIu32, t->base_port);
+    testnet_words_add(&w, "http://127.0.0.1:%" PRIu32, second_base(t));
     add_text(&w, "--l1", l1);
-    add(&w, "--l1.resubmit_after=5s");
-    add(&w, "--sender=%s/l1/relayer", t->dir);
-    add(&w, "--home=%s/l1/relay", t->dir);
-    add(&w, "--listen=127.0.0.1:%" PRIu32, t->base_port + RELAYER_PORT);
-    return start(t, TESTNET_RELAYER, &w, RELAYER_NICE, bound);
+    testnet_words_add(&w, TESTNET_RESUBMIT_FLAG);
+    testnet_words_add(&w, "--sender=%s/l1/relayer", t->dir);
+    testnet_words_add(&w, "--home=%s/l1/relay", t->dir);
+    testnet_words_add(&w, "--listen=127.0.0.1:%" PRIu32, t->base_port + RELAYER_PORT);
+    return testnet_launch(t, TESTNET_RELAYER, &w, RELAYER_NICE, bound);
 }
 
 /* It starts its services once it has blocks. */
@@ -360,7 +289,8 @@ int testnet_chains_start(struct testnet *t, const struct node_cli *cli, FILE *er
     char log[NODE_PATH_BYTES];
     if (!t->two_chains)
         return NODE_EXIT_OK;
-    if (provide(t, "creator") != 0 || provide(t, "relayer") != 0 ||
+    if (testnet_service_provide(t, "creator") != 0 ||
+        testnet_service_provide(t, TESTNET_RELAYER_ACCOUNT) != 0 ||
         start_second(t, o, bound) != 0 || testnet_save(t) != 0)
         return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start the second chain: %s",
                              strerror(errno));

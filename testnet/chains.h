@@ -15,6 +15,8 @@
 #include "l1/deploy/plan.h"
 #include "testnet/network.h"
 
+#define TESTNET_RELAYER_ACCOUNT "relayer"
+
 /* As typed; NULL where left out. */
 struct testnet_chain_options {
     const char *count;                             /* --chains */
@@ -27,11 +29,6 @@ struct testnet_chain_options {
 int testnet_chains_choose(struct testnet *t, const struct node_cli *cli, FILE *err,
                           const struct testnet_chain_options *o, bool made);
 
-static inline bool testnet_is_second(const struct testnet *t)
-{
-    return !td_addr_is_zero(&t->first_deployer);
-}
-
 /* The other chain's base port; 0 with one chain. */
 uint32_t testnet_chains_other_port(const struct testnet *t);
 
@@ -42,8 +39,6 @@ TD_MUST_CHECK enum td_error testnet_chains_load(struct testnet *second, const st
 /* Whether both chains of `t` take transfers to the other. */
 bool testnet_chains_connected(const struct testnet *t);
 
-/* The relayer's account, which the first chain's genesis funds. */
-struct td_addr testnet_chains_relayer(void);
 /* Make a new genesis that of the second chain, if `t` is one. */
 void testnet_chains_genesis(struct node_genesis *g, const struct testnet *t);
 /* The contracts of the network's chain; t->deployer is not zero. */

@@ -13,4 +13,5 @@ int testnet_load_run(FILE *out, FILE *err, int argc, char **argv);
 int testnet_fault(FILE *out, FILE *err, int argc, char **argv);
 int testnet_run(FILE *out, FILE *err, int argc, char **argv);
 int testnet_report(FILE *out, FILE *err, int argc, char **argv);
+int testnet_filler(FILE *out, FILE *err, int argc, char **argv);
 int testnet_gateway(FILE *out, FILE *err, int argc, char **argv);

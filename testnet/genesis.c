@@ -17,13 +17,15 @@
 #include "home/home.h"
 #include "testnet/accounts.h"
 #include "testnet/chains.h"
+#include "testnet/filler.h"
+#include "testnet/launch.h"
 #include "testnet/mock.h"
 #include "testnet/predeploys.h"
 
 #define AS_DRAFT (NODE_GENESIS_DRAFT | NODE_GENESIS_NO_STATE)
 /* Envelope keys count from the epoch after their registration. */
 #define PAYER_EPOCH_BLOCKS 120u
-#define SERVICE_ACCOUNTS 2u /* payer and relayer */
+#define SERVICE_ACCOUNTS 3u /* payer, relayer and filler */
 
 /* The caller frees the result's bytes. */
 static struct td_bytes text_of(const struct node_genesis *g)
@@ -237,7 +239,9 @@ static void set_accounts(struct node_genesis *g, const struct testnet *t,
     for (uint32_t i = 0; i < predeploys->count; i++)
         add_account(g, t, &predeploys->accounts[i]);
     if (t->two_chains)
-        add_funded(g, t, testnet_chains_relayer());
+        add_funded(g, t, testnet_service_account(TESTNET_RELAYER_ACCOUNT));
+    if (t->has_filler)
+        add_funded(g, t, testnet_service_account(TESTNET_FILLER_ACCOUNT));
     td_secp_free(secp);
 }
 

@@ -10,9 +10,9 @@ testnet_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/fo
 testnet_deps = [cli_found, common_fault, home, common_http, l1_deploy, node_wallet, jansson, version_dep,
   dependency('libevent_core'), dependency('threads')]
 testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'backing.c', 'chains.c', 'committee.c', 'control.c', 'fault.c',
-  'fault_apply.c', 'fault_command.c', 'fault_services.c', 'folder.c', 'gateway.c', 'gateway_endpoint.c', 'gateway_errors.c',
+  'fault_apply.c', 'fault_command.c', 'fault_services.c', 'filler.c', 'folder.c', 'gateway.c', 'gateway_endpoint.c', 'gateway_errors.c',
   'gateway_rules.c', 'gateway_sending.c', 'genesis.c', 'l1_node.c', 'l1_profile.c',
-  'links.c', 'live.c', 'load.c', 'make.c', 'mock.c', 'network.c', 'ports.c',
+  'launch.c', 'links.c', 'live.c', 'load.c', 'make.c', 'mock.c', 'network.c', 'ports.c',
   'predeploys.c', 'process.c', 'report.c', 'rpc.c', 'scenario.c', 'scenario_check.c', 'scenario_endpoint.c',
   'scenario_command.c', 'scenario_keeper.c', 'scenario_l1.c', 'scenario_run.c',
   'scenario_watch.c', 'services.c', 'status.c', 'testnet.c',

@@ -19,7 +19,7 @@
 /* Left in a path of DIR for "/n255/keys/transport.key" and the like. */
 #define NAME_ROOM 64u
 
-/* Later nodes in each ten ports but the first, where committee and relayer listen. */
+/* Later nodes in each ten ports but the first, where committee, filler and relayer listen. */
 #define LATER_NODES_A_TEN 3u
 
 uint32_t testnet_port_span(uint32_t nodes)
@@ -255,6 +255,7 @@ static bool read_state(struct testnet *t, const json_t *root)
     t->validium = json_is_true(json_object_get(root, "validium"));
     t->volition = json_is_true(json_object_get(root, "volition"));
     t->pairing = json_is_true(json_object_get(root, "pairing"));
+    t->has_filler = json_is_true(json_object_get(root, "filler"));
     t->faults = json_is_true(json_object_get(root, "faults"));
     t->validators = (uint32_t)validators;
     if (json_is_true(json_object_get(root, "single")))
@@ -364,14 +365,17 @@ int testnet_save(const struct testnet *t)
                 testnet_profile(t->l1_profile)->name);
         const bool has_more = testnet_has_committee(t) || t->two_chains;
         put_processes(f, t->services,
-                      has_more && !testnet_is_large(t)
-                          ? TESTNET_LATER_SETTLE
-                          : testnet_settle_service(testnet_count(t) - 1u) + 1u);
+                      testnet_is_large(t) || !(has_more || t->has_filler)
+                          ? testnet_settle_service(testnet_count(t) - 1u) + 1u
+                      : t->has_filler ? TESTNET_FILLER + 1u
+                                      : TESTNET_RELAYER + 1u);
     }
     fputc(']', f);
     put_choices(f, t);
     if (t->raises)
         fputs(",\"raises\":true", f);
+    if (t->has_filler)
+        fputs(",\"filler\":true", f);
     if (t->pairing)
         fputs(",\"pairing\":true", f);
     if (t->volition)

@@ -57,8 +57,9 @@ enum testnet_service {
 /* With two chains (testnet/chains.h). */
 #define TESTNET_SECOND (TESTNET_MEMBER + TESTNET_MEMBERS)
 #define TESTNET_RELAYER (TESTNET_SECOND + 1u)
+#define TESTNET_FILLER (TESTNET_RELAYER + 1u) /* testnet/filler.h */
 /* These numbers are places in testnet.json, so the daemons of later nodes come last. */
-#define TESTNET_LATER_SETTLE (TESTNET_RELAYER + 1u)
+#define TESTNET_LATER_SETTLE (TESTNET_FILLER + 1u)
 #define TESTNET_SERVICES_MAX (TESTNET_LATER_SETTLE + TESTNET_NODES_MAX - TESTNET_FIRST_NODES)
 
 /* The service that is this node's `tandem settle`. */
@@ -103,6 +104,7 @@ struct testnet {
     bool mock;               /* it settles without proofs: testnet/mock.h */
     bool raises;             /* to protocol version 3 */
     bool two_chains;
+    bool has_filler;               /* it was made with one, whose account is funded */
     struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
     uint32_t first_base_port;      /* likewise; not written down */
     enum testnet_profile_id l1_profile;
@@ -196,4 +198,15 @@ void testnet_process_of(struct testnet_process *p, pid_t pid);
 static inline bool testnet_has_committee(const struct testnet *t)
 {
     return t->validium || t->volition;
+}
+
+static inline bool testnet_is_second(const struct testnet *t)
+{
+    return !td_addr_is_zero(&t->first_deployer);
+}
+
+/* The first chain runs the filler of both. */
+static inline bool testnet_runs_filler(const struct testnet *t)
+{
+    return t->has_filler && t->has_l1 && !testnet_is_second(t);
 }

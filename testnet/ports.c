@@ -12,6 +12,7 @@
 #include "common/exit_codes.h"
 #include "home/ports.h"
 #include "testnet/committee.h"
+#include "testnet/filler.h"
 
 /* Ports are reserved by the hundred.  From these bases all of them stay below 32768, where those of
  * outgoing connections begin, and clear of the default network's. */
@@ -56,7 +57,9 @@ int testnet_ports_check(const struct testnet *t, const struct node_cli *cli, FIL
     }
     if (!t->has_l1 || !testnet_owns_l1(t))
         return NODE_EXIT_OK;
-    const int code = check_port(cli, err, testnet_l1_port(t), "L1");
+    int code = check_port(cli, err, testnet_l1_port(t), "L1");
+    if (code == NODE_EXIT_OK && testnet_runs_filler(t))
+        code = check_port(cli, err, testnet_filler_port(t), "the filler");
     return code == NODE_EXIT_OK ? check_port(cli, err, testnet_l1_control_port(t), "L1") : code;
 }
 

@@ -49,6 +49,8 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
     else if (service >= TESTNET_LATER_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "settle%" PRIu32,
                  service - TESTNET_LATER_SETTLE + TESTNET_FIRST_NODES);
+    else if (service == TESTNET_FILLER)
+        snprintf(out, TESTNET_SERVICE_NAME_BYTES, "fill");
     else if (service >= TESTNET_SECOND)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, service == TESTNET_SECOND ? "chain2" : "relay");
     else if (service >= TESTNET_MEMBER)
@@ -61,6 +63,8 @@ static bool has_service(const struct testnet *t, uint32_t service)
 {
     if (service < TESTNET_MEMBER || service >= TESTNET_LATER_SETTLE)
         return service <= testnet_settle_service(testnet_count(t) - 1u);
+    if (service == TESTNET_FILLER)
+        return testnet_runs_filler(t);
     return service >= TESTNET_SECOND ? t->two_chains : testnet_has_committee(t);
 }
 

@@ -13,6 +13,7 @@
 #include "testnet/chains.h"
 #include "testnet/commands.h"
 #include "testnet/committee.h"
+#include "testnet/filler.h"
 #include "testnet/genesis.h"
 #include "testnet/make.h"
 #include "testnet/services.h"
@@ -51,6 +52,9 @@ static void print_processes(FILE *out, const struct testnet *t)
     for (uint32_t i = 0; t->has_l1 && testnet_has_committee(t) && i < TESTNET_MEMBERS; i++)
         fprintf(out, "  da%-3" PRIu32 " http://127.0.0.1:%-21u member of the %s committee\n", i,
                 (unsigned)testnet_member_port(t, i), t->volition ? "volition" : "validium's");
+    if (testnet_runs_filler(t))
+        fprintf(out, "  fill  http://127.0.0.1:%-21u filler of fast transfers and withdrawals\n",
+                (unsigned)testnet_filler_port(t));
     if (t->has_l1 && t->l1_profile != TESTNET_PROFILE_DEV)
         fprintf(out, "  L1    http://127.0.0.1:%-21u as n0 sees it, with the profile %s\n",
                 (unsigned)testnet_gateway_port(t, 0), testnet_profile(t->l1_profile)->name);
@@ -191,6 +195,9 @@ int testnet_status_print_json(FILE *out, const struct testnet *t, const struct n
     if (root == NULL)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "--json needs a folder and an L1 address in UTF-8");
+    json_object_set_new(root, "filler",
+                        testnet_runs_filler(t) ? url_of("http", testnet_filler_port(t), "")
+                                               : json_null());
     json_object_set_new(root, "secondChain", has_second ? chain_of(&second) : json_null());
     json_dumpf(root, out, JSON_COMPACT);
     fputc('\n', out);

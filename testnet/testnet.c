@@ -21,6 +21,7 @@ static const struct {
     {"run", testnet_run, "a scenario of faults and what must come of it"},
     {"report", testnet_report, "compare all nodes' chains, and the blocks' rhythm"},
     {"gateway", testnet_gateway, "nodes' way to L1, with its limits and faults; `up` starts it"},
+    {"filler", testnet_filler, "equip the chains, and fill fast transfers; `up` starts it"},
 };
 
 static void print_help(FILE *to)

@@ -20,6 +20,7 @@
 #include "home/home.h"
 #include "testnet/commands.h"
 #include "testnet/fault.h"
+#include "testnet/filler.h"
 #include "testnet/folder.h"
 #include "testnet/l1_node.h"
 #include "testnet/links.h"
@@ -139,6 +140,8 @@ static int start_services(struct up *u)
     if (testnet_daemons_start(t, !u->detach) != 0)
         return fail_to_serve(u);
     code = testnet_chains_start(t, &u->cli, u->err, &u->chains, !u->detach);
+    if (code == NODE_EXIT_OK && testnet_filler_start(t, !u->detach) != 0)
+        return fail_to_serve(u);
     return code == NODE_EXIT_OK ? save(u) : code;
 }
 
@@ -228,6 +231,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--second-data", .value = &u->chains.data},
         {.name = "--second-ordering", .value = &u->chains.ordering},
         {.name = "--behind", .value = &u->chains.behind},
+        {.name = "--filler", .value = &u->filler},
         {.name = "--follower", .value = &u->followers},
         {.name = "--spare", .value = &u->spares},
         {.name = "--stake", .value = &u->stake},
@@ -267,6 +271,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "                       --second-n, --second-profile, --second-data, "
             "--second-ordering\n"
             "  --behind DIR         be the second chain of the network in DIR; --chains passes it\n"
+            "  --filler on|off      of fast transfers, when the network is made; on unless it is\n"
+            "                       large, or has --no-wait, --faults or an --l1-profile\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
             "  --stake N            each founder's, in ether: 1, or with spares 9 together;\n"

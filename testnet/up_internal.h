@@ -23,7 +23,7 @@ struct up {
     /* As typed; NULL where left out. */
     const char *dir, *nodes, *followers, *spares, *stake, *epoch, *base, *interval, *gas, *l1,
         *prover, *data, *memory, *profile, *chain_profile, *ordering, *protocol, *proofs, *chain_id,
-        *accounts;
+        *accounts, *filler;
     struct testnet_chain_options chains;
     bool detach, fresh, faults;
     bool existing;    /* the folder has the network already */

@@ -7,6 +7,7 @@
 #include "home/argument.h"
 #include "testnet/accounts.h"
 #include "testnet/committee.h"
+#include "testnet/filler.h"
 #include "testnet/folder.h"
 #include "testnet/make.h"
 #include "testnet/mock.h"
@@ -218,6 +219,7 @@ static void adopt(struct up *u, const struct testnet *old)
     t->volition = old->volition;
     t->pairing = old->pairing;
     t->two_chains = old->two_chains;
+    t->has_filler = old->has_filler;
     t->first_deployer = old->first_deployer;
     t->profile = old->profile;
     t->ordering = old->ordering;
@@ -309,5 +311,7 @@ int up_choose(struct up *u)
         code = choose_proofs(u);
     if (code == NODE_EXIT_OK)
         code = testnet_chains_choose(t, &u->cli, u->err, &u->chains, u->existing);
+    if (code == NODE_EXIT_OK)
+        code = testnet_filler_choose(t, &u->cli, u->err, u->filler, u->existing);
     return code;
 }

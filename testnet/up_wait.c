@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "common/exit_codes.h"
+#include "testnet/filler.h"
 #include "testnet/process.h"
 #include "testnet/services.h"
 #include "testnet/up_internal.h"
@@ -187,5 +188,10 @@ int up_wait_features(struct up *u)
         wait_activation(u, &second);
         wait_transfers(u);
     }
+    /* By default it comes up in the background, since it would double the time of a start. */
+    if (u->filler != NULL && testnet_runs_filler(&u->net) &&
+        !wait_until(u, testnet_filler_is_ready, &u->net, TRANSFERS_STEP_MS))
+        node_cli_warn(&u->cli, u->err, "the filler is not ready yet; see %s/l1/fill.log",
+                      u->net.dir);
     return NODE_EXIT_OK;
 }

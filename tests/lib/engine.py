@@ -18,6 +18,9 @@ BLOCK_GAS = 60_000_000
 RETRIES = 6
 BUILDER = Key(0xb01d)  # gets the tips, and pays for filling blocks
 FILLERS, FILLER_GAS_MIN = 4, 60_000  # four transactions can fill a block under the cap of 2^24 gas
+# Mainnet has it, and geth refuses the transaction that creates it, since that has no chain id.
+CREATE2_DEPLOYER = "0x4e59b44847b379578588920ca78fbf26c0b4956c"
+CREATE2_DEPLOYER_CODE = "0x7f" + "ff" * 31 + "e03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3"
 
 
 def mainnet_genesis(balances, timestamp):
@@ -28,6 +31,7 @@ def mainnet_genesis(balances, timestamp):
     config["blobSchedule"].update(bpo1={"target": 10, "max": 15, "baseFeeUpdateFraction": 8346193},
                                   bpo2={"target": 14, "max": 21, "baseFeeUpdateFraction": 11684671})
     funded = {who: {"balance": hex(wei)} for who, wei in (balances | {BUILDER.address: 10**12 * ETHER}).items()}
+    funded[CREATE2_DEPLOYER] = {"balance": "0x0", "nonce": "0x1", "code": CREATE2_DEPLOYER_CODE}
     return genesis | {"config": config | dict.fromkeys(forks, 0) | {"chainId": L1_CHAIN_ID},
                       "gasLimit": hex(BLOCK_GAS), "timestamp": hex(timestamp), "alloc": genesis["alloc"] | funded}
 

@@ -25,7 +25,7 @@ PROOF_S = 3 * 3600
 SAY_S = 30
 # Places in testnet.json's "services" (testnet/network.h): SETTLE is node 0's, MEMBER the first of a committee's four.
 DEPLOY, PROVER, SETTLE = 1, 2, 5
-MEMBER, RELAYER = SETTLE + 64, SETTLE + 64 + 5
+MEMBER, RELAYER, FILLER = SETTLE + 64, SETTLE + 64 + 5, SETTLE + 64 + 6
 ALL_SETTLE = range(SETTLE, SETTLE + NODES)
 # The development delays that `tandem testnet up` prints, and the registry's pause between two sets.
 FINALITY_S, ESCAPE_FINALITY_S, UPGRADE_S, OVERDUE_S, SEAL_S = 10, 60, 60, 600, 3600
@@ -33,7 +33,7 @@ FINALITY_S, ESCAPE_FINALITY_S, UPGRADE_S, OVERDUE_S, SEAL_S = 10, 60, 60, 600, 3
 
 def settle_service(node):
     """The place of its `tandem settle`."""
-    return SETTLE + node if node < ports.FIRST_NODES else RELAYER + 1 + node - ports.FIRST_NODES
+    return SETTLE + node if node < ports.FIRST_NODES else FILLER + 1 + node - ports.FIRST_NODES
 
 
 class Network(contextlib.ExitStack, Settlement):
