@@ -202,6 +202,8 @@ static void print_portal(FILE *f, const struct testnet *t)
     if (testnet_chains_other_port(t) != 0)
         fprintf(f, "destinations = [\"" LOOPBACK_URL "%" PRIu32 "\"]\n",
                 testnet_chains_other_port(t));
+    if (t->has_filler)
+        fprintf(f, "fillers = [\"" LOOPBACK_URL "%u\"]\n", (unsigned)testnet_filler_port(t));
 }
 
 #define FEE_CAP_OPTION "tx_fee_cap_gwei = " NODE_TX_FEE_CAP_NEW_GWEI "\n"

@@ -39,7 +39,7 @@ interface IChainServices {
 /// 1. It holds nothing between transactions.
 /// 2. An id is filled at most once, and never after the ordinary payment.
 /// 3. The ordinary payment goes to the payee, who is the filler, and without one to the recipient.
-/// 4. `receiveMessage` accepts every order that `fill` accepts.
+/// 4. `receiveMessage` accepts every order that `fill` accepts, if the payee accepts ether.
 contract Advance is EveryLayer {
     using SafeERC20 for IERC20;
 
@@ -67,7 +67,7 @@ contract Advance is EveryLayer {
     event Ordered(bytes32 indexed id, address indexed sender, address indexed recipient, address escrow);
     /// `amount` is what the recipient got.
     event Filled(bytes32 indexed id, address indexed payee, address indexed recipient, uint256 amount);
-    /// The ordinary payment, by a delivery or by `collect`.
+    /// The ordinary payment, by a delivery or by `collect`. On L1 it may be only a stranger's gift to the escrow.
     event Settled(bytes32 indexed id, address indexed to);
 
     /// The order's source, destination or sender does not fit this chain or this caller.
@@ -165,7 +165,7 @@ contract Advance is EveryLayer {
         MESSENGER.sendToL1(abi.encode(order));
     }
 
-    /// @notice Claim an order's withdrawal if nobody has, and pay it and the escrow's balance to whoever is due: the
+    /// @notice Pay an order's withdrawal, or the escrow's balance if that is claimed already, to whoever is due: the
     /// payee, or after `fillBy` the recipient. Anybody may, any number of times.
     /// @param message the withdrawal, as tandem_getWithdrawal returns it
     function collect(Order calldata order, Message calldata message) external onL1 {

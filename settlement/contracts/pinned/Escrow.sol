@@ -38,16 +38,16 @@ contract Escrow {
 
     receive() external payable {}
 
-    /// @notice For Advance: give `to` the withdrawal, if nobody has claimed it, and up to `limit` of what lies here.
-    /// @dev The bridge lets only a withdrawal's recipient redirect it, so `message` cannot be another order's.
+    /// @notice For Advance: give `to` the withdrawal if nobody has claimed it, or else up to `limit` of what lies here.
+    /// @dev The bridge lets only a withdrawal's recipient redirect it, so `message` cannot be another order's. One call
+    /// never does both, or a stranger's gift that is too small to be passed on would block the withdrawal.
     function release(Message calldata message, address token, address to, uint256 limit) external {
         if (msg.sender != advance) revert WrongCaller();
-        bool claimed = bridge.spent(message.chainId, message.batch, message.index);
-        if (!claimed) bridge.withdrawTo(message, to);
+        if (!bridge.spent(message.chainId, message.batch, message.index)) return bridge.withdrawTo(message, to);
         uint256 held = _balance(token);
         uint256 amount = held < limit ? held : limit;
-        if (amount != 0) _pay(token, to, amount, held);
-        else if (claimed) revert NothingToCollect();
+        if (amount == 0) revert NothingToCollect();
+        _pay(token, to, amount, held);
     }
 
     /// As in the bridge, the balance decides, since some tokens answer false after a transfer.
