@@ -17,6 +17,7 @@
 #include "l1/deploy/governance.h"
 #include "testnet/chains.h"
 #include "testnet/committee.h"
+#include "testnet/filler.h"
 #include "testnet/genesis.h"
 #include "testnet/links.h"
 #include "testnet/services.h"
