@@ -12,6 +12,7 @@ static const char USAGE[] =
     "  --tokens LIST    only these: `ether` and L1 addresses, with commas; else all\n"
     "  --max-gas N      the most that a delivery may need (2000000)\n"
     "  --max-fee AMOUNT the most that a request may cost (0.05ether)\n"
+    "  --gather TIME    hold a relay back so long, so that up to 16 batches share it (0s)\n"
     "  --listen ADDR    serve /healthz and /metrics there\n"
     "  --once           end when nothing more can be done now\n\n"
     "Exit: 0 stopped or done; with --once 1 refused, 69 no answer; 78 the chains do not fit.";
@@ -23,7 +24,7 @@ int node_relay_cli_run(FILE *out, FILE *err, int argc, char **argv)
         {"--l1", NULL, &o.l1},           {"--sender", NULL, &o.sender},
         {"--tokens", NULL, &o.tokens},   {"--max-gas", NULL, &o.max_gas},
         {"--max-fee", NULL, &o.max_fee}, {"--listen", NULL, &o.listen},
-        {"--once", &o.once, NULL}};
+        {"--gather", NULL, &o.gather},   {"--once", &o.once, NULL}};
     const struct node_cli_spec spec = {.command = "relay",
                                        .usage = USAGE,
                                        .flags = flags,

@@ -2,8 +2,8 @@
 
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
-  'attest', 'da', 'relayer', 'signer', 'worker',
-  'escape',
+  'attest', 'da', 'multichain', 'signer', 'worker',
+  'escape', 'relayer',
   'settle',
 ]
   subdir(folder)

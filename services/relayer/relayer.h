@@ -12,14 +12,14 @@
  * 3. A chain that does not answer, or a transfer that fails, holds up nothing else. */
 #pragma once
 
-#include "home/options.h"
+#include "services/multichain/multichain.h"
 
-#define NODE_RELAYER_CHAINS_MAX 16u
+#define NODE_RELAYER_CHAINS_MAX MULTICHAIN_CHAINS_MAX
 
 /* As typed; NULL where left out.  The command's words are the URLs of the chains' nodes. */
 struct node_relayer_options {
     const char *l1, *sender;
-    const char *tokens, *max_gas, *max_fee;
+    const char *tokens, *max_gas, *max_fee, *gather;
     const char *listen;
     bool once;
 };

@@ -1,19 +1,16 @@
-/* Between the parts of relayer.h.  A function that returns bool has, when it returns false, noted
- * the trouble; the next round tries again. */
+/* Between the parts of relayer.h.  A function that returns bool has, when it returns false,
+ * recorded a layer's error; the next round tries again. */
 #pragma once
 
-#include "base/host/log.h"
 #include "common/codes.h"
-#include "l1/session/message.h"
+#include "services/multichain/ops.h"
 #include "services/relayer/relayer.h"
-#include "settlement/client/pace.h"
 
 /* Unfinished transfers of one source in memory; further ones are read when there is room. */
 #define RELAYER_ITEMS_MAX 4096u
 #define RELAYER_TOKENS_MAX 32u
 /* A message of 141 + 1,024 bytes with its proof, and a relay's batch numbers. */
 #define RELAYER_CALLDATA_BYTES 4096u
-#define RELAYER_TEXT_BYTES 400u
 
 /* A final transfer to one of the relayer's chains that is neither delivered nor returned. */
 struct relayer_item {
@@ -34,19 +31,11 @@ struct relayer_item {
     uint64_t read_ms; /* when the scan found it */
 };
 
-/* L1, or one chain. */
-struct relayer_layer {
-    char name[32]; /* "L1", "chain 7" */
-    struct l1_rpc *rpc;
-    struct l1_txmgr txmgr; /* closed until the layer has answered */
-    struct l1_head head;   /* of this round */
-    struct l1_pace pace;   /* when it moved */
-    bool up, idle;         /* in this round: it answers; no transaction is open */
-    bool hindered;         /* in this round: it is silent, or takes no transaction */
-    char prefix[24];       /* of the keys that are still wanted */
-    uint64_t serial;
-    char trouble[RELAYER_TEXT_BYTES], logged[RELAYER_TEXT_BYTES];
-    uint64_t logged_ms;
+/* The account's transactions on a layer. */
+struct relayer_sending {
+    bool idle;       /* in this round: the layer answers, and no transaction is open */
+    bool hindered;   /* in this round: it is silent, or takes no transaction */
+    uint64_t serial; /* transactions that this process has planned */
 };
 
 /* A message of a chain. */
@@ -55,10 +44,8 @@ struct relayer_position {
 };
 
 struct relayer_chain {
-    struct relayer_layer at;
-    uint64_t id;
-    struct td_addr contract;
-    struct td_hash genesis;
+    struct layer at;
+    struct relayer_sending sending;
     /* Requests that the chain has to consume before L1 is asked for more; UINT64_MAX: not read. */
     uint64_t barrier;
     uint64_t barrier_ms; /* when it was read */
@@ -91,54 +78,38 @@ enum relayer_act {
 extern const char *const RELAYER_ACT_NAMES[RELAYER_ACTS];
 
 struct relayer {
-    const struct node_cli *cli;
-    FILE *err;
-    struct td_log log;
-    uint8_t secret[32];
-    struct td_addr account;
+    struct multichain base;
     uint64_t max_gas;
     struct td_wei max_fee;
+    uint64_t gather_ms;
     uint32_t token_count; /* 0: any */
     struct td_addr tokens[RELAYER_TOKENS_MAX];
 
-    struct relayer_layer l1;
-    struct td_addr bridge, l2_bridge;
-    uint32_t count;
+    struct relayer_sending l1;
     struct relayer_chain chains[NODE_RELAYER_CHAINS_MAX];
 
     uint32_t first_destination; /* whose requests go first */
 
-    bool busy;  /* in this round work has advanced, or is under way without trouble */
+    bool busy;  /* in this round work has advanced, or is under way without an error */
     bool hurry; /* that is on a chain, which does not wait for a block of L1 */
     uint64_t acts[RELAYER_ACTS], failures;
     uint8_t calldata[RELAYER_CALLDATA_BYTES];
-    struct relayer_ops *ops; /* NULL without --listen */
+    struct multichain_ops *ops; /* NULL without --listen */
 };
 
 /* ---- relayer_calls.c */
 
-uint64_t relayer_now_ms(void);
-/* What stops work on a layer in this round; the first one counts.  Always false. */
-__attribute__((format(printf, 2, 3))) bool relayer_trouble(struct relayer_layer *at,
-                                                           const char *format, ...);
-/* Call a view at the layer's head. */
-bool relayer_read(struct relayer_layer *at, const struct td_addr *to, struct l1_view view);
-/* A method of a chain's node.  *result, which the caller releases, is NULL for JSON's null. */
-__attribute__((format(printf, 4, 5))) bool relayer_ask(struct relayer_layer *at, json_t **result,
-                                                       const char *method, const char *params, ...);
 /* A message of `source` with its proof. */
 bool relayer_get_message(struct relayer *r, struct bridge_message *out,
                          struct relayer_chain *source, uint64_t batch, uint64_t index);
 /* An empty writer into r->calldata. */
 struct td_writer relayer_calldata(struct relayer *r);
-/* Send a call if its estimate passes within `max_gas`.  False with refusal[0] != 0: it would fail,
- * for that reason, which is no trouble of the layer. */
-bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act act,
-                  const struct l1_call *call, uint64_t max_gas, char refusal[RELAYER_TEXT_BYTES]);
-/* Read the layer's head and drive its transactions; sets `up` and `idle`. */
-void relayer_look(struct relayer *r, struct relayer_layer *at);
-/* For struct l1_sender_config, with the layer as its context. */
-enum l1_need relayer_need(void *ctx, const char *key, const struct l1_head *head);
+/* Send a call on `chain`, or on L1 if that is NULL, if its estimate passes within `max_gas`.
+ * `refusal` is as in layer_simulate. */
+bool relayer_send(struct relayer *r, struct relayer_chain *chain, enum relayer_act act,
+                  const struct l1_call *call, uint64_t max_gas, char refusal[LAYER_TEXT_BYTES]);
+/* Read the layer's head and drive its transactions; sets `up` and *sending. */
+void relayer_look(struct relayer *r, struct layer *at, struct relayer_sending *sending);
 
 /* ---- relayer_scan.c: read the source's newly final transfers, and drop finished ones */
 
@@ -155,9 +126,7 @@ void relayer_deliver(struct relayer *r, uint32_t destination);
 
 void relayer_work_on_l1(struct relayer *r);
 
-/* ---- relayer_ops.c: /healthz and /metrics, on a thread of their own */
+/* ---- relayer_metrics.c */
 
-/* An exit code. */
-int relayer_ops_start(struct relayer *r, const char *address);
-void relayer_ops_publish(struct relayer *r);
-void relayer_ops_stop(struct relayer *r);
+/* Write the page /metrics; `ctx` is the relayer. */
+void relayer_put_metrics(FILE *f, const void *ctx);

@@ -9,19 +9,21 @@
 #define ANNOUNCEMENT_BYTES 128u
 /* Four times what L1 takes to finalize a request. */
 #define STALL_MS 3600000u
+/* A relay may have to wait for the one before it, and each takes up to half an hour to arrive. */
+#define DEADLINE_MARGIN_S 7200u
 #define UNKNOWN UINT64_MAX
 
 static void note(struct relayer *r, const char *message, const struct relayer_chain *chain,
                  const struct relayer_chain *destination)
 {
     const struct td_log_field fields[] = {
-        TD_LOG_U64("chain", chain->id),
-        TD_LOG_U64("destination", destination != NULL ? destination->id : 0)};
-    td_log_put(&r->log, &(struct td_log_event){.level = TD_LOG_INFO,
-                                               .mod = "relay",
-                                               .msg = message,
-                                               .fields = fields,
-                                               .field_count = destination != NULL ? 2 : 1});
+        TD_LOG_U64("chain", chain->at.id),
+        TD_LOG_U64("destination", destination != NULL ? destination->at.id : 0)};
+    td_log_put(&r->base.log, &(struct td_log_event){.level = TD_LOG_INFO,
+                                                    .mod = "relay",
+                                                    .msg = message,
+                                                    .fields = fields,
+                                                    .field_count = destination != NULL ? 2 : 1});
 }
 
 /* ---- requests */
@@ -35,13 +37,13 @@ static bool fee_of(struct relayer *r, const struct relayer_chain *on,
     char shown[NODE_AMOUNT_TEXT_BYTES];
     struct td_wei fee;
     uint64_t gas;
-    if (!relayer_read(&r->l1, &r->bridge, gas_of(&gas)) ||
-        !relayer_read(&r->l1, &on->contract,
-                      abi_chain_entry_fee(EXEC_INBOX_SPEND, gas, td_wei_of_u64(bytes), &fee)))
+    if (!layer_read(&r->base.l1, &r->base.bridge, gas_of(&gas)) ||
+        !layer_read(&r->base.l1, &on->at.contract,
+                    abi_chain_entry_fee(EXEC_INBOX_SPEND, gas, td_wei_of_u64(bytes), &fee)))
         return false;
     if (td_wei_mul_u64(&fee, &fee, count, 0) != TD_OK || td_wei_cmp(&fee, &r->max_fee) > 0)
-        return relayer_trouble(&r->l1, "a request of %s costs %s; wait, or raise --max-fee",
-                               on->at.name, session_ether_print(shown, &fee));
+        return layer_fail(&r->base.l1, "a request of %s costs %s; wait, or raise --max-fee",
+                          on->at.name, session_ether_print(shown, &fee));
     if (td_wei_mul_u64(out, &fee, 2, 0) != TD_OK || td_wei_cmp(out, &r->max_fee) > 0)
         *out = r->max_fee;
     return true;
@@ -52,17 +54,17 @@ static bool send(struct relayer *r, enum relayer_act act, struct relayer_chain *
                  const struct td_writer *w, struct td_wei value)
 {
     const struct l1_call call = {
-        .to = r->bridge, .value = value, .data = td_bytes_of(r->calldata, w->len)};
-    char refusal[RELAYER_TEXT_BYTES];
-    if (relayer_send(r, &r->l1, act, &call, UINT64_MAX, refusal)) {
+        .to = r->base.bridge, .value = value, .data = td_bytes_of(r->calldata, w->len)};
+    char refusal[LAYER_TEXT_BYTES];
+    if (relayer_send(r, NULL, act, &call, UINT64_MAX, refusal)) {
         on->barrier = UNKNOWN;
         return true;
     }
     /* No transfer can take that route until somebody backs the chain, so nothing is held up. */
     if (act == RELAYER_ANNOUNCE && strstr(refusal, "Unbacked") != NULL)
         return false;
-    return refusal[0] != '\0' && relayer_trouble(&r->l1, "%s for %s is refused: %s",
-                                                 RELAYER_ACT_NAMES[act], on->at.name, refusal);
+    return refusal[0] != '\0' && layer_fail(&r->base.l1, "%s for %s is refused: %s",
+                                            RELAYER_ACT_NAMES[act], on->at.name, refusal);
 }
 
 /* The count of requests is read once, with all of the account's transactions final, so that other
@@ -74,28 +76,28 @@ static void await_requests(struct relayer *r, uint32_t index)
     json_t *last = NULL;
     if (chain->barrier == UNKNOWN) {
         chain->caught_up = false;
-        if (!relayer_read(&r->l1, &chain->contract, abi_chain_origin(&origin)))
+        if (!layer_read(&r->base.l1, &chain->at.contract, abi_chain_origin(&origin)))
             return;
         chain->barrier = origin.deposit_count;
-        chain->barrier_ms = relayer_now_ms();
+        chain->barrier_ms = layer_now_ms();
     }
     if (chain->caught_up ||
-        (chain->barrier > 0 && !relayer_ask(&chain->at, &last, "tandem_getRequest",
-                                            "[\"0x%" PRIx64 "\"]", chain->barrier - 1u)))
+        (chain->barrier > 0 && !layer_ask(&chain->at, &last, "tandem_getRequest",
+                                          "[\"0x%" PRIx64 "\"]", chain->barrier - 1u)))
         return;
     const bool consumed =
         chain->barrier == 0 || (last != NULL && !session_is(last, "status", "waiting"));
     json_decref(last);
     /* The round's head may be older than the block that consumed it. */
     chain->caught_up = consumed && l1_rpc_head(chain->at.rpc, L1_LATEST, &chain->at.head) == TD_OK;
-    chain->stalled = !consumed && relayer_now_ms() - chain->barrier_ms > STALL_MS;
+    chain->stalled = !consumed && layer_now_ms() - chain->barrier_ms > STALL_MS;
     if (chain->stalled)
-        (void)relayer_trouble(&chain->at,
-                              "it has not consumed request %" PRIu64
-                              " for an hour; see whether it makes blocks and follows L1",
-                              chain->barrier - 1u);
+        (void)layer_fail(&chain->at,
+                         "it has not consumed request %" PRIu64
+                         " for an hour; see whether it makes blocks and follows L1",
+                         chain->barrier - 1u);
     r->busy = r->busy || (chain->at.up && !chain->stalled);
-    for (uint32_t s = 0; chain->caught_up && s < r->count; s++)
+    for (uint32_t s = 0; chain->caught_up && s < r->base.count; s++)
         for (uint32_t i = 0; i < r->chains[s].count; i++) {
             struct relayer_item *item = &r->chains[s].items[i];
             if (item->to == index && item->stage == RELAYER_UNRELAYED)
@@ -110,15 +112,17 @@ static void introduce(struct relayer *r, struct relayer_chain *chain)
     struct td_writer w = relayer_calldata(r);
     struct bridge_message message;
     struct td_wei fee;
-    if (!relayer_read(&r->l1, &r->bridge, abi_bridge_introduced(chain->id, &chain->introduced)))
+    if (!layer_read(&r->base.l1, &r->base.bridge,
+                    abi_bridge_introduced(chain->at.id, &chain->introduced)))
         return;
     chain->has_bridge = chain->has_bridge || chain->introduced;
     r->busy = r->busy || chain->introduced;
     if (chain->introduced ||
-        !relayer_read(&r->l1, &r->bridge, abi_bridge_has_l2_bridge(chain->id, &chain->has_bridge)))
+        !layer_read(&r->base.l1, &r->base.bridge,
+                    abi_bridge_has_l2_bridge(chain->at.id, &chain->has_bridge)))
         return;
     if (!chain->has_bridge) {
-        abi_bridge_create_l2_bridge(&w, chain->id);
+        abi_bridge_create_l2_bridge(&w, chain->at.id);
         if (fee_of(r, chain, abi_bridge_creation_gas, EXEC_INBOX_DATA_BYTES_MAX, 2, &fee) &&
             send(r, RELAYER_CREATE, chain, &w, fee))
             note(r, "creating the L2 bridge", chain, NULL);
@@ -136,10 +140,10 @@ static void announce(struct relayer *r, struct relayer_chain *on, uint32_t index
     struct td_writer w = relayer_calldata(r);
     struct td_wei fee;
     bool announced;
-    if (!relayer_read(&on->at, &r->l2_bridge,
-                      abi_l2_bridge_announced(r->chains[index].id, &announced)))
+    if (!layer_read(&on->at, &r->base.l2_bridge,
+                    abi_l2_bridge_announced(r->chains[index].at.id, &announced)))
         return;
-    abi_bridge_announce(&w, on->id, r->chains[index].id);
+    abi_bridge_announce(&w, on->at.id, r->chains[index].at.id);
     if (announced)
         on->announced |= 1u << index;
     else if (fee_of(r, on, abi_bridge_deposit_gas, ANNOUNCEMENT_BYTES, 1, &fee) &&
@@ -188,6 +192,27 @@ static bool relay_from(struct relayer *r, struct relayer_chain *source, uint32_t
     return true;
 }
 
+/* Whether --gather still holds back the route of items[first], its oldest transfer that waits.  It
+ * does not once the relay is full, a deadline is near, or the scan needs the room. */
+static bool is_gathering(const struct relayer *r, const struct relayer_chain *source,
+                         uint32_t first)
+{
+    const struct relayer_item *oldest = &source->items[first], *last = oldest;
+    const uint64_t now_s = r->chains[oldest->to].at.head.time;
+    uint32_t batches = 1;
+    if (layer_now_ms() - oldest->read_ms >= r->gather_ms || source->count > RELAYER_ITEMS_MAX / 2u)
+        return false;
+    for (const struct relayer_item *item = oldest; item < source->items + source->count; item++) {
+        if (!same_route(oldest, item))
+            continue;
+        if (item->deadline != 0 && item->deadline < now_s + DEADLINE_MARGIN_S)
+            return false;
+        batches += item->batch != last->batch ? 1u : 0u;
+        last = item;
+    }
+    return batches < ROOTS_MAX;
+}
+
 /* Whether the destination has been asked about every item on its way there. */
 static bool all_seen(const struct relayer_chain *source, uint32_t destination)
 {
@@ -206,6 +231,11 @@ static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32
         if (taken[i] || item->to != destination || item->stage != RELAYER_UNRELAYED ||
             td_addr_is_zero(&item->token) != ether)
             continue;
+        if (is_gathering(r, source, i)) {
+            for (uint32_t k = i; k < source->count; k++)
+                taken[k] = taken[k] || same_route(item, &source->items[k]);
+            continue;
+        }
         /* Another relayer may have been there since the item was seen. */
         if (!relayer_locate(r, source, item))
             return;
@@ -214,7 +244,7 @@ static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32
             continue;
         }
         uint32_t end;
-        const bool refused = !relay_from(r, source, i, &end) && r->l1.up && source->at.up;
+        const bool refused = !relay_from(r, source, i, &end) && r->base.l1.up && source->at.up;
         for (uint32_t k = i; k < end; k++) {
             struct relayer_item *other = &source->items[k];
             if (!same_route(item, other))
@@ -231,8 +261,8 @@ static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32
 static void serve(struct relayer *r, uint32_t destination, uint64_t serial_end)
 {
     struct relayer_chain *chain = &r->chains[destination];
-    for (uint32_t n = 0; n < r->count; n++) {
-        const uint32_t k = (chain->first_source + n) % r->count;
+    for (uint32_t n = 0; n < r->base.count; n++) {
+        const uint32_t k = (chain->first_source + n) % r->base.count;
         if (k != destination && r->chains[k].introduced && (chain->announced >> k & 1u) == 0)
             announce(r, chain, k);
         if (chain->introduced && all_seen(&r->chains[k], destination)) {
@@ -249,11 +279,11 @@ static void serve(struct relayer *r, uint32_t destination, uint64_t serial_end)
 void relayer_work_on_l1(struct relayer *r)
 {
     const uint64_t serial_end = r->l1.serial + L1_OPEN_MAX;
-    for (uint32_t i = 0; i < r->count && r->l1.idle; i++)
-        if (r->chains[i].id != 0)
+    for (uint32_t i = 0; i < r->base.count && r->l1.idle; i++)
+        if (r->chains[i].at.id != 0)
             await_requests(r, i);
-    for (uint32_t n = 0; n < r->count && r->l1.idle; n++) {
-        const uint32_t i = (r->first_destination + n) % r->count;
+    for (uint32_t n = 0; n < r->base.count && r->l1.idle; n++) {
+        const uint32_t i = (r->first_destination + n) % r->base.count;
         struct relayer_chain *chain = &r->chains[i];
         if (!chain->caught_up || !chain->at.up)
             continue;

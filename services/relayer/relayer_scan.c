@@ -29,15 +29,15 @@ static void begin_scan(const struct relayer *r, struct relayer_chain *source)
     struct td_hash hash;
     size_t len;
     td_keccak_init(&k);
-    td_keccak_update(&k, source->genesis.b, TD_HASH_BYTES);
-    for (uint32_t i = 0; i < r->count; i++)
-        if (r->chains[i].id != 0)
-            td_keccak_update(&k, r->chains[i].genesis.b, TD_HASH_BYTES);
+    td_keccak_update(&k, source->at.genesis.b, TD_HASH_BYTES);
+    for (uint32_t i = 0; i < r->base.count; i++)
+        if (r->chains[i].at.id != 0)
+            td_keccak_update(&k, r->chains[i].at.genesis.b, TD_HASH_BYTES);
     td_keccak_update(&k, r->tokens, r->token_count * sizeof r->tokens[0]);
     td_keccak_final(&k, &hash);
     td_hash_print(text, &hash);
     snprintf(name, sizeof name, "relay/%.16s.next", text + 2);
-    node_cli_home_path(source->path, r->cli, name);
+    node_cli_home_path(source->path, r->base.cli, name);
     char *kept = (char *)td_file_read(source->path, NUMBER_BYTES, &len);
     if (kept == NULL || !node_cli_number(&source->saved, kept, 0, INT64_MAX))
         source->saved = 0;
@@ -63,14 +63,14 @@ static void save(struct relayer_chain *source)
     if (td_file_replace(source->path, 0644, &content, 1) == 0)
         source->saved = first;
     else
-        (void)relayer_trouble(&source->at, "cannot write %s: %s", source->path, strerror(errno));
+        (void)layer_fail(&source->at, "cannot write %s: %s", source->path, strerror(errno));
 }
 
 static bool is_stuck(const struct relayer *r, const struct relayer_item *item)
 {
     const struct relayer_chain *destination = &r->chains[item->to];
-    return item->refused || item->tries >= 2u || destination->at.hindered || destination->stalled ||
-           relayer_now_ms() - item->read_ms > STUCK_MS;
+    return item->refused || item->tries >= 2u || destination->sending.hindered ||
+           destination->stalled || layer_now_ms() - item->read_ms > r->gather_ms + STUCK_MS;
 }
 
 /* Stuck transfers must not crowd out the others, so they wait for the hourly scan. */
@@ -86,15 +86,15 @@ static void compact(const struct relayer *r, struct relayer_chain *source)
             source->items[kept++] = *item;
         } else if (source->rescan_ms == 0) {
             source->dropped_from = item->batch;
-            source->rescan_ms = relayer_now_ms() + RESCAN_MS;
+            source->rescan_ms = layer_now_ms() + RESCAN_MS;
         } else if (item->batch < source->dropped_from) {
             source->dropped_from = item->batch;
         }
     }
     source->count = kept;
     if (source->rescan_ms != 0)
-        (void)relayer_trouble(&source->at,
-                              "too many of its transfers are stuck; some wait for the hourly scan");
+        (void)layer_fail(&source->at,
+                         "too many of its transfers are stuck; some wait for the hourly scan");
 }
 
 static bool is_wanted(const struct relayer *r, const struct td_addr *token)
@@ -144,9 +144,9 @@ static bool take(struct relayer *r, struct relayer_chain *source, const json_t *
         !session_get_word(&item->total, entry, "total") ||
         !(json_is_null(token) || session_get_fixed(item->token.b, TD_ADDR_BYTES, token)))
         return false;
-    while (item->to < r->count && r->chains[item->to].id != destination)
+    while (item->to < r->base.count && r->chains[item->to].at.id != destination)
         item->to++;
-    if (destination != 0 && item->to < r->count && &r->chains[item->to] != source &&
+    if (destination != 0 && item->to < r->base.count && &r->chains[item->to] != source &&
         is_wanted(r, &item->token))
         insert(source, item);
     return true;
@@ -159,15 +159,15 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, struct re
     const struct relayer_position from = *at;
     struct relayer_position after = {0, 0};
     json_t *page;
-    if (!relayer_ask(&source->at, &page, "tandem_getTransfers",
-                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", from.batch,
-                     from.index))
+    if (!layer_ask(&source->at, &page, "tandem_getTransfers",
+                   "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", from.batch,
+                   from.index))
         return false;
     const json_t *list = json_object_get(page, "transfers"), *next = json_object_get(page, "next");
     bool good = json_is_array(list) && json_array_size(list) <= PAGE_ITEMS;
     for (size_t i = 0; good && i < json_array_size(list); i++) {
         const json_t *entry = json_array_get(list, i);
-        struct relayer_item item = {.stage = RELAYER_UNSEEN, .read_ms = relayer_now_ms()};
+        struct relayer_item item = {.stage = RELAYER_UNSEEN, .read_ms = layer_now_ms()};
         good = session_get_number(&item.batch, entry, "batch") &&
                session_get_number(&item.index, entry, "index");
         if (!good || item.batch >= end)
@@ -183,21 +183,21 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, struct re
     }
     json_decref(page);
     if (!good)
-        return relayer_trouble(&source->at, "the answer to tandem_getTransfers makes no sense");
+        return layer_fail(&source->at, "the answer to tandem_getTransfers makes no sense");
     if (after.batch >= end)
         after = (struct relayer_position){end, 0};
     if (is_before(*at, after))
         *at = after;
     r->busy = r->busy || is_before(from, *at);
     return is_before(from, *at) ||
-           relayer_trouble(&source->at, "the node lacks batch %" PRIu64 ", which is settled",
-                           from.batch);
+           layer_fail(&source->at, "the node lacks batch %" PRIu64 ", which is settled",
+                      from.batch);
 }
 
 /* With a position of its own, so that new transfers never wait behind the dropped ones. */
 static void rescan(struct relayer *r, struct relayer_chain *source)
 {
-    if (!source->rescanning && source->rescan_ms != 0 && relayer_now_ms() >= source->rescan_ms) {
+    if (!source->rescanning && source->rescan_ms != 0 && layer_now_ms() >= source->rescan_ms) {
         source->again = (struct relayer_position){source->dropped_from, 0};
         source->rescan_ms = 0;
         source->rescanning = true;
@@ -209,13 +209,13 @@ static void rescan(struct relayer *r, struct relayer_chain *source)
 
 void relayer_scan(struct relayer *r, struct relayer_chain *source)
 {
-    const struct node_l1_at l1 = {r->l1.rpc, r->l1.head};
+    const struct node_l1_at l1 = {r->base.l1.rpc, r->base.l1.head};
     struct abi_status status;
     if (!source->scanning)
         begin_scan(r, source);
     compact(r, source);
-    if (!r->l1.up || node_l1_read_status(&l1, &source->contract, &status) != TD_OK) {
-        (void)relayer_trouble(&r->l1, "it does not have the contract of %s", source->at.name);
+    if (!r->base.l1.up || node_l1_read_status(&l1, &source->at.contract, &status) != TD_OK) {
+        (void)layer_fail(&r->base.l1, "it does not have the contract of %s", source->at.name);
         return;
     }
     bool going = true;

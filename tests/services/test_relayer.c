@@ -52,6 +52,41 @@ Test(relayer, a_route_of_forty_batches_takes_three_relays)
     cr_expect_lt(world.now_s, 2u * WORLD_RELAY_S, "they go out together");
 }
 
+static void settle_a_transfer_every_ten_minutes(void)
+{
+    if (world.now_s / 600u >= world.count && world.count < 20) {
+        SEND(1, 1, 2, .token = 0);
+        world_finalize(1);
+    }
+}
+
+Test(relayer, gather_lets_the_batches_of_its_duration_share_a_relay)
+{
+    world.each_round = settle_a_transfer_every_ten_minutes;
+    cr_assert_eq(relay(6u * HOUR, "--gather", "95m"), 0);
+    cr_expect(world_delivered() == 20 && world.relays == 2 && world.roots_most == 10);
+    cr_expect_lt(world.transfers[0].finished_s, 95u * 60u + PROMPTLY);
+}
+
+Test(relayer, gather_does_not_hold_a_full_relay)
+{
+    world.each_round = settle_a_transfer_every_ten_minutes;
+    cr_assert_eq(relay(6u * HOUR, "--gather", "1d"), 0);
+    cr_expect(world_delivered() == 16 && world.relays == 1);
+}
+
+Test(relayer, gather_does_not_hold_a_transfer_past_its_deadline)
+{
+    const struct world_transfer *patient = SEND(1, 1, 3, .token = 0),
+                                *urgent = SEND(1, 1, 2, .valid_s = 3u * HOUR);
+    world_finalize(1);
+    cr_assert_eq(relay(4u * HOUR, "--gather", "1d"), 0);
+    cr_expect(urgent->outcome == WORLD_DELIVERED && urgent->finished_s > HOUR);
+    cr_expect_eq(patient->outcome, WORLD_OPEN);
+    cr_expect_eq(relay(HOUR, "--gather", "25h"), NODE_EXIT_USAGE);
+    cr_expect_eq(relay(HOUR, "--gather=1h", "--once"), NODE_EXIT_USAGE);
+}
+
 Test(relayer, tokens_limits_what_it_pays_for_and_a_wider_list_finds_the_rest)
 {
     const struct world_transfer *other = SEND(1, 1, 2, .token = 6);
