@@ -21,6 +21,7 @@
 #include "testnet/services.h"
 
 #define FILLER_PORT 6u
+#define CREATION_GAS 3000000u /* more than either contract takes */
 #define LOOK_NS 500000000L
 #define TIMEOUT_MS 2000u
 #define OFFER_TERMS                                                                                \
@@ -43,8 +44,10 @@ int testnet_filler_choose(struct testnet *t, const struct node_cli *cli, FILE *e
     /* The others are networks for tests of faults and of size, whose blocks it would disturb. */
     const bool ordinary =
         !t->faults && !t->no_wait && !testnet_is_large(t) && t->l1_profile == TESTNET_PROFILE_DEV;
+    const bool fits =
+        (t->gas_limit == 0 || t->gas_limit >= CREATION_GAS) && t->chain_id != t->l1_chain_id;
     if (!made)
-        t->has_filler = wanted != NULL ? on : possible && ordinary;
+        t->has_filler = wanted != NULL ? on : possible && ordinary && fits;
     return NODE_EXIT_OK;
 }
 

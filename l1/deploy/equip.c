@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/core/assert.h"
+#include "base/core/keccak.h"
 #include "l1/calls/pinned.h"
 #include "settlement/client/submit.h"
 
@@ -29,18 +30,21 @@ struct layer {
     struct l1_rpc *rpc;
     const char *name;
     uint64_t l1_chain_id;
-    struct l1_head head; /* of the last has_code */
+    /* Of the last has_code. */
+    struct l1_head head;
+    struct td_hash code_hash;
 };
 
 static bool has_code(struct layer *at, const struct td_addr *address, bool *out)
 {
     for (;;) {
-        uint8_t first;
+        uint8_t code[NODE_PINNED_CREATION_BYTES];
         size_t len = 0;
         enum td_error err = l1_rpc_head(at->rpc, L1_LATEST, &at->head);
         if (err == TD_OK)
-            err = l1_rpc_code(at->rpc, address, &at->head, &first, 1, &len);
+            err = l1_rpc_code(at->rpc, address, &at->head, code, sizeof code, &len);
         *out = err == TD_E_NOSPACE || len > 0;
+        td_keccak256(&at->code_hash, code, err == TD_OK ? len : 0);
         if (err == TD_OK || err == TD_E_NOSPACE)
             return true;
         if (!session_retry(at->s, at->rpc))
@@ -51,10 +55,8 @@ static bool has_code(struct layer *at, const struct td_addr *address, bool *out)
 /* A refusal is no failure: somebody else may have been first, and the caller looks at the code. */
 static bool send(struct layer *at, const char *what, const struct l1_call *call, bool last)
 {
-    char name[40];
-    snprintf(name, sizeof name, "%s on %s", what, at->name);
     struct session_step step = {
-        .name = name, .on_l2 = at->rpc == at->s->l2, .preparatory = !last, .call = *call};
+        .name = what, .on_l2 = at->rpc == at->s->l2, .preparatory = !last, .call = *call};
     return session_try(at->s, &step);
 }
 
@@ -141,14 +143,16 @@ static bool provide(struct layer *at, enum node_pinned which)
         .to = NODE_L1_CREATE2_DEPLOYER,
         .data = node_pinned_creation(s->calldata, which, at->l1_chain_id, &s->contract)};
     const struct td_addr address = node_l1_created_by_deployer(call.data);
-    char text[TD_ADDR_TEXT_BYTES];
+    char text[TD_ADDR_TEXT_BYTES], creation[32];
     bool there;
+    snprintf(creation, sizeof creation, "creation of %s", name);
     td_addr_print(text, &address);
     session_put_address(s->result, which == NODE_PINNED_ADVANCE ? "advance" : "lockbox", &address);
     if (!has_code(at, &address, &there))
         return false;
-    if (!there && !(provide_deployer(at) && send(at, name, &call, which + 1 == NODE_PINNED_COUNT) &&
-                    has_code(at, &address, &there)))
+    if (!there &&
+        !(provide_deployer(at) && send(at, creation, &call, which + 1 == NODE_PINNED_COUNT) &&
+          has_code(at, &address, &there)))
         return false;
     if (there)
         session_say(s, "%s is at %s on %s", name, text, at->name);
@@ -156,6 +160,27 @@ static bool provide(struct layer *at, enum node_pinned which)
                                  "the CREATE2 deployer on %s does not create %s at %s\nCheck that "
                                  "the chain's genesis has no other code at the deployer's address",
                                  at->name, name, text);
+}
+
+/* L1 goes first: a chain's Advance would take withdrawals that nobody can collect without L1's. */
+static bool provide_all(struct layer *l1, struct layer *l2)
+{
+    struct td_hash expected[NODE_PINNED_COUNT];
+    for (enum node_pinned which = 0; which < NODE_PINNED_COUNT; which++) {
+        if (!provide(l1, which))
+            return false;
+        expected[which] = l1->code_hash;
+    }
+    for (enum node_pinned which = 0; which < NODE_PINNED_COUNT; which++) {
+        if (!provide(l2, which))
+            return false;
+        if (!td_hash_eq(&l2->code_hash, &expected[which]))
+            return session_fail(l2->s, NODE_EXIT_CHECK_FAILED,
+                                "the code at the address of %s on L2 is not that on L1\nThe "
+                                "chain's genesis has put it there: send it nothing",
+                                NODE_PINNED_NAMES[which]);
+    }
+    return true;
 }
 
 bool node_l1_equip(struct l1_session *s)
@@ -168,10 +193,12 @@ bool node_l1_equip(struct l1_session *s)
         if (!session_retry(s, s->l1))
             return false;
     l2.l1_chain_id = l1.l1_chain_id;
+    if (s->chain_id == l1.l1_chain_id)
+        return session_fail(s, NODE_EXIT_CONFIG,
+                            "the chain has the id of L1, so these contracts would take it for L1");
     if (!session_begin(s, "equip"))
         return false;
-    const bool done = provide(&l2, NODE_PINNED_ADVANCE) && provide(&l2, NODE_PINNED_LOCKBOX) &&
-                      provide(&l1, NODE_PINNED_ADVANCE) && provide(&l1, NODE_PINNED_LOCKBOX);
+    const bool done = provide_all(&l1, &l2);
     if (done || s->code == NODE_EXIT_CHECK_FAILED)
         session_end(s);
     return done;

@@ -8,7 +8,7 @@ import {SafeERC20} from "@openzeppelin/contracts/token/ERC20/utils/SafeERC20.sol
 import {LowLevelCall} from "@openzeppelin/contracts/utils/LowLevelCall.sol";
 import {ReentrancyGuardTransient} from "@openzeppelin/contracts/utils/ReentrancyGuardTransient.sol";
 import {EveryLayer} from "./EveryLayer.sol";
-import {Metadata, Mirror} from "./Mirror.sol";
+import {Metadata, Mirror, SUPPLY} from "./Mirror.sol";
 
 /// What Lockbox calls on the bridge.
 interface IDeposits {
@@ -22,7 +22,7 @@ interface IDeposits {
 ///     at home  wrap    locks the token, and hands out as much of the bridged mirror; unwrap does the reverse
 ///
 /// It holds at least as much of a token as there is of its mirror in other hands. Tokens that change balances by
-/// themselves, or take a fee on top of the amount, break this and are not supported.
+/// themselves, or take a fee on top of the amount, break this and are not supported: `wrap` then refuses them.
 contract Lockbox is EveryLayer, ReentrancyGuardTransient {
     using SafeERC20 for IERC20;
 
@@ -48,6 +48,8 @@ contract Lockbox is EveryLayer, ReentrancyGuardTransient {
     error NotExported();
     /// The token came over the bridge, so it can travel as it is.
     error BridgedToken();
+    /// Less of the token is locked than there is of its mirror in other hands.
+    error MirrorUnbacked();
     error NotAToken();
     error NothingDeposited();
     error WrongCaller();
@@ -103,6 +105,8 @@ contract Lockbox is EveryLayer, ReentrancyGuardTransient {
         address bridged = _l2Token(mirror);
         if (bridged.code.length == 0) revert NotExported();
         uint256 held = IERC20(token).balanceOf(address(this));
+        // Otherwise the caller would pay for an earlier shortfall, such as that of other code at the token's address.
+        if (held < SUPPLY && held + IERC20(bridged).balanceOf(address(this)) < SUPPLY) revert MirrorUnbacked();
         IERC20(token).safeTransferFrom(msg.sender, address(this), amount);
         uint256 holds = IERC20(token).balanceOf(address(this));
         if (holds <= held) revert NothingDeposited();

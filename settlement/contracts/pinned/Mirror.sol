@@ -3,6 +3,9 @@ pragma solidity 0.8.37;
 
 import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
 
+// Of every mirror.
+uint256 constant SUPPLY = 1 << 128;
+
 /// What a token calls itself, as in L2Token.sol. Texts are left-aligned and end at the first zero byte.
 struct Metadata {
     bytes32 name;
@@ -14,8 +17,6 @@ struct Metadata {
 /// @notice A plain ERC-20, and a clone of one template. Anybody can imitate it: `origin` is true only if
 /// Lockbox.mirrorOf gives this address for it.
 contract Mirror is ERC20 {
-    uint256 private constant SUPPLY = 1 << 128;
-
     address private immutable lockbox = msg.sender;
     uint64 private _home;
     address private _token;
