@@ -59,17 +59,23 @@ static void get_data_mode(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
+static enum td_error load_code(struct node_rpc_call *c, struct td_bytes *out,
+                               const struct exec_account *account)
+{
+    *out = td_bytes_of(NULL, 0);
+    return account->code_bytes == 0
+               ? TD_OK
+               : node_rpc_code(&c->rpc->backend, &account->code_hash, &c->worker->arena, out);
+}
+
 static void get_code(struct node_rpc_call *c)
 {
     struct at at;
     struct exec_account account;
-    struct td_bytes code = {.ptr = NULL, .len = 0};
+    struct td_bytes code;
     if (!node_rpc_params(c, 1, 2) || !read_at(c, 1, &at) || !get_account(c, &at, &account))
         return;
-    enum td_error err =
-        account.code_bytes == 0
-            ? TD_OK
-            : node_rpc_code(&c->rpc->backend, &account.code_hash, &c->worker->arena, &code);
+    const enum td_error err = load_code(c, &code, &account);
     if (err == TD_OK)
         node_text_hex(&c->out, code.ptr, code.len);
     node_rpc_fail_error(c, err, "state");
@@ -223,6 +229,9 @@ struct proof {
     const struct td_clock *clock;
     uint64_t deadline_ns;
     bool keeps_lock;
+    /* Of the state that the last attempt has proven. */
+    struct exec_account account;
+    struct node_chain_point point;
 };
 
 /* Lets blocks in.  TD_E_BUSY: one has replaced the state.  TD_E_CANCELLED: the time is over. */
@@ -238,9 +247,9 @@ static enum td_error yield_lock(struct node_chain *chain, const struct proof *p)
     return p->number < node_chain_oldest_proof(chain) ? TD_E_BUSY : TD_OK;
 }
 
-static enum td_error put_slots(struct node_text *t, struct node_chain *chain, const struct proof *p,
-                               const struct exec_cursor *cursor, bool off)
+static enum td_error put_slots(struct node_text *t, struct node_chain *chain, const struct proof *p)
 {
+    const bool off = p->account.da_off;
     enum td_error err = TD_OK;
     node_text_key(t, "storageProof");
     node_text_open(t, '[');
@@ -264,7 +273,7 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
             node_text_u256(t, &p->slots[i]);
         node_text_key(t, "value");
         node_text_u256(t, &value);
-        if (exec_cursor_version(cursor) >= 3u)
+        if (exec_cursor_version(&p->point.cursor) >= 3u)
             node_text_put_string(t, "tree", data_mode(off));
         node_text_key(t, "proof");
         err = put_proof(t, chain, p->number, off, &key);
@@ -276,10 +285,11 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
 
 static void put_cursor(struct node_text *t, const struct exec_cursor *x)
 {
+    uint8_t encoded[EXEC_CURSOR_BYTES_MAX];
     struct td_hash commitment;
     exec_cursor_commit(&commitment, x);
-    node_text_key(t, "tandem");
-    node_text_open(t, '{');
+    node_text_key(t, "cursor");
+    node_text_hex(t, encoded, exec_cursor_encode(encoded, x));
     node_text_key(t, "blockNumber");
     node_text_quantity(t, x->number);
     node_text_key(t, "stateRoot");
@@ -309,43 +319,59 @@ static void put_cursor(struct node_text *t, const struct exec_cursor *x)
         node_text_key(t, "offChainLeafCount");
         node_text_quantity(t, x->off_tree.leaf_count);
     }
+}
+
+/* What EIP-1186 has no field for.  A code never changes under its hash, so hashing it does not have
+ * to hold up execution under the chain's lock. */
+static enum td_error put_extension(struct node_rpc_call *c, const struct proof *p)
+{
+    struct node_text *t = &c->out;
+    struct td_bytes code;
+    struct td_p2_digest digest;
+    const enum td_error err = load_code(c, &code, &p->account);
+    if (err != TD_OK)
+        return err;
+    exec_code_digest(&digest, code);
+    node_text_key(t, "tandem");
+    node_text_open(t, '{');
+    put_cursor(t, &p->point.cursor);
+    node_text_key(t, "codeDigest");
+    put_digest(t, &digest);
+    node_text_key(t, "codeSize");
+    node_text_quantity(t, p->account.code_bytes);
+    node_text_key(t, "offChain");
+    node_text_bool(t, p->account.da_off);
     node_text_close(t, '}');
+    return TD_OK;
 }
 
 /* Under the chain's lock: all of one state. */
-static enum td_error put_account(struct node_text *t, struct node_chain *chain,
-                                 const struct proof *p)
+static enum td_error put_account(struct node_text *t, struct node_chain *chain, struct proof *p)
 {
     static const struct td_hash NONE;
-    struct exec_account account;
+    const struct exec_account *account = &p->account;
     struct td_p2_digest key;
-    struct node_chain_point point;
-    enum td_error err = node_chain_point_at(chain, p->number, &point);
+    enum td_error err = node_chain_point_at(chain, p->number, &p->point);
     if (err == TD_OK)
-        err = node_chain_account_at(chain, p->number, &p->addr, &account);
+        err = node_chain_account_at(chain, p->number, &p->addr, &p->account);
     if (err != TD_OK)
         return err;
     exec_key_account(&key, &p->addr);
-    node_text_open(t, '{');
     node_text_key(t, "address");
     node_text_hex(t, p->addr.b, TD_ADDR_BYTES);
     node_text_key(t, "balance");
-    node_text_u256(t, &account.balance);
+    node_text_u256(t, &account->balance);
     node_text_key(t, "nonce");
-    node_text_quantity(t, account.nonce);
+    node_text_quantity(t, account->nonce);
     node_text_key(t, "codeHash");
     const bool exists =
-        account.nonce != 0 || account.code_bytes != 0 || !exec_u256_is_zero(&account.balance);
-    node_text_hex(t, exists ? account.code_hash.b : NONE.b, TD_HASH_BYTES);
+        account->nonce != 0 || account->code_bytes != 0 || !exec_u256_is_zero(&account->balance);
+    node_text_hex(t, exists ? account->code_hash.b : NONE.b, TD_HASH_BYTES);
     node_text_key(t, "storageHash"); /* accounts have no trees of their own */
     node_text_hex(t, NONE.b, TD_HASH_BYTES);
     node_text_key(t, "accountProof");
     err = put_proof(t, chain, p->number, false, &key);
-    if (err == TD_OK)
-        err = put_slots(t, chain, p, &point.cursor, account.da_off);
-    put_cursor(t, &point.cursor);
-    node_text_close(t, '}');
-    return err;
+    return err == TD_OK ? put_slots(t, chain, p) : err;
 }
 
 static bool read_slots(struct node_rpc_call *c, struct proof *p)
@@ -396,9 +422,13 @@ static void get_proof(struct node_rpc_call *c)
     p.deadline_ns = td_clock_mono_ns(p.clock) + NODE_RPC_CALL_NS;
     for (uint32_t attempt = 1; attempt <= PROOF_ATTEMPTS && err == TD_E_BUSY; attempt++) {
         c->out.len = start;
+        node_text_open(&c->out, '{');
         p.keeps_lock = attempt == PROOF_ATTEMPTS;
         err = attempt_proof(c, &p, ref.latest || ref.pending);
     }
+    if (err == TD_OK)
+        err = put_extension(c, &p);
+    node_text_close(&c->out, '}');
     if (err == TD_E_BUSY)
         node_rpc_fail(c, NODE_RPC_SERVER,
                       "state of block %" PRIu64 " is not available: this node keeps %s, and has "

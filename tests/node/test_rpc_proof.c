@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "chain/blocks/chain_internal.h"
 #include "consensus/message.h"
 #include "executor/tree.h"
@@ -111,6 +112,66 @@ Test(rpc_proof, leads_to_the_root_that_the_block_states)
     exec_key_account(&key, &nobody);
     check(p, json_object_get(p, "accountProof"), &key, false);
     json_decref(p);
+}
+
+static uint64_t quantity_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    cr_assert_not_null(text, "no %s", name);
+    return strtoull(text, NULL, 16);
+}
+
+Test(rpc_proof, the_cursor_hashes_to_the_state_root_and_has_the_trees_root)
+{
+    uint8_t bytes[EXEC_CURSOR_BYTES_MAX];
+    struct exec_cursor cursor;
+    struct exec_tree_leaf leaf;
+    struct td_p2_digest root;
+    struct td_hash hash, state_root;
+    json_t *p = json_loads(rpc_call(&w, 0, "eth_getProof", "\"" CONTRACT "\",[]"), 0, NULL);
+    json_t *block =
+        json_loads(rpc_call(&w, 0, "eth_getBlockByNumber", "\"latest\",false"), 0, NULL);
+    const json_t *tandem = json_object_get(p, "tandem");
+    const size_t len = exec_cursor_bytes((uint32_t)quantity_of(tandem, "protocolVersion"));
+    bytes_of(json_object_get(tandem, "cursor"), bytes, len);
+    bytes_of(json_object_get(block, "stateRoot"), state_root.b, sizeof state_root.b);
+    td_keccak256(&hash, bytes, len);
+    cr_expect(td_hash_eq(&hash, &state_root));
+    cr_assert_eq(exec_cursor_decode(&cursor, td_bytes_of(bytes, len)), TD_OK);
+    climb(json_object_get(p, "accountProof"), &leaf, &root);
+    cr_expect(td_p2_digest_eq(&root, &cursor.tree_root));
+    json_decref(block);
+    json_decref(p);
+}
+
+Test(rpc_proof, the_answer_has_all_that_an_accounts_leaf_commits_to)
+{
+    const struct td_addr payee = {{0x99}}, contract = {{0xab, [19] = 1}};
+    bed_transfer(&w.bed, 0, &payee, 5);
+    rpc_world_block(&w);
+    for (uint32_t has_code = 0; has_code < 2; has_code++) {
+        const struct td_addr *addr = has_code ? &contract : &payee;
+        const char *text = rpc_hex(addr->b, TD_ADDR_BYTES);
+        json_t *p = json_loads(rpc_call(&w, 0, "eth_getProof", "\"%s\",[]", text), 0, NULL);
+        const json_t *tandem = json_object_get(p, "tandem");
+        struct exec_account account = {.nonce = quantity_of(p, "nonce"),
+                                       .code_bytes = (uint32_t)quantity_of(tandem, "codeSize")};
+        struct exec_account stored;
+        uint8_t bytes[36];
+        struct td_p2_digest code_digest, value, root;
+        struct exec_tree_leaf leaf;
+        cr_assert_eq(node_chain_account(w.bed.chain, addr, &stored), TD_OK);
+        account.balance = stored.balance;
+        cr_expect_eq(account.code_bytes > 0, has_code);
+        cr_expect(json_is_false(json_object_get(tandem, "offChain")));
+        bytes_of(json_object_get(p, "codeHash"), account.code_hash.b, TD_HASH_BYTES);
+        bytes_of(json_object_get(tandem, "codeDigest"), bytes, sizeof bytes);
+        digest_of(&code_digest, bytes);
+        cr_assert_eq(exec_account_value(&value, &account, &code_digest), TD_OK);
+        climb(json_object_get(p, "accountProof"), &leaf, &root);
+        cr_expect(td_p2_digest_eq(&value, &leaf.value));
+        json_decref(p);
+    }
 }
 
 static void restart_as_archive(void)

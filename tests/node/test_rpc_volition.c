@@ -59,6 +59,8 @@ Test(rpc_volition, slots_are_read_proven_and_traced_in_their_tree)
                        block - 1u);
         EXPECT_IN(value, "eth_getProof", "\"%s\",[\"0x0\"],\"0x%u\"", counter, block);
     }
+    EXPECT_IN("\"offChain\":true", "eth_getProof", "\"%s\",[]", counter);
+    EXPECT_IN("\"offChain\":false", "eth_getProof", "\"%s\",[],\"0x0\"", counter);
     EXPECT_IN("\"failed\":false", "debug_traceTransaction", "\"%s\"",
               rpc_hex(counted.b, sizeof counted.b));
 }
