@@ -22,16 +22,16 @@ plugins:
 nav:
   - Home: index.md
   - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
-  - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md,
-          use/encrypted.md, use/volition.md,
-          use/programs.md, use/dev.md, use/tools.md, use/portal.md, use/typescript.md, use/other-rollups.md,
-          use/libraries.md, use/exchanges.md]
+  - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/fast.md,
+          use/own-tokens.md, use/ordering.md, use/encrypted.md, use/volition.md,
+          use/programs.md, use/dev.md, use/tools.md, use/portal.md, use/typescript.md, use/light-client.md,
+          use/other-rollups.md, use/libraries.md, use/exchanges.md]
   - Operate:
       - operate/operations.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,
                  operate/systemd.md, operate/containers.md, operate/proxy.md]
       - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
-                               operate/validators.md]
+                               operate/validators.md, operate/filler.md]
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
                            operate/pairing.md, operate/fleet.md, operate/gpu.md, operate/validium.md, operate/volition.md,
                            operate/tee.md]
@@ -57,6 +57,7 @@ nav:
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/user-mode.md, internals/evm-tables.md,
                         internals/segments.md, internals/packing.md,
                         internals/aggregation.md,
-                        internals/wrap.md, internals/checked.md, internals/settlement.md, internals/audit.md]
+                        internals/wrap.md, internals/checked.md, internals/settlement.md, internals/transfers.md,
+                        internals/audit.md]
       - Development: [CONTRIBUTING.md, internals/testing.md, internals/style.md]
   - Decisions: adr/
