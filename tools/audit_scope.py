@@ -23,6 +23,7 @@ OUTSIDE = {
     "verifiers": ("Air", "Context", "Domain", "Header", "Opening", "Plonk", "Program", "ProofVerifier", "Query",
                   "Quintic", "Transcript", "Weights", "WrapVerifier", "chain/Poseidon2", "chain/Statement"),
     "TEE factor": ("chain/TeeFactor", "chain/TdxQuote"),
+    "pinned": ("pinned/Advance", "pinned/Escrow", "pinned/EveryLayer", "pinned/Lockbox", "pinned/Mirror"),
     "applications": ("bridge/Gateway", "bridge/TestReceiver", "bridge/TestToken"),
 }
 

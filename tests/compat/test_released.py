@@ -20,6 +20,9 @@ RELEASED = ROOT / "settlement/released"
 SHA256 = {"0.1": "4d77f3e3e92a168b07e0556f061d2fe9d082075d8d57d376b613c4edcbcd4bc8",
           "0.2": "9bb2a033e8914d66c15dac6161246afe6c5dd37b829e0ab986fc1467a3b143d0",
           "0.3": "5e5ea55f19126ed1557bb0a799614f10cca23c15230833452de8da285026f83d"}
+PINNED = sorted((ROOT / "settlement/pinned").glob("*.hex"))
+# `cat settlement/pinned/*.hex | sha256sum`. Other code would have other addresses, and users' money is at these.
+PINNED_SHA256 = "c8296c3b540f8ebf282eb3d3314d30d99dd00c228aa5b684e45b958c32ebfb54"
 SOURCES = ROOT / "settlement/contracts"
 DECLARED = {name: source for source in SOURCES.rglob("*.sol")
             for name in re.findall(r"^(?:abstract )?(?:contract|interface|library) (\w+)", source.read_text(), re.M)}
@@ -77,6 +80,9 @@ class Released(unittest.TestCase):
         self.assertEqual({folder.name: hashlib.sha256(json.dumps(artifacts(folder.name)).encode()).hexdigest()
                           for folder in RELEASED.iterdir() if folder.is_dir()}, SHA256)
 
+    def test_the_pinned_init_code_is_unchanged(self):
+        self.assertEqual(hashlib.sha256(b"".join(file.read_bytes() for file in PINNED)).hexdigest(), PINNED_SHA256)
+
     def test_they_have_the_code_of_the_stored_l1(self):
         pinned = {}
         for release, file, least in (("0.3", "volition", 26), ("0.2", "rollup", 15), ("0.1", "network/network", 5)):
@@ -107,6 +113,9 @@ class Sources(unittest.TestCase):
     def test_what_is_found_by_its_init_code_imports_no_live_source(self):
         for source in (ROOT / "chain/twin/Twins.sol", DECLARED["ChainProxy"]):
             self.assertEqual({path.split("/")[0] for path in imports(source)}, {"@openzeppelin"}, source)
+        folder = list((SOURCES / "pinned").glob("*.sol"))
+        paths = {path for source in folder for path in imports(source) if not path.startswith("@openzeppelin/")}
+        self.assertTrue(paths and paths <= {f"./{source.name}" for source in folder}, paths)
 
     def test_the_audits_scope_has_at_most_4500_lines(self):
         listed = [name for names in (audit_scope.SCOPE | audit_scope.OUTSIDE).values() for name in names]
@@ -137,6 +146,10 @@ class Compiled(unittest.TestCase):
                     new = live(name) if name in DECLARED else json.loads((CONTRACTS / path).read_text())
                     self.assertTrue(name in DECLARED or name in LIBRARY, "name its successor")
                     self.assertEqual(interface(old) - interface(new), set())
+
+    def test_the_pinned_init_code_is_that_of_the_sources(self):
+        self.assertEqual([(file.stem, file.read_text() == live(file.stem)["bytecode"]["object"] + "\n")
+                          for file in PINNED], [("Advance", True), ("Lockbox", True)])
 
     def test_the_hash_verifier_and_what_no_upgrade_replaces_have_the_code_of_release_0_3(self):
         pinned = {pathlib.Path(path).stem: artifact for path, artifact in artifacts("0.3").items()}
