@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The campaign of the contracts' twelve invariants, 10,000 runs each.
+"""The campaign of the contracts' sixteen invariants, 10,000 runs each.
 
     invariants.py [RUNS]
 
@@ -32,7 +32,7 @@ class Invariants(unittest.TestCase):
                 print(f"{name}: {counts['runs']} runs, {counts['calls']} calls, {counts['reverts']} reverts")
                 self.assertEqual((counts["runs"], counts["calls"]), (RUNS, RUNS * DEPTH), name)
                 checked |= set(map(int, re.findall(r"\d+", name)))
-        self.assertEqual(checked, set(range(1, 13)))
+        self.assertEqual(checked, set(range(1, 17)))
 
 
 if __name__ == "__main__":

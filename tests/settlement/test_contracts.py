@@ -30,7 +30,9 @@ GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 REPLACEABLE = ["Chain", "ChainExtension", "CommitLib", "ProofLib", "EraLib", "Bridge", "Council", "Scheduler",
                "Registry", "EvidenceVerifier", "Rewards", "ChainFactory", "TeeFactor"]
-CONTRACTS = [*REPLACEABLE, "VerifierHub", "MessageHub", "Timelock", "L2Code"]
+CONTRACTS = [*REPLACEABLE, "VerifierHub", "MessageHub", "Timelock", "L2Code", "Advance", "Lockbox"]
+# The suites in tests/settlement/bridge that report gas, and how the names of those tests end.
+BRIDGE_GAS = {"Bridge": "the_bridge", "Transfers": "many_chains", "Advance": "orders", "Lockbox": "mirrors"}
 CREATES = {"Chain": "ChainExtension", "Registry": "EvidenceVerifier"}
 RELEASE = L1 / "release-0.1"
 # By release: what a commit, proof, deposit or claim may cost, as a multiple of its figure in released_gas.json.
@@ -136,10 +138,9 @@ class Contracts(unittest.TestCase):
         for suite in ("Gas", "DataGas"):
             results = self.suites()[f"tests/settlement/l1/{suite}.t.sol:{suite}Test"]["test_results"]
             logs += [line.rsplit(": ", 1) for name in sorted(results) for line in results[name]["decoded_logs"]]
-        bridge = self.suites()["tests/settlement/bridge/Bridge.t.sol:BridgeTest"]["test_results"]
-        logs += [line.rsplit(": ", 1) for line in bridge["test_gas_of_the_bridge()"]["decoded_logs"]]
-        chains = self.suites()["tests/settlement/bridge/Transfers.t.sol:TransfersTest"]["test_results"]
-        logs += [line.rsplit(": ", 1) for line in chains["test_gas_of_many_chains()"]["decoded_logs"]]
+        for suite, topic in BRIDGE_GAS.items():
+            results = self.suites()[f"tests/settlement/bridge/{suite}.t.sol:{suite}Test"]["test_results"]
+            logs += [line.rsplit(": ", 1) for line in results[f"test_gas_of_{topic}()"]["decoded_logs"]]
         rows = [("transaction", "gas"), *logs, ("", ""), ("contract", "bytes"), *((c, code_bytes(c, c)) for c in CONTRACTS)]
         self.compare("\n".join([*(f"{what:<17} {figure:>9}".rstrip() for what, figure in rows), ""]), L1 / "gas.txt")
         now = {what.strip(): int(figure) for what, figure in logs}

@@ -35,6 +35,15 @@ abstract contract ChainsWorld is BridgeWorld {
     bytes[][3] private _open;
     uint64 private _batch = 1000;
 
+    event log_named_uint(string key, uint256 value);
+
+    /// Reports the gas of the last call, for tests/settlement/l1/gas.txt.
+    function _spent(string memory what, uint256 budget) internal returns (uint256 gas) {
+        gas = CHEATS.lastCallGas().gasTotalUsed;
+        emit log_named_uint(what, gas);
+        require(gas <= budget, string.concat(what, " is too dear"));
+    }
+
     // ---- the factory
 
     function _buildFactory() internal {

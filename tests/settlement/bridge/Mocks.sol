@@ -8,6 +8,16 @@ function createMock(string memory name) returns (address) {
     return createFrom(CHEATS.getCode(string.concat("Mocks.sol:", name)));
 }
 
+/// A message to L1, for calls that send several.
+event Sent(address sender, bytes payload);
+
+/// Stands at 0x8001, and keeps the ether that the real one burns.
+contract SystemBridge {
+    function withdraw(address to) external payable {
+        emit Sent(address(this), abi.encodePacked(hex"01", to, msg.value));
+    }
+}
+
 /// Stands at 0x8002 and keeps the last message.
 contract Messenger {
     address public sender;
@@ -17,6 +27,7 @@ contract Messenger {
     function sendToL1(bytes calldata payload_) external returns (bytes32) {
         (sender, payload) = (msg.sender, payload_);
         ++count;
+        emit Sent(msg.sender, payload_);
         return keccak256(payload_);
     }
 }
@@ -87,6 +98,7 @@ contract OddToken is Caller {
     uint256 private _feePercent;
     int256 private _extra;
     Answer private _answer;
+    mapping(address => bool) private _barred;
     mapping(bytes4 selector => bytes) private _metadata;
 
     function mint(address to, uint256 amount) external {
@@ -102,6 +114,11 @@ contract OddToken is Caller {
         _extra = extra;
     }
 
+    /// The account can neither send nor receive.
+    function bar(address account) external {
+        _barred[account] = true;
+    }
+
     /// What a function that this contract lacks returns; nothing makes it use up all gas.
     function describe(bytes4 selector, bytes calldata returned) external {
         _metadata[selector] = returned;
@@ -112,6 +129,7 @@ contract OddToken is Caller {
     }
 
     function transferFrom(address from, address to, uint256 amount) public returns (bool) {
+        require(!_barred[from] && !_barred[to]);
         if (_answer == Answer.False) return false;
         if (_answer == Answer.TrueWithoutMoving) return true;
         balanceOf[from] -= uint256(int256(amount) + _extra);

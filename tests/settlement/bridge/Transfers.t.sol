@@ -20,8 +20,6 @@ import {Caller, Inbound, createMock} from "./Mocks.sol";
 contract TransfersTest is ChainsWorld {
     bytes4 private constant REENTRY = bytes4(keccak256("ReentrancyGuardReentrantCall()"));
 
-    event log_named_uint(string key, uint256 value);
-
     /// A has 10 ether and 1,000 tokens.
     function _ready() private {
         if (address(chain) == address(0)) _deployNew();
@@ -444,12 +442,6 @@ contract TransfersTest is ChainsWorld {
         _ready();
         _run(B, _request(_sent(address(token), 5), _roots(64)));
         require(l2[B].roots(CHAIN_ID, 5063) == keccak256(abi.encode(63)), "the last root");
-    }
-
-    function _spent(string memory what, uint256 budget) private returns (uint256 gas) {
-        gas = CHEATS.lastCallGas().gasTotalUsed;
-        emit log_named_uint(what, gas);
-        require(gas <= budget, string.concat(what, " is too dear"));
     }
 
     function _measureRelay(string memory what, uint256 number, uint256 count, uint256 budget) private {
