@@ -18,6 +18,7 @@ enum node_l1_asker { NODE_L1_FOR_SELF, NODE_L1_FOR_PEER, NODE_L1_ASKERS };
 struct node_l1_contracts {
     struct td_addr registry, verifier_hub, message_hub, timelock;
     struct td_addr council, bridge, rewards, l2_bridge; /* zero with contracts of release 0.1 */
+    struct td_addr advance, lockbox; /* follow from `bridge` (pinned.h), and may have no code */
 };
 
 #define NODE_L1_UPGRADES_MAX 8u

@@ -145,13 +145,16 @@ enum td_error node_rpc_messages_each(struct node_rpc_call *c, const struct node_
         return TD_OK;
     struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
     for (; m.height <= span->last_block && err == TD_OK; m.height++) {
-        struct node_message entry;
+        struct node_message entry, next;
         struct td_bytes bytes;
         struct td_reader list;
         err = load_list(c, &bytes, r, m.height, &root);
         td_reader_init(&list, bytes.ptr, bytes.len);
-        for (; err == TD_OK && m.index < EXEC_MESSAGES_MAX && node_message_next(&list, &entry);
-             m.index++) {
+        bool more = err == TD_OK && node_message_next(&list, &next);
+        for (; more && m.index < EXEC_MESSAGES_MAX; m.index++) {
+            entry = next;
+            more = node_message_next(&list, &next);
+            m.next = more ? next.message : (struct exec_l1_message){.payload.len = 0};
             m.tx = entry.tx;
             m.sender = entry.message.sender;
             m.payload = entry.message.payload;
@@ -170,18 +173,24 @@ struct search {
     const struct node_rpc_message_query *query;
     uint32_t matches, count;
     struct node_rpc_message *out;
-    uint8_t *payload;       /* [EXEC_MESSAGE_BYTES_MAX] */
+    uint8_t *payloads;      /* [2][EXEC_MESSAGE_BYTES_MAX] */
     struct td_hash *leaves; /* [EXEC_MESSAGES_MAX] */
 };
+
+static struct td_bytes copy_to(uint8_t *room, struct td_bytes payload)
+{
+    if (payload.len > 0)
+        memcpy(room, payload.ptr, payload.len);
+    return td_bytes_of(room, payload.len);
+}
 
 static void add_leaf(void *ctx, const struct node_rpc_message *m)
 {
     struct search *s = ctx;
     if ((!s->query->by_tx || td_hash_eq(&m->tx, &s->query->tx)) && s->matches++ == s->query->nth) {
-        if (m->payload.len > 0)
-            memcpy(s->payload, m->payload.ptr, m->payload.len);
         *s->out = *m;
-        s->out->payload.ptr = s->payload;
+        s->out->payload = copy_to(s->payloads, m->payload);
+        s->out->next.payload = copy_to(s->payloads + EXEC_MESSAGE_BYTES_MAX, m->next.payload);
     }
     exec_message_leaf(&s->leaves[s->count++], s->chain_id, s->batch, m->index, &m->sender,
                       m->payload);
@@ -209,9 +218,9 @@ enum td_error node_rpc_message_find(struct node_rpc_call *c, struct node_rpc_mes
                        .batch = span->number,
                        .query = query,
                        .out = out};
-    s.payload = td_arena_get(&c->worker->arena, EXEC_MESSAGE_BYTES_MAX, 8);
+    s.payloads = td_arena_get(&c->worker->arena, 2u * EXEC_MESSAGE_BYTES_MAX, 8);
     s.leaves = td_arena_get(&c->worker->arena, EXEC_MESSAGES_MAX * sizeof *s.leaves, 8);
-    enum td_error err = s.payload == NULL || s.leaves == NULL
+    enum td_error err = s.payloads == NULL || s.leaves == NULL
                             ? TD_E_NOSPACE
                             : node_rpc_messages_each(c, span, add_leaf, &s);
     if (err == TD_OK && s.matches <= query->nth)

@@ -18,6 +18,7 @@ struct node_rpc_message {
     struct td_hash tx; /* zero where the node was rebuilt from L1 */
     struct td_addr sender;
     struct td_bytes payload;
+    struct exec_l1_message next; /* the one behind it in its block; zero if there is none */
     /* Only from node_rpc_message_find: */
     uint32_t siblings;                        /* messages of `tx`, this one included */
     struct td_hash path[EXEC_MESSAGES_DEPTH]; /* in a closed batch; the leaf's sibling first */
@@ -40,13 +41,13 @@ TD_MUST_CHECK enum td_error node_rpc_span_get(const struct node_rpc_call *c,
                                               const struct node_chain_point *newest,
                                               uint64_t number);
 
-/* Visit a batch's messages in order; a payload is valid during its visit.  Errors are answered.
+/* Visit a batch's messages in order; payloads are valid during the visit.  Errors are answered.
  * Cost: the batch's headers, and the receipts of its blocks with messages. */
 TD_MUST_CHECK enum td_error
 node_rpc_messages_each(struct node_rpc_call *c, const struct node_rpc_span *span,
                        void (*visit)(void *ctx, const struct node_rpc_message *m), void *ctx);
 
-/* One message, with its payload in the worker's arena; its path was checked against the batch's
+/* One message, with its payloads in the worker's arena; its path was checked against the batch's
  * root.  TD_E_NOTFOUND: there is none (not answered); other errors are answered. */
 TD_MUST_CHECK enum td_error node_rpc_message_find(struct node_rpc_call *c,
                                                   struct node_rpc_message *out,

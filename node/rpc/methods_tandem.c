@@ -575,6 +575,8 @@ static void contracts(struct node_rpc_call *c)
     put_contract(t, "l2Bridge", &known.l2_bridge);
     put_contract(t, "council", &known.council);
     put_contract(t, "rewards", &known.rewards);
+    put_contract(t, "advance", &known.advance);
+    put_contract(t, "lockbox", &known.lockbox);
     node_text_close(t, '}');
     node_rpc_answer(c);
 }

@@ -2,7 +2,8 @@
  * proof, or a list.  And the same for those that it relays to other chains (Transfer.sol). */
 #include <string.h>
 
-#include "base/core/keccak.h"
+#include "base/core/hex.h"
+#include "l1/calls/order.h"
 #include "node/rpc/batches.h"
 #include "node/rpc/messages.h"
 
@@ -16,6 +17,12 @@
 #define TRANSFER_RECIPIENT 113u /* its offset */
 
 enum kind { OTHER, ETHER, FAILURE, TOKEN, TRANSFER, INTRODUCTION }; /* a message's first byte */
+
+/* What keep_contracts has left for the worker. */
+static const struct node_l1_contracts *contracts_of(const struct node_rpc_call *c)
+{
+    return c->keep;
+}
 
 static enum kind kind_of(const struct node_rpc_message *m, const struct td_addr *l2_bridge)
 {
@@ -42,12 +49,27 @@ static enum kind transfer_kind_of(const struct node_rpc_message *m, const struct
     return len == 1u && m->payload.ptr[0] == INTRODUCTION ? INTRODUCTION : OTHER;
 }
 
-static void put_amount(struct node_text *t, const char *name, struct td_reader *r)
+static void put_wei(struct node_text *t, const char *name, const struct td_wei *amount)
 {
-    struct exec_u256 amount;
-    exec_u256_from_be(&amount, td_get_view(r, TD_WEI_BYTES).ptr, TD_WEI_BYTES);
-    node_text_key(t, name);
-    node_text_u256(t, &amount);
+    char text[TD_QUANTITY_TEXT_BYTES];
+    td_quantity_print(text, amount);
+    node_text_put_string(t, name, text);
+}
+
+static void put_amount(struct node_text *t, const char *name, const uint8_t bytes[TD_WEI_BYTES])
+{
+    struct td_wei amount;
+    td_wei_decode(&amount, bytes);
+    put_wei(t, name, &amount);
+}
+
+static void put_token(struct node_text *t, const struct td_addr *token)
+{
+    node_text_key(t, "token");
+    if (td_addr_is_zero(token))
+        node_text_null(t);
+    else
+        node_text_hex(t, token->b, TD_ADDR_BYTES);
 }
 
 static void put_transfer(struct node_text *t, struct td_bytes payload)
@@ -57,13 +79,9 @@ static void put_transfer(struct node_text *t, struct td_bytes payload)
     td_reader_init(&r, payload.ptr + 1, payload.len - 1u);
     node_text_put_quantity(t, "destination", td_get_u64(&r));
     td_get_addr(&r, &token);
-    node_text_key(t, "token");
-    if (td_addr_is_zero(&token))
-        node_text_null(t);
-    else
-        node_text_hex(t, token.b, TD_ADDR_BYTES);
-    put_amount(t, "amount", &r);
-    put_amount(t, "total", &r);
+    put_token(t, &token);
+    put_amount(t, "amount", td_get_view(&r, TD_WEI_BYTES).ptr);
+    put_amount(t, "total", td_get_view(&r, TD_WEI_BYTES).ptr);
     node_text_put_hex(t, "from", td_get_view(&r, TD_ADDR_BYTES).ptr, TD_ADDR_BYTES);
     node_text_put_hex(t, "to", td_get_view(&r, TD_ADDR_BYTES).ptr, TD_ADDR_BYTES);
     node_text_put_quantity(t, "deadline", td_get_u64(&r));
@@ -82,51 +100,66 @@ static const char *stage_of(struct node_rpc_call *c, const struct node_rpc_span 
     return span->closed ? node_rpc_batch_stage(c, &span->batch) : "open";
 }
 
-/* L2Bridge.l2Token: an ERC-1167 clone, by CREATE2, of the first contract that the bridge created.
- */
-static void put_l2_token(struct node_text *t, const struct td_addr *bridge, const uint8_t *l1_token)
+/* The order that a message pays for.  Advance publishes that of a withdrawal as its next message,
+ * and no other contract runs between the two. */
+static bool order_of(const struct node_rpc_call *c, struct abi_order *out,
+                     const struct node_rpc_message *m, enum kind kind)
 {
-    enum { ADDRESS = TD_HASH_BYTES - TD_ADDR_BYTES }; /* its offset in a word */
-    uint8_t create[] = {0xd6, 0x94, [22] = 1};
-    uint8_t clone[] = {0x3d, 0x60, 0x2d,        0x80, 0x60, 0x0a, 0x3d, 0x39, 0x81,
-                       0xf3, 0x36, 0x3d,        0x3d, 0x37, 0x3d, 0x3d, 0x3d, 0x36,
-                       0x3d, 0x73, [40] = 0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90,
-                       0x3d, 0x91, 0x60,        0x2b, 0x57, 0xfd, 0x5b, 0xf3};
-    uint8_t create2[1u + TD_ADDR_BYTES + 2u * TD_HASH_BYTES] = {0xff};
-    struct td_hash hash;
-    memcpy(create + 2, bridge->b, TD_ADDR_BYTES);
-    td_keccak256(&hash, create, sizeof create);
-    memcpy(clone + 20, hash.b + ADDRESS, TD_ADDR_BYTES);
-    td_keccak256(&hash, clone, sizeof clone);
-    memcpy(create2 + 1, bridge->b, TD_ADDR_BYTES);
-    memcpy(create2 + 1 + TD_ADDR_BYTES + ADDRESS, l1_token, TD_ADDR_BYTES);
-    memcpy(create2 + 1 + TD_ADDR_BYTES + TD_HASH_BYTES, hash.b, TD_HASH_BYTES);
-    td_keccak256(&hash, create2, sizeof create2);
-    node_text_put_hex(t, "l2Token", hash.b + ADDRESS, TD_ADDR_BYTES);
+    const struct td_addr *advance = &contracts_of(c)->advance;
+    uint64_t deadline;
+    if (td_addr_is_zero(advance))
+        return false;
+    if (kind == TRANSFER)
+        return node_order_of_transfer(out, &deadline, c->rpc->backend.genesis->chain_id, advance,
+                                      m->payload);
+    return (kind == ETHER || kind == TOKEN) && td_addr_eq(&m->next.sender, advance) &&
+           node_order_of_publication(out, m->next.payload);
+}
+
+static void put_order(struct node_text *t, const struct abi_order *order)
+{
+    const struct td_hash id = node_order_id(order);
+    node_text_key(t, "order");
+    node_text_open(t, '{');
+    node_text_put_hex(t, "id", id.b, TD_HASH_BYTES);
+    node_text_put_quantity(t, "source", order->source);
+    node_text_put_quantity(t, "destination", order->destination);
+    node_text_put_hex(t, "sender", order->sender.b, TD_ADDR_BYTES);
+    put_token(t, &order->token);
+    put_wei(t, "amount", &order->amount);
+    node_text_put_hex(t, "recipient", order->recipient.b, TD_ADDR_BYTES);
+    put_wei(t, "fee", &order->fee);
+    node_text_put_quantity(t, "fillBy", order->fill_by);
+    node_text_put_hex(t, "salt", order->salt.b, TD_HASH_BYTES);
+    node_text_close(t, '}');
 }
 
 /* Members of an open object. */
-static void put_summary(struct node_text *t, const struct node_rpc_message *m, enum kind kind,
+static void put_summary(struct node_rpc_call *c, const struct node_rpc_message *m, enum kind kind,
                         uint64_t batch, const char *stage)
 {
     static const char *const NAMES[] = {"message", "ether",    "refund",
                                         "token",   "transfer", "introduction"};
-    struct exec_u256 amount;
+    struct node_text *t = &c->out;
+    struct abi_order order;
     node_text_put_string(t, "type", NAMES[kind]);
     if (kind == TRANSFER)
         put_transfer(t, m->payload);
     if (kind == FAILURE)
         node_text_put_hex(t, "entryHash", m->payload.ptr + 1, TD_HASH_BYTES);
     if (kind == TOKEN) { /* which only the L2 bridge sends */
-        node_text_put_hex(t, "token", m->payload.ptr + 1, TD_ADDR_BYTES);
-        put_l2_token(t, &m->sender, m->payload.ptr + 1);
+        struct td_addr token;
+        memcpy(token.b, m->payload.ptr + 1, TD_ADDR_BYTES);
+        const struct td_addr l2_token = node_l1_bridged_token(&m->sender, &token);
+        node_text_put_hex(t, "token", token.b, TD_ADDR_BYTES);
+        node_text_put_hex(t, "l2Token", l2_token.b, TD_ADDR_BYTES);
     }
     if (kind == ETHER || kind == TOKEN) {
         node_text_put_hex(t, "to", recipient_of(m), TD_ADDR_BYTES);
-        exec_u256_from_be(&amount, recipient_of(m) + TD_ADDR_BYTES, TD_WEI_BYTES);
-        node_text_key(t, "amount");
-        node_text_u256(t, &amount);
+        put_amount(t, "amount", recipient_of(m) + TD_ADDR_BYTES);
     }
+    if (order_of(c, &order, m, kind))
+        put_order(t, &order);
     if (!td_hash_is_zero(&m->tx)) {
         node_text_put_hex(t, "transactionHash", m->tx.b, TD_HASH_BYTES);
         node_text_put_quantity(t, "blockNumber", m->height);
@@ -136,22 +169,22 @@ static void put_summary(struct node_text *t, const struct node_rpc_message *m, e
     node_text_put_string(t, "stage", stage);
 }
 
-/* On the loop: the L2 bridge's address, without which anybody could pose as a token withdrawal. */
-static void keep_l2_bridge(struct node_rpc_call *c)
+/* On the loop: the addresses without which anybody could pose as a token withdrawal or an order. */
+static void keep_contracts(struct node_rpc_call *c)
 {
     const struct node_shell_l1 *l1 = c->rpc->backend.l1;
-    struct node_l1_contracts known = {.registry = {{0}}};
-    struct td_addr *kept = node_rpc_keep(c, sizeof *kept);
+    struct node_l1_contracts *kept = node_rpc_keep(c, sizeof *kept);
+    if (kept == NULL)
+        return;
+    *kept = (struct node_l1_contracts){.registry = {{0}}};
     if (l1 != NULL)
-        l1->contracts(l1->ctx, &known);
-    if (kept != NULL)
-        *kept = known.l2_bridge;
+        l1->contracts(l1->ctx, kept);
 }
 
 /* An empty answer would make a relayer skip what it cannot recognize yet. */
 static bool knows_l2_bridge(struct node_rpc_call *c)
 {
-    if (td_addr_is_zero(c->keep))
+    if (td_addr_is_zero(&contracts_of(c)->l2_bridge))
         node_rpc_fail(c, NODE_RPC_SERVER, "this node has not read the bridge's address from L1");
     return !c->done;
 }
@@ -208,13 +241,13 @@ static void answer_one(struct node_rpc_call *c, bool crossing)
         node_rpc_answer_null(c);
     if (err != TD_OK)
         return;
-    const enum kind kind = crossing ? transfer_kind_of(&m, c->keep) : kind_of(&m, c->keep);
+    const enum kind kind = (crossing ? transfer_kind_of : kind_of)(&m, &contracts_of(c)->l2_bridge);
     if (crossing && kind == OTHER) {
         node_rpc_fail(c, NODE_RPC_SERVER, "this message is no transfer to another chain");
         return;
     }
     node_text_open(t, '{');
-    put_summary(t, &m, kind, span.number, stage_of(c, &span));
+    put_summary(c, &m, kind, span.number, stage_of(c, &span));
     if (query.by_tx)
         node_text_put_quantity(t, "messageCount", m.siblings);
     node_text_key(t, "proof");
@@ -243,8 +276,8 @@ static void transfer(struct node_rpc_call *c)
 
 struct listing {
     struct node_rpc_call *c;
-    bool transfers, filters;
-    struct td_addr to;
+    bool transfers, has_to, has_recipient;
+    struct td_addr to, recipient;
     struct node_rpc_span span;
     const char *stage;     /* of the span; NULL: not looked up yet */
     uint64_t batch, index; /* where to go on */
@@ -261,11 +294,22 @@ static bool is_for(const struct node_rpc_message *m, enum kind kind, const struc
     return memcmp(recipient, to->b, TD_ADDR_BYTES) == 0;
 }
 
+/* `to` never matches an order's recipient: a client that knows no orders would take the claim to an
+ * escrow for a payment. */
+static bool is_wanted(const struct listing *l, const struct node_rpc_message *m, enum kind kind)
+{
+    struct abi_order order;
+    return (!l->has_to && !l->has_recipient) || (l->has_to && is_for(m, kind, &l->to)) ||
+           (l->has_recipient && order_of(l->c, &order, m, kind) &&
+            td_addr_eq(&order.recipient, &l->recipient));
+}
+
 static void list_message(void *ctx, const struct node_rpc_message *m)
 {
     struct listing *l = ctx;
-    const enum kind kind = l->transfers ? transfer_kind_of(m, l->c->keep) : kind_of(m, l->c->keep);
-    if (l->full || m->index < l->index || kind == OTHER || (l->filters && !is_for(m, kind, &l->to)))
+    const enum kind kind =
+        (l->transfers ? transfer_kind_of : kind_of)(m, &contracts_of(l->c)->l2_bridge);
+    if (l->full || m->index < l->index || kind == OTHER || !is_wanted(l, m, kind))
         return;
     l->index = m->index;
     l->full = l->count++ == LIST_ITEMS_MAX;
@@ -275,21 +319,29 @@ static void list_message(void *ctx, const struct node_rpc_message *m)
         l->stage = stage_of(l->c, &l->span);
     node_text_item(&l->c->out);
     node_text_open(&l->c->out, '{');
-    put_summary(&l->c->out, m, kind, l->batch, l->stage);
+    put_summary(l->c, m, kind, l->batch, l->stage);
     node_text_close(&l->c->out, '}');
+}
+
+static bool read_address(struct node_rpc_call *c, const char *name, bool *given,
+                         struct td_addr *out)
+{
+    const json_t *v = node_rpc_member(node_rpc_param(c, 0), name);
+    *given = v != NULL;
+    return v == NULL || node_rpc_read_addr(c, (struct node_rpc_place){0, name}, v, out);
 }
 
 static bool read_filter(struct node_rpc_call *c, struct listing *l)
 {
-    const json_t *filter = node_rpc_param(c, 0), *to = node_rpc_member(filter, "to");
     if (!node_rpc_params(c, 0, 1) ||
-        !node_rpc_known(c, (struct node_rpc_place){0, NULL}, filter, "to batch index") ||
+        !node_rpc_known(c, (struct node_rpc_place){0, NULL}, node_rpc_param(c, 0),
+                        "to recipient batch index") ||
         !node_rpc_keeps_batches(c))
         return false;
     l->batch = node_rpc_batches_finalized(c);
-    l->filters = to != NULL;
     return read_member(c, "batch", false, &l->batch) && read_member(c, "index", false, &l->index) &&
-           (!l->filters || node_rpc_read_addr(c, (struct node_rpc_place){0, "to"}, to, &l->to));
+           read_address(c, "to", &l->has_to, &l->to) &&
+           read_address(c, "recipient", &l->has_recipient, &l->recipient);
 }
 
 static void list_batches(struct listing *l, const struct node_chain_point *newest)
@@ -319,7 +371,7 @@ static void answer_list(struct node_rpc_call *c, bool crossing)
     struct node_text *t = &c->out;
     struct listing l = {.c = c, .transfers = crossing};
     struct node_chain_point newest;
-    if (!read_filter(c, &l) || (crossing && !knows_l2_bridge(c)) ||
+    if (!read_filter(c, &l) || ((crossing || l.has_recipient) && !knows_l2_bridge(c)) ||
         !node_rpc_newest_point(c, &newest))
         return;
     node_text_open(t, '{');
@@ -356,9 +408,9 @@ static void transfers(struct node_rpc_call *c)
 }
 
 const struct node_rpc_method NODE_RPC_WITHDRAWALS[] = {
-    {.name = "tandem_getWithdrawal", .loop = keep_l2_bridge, .finish = withdrawal},
-    {.name = "tandem_getWithdrawals", .loop = keep_l2_bridge, .finish = withdrawals},
-    {.name = "tandem_getTransfer", .loop = keep_l2_bridge, .finish = transfer},
-    {.name = "tandem_getTransfers", .loop = keep_l2_bridge, .finish = transfers},
+    {.name = "tandem_getWithdrawal", .loop = keep_contracts, .finish = withdrawal},
+    {.name = "tandem_getWithdrawals", .loop = keep_contracts, .finish = withdrawals},
+    {.name = "tandem_getTransfer", .loop = keep_contracts, .finish = transfer},
+    {.name = "tandem_getTransfers", .loop = keep_contracts, .finish = transfers},
     {.name = NULL},
 };

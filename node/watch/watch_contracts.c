@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "l1/calls/pinned.h"
 #include "node/watch/watch_internal.h"
 
 /* Older sets that one lookup reads: other work waits meanwhile. */
@@ -172,6 +173,10 @@ static void read_contracts(struct node_l1_watch *w)
             return;
     if (node_l1_read_peers(&at, &w->config.contract, &c) != TD_OK)
         return;
+    if (!td_addr_is_zero(&c.bridge)) {
+        c.advance = node_pinned_address(NODE_PINNED_ADVANCE, w->config.chain_id, &c.bridge);
+        c.lockbox = node_pinned_address(NODE_PINNED_LOCKBOX, w->config.chain_id, &c.bridge);
+    }
     w->contracts_due = w->inputs.head.time + CONTRACTS_SECONDS;
     pthread_mutex_lock(&w->mutex);
     w->contracts = c;

@@ -8,11 +8,14 @@
 #include "base/core/hex.h"
 #include "chain/batch/archive.h"
 #include "chain/snapshot/prune.h"
+#include "l1/calls/order.h"
 #include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
 #define ENTRIES_MAX 8u
-#define L2_BRIDGE 1u /* the funded account that plays it */
+/* The funded accounts that play these contracts. */
+#define L2_BRIDGE 1u
+#define ADVANCE 3u
 
 static const struct td_addr SYSTEM_BRIDGE = {{[18] = 0x80, 1}}, MESSENGER = {{[18] = 0x80, 2}};
 static const struct td_addr ALICE = {{0xa1}}, BOB = {{0xb0}}, TOKEN = {{0x70}};
@@ -31,15 +34,24 @@ static bool get_entry(void *ctx, uint64_t index, struct td_bytes *out)
     return index < entry_count;
 }
 
+static struct td_addr address_of(uint32_t account)
+{
+    struct td_secp_key key;
+    struct td_secp_pub pub;
+    struct td_addr out;
+    genesis_key(w.bed.wallet.secp, &key, account);
+    td_secp_key_pub(w.bed.wallet.secp, &pub, &key);
+    td_secp_pub_addr(w.bed.wallet.secp, &out, &pub);
+    return out;
+}
+
 static void get_contracts(void *ctx, struct node_l1_contracts *out)
 {
     (void)ctx;
-    struct td_secp_key key;
-    struct td_secp_pub pub;
-    *out = (struct node_l1_contracts){.bridge = {{1}}};
-    genesis_key(w.bed.wallet.secp, &key, L2_BRIDGE);
-    td_secp_key_pub(w.bed.wallet.secp, &pub, &key);
-    td_secp_pub_addr(w.bed.wallet.secp, &out->l2_bridge, &pub);
+    *out = (struct node_l1_contracts){.bridge = {{1}},
+                                      .l2_bridge = address_of(L2_BRIDGE),
+                                      .advance = address_of(ADVANCE),
+                                      .lockbox = {{0x10}}};
 }
 
 static void get_standing(void *ctx, struct node_l1_standing *out)
@@ -170,14 +182,21 @@ static struct td_hash withdraw(const struct td_addr *to, uint64_t wei)
     return bed_send(&w.bed, 0, &tx);
 }
 
+static struct td_hash send_message(uint32_t from, const uint8_t *payload, size_t len)
+{
+    uint8_t data[68 + NODE_ORDER_BYTES] = {[35] = 32, [66] = (uint8_t)(len >> 8), (uint8_t)len};
+    put_selector(data, "sendToL1(bytes)");
+    memcpy(data + 68, payload, len);
+    return bed_call(&w.bed, from, &MESSENGER, td_bytes_of(data, 68 + (len + 31) / 32 * 32));
+}
+
 /* The message of a token's withdrawal: 7 of TOKEN for BOB. */
 static struct td_hash send_token_message(uint32_t from)
 {
-    uint8_t data[4 + 5 * 32] = {[35] = 32, [67] = 73, [68] = 0x03, [68 + 72] = 7};
-    put_selector(data, "sendToL1(bytes)");
-    memcpy(data + 69, TOKEN.b, TD_ADDR_BYTES);
-    memcpy(data + 89, BOB.b, TD_ADDR_BYTES);
-    return bed_call(&w.bed, from, &MESSENGER, td_bytes_of(data, sizeof data));
+    uint8_t payload[73] = {0x03, [72] = 7};
+    memcpy(payload + 1, TOKEN.b, TD_ADDR_BYTES);
+    memcpy(payload + 21, BOB.b, TD_ADDR_BYTES);
+    return send_message(from, payload, sizeof payload);
 }
 
 static void settle(unsigned batches, unsigned last_block)
@@ -553,6 +572,128 @@ Test(rpc_bridge, the_list_begins_behind_what_is_final_filters_and_comes_in_pages
     cr_expect_eq(listed(params), 2);
     cr_expect_eq(listed("{\"batch\":\"0xffffffffffffffff\"}"), 0);
     cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getWithdrawals", "7"), "-32602"));
+}
+
+/* ---- orders */
+
+static const struct abi_order ORDER = {.source = 5,
+                                       .destination = 1,
+                                       .sender = {{0x5e}},
+                                       .amount = {{0x70}},
+                                       .recipient = {{0xa1}}, /* ALICE */
+                                       .fee = {{3}},
+                                       .fill_by = 0x600,
+                                       .salt = {{0x5a}}};
+
+static void publish(uint32_t from)
+{
+    uint8_t payload[NODE_ORDER_BYTES];
+    struct td_writer out;
+    td_writer_init(&out, payload, sizeof payload);
+    abi_order_encode(&out, ORDER);
+    (void)send_message(from, payload, sizeof payload);
+}
+
+/* The places in their batch of the items that a filter of batch 0 finds, with a star behind each
+ * that has an order.  Either address may be NULL. */
+static const char *found(const char *list, const struct td_addr *to,
+                         const struct td_addr *recipient)
+{
+    static char places[64];
+    char params[160];
+    const json_t *item;
+    size_t i;
+    int len = snprintf(params, sizeof params, "{\"batch\":\"0x0\"");
+    if (to != NULL)
+        len += snprintf(params + len, 56, ",\"to\":\"%s\"", HEX(*to));
+    if (recipient != NULL)
+        len += snprintf(params + len, 64, ",\"recipient\":\"%s\"", HEX(*recipient));
+    strcpy(params + len, "}");
+    ask(list[0] == 'w' ? "tandem_getWithdrawals" : "tandem_getTransfers", params);
+    cr_assert(json_is_array(json_object_get(answer, list)), "%s", text_of(answer, "message"));
+    places[0] = '\0';
+    json_array_foreach(json_object_get(answer, list), i, item)
+    {
+        strcat(places, text_of(item, "index") + 2);
+        strcat(places, json_object_get(item, "order") != NULL ? "*" : "");
+    }
+    return places;
+}
+
+Test(rpc_bridge, a_withdrawal_has_the_order_that_advance_publishes_behind_it)
+{
+    const struct td_addr escrow = {{0xe5}};
+    (void)withdraw(&ALICE, 1);
+    (void)withdraw(&escrow, 1);
+    publish(2);
+    const struct td_hash fast = withdraw(&escrow, 0x70);
+    publish(ADVANCE);
+    (void)send_token_message(L2_BRIDGE);
+    publish(ADVANCE);
+    (void)withdraw(&escrow, 2);
+    block(true);
+    block(true);
+    block(false);
+    for (int pruned = 0; pruned < 2; pruned++) {
+        cr_expect_str_eq(found("withdrawals", NULL, NULL), "013*5*7");
+        cr_expect_str_eq(found("withdrawals", &ALICE, NULL), "0");
+        cr_expect_str_eq(found("withdrawals", &escrow, NULL), "13*7");
+        cr_expect_str_eq(found("withdrawals", NULL, &ALICE), "3*5*");
+        cr_expect_str_eq(found("withdrawals", NULL, &escrow), "");
+        cr_expect_str_eq(found("withdrawals", &ALICE, &ALICE), "03*5*");
+        ask_of("tandem_getWithdrawal", &fast);
+        EXPECT("to", HEX(escrow));
+        expect_proof_of_batch(0);
+        char *order = json_dumps(json_object_get(answer, "order"), JSON_COMPACT);
+        cr_expect_str_eq(
+            order,
+            "{\"id\":\"0xf8d9fc91d6088d58a21b9a7a4dc44fcc0217e1a2c5803d6d774f642a5a7334c4\","
+            "\"source\":\"0x5\",\"destination\":\"0x1\","
+            "\"sender\":\"0x5e00000000000000000000000000000000000000\",\"token\":null,"
+            "\"amount\":\"0x70\",\"recipient\":\"0xa100000000000000000000000000000000000000\","
+            "\"fee\":\"0x3\",\"fillBy\":\"0x600\",\"salt\":"
+            "\"0x5a00000000000000000000000000000000000000000000000000000000000000\"}");
+        free(order);
+        if (!pruned)
+            prune_first_block();
+    }
+    cr_expect_not_null(
+        strstr(rpc_call(&w, 0, "tandem_getWithdrawals", "{\"recipient\":\"0x12\"}"), "-32602"));
+}
+
+/* Of 0x70 of TOKEN to chain 9, with so many bytes of ORDER's message (Transfer.sol). */
+static struct td_hash send_transfer(const struct td_addr *to, size_t message_bytes)
+{
+    uint8_t payload[141 + NODE_ORDER_MESSAGE_BYTES + 1] = {0x04, [8] = 9, [60] = 0x70, [93] = 0x5e};
+    memcpy(payload + 9, TOKEN.b, TD_ADDR_BYTES);
+    memcpy(payload + 113, to->b, TD_ADDR_BYTES);
+    node_order_message(payload + 141, &ORDER);
+    return send_message(L2_BRIDGE, payload, 141 + message_bytes);
+}
+
+Test(rpc_bridge, a_transfer_to_advance_has_the_order_in_its_message)
+{
+    const struct td_addr advance = address_of(ADVANCE);
+    struct abi_order sent = ORDER;
+    (void)send_transfer(&ALICE, NODE_ORDER_MESSAGE_BYTES);
+    (void)send_transfer(&advance, NODE_ORDER_MESSAGE_BYTES + 1);
+    const struct td_hash fast = send_transfer(&advance, NODE_ORDER_MESSAGE_BYTES);
+    block(false);
+    cr_expect_str_eq(found("transfers", &ALICE, NULL), "0");
+    cr_expect_str_eq(found("transfers", &advance, NULL), "12*");
+    cr_expect_str_eq(found("transfers", NULL, &ALICE), "2*");
+    cr_expect_str_eq(found("transfers", &ALICE, &ALICE), "02*");
+    ask_of("tandem_getTransfer", &fast);
+    EXPECT("to", HEX(advance));
+    sent.source = w.bed.genesis->chain_id;
+    sent.destination = 9;
+    sent.token = TOKEN;
+    const struct td_hash id = node_order_id(&sent);
+    cr_expect_str_eq(text_of(json_object_get(answer, "order"), "id"), HEX(id));
+    cr_expect_str_eq(text_of(json_object_get(answer, "order"), "token"), HEX(TOKEN));
+    ask("tandem_l1Contracts", "");
+    EXPECT("advance", HEX(advance));
+    EXPECT("lockbox", "0x1000000000000000000000000000000000000000");
 }
 
 Test(rpc_bridge, status_has_era_backing_freezes_and_upgrades)
