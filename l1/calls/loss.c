@@ -10,14 +10,21 @@
 #include "executor/precompiles.h"
 #include "executor/system.h"
 #include "executor/volition.h"
-#include "l1/calls/create2.h"
-#include "settlement/bindings.h"
+#include "l1/calls/order.h"
 
 #define WORD 32u
 #define PADDING (WORD - TD_ADDR_BYTES)
 /* In the payload of a transfer between chains (Transfer.sol). */
+#define TRANSFER_TAG 0x04u
 #define TRANSFER_TOKEN_AT 9u
+#define TRANSFER_AMOUNT_AT 29u
 #define TRANSFER_RECIPIENT_AT 113u
+#define TRANSFER_MESSAGE_AT 141u
+/* How far behind a transfer its reason is sought, which keeps the work linear.  The contracts need
+ * four logs, and the rest is for what a wrapped token logs by itself. */
+#define LOOKAHEAD_LOGS 256u
+
+static const struct td_addr MESSENGER = {{[18] = 0x80, 0x02}};
 
 static const char WITHDRAW[] =
     "To withdraw, use `tandem bridge withdraw`, or send ether with withdraw(address) to "
@@ -26,6 +33,10 @@ static const char DEPOSIT[] = "To deposit, use `tandem bridge deposit`, which se
 static const char OWNED[] = "Name a recipient that somebody controls";
 static const char OFF_CHAIN[] = "Name an account, which can then use `tandem volition in`";
 static const char NO_L1[] = "Withdraw only from a chain whose genesis has an l1.contract";
+
+static const char FAST[] = "For a fast transfer or withdrawal, use `tandem bridge` with --fast";
+static const char WRAP[] = "To lock a token there, use `tandem bridge wrap`";
+static const char EQUIP[] = "Create it first with `tandem chain equip`";
 
 static bool lost(struct node_loss *out, const struct td_addr *addr, const char *what,
                  const char *advice)
@@ -76,6 +87,15 @@ static const char *l1_contract(const struct node_loss_chain *chain, const struct
            : is(addr, &c->verifier_hub) ? "the verifier hub on L1"
            : is(addr, &c->timelock)     ? "the timelock on L1"
                                         : NULL;
+}
+
+/* They have these addresses on L1 and on every chain. */
+static bool is_pinned(struct node_loss *out, const struct node_l1_contracts *c,
+                      const struct td_addr *addr)
+{
+    return (is(addr, &c->advance) &&
+            lost(out, addr, "the contract Advance, which takes only orders", FAST)) ||
+           (is(addr, &c->lockbox) && lost(out, addr, "the contract Lockbox", WRAP));
 }
 
 /* ---- code on L2 */
@@ -130,15 +150,42 @@ bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
     return is_twin(to, &l2_token) && lost(out, to, "the token's off-chain twin", OFF_CHAIN);
 }
 
-bool node_loss_of_delivery(struct node_loss *out, const struct td_addr *l2_bridge,
+/* ---- transfers between chains */
+
+/* Sets token, recipient, amount and message, which borrows the payload. */
+static bool read_transfer(struct abi_l2_bridge_send_args *out, struct td_bytes payload)
+{
+    if (payload.len < TRANSFER_MESSAGE_AT || payload.ptr[0] != TRANSFER_TAG)
+        return false;
+    memcpy(out->token.b, payload.ptr + TRANSFER_TOKEN_AT, TD_ADDR_BYTES);
+    td_wei_decode(&out->amount, payload.ptr + TRANSFER_AMOUNT_AT);
+    memcpy(out->recipient.b, payload.ptr + TRANSFER_RECIPIENT_AT, TD_ADDR_BYTES);
+    out->message =
+        td_bytes_of(payload.ptr + TRANSFER_MESSAGE_AT, payload.len - TRANSFER_MESSAGE_AT);
+    return true;
+}
+
+/* Whether the transfer is an order; *out then has all but its chains and its sender. */
+static bool order_of(struct abi_order *out, const struct node_l1_contracts *c,
+                     const struct abi_l2_bridge_send_args *transfer)
+{
+    *out = (struct abi_order){.token = transfer->token, .amount = transfer->amount};
+    return is(&transfer->recipient, &c->advance) && node_order_read_message(out, transfer->message);
+}
+
+/* An order's fee does not matter here: without a filler, its recipient gets the whole amount. */
+bool node_loss_of_delivery(struct node_loss *out, const struct node_l1_contracts *contracts,
                            struct td_bytes payload, const struct td_addr *redirect)
 {
-    struct td_addr token, to;
-    if (payload.len < TRANSFER_RECIPIENT_AT + TD_ADDR_BYTES)
+    struct abi_l2_bridge_send_args t;
+    struct abi_order order;
+    if (!read_transfer(&t, payload))
         return false;
-    memcpy(token.b, payload.ptr + TRANSFER_TOKEN_AT, TD_ADDR_BYTES);
-    memcpy(to.b, payload.ptr + TRANSFER_RECIPIENT_AT, TD_ADDR_BYTES);
-    return node_loss_at_twin(out, l2_bridge, &token, redirect != NULL ? redirect : &to);
+    const struct td_addr *to = redirect != NULL                  ? redirect
+                               : order_of(&order, contracts, &t) ? &order.recipient
+                                                                 : &t.recipient;
+    return is_pinned(out, contracts, to) ||
+           node_loss_at_twin(out, &contracts->l2_bridge, &t.token, to);
 }
 
 /* ---- recipients */
@@ -162,7 +209,8 @@ static bool is_ownerless(struct node_loss *out, const struct node_loss_chain *ch
                          const struct node_reserved *r, const struct td_addr *addr)
 {
     if (r == NULL)
-        return lost(out, addr, l2_contract(chain, addr), WITHDRAW);
+        return is_pinned(out, &chain->l1, addr) ||
+               lost(out, addr, l2_contract(chain, addr), WITHDRAW);
     const bool bridges = r->kind != NODE_RESERVED_KEEPS && r->kind != NODE_RESERVED_TOOL;
     return lost(out, addr, r->name, bridges ? WITHDRAW : OWNED);
 }
@@ -199,6 +247,20 @@ bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
         (!is(to, &chain->l1.timelock) && lost(out, to, l1_contract(chain, to), NULL));
     out->advice = OWNED;
     return found;
+}
+
+bool node_loss_of_order(struct node_loss *out, const struct node_loss_chain *chain,
+                        const struct abi_order *order, bool on_l1)
+{
+    const struct td_addr *to = &order->recipient;
+    if (td_wei_cmp(&order->fee, &order->amount) >= 0)
+        return lost(out, to, "the recipient of an order whose fee is not below its amount",
+                    "Send more, or offer a lower fee");
+    if (td_addr_is_zero(to))
+        return lost(out, to, "the zero address", OWNED);
+    const bool found = (on_l1 ? node_loss_on_l1 : node_loss_on_l2)(out, chain, to);
+    out->advice = OWNED;
+    return found || node_loss_at_twin(out, &chain->l1.l2_bridge, &order->token, to);
 }
 
 /* ---- calls */
@@ -247,21 +309,43 @@ static bool loses_to_recipient(struct node_loss *out, const struct node_loss_cha
 }
 
 /* The L2 bridge's functions that name an asset and its recipient. */
-static bool bridges_to_twin(struct node_loss *out, const struct td_addr *l2_bridge,
-                            struct td_bytes data)
+static bool loses_at_l2_bridge(struct node_loss *out, const struct node_loss_chain *chain,
+                               struct td_bytes data)
 {
+    const struct td_addr *l2_bridge = &chain->l1.l2_bridge;
+    struct abi_order order;
     struct abi_l2_bridge_send_args send;
     struct abi_l2_bridge_withdraw_args withdraw;
     struct abi_l2_bridge_deliver_args deliver;
     struct abi_l2_bridge_deliver_to_args redirect;
-    if (abi_l2_bridge_send_decode(&send, data))
+    const bool sends = abi_l2_bridge_send_decode(&send, data);
+    if (sends && order_of(&order, &chain->l1, &send))
+        return node_loss_of_order(out, chain, &order, false);
+    if (loses_to_recipient(out, chain, L2_BRIDGE, data))
+        return true;
+    if (sends)
         return node_loss_at_twin(out, l2_bridge, &send.token, &send.recipient);
     if (abi_l2_bridge_withdraw_decode(&withdraw, data))
         return node_loss_at_twin(out, l2_bridge, &withdraw.l1_token, &withdraw.to);
     if (abi_l2_bridge_deliver_decode(&deliver, data))
-        return node_loss_of_delivery(out, l2_bridge, deliver.m.payload, NULL);
+        return node_loss_of_delivery(out, &chain->l1, deliver.m.payload, NULL);
     return abi_l2_bridge_deliver_to_decode(&redirect, data) &&
-           node_loss_of_delivery(out, l2_bridge, redirect.m.payload, &redirect.to);
+           node_loss_of_delivery(out, &chain->l1, redirect.m.payload, &redirect.to);
+}
+
+/* On a chain, only an order's fill and its withdrawal bring ether to either contract. */
+static bool loses_at_pinned(struct node_loss *out, const struct node_loss_chain *chain,
+                            const struct td_addr *to, bool has_value, struct td_bytes data)
+{
+    const bool advance = is(to, &chain->l1.advance);
+    struct abi_advance_fill_args fill;
+    struct abi_advance_withdraw_args withdraw;
+    const bool fills = advance && abi_advance_fill_decode(&fill, data);
+    if (!fills && !(advance && abi_advance_withdraw_decode(&withdraw, data)))
+        return has_value && is_pinned(out, &chain->l1, to);
+    if (!has_contract(chain, to))
+        return lost(out, to, "the address of Advance, which this chain does not have yet", EQUIP);
+    return node_loss_of_order(out, chain, fills ? &fill.order : &withdraw.order, !fills);
 }
 
 static bool loses_at_reserved(struct node_loss *out, const struct node_loss_chain *chain,
@@ -299,6 +383,8 @@ static bool loses_at_reserved(struct node_loss *out, const struct node_loss_chai
 bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
                        const struct td_addr *to, bool has_value, struct td_bytes data)
 {
+    if (is_pinned(out, &chain->l1, to))
+        return loses_at_pinned(out, chain, to, has_value, data);
     const struct node_reserved *r = reserved_of(chain, to);
     if (r != NULL && loses_at_reserved(out, chain, r, to, has_value, data))
         return true;
@@ -307,7 +393,7 @@ bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chai
         return true;
     if (!is(to, &chain->l1.l2_bridge))
         return loses_to_recipient(out, chain, ANY_TOKEN, data);
-    return loses_to_recipient(out, chain, L2_BRIDGE, data) || bridges_to_twin(out, to, data);
+    return loses_at_l2_bridge(out, chain, data);
 }
 
 /* Contracts burn there: Solidly's pools, for one, lock their first shares at address 1. */
@@ -319,27 +405,114 @@ static bool is_precompile(const struct td_addr *addr)
 bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
                           const struct td_addr *to)
 {
-    return (!is_precompile(to) && is_ownerless(out, chain, node_reserved_of(to), to) &&
+    return is_pinned(out, &chain->l1, to) ||
+           (!is_precompile(to) && is_ownerless(out, chain, node_reserved_of(to), to) &&
             !has_contract(chain, to)) ||
            is_on_wrong_layer(out, chain, to);
 }
 
+/* ---- logs */
+
 static bool is_event(const struct exec_log *log, const struct l1_abi_entry *event)
 {
-    struct td_hash topic;
-    td_keccak256(&topic, event->signature, strlen(event->signature));
-    return td_hash_eq(&topic, &log->topic[0]);
+    const struct td_hash topic = l1_abi_id(event);
+    return log->topic_count >= 3u && td_hash_eq(&topic, &log->topic[0]);
 }
 
-bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain,
-                      const struct exec_log *log)
+static bool names(const struct exec_log *log, uint32_t topic, const struct td_addr *addr)
+{
+    return topic < log->topic_count &&
+           memcmp(log->topic[topic].b + PADDING, addr->b, TD_ADDR_BYTES) == 0;
+}
+
+/* Whether the token that `in` brings to Advance leaves it again before any more arrives. */
+static bool passes_advance(const struct td_addr *advance, const struct exec_log *in,
+                           const struct exec_log *end)
+{
+    for (const struct exec_log *log = in + 1; log < end; log++)
+        if (td_addr_eq(&log->addr, &in->addr) &&
+            (names(log, 1, advance) || names(log, 2, advance)) &&
+            is_event(log, &ABI_ERC20_TRANSFER_EVENT))
+            return names(log, 1, advance);
+    return false;
+}
+
+/* Whether a wrap, an unwrap or an export's deposit is the reason of the transfer `in` to Lockbox.
+ * A wrapped token may log more behind its transfer; a bridged one does not. */
+static bool enters_lockbox(const struct node_l1_contracts *c, const struct exec_log *in,
+                           const struct exec_log *end)
+{
+    for (const struct exec_log *log = in + 1; log < end; log++) {
+        if (td_addr_eq(&log->addr, &c->lockbox))
+            return is_event(log, &ABI_LOCKBOX_WRAPPED_EVENT) ? names(log, 1, &in->addr)
+                                                             : log == in + 1;
+        if (td_addr_eq(&log->addr, &c->l2_bridge) && names(log, 2, &c->lockbox))
+            return is_event(log, &ABI_L2_BRIDGE_DEPOSIT_FINALIZED_EVENT);
+    }
+    return false;
+}
+
+static bool loses_token(struct node_loss *out, const struct node_loss_chain *chain,
+                        const struct exec_log *log, const struct exec_log *end)
+{
+    const struct node_l1_contracts *c = &chain->l1;
+    const struct td_addr to = l1_abi_addr_of_word(&log->topic[2]);
+    if ((is(&to, &c->advance) && passes_advance(&to, log, end)) ||
+        (is(&to, &c->lockbox) && enters_lockbox(c, log, end)))
+        return false;
+    return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
+}
+
+/* Filled and Settled name whom Advance pays, and a token's next log says in what. */
+static bool loses_from_advance(struct node_loss *out, const struct node_loss_chain *chain,
+                               const struct exec_log *log, const struct exec_log *end)
+{
+    const bool fills = is_event(log, &ABI_ADVANCE_FILLED_EVENT);
+    if (!fills && !is_event(log, &ABI_ADVANCE_SETTLED_EVENT))
+        return false;
+    const struct td_addr to = l1_abi_addr_of_word(&log->topic[fills ? 3 : 2]);
+    return (fills && node_loss_on_l2(out, chain, &to)) ||
+           node_loss_at_twin(out, &chain->l1.l2_bridge, &(struct td_addr){{0}}, &to) ||
+           (log + 1 < end && is_twin(&to, &log[1].addr) &&
+            lost(out, &to, "the token's off-chain twin", OFF_CHAIN));
+}
+
+/* L1MessageSent(sender, hash, payload) is the only log that has a whole order. */
+static bool loses_by_message(struct node_loss *out, const struct node_loss_chain *chain,
+                             const struct exec_log *log)
+{
+    const struct node_l1_contracts *c = &chain->l1;
+    const struct td_addr sender = l1_abi_addr_of_word(&log->topic[1]);
+    struct abi_l2_bridge_send_args transfer;
+    struct abi_order order;
+    struct td_reader r;
+    td_reader_init(&r, log->data.ptr, log->data.len);
+    (void)td_get_view(&r, 2u * WORD - sizeof(uint32_t)); /* an offset, and the length's zeros */
+    const struct td_bytes payload = td_get_view(&r, td_get_u32(&r));
+    if (r.err != TD_OK)
+        return false;
+    if (is(&sender, &c->advance))
+        return node_order_of_publication(&order, payload) &&
+               node_loss_of_order(out, chain, &order, true);
+    if (!is(&sender, &c->l2_bridge) || !read_transfer(&transfer, payload))
+        return false;
+    return order_of(&order, c, &transfer) ? node_loss_of_order(out, chain, &order, false)
+                                          : is_pinned(out, c, &transfer.recipient);
+}
+
+static bool loses_by_log(struct node_loss *out, const struct node_loss_chain *chain,
+                         const struct exec_log *log, const struct exec_log *end)
 {
     struct td_addr to;
     if (log->topic_count < 3u)
         return false;
     memcpy(to.b, log->topic[2].b + PADDING, TD_ADDR_BYTES);
     if (is_event(log, &ABI_ERC20_TRANSFER_EVENT))
-        return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
+        return loses_token(out, chain, log, end);
+    if (td_addr_eq(&log->addr, &MESSENGER))
+        return loses_by_message(out, chain, log);
+    if (is(&log->addr, &chain->l1.advance))
+        return loses_from_advance(out, chain, log, end);
     if (td_addr_eq(&log->addr, &EXEC_BRIDGE_ADDRESS)) /* its only event is Withdrawal */
         return td_addr_is_zero(&chain->contract) && !chain->development
                    ? lost(out, &log->addr, "a way out to L1, and this chain has no L1", NO_L1)
@@ -355,4 +528,14 @@ bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain
     to = l1_abi_addr_of_word(&log->topic[3]);
     return is_event(log, &ABI_L2_BRIDGE_TOKEN_WITHDRAWAL_EVENT) &&
            (node_loss_on_l1(out, chain, &to) || node_loss_at_twin(out, &log->addr, &token, &to));
+}
+
+bool node_loss_of_logs(struct node_loss *out, const struct node_loss_chain *chain,
+                       const struct exec_log *logs, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (loses_by_log(out, chain, &logs[i],
+                         logs + (count - i < LOOKAHEAD_LOGS ? count : i + LOOKAHEAD_LOGS)))
+            return true;
+    return false;
 }

@@ -2,13 +2,15 @@
  * JSON-RPC and the bridge's commands refuse it; blocks do not, so it is no rule of consensus.
  *
  * 1. Only addresses that are known to have no owner count: those of chain/genesis/reserved.h, the
- *    chain's own contracts, and the off-chain twins.
+ *    chain's own contracts, and the off-chain twins.  Advance and Lockbox count except in the
+ *    movements that they account for (docs/internals/transfers.md).
  * 2. Functions are pure but for the reader, take any input, and read at most three accounts.  An
  *    account that cannot be read counts as one with code of its own. */
 #pragma once
 
 #include "executor/types.h"
 #include "l1/calls/l1.h"
+#include "settlement/bindings.h"
 
 /* What is known of a chain.  Zero addresses are unknown. */
 struct node_loss_chain {
@@ -35,20 +37,26 @@ bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
  * `token` is the address on L1, or zero for ether. */
 bool node_loss_at_twin(struct node_loss *out, const struct td_addr *l2_bridge,
                        const struct td_addr *token, const struct td_addr *to);
-/* The same for the transfer between chains with this payload.  `redirect` replaces its recipient,
- * unless it is NULL. */
-bool node_loss_of_delivery(struct node_loss *out, const struct td_addr *l2_bridge,
+/* The same for an order's recipient, who is paid on L1 or on a chain.  Also true if the fee leaves
+ * nothing for that recipient. */
+bool node_loss_of_order(struct node_loss *out, const struct node_loss_chain *chain,
+                        const struct abi_order *order, bool on_l1);
+/* The same for the transfer between chains with this payload, if it or its order pays a twin,
+ * Advance or Lockbox.  Of `contracts` it reads only those two and the L2 bridge.  `redirect`
+ * replaces the recipient, unless it is NULL. */
+bool node_loss_of_delivery(struct node_loss *out, const struct node_l1_contracts *contracts,
                            struct td_bytes payload, const struct td_addr *redirect);
 
-/* The same for a call on L2: for its ether, and for the recipient that a token transfer or a
- * withdrawal names.  Also true for calldata that a missing bridge would take without effect. */
+/* The same for a call on L2: for its ether, and for the recipient that a token transfer, a
+ * withdrawal or an order names.  Also true for calldata that a missing bridge would take without
+ * effect. */
 bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
                        const struct td_addr *to, bool has_value, struct td_bytes data);
 /* The same for ether that a contract has left at `to` in a run that succeeded.  A contract may burn
  * at a precompile's address, and calls that succeed may leave ether in any contract. */
 bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
                           const struct td_addr *to);
-/* The same for a contract's ERC-20 or ERC-721 transfer, its withdrawal or its transfer to another
- * chain, by the log. */
-bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain,
-                      const struct exec_log *log);
+/* The same for contracts' ERC-20 and ERC-721 transfers, withdrawals, transfers to other chains and
+ * orders, by all the logs of a transaction.  It reads at most three accounts for each. */
+bool node_loss_of_logs(struct node_loss *out, const struct node_loss_chain *chain,
+                       const struct exec_log *logs, uint32_t count);

@@ -86,9 +86,8 @@ static void check_run(void *self, const struct exec_call_at *at, const struct ex
     const struct exec_reader state = {.self = &after, .account = account_after};
     const struct node_loss_chain chain = chain_of(c, &state);
     struct node_loss loss;
-    for (uint32_t i = 0; i < run->receipt.log_count && !c->done; i++)
-        if (node_loss_of_log(&loss, &chain, &run->receipt.logs[i]))
-            refuse(c, &loss, true);
+    if (!c->done && node_loss_of_logs(&loss, &chain, run->receipt.logs, run->receipt.log_count))
+        refuse(c, &loss, true);
     for (uint32_t i = 0; i < exec_state_account_count(run->state) && !c->done; i++) {
         const struct exec_state_account a = *exec_state_account_at(run->state, i);
         /* The fee vault is the founders' choice, and gets the tip of every transaction. */

@@ -7,6 +7,7 @@
 #include "base/host/list.h"
 #include "home/argument.h"
 #include "home/notify.h"
+#include "l1/calls/pinned.h"
 #include "services/relayer/relayer_internal.h"
 
 #define MAX_GAS_DEFAULT 2000000u
@@ -76,9 +77,23 @@ static int configure(struct relayer *r, const struct node_relayer_options *o)
 
 /* ---- rounds.  Each function returns an exit code: what cannot pass by itself ends the process. */
 
+static bool find_contracts(struct relayer *r)
+{
+    uint64_t l1_chain_id;
+    if (l1_rpc_chain_id(r->base.l1.rpc, &l1_chain_id) != TD_OK)
+        return layer_unreachable(&r->base.l1);
+    r->contracts = (struct node_l1_contracts){
+        .l2_bridge = r->base.l2_bridge,
+        .advance = node_pinned_address(NODE_PINNED_ADVANCE, l1_chain_id, &r->base.bridge),
+        .lockbox = node_pinned_address(NODE_PINNED_LOCKBOX, l1_chain_id, &r->base.bridge)};
+    return true;
+}
+
 static int identify(struct relayer *r, struct relayer_chain *chain)
 {
     const int code = multichain_identify(&r->base, &chain->at);
+    if (chain->at.id != 0 && !find_contracts(r))
+        chain->at.id = 0; /* the next round asks again */
     /* The scans have skipped transfers to this chain. */
     for (uint32_t i = 0; chain->at.id != 0 && i < r->base.count; i++)
         r->chains[i].scanning = false;

@@ -82,7 +82,7 @@ static bool attempt(struct relayer *r, struct relayer_chain *source, struct rela
     (late ? abi_l2_bridge_send_back : abi_l2_bridge_deliver)(&w, message.abi);
     const struct l1_call call = {.to = r->base.l2_bridge, .data = td_bytes_of(r->calldata, w.len)};
     const bool lost =
-        !late && node_loss_of_delivery(&loss, &r->base.l2_bridge, message.abi.payload, NULL);
+        !late && node_loss_of_delivery(&loss, &r->contracts, message.abi.payload, NULL);
     if (lost)
         snprintf(refusal, sizeof refusal, "it would be lost: its recipient is %s", loss.what);
     item->sent =

@@ -85,6 +85,7 @@ struct relayer {
     uint32_t token_count; /* 0: any */
     struct td_addr tokens[RELAYER_TOKENS_MAX];
 
+    struct node_l1_contracts contracts; /* those that node_loss_of_delivery reads */
     struct relayer_sending l1;
     struct relayer_chain chains[NODE_RELAYER_CHAINS_MAX];
 

@@ -5,8 +5,9 @@
 
 #include "base/core/hex.h"
 #include "executor/volition.h"
+#include "l1/calls/loss.h"
+#include "l1/calls/order.h"
 #include "node/rpc/rpc_internal.h"
-#include "settlement/bindings.h"
 #include "tests/node/rpc_fake.h"
 
 /* Addresses and words are hex without leading zeros. */
@@ -22,6 +23,8 @@
 #define ALIAS "c211000000000000000000000000000000001210"
 #define TIMELOCK "7100000000000000000000000000000000000000"
 #define L2_BRIDGE "b200000000000000000000000000000000000000"
+#define ADVANCE "ad00000000000000000000000000000000000000"
+#define LOCKBOX "1c00000000000000000000000000000000000000"
 /* By `cast compute-address`: what L2_BRIDGE creates with nonces 1 and 2; what SENDER does with 0.
  */
 #define TEMPLATE "e51cd166864fa861831f53b2d9171807d9abb0a4"
@@ -64,8 +67,11 @@ static struct td_addr address(const char *hex)
 static void get_contracts(void *ctx, struct node_l1_contracts *out)
 {
     (void)ctx;
-    *out = (struct node_l1_contracts){
-        .bridge = address(BRIDGE), .timelock = address(TIMELOCK), .l2_bridge = address(L2_BRIDGE)};
+    *out = (struct node_l1_contracts){.bridge = address(BRIDGE),
+                                      .timelock = address(TIMELOCK),
+                                      .l2_bridge = address(L2_BRIDGE),
+                                      .advance = address(ADVANCE),
+                                      .lockbox = address(LOCKBOX)};
 }
 
 static void open_old(void)
@@ -432,31 +438,61 @@ Test(old_chain, no_bridge_credits_a_twin)
     cr_expect_eq(simulate("eth_estimateGas", &inner, LOGGER)[0], '"');
 }
 
-/* `redirect` may be NULL. */
-static const char *estimate_delivery(const char *token, const char *to, const char *redirect)
+#define HEAD_BYTES 141u /* of a transfer (Transfer.sol) */
+
+/* Writes a transfer of 7, with the message of `order` unless that is NULL. */
+static struct td_bytes transfer_of(uint8_t out[HEAD_BYTES + NODE_ORDER_MESSAGE_BYTES],
+                                   const char *token, const char *to, const struct abi_order *order)
 {
-    uint8_t payload[141] = {4}, data[1024]; /* Transfer.sol */
-    const struct abi_message m = {.payload = td_bytes_of(payload, sizeof payload)};
-    char hex[2 * sizeof data + sizeof "0x"];
-    struct td_writer out;
-    put_padded(payload + 9, TD_ADDR_BYTES, token);
-    put_padded(payload + 113, TD_ADDR_BYTES, to);
-    td_writer_init(&out, data, sizeof data);
+    memset(out, 0, HEAD_BYTES);
+    out[0] = 4;
+    out[60] = 7;
+    put_padded(out + 9, TD_ADDR_BYTES, token);
+    put_padded(out + 113, TD_ADDR_BYTES, to);
+    if (order != NULL)
+        node_order_message(out + HEAD_BYTES, order);
+    return td_bytes_of(out, HEAD_BYTES + (order != NULL ? NODE_ORDER_MESSAGE_BYTES : 0));
+}
+
+static struct td_writer calldata(void)
+{
+    static uint8_t data[1200];
+    return (struct td_writer){.ptr = data, .cap = sizeof data};
+}
+
+static const char *estimate(const char *to, unsigned wei, const struct td_writer *data,
+                            const char *overrides)
+{
+    char hex[2500];
+    cr_assert_eq(data->err, TD_OK);
+    cr_assert_eq(td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, data->ptr, data->len), TD_OK);
+    return rpc_call(&w, 0, "eth_estimateGas",
+                    "{\"from\":\"0x" SENDER
+                    "\",\"to\":\"0x%s\",\"value\":\"0x%x\",\"data\":\"%s\"},"
+                    "\"latest\",{%s}",
+                    to, wei, hex, overrides);
+}
+
+/* `order` and `redirect` may be NULL. */
+static const char *estimate_delivery(const char *token, const char *to,
+                                     const struct abi_order *order, const char *redirect)
+{
+    uint8_t payload[HEAD_BYTES + NODE_ORDER_MESSAGE_BYTES];
+    const struct abi_message m = {.payload = transfer_of(payload, token, to, order)};
+    struct td_writer out = calldata();
     if (redirect == NULL)
         abi_l2_bridge_deliver(&out, m);
     else
         abi_l2_bridge_deliver_to(&out, m, address(redirect));
-    cr_assert_eq(out.err, TD_OK);
-    cr_assert_eq(td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, data, out.len), TD_OK);
-    return rpc_call(&w, 0, "eth_estimateGas", "{\"to\":\"0x" L2_BRIDGE "\",\"data\":\"%s\"}", hex);
+    return estimate(L2_BRIDGE, 0, &out, "");
 }
 
 Test(old_chain, a_transfer_is_not_delivered_to_a_twin)
 {
-    EXPECT_IN(estimate_delivery("0", ETHER_TWIN, NULL), "ether's off-chain twin");
-    EXPECT_IN(estimate_delivery(TOKEN, TOKEN_TWIN, NULL), "token's off-chain twin");
-    EXPECT_IN(estimate_delivery(TOKEN, FRIEND, TOKEN_TWIN), "token's off-chain twin");
-    cr_expect_eq(estimate_delivery(TOKEN, FRIEND, NULL)[0], '"');
+    EXPECT_IN(estimate_delivery("0", ETHER_TWIN, NULL, NULL), "ether's off-chain twin");
+    EXPECT_IN(estimate_delivery(TOKEN, TOKEN_TWIN, NULL, NULL), "token's off-chain twin");
+    EXPECT_IN(estimate_delivery(TOKEN, FRIEND, NULL, TOKEN_TWIN), "token's off-chain twin");
+    cr_expect_eq(estimate_delivery(TOKEN, FRIEND, NULL, NULL)[0], '"');
 }
 
 Test(old_chain, an_estimate_sees_where_contracts_withdraw)
@@ -512,6 +548,233 @@ Test(old_chain, an_estimate_sees_what_contracts_pay)
         const char *answer = simulate("eth_estimateGas", r, i % 2 == 0 ? "" : EMITTER);
         cr_expect(r->expected == NULL ? answer[0] == '"' : strstr(answer, r->expected) != NULL,
                   "%zu: %s", i, answer);
+    }
+}
+
+/* ---- Advance and Lockbox */
+
+#define AT_ADVANCE "the contract Advance"
+#define AT_LOCKBOX "the contract Lockbox"
+#define WITH_CODE                                                                                  \
+    "\"0x" ADVANCE "\":{\"code\":\"0x5b5b5b00\"},\"0x" LOCKBOX "\":{\"code\":\"0x5b5b5b00\"}"
+/* Passes its value on, so that nothing stays. */
+#define WITH_ADVANCE "\"0x" ADVANCE "\":{\"code\":\"0x5f5f5f5f34335af1\"}"
+
+static void expect_answer(const char *answer, const char *refusal, size_t row)
+{
+    cr_expect(refusal == NULL ? answer[0] == '"' : strstr(answer, refusal) != NULL, "row %zu: %s",
+              row, answer);
+}
+
+Test(old_chain, advance_and_lockbox_take_no_plain_payment)
+{
+    static const struct row ROWS[] = {
+        {ADVANCE, 7, NULL, {NULL}, AT_ADVANCE},
+        {LOCKBOX, 7, NULL, {NULL}, AT_LOCKBOX},
+        {LOCKBOX, 7, "wrap(address,uint256)", {TOKEN, "7"}, AT_LOCKBOX},
+        {LOCKBOX, 0, "wrap(address,uint256)", {TOKEN, "7"}, NULL},
+        {TOKEN, 0, TRANSFER, {ADVANCE, "7"}, AT_ADVANCE},
+        {TOKEN, 0, TRANSFER, {LOCKBOX, "7"}, AT_LOCKBOX},
+        {TOKEN, 0, "approve(address,uint256)", {ADVANCE, "7"}, NULL},
+        {"8001", 7, "withdraw(address)", {ADVANCE}, AT_ADVANCE},
+        {L2_BRIDGE, 0, "withdraw(address,address,uint256)", {TOKEN, LOCKBOX, "7"}, AT_LOCKBOX},
+        {L2_BRIDGE, 0, SEND, {"2", TOKEN, ADVANCE, "7", "c0", "1", "0"}, AT_ADVANCE},
+        {L2_BRIDGE, 0, SEND, {"2", TOKEN, LOCKBOX, "7", "c0", "1", "0"}, AT_LOCKBOX},
+    };
+    const struct row forwarded = {CREATED, 7, "pay(address)", {ADVANCE}, NULL};
+    create(FORWARDER);
+    expect_verdicts(ROWS, COUNT(ROWS));
+    for (size_t i = 0; i < COUNT(ROWS); i++)
+        expect_answer(simulate("eth_estimateGas", &ROWS[i], WITH_CODE), ROWS[i].expected, i);
+    EXPECT_IN(simulate("eth_estimateGas", &forwarded, WITH_CODE), AT_ADVANCE);
+    EXPECT_IN(estimate_delivery(TOKEN, ADVANCE, NULL, NULL), AT_ADVANCE);
+    EXPECT_IN(estimate_delivery(TOKEN, FRIEND, NULL, LOCKBOX), AT_LOCKBOX);
+}
+
+static const struct order_row {
+    const char *token, *recipient;
+    uint64_t fee;                         /* of 7 */
+    const char *on_l2, *on_l1, *delivery; /* refusals */
+} ORDERS[] = {
+    {"0", FRIEND, 6, NULL, NULL, NULL},
+    {TOKEN, FRIEND, 0, NULL, NULL, NULL},
+    {"0", FRIEND, 7, "fee is not below", "fee is not below", NULL},
+    {"0", "0", 1, "the zero address", "the zero address", NULL},
+    {"0", ETHER_TWIN, 1, "ether's off-chain", "ether's off-chain", "ether's off-chain"},
+    {TOKEN, TOKEN_TWIN, 1, "token's off-chain", "token's off-chain", "token's off-chain"},
+    {TOKEN, ADVANCE, 1, AT_ADVANCE, AT_ADVANCE, AT_ADVANCE},
+    {TOKEN, LOCKBOX, 1, AT_LOCKBOX, AT_LOCKBOX, AT_LOCKBOX},
+    {"0", TIMELOCK, 1, "the timelock on L1", NULL, NULL},
+};
+
+static struct abi_order order_of(const struct order_row *r)
+{
+    return (struct abi_order){.token = address(r->token),
+                              .amount = {{7}},
+                              .recipient = address(r->recipient),
+                              .fee = {{r->fee}}};
+}
+
+/* The estimate of a call in which `sender` sends this message to L1. */
+static const char *estimate_message(const char *sender, struct td_bytes payload)
+{
+    static const uint8_t SELECTOR[] = {0x62, 0xf8, 0x4b, 0x24}; /* sendToL1(bytes) */
+    struct td_writer out = calldata();
+    char code[128];
+    td_put_bytes(&out, SELECTOR, sizeof SELECTOR);
+    td_put_hash(&out, &(struct td_hash){{[31] = 32}});
+    td_put_hash(&out,
+                &(struct td_hash){{[30] = (uint8_t)(payload.len >> 8), (uint8_t)payload.len}});
+    memset(out.ptr + out.len, 0, payload.len + 32);
+    td_put_bytes(&out, payload.ptr, payload.len);
+    out.len += -payload.len % 32;
+    (void)snprintf(code, sizeof code, "\"0x%s\":{\"code\":\"0x365f5f375f5f365f5f6180025af1\"}",
+                   sender);
+    return estimate(sender, 0, &out, code);
+}
+
+Test(old_chain, an_order_is_judged_by_its_recipient_wherever_it_appears)
+{
+    for (size_t i = 0; i < COUNT(ORDERS); i++) {
+        const struct order_row *r = &ORDERS[i];
+        const struct abi_order order = order_of(r);
+        uint8_t payload[NODE_ORDER_BYTES];
+        const struct td_bytes transfer = transfer_of(payload, r->token, ADVANCE, &order);
+        struct td_writer out = calldata();
+        abi_l2_bridge_send(&out, 2, order.token, address(ADVANCE), order.amount,
+                           td_bytes_of(payload + HEAD_BYTES, NODE_ORDER_MESSAGE_BYTES), 1);
+        expect_answer(estimate(L2_BRIDGE, 0, &out, ""), r->on_l2, i);
+        expect_answer(estimate_message(L2_BRIDGE, transfer), r->on_l2, i);
+        expect_answer(estimate_message(FRIEND, transfer), NULL, i);
+        expect_answer(estimate_delivery(r->token, ADVANCE, &order, NULL), r->delivery, i);
+        out = calldata();
+        abi_advance_fill(&out, order);
+        expect_answer(estimate(ADVANCE, 1, &out, WITH_ADVANCE), r->on_l2, i);
+        expect_answer(estimate(ADVANCE, 1, &out, ""), "tandem chain equip", i);
+        out = calldata();
+        abi_advance_withdraw(&out, order);
+        expect_answer(estimate(ADVANCE, 7, &out, WITH_ADVANCE), r->on_l1, i);
+        expect_answer(estimate(ADVANCE, 7, &out, ""), "tandem chain equip", i);
+        memcpy(payload, out.ptr + 4, sizeof payload);
+        expect_answer(estimate_message(ADVANCE, td_bytes_of(payload, sizeof payload)), r->on_l1, i);
+    }
+}
+
+Test(old_chain, a_transfer_to_advance_needs_exactly_an_orders_message)
+{
+    const struct abi_order order = order_of(&ORDERS[0]);
+    uint8_t payload[HEAD_BYTES + NODE_ORDER_MESSAGE_BYTES + 1] = {0};
+    (void)transfer_of(payload, "0", ADVANCE, &order);
+    for (size_t len = NODE_ORDER_MESSAGE_BYTES - 1; len <= NODE_ORDER_MESSAGE_BYTES + 1; len += 2) {
+        struct td_writer out = calldata();
+        abi_l2_bridge_send(&out, 2, order.token, address(ADVANCE), order.amount,
+                           td_bytes_of(payload + HEAD_BYTES, len), 1);
+        EXPECT_IN(estimate(L2_BRIDGE, 0, &out, ""), AT_ADVANCE);
+        EXPECT_IN(estimate_message(L2_BRIDGE, td_bytes_of(payload, HEAD_BYTES + len)), AT_ADVANCE);
+    }
+}
+
+static enum td_error no_account(void *self, const struct td_addr *addr, struct exec_account *out)
+{
+    (void)self;
+    (void)addr;
+    *out = (struct exec_account){.code_bytes = 0};
+    return TD_OK;
+}
+
+/* BRIDGED is what L2_BRIDGE makes of TOKEN, and so has TOKEN_TWIN. */
+#define BRIDGED NULL
+#define MOVES(token, from, to)                                                                     \
+    {                                                                                              \
+        token, &ABI_ERC20_TRANSFER_EVENT,                                                          \
+        {                                                                                          \
+            from, to                                                                               \
+        }                                                                                          \
+    }
+#define WRAPPED(token)                                                                             \
+    {                                                                                              \
+        LOCKBOX, &ABI_LOCKBOX_WRAPPED_EVENT,                                                       \
+        {                                                                                          \
+            token, SENDER                                                                          \
+        }                                                                                          \
+    }
+#define UNWRAPPED                                                                                  \
+    {                                                                                              \
+        LOCKBOX, &ABI_LOCKBOX_UNWRAPPED_EVENT,                                                     \
+        {                                                                                          \
+            TOKEN, SENDER                                                                          \
+        }                                                                                          \
+    }
+#define DEPOSITED(from)                                                                            \
+    {                                                                                              \
+        L2_BRIDGE, &ABI_L2_BRIDGE_DEPOSIT_FINALIZED_EVENT,                                         \
+        {                                                                                          \
+            TOKEN, from, LOCKBOX                                                                   \
+        }                                                                                          \
+    }
+#define FILLED(to)                                                                                 \
+    {                                                                                              \
+        ADVANCE, &ABI_ADVANCE_FILLED_EVENT,                                                        \
+        {                                                                                          \
+            "1d", SENDER, to                                                                       \
+        }                                                                                          \
+    }
+#define SETTLED(to)                                                                                \
+    {                                                                                              \
+        ADVANCE, &ABI_ADVANCE_SETTLED_EVENT,                                                       \
+        {                                                                                          \
+            "1d", to                                                                               \
+        }                                                                                          \
+    }
+
+Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
+{
+    static const struct {
+        const char *refusal;
+        struct {
+            const char *by;
+            const struct l1_abi_entry *event;
+            const char *topics[3];
+        } logs[4];
+    } RUNS[] = {
+        {NULL, {MOVES(BRIDGED, SENDER, ADVANCE), MOVES(BRIDGED, ADVANCE, "0")}},
+        {NULL, {MOVES(BRIDGED, "0", ADVANCE), SETTLED(FRIEND), MOVES(BRIDGED, ADVANCE, FRIEND)}},
+        {NULL, {FILLED(FRIEND), MOVES(BRIDGED, SENDER, FRIEND)}},
+        {NULL, {MOVES(TOKEN, SENDER, LOCKBOX), MOVES(TOKEN, SENDER, FRIEND), WRAPPED(TOKEN)}},
+        {NULL, {MOVES(BRIDGED, SENDER, LOCKBOX), UNWRAPPED, MOVES(TOKEN, LOCKBOX, SENDER)}},
+        {NULL, {MOVES(BRIDGED, "0", LOCKBOX), DEPOSITED(LOCKBOX)}},
+        {AT_ADVANCE, {MOVES(BRIDGED, SENDER, ADVANCE)}},
+        {AT_ADVANCE, {MOVES(TOKEN, SENDER, ADVANCE), MOVES(BRIDGED, ADVANCE, "0")}},
+        {AT_ADVANCE,
+         {MOVES(BRIDGED, SENDER, ADVANCE), MOVES(BRIDGED, SENDER, ADVANCE),
+          MOVES(BRIDGED, ADVANCE, "0")}},
+        {AT_LOCKBOX, {MOVES(TOKEN, SENDER, LOCKBOX)}},
+        {AT_LOCKBOX, {MOVES(BRIDGED, SENDER, LOCKBOX), WRAPPED(TOKEN)}},
+        {AT_LOCKBOX, {MOVES(TOKEN, SENDER, LOCKBOX), MOVES(BRIDGED, SENDER, LOCKBOX), UNWRAPPED}},
+        {AT_LOCKBOX, {MOVES(BRIDGED, "0", LOCKBOX), DEPOSITED(SENDER)}},
+        {"the L2 bridge", {FILLED(L2_BRIDGE)}},
+        {"ether's off-chain", {FILLED(ETHER_TWIN)}},
+        {"token's off-chain", {SETTLED(TOKEN_TWIN), MOVES(BRIDGED, ADVANCE, TOKEN_TWIN)}},
+    };
+    const struct exec_reader state = {.account = no_account};
+    const struct td_addr token = address(TOKEN);
+    struct node_loss_chain chain = {.state = &state};
+    get_contracts(NULL, &chain.l1);
+    for (size_t i = 0; i < COUNT(RUNS); i++) {
+        struct exec_log logs[COUNT(RUNS[i].logs)] = {0};
+        struct node_loss loss;
+        uint32_t n = 0;
+        for (; RUNS[i].logs[n].event != NULL; n++) {
+            const char *by = RUNS[i].logs[n].by, *const *topics = RUNS[i].logs[n].topics;
+            logs[n].addr =
+                by != BRIDGED ? address(by) : node_l1_bridged_token(&chain.l1.l2_bridge, &token);
+            logs[n].topic[0] = l1_abi_id(RUNS[i].logs[n].event);
+            logs[n].topic_count = topics[2] != NULL ? 4 : 3;
+            for (uint32_t t = 1; t < logs[n].topic_count; t++)
+                put_padded(logs[n].topic[t].b, TD_HASH_BYTES, topics[t - 1]);
+        }
+        expect_answer(node_loss_of_logs(&loss, &chain, logs, n) ? loss.what : "\"taken\"",
+                      RUNS[i].refusal, i);
     }
 }
 
