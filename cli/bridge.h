@@ -9,3 +9,5 @@ int node_force_run(FILE *out, FILE *err, int argc, char **argv);
 int node_volition_run(FILE *out, FILE *err, int argc, char **argv);
 /* `tandem relay`. */
 int node_relay_cli_run(FILE *out, FILE *err, int argc, char **argv);
+/* `tandem fill`. */
+int node_fill_cli_run(FILE *out, FILE *err, int argc, char **argv);

@@ -89,6 +89,7 @@ static const struct {
     {SERVE, "prover", "make and verify proofs, or work on a queue of them", node_prover_run},
     {SERVE, "signer", "hold the validator key for a node on another machine", node_signer_run},
     {SERVE, "relay", "deliver transfers between chains", node_relay_cli_run},
+    {SERVE, "fill", "pay fast transfers and withdrawals in advance, for a fee", node_fill_cli_run},
     {SERVE, "da", "store and sign a validium's data as a committee member", node_da_run},
     {SERVE, "attest", "execute and sign batches inside a TDX virtual machine", node_attest_run},
     {GOVERN, "genesis", "create and check the genesis file of a new chain", node_genesis_run},

@@ -8,10 +8,10 @@ foreach folder : [
   subdir(folder)
 endforeach
 
-cli_deps = [cli_bridge, cli_devtools, cli_doctor, cli_era, cli_governance, node_run, services_relayer, services_settle,
-  services_signer, version_dep]
+cli_deps = [cli_bridge, cli_devtools, cli_doctor, cli_era, cli_governance, node_run, services_filler, services_relayer,
+  services_settle, services_signer, version_dep]
 cli_lib = static_library('cli',
-  'ask.c', 'bridge.c', 'bundle.c', 'chain.c', 'commands.c', 'db.c', 'encrypt.c', 'escape.c', 'genesis.c',
+  'ask.c', 'bridge.c', 'bundle.c', 'chain.c', 'commands.c', 'db.c', 'encrypt.c', 'escape.c', 'fill.c', 'genesis.c',
   'governance.c', 'guard.c', 'init.c', 'keys.c', 'l1.c', 'l1_build.c', 'l1_deploy.c', 'l1_proofs.c', 'l1_register.c',
   'l1_status.c', 'l1_upgrade.c', 'l1_verify.c', 'prover.c', 'prover_bench.c', 'prover_bench_print.c', 'prover_final.c',
   'prover_plans.c', 'prover_post.c', 'prover_security.c', 'prover_wrap.c', 'rebuild.c', 'relay.c', 'services.c',

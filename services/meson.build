@@ -3,7 +3,7 @@
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
   'attest', 'da', 'multichain', 'signer', 'worker',
-  'escape', 'relayer',
+  'escape', 'filler', 'relayer',
   'settle',
 ]
   subdir(folder)

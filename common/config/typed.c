@@ -92,6 +92,64 @@ const char *node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_
     return out;
 }
 
+const char *node_token_amount_parse(struct td_wei *out, const char *text, uint32_t decimals,
+                                    const char *symbol)
+{
+    const size_t whole = strspn(text, DIGITS);
+    const bool point = text[whole] == '.';
+    const char *fraction = text + whole + (point ? 1 : 0);
+    const size_t places = point ? strspn(fraction, DIGITS) : 0;
+    const char *unit = fraction + places + (fraction[places] == ' ' ? 1 : 0);
+    const bool smallest = strcasecmp(unit, "wei") == 0;
+    const size_t scale = smallest ? 0 : decimals;
+    struct td_wei v = td_wei_of_u64(0);
+    *out = v;
+    if ((point ? places : whole) == 0 ||
+        !(smallest || unit[0] == '\0' || strcasecmp(unit, symbol) == 0))
+        return "is not an amount of this token, such as 12.5, or 125wei in its smallest unit";
+    if (places > scale && strspn(fraction + scale, "0") < places - scale)
+        return "has more decimals than the token";
+    for (size_t i = 0; i < whole + scale; i++) {
+        const int digit = i < whole ? text[i] : i - whole < places ? fraction[i - whole] : '0';
+        if (td_wei_mul_u64(&v, &v, 10, (uint64_t)(digit - '0')) != TD_OK)
+            return "is more than 2^256 - 1 of the token's smallest unit";
+    }
+    *out = v;
+    return NULL;
+}
+
+const char *node_token_amount_print(char out[NODE_TOKEN_AMOUNT_TEXT_BYTES],
+                                    const struct td_wei *amount, uint32_t decimals,
+                                    const char *symbol)
+{
+    char digits[TD_WEI_TEXT_BYTES];
+    size_t at = 0;
+    td_wei_print(digits, amount);
+    const size_t len = strlen(digits);
+    for (size_t place = len > decimals ? len : decimals + 1u; place-- > 0;) {
+        out[at++] = (char)(place < len ? digits[len - 1u - place] : '0');
+        if (place == decimals)
+            out[at++] = '.';
+    }
+    while (out[at - 1u] == '0')
+        at--;
+    at -= out[at - 1u] == '.' ? 1u : 0u;
+    snprintf(out + at, NODE_TOKEN_AMOUNT_TEXT_BYTES - at, " %s", symbol);
+    return out;
+}
+
+void node_token_symbol(char out[NODE_TOKEN_SYMBOL_BYTES], struct td_bytes text)
+{
+    size_t n = 0;
+    for (; n < text.len && n < NODE_TOKEN_SYMBOL_BYTES - 1u && text.ptr[n] > ' ' &&
+           text.ptr[n] < 0x7f;
+         n++)
+        out[n] = (char)text.ptr[n];
+    out[n] = '\0';
+    if (n == 0 || (n < text.len && text.ptr[n] != 0))
+        snprintf(out, NODE_TOKEN_SYMBOL_BYTES, "tokens");
+}
+
 const char *node_address_parse(struct td_addr *out, const char *text)
 {
     const enum td_error err = td_addr_parse(out, text, strlen(text));

@@ -30,6 +30,7 @@ static const struct {
     [L1_ROLE_UPGRADE] = {.suffix = "-upgrade"},
     [L1_ROLE_ESCAPE] = {.suffix = "-escape"},
     [L1_ROLE_RELAY] = {"-relay", "relay", .daemon = true},
+    [L1_ROLE_FILL] = {"-fill", "fill", .daemon = true},
     [L1_ROLE_SETTLE] = {"", .daemon = true},
 };
 
@@ -129,7 +130,7 @@ static int open_outbox(struct l1_txmgr *m, struct l1_sender_config config)
         (void)snprintf(suffix, sizeof suffix, "%s", ROLES[c->role].suffix);
     else if (code == NODE_EXIT_OK)
         code = make_folder(m, folder, ROLES[c->role].l2_folder);
-    if (c->l2_chain_id != 0 && c->role == L1_ROLE_RELAY)
+    if (c->l2_chain_id != 0 && ROLES[c->role].daemon)
         (void)snprintf(suffix, sizeof suffix, "-%" PRIu64, c->l2_chain_id);
     if (code == NODE_EXIT_OK && c->old_prefix != NULL)
         code = find_outbox(m, path, folder, "", &owner);

@@ -33,6 +33,7 @@ enum l1_role {
     L1_ROLE_UPGRADE,
     L1_ROLE_ESCAPE,
     L1_ROLE_RELAY, /* on L2 too */
+    L1_ROLE_FILL,  /* on L2 too */
     L1_ROLE_SETTLE,
 };
 

@@ -1,0 +1,142 @@
+/* What L1 says about a chain, for the reasons to stop. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "services/filler/filler_internal.h"
+
+/* A reading takes ten requests, so it is made once in a slot of Ethereum. */
+#define READING_S 12u
+
+/* For the check of recipients only, so an upgrade that replaces one of them does no harm. */
+static bool read_contracts(struct filler *f, struct filler_worker *w)
+{
+    struct layer *l1 = &f->base.l1;
+    const struct td_addr *chain = &w->probe.contract;
+    struct node_l1_contracts c = {.bridge = f->base.bridge, .l2_bridge = f->base.l2_bridge};
+    if (!layer_read(l1, chain, abi_chain_registry(&c.registry)) ||
+        !layer_read(l1, chain, abi_chain_verifier_hub(&c.verifier_hub)) ||
+        !layer_read(l1, chain, abi_chain_message_hub(&c.message_hub)) ||
+        !layer_read(l1, chain, abi_chain_governor(&c.timelock)) ||
+        !layer_read(l1, chain, abi_chain_council(&c.council)) ||
+        !layer_read(l1, chain, abi_chain_rewards(&c.rewards)))
+        return false;
+    w->contracts = c;
+    return true;
+}
+
+/* The chain is asked for the address each time, since an upgrade can replace the council. */
+static bool read_council(struct layer *l1, const struct td_addr *chain, struct filler_standing *out)
+{
+    struct td_addr council;
+    uint64_t fault_s;
+    bool recorded;
+    if (!layer_read(l1, chain, abi_chain_council(&council)))
+        return false;
+    if (td_addr_is_zero(&council))
+        return true;
+    if (!layer_read(l1, &council, abi_council_frozen(&out->payouts_frozen)))
+        return false;
+    const struct node_l1_at at = {l1->rpc, l1->head};
+    if (node_l1_read_fault_since(&at, &council, &fault_s, &recorded) != TD_OK)
+        return layer_unreachable(l1);
+    out->fault = fault_s != 0;
+    return true;
+}
+
+/* Until its node has seen a new era in a final block of L1, it may go on with dropped blocks. */
+static bool read_node_era(struct layer *node, uint64_t era, struct filler_standing *out)
+{
+    json_t *status;
+    uint64_t seen;
+    if (!layer_ask(node, &status, "tandem_status", "[]"))
+        return false;
+    out->old_era =
+        !session_get_number(&seen, json_object_get(status, "rollup"), "era") || seen < era;
+    json_decref(status);
+    return true;
+}
+
+static bool read_last_proven(struct layer *node, const struct abi_status *status,
+                             const struct abi_era *era, uint64_t *block)
+{
+    json_t *batch;
+    *block = status->proven == era->batches ? era->last_block : status->last_block;
+    if (status->proven == era->batches || status->proven == status->committed)
+        return true;
+    *block = 0;
+    if (status->proven == 0)
+        return true;
+    if (!layer_ask(node, &batch, "tandem_getBatch", "[\"0x%" PRIx64 "\"]", status->proven - 1u))
+        return false;
+    const bool good = session_get_number(block, batch, "lastBlock");
+    json_decref(batch);
+    return good || layer_fail(node, "the node lacks batch %" PRIu64 ", which is proven",
+                              status->proven - 1u);
+}
+
+/* L1 knows nothing of blocks that are not committed, so the node tells this time. */
+static bool read_unproven(struct filler_worker *w, const struct abi_status *status,
+                          const struct abi_era *era, struct filler_standing *out)
+{
+    struct layer *node = &w->probe;
+    struct l1_head first;
+    uint64_t proven;
+    if (!read_last_proven(node, status, era, &proven))
+        return false;
+    if (l1_rpc_head(node->rpc, L1_LATEST, &node->head) != TD_OK)
+        return layer_unreachable(node);
+    if (node->head.number <= proven)
+        return true;
+    if (l1_rpc_block(node->rpc, proven + 1u, &first) != TD_OK)
+        return layer_fail(node, "the node does not show block %" PRIu64 ", the first unproven one",
+                          proven + 1u);
+    out->unproven_s = first.time;
+    return true;
+}
+
+static bool read_standing(struct filler *f, struct filler_worker *w, struct filler_standing *out,
+                          struct abi_era *era)
+{
+    struct layer *l1 = &f->base.l1;
+    const struct td_addr *chain = &w->probe.contract;
+    struct abi_status status;
+    struct abi_delays delays;
+    struct td_wei unbacked;
+    uint64_t overdue_s;
+    if ((td_addr_is_zero(&w->contracts.bridge) && !read_contracts(f, w)) ||
+        !read_council(l1, chain, out) || !layer_read(l1, chain, abi_chain_status(&status)) ||
+        !layer_read(l1, chain, abi_chain_current_era(era)) ||
+        !layer_read(l1, chain, abi_chain_halted(&out->halted)) ||
+        !layer_read(l1, &f->base.bridge, abi_bridge_unbacked(w->probe.id, &unbacked)) ||
+        !layer_read(l1, chain, abi_chain_overdue_at(&overdue_s)) ||
+        (overdue_s != 0 && !layer_read(l1, chain, abi_chain_delays(&delays))))
+        return layer_fail(&w->probe, "%s: %.300s", FILLER_STOP_WORDS[FILLER_UNREAD].text,
+                          l1->error);
+    out->frozen = status.frozen;
+    out->closed = era->closed;
+    out->unbacked = !td_wei_is_zero(&unbacked);
+    out->request_s = overdue_s != 0 ? overdue_s - delays.overdue : 0;
+    w->finalized = status.finalized;
+    return (era->number == w->era || read_node_era(&w->probe, era->number, out)) &&
+           read_unproven(w, &status, era, out);
+}
+
+void filler_watch(struct filler *f, struct filler_worker *w)
+{
+    const struct layer *l1 = &f->base.l1;
+    const struct filler_standing *last = &w->standing; /* which only this thread writes */
+    struct filler_standing next = {.read_ms = layer_now_ms(), .time_s = l1->head.time};
+    struct abi_era era;
+    if (l1->up && last->known && next.time_s < last->time_s + READING_S &&
+        next.read_ms < last->read_ms + READING_S * UINT64_C(1000))
+        return;
+    w->probe.error[0] = '\0';
+    w->probe.up = true;
+    next.known = !l1_pace_stale(&l1->pace, next.read_ms) && read_standing(f, w, &next, &era);
+    memcpy(w->watch_error, w->probe.error, sizeof w->watch_error);
+    pthread_mutex_lock(&f->lock);
+    w->standing = next;
+    if (next.known && !next.old_era)
+        w->era = era.number;
+    pthread_mutex_unlock(&f->lock);
+}
