@@ -1,12 +1,7 @@
 /* Ether and tokens, and their amounts as people write them. */
-#define _POSIX_C_SOURCE 200809L /* strcasecmp */
-#include <string.h>
-#include <strings.h>
-
 #include "cli/bridge/bridge_internal.h"
 #include "home/argument.h"
 
-#define DIGITS "0123456789"
 #define DECIMALS_DEFAULT 18u /* as TokenMetadata.sol */
 
 const char *bridge_amount_parse(struct td_wei *out, const struct bridge_asset *asset,
@@ -14,60 +9,15 @@ const char *bridge_amount_parse(struct td_wei *out, const struct bridge_asset *a
 {
     if (td_addr_is_zero(&asset->token))
         return node_amount_parse(out, text);
-    const size_t whole = strspn(text, DIGITS);
-    const bool point = text[whole] == '.';
-    const char *fraction = text + whole + (point ? 1 : 0);
-    const size_t places = point ? strspn(fraction, DIGITS) : 0;
-    const char *unit = fraction + places + (fraction[places] == ' ' ? 1 : 0);
-    const bool smallest = strcasecmp(unit, "wei") == 0;
-    const size_t scale = smallest ? 0 : asset->decimals;
-    struct td_wei v = td_wei_of_u64(0);
-    *out = v;
-    if ((point ? places : whole) == 0 ||
-        !(smallest || unit[0] == '\0' || strcasecmp(unit, asset->symbol) == 0))
-        return "is not an amount of this token, such as 12.5, or 125wei in its smallest unit";
-    if (places > scale && strspn(fraction + scale, "0") < places - scale)
-        return "has more decimals than the token";
-    for (size_t i = 0; i < whole + scale; i++) {
-        const int digit = i < whole ? text[i] : i - whole < places ? fraction[i - whole] : '0';
-        if (td_wei_mul_u64(&v, &v, 10, (uint64_t)(digit - '0')) != TD_OK)
-            return "is more than 2^256 - 1 of the token's smallest unit";
-    }
-    *out = v;
-    return NULL;
+    return node_token_amount_parse(out, text, asset->decimals, asset->symbol);
 }
 
 const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct bridge_asset *asset,
                                 const struct td_wei *amount)
 {
-    char digits[TD_WEI_TEXT_BYTES];
-    size_t at = 0;
-    if (td_addr_is_zero(&asset->token))
-        return session_ether_print(out, amount);
-    td_wei_print(digits, amount);
-    const size_t len = strlen(digits);
-    for (size_t place = len > asset->decimals ? len : asset->decimals + 1u; place-- > 0;) {
-        out[at++] = (char)(place < len ? digits[len - 1u - place] : '0');
-        if (place == asset->decimals)
-            out[at++] = '.';
-    }
-    while (out[at - 1u] == '0')
-        at--;
-    at -= out[at - 1u] == '.' ? 1u : 0u;
-    snprintf(out + at, BRIDGE_AMOUNT_BYTES - at, " %s", asset->symbol);
-    return out;
-}
-
-/* What is not short, plain ASCII is not shown. */
-static void take_symbol(char out[BRIDGE_SYMBOL_BYTES], struct td_bytes text)
-{
-    size_t n = 0;
-    for (; n < text.len && n < BRIDGE_SYMBOL_BYTES - 1u && text.ptr[n] > ' ' && text.ptr[n] < 0x7f;
-         n++)
-        out[n] = (char)text.ptr[n];
-    out[n] = '\0';
-    if (n == 0 || (n < text.len && text.ptr[n] != 0))
-        snprintf(out, BRIDGE_SYMBOL_BYTES, "tokens");
+    return td_addr_is_zero(&asset->token)
+               ? session_ether_print(out, amount)
+               : node_token_amount_print(out, amount, asset->decimals, asset->symbol);
 }
 
 bool bridge_asset_read(struct l1_session *s, struct bridge_asset *out)
@@ -91,7 +41,7 @@ bool bridge_asset_read(struct l1_session *s, struct bridge_asset *out)
             return false;
         symbol = td_bytes_of(word.b, known ? sizeof word.b : 0);
     }
-    take_symbol(out->symbol, symbol);
+    node_token_symbol(out->symbol, symbol);
     return true;
 }
 

@@ -20,9 +20,8 @@ bool bridge_volition_out(struct l1_session *s);
 
 /* ---- asset.c */
 
-#define BRIDGE_SYMBOL_BYTES 17u
-/* 78 digits or 255 decimals, a point, and a symbol. */
-#define BRIDGE_AMOUNT_BYTES 288u
+#define BRIDGE_SYMBOL_BYTES NODE_TOKEN_SYMBOL_BYTES
+#define BRIDGE_AMOUNT_BYTES NODE_TOKEN_AMOUNT_TEXT_BYTES
 
 struct bridge_asset {
     struct td_addr token; /* on L1; zero: ether */
