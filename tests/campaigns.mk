@@ -113,6 +113,14 @@ portal-walk: deps-all programs ## the portal in Chromium and the npm package, wi
 	@tools/npm.sh portal-walk . && tools/npm.sh portal-walk tests/e2e
 	@python3 tests/testnet/portal_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/portal-walk
 
+transfers-walk: programs geth ## fast transfers, a killed filler and a chain's own token on geth, with four proofs
+	@tools/npm.sh transfers-walk . && tools/npm.sh transfers-walk tests/e2e
+	@python3 tests/testnet/transfers_walk.py --l1 geth $(ARGS) $(BUILD)/tandem $(BUILD)/transfers-walk
+
+light-walk: deps-all programs ## the light client: a lying node, a change of validators, a busy sequencer; no proofs
+	@tools/npm.sh light-walk . && tools/npm.sh light-walk tests/e2e
+	@python3 tests/testnet/light_walk.py $(ARGS) $(BUILD)/tandem
+
 wrap-vectors: programs
 	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tandem tests/prover/wrap/wrap_vectors
@@ -340,6 +348,13 @@ bench-encrypted: programs npm-dapps ## encrypted swaps a block, their gas and th
 
 bench-traces: programs npm-dapps ## traces of a block of swaps, over its execution
 	@python3 -m tests.bench.traces $(ARGS) $(BUILD)/tandem
+
+bench-fast: programs ## the time and gas of fast transfers and withdrawals (six minutes)
+	@tools/npm.sh bench-fast . && tools/npm.sh bench-fast tests/e2e
+	@python3 -m tests.bench.fast $(ARGS) $(BUILD)/tandem
+
+bench-light: ## the light client's processor time for a slot; ARGS names numbers of validators
+	@python3 -m tests.bench.light $(ARGS)
 
 bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swaps and a Groth16 pairing
 	@node tests/prover/segment/corpus.mjs --per-gas $(BUILD)/tandem $(BUILD)/bench-gas

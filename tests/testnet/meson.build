@@ -70,3 +70,5 @@ test('testnet-l1-on-geth', find_program('python3'), args: [files('l1.py'), '--l1
   suite: ['e2e', 'geth', 'campaign'], timeout: 900, env: test_env)
 test('testnet-transfer', executable('test_testnet_transfer', 'test_transfer.c', dependencies: [node_wallet, criterion]),
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
+test('testnet-light', find_program('python3'), args: [files('light.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
