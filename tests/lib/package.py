@@ -12,7 +12,8 @@ from tests.lib.paths import FORGE, ROOT
 from tests.lib.process import Process, run
 
 PACKAGE = ROOT / "sdk/viem"
-COMPILED = {"bridge": ["Bridge"], "chain": ["Chain", "ChainExtension", "IChain"], "council": ["Council"],
+COMPILED = {"advance": ["Advance"], "lockbox": ["Lockbox"], "mirror": ["Mirror"],
+            "bridge": ["Bridge"], "chain": ["Chain", "ChainExtension", "IChain"], "council": ["Council"],
             "gateway": ["Gateway"], "genesisFiles": ["GenesisFiles"], "l2Bridge": ["L2Bridge"],
             "messageHub": ["MessageHub"], "testToken": ["TestToken"]}
 
@@ -47,7 +48,7 @@ class Project:
     def verify(self) -> None:
         """Needs the packages viem, typescript and @types/node, and compiles the scripts."""
         self.run("node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "src/swap.ts",
-                 "src/actions.ts")
+                 "src/actions.ts", "src/fast.ts")
         (self.folder / "remappings.txt").write_text("@tandem/viem/=node_modules/@tandem/viem/\n")
         (self.folder / "src/Imports.sol").write_text('import "@tandem/viem/contracts/bridge/IL2Bridge.sol";')
         self.run(FORGE, "build", "--root", ".", "--offline", "--use", ROOT / "tools/solc.mjs")

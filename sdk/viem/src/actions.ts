@@ -2,8 +2,11 @@
 export { getContracts } from "./contracts.js";
 export { encryptTransaction, getEnvelopeKeys, sendEncryptedTransaction } from "./encrypted.js";
 export { requestFunds } from "./faucet.js";
+export { fillOrder, getOrderStatus } from "./fills.js";
 export { deposit, estimateDepositFee, forceCall, forceTransaction } from "./inbox.js";
 export { listMessages } from "./messages.js";
+export { exportToken, getMirror, getMirrorOrigin, unwrapToken, wrapToken } from "./mirrors.js";
+export { getOffers } from "./offers.js";
 export { getRequestStatus, refundDeposit, waitForRequest } from "./requests.js";
 export { getChainMode } from "./risks.js";
 export { getRequestTimeline, getTransferTimeline, getWithdrawalTimeline } from "./timeline.js";
@@ -20,6 +23,7 @@ export {
 export { getDataMode, getTwin, getVolition, moveOffChain, moveOnChain } from "./volition.js";
 export {
   claimWithdrawal,
+  collectOrder,
   estimateWithdrawalCost,
   forceWithdrawal,
   getWithdrawalStatus,

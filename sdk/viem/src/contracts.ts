@@ -1,6 +1,18 @@
-import { type Account, type Address, type Chain, type Client, type Transport } from "viem";
+import {
+  type Account,
+  type Address,
+  type Chain,
+  type Client,
+  type Hex,
+  type Transport,
+  concat,
+  getCreate2Address,
+  pad,
+  toHex,
+  zeroHash,
+} from "viem";
 import { getChainId, getCode, readContract } from "viem/actions";
-import { bridgeAbi, chainAbi, councilAbi, l2BridgeAbi } from "./abi.js";
+import { advanceAbi, bridgeAbi, chainAbi, councilAbi, l2BridgeAbi, lockboxAbi, pinnedInitCode } from "./abi.js";
 import { TandemError } from "./errors.js";
 import { rpc } from "./rpc.js";
 
@@ -15,9 +27,13 @@ export type Contracts = {
   /** This and `gateway` are on L2, from the first token deposit or relayer on. */
   l2Bridge: Contract<typeof l2BridgeAbi>;
   gateway: Address;
+  /** This and `lockbox` have one address on L1 and on every chain, from `tandem chain equip` on. */
+  advance: Contract<typeof advanceAbi>;
+  lockbox: Contract<typeof lockboxAbi>;
 };
 
 export const SYSTEM_BRIDGE: Address = "0x0000000000000000000000000000000000008001";
+const CREATE2_DEPLOYER: Address = "0x4e59b44847b379578588920cA78FbF26c0B4956C";
 const known = new WeakMap<BridgeClient, Contracts>();
 
 async function find(client: BridgeClient): Promise<Contracts> {
@@ -42,7 +58,20 @@ async function find(client: BridgeClient): Promise<Contracts> {
     readContract(l1, { ...bridge, functionName: "l2Bridge" }),
     readContract(l1, { ...bridge, functionName: "l2Gateway" }),
   ]);
-  return { chain, bridge, l2Bridge: { address: l2Bridge, abi: l2BridgeAbi }, gateway };
+  const createdFrom = (initCode: Hex) =>
+    getCreate2Address({
+      from: CREATE2_DEPLOYER,
+      salt: zeroHash,
+      bytecode: concat([initCode, toHex(sourceId, { size: 32 }), pad(bridge.address)]),
+    });
+  return {
+    chain,
+    bridge,
+    l2Bridge: { address: l2Bridge, abi: l2BridgeAbi },
+    gateway,
+    advance: { address: createdFrom(pinnedInitCode.advance), abi: advanceAbi },
+    lockbox: { address: createdFrom(pinnedInitCode.lockbox), abi: lockboxAbi },
+  };
 }
 
 /** The addresses that never change, as L1 names them. */
@@ -50,6 +79,33 @@ export async function getContracts(client: BridgeClient): Promise<Contracts> {
   const contracts = known.get(client) ?? (await find(client));
   known.set(client, contracts);
   return contracts;
+}
+
+/**
+ * A contract that must exist on L1 and, with the same code, on each of `chains`. On L1 its address vouches for its
+ * code, but a chain's founders can put anything at any address.
+ */
+export async function getDeployed<Name extends "advance" | "lockbox">(
+  client: BridgeClient,
+  name: Name,
+  ...chains: ChainClient[]
+): Promise<Contracts[Name]> {
+  // The contracts tell the layers apart by their ids.
+  const impostor = chains.find((one) => one !== client.l1 && one.chain.id === client.l1.chain.id);
+  if (impostor) throw new TandemError(`${impostor.chain.name} has L1's chain id, so it can have no orders or mirrors.`);
+  const contract = (await getContracts(client))[name],
+    layers = [...new Set([client.l1, ...chains])],
+    codes = await Promise.all(layers.map((layer) => getCode(layer, { address: contract.address })));
+  const title = name === "advance" ? "Advance" : "Lockbox";
+  for (const [i, { chain }] of layers.entries()) {
+    if (!codes[i])
+      throw new TandemError(
+        `${chain.name} lacks the contract ${title}. Anybody can create it with tandem chain equip.`,
+      );
+    if (codes[i] !== codes[0])
+      throw new TandemError(`${chain.name} has other code than L1 at the address of ${title}. Do not use it there.`);
+  }
+  return contract;
 }
 
 /** An upgrade can replace the council, and a deployment may have none. */

@@ -20,11 +20,16 @@ export class NotInBlockError extends TandemError {}
 const ADVICE: Record<string, string> = {
   AlreadyClaimed: "It has been claimed already.",
   AlreadyDelivered: "It has been delivered already.",
+  BridgedToken: "That token came over the bridge, so it can be withdrawn and transferred as it is.",
   FeeTooLow: "The bridge fee has risen. Try again.",
+  FillTooLate: "The time to fill the order has passed.",
   MessageNotFinal: "Its batch is not settled yet.",
   NotTheRecipient: "Only the recipient can redirect a payment.",
+  NothingToCollect: "It has been collected already.",
+  OrderUsed: "The order has been filled or paid already.",
   PaymentRefused: "The recipient or the token refused the payment. Try later, or redirect it.",
   PayoutsFrozen: "The council has frozen payouts. Try again when the freeze has ended.",
+  StillFillable: "A filler can still pay this order. Collect it when that time has passed.",
   Unbacked: "The founders have not paid in the chain's genesis ether yet.",
 };
 

@@ -113,22 +113,11 @@ export async function estimateDepositFee(client: BridgeClient, { token }: { toke
   return creation + (await feeOf(client, await bridgeRequest(client, "DEPOSIT_GAS")));
 }
 
-/** `token` is its address on L1. The chain's first token deposit also creates the L2 bridge. */
-export async function deposit(client: BridgeClient, parameters: DepositParameters): Promise<Hash> {
+/** Creates the chain's L2 bridge if it has none. Returns the wei to send with a deposit of a token. */
+export async function prepareTokenDeposit(client: BridgeClient, parameters: FeeOptions): Promise<bigint> {
   const { l1 } = client,
-    { token, amount, gas } = parameters,
+    { bridge } = await getContracts(client),
     id = BigInt(client.chain.id);
-  const { bridge } = await getContracts(client),
-    to = await recipientOf(l1, parameters.to);
-  await checkNotToken(client, token, to);
-  // A deposit of ether comes from the sender's own account, which an existing twin credits.
-  if (isToken(token) || (isAddressEqual(to, twinOf(zeroAddress).address) && !(await getCode(client, { address: to }))))
-    await checkNotTwin(client, token, to);
-  await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
-  if (!isToken(token)) {
-    const call = { to, value: amount };
-    return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);
-  }
   const value = await feeBudget(client, await bridgeRequest(client, "DEPOSIT_GAS"), parameters);
   await inTurn(l1, `creation ${id}`, bridge.address, async () => {
     if (recall(l1, `bridge ${id}`) !== undefined || (await hasL2Bridge(client))) return;
@@ -148,6 +137,26 @@ export async function deposit(client: BridgeClient, parameters: DepositParameter
     );
     remember(l1, `bridge ${id}`);
   });
+  return value;
+}
+
+/** `token` is its address on L1. The chain's first token deposit also creates the L2 bridge. */
+export async function deposit(client: BridgeClient, parameters: DepositParameters): Promise<Hash> {
+  const { l1 } = client,
+    { token, amount, gas } = parameters,
+    id = BigInt(client.chain.id);
+  const { bridge } = await getContracts(client),
+    to = await recipientOf(l1, parameters.to);
+  await checkNotToken(client, token, to);
+  // A deposit of ether comes from the sender's own account, which an existing twin credits.
+  if (isToken(token) || (isAddressEqual(to, twinOf(zeroAddress).address) && !(await getCode(client, { address: to }))))
+    await checkNotTwin(client, token, to);
+  await Promise.all([checkAmount(l1, parameters), checkEscape(client), gas ?? checkRecipientOnL2(client, to)]);
+  if (!isToken(token)) {
+    const call = { to, value: amount };
+    return submit(client, Kind.call, gas ?? (await l2Gas(client, call, true)), call, parameters);
+  }
+  const value = await prepareTokenDeposit(client, parameters);
   const data = encodeFunctionData({ ...bridge, functionName: "depositToken", args: [id, token, to, amount] });
   return sendWithAllowance(l1, "deposit", { to: bridge.address, data, value }, { ...parameters, token });
 }

@@ -7,10 +7,14 @@ export { type BridgeClient, type ChainClient, type Contracts, SYSTEM_BRIDGE } fr
 export type { EnvelopeKeys, EnvelopeOptions } from "./encrypted.js";
 export { NotInBlockError, TandemError } from "./errors.js";
 export type { FaucetParameters } from "./faucet.js";
+export type { OrderId } from "./fills.js";
 export { type FollowParameters, type Followed, followTransaction } from "./follow.js";
 export type { DepositTransaction, TandemBlock, TandemReceipt, TandemTransaction } from "./formatters.js";
 export type { DepositParameters, FeeOptions, RequestOptions } from "./inbox.js";
 export type { BatchStage, ListParameters, MessageId, MessageProof, Progress } from "./messages.js";
+export type { Mirror, MirrorOrigin, WrapParameters } from "./mirrors.js";
+export { type Offer, type OffersParameters, bestOffer } from "./offers.js";
+export type { FastOptions, Order, OrderStage, OrderStatus, RepaymentOptions } from "./orders.js";
 export type { InboxEntry, RequestId, RequestStage, RequestStatus } from "./requests.js";
 export { type ChainMode, formatDuration } from "./risks.js";
 export type { TandemRpcSchema } from "./rpc.js";
@@ -19,4 +23,14 @@ export type { Expected, Happened, Timeline, TimelineStep } from "./timeline.js";
 export type { Asset, BridgedToken, TokenMetadata } from "./tokens.js";
 export type { TransferId, TransferParameters, TransferStage, TransferStatus } from "./transfers.js";
 export type { Volition } from "./volition.js";
-export type { ClaimOptions, ClaimStatus, WithdrawParameters, WithdrawalCost, WithdrawalStatus } from "./withdrawals.js";
+export type {
+  ClaimOptions,
+  ClaimStatus,
+  CollectOptions,
+  WithdrawParameters,
+  WithdrawalCost,
+  WithdrawalId,
+  WithdrawalStatus,
+} from "./withdrawals.js";
+export { type VerifiedTransportParameters, verifiedTransport } from "./light/transport.js";
+export { UnverifiedRequestError } from "./light/untrusted.js";

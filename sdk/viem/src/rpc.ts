@@ -15,7 +15,7 @@ type Hashes<Name extends string> = Record<Name, Hash>;
 type BlockArgument = BlockTag | Hex | BlockIdentifier<Hex>;
 type BatchArgument = Hex | "latest" | BlockIdentifier<Hex>;
 type MessageArguments = [transaction: Hash, index?: Hex] | [place: RpcPlace];
-type ListArguments = [filter?: Partial<RpcPlace> & { to?: Address }];
+type ListArguments = [filter?: Partial<RpcPlace> & { to?: Address; recipient?: Address }];
 
 type Mode = "starting" | "active" | "passive" | "follower" | "halted";
 type BatchStage = "closed" | "certified" | "committed" | "proven" | "finalized";
@@ -26,7 +26,10 @@ export type RpcProof = RpcPlace & { chainId: Hex; sender: Address; payload: Hex;
 /** A rebuilt node knows no transaction of a message. */
 type Listed = RpcPlace & { stage: BatchStage | "open"; transactionHash?: Hash; blockNumber?: Hex };
 export type RpcMessage = Listed & { messageCount?: Hex; proof: RpcProof | null };
-type Payment = { to: Address; amount: Hex; token?: Address | null };
+export type RpcOrder = Quantities<"source" | "destination" | "amount" | "fee" | "fillBy"> &
+  Hashes<"id" | "salt"> & { sender: Address; recipient: Address; token: Address | null };
+/** With an `order`, `to` is Advance or the order's escrow. */
+type Payment = { to: Address; amount: Hex; token?: Address | null; order?: RpcOrder };
 type Withdrawal =
   | (Payment & { type: "ether" | "token"; l2Token?: Address })
   | { type: "refund"; entryHash: Hash }
@@ -84,7 +87,16 @@ type Finality = Record<"final" | "attested" | "safe" | "finalized", boolean> & {
   stage: "final" | "attested" | "safe" | "finalized";
 };
 type ContractName =
-  "registry" | "verifierHub" | "messageHub" | "timelock" | "bridge" | "l2Bridge" | "council" | "rewards";
+  | "registry"
+  | "verifierHub"
+  | "messageHub"
+  | "timelock"
+  | "bridge"
+  | "l2Bridge"
+  | "council"
+  | "rewards"
+  | "advance"
+  | "lockbox";
 /** A request that is `consumed` has only its index. */
 type Request = Partial<Quantities<"kind" | "value" | "gasLimit" | "l1Block" | "data" | "blockNumber">> &
   Partial<Hashes<"hash" | "transactionHash"> & Record<"sender" | "to", Address>> & {
@@ -140,4 +152,9 @@ type Results = { [Entry in TandemRpcSchema[number] as Entry["Method"]]: Entry["R
 /** Calls one of them through a client that need not have the schema. */
 export function rpc<M extends keyof Results>(client: Client, method: M, ...params: unknown[]): Promise<Results[M]> {
   return client.request<{ Method: string; Parameters: unknown[]; ReturnType: never }>({ method, params });
+}
+
+/** Whether the node shows the orders of fast transfers and withdrawals, as release 0.3 does not. */
+export async function showsOrders(client: Client): Promise<boolean> {
+  return Boolean((await rpc(client, "tandem_l1Contracts"))?.advance);
 }

@@ -21,7 +21,11 @@ export type StepName =
   | "relay"
   | "delivery"
   | "return"
-  | "move";
+  | "move"
+  | "fill"
+  | "export"
+  | "wrap"
+  | "unwrap";
 /** Reported before a transaction is signed, with `hash` once it is sent, and again if the wallet replaces it. */
 export type Step = { name: StepName; hash?: Hash; cancelled?: true };
 export type SendOptions = { onStep?: (step: Step) => void };

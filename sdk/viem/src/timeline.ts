@@ -5,10 +5,11 @@ import { getBlock, getBlockNumber, getContractEvents } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
 import type { TandemBlock } from "./formatters.js";
 import type { MessageId, MessageStatus } from "./messages.js";
+import { FILL_SECONDS_MAX, type OrderStatus } from "./orders.js";
 import { type RequestId, getRequestStatus } from "./requests.js";
 import { rpc } from "./rpc.js";
-import { type TransferId, getTransferStatus } from "./transfers.js";
-import { type ClaimStatus, getWithdrawalStatus } from "./withdrawals.js";
+import { type TransferId, type TransferStatus, getTransferStatus } from "./transfers.js";
+import { getWithdrawalStatus } from "./withdrawals.js";
 
 /** Times are seconds since 1970, by the chains' clocks. A rebuilt node knows no `hash`. */
 export type Happened = { time: number; chainId: number; blockNumber: bigint; hash?: Hash };
@@ -19,6 +20,7 @@ export type TimelineStep =
   | "finalized"
   | "executed"
   | "final"
+  | "filled"
   | "committed"
   | "proven"
   | "settled"
@@ -35,6 +37,8 @@ const RANGE_BLOCKS = 10_000n;
 const REQUESTS_MAX = 40;
 /** L1's blocks from which the pace of commits and proofs is taken: six hours of Ethereum. */
 const PACE_BLOCKS = 1800n;
+/** How far two chains' clocks are taken to differ. */
+const SKEW_SECONDS = 600;
 
 const nothing = () => undefined;
 const before = (number: bigint, blocks: bigint) => (number > blocks ? number - blocks : 0n);
@@ -47,13 +51,14 @@ async function happened(client: ChainClient, place?: Place): Promise<Happened | 
   return timeOf(client, blockNumber).then((time) => ({ time, chainId: client.chain.id, blockNumber, hash }), nothing);
 }
 
-/** The first result of `pick`, for ranges from `fromBlock` on. A range that is refused is made shorter. */
+/** The first result of `pick`, for ranges from `fromBlock` to `lastBlock` or the head. A refused range is shortened. */
 async function search<Log>(
   client: ChainClient,
   fromBlock: bigint | undefined,
   pick: (range: Range) => Promise<Log | undefined>,
+  lastBlock?: bigint,
 ): Promise<Log | undefined> {
-  const head = await getBlockNumber(client, { cacheTime: 0 });
+  const head = lastBlock ?? (await getBlockNumber(client, { cacheTime: 0 }));
   fromBlock ??= before(head, 10n * RANGE_BLOCKS);
   for (let size = RANGE_BLOCKS, left = REQUESTS_MAX; fromBlock <= head && size >= 10n && left > 0; left--) {
     const toBlock: bigint = fromBlock + size > head ? head : fromBlock + size - 1n;
@@ -66,6 +71,38 @@ async function search<Log>(
     }
   }
   return undefined;
+}
+
+/** Two blocks, at most a range apart, between which the clock passed `time`. A pruned block counts as earlier. */
+async function blocksAround(client: ChainClient, time: number): Promise<[bigint, bigint]> {
+  let [low, high] = [0n, await getBlockNumber(client, { cacheTime: 0 })];
+  while (high - low > RANGE_BLOCKS) {
+    const middle = (low + high) / 2n;
+    if ((await timeOf(client, middle).catch(() => 0)) > time) high = middle;
+    else low = middle;
+  }
+  return [low, high];
+}
+
+/** The step `filled`, if there is one. Only the log remembers the fill of a transfer that has been delivered. */
+async function fillOf(
+  client: BridgeClient,
+  target: ChainClient,
+  way: Timeline,
+  order?: OrderStatus,
+): Promise<Timeline> {
+  if (order?.stage !== "filled" && order?.stage !== "settled") return {};
+  const { advance } = await getContracts(client),
+    fillBy = Number(order.fillBy),
+    sent = way.final && "time" in way.final ? way.final.time : fillBy - FILL_SECONDS_MAX;
+  const [[first], [, last]] = await Promise.all([
+    blocksAround(target, sent - SKEW_SECONDS),
+    blocksAround(target, fillBy),
+  ]);
+  const pick = async (range: Range) =>
+    (await getContractEvents(target, { ...advance, ...range, eventName: "Filled", args: { id: order.id } })).at(0);
+  const filled = await happened(target, await search(target, first, pick, last));
+  return filled ? { filled } : {};
 }
 
 /** When the batch will be committed, and how long a proof takes, if the chain goes on as it has lately. */
@@ -144,7 +181,7 @@ async function wayToL1(client: BridgeClient, status: MessageStatus<string>): Pro
 
 const blockOf = (step: Timeline[TimelineStep]) => (step && "time" in step ? step.blockNumber : undefined);
 
-async function claimTimeline(client: BridgeClient, status: ClaimStatus): Promise<Timeline> {
+async function claimTimeline(client: BridgeClient, status: MessageStatus<string>): Promise<Timeline> {
   const { l1 } = client,
     { bridge } = await getContracts(client),
     way = await wayToL1(client, status);
@@ -164,9 +201,20 @@ async function executionOf(client: ChainClient, index: bigint): Promise<Place | 
   return blockNumber && { blockNumber: BigInt(blockNumber), transactionHash: receipt };
 }
 
-/** Has `final`, `committed`, `proven`, `settled` and `claimed`. */
+/** Has `final`, `committed`, `proven`, `settled` and `claimed`. If it has `filled`, those steps repay the filler. */
 export async function getWithdrawalTimeline(client: BridgeClient, id: MessageId): Promise<Timeline> {
-  return claimTimeline(client, await getWithdrawalStatus(client, id));
+  const { l1 } = client,
+    { advance } = await getContracts(client),
+    { order, ...status } = await getWithdrawalStatus(client, { ...id, repayment: true }),
+    way = await claimTimeline(client, status);
+  if (order && way.claimed) {
+    // The claim at the bridge may have been a stranger's, into the escrow.
+    const collection = await search(l1, blockOf(way.claimed), async (range) =>
+      (await getContractEvents(l1, { ...advance, ...range, eventName: "Settled", args: { id: order.id } })).at(0),
+    );
+    way.claimed = await happened(l1, collection);
+  }
+  return { ...way, ...(await fillOf(client, l1, way, order)) };
 }
 
 /** Has `sent` and `executed`, and the steps of its refund. L1 does not record when it has `finalized` a block. */
@@ -181,12 +229,9 @@ export async function getRequestTimeline(client: BridgeClient, id: RequestId): P
   return { sent, executed, ...(refund && (await claimTimeline(client, refund))) };
 }
 
-/** Has `final`, `committed`, `proven`, `settled`, `relayed` and `delivered`. */
-export async function getTransferTimeline(client: BridgeClient, id: TransferId): Promise<Timeline> {
+async function wayToChain(client: BridgeClient, destination: BridgeClient, status: TransferStatus): Promise<Timeline> {
   const { l1 } = client,
-    { destination } = id,
     { bridge, l2Bridge } = await getContracts(client),
-    status = await getTransferStatus(client, id),
     way = await wayToL1(client, status);
   if (["included", "committed", "proven", "relayable"].includes(status.stage)) return way;
   const [source, batch, index] = [BigInt(client.chain.id), BigInt(status.batch), BigInt(status.index)];
@@ -208,4 +253,11 @@ export async function getTransferTimeline(client: BridgeClient, id: TransferId):
     (await getContractEvents(destination, { ...l2Bridge, ...range, eventName, args: { source, batch, index } })).at(0),
   );
   return { ...way, relayed, delivered: await happened(destination, end) };
+}
+
+/** Has `final`, `committed`, `proven`, `settled`, `relayed` and `delivered`, and `filled` as for a withdrawal. */
+export async function getTransferTimeline(client: BridgeClient, id: TransferId): Promise<Timeline> {
+  const status = await getTransferStatus(client, { ...id, repayment: true }),
+    way = await wayToChain(client, id.destination, status);
+  return { ...way, ...(await fillOf(client, id.destination, way, status.order)) };
 }

@@ -84,11 +84,13 @@ export async function getBridgedToken(client: BridgeClient, { address }: { addre
 /** Of ether, or of a token by its address on the client's chain; 0 if that does not exist yet. */
 export async function getAssetBalance(
   client: ChainClient,
-  { token, address = accountOf(client).address }: { token?: Address; address?: Address },
+  parameters: { token?: Address; address?: Address; blockNumber?: bigint },
 ): Promise<bigint> {
-  if (!isToken(token)) return getBalance(client, { address });
-  if (!(await getCode(client, { address: token }))) return 0n;
-  return readContract(client, { address: token, abi: erc20Abi, functionName: "balanceOf", args: [address] });
+  const { token, address = accountOf(client).address, blockNumber } = parameters;
+  if (!isToken(token)) return getBalance(client, { address, blockNumber });
+  const there = { address: token, blockNumber };
+  if (!(await getCode(client, there))) return 0n;
+  return readContract(client, { ...there, abi: erc20Abi, functionName: "balanceOf", args: [address] });
 }
 
 export async function checkAmount(client: ChainClient, { token, amount }: Asset): Promise<void> {

@@ -1,7 +1,7 @@
 // Between the chains of one bridge. The client is always the source's.
 import { type Address, type Hash, type Hex, encodeFunctionData, isAddressEqual, zeroAddress, zeroHash } from "viem";
 import { getBlock, getCode, readContract } from "viem/actions";
-import { type BridgeClient, getContracts } from "./contracts.js";
+import { type BridgeClient, getContracts, getDeployed } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
 import {
@@ -13,6 +13,16 @@ import {
   proofOf,
   secondsToFinality,
 } from "./messages.js";
+import {
+  DEADLINE_SECONDS,
+  type FastOptions,
+  type OrderStatus,
+  type RepaymentOptions,
+  forRecipient,
+  messageOf,
+  newOrder,
+  readOrder,
+} from "./orders.js";
 import { checkEscape } from "./risks.js";
 import { rpc } from "./rpc.js";
 import { type SendOptions, type WaitOptions, poll, recipientOf, send } from "./send.js";
@@ -28,15 +38,20 @@ export type TransferParameters = Asset &
     message?: Hex;
     /** Seconds in which it can be delivered; by default 30 days. */
     validFor?: number;
+    /** Lets a filler pay the recipient at once, for a fee; see `bestOffer`. It excludes `message` and `validFor`. */
+    fast?: FastOptions;
   };
-export type TransferId = MessageId & { destination: BridgeClient };
-export type TransferStage = "relayable" | "relayed" | "deliverable" | "expired" | "delivered" | "returned";
-export type TransferStatus = MessageStatus<TransferStage> & Required<Asset> & { to: Address };
+export type TransferId = MessageId & RepaymentOptions & { destination: BridgeClient };
+export type TransferStage = "filled" | "relayable" | "relayed" | "deliverable" | "expired" | "delivered" | "returned";
+/** A fast one has an `order`, and `to` is its recipient. */
+export type TransferStatus = MessageStatus<TransferStage> & Required<Asset> & { to: Address; order?: OrderStatus };
 
 /** `token` is its address on L1. Returns the hash on the source, which names the transfer. */
 export async function transferToChain(client: BridgeClient, parameters: TransferParameters): Promise<Hash> {
-  const { destination, token = zeroAddress, amount, message = "0x", validFor = 30 * 86_400 } = parameters;
-  const { l2Bridge } = await getContracts(client),
+  const { destination, token = zeroAddress, amount, message = "0x", validFor = 30 * 86_400, fast } = parameters;
+  if (fast && (message !== "0x" || parameters.validFor !== undefined))
+    throw new TandemError("A fast transfer has no message, and is valid for a year. Leave out message and validFor.");
+  const { advance, l2Bridge } = await getContracts(client),
     id = BigInt(destination.chain.id),
     { name } = destination.chain;
   if (!isAddressEqual(l2Bridge.address, (await getContracts(destination)).l2Bridge.address)) {
@@ -53,11 +68,12 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   await checkNotTwin(client, token, to);
   await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to), checkNotToken(client, token, to)]);
   if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
-  const deadline = (await getBlock(client)).timestamp + BigInt(validFor);
+  const order = fast && (await newOrder(client, destination, { token, amount, to, fast })),
+    deadline = (await getBlock(client)).timestamp + BigInt(order ? DEADLINE_SECONDS : validFor);
   const data = encodeFunctionData({
     ...l2Bridge,
     functionName: "send",
-    args: [id, token, to, amount, message, deadline],
+    args: [id, token, order ? advance.address : to, amount, order ? messageOf(order) : message, deadline],
   });
   return send(client, "transfer", { to: l2Bridge.address, data, value: isToken(token) ? 0n : amount }, parameters);
 }
@@ -75,14 +91,15 @@ export async function getTransferDestination(client: BridgeClient, id: MessageId
   return Number((await readTransfer(client, id)).destination);
 }
 
-export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
-  const { destination } = id,
-    message = await readTransfer(client, id),
-    token = message.token ?? zeroAddress;
-  const source = BigInt(client.chain.id),
+async function standardStatus(
+  client: BridgeClient,
+  destination: BridgeClient,
+  message: Awaited<ReturnType<typeof readTransfer>>,
+): Promise<TransferStatus> {
+  const token = message.token ?? zeroAddress,
+    source = BigInt(client.chain.id),
     target = BigInt(message.destination),
     batch = BigInt(message.batch);
-  if (target !== BigInt(destination.chain.id)) throw new TandemError(`That transfer goes to chain ${target}.`);
   const { stage, ...status } = {
     ...(await messageStatus(client, message, true)),
     token,
@@ -112,12 +129,27 @@ export async function getTransferStatus(client: BridgeClient, id: TransferId): P
     : { ...status, stage: "relayable", secondsLeft, isLowerBound: true };
 }
 
-/** Until it is delivered or returned, or at one of the stages in `until`. */
+export async function getTransferStatus(client: BridgeClient, id: TransferId): Promise<TransferStatus> {
+  const { destination } = id,
+    message = await readTransfer(client, id),
+    target = Number(message.destination);
+  if (target !== destination.chain.id) throw new TandemError(`That transfer goes to chain ${target}.`);
+  // The delivery clears the payee. Read in this order, a filled order never looks unfilled in between.
+  const record = message.order && (await readOrder(client, destination, message.order)),
+    status = await standardStatus(client, destination, message);
+  if (!record) return status;
+  const order = { ...record, deadline: BigInt(message.deadline) };
+  if (status.stage === "delivered") Object.assign(order, { stage: "settled", secondsLeft: 0 });
+  return forRecipient({ ...status, to: order.recipient, order }, id);
+}
+
+/** Until it is filled, delivered or returned, or at one of the stages in `until`. */
 export function waitForTransfer(
   client: BridgeClient,
   parameters: TransferId & WaitOptions<TransferStatus> & { until?: TransferStage[] },
 ): Promise<TransferStatus> {
   return poll([client, client.l1], parameters, (id) => getTransferStatus(client, id), [
+    "filled",
     "delivered",
     "returned",
     ...(parameters.until ?? []),
@@ -147,7 +179,8 @@ export async function deliverTransfer(client: BridgeClient, parameters: Transfer
   const status = await getTransferStatus(client, parameters),
     proof = proofOf(status);
   await checkNotToken(client, status.token, redirectTo);
-  await checkNotTwin(client, status.token, redirectTo ?? status.to);
+  await checkNotTwin(client, status.token, redirectTo ?? status.order?.payee ?? status.to);
+  if (status.order) await getDeployed(client, "advance", destination);
   if (redirectTo) await checkRecipientOnL2(destination, redirectTo);
   const data = redirectTo
     ? encodeFunctionData({ ...l2Bridge, functionName: "deliverTo", args: [proof, redirectTo] })

@@ -1,26 +1,53 @@
-import { type Address, type Hash, encodeFunctionData, zeroAddress } from "viem";
-import { getGasPrice, readContract } from "viem/actions";
+import { type Address, type Hash, encodeFunctionData, maxUint256, zeroAddress } from "viem";
+import { getBlockNumber, getGasPrice, readContract } from "viem/actions";
 import { systemBridgeAbi } from "./abi.js";
-import { type BridgeClient, SYSTEM_BRIDGE, getContracts } from "./contracts.js";
-import { NotInBlockError } from "./errors.js";
+import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed } from "./contracts.js";
+import { NotInBlockError, TandemError } from "./errors.js";
 import { type RequestOptions, forceCall } from "./inbox.js";
 import { type MessageId, type MessageStatus, hashOf, messageStatus, paramsOf, proofOf } from "./messages.js";
+import {
+  type FastOptions,
+  type OrderStatus,
+  type RepaymentOptions,
+  forRecipient,
+  newOrder,
+  readOrder,
+} from "./orders.js";
 import { type RpcMessage, rpc } from "./rpc.js";
 import { type Call, type SendOptions, type WaitOptions, estimate, poll, recipientOf, send } from "./send.js";
-import { type Asset, checkAmount, checkNotToken, checkNotTwin, getAssetBalance, isToken, l2TokenOf } from "./tokens.js";
+import {
+  type Asset,
+  checkAmount,
+  checkNotToken,
+  checkNotTwin,
+  getAssetBalance,
+  isToken,
+  l2TokenOf,
+  sendWithAllowance,
+} from "./tokens.js";
 import { onceShown } from "./writes.js";
 
-/** `token` is its address on L1. */
-export type WithdrawParameters = Asset & SendOptions & { to?: Address };
+/** `token` is its address on L1. `fast` lets a filler pay the recipient at once, for a fee; see `bestOffer`. */
+export type WithdrawParameters = Asset & SendOptions & { to?: Address; fast?: FastOptions };
+export type WithdrawalId = MessageId & RepaymentOptions;
 export type ClaimStatus = MessageStatus<"claimable" | "claimed">;
-export type WithdrawalStatus = ClaimStatus & Required<Asset> & { to: Address };
+/** A fast one has an `order`, and `to` is its recipient. It is `claimed` only once its escrow is empty. */
+export type WithdrawalStatus = MessageStatus<"filled" | "claimable" | "claimed"> &
+  Required<Asset> & { to: Address; order?: OrderStatus };
 /** Anybody may claim. Only the recipient may redirect the money with `redirectTo`. */
 export type ClaimOptions = SendOptions & { redirectTo?: Address };
-/** In wei, at the present gas prices. A token's `fee` is known only for an account that holds some. */
-export type WithdrawalCost = { fee?: bigint; claimGas: bigint; claimFee: bigint };
+/** With `redirectTo`, `limit` is the most to take out of the escrow, for a token that cannot move all at once. */
+export type CollectOptions = ClaimOptions & { limit?: bigint };
+/**
+ * In wei, at the present gas prices. A token's `fee` is known only for an account that holds some. `collectFee` takes
+ * the place of `claimFee` for a fast withdrawal that nobody fills.
+ */
+export type WithdrawalCost = { fee?: bigint; claimGas: bigint; claimFee: bigint; collectFee: bigint };
 
 /** L1 cannot estimate a claim before its batch is settled. This is one to a new account, rounded up. */
 const CLAIM_GAS = 135_000n;
+/** Collecting also creates the escrow, and calls the bridge through it. */
+const COLLECT_GAS = CLAIM_GAS + 100_000n;
 const SOMEBODY: Address = "0x5555555555555555555555555555555555555555";
 
 async function withdrawalCall(client: BridgeClient, { token, amount }: Asset, to: Address): Promise<Call> {
@@ -53,25 +80,37 @@ export async function estimateWithdrawalCost(
   ]);
   const call = await withdrawalCall(client, { token, amount: 1n }, address),
     gas = canSend && (await estimate(client, address, call, true));
-  return { fee: gas ? gas * price : undefined, claimGas: CLAIM_GAS, claimFee: CLAIM_GAS * l1Price };
+  return {
+    fee: gas ? gas * price : undefined,
+    claimGas: CLAIM_GAS,
+    claimFee: CLAIM_GAS * l1Price,
+    collectFee: COLLECT_GAS * l1Price,
+  };
 }
 
 /** Returns the hash on L2, which names the withdrawal. */
 export async function withdraw(client: BridgeClient, parameters: WithdrawParameters): Promise<Hash> {
-  await checkAmount(client, { token: await l2TokenOf(client, parameters.token), amount: parameters.amount });
-  return send(
-    client,
-    "withdrawal",
-    await withdrawalCall(client, parameters, await recipientOf(client, parameters.to)),
-    parameters,
-  );
+  const { amount, fast } = parameters,
+    token = await l2TokenOf(client, parameters.token);
+  await checkAmount(client, { token, amount });
+  const to = await recipientOf(client, parameters.to),
+    standard = await withdrawalCall(client, parameters, to);
+  if (!fast) return send(client, "withdrawal", standard, parameters);
+  await checkRecipientOnL1(client, to);
+  const { advance } = await getContracts(client),
+    order = await newOrder(client, client.l1, { ...parameters, to, fast }),
+    call = { to: advance.address, data: encodeFunctionData({ ...advance, functionName: "withdraw", args: [order] }) };
+  return isToken(token)
+    ? sendWithAllowance(client, "withdrawal", call, { ...parameters, token })
+    : send(client, "withdrawal", { ...call, value: amount }, parameters);
 }
 
 /** Withdraws through L1's inbox. The request's `l2Hash` names the withdrawal. */
 export async function forceWithdrawal(
   client: BridgeClient,
-  parameters: WithdrawParameters & RequestOptions,
+  parameters: WithdrawParameters & RequestOptions & { fast?: undefined },
 ): Promise<Hash> {
+  if (parameters.fast) throw new TandemError("A forced withdrawal cannot be fast. Leave out fast, or use withdraw.");
   return forceCall(client, {
     ...parameters,
     ...(await withdrawalCall(client, parameters, await recipientOf(client.l1, parameters.to))),
@@ -86,34 +125,90 @@ export async function claimStatus(client: BridgeClient, message: RpcMessage, tok
   return spent ? { ...status, stage: "claimed", blocked: undefined } : { ...status, stage: "claimable" };
 }
 
-export async function getWithdrawalStatus(client: BridgeClient, id: MessageId): Promise<WithdrawalStatus> {
+/** Anybody can claim an order's withdrawal at the bridge, which moves it only as far as the escrow. */
+async function withOrder(
+  client: BridgeClient,
+  status: WithdrawalStatus,
+  order: OrderStatus,
+): Promise<WithdrawalStatus> {
+  const { l1 } = client,
+    { bridge } = await getContracts(client),
+    common = { ...status, to: order.recipient, order };
+  if (status.stage !== "claimable" && status.stage !== "claimed") return common;
+  // While a filler can still come, nobody can collect.
+  if (order.stage === "open") return { ...common, stage: "proven", secondsLeft: order.secondsLeft };
+  if (status.stage === "claimable") return common;
+  // Both in one block, since the escrow is also empty before the claim.
+  const blockNumber = await getBlockNumber(l1, { cacheTime: 0 }),
+    args = [order.source, BigInt(status.batch), BigInt(status.index)] as const;
+  const [spent, escrowed] = await Promise.all([
+    readContract(l1, { ...bridge, functionName: "spent", args, blockNumber }),
+    getAssetBalance(l1, { token: status.token, address: status.to, blockNumber }),
+  ]);
+  return spent && escrowed === 0n
+    ? { ...common, order: { ...order, stage: "settled" } }
+    : { ...common, stage: "claimable", order: { ...order, escrowed } };
+}
+
+export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
   const message = await onceShown(client, hashOf(id), async () => {
     const found = await rpc(client, "tandem_getWithdrawal", ...paramsOf(id));
     if (found && "amount" in found) return found;
     throw new NotInBlockError(`No block of ${client.chain.name} has that withdrawal yet.`);
   });
-  const token = message.token ?? zeroAddress;
-  return { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
+  const token = message.token ?? zeroAddress,
+    status = { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
+  if (!message.order) return status;
+  return forRecipient(await withOrder(client, status, await readOrder(client, client.l1, message.order)), id);
 }
 
-/** Until it is claimable or claimed. */
+/** Until it is filled, claimable or claimed. */
 export function waitForWithdrawal(
   client: BridgeClient,
-  parameters: MessageId & WaitOptions<WithdrawalStatus>,
+  parameters: WithdrawalId & WaitOptions<WithdrawalStatus>,
 ): Promise<WithdrawalStatus> {
-  return poll([client, client.l1], parameters, (id) => getWithdrawalStatus(client, id), ["claimable", "claimed"]);
+  return poll([client, client.l1], parameters, (id) => getWithdrawalStatus(client, id), [
+    "filled",
+    "claimable",
+    "claimed",
+  ]);
 }
 
-export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
-  const { bridge } = await getContracts(client),
-    { redirectTo } = parameters;
-  const status = await getWithdrawalStatus(client, parameters),
+async function payOut(client: BridgeClient, status: WithdrawalStatus, options: CollectOptions): Promise<Hash> {
+  const { redirectTo, limit } = options,
+    { order, token } = status,
     proof = proofOf(status);
-  await checkNotToken(client, status.token, redirectTo);
-  await checkNotTwin(client, status.token, redirectTo);
+  await checkNotToken(client, token, redirectTo);
+  await checkNotTwin(client, token, redirectTo ?? order?.payee ?? order?.recipient);
   if (redirectTo) await checkRecipientOnL1(client, redirectTo);
+  if (order) {
+    const advance = await getDeployed(client, "advance");
+    const data = redirectTo
+      ? encodeFunctionData({
+          ...advance,
+          functionName: "collectTo",
+          args: [order, proof, redirectTo, limit ?? maxUint256],
+        })
+      : encodeFunctionData({ ...advance, functionName: "collect", args: [order, proof] });
+    return send(client.l1, "claim", { to: advance.address, data }, options);
+  }
+  const { bridge } = await getContracts(client);
   const data = redirectTo
     ? encodeFunctionData({ ...bridge, functionName: "withdrawTo", args: [proof, redirectTo] })
     : encodeFunctionData({ ...bridge, functionName: "withdraw", args: [proof] });
-  return send(client.l1, "claim", { to: bridge.address, data }, parameters);
+  return send(client.l1, "claim", { to: bridge.address, data }, options);
+}
+
+/** A fast withdrawal is collected, as by `collectOrder`. */
+export async function claimWithdrawal(client: BridgeClient, parameters: MessageId & ClaimOptions): Promise<Hash> {
+  return payOut(client, await getWithdrawalStatus(client, parameters), parameters);
+}
+
+/** Pays a fast withdrawal to its filler, or without one to its recipient. Only whoever is due may redirect it. */
+export async function collectOrder(client: BridgeClient, parameters: MessageId & CollectOptions): Promise<Hash> {
+  if (parameters.limit !== undefined && !parameters.redirectTo)
+    throw new TandemError("A limit needs redirectTo, which can be your own address.");
+  const status = await getWithdrawalStatus(client, parameters);
+  if (!status.order) throw new TandemError("That is a standard withdrawal, not an order. Use claimWithdrawal.");
+  return payOut(client, status, parameters);
 }

@@ -1,4 +1,4 @@
-// Every action, on the two chains of tests/testnet/portal_walk.py, which has no relayer running.
+// Every action but those of fast.ts, on the two chains of tests/testnet/portal_walk.py, which has no relayer.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import {
@@ -144,6 +144,8 @@ for (const asset of [undefined, l2]) {
   assert.equal(twin.address.toLowerCase(), (named as { address: string }).address.toLowerCase());
   await arrives(account.address, client, twin.address);
   assert.equal(await client.getDataMode(twin), "committee");
+  await assert.rejects(client.exportToken({ token: twin.address }), /off-chain twin/);
+  await assert.rejects(client.wrapToken({ token: twin.address, amount }), /off-chain twin/);
 }
 
 // ---- messages, one of them between two contracts

@@ -1,32 +1,49 @@
 // The package behind providers and wallets that lag, replace transactions, or are on another chain with the same id.
-// It runs on the chain of tests/testnet/features_walk.py, and deposits two units of the test token.
+// It runs on the chain of tests/testnet/features_walk.py, and deposits two units of the test token. With OWN, a
+// token of the account's that is not exported yet, it tries mirrors and orders instead, for portal_walk.py.
 import assert from "node:assert/strict";
 import { connect, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
 import { createWalletClient, custom, toHex } from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
-const { KEY, RPC, L1, TOKEN: token } = process.env;
+const { KEY, RPC, L1, TOKEN: token, OWN: own } = process.env;
 const account = privateKeyToAccount(KEY),
   client = await connect({ rpc: RPC, l1Rpc: L1, account }),
   { l1 } = client,
   to = account.address;
 
 /** Gives receipts at once, and state from two blocks before. */
-async function lagging({ method, params }) {
-  if (!["eth_call", "eth_estimateGas", "eth_getTransactionCount"].includes(method))
-    return l1.request({ method, params });
-  return l1.request({ method, params: [params[0], toHex((await l1.getBlockNumber({ cacheTime: 0 })) - 2n)] });
+function lagging(real) {
+  async function request({ method, params }) {
+    if (!["eth_call", "eth_estimateGas", "eth_getTransactionCount"].includes(method))
+      return real.request({ method, params });
+    const block = toHex((await real.getBlockNumber({ cacheTime: 0 })) - 2n);
+    return real.request({ method, params: [params[0], block, ...params.slice(2)] });
+  }
+  return createWalletClient({ account, chain: real.chain, transport: custom({ request }) });
 }
 
 async function depositsThroughALaggingProvider() {
   const mint = { address: token, abi: testTokenAbi, functionName: "mint", args: [to, 2n] };
   const { blockNumber } = await l1.waitForTransactionReceipt({ hash: await l1.writeContract(mint) });
   while ((await l1.getBlockNumber({ cacheTime: 0 })) < blockNumber + 2n) await new Promise((go) => setTimeout(go, 200));
-  const slow = createWalletClient({ account, chain: l1.chain, transport: custom({ request: lagging }) }),
-    user = client.extend(tandemActions({ l1: slow }));
+  const user = client.extend(tandemActions({ l1: lagging(l1) }));
   // Each needs an approval, which the other must not use up.
   const hashes = await Promise.all([1, 2].map(() => user.deposit({ token, amount: 1n })));
   for (const hash of hashes) await client.waitForRequest({ hash });
+}
+
+/** Each action needs an approval, and a balance that the one before it has just made. */
+async function wrapsAndFillsThroughLaggingProviders() {
+  const user = lagging(client).extend(tandemActions({ l1: lagging(l1) }));
+  await client.waitForRequest({ hash: await user.exportToken({ token: own }) });
+  await Promise.all([3n, 4n].map((amount) => user.wrapToken({ token: own, amount })));
+  await user.unwrapToken({ token: own, amount: 2n });
+  assert.equal((await client.getMirror({ token: own })).locked, 5n);
+  await client.waitForRequest({ hash: await client.deposit({ token, amount: 10n }) });
+  const orders = await Promise.all([1n, 2n].map((fee) => user.withdraw({ token, amount: 5n, fast: { fee } })));
+  await Promise.all(orders.map((hash) => user.fillOrder({ hash })));
+  for (const hash of orders) assert.equal((await user.waitForWithdrawal({ hash })).order.payee, to);
 }
 
 /** The first transaction waits behind a gap until the second has replaced it. */
@@ -75,6 +92,10 @@ async function paysForOthersWhileItsOwnEnvelopeIsClosed() {
   for (const hash of hashes) assert.equal((await client.getTransactionReceipt({ hash })).status, "success");
 }
 
-await Promise.all([depositsThroughALaggingProvider(), paysForOthersWhileItsOwnEnvelopeIsClosed()]);
-for (const value of [1n, 0n]) await followsAReplacement(value);
-await refusesAnotherChainWithItsId();
+if (own) {
+  await wrapsAndFillsThroughLaggingProviders();
+} else {
+  await Promise.all([depositsThroughALaggingProvider(), paysForOthersWhileItsOwnEnvelopeIsClosed()]);
+  for (const value of [1n, 0n]) await followsAReplacement(value);
+  await refusesAnotherChainWithItsId();
+}

@@ -1,0 +1,149 @@
+// Orders of fast transfers and withdrawals, as Advance.sol defines them: how one is made, and what has become of it.
+import { randomBytes } from "@noble/hashes/utils";
+import {
+  type Address,
+  type ContractFunctionArgs,
+  type Hash,
+  type Hex,
+  encodeAbiParameters,
+  encodeFunctionData,
+  encodePacked,
+  erc20Abi,
+  getAbiItem,
+  isAddressEqual,
+  keccak256,
+  toHex,
+  zeroAddress,
+} from "viem";
+import { getBlock, getCode, readContract } from "viem/actions";
+import { advanceAbi } from "./abi.js";
+import { type BridgeClient, type ChainClient, getContracts, getDeployed } from "./contracts.js";
+import { TandemError, ifUnanswered } from "./errors.js";
+import type { Progress } from "./messages.js";
+import { type RpcOrder, showsOrders } from "./rpc.js";
+import { accountOf, estimate } from "./send.js";
+import { type Asset, isToken } from "./tokens.js";
+
+/** `token` is its address on L1, and `destination` L1's chain id for a withdrawal. */
+export type Order = ContractFunctionArgs<typeof advanceAbi, "payable", "fill">[0];
+/** `open` to fillers, then `filled` or `unfilled`; `settled` once the standard payment has been made. */
+export type OrderStage = "open" | "filled" | "unfilled" | "settled";
+export type OrderStatus = Order & {
+  id: Hash;
+  stage: OrderStage;
+  /** Until it cannot be filled any more, by the destination's clock. */
+  secondsLeft: number;
+  /** Who has filled it. A chain forgets that when it delivers the transfer; L1 does not. */
+  payee?: Address;
+  /** Of a transfer: the last second for its delivery. */
+  deadline?: bigint;
+  /** Of a withdrawal that has been claimed: what lies in its escrow, and has yet to be collected. */
+  escrowed?: bigint;
+};
+/** `fee` is the filler's part of the amount. It has `fillWithin` seconds, by default 600 and at most 3,600. */
+export type FastOptions = { fee: bigint; fillWithin?: number };
+/** With `repayment`, a filled order has the stage of its standard payment, which goes to the filler. */
+export type RepaymentOptions = { repayment?: boolean };
+
+const DAY_SECONDS = 86_400;
+/** A fast transfer's deadline, and what a filler needs of it to outlast a freeze, its repair and an escape. */
+export const DEADLINE_SECONDS = 365 * DAY_SECONDS,
+  DEADLINE_SECONDS_MIN = 360 * DAY_SECONDS;
+export const FILL_SECONDS_MAX = 3600;
+
+function orderIdOf(order: Order): Hash {
+  return keccak256(encodeAbiParameters(getAbiItem({ abi: advanceAbi, name: "fill" }).inputs, [order]));
+}
+
+/** What a transfer to Advance carries. */
+export function messageOf({ recipient, fee, fillBy, salt }: Order): Hex {
+  return encodePacked(["address", "uint256", "uint64", "bytes32"], [recipient, fee, fillBy, salt]);
+}
+
+/** A recipient that refuses the payment makes fill and delivery revert, and the sender wait a year for a refund. */
+async function checkPayable(client: BridgeClient, target: ChainClient, order: Order): Promise<void> {
+  const { advance, bridge, lockbox } = await getContracts(client),
+    { token, recipient: to, amount } = order;
+  if ([advance, lockbox].some(({ address }) => isAddressEqual(address, to)))
+    throw new TandemError("It would be lost: the recipient is one of the bridge's contracts.");
+  // A bridged token refuses nobody, and neither does an account without code refuse ether.
+  if (isToken(token) ? target !== client.l1 : !(await getCode(target, { address: to }))) return;
+  const data = encodeFunctionData({ abi: erc20Abi, functionName: "transfer", args: [to, amount] });
+  const payment = isToken(token)
+    ? estimate(target, bridge.address, { to: token, data })
+    : estimate(target, advance.address, { to, value: amount }, true);
+  if ((await payment.catch(ifUnanswered(null))) === null) {
+    throw new TandemError(
+      `On ${target.chain.name}, the recipient or the token refuses this payment. Name another recipient.`,
+      "PaymentRefused",
+    );
+  }
+}
+
+/** The account's order for a payment on `target`, after the checks that only an order needs. */
+export async function newOrder(
+  client: BridgeClient,
+  target: ChainClient,
+  { token = zeroAddress, amount, to, fast }: Asset & { to: Address; fast: FastOptions },
+): Promise<Order> {
+  const { fee, fillWithin = 600 } = fast;
+  if (!(fee >= 0n && fee < amount)) throw new TandemError("The filler's fee must be below the amount.", "BadOrder");
+  if (!(Number.isInteger(fillWithin) && fillWithin > 0 && fillWithin <= FILL_SECONDS_MAX))
+    throw new TandemError(`fillWithin must be a whole number of seconds from 1 to ${FILL_SECONDS_MAX}.`);
+  await getDeployed(client, "advance", client, target);
+  // An older node would show a withdrawal without its order, and claiming that would only fill the escrow.
+  if (!(await showsOrders(client)))
+    throw new TandemError(`The node of ${client.chain.name} is too old to follow fast transfers. Use another one.`);
+  const order = {
+    source: BigInt(client.chain.id),
+    destination: BigInt(target.chain.id),
+    sender: accountOf(client).address,
+    token,
+    amount,
+    recipient: to,
+    fee,
+    fillBy: (await getBlock(client)).timestamp + BigInt(fillWithin),
+    salt: toHex(randomBytes(32)),
+  };
+  await checkPayable(client, target, order);
+  return order;
+}
+
+/** By the record at its destination. Only a transfer's or a withdrawal's own status can say that it is `settled`. */
+export async function readOrder(client: BridgeClient, target: ChainClient, listed: RpcOrder): Promise<OrderStatus> {
+  const { advance } = await getContracts(client),
+    { sender, recipient, salt } = listed;
+  const order = {
+    source: BigInt(listed.source),
+    destination: BigInt(listed.destination),
+    sender,
+    token: listed.token ?? zeroAddress,
+    amount: BigInt(listed.amount),
+    recipient,
+    fee: BigInt(listed.fee),
+    fillBy: BigInt(listed.fillBy),
+    salt,
+  };
+  const id = orderIdOf(order),
+    { number: blockNumber, timestamp } = await getBlock(target);
+  // Somebody else's transfer may have been sent before Advance exists at its destination.
+  const [payee, used] = await readContract(target, {
+    ...advance,
+    functionName: "orders",
+    args: [id],
+    blockNumber,
+  }).catch(ifUnanswered([zeroAddress, false] as const));
+  if (payee !== zeroAddress) return { ...order, id, stage: "filled", secondsLeft: 0, payee };
+  return used || timestamp > order.fillBy
+    ? { ...order, id, stage: "unfilled", secondsLeft: 0 }
+    : { ...order, id, stage: "open", secondsLeft: Number(order.fillBy - timestamp) + 1 };
+}
+
+/** The status as the recipient sees it, who waits for nothing once a filler has paid. */
+export function forRecipient<Status extends Progress<string> & { order?: OrderStatus }>(
+  status: Status,
+  { repayment }: RepaymentOptions,
+): Status {
+  if (repayment || status.order?.stage !== "filled") return status;
+  return { ...status, stage: "filled", secondsLeft: 0, isLowerBound: false, blocked: undefined };
+}

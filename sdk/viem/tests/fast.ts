@@ -1,0 +1,247 @@
+// The actions of orders and mirrors, on the two chains of `portal_walk.py --part fast`. Proofs are mocked, and no
+// relayer runs. FILLER is the URL of `tandem fill`, which the walk stops once this has read its offers.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type ChainClient, type Timeline, bestOffer, connect, getAssetBalance, tandemActions } from "@tandem/viem";
+import {
+  type Address,
+  type Hash,
+  createWalletClient,
+  custom,
+  encodePacked,
+  parseAbi,
+  parseEther,
+  zeroAddress,
+  zeroHash,
+} from "viem";
+import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
+
+type Variable = "RPC" | "L1" | "OTHER" | "KEY" | "FILLER_KEY" | "TOKEN" | "FILLER";
+const { RPC, L1, OTHER, KEY, FILLER_KEY, TOKEN: token, FILLER } = process.env as Record<Variable, Hash>;
+const as = (key: Hash, rpc: string) => connect({ rpc, l1Rpc: L1, account: privateKeyToAccount(key) });
+const [client, destination, filler, fillerThere] = await Promise.all([
+  as(KEY, RPC),
+  as(KEY, OTHER),
+  as(FILLER_KEY, RPC),
+  as(FILLER_KEY, OTHER),
+]);
+const { l1 } = client,
+  { advance, bridge, l2Bridge, lockbox } = await client.getContracts(),
+  { l2 } = await client.getBridgedToken({ address: token });
+const amount = parseEther("1"),
+  fee = parseEther("0.01"),
+  fast = { fee };
+const someone = () => privateKeyToAccount(generatePrivateKey()).address;
+const has = async (where: ChainClient, address: Address, expected: bigint, token?: Address) =>
+  assert.equal(await getAssetBalance(where, { address, token }), expected);
+const hashOf = (step: Timeline["final"]) => step && "time" in step && step.hash;
+const mined = async (on: typeof client | typeof l1, hash: Promise<Hash>) =>
+  on.waitForTransactionReceipt({ hash: await hash });
+
+/** The client behind a node that changes its answers to one method. */
+function altered(real: typeof client, method: string, change: (answer: never, params: never) => unknown) {
+  const request = async (call: { method: string; params: never }) => {
+    const answer = (await real.request(call as never)) as never;
+    return call.method === method ? change(answer, call.params) : answer;
+  };
+  const { account, chain } = real;
+  return createWalletClient({ account, chain, transport: custom({ request }) }).extend(tandemActions({ l1 }));
+}
+const withCode = (real: typeof client, at: Address, code: Hash) =>
+  altered(real, "eth_getCode", (answer, [address]: [Address]) => (address === at ? code : answer));
+
+const offers = () => client.getOffers({ fillers: [FILLER], destination, timeout: 60_000 }),
+  offer = bestOffer(await offers(), amount)!;
+console.log(`an offer for ${offer.fee} wei`);
+while ((await offers()).length > 0) await sleep(200);
+
+const abi = parseAbi(["constructor(address)", "function change(string, address, address)"]);
+const { bytecode } = JSON.parse(readFileSync("out/OwnToken.sol/OwnToken.json", "utf8")) as {
+  bytecode: { object: Hash };
+};
+const create = async (on: typeof client | typeof l1) =>
+  (await mined(on, on.deployContract({ abi, bytecode: bytecode.object, args: [client.account.address] })))
+    .contractAddress!;
+const [own, ownThere, ownOnL1] = await Promise.all([create(client), create(destination), create(l1)]);
+
+// ---- a token that was born on the chain
+const unexported = await client.getMirror({ token: own });
+assert.deepEqual([unexported.stage, unexported.isFixed, unexported.locked], ["unexported", false, 0n]);
+await assert.rejects(client.wrapToken({ token: own, amount }), /Export it first/);
+await assert.rejects(client.exportToken({ token: someone() }), { revert: "NotAToken" });
+await assert.rejects(withCode(client, lockbox.address, "0x").exportToken({ token: own }), /lacks the contract Lockbox/);
+const requests = [await client.exportToken({ token: own })];
+await assert.rejects(client.exportToken({ token: own }), { revert: "AlreadyExported" });
+requests.push(
+  await client.deposit({ token, amount: 9n * amount }),
+  await client.deposit({ token: ownOnL1, amount }),
+  await fillerThere.deposit({ token, amount }),
+);
+for (const hash of requests) await (hash === requests[3] ? destination : client).waitForRequest({ hash });
+for (const refused of [client.exportToken, client.wrapToken]) {
+  await assert.rejects(refused({ token: l2, amount }), { revert: "BridgedToken" });
+}
+const offChain = altered(client, "tandem_getDataMode", () => "committee");
+await assert.rejects(offChain.exportToken({ token: own }), /kept off chain/);
+await assert.rejects(offChain.wrapToken({ token: own, amount }), /kept off chain/);
+await client.wrapToken({ token: own, amount: 3n * amount });
+await mined(client, client.writeContract({ abi, address: own, functionName: "change", args: ["Other", l2, l2] }));
+await assert.rejects(client.exportToken({ token: own }), new RegExp(`has its mirror already, ${unexported.l1}`));
+await assert.rejects(client.unwrapToken({ token: own, amount: 4n * amount }), /within your balance/);
+await client.unwrapToken({ token: own, amount });
+const mirror = await client.getMirror({ token: own });
+assert.deepEqual(mirror, {
+  ...unexported,
+  stage: "exported",
+  isFixed: true,
+  locked: 2n * amount,
+  circulating: 2n * amount,
+});
+await has(client, client.account.address, 2n * amount, mirror.l2);
+await has(client, client.account.address, 998n * amount, own);
+const barred = someone();
+await mined(l1, l1.writeContract({ abi, address: ownOnL1, functionName: "change", args: ["", barred, mirror.l1] }));
+const origins = await Promise.all(
+  [mirror.l1, ownOnL1, token].map((address) => destination.getMirrorOrigin({ address })),
+);
+assert.deepEqual(
+  origins.map((origin) => origin && [origin.home, origin.token.toLowerCase()]),
+  [[client.chain.id, own.toLowerCase()], null, null],
+);
+console.log("mirrors");
+
+// ---- orders that must not be sent
+const nonce = await client.getTransactionCount(client.account);
+for (const [place, refuser] of [
+  [(options: object) => client.transferToChain({ destination, amount, fast, ...options }), ownThere],
+  [(options: object) => client.withdraw({ amount, fast, ...options }), ownOnL1],
+] as const) {
+  await assert.rejects(place({ fast: { fee: amount } }), /below the amount/);
+  await assert.rejects(place({ fast: { fee, fillWithin: 3601 } }), /fillWithin/);
+  await assert.rejects(place({ to: refuser }), { revert: "PaymentRefused" });
+  for (const to of [advance.address, lockbox.address, l2Bridge.address]) await assert.rejects(place({ to }), /be lost/);
+  await assert.rejects(place({ to: (await client.getTwin({})).address }), /off-chain twin/);
+  await assert.rejects(place({ token, to: (await client.getTwin({ token: l2 })).address }), /off-chain twin/);
+}
+await assert.rejects(client.withdraw({ token: ownOnL1, amount, fast, to: barred }), { revert: "PaymentRefused" });
+await assert.rejects(client.transferToChain({ destination, amount, fast, message: "0x01" }), /has no message/);
+// @ts-expect-error: it cannot be fast
+await assert.rejects(client.forceWithdrawal({ amount, fast }), /cannot be fast/);
+for (const [code, refusal] of [
+  ["0x", /lacks the contract Advance/],
+  ["0x00", /other code than L1/],
+] as const) {
+  await assert.rejects(withCode(client, advance.address, code).withdraw({ amount, fast }), refusal);
+  const there = withCode(destination, advance.address, code);
+  await assert.rejects(client.transferToChain({ destination: there, amount, fast }), refusal);
+}
+const impostor = await connect({ chain: { ...client.chain, id: l1.chain.id }, l1Rpc: L1 });
+await assert.rejects(impostor.getMirror({ token: own }), /has L1's chain id/);
+const released = altered(client, "tandem_l1Contracts", (answer: object) => ({ ...answer, advance: undefined }));
+await assert.rejects(released.withdraw({ amount, fast }), /too old/);
+assert.equal(await client.getTransactionCount(client.account), nonce);
+console.log("refusals");
+
+// ---- filled orders, in ether at an offer's fee and in a token
+const to = someone(),
+  filled = [];
+for (const [asset, assetOnL2, price] of [
+  [undefined, undefined, offer],
+  [token, l2, fast],
+] as const) {
+  const parameters = { token: asset, amount, to, fast: price };
+  const transfer = { hash: await client.transferToChain({ ...parameters, destination }), destination },
+    withdrawal = { hash: await client.withdraw(parameters) };
+  for (const id of [transfer, withdrawal]) assert.equal((await client.getOrderStatus(id)).stage, "open");
+  const fills = [await filler.fillOrder({ ...transfer, destination: fillerThere }), await filler.fillOrder(withdrawal)];
+  await assert.rejects(filler.fillOrder(withdrawal), { revert: "OrderUsed" });
+  await has(destination, to, amount - price.fee, assetOnL2);
+  await has(l1, to, amount - price.fee, asset);
+  for (const status of [await client.waitForTransfer(transfer), await client.waitForWithdrawal(withdrawal)]) {
+    assert.deepEqual(
+      [status.stage, status.secondsLeft, status.to.toLowerCase(), status.order?.payee],
+      ["filled", 0, to.toLowerCase(), filler.account.address],
+    );
+  }
+  filled.push({ asset, assetOnL2, transfer, withdrawal, fills });
+}
+for (const type of ["transfer", "withdrawal"] as const) {
+  const listed = [];
+  for await (const id of client.listMessages({ type, to })) listed.push(id);
+  assert.deepEqual(
+    listed,
+    filled.map((one) => ({ hash: one[type].hash, index: 0 })),
+  );
+}
+
+// ---- orders that nobody fills
+const patient = someone(),
+  brief = { amount, to: patient, fast: { fee, fillWithin: 1 } };
+const late = { hash: await client.transferToChain({ ...brief, destination }), destination },
+  escrowed = { hash: await client.withdraw({ ...brief, token: mirror.l1 }) },
+  open = { hash: await client.withdraw({ amount, fast: { fee, fillWithin: 3600 } }) },
+  unclaimed = await client.withdraw({ ...brief, amount: 3n * amount }),
+  standard = { hash: await client.withdraw({ amount }) };
+const now = (await client.getBlock()).timestamp,
+  message = encodePacked(["address", "uint256", "uint64", "bytes32"], [to, fee, now + 3600n, zeroHash]),
+  args = [BigInt(destination.chain.id), zeroAddress, advance.address, amount, message, now + 359n * 86_400n] as const;
+const short = await mined(client, client.writeContract({ ...l2Bridge, functionName: "send", args, value: amount }));
+await assert.rejects(filler.fillOrder({ hash: short.transactionHash, destination: fillerThere }), /under 360 days/);
+for (const refused of [client.getOrderStatus, client.collectOrder])
+  await assert.rejects(refused(standard), /not an order/);
+console.log("waiting for the proof");
+
+await client.waitForWithdrawal(standard);
+assert.equal((await client.getWithdrawalStatus(open)).stage, "proven");
+await assert.rejects(client.claimWithdrawal(open), { revert: "StillFillable" });
+// A stranger's claim, which is all that release 0.3 can do, pays only the escrow.
+const { proof } = await client.waitForWithdrawal(escrowed);
+await assert.rejects(filler.fillOrder(escrowed), { revert: "FillTooLate" });
+await mined(l1, filler.l1.writeContract({ ...bridge, functionName: "withdraw", args: [proof!] }));
+const waiting = await client.getWithdrawalStatus(escrowed);
+assert.deepEqual([waiting.stage, waiting.order?.stage, waiting.order?.escrowed], ["claimable", "unfilled", amount]);
+assert.equal((await client.getWithdrawalTimeline(escrowed)).claimed, undefined);
+const collection = await client.claimWithdrawal(escrowed),
+  timeline = await client.getWithdrawalTimeline(escrowed);
+await has(l1, patient, amount, mirror.l1);
+assert.deepEqual([hashOf(timeline.claimed), timeline.filled], [collection, undefined]);
+assert.equal((await client.getWithdrawalStatus(escrowed)).stage, "claimed");
+await assert.rejects(client.claimWithdrawal(escrowed), { revert: "NothingToCollect" });
+
+// ---- the filler is repaid on L1: the ether at once, and the token from the escrow in two parts
+const vault = someone();
+for (const { asset, withdrawal, fills } of filled) {
+  const { stage, proof } = await filler.waitForWithdrawal({ ...withdrawal, repayment: true });
+  assert.deepEqual([stage, (await client.getWithdrawalStatus(withdrawal)).stage], ["claimable", "filled"]);
+  await assert.rejects(client.collectOrder({ ...withdrawal, redirectTo: vault }), { revert: "NotTheRecipient" });
+  if (asset) {
+    await mined(l1, l1.writeContract({ ...bridge, functionName: "withdraw", args: [proof!] }));
+    await assert.rejects(filler.collectOrder({ ...withdrawal, limit: fee }), /needs redirectTo/);
+    await filler.collectOrder({ ...withdrawal, redirectTo: vault, limit: fee });
+    assert.equal((await filler.getOrderStatus(withdrawal)).escrowed, amount - fee);
+  }
+  await filler.collectOrder({ ...withdrawal, redirectTo: vault });
+  await has(l1, vault, amount, asset);
+  assert.equal((await filler.getOrderStatus(withdrawal)).stage, "settled");
+  assert.equal(hashOf((await client.getWithdrawalTimeline(withdrawal)).filled), fills[1]);
+}
+console.log("collected");
+
+// ---- deliveries
+for (const id of [...filled.map(({ transfer }) => transfer), late]) await client.relayTransfer(id);
+for (const { assetOnL2, transfer, fills } of filled) {
+  const { address } = filler.account;
+  await filler.waitForTransfer({ ...transfer, repayment: true, until: ["deliverable"] });
+  const before = await destination.getAssetBalance({ address, token: assetOnL2 });
+  await client.deliverTransfer(transfer);
+  await has(destination, address, before + amount, assetOnL2);
+  const { stage, order } = await client.getTransferStatus(transfer);
+  assert.deepEqual([stage, order?.stage], ["delivered", "settled"]);
+  assert.equal(hashOf((await client.getTransferTimeline(transfer)).filled), fills[0]);
+}
+assert.equal((await client.waitForTransfer({ ...late, until: ["deliverable"] })).order?.stage, "unfilled");
+await client.deliverTransfer(late);
+await has(destination, patient, amount);
+assert.equal((await client.getTransferTimeline(late)).filled, undefined);
+console.log(JSON.stringify({ to, patient, open: open.hash, unclaimed }));
