@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
 """The portal in Chromium, and @tandem/viem from its tarball, from deposit to claim.
 
-The first chain is a rollup with volition, the second a validium with one sequencer; each gets one proof. Screenshots
-stay in FOLDER/logs."""
+In the part "bridge", the first chain is a rollup with volition, the second a validium with one sequencer; each gets one
+proof. The part "fast" has orders and mirrors, on two chains with one sequencer and mock proofs. Screenshots stay in
+FOLDER/logs, or FOLDER/fast/logs if both parts run."""
+import json
+
 from tests.lib.abi import ETHER, ZERO, address_of, calldata, topic
+from tests.lib.anvil import build_contracts
 from tests.lib.bridge import compile_helpers, deposit, failing_deposit, open_pool
 from tests.lib.commands import Account
 from tests.lib.committee import volition
 from tests.lib.counted import expect, passed
 from tests.lib.governance import council_sends, implementation
-from tests.lib.network import ALL_SETTLE, FINALITY_S, PROVER, RELAYER, SETTLE
+from tests.lib.network import ALL_SETTLE, FILLER, FINALITY_S, PROVER, RELAYER, SETTLE
 from tests.lib.package import Project
 from tests.lib.paths import scratch
 from tests.lib.portal import Portal, build_portal
 from tests.lib.proofs import CALLDATA, NO_PROVER, finalize, prove
+from tests.lib.rpc import page as fetch_page
 from tests.lib.two_chains import Pair
 from tests.lib.waiting import until
 from tests.lib.walk import arguments, network, play
@@ -22,10 +27,11 @@ from tests.lib.wallet import FRIEND
 ARB_SYS, MULTICALL3 = address_of(0x64), "0xcA11bde05977b3631167028862bE2a173976CA11"
 
 
-class Walk:
+class Visit:
+    page: Portal
+
     def __init__(self, a: Pair, project: Project) -> None:
         self.a, self.b, self.project = a, a.other, project
-        self.user, self.maker, self.unlucky = Account(a, "portal", topic("portal walk")), a.accounts[1], a.accounts[6]
 
     def row(self, *parts: str) -> None:
         self.a.hurry()
@@ -37,6 +43,12 @@ class Walk:
         self.page.key("Enter")
         self.page.finishes(".item", "")
         self.row(row, *result)
+
+
+class Walk(Visit):
+    def __init__(self, a: Pair, project: Project) -> None:
+        super().__init__(a, project)
+        self.user, self.maker, self.unlucky = Account(a, "portal", topic("portal walk")), a.accounts[1], a.accounts[6]
 
     def fail_deposit(self) -> str:
         self.depositor, receipt = failing_deposit(self.maker, 4 * ETHER)
@@ -239,18 +251,167 @@ class Walk:
         passed("the portals of both chains showed the council's freeze, and both withdrawals of one transaction")
 
 
-def main() -> None:
-    with network(arguments(__doc__, "tandem", "folder"), Pair) as net:
-        build_portal(net.tandem)
+class FastWalk(Visit):
+    def __init__(self, a: Pair, project: Project) -> None:
+        super().__init__(a, project)
+        self.user, self.filler = a.accounts[1], json.loads(a.page("/portal.json")[1])["fillers"][0]
+
+    def own_token(self, holder: Account) -> str:
+        return holder.create(self.a.l2, self.project.bytecode("OwnToken"), holder.address)
+
+    def fee(self, destination: int, wei: int) -> int:
+        offer, = (one for one in json.loads(fetch_page(f"{self.filler}/offers")[1])["offers"]
+                  if (one["source"], one["destination"], one["token"]) == (self.a.chain_id, destination, None))
+        return int(offer["flatFee"]) - -wei * offer["ratePpm"] // 10**6
+
+    # ---- stages
+
+    def arrive(self) -> None:
+        a = self.a
+        self.project.run("node", "src/offers.mjs")
+        passed("the package left out fillers that are slow or broken, and chose the cheapest offer")
+        a.await_l1("the relayer announces the second chain", a.reaches_other)
+        a.stop("services", RELAYER)
+        self.page = a.enter_context(Portal(self.user, "transfer"))
+        self.page.install_wallet()
+        self.page.shows("What you can lose")
+        self.page.click("#accepted")
+
+    def order(self) -> None:
+        a, page = self.a, self.page
+        expect([url for url in page.requests if url.startswith(self.filler)], [], "requests before Fast is chosen")
+        for tab, rpc, ether in (("transfer", self.b.l2, 2), ("withdrawal", a.l1, 3)):
+            page.go(tab)
+            page.click("#fast")
+            page.fill("recipient", FRIEND)
+            arrives = ether * ETHER - self.fee(int(rpc("eth_chainId"), 16), ether * ETHER)
+            page.fill("amount", str(ether))
+            page.awaits("#form", f"Arrives{arrives / ETHER:.6g} ETH", f"Standard time{FINALITY_S} seconds after the",
+                        "If nobody fills this, the whole amount arrives at the standard time.")
+            page.photograph(f"fast-{tab}")
+            for amount, refusal in (("0.000000001", "take this whole amount"), ("9000", "take at most")):
+                page.fill("amount", amount)
+                page.awaits("#form .notice", refusal)
+                page.press("send", refusal, amount)
+            page.press("send", "on its way", str(ether))
+            self.row(f"Fast {tab}", f"{arrives / ETHER:.6g} ETHFilled")
+            until("the fill has its date", lambda: page.steps(f"Fast {tab}").get("Filled", [0])[-1])
+            expect(rpc.balance(FRIEND), arrives, f"what the {tab} paid")
+        passed("`tandem fill` filled a transfer and a withdrawal, and the amounts that the portal had shown arrived")
+
+    def mirror(self) -> None:
+        a, page, token = self.a, self.page, self.own_token(self.user)
+        page.go("mirror")
+        page.fill("token", a.l2("tandem_getTwin", ZERO)["address"])
+        page.awaits("#form .notice", "has no token at that address")
+        page.fill("token", token)
+        page.click("#export")
+        page.finishes("#form", "Exported")
+        self.row("ExportHOME", "Arrived")
+        for button, amount, outcome in (("wrap", "1001", "within your balance"), ("wrap", "40", "Wrapped 40 HOME"),
+                                        ("unwrap", "15", "Unwrapped 15 HOME")):
+            page.awaits(f"#{button}")
+            page.fill("amount", amount)
+            page.click(f"#{button}")
+            page.finishes("#form", outcome)
+        page.awaits("#form", "Token975 HOME", "Mirror25 HOME", "Locked by all holders25 HOME")
+        expect(a.l2.balance(self.user.address, token=token), 975 * ETHER, "the holder's tokens")
+        page.photograph("wrap")
+        page.click(".link", "Withdraw the mirror")
+        page.awaits("#origin", "born on testnet", "Locked there25 HOME")
+        page.click("#fast")
+        page.awaits("#form .notice", "No filler takes HOME")
+        page.photograph("mirror")
+        page.click("#standard")
+        page.fill("amount", "5")
+        page.click("#send")
+        page.finishes("#form", "5 HOME is on its way")
+        self.act("Withdrawal5 HOME", "Claim", "Paid out")
+        self.user.send(a.l2, token, "burn(address,uint256)", a.l2("tandem_l1Contracts")["lockbox"], ETHER)
+        page.go("mirror")
+        page.fill("token", token)
+        page.awaits("#form .notice", "not fully backed", "25 HOME of it exist, but only 24 HOME")
+        page.fill("amount", "1")
+        page.click("#wrap")
+        page.finishes("#form", "Less of the token is locked than is owed")
+        passed("a token of the chain was exported, wrapped and unwrapped, its mirror withdrawn, and a shortfall shown")
+
+    def scripts(self) -> None:
+        a, page = self.a, self.page
+        page.go("withdrawal")
+        page.click("#fast")
+        page.fill("amount", "1")
+        page.awaits("#form", "Arrives")
+        variables = {"RPC": a.l2, "L1": a.l1, "TOKEN": a.token}
+        actions = a.enter_context(self.project.start("fast.js", a.folder / "logs", OTHER=self.b.l2, FILLER=self.filler,
+                                                     KEY=a.keys[2], FILLER_KEY=a.keys[3], **variables))
+        a.await_text(actions, f"an offer for {self.fee(self.b.chain_id, ETHER)} wei")
+        a.stop("services", FILLER)
+        page.click("#send")
+        until("the order is refused", lambda: page.read("#form .bad"))
+        page.awaits("#form .notice", "No filler takes ETH")
+        page.open("about:blank")  # its polling would only slow the scripts down
+        lagging = a.enter_context(self.project.start("providers.mjs", a.folder / "logs", KEY=a.keys[4],
+                                                     OWN=self.own_token(a.accounts[4]), **variables))
+        a.await_end(lagging)
+        self.left = json.loads(a.await_end(actions).splitlines()[-1])
+        passed("an offer that had lapsed sent nothing; the package ran each action, also behind providers that lag")
+
+    def follow(self) -> None:
+        a, page, left = self.a, self.page, self.left
+        page.open(f"{a.ops}/portal")
+        page.install_wallet(connects=False)
+        page.awaits("#wallets", "Disconnect")
+        for name in ("open", "unclaimed"):
+            page.enter("#hash", left[name])
+            page.finishes("#activity", "Found it")
+        self.row("Fast withdrawal1 ETH", "Waiting for a filler")
+        self.row("Fast withdrawal3 ETH", "Nobody filled it")
+        page.photograph("orders")
+        self.act("Fast withdrawal3 ETH", "Claim", "Paid out")
+        expect(a.l1.balance(left["patient"]), 3 * ETHER, "what the claim collected")
+        page.value(f"accountsChanged(['{left['to']}'])")
+        page.shows("What you send appears here")
+        page.fill("hash", "")
+        page.click("#find")
+        page.finishes("#activity", "Found 4")
+        for title in ("Fast transfer to testnet 2", "Fast withdrawal"):
+            self.row(f"{title}0.99 TESTFilled")
+        passed("an order that nobody had filled was claimed, and a recipient found its fills after their repayment")
+
+
+def walk_bridge(options, project: Project) -> None:
+    with network(options, Pair) as net:
         compile_helpers()
-        project = Project(net.enter_context(scratch()))
-        project.install("viem", "typescript", "@types/node")
-        project.verify()
         net.begin("--data", "volition", "--prover", "cpu", "--second-data", "validium", "--second-profile", "single",
                   settle=[NO_PROVER, CALLDATA], without=[PROVER, RELAYER, *ALL_SETTLE])
         walk = Walk(net, project)
         play(walk.prepare, walk.arrive, walk.pay_in, walk.hostile, walk.announce, walk.start_scripts, walk.send,
              walk.transfer, walk.wait, walk.pay_out, walk.end_scripts, walk.freeze)
+
+
+def walk_fast(options, project: Project) -> None:
+    with network(options, Pair, proves=False) as net:
+        net.up("--profile", "single", "-n", 1, "--second-profile", "single", "--second-n", 1, "--prover", "mock",
+               "--filler", "on", waits=True)
+        walk = FastWalk(net, project)
+        play(walk.arrive, walk.order, walk.mirror, walk.scripts, walk.follow)
+
+
+def main() -> None:
+    options = arguments(__doc__, "tandem", "folder", part={"choices": ("bridge", "fast"), "help": "by default both"})
+    with scratch() as folder:
+        build_contracts(options.tandem)
+        build_portal(options.tandem)
+        project = Project(folder)
+        project.install("viem", "typescript", "@types/node")
+        project.verify()
+        if options.part != "fast":
+            walk_bridge(options, project)
+        if options.part is None:
+            options.folder /= "fast"
+        if options.part != "bridge":
+            walk_fast(options, project)
 
 
 if __name__ == "__main__":

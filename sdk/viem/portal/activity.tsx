@@ -85,7 +85,9 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
     <li class={`item ${view?.failed ? "failed" : finished ? "finished" : ""}`}>
       <div class="spread">
         <h3>{view?.title ?? `Your ${item.type}`}</h3>
-        <strong>{view && token && formatAmount(view.amount, token)}</strong>
+        <strong>
+          {view && token && (view.amount === undefined ? token.symbol : formatAmount(view.amount, token))}
+        </strong>
       </div>
       {unlisted && <small class="tag">Unlisted token {short(getAddress(view.token))}</small>}
       {!finished && steps}
@@ -123,6 +125,8 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
                   `message ${item.id.index} of batch ${item.id.batch}`
                 ),
               Recipient: view?.to && <AddressOn site={site} chainId={view.toChain} address={view.to} />,
+              "Filler's fee": view?.stage === "filled" && view.order && token && formatAmount(view.order.fee, token),
+              "In its escrow": view?.order?.escrowed && token ? formatAmount(view.order.escrowed, token) : undefined,
               Token: view && view.token !== zeroAddress && <AddressOn site={site} chainId={l1} address={view.token} />,
             }}
           />
@@ -156,11 +160,13 @@ async function findByHash({ session, history }: Props, hash: string): Promise<st
     },
   );
   history.add(found);
-  // A contract can send several messages in one transaction.
-  for (let index = 1; found.type !== "deposit"; index++) {
-    const next: Item = { ...found, id: { hash, index } };
-    if (!(await viewOf(session, next).catch(() => undefined))) break;
+  // A contract can send several messages in one transaction. A fast withdrawal is followed by its order.
+  for (let index = 0; found.type !== "deposit";) {
+    const next: Item = { ...found, id: { hash, index } },
+      view = await viewOf(session, next).catch(() => undefined);
+    if (!view) break;
     history.add(next);
+    index += view.order && found.type === "withdrawal" ? 2 : 1;
   }
   return "Found it.";
 }

@@ -5,8 +5,10 @@ import { useState } from "preact/hooks";
 import { formatUnits } from "viem";
 import type { History, Item } from "./history.js";
 import { type Loaded, useLoaded, useTask } from "./hooks.js";
+import { Origin } from "./mirror.js";
 import { Button, Consent, Facts, Field, Notice, Outcome, useAssetFields, userOf, watchToken } from "./parts.js";
 import type { Client, Session } from "./settings.js";
+import { useSpeed } from "./speed.js";
 import { formatAmount, formatEstimate, readAddress, readAmount } from "./text.js";
 
 export const VERBS = { deposit: "Deposit", withdrawal: "Withdraw", transfer: "Transfer" };
@@ -29,9 +31,12 @@ function timeText(type: Item["type"], { depositSeconds, finalitySeconds }: Chain
   return `${formatDuration(finalitySeconds)} after the proof, then ${type === "transfer" ? "a relay" : "your claim"}`;
 }
 
-function costRows({ client }: Session, { fee, claimGas, claimFee }: WithdrawalCost): Record<string, string> {
+function costRows({ client }: Session, cost: WithdrawalCost, isFast: boolean): Record<string, string> {
   const { chain } = client.l1,
+    { fee, claimGas, claimFee, collectFee } = cost,
     gas = formatAmount(claimGas, { ...chain.nativeCurrency, decimals: 0, symbol: "gas" });
+  if (isFast)
+    return { Cost: "the fee and gas", "Claim, if nobody fills it": formatEstimate(collectFee, chain.nativeCurrency) };
   return {
     [`Fee on ${client.chain.name}`]:
       fee === undefined ? "known once you hold this token" : formatEstimate(fee, client.chain.nativeCurrency),
@@ -39,12 +44,19 @@ function costRows({ client }: Session, { fee, claimGas, claimFee }: WithdrawalCo
   };
 }
 
-type Props = { type: Item["type"]; session: Session; history: History; mode: Loaded<ChainMode | undefined> };
+type Props = {
+  type: Item["type"];
+  /** A token's address on L1, with which the form begins. */
+  preset?: string;
+  session: Session;
+  history: History;
+  mode: Loaded<ChainMode | undefined>;
+};
 
-export function BridgeForm({ type, session, history, mode }: Props): JSX.Element {
-  const { client, others, user } = session,
+export function BridgeForm({ type, preset, session, history, mode }: Props): JSX.Element {
+  const { client, others, site, user } = session,
     task = useTask(),
-    asset = useAssetFields(session, "l1"),
+    asset = useAssetFields(session, "l1", preset),
     token = asset.token.value;
   const [recipient, setRecipient] = useState(""),
     [chosen, choose] = useState(0),
@@ -52,6 +64,7 @@ export function BridgeForm({ type, session, history, mode }: Props): JSX.Element
   const destination = type === "transfer" ? others.find(({ chain }) => !chosen || chain.id === chosen) : undefined;
   const from: ChainClient = type === "deposit" ? client.l1 : client;
   const target: ChainClient | undefined = type === "deposit" ? client : type === "withdrawal" ? client.l1 : destination;
+  const speed = useSpeed(session, { token, destination, amountText: asset.amount });
   const theirs = useMode(destination),
     entered = type === "transfer" ? theirs : type === "deposit" ? mode : undefined;
   // Consent is for one chain, and lapses if its risks change.
@@ -93,13 +106,14 @@ export function BridgeForm({ type, session, history, mode }: Props): JSX.Element
       onStep: history.recorder(type, task.onStep),
     };
     if (entered && !accepted) throw new Error("Accept the risks above first.");
+    const fast = await speed.confirm(token, parameters.amount);
     await (destination
-      ? client.transferToChain({ ...parameters, destination })
+      ? client.transferToChain({ ...parameters, destination, fast })
       : type === "deposit"
         ? client.deposit(parameters)
-        : client.withdraw(parameters));
+        : client.withdraw({ ...parameters, fast }));
     asset.setAmount("");
-    return `Your ${type} of ${formatAmount(parameters.amount, token)} is on its way. ${type === "withdrawal" ? "Claim" : "Follow"} it under Activity.`;
+    return `Your ${type} of ${formatAmount(parameters.amount, token)} is on its way. ${type === "withdrawal" && !fast ? "Claim" : "Follow"} it under Activity.`;
   }
   const side = (label: string, { chain }: ChainClient, balance?: bigint) => (
     <div>
@@ -134,6 +148,7 @@ export function BridgeForm({ type, session, history, mode }: Props): JSX.Element
         {side("To", target, haveThere)}
       </div>
       {asset.fields}
+      <Origin session={session} token={token} />
       {token?.l1 && (
         <div class="links">
           {have !== undefined && (
@@ -153,17 +168,20 @@ export function BridgeForm({ type, session, history, mode }: Props): JSX.Element
         value={recipient}
         set={setRecipient}
       />
+      {type !== "deposit" && site.fillers.length > 0 && speed.fields}
       <Facts
         rows={{
-          Time: mode.value && timeText(type, mode.value),
+          ...speed.rows,
+          [speed.isFast ? "Standard time" : "Time"]: mode.value && timeText(type, mode.value),
           Cost:
             type === "deposit"
               ? typeof fee.value === "bigint" && `${formatAmount(fee.value, from.chain.nativeCurrency)} and gas`
               : !cost &&
                 `gas now, and on ${client.l1.chain.name} ${destination ? "unless a relayer pays" : "for the claim"}`,
-          ...(cost && costRows(session, cost)),
+          ...(cost && costRows(session, cost, speed.isFast)),
         }}
       />
+      {speed.note}
       {[
         ...(theirs.value?.warnings.map((text) => `${target.chain.name}: ${text}`) ?? []),
         theirs.error ?? balances.error,

@@ -1,6 +1,6 @@
 // The account's deposits, withdrawals and transfers, in the browser's storage. Only their ids are kept: amounts and
 // stages always come from the chains.
-import type { MessageId, RequestId, Step } from "@tandem/viem";
+import type { MessageId, RequestId, Step, StepName } from "@tandem/viem";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Session } from "./settings.js";
 
@@ -13,7 +13,7 @@ export type History = {
   add: (item: Item) => void;
   remove: (item: Item) => void;
   /** An `onStep` that adds the transaction as soon as it is sent, so that closing the page loses nothing. */
-  recorder: (type: Item["type"], next: (step: Step) => void) => (step: Step) => void;
+  recorder: (type: Item["type"], next: (step: Step) => void, stepName?: StepName) => (step: Step) => void;
 };
 
 export const keyOf = ({ type, chain, id }: Item): string =>
@@ -46,11 +46,11 @@ export function useHistory({ site: { chain }, user }: Session): History {
     items: memory.items,
     add,
     remove,
-    recorder(type, next) {
+    recorder(type, next, stepName = type) {
       let last: Item | undefined;
       return (step) => {
         next(step);
-        if (step.name !== type || !step.hash) return;
+        if (step.name !== stepName || !step.hash) return;
         if (last) remove(last);
         if (!step.cancelled) add((last = { type, chain: chain.id, id: { hash: step.hash } }));
       };

@@ -6,13 +6,14 @@ import { applyColors } from "./brand.js";
 import { BridgeForm, VERBS, useMode } from "./bridge.js";
 import { useHistory } from "./history.js";
 import { once, useLoaded } from "./hooks.js";
+import { MirrorForm } from "./mirror.js";
 import { Network } from "./network.js";
 import { Notice } from "./parts.js";
 import { type Session, type Site, type User, clientOf, loadSite } from "./settings.js";
 import { VolitionForm } from "./volition.js";
 import { WalletMenu } from "./wallet.js";
 
-const TABS = { ...VERBS, volition: "Off chain" };
+const TABS = { ...VERBS, mirror: "Wrap", volition: "Off chain" };
 
 function Main({ session }: { session: Session }): JSX.Element {
   const { site, client } = session,
@@ -28,10 +29,12 @@ function Main({ session }: { session: Session }): JSX.Element {
     deposit: site.hasBridge,
     withdrawal: site.hasBridge,
     transfer: site.hasBridge && site.destinations.length,
+    mirror: site.hasBridge,
     volition,
   };
   const tabs = (Object.keys(TABS) as (keyof typeof TABS)[]).filter((name) => offered[name]);
-  const tab = tabs.find((name) => `#${name}` === hash) ?? tabs[0];
+  const [wanted, token] = hash.slice(1).split("/"),
+    tab = tabs.find((name) => name === wanted) ?? tabs[0];
   return (
     <main>
       <section class="card" id="form">
@@ -55,9 +58,15 @@ function Main({ session }: { session: Session }): JSX.Element {
         {[...(mode.value?.warnings ?? []), mode.error].map((text) => (
           <Notice key={text} text={text} />
         ))}
-        {tab === "volition"
-          ? volition && <VolitionForm session={session} volition={volition} />
-          : tab && <BridgeForm key={tab} type={tab} session={session} history={history} mode={mode} />}
+        {tab === "volition" ? (
+          volition && <VolitionForm session={session} volition={volition} />
+        ) : tab === "mirror" ? (
+          <MirrorForm session={session} history={history} mode={mode.value} />
+        ) : (
+          tab && (
+            <BridgeForm key={tab + token} type={tab} preset={token} session={session} history={history} mode={mode} />
+          )
+        )}
       </section>
       <div class="stack">
         <Network session={session} history={history} mode={mode.value} />

@@ -123,10 +123,10 @@ type AssetFields = {
   fields: JSX.Element;
 };
 
-/** Fields for an amount and its token. An unlisted token is typed by its address on `layer`. */
-export function useAssetFields({ client, site }: Session, layer: "l1" | "l2"): AssetFields {
-  const [choice, choose] = useState(""),
-    [typed, setTyped] = useState(""),
+/** Fields for an amount and its token. An unlisted token is typed by its address on `layer`, or `preset`. */
+export function useAssetFields({ client, site }: Session, layer: "l1" | "l2", preset = ""): AssetFields {
+  const [choice, choose] = useState(preset && "other"),
+    [typed, setTyped] = useState(preset),
     [amount, setAmount] = useState(""),
     other = choice === "other";
   const listed = useLoaded<BridgedToken[]>(

@@ -2,13 +2,14 @@
 import type {
   ClaimOptions,
   ClaimStatus,
+  OrderStatus,
   Progress,
   RequestStage,
   Timeline,
   TimelineStep,
   TransferStatus,
 } from "@tandem/viem";
-import type { Address } from "viem";
+import { type Address, isAddressEqual } from "viem";
 import type { Item } from "./history.js";
 import type { Session } from "./settings.js";
 
@@ -20,7 +21,9 @@ export type View = Stage &
     steps: [name: TimelineStep, label: string][];
     timeline: () => Promise<Timeline>;
     token: Address;
-    amount: bigint;
+    /** Missing for an export, whose amount means nothing. */
+    amount?: bigint;
+    order?: OrderStatus;
     to?: Address;
     /** The chain on which the recipient is paid. */
     toChain: number;
@@ -40,6 +43,7 @@ const MESSAGE: Record<(ClaimStatus | TransferStatus)["stage"], Stage> = {
   included: { done: 1, text: "Waiting for its batch to be committed to L1" },
   committed: { done: 2, text: "Waiting for the proof" },
   proven: { done: 3, text: "Proven, and waiting to be settled" },
+  filled: { done: 2, text: "Filled: the recipient has been paid" },
   claimable: { done: 4, text: "Ready to claim" },
   claimed: { done: 5, text: "Paid out on L1" },
   relayable: { done: 4, text: "Waiting for a relayer" },
@@ -55,11 +59,30 @@ const TO_L1: View["steps"] = [
   ["settled", "Settled"],
 ];
 
+const FAST: View["steps"] = [
+  ["final", "Final"],
+  ["filled", "Filled"],
+];
+
+/** An order has two steps unless nobody fills it. A filler's repayment is none of the user's concern. */
+function withOrder(view: View, wasFilled: boolean): View {
+  const { order } = view;
+  if (!order) return view;
+  const title = `Fast ${view.title.replace(/^./, (first) => first.toLowerCase())}`,
+    fast = { ...view, title, steps: FAST, secondsLeft: 0, failed: false, action: undefined };
+  if (wasFilled)
+    return { ...fast, ...MESSAGE.filled, stage: "filled", amount: order.amount - order.fee, blocked: undefined };
+  if (order.stage === "open") return { ...fast, stage: "open", done: 1, text: "Waiting for a filler" };
+  return { ...view, title, text: order.stage === "settled" ? view.text : `Nobody filled it. ${view.text}` };
+}
+
 export async function viewOf({ client, others }: Session, { type, chain, id }: Item): Promise<View> {
   if (type === "deposit") {
-    const { refund, ...status } = await client.getRequestStatus(id),
+    const { refund, ...request } = await client.getRequestStatus(id),
+      isExport = isAddressEqual(request.to, (await client.getContracts()).lockbox.address),
+      status = isExport ? { ...request, amount: undefined } : request,
       failed = ["failed", "skipped"].includes(status.stage);
-    const title = status.amount > 0n ? "Deposit" : "Forced transaction",
+    const title = isExport ? "Export" : request.amount > 0n ? "Deposit" : "Forced transaction",
       timeline = () => client.getRequestTimeline(id);
     if (!refund)
       return {
@@ -84,7 +107,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       ...status,
       ...refund,
       ...MESSAGE[refund.stage],
-      title: "Refund of a failed deposit",
+      title: `Refund of a failed ${isExport ? "export" : "deposit"}`,
       to: undefined,
       timeline,
       toChain: client.l1.chain.id,
@@ -99,7 +122,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       redirects: true,
       run: (options: ClaimOptions) => client.claimWithdrawal({ ...id, ...options }),
     };
-    return {
+    const view: View = {
       ...status,
       ...MESSAGE[status.stage],
       title: "Withdrawal",
@@ -108,6 +131,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       steps: [["final", "Final"], ...TO_L1, ["claimed", "Claimed"]],
       ...(status.stage === "claimable" && { action }),
     };
+    return withOrder(view, status.order?.payee !== undefined);
   }
   function clientOf(wanted: number) {
     const found = [client, ...others].find((one) => one.chain.id === wanted);
@@ -123,7 +147,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
     deliverable: { label: "Deliver", run: (options) => source.deliverTransfer({ ...transfer, ...options }) },
     expired: { label: "Send it back", run: (options) => source.returnTransfer({ ...transfer, ...options }) },
   };
-  return {
+  const view: View = {
     ...status,
     ...MESSAGE[status.stage],
     failed,
@@ -133,4 +157,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
     toChain: transfer.destination.chain.id,
     steps: [["final", "Final"], ...TO_L1, ["relayed", "Relayed"], ["delivered", failed ? "Returned" : "Arrived"]],
   };
+  // After the delivery, only the timeline knows of a fill.
+  const wasFilled = status.order?.stage === "settled" ? (await view.timeline()).filled : status.order?.payee;
+  return withOrder(view, wasFilled !== undefined);
 }

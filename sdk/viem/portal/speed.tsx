@@ -1,0 +1,90 @@
+// The choice between a standard and a fast withdrawal or transfer, with the best offer of the operator's fillers.
+import { type FastOptions, type Offer, bestOffer } from "@tandem/viem";
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { getAddress } from "viem";
+import { useLoaded } from "./hooks.js";
+import { Notice, type Token } from "./parts.js";
+import type { Client, Session } from "./settings.js";
+import { formatAmount, readAmount, short } from "./text.js";
+
+type Route = { token?: Token; destination?: Client; amountText: string };
+type Speed = {
+  isFast: boolean;
+  fields: JSX.Element;
+  /** For the form's facts, and what follows them. */
+  rows: Record<string, string | undefined>;
+  note: JSX.Element | false;
+  /** The fee that the user has seen, if its filler still takes it. */
+  confirm: (token: Token, amount: bigint) => Promise<FastOptions | undefined>;
+};
+
+/** Rarely, so that the fee hardly ever changes between a look and a click. */
+const OFFERS_MS = 60_000;
+
+function amountOf(text: string, token?: Token): bigint | undefined {
+  try {
+    return (token && readAmount(text, token)) || undefined;
+  } catch {
+    return undefined; // the form says why when it is sent
+  }
+}
+
+function whyNoOffer(offers: Offer[], token: Token, amount?: bigint): string | undefined {
+  const most = offers.reduce((most, { available }) => (available > most ? available : most), 0n);
+  if (most === 0n) return `No filler takes ${token.symbol} on this route now. Choose Standard.`;
+  if (amount === undefined) return undefined;
+  return amount > most
+    ? `Fillers take at most ${formatAmount(most, token)} now. Send less, or choose Standard.`
+    : "The fillers' fees would take this whole amount. Send more, or choose Standard.";
+}
+
+/** Fillers are asked only once the user has chosen Fast, since they learn of each visit. */
+export function useSpeed({ client, site }: Session, { token, destination, amountText }: Route): Speed {
+  const [isFast, setFast] = useState(false),
+    ask = (fillers: string[], { l1 }: Token) => client.getOffers({ fillers, destination, token: l1 });
+  const offers = useLoaded(
+    async () => (isFast && token ? ask(site.fillers, token) : undefined),
+    [isFast, token, destination?.chain.id],
+    () => true,
+    OFFERS_MS,
+  ).value;
+  const amount = amountOf(amountText, token),
+    best = offers && amount ? bestOffer(offers, amount) : undefined,
+    refusal = offers && token && !best ? whyNoOffer(offers, token, amount) : undefined;
+  async function confirm(token: Token, amount: bigint): Promise<FastOptions | undefined> {
+    if (!isFast) return undefined;
+    if (!best) throw new Error(refusal ?? "Wait for the fillers' offers.");
+    const now = bestOffer(await ask([best.url], token), amount);
+    if (!now || now.fee > best.fee) throw new Error("The offer has changed. Check it, and press again.");
+    return { fee: now.fee };
+  }
+  const option = (id: string, fast: boolean, title: string, text: string) => (
+    <label>
+      <input id={id} type="radio" name="speed" checked={isFast === fast} onChange={() => setFast(fast)} />
+      <strong>{title}</strong>
+      <small>{text}</small>
+    </label>
+  );
+  const fields = (
+    <div class="speed" role="radiogroup" aria-label="Speed">
+      {option("standard", false, "Standard", "After the proof, in full")}
+      {option("fast", true, "Fast", `${destination ? "In seconds" : "In about a minute"}, for a fee`)}
+    </div>
+  );
+  const rows =
+    best && token && amount
+      ? {
+          "Best offer": `a fee of ${formatAmount(best.fee, token)} to ${short(getAddress(best.filler))}`,
+          Arrives: formatAmount(amount - best.fee, token),
+        }
+      : { "Best offer": !isFast || refusal ? undefined : offers ? "enter an amount" : "asking the fillers…" };
+  const note =
+    isFast &&
+    (refusal ? (
+      <Notice text={refusal} />
+    ) : (
+      <small>If nobody fills this, the whole amount arrives at the standard time.</small>
+    ));
+  return { isFast, fields, rows, note, confirm };
+}
