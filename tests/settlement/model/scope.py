@@ -4,7 +4,7 @@ from tests.lib.anvil import artifact
 # By the name that the model uses: the artifacts that answer at the contract's address.
 CONTRACTS = {"Chain": ["Chain", "ChainExtension"]} | {name: [name] for name in [
     "Council", "Scheduler", "Timelock", "VerifierHub", "MessageHub", "Registry", "Rewards", "ChainFactory", "Bridge",
-    "L2Bridge", "GenesisFiles"]}
+    "L2Bridge", "GenesisFiles", "Advance", "Escrow", "Lockbox", "Mirror"]}
 
 # The model sends these as a stranger, to be refused. They take effect only within another contract's function.
 ONLY_THROUGH = {
@@ -72,6 +72,10 @@ REASONS = {
         "They move funds on L2, whose execution the model reduces to whether a batch is true: property 18.",
     "L2Bridge.announce L2Bridge.introduce L2Bridge.upgrade":
         "They take notices of the L1 bridge on L2, and no L1 contract reads the result: L2Bridge, Transfers.",
+    "Advance.fill Advance.receiveMessage Advance.withdraw Advance.collect Advance.collectTo Escrow.release":
+        "They use the bridge as any account does, and the model has no money: properties 23 to 25, PinnedInvariants.",
+    "Lockbox.export Lockbox.wrap Lockbox.unwrap Mirror.initialize Mirror.approve Mirror.transfer Mirror.transferFrom":
+        "They move tokens, and for the chain an export is a submit: Lockbox, PinnedInvariants.",
 }
 
 

@@ -19,7 +19,8 @@ from tests.settlement.analysis import CONTRACTS, Fault, install, read_sources, s
 HERE = pathlib.Path(__file__).resolve().parent
 # With all that they import. The proof verifiers need a review of their own.
 LIVE = ["bridge/Bridge", "bridge/L2Bridge", "chain/Chain", "chain/ChainFactory", "chain/Council", "chain/MessageHub",
-        "chain/Registry", "chain/Rewards", "chain/Scheduler", "chain/TeeFactor", "chain/Timelock", "chain/VerifierHub"]
+        "chain/Registry", "chain/Rewards", "chain/Scheduler", "chain/TeeFactor", "chain/Timelock", "chain/VerifierHub",
+        "pinned/Advance", "pinned/Lockbox"]
 FAULTS = [
     Fault("a reentrant plain call", "chain/Rewards.sol",
           "owed[account] = 0;", '(bool paid,) = to.call{value: amount}(""); require(paid); owed[account] = 0;',

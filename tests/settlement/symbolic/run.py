@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Properties 16 to 22, proven with halmos on the artifacts that are deployed. `make contracts-symbolic` runs it.
+"""Properties 16 to 25, proven with halmos on the artifacts that are deployed. `make contracts-symbolic` runs it.
 
 A check passes if no path violates it, no solver call times out, no loop reaches its bound, and a second run finds an
 input that reaches its end. A later run leaves out what has passed with the same bytecode and checks."""
@@ -23,6 +23,7 @@ SOURCES = {
     "L2Bridge": f"{CONTRACTS}/bridge/L2Bridge.sol",
     "L2BridgeProxy": f"{CONTRACTS}/bridge/L2Bridge.sol",
     **{name: f"{CONTRACTS}/chain/{name}.sol" for name in ("Chain", "EraLib", "ProofLib", "Registry", "Rewards")},
+    **{name: f"{CONTRACTS}/pinned/{name}.sol" for name in ("Advance", "Escrow")},
     PROXY: f"node_modules/@openzeppelin/contracts/proxy/transparent/{PROXY}.sol",
 }
 # The contracts that each suite creates. Suite NAME is the contract NAMEChecks in NAME.t.sol.
@@ -34,9 +35,11 @@ SUITES = {
     "FindProof": ["Chain", "ProofLib", PROXY],
     "Rewards": ["Rewards"],
     "Registry": ["Registry"],
+    "Advance": ["Advance", "Escrow"],
 }
 # An induction needs a check of each function that writes. These have none, for the reason given.
 UNCHECKED = {
+    "Advance": {},
     "Bridge": {},
     "L2Bridge": {"upgrade": "it replaces the code"},
     "Rewards": {},
@@ -52,6 +55,11 @@ FAULTS = [
     Fault("a round is one too long", "chain/Capacity.sol",
           "s.weightBetween(from, middle) <= budget", "s.weightBetween(from, middle - 1) <= budget",
           "Round.check_escape"),
+    Fault("a settled order is filled", "pinned/Advance.sol", " || record.settled", "", "Advance.check_fill"),
+    Fault("a delivery misreads the salt", "pinned/Advance.sol",
+          "bytes32(message[60:])", "bytes32(message[60:91])", "Advance.check_fill_and_its_delivery"),
+    Fault("a recipient collects a second early", "pinned/Advance.sol",
+          "block.timestamp <= order.fillBy", "block.timestamp < order.fillBy", "Advance.check_collect"),
 ]
 # Any panic in a check is a violation. By default, an overflow there would end the path without a report.
 OPTIONS = ["--panic-error-codes", "*", "--loop", "16", "--solver", "yices", "--solver-threads", "1", "--early-exit",
