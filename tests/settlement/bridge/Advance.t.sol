@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 
 import {IERC20Errors} from "@openzeppelin/contracts/interfaces/draft-IERC6093.sol";
 import {SafeERC20} from "@openzeppelin/contracts/token/ERC20/utils/SafeERC20.sol";
+import {Gateway} from "../../../settlement/contracts/bridge/Gateway.sol";
 import {IBridge, Message} from "../../../settlement/contracts/bridge/IBridge.sol";
 import {IL2Bridge} from "../../../settlement/contracts/bridge/IL2Bridge.sol";
 import {L2Bridge} from "../../../settlement/contracts/bridge/L2Bridge.sol";
@@ -262,6 +263,16 @@ contract AdvanceTest is PinnedWorld {
         _balances(o, 1990, -990);
         _ordinary(o);
         _balances(o, 1990, 10);
+    }
+
+    function test_a_transfer_that_arrives_before_advance_waits_for_it() external {
+        Order memory o = _order(A, address(token));
+        (uint256 number, bytes memory code) = (_relayed(o), address(advance).code);
+        CHEATS.etch(address(advance), "");
+        _is(_arrive(number), Gateway.MessageRefused.selector);
+        CHEATS.etch(address(advance), code);
+        _ok(_arrive(number));
+        _balances(o, 1000, 0);
     }
 
     function test_only_the_gateway_delivers() external {
