@@ -15,17 +15,33 @@
     "An interrupted command continues when it is run again.\n"                                     \
     "Exit: 0 done, or with --no-wait only waiting is left; 1 refused or failed; 69 no answer."
 
+#define FAST                                                                                       \
+    "  --fast           a filler pays the recipient at once, for a fee out of AMOUNT\n"            \
+    "  --filler URL     take this filler's offer; else the best of portal.fillers\n"               \
+    "  --fee AMOUNT     offer this fee, and ask no filler\n"                                       \
+    "  --max-fee AMOUNT with --fast, the most that an offer may take (1% of AMOUNT)\n"
+
 static const char USAGE[] =
     "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH | "
-    "transfer | deliver\n\n"
+    "transfer | deliver | export | wrap | unwrap\n\n"
     "  deposit   move ether (1.5ether, 20gwei) or tokens (12.5) from L1 to L2\n"
-    "  withdraw  start moving them back; with --force as a request on L1\n"
+    "  withdraw  start moving them back; with --force as a request on L1; see its --help\n"
     "  claim     collect on L1 what an L2 transaction withdrew; without a hash, all the sender's\n"
     "  refund    get a failed deposit back, by its request's index or its L1 transaction\n"
     "  transfer  send ether, tokens or a message to another chain; see its --help\n"
-    "  deliver   complete such a transfer without a relayer; see its --help\n\n"
+    "  deliver   complete such a transfer without a relayer; see its --help\n"
+    "  export    let a token that was born on this chain travel; see its --help\n"
+    "  wrap      lock such a token, and get its mirror\n"
+    "  unwrap    give the mirror back, and unlock the token\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1; else ether\n"
     "  --to ADDR        the recipient; else the sender, or whom the message names\n" COMMON;
+
+static const char WITHDRAW_USAGE[] =
+    "usage: tandem bridge withdraw AMOUNT [--token ADDR] [--to ADDR] [--fast | --force]\n\n"
+    "Starts moving ether or tokens to L1, where `tandem bridge claim` collects them.\n\n" FAST
+    "  --force          send it as a request on L1; --max-fee then bounds that request's fee\n"
+    "  --token, --to, --sender, --l1, --rpc, --contract, --gas-limit, --no-wait  as for `tandem "
+    "bridge`";
 
 static const char TRANSFER_USAGE[] =
     "usage: tandem bridge transfer AMOUNT --chain ID [--token ADDR] [--to ADDR] [--message "
@@ -34,7 +50,8 @@ static const char TRANSFER_USAGE[] =
     "them.\n\n"
     "  --message TEXT   or hex behind 0x, for the recipient's contract; AMOUNT may then be 0\n"
     "  --valid-for TIME  after that, it comes back if it is not delivered; bare: seconds (30d)\n"
-    "  --destination-rpc URL  a node of that chain: wait until it is delivered\n"
+    "  --destination-rpc URL  a node of that chain: wait until it is delivered; --fast needs "
+    "it\n" FAST
     "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait  as for `tandem bridge`";
 
 static const char DELIVER_USAGE[] =
@@ -46,6 +63,16 @@ static const char DELIVER_USAGE[] =
     "  --to ADDR        redirect the return; only the account to which it returns may\n"
     "  --no-wait        do what is possible now; run it again to continue\n"
     "  --sender, --l1, --rpc, --contract, --max-fee  as for `tandem bridge`";
+
+static const char LOCKBOX_USAGE[] =
+    "usage: tandem bridge export --token ADDR | wrap AMOUNT --token ADDR | unwrap AMOUNT --token "
+    "ADDR\n\n"
+    "A token that was born on this chain travels as its mirror, a token of L1.\n\n"
+    "  export  create the mirror, once for each token; it takes as long as a deposit\n"
+    "  wrap    lock the token, and get as much of the mirror on this chain\n"
+    "  unwrap  give the mirror back, and unlock the token\n\n"
+    "  --token ADDR     the token, by its address on this chain\n"
+    "  --sender, --l1, --rpc, --contract, --max-fee, --no-wait  as for `tandem bridge`";
 
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
@@ -63,19 +90,25 @@ static const char VOLITION_USAGE[] =
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
 #define COMMON_FLAGS 6u
 static const struct {
-    const char *name, *flags;
+    const char *name, *usage, *flags;
     size_t words_min;
 } COMMANDS[] = {
-    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", "--token --gas-limit --max-fee", 1},
-    [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", "--token --gas-limit --max-fee --force", 1},
-    [NODE_BRIDGE_CLAIM] = {"bridge claim", "--token", 0},
-    [NODE_BRIDGE_REFUND] = {"bridge refund", "", 1},
-    [NODE_BRIDGE_TRANSFER] = {"bridge transfer",
-                              "--token --chain --message --valid-for --destination-rpc", 1},
-    [NODE_BRIDGE_DELIVER] = {"bridge deliver", "--max-fee --destination-rpc", 1},
-    [NODE_BRIDGE_FORCE] = {"force", "--value --data --gas-limit --max-fee", 0},
-    [NODE_VOLITION_IN] = {"volition in", "--token", 1},
-    [NODE_VOLITION_OUT] = {"volition out", "--token", 1},
+    [NODE_BRIDGE_DEPOSIT] = {"bridge deposit", USAGE, "--token --gas-limit --max-fee", 1},
+    [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", WITHDRAW_USAGE,
+                              "--token --gas-limit --max-fee --force --fast --filler --fee", 1},
+    [NODE_BRIDGE_CLAIM] = {"bridge claim", USAGE, "--token", 0},
+    [NODE_BRIDGE_REFUND] = {"bridge refund", USAGE, "", 1},
+    [NODE_BRIDGE_TRANSFER] = {"bridge transfer", TRANSFER_USAGE,
+                              "--token --chain --message --valid-for --destination-rpc --fast "
+                              "--filler --fee --max-fee",
+                              1},
+    [NODE_BRIDGE_DELIVER] = {"bridge deliver", DELIVER_USAGE, "--max-fee --destination-rpc", 1},
+    [NODE_BRIDGE_EXPORT] = {"bridge export", LOCKBOX_USAGE, "--token --max-fee", 0},
+    [NODE_BRIDGE_WRAP] = {"bridge wrap", LOCKBOX_USAGE, "--token", 1},
+    [NODE_BRIDGE_UNWRAP] = {"bridge unwrap", LOCKBOX_USAGE, "--token", 1},
+    [NODE_BRIDGE_FORCE] = {"force", FORCE_USAGE, "--value --data --gas-limit --max-fee", 0},
+    [NODE_VOLITION_IN] = {"volition in", VOLITION_USAGE, "--token", 1},
+    [NODE_VOLITION_OUT] = {"volition out", VOLITION_USAGE, "--token", 1},
 };
 
 static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int argc, char **argv)
@@ -96,13 +129,12 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
                                     {"--chain", NULL, &o.chain},
                                     {"--message", NULL, &o.message},
                                     {"--valid-for", NULL, &o.valid_for},
-                                    {"--destination-rpc", NULL, &o.destination_rpc}};
+                                    {"--destination-rpc", NULL, &o.destination_rpc},
+                                    {"--fast", &o.fast, NULL},
+                                    {"--filler", NULL, &o.filler},
+                                    {"--fee", NULL, &o.fee}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
-                                 .usage = command == NODE_BRIDGE_FORCE      ? FORCE_USAGE
-                                          : command == NODE_BRIDGE_TRANSFER ? TRANSFER_USAGE
-                                          : command == NODE_BRIDGE_DELIVER  ? DELIVER_USAGE
-                                          : command >= NODE_VOLITION_IN     ? VOLITION_USAGE
-                                                                            : USAGE,
+                                 .usage = COMMANDS[command].usage,
                                  .flags = flags,
                                  .flag_count = COMMON_FLAGS,
                                  .words_min = COMMANDS[command].words_min,

@@ -88,3 +88,32 @@ void bridge_asset_put(json_t *object, const struct bridge_asset *asset, const st
         session_put_address(object, "token", &asset->token);
     session_put_amount(object, "amount", amount);
 }
+
+static bool set_allowance(struct l1_session *s, struct session_step step,
+                          const struct td_addr *spender, struct td_wei amount)
+{
+    uint8_t data[L1_ABI_SELECTOR + 2u * L1_ABI_WORD];
+    struct td_writer w;
+    td_writer_init(&w, data, sizeof data);
+    abi_erc20_approve(&w, *spender, amount);
+    step.call.data = td_bytes_of(data, w.len);
+    return session_send(s, &step);
+}
+
+bool bridge_approve(struct l1_session *s, bool on_l2, const struct td_addr *token,
+                    const struct td_addr *spender, const struct td_wei *amount)
+{
+    struct session_step step = {
+        .name = "reset of the approval", .on_l2 = on_l2, .preparatory = !on_l2, .call.to = *token};
+    struct td_wei allowed;
+    if (!session_call(s, on_l2 ? s->l2 : s->l1, token,
+                      abi_erc20_allowance(s->account, *spender, &allowed)))
+        return false;
+    if (td_wei_cmp(&allowed, amount) >= 0)
+        return true;
+    /* Some tokens change an allowance only from or to zero. */
+    if (!td_wei_is_zero(&allowed) && !set_allowance(s, step, spender, td_wei_of_u64(0)))
+        return false;
+    step.name = "approval";
+    return set_allowance(s, step, spender, *amount);
+}

@@ -3,8 +3,11 @@
  *     deposit, force   L1 transaction ─▶ confirmed on L1 ─▶ consumed on L2
  *     withdraw         L2 transaction, or a request on L1 ─▶ executed on L2
  *     transfer         L2 transaction ─▶ finalized ─▶ a relayer delivers it on another chain
+ *       with --fast    L2 transaction ─▶ a filler pays at the destination; so for withdraw
  *     deliver          finalized ─▶ relay on L1 ─▶ transaction on the other chain
  *     claim, refund    batch closed ─▶ committed ─▶ proven ─▶ finalized ─▶ L1 transaction
+ *     export           as a deposit
+ *     wrap, unwrap     L2 transaction
  *
  * 1. A command that is interrupted continues when it is run again with the same arguments; it sends
  *    nothing twice.  Once it has ended, the same arguments begin a new one.
@@ -22,6 +25,9 @@ enum node_bridge_command {
     NODE_BRIDGE_REFUND,
     NODE_BRIDGE_TRANSFER,
     NODE_BRIDGE_DELIVER,
+    NODE_BRIDGE_EXPORT,
+    NODE_BRIDGE_WRAP,
+    NODE_BRIDGE_UNWRAP,
     NODE_BRIDGE_FORCE,
     NODE_VOLITION_IN,
     NODE_VOLITION_OUT,
@@ -33,7 +39,8 @@ struct node_bridge_options {
     const char *argument;
     const char *token, *to, *value, *data, *gas_limit, *max_fee;
     const char *chain, *message, *valid_for, *destination_rpc;
-    bool force;
+    const char *filler, *fee;
+    bool force, fast;
 };
 
 /* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */

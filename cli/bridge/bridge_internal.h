@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/bridge/bridge.h"
+#include "l1/calls/order.h"
 
 static inline const struct node_bridge_options *bridge_options(const struct l1_session *s)
 {
@@ -14,6 +15,9 @@ bool bridge_claim(struct l1_session *s);
 bool bridge_refund(struct l1_session *s);
 bool bridge_transfer(struct l1_session *s);
 bool bridge_deliver(struct l1_session *s);
+bool bridge_export(struct l1_session *s);
+bool bridge_wrap(struct l1_session *s);
+bool bridge_unwrap(struct l1_session *s);
 bool bridge_force(struct l1_session *s);
 bool bridge_volition_in(struct l1_session *s);
 bool bridge_volition_out(struct l1_session *s);
@@ -49,6 +53,52 @@ bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset,
                          const struct td_wei *have, const struct td_wei *need);
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
+/* Lets `spender` take `amount` of the sender's token, on L2 or L1, unless it may already. */
+bool bridge_approve(struct l1_session *s, bool on_l2, const struct td_addr *token,
+                    const struct td_addr *spender, const struct td_wei *amount);
+
+/* ---- layers.c: `rpc` is L1 or a node of any chain */
+
+/* Reads the newest block. */
+bool bridge_read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *out);
+/* Reads an account's newest code; *len is SIZE_MAX if it is longer than `cap`. */
+bool bridge_read_code(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *contract,
+                      uint8_t *out, size_t cap, size_t *len);
+/* Reads L1's chain id. */
+bool bridge_l1_chain_id(struct l1_session *s, uint64_t *out);
+/* Computes the address of Advance or Lockbox, which is zero for a chain without a bridge. */
+bool bridge_find_pinned(struct l1_session *s, enum node_pinned which, struct td_addr *out);
+/* Fails unless L1 has that contract and `rpc`, which `layer` names for people, has the same code.
+ */
+bool bridge_need_pinned(struct l1_session *s, enum node_pinned which, struct l1_rpc *rpc,
+                        const char *layer);
+
+/* ---- order.c and offers.c: --fast */
+
+struct bridge_order {
+    struct abi_order terms;
+    const struct bridge_asset *asset;
+    struct l1_rpc *there; /* where it is filled: s->l1, or a node of the destination */
+    struct td_addr advance;
+};
+
+/* Fails for flags that do not fit --fast or its absence.  `takes_max_fee` says that the command has
+ * another use for --max-fee. */
+bool bridge_fast_options(struct l1_session *s, bool takes_max_fee);
+/* Sets the fee of an order that has its chains, token and amount, from --fee or the best offer. */
+bool bridge_order_fee(struct l1_session *s, const struct bridge_asset *asset,
+                      struct abi_order *order);
+/* Completes terms that have destination, token, amount and recipient, checks that the order can be
+ * paid, and says what will arrive.  A failure ends the command. */
+bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o);
+/* Follows the order that `tx` has sent until it is filled or too late for that, fills s->result,
+ * and ends the command. */
+bool bridge_order_follow(struct l1_session *s, struct bridge_order *o, const struct td_hash *tx);
+/* Reads the member `order` of a transfer or withdrawal; false, without a complaint, if there is no
+ * well-formed one. */
+bool bridge_order_read(struct abi_order *out, const json_t *item);
+/* Asks whether the L2 node knows Advance, and so gives that member. */
+bool bridge_node_lists_orders(struct l1_session *s, bool *out);
 
 /* ---- recipient.c: these fail for value that nobody could move again */
 
@@ -59,6 +109,9 @@ enum bridge_recipient { BRIDGE_CALLEE, BRIDGE_ON_L1, BRIDGE_ON_L2, BRIDGE_OF_DEP
 bool bridge_check_recipient(struct l1_session *s, enum bridge_recipient kind);
 /* Fails if `to` is a twin, for a command that learns its token late; zero stands for ether. */
 bool bridge_check_twin(struct l1_session *s, const struct td_addr *token, const struct td_addr *to);
+/* Fails if the transfer with this payload pays a twin, Advance or Lockbox; see loss.h. */
+bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge,
+                           struct td_bytes payload, const struct td_addr *redirect);
 /* A call on L2. */
 bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_value,
                        struct td_bytes data);
@@ -68,9 +121,16 @@ bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_
 /* Say whether a chain is a rollup or a validium; `which` names it in that sentence.  It fails for
  * a factory's chain whose genesis file is not on L1. */
 bool bridge_show_data_mode(struct l1_session *s, const struct td_addr *chain, const char *which);
+/* Before a deposit of any token: checks the sender's ether, and creates the L2 bridge if need be.
+ */
+bool bridge_prepare_token_deposit(struct l1_session *s);
+/* Computes the ether to send with Bridge.depositToken. */
+bool bridge_token_deposit_fee(struct l1_session *s, struct td_wei *out);
 
 /* ---- withdraw.c */
 
+/* Ends a command whose last step has run on L2, and puts that step into s->result. */
+void bridge_executed(struct l1_session *s, const struct session_step *step);
 /* The sender's; it fails for a token that is not on L2. */
 bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset,
                           struct td_wei *out);
@@ -113,8 +173,11 @@ bool bridge_await_entry(struct l1_session *s, const struct bridge_entry *entry, 
 
 /* ---- claim.c */
 
+#define BRIDGE_TIME_BYTES 32u
+/* Prints a Unix time in UTC, and returns `out`. */
+const char *bridge_time_print(char out[BRIDGE_TIME_BYTES], uint64_t seconds);
 /* Visit tandem_getWithdrawals' items, from the first batch on, until `visit` returns false.
- * `to` may be NULL. */
+ * `to` selects the withdrawals and orders for that account, and may be NULL. */
 bool bridge_list(struct l1_session *s, const struct td_addr *to,
                  bool (*visit)(struct l1_session *s, const json_t *item, void *ctx), void *ctx);
 /* Wait for the message that these parameters of tandem_getWithdrawal name, have it paid, and add

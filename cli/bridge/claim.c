@@ -18,6 +18,10 @@ struct claim {
     bool closed;       /* its batch is: `message` is known */
     uint64_t batch, index;
     struct bridge_message message;
+    struct bridge_asset asset;
+    bool has_order; /* then the withdrawal pays `escrow`, which only `advance` can empty */
+    struct abi_order order;
+    struct td_addr advance, escrow;
     json_t *report;                   /* borrowed from s->result */
     char awaited[SESSION_LINE_BYTES]; /* empty: nothing */
 };
@@ -35,10 +39,27 @@ static bool decode_proof(struct claim *c, const json_t *answer)
                                              json_object_get(proof, "sender"))));
 }
 
+/* The escrow's address commits to every member of the order. */
+static bool take_order(struct l1_session *s, struct claim *c, const json_t *answer,
+                       const struct td_addr *paid)
+{
+    c->has_order = json_object_get(answer, "order") != NULL;
+    if (!c->has_order)
+        return true;
+    if (!bridge_order_read(&c->order, answer))
+        return session_bad_answer(s, METHOD);
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &c->advance))
+        return false;
+    const struct td_hash id = node_order_id(&c->order);
+    c->escrow = node_order_escrow(&c->advance, &id);
+    session_put_hash(c->report, "order", &id);
+    return (td_addr_eq(&c->escrow, paid) || session_bad_answer(s, METHOD)) &&
+           bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l1, "L1");
+}
+
 static bool describe(struct l1_session *s, struct claim *c, const json_t *answer)
 {
     char amount[BRIDGE_AMOUNT_BYTES], shown[TD_ADDR_TEXT_BYTES];
-    struct bridge_asset asset = {.decimals = 0};
     struct td_addr to;
     struct td_wei value;
     if (c->entry != NULL) {
@@ -51,15 +72,18 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
     if (!session_get_word(&value, answer, "amount") ||
         !session_get_fixed(to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) ||
         (session_is(answer, "type", "token") &&
-         !session_get_fixed(asset.token.b, TD_ADDR_BYTES, json_object_get(answer, "token"))))
+         !session_get_fixed(c->asset.token.b, TD_ADDR_BYTES, json_object_get(answer, "token"))))
         return session_bad_answer(s, METHOD);
-    if (!bridge_asset_read(s, &asset) ||
-        (c->redirects && !bridge_check_twin(s, &asset.token, &c->to)))
+    if (!bridge_asset_read(s, &c->asset) || !take_order(s, c, answer, &to) ||
+        (c->redirects && !bridge_check_twin(s, &c->asset.token, &c->to)))
         return false;
-    bridge_asset_put(c->report, &asset, &value);
+    if (c->has_order)
+        to = c->order.recipient;
+    bridge_asset_put(c->report, &c->asset, &value);
     session_put_address(c->report, "to", c->redirects ? &c->to : &to);
-    td_addr_print(shown, c->redirects ? &c->to : &to);
-    session_say(s, "claiming %s for %s", bridge_amount_print(amount, &asset, &value), shown);
+    td_addr_print(shown, c->redirects && !c->has_order ? &c->to : &to);
+    session_say(s, "%s %s for %s", c->has_order ? "it is an order of" : "claiming",
+                bridge_amount_print(amount, &c->asset, &value), shown);
     return true;
 }
 
@@ -96,6 +120,7 @@ static struct abi_entry entry_to_abi(const struct exec_inbox_op *op)
 
 static struct l1_call call_of(struct l1_session *s, const struct claim *c)
 {
+    static const struct td_wei NO_LIMIT = {{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
     struct abi_message m = c->message.abi;
     struct td_writer w;
     m.chain_id = s->chain_id;
@@ -106,21 +131,27 @@ static struct l1_call call_of(struct l1_session *s, const struct claim *c)
         abi_bridge_claim_failed_to(&w, m, entry_to_abi(&c->entry->op), c->to);
     else if (c->entry != NULL)
         abi_bridge_claim_failed(&w, m, entry_to_abi(&c->entry->op));
+    else if (c->has_order && c->redirects)
+        abi_advance_collect_to(&w, c->order, m, c->to, NO_LIMIT);
+    else if (c->has_order)
+        abi_advance_collect(&w, c->order, m);
     else if (c->redirects)
         abi_bridge_withdraw_to(&w, m, c->to);
     else
         abi_bridge_withdraw(&w, m);
-    return (struct l1_call){.to = s->contract, .data = td_bytes_of(s->calldata, w.len)};
+    return (struct l1_call){.to = c->has_order ? c->advance : s->contract,
+                            .data = td_bytes_of(s->calldata, w.len)};
 }
 
 /* ---- what it waits for */
 
-static const char *time_text(char out[32], uint64_t seconds)
+const char *bridge_time_print(char out[BRIDGE_TIME_BYTES], uint64_t seconds)
 {
     const time_t time = (time_t)seconds;
     struct tm parts;
-    if (gmtime_r(&time, &parts) == NULL || strftime(out, 32, "%F %T UTC", &parts) == 0)
-        snprintf(out, 32, "an unknown time");
+    if (gmtime_r(&time, &parts) == NULL ||
+        strftime(out, BRIDGE_TIME_BYTES, "%F %T UTC", &parts) == 0)
+        snprintf(out, BRIDGE_TIME_BYTES, "an unknown time");
     return out;
 }
 
@@ -128,7 +159,7 @@ static const char *time_text(char out[32], uint64_t seconds)
 static void await_batch(struct claim *c, const struct node_l1_at *at, const struct td_addr *chain,
                         const struct abi_status *s)
 {
-    char when[32], rest[128];
+    char when[BRIDGE_TIME_BYTES], rest[128];
     uint64_t final_at;
     if (s->frozen)
         snprintf(rest, sizeof rest, "be settled, which a fault freeze prevents");
@@ -137,7 +168,7 @@ static void await_batch(struct claim *c, const struct node_l1_at *at, const stru
     else if (s->proven <= c->batch)
         snprintf(rest, sizeof rest, "be proven");
     else if (node_l1_view(at, chain, abi_chain_final_at(c->batch, &final_at)) == TD_OK)
-        snprintf(rest, sizeof rest, "be settled, from %s on", time_text(when, final_at));
+        snprintf(rest, sizeof rest, "be settled, from %s on", bridge_time_print(when, final_at));
     else
         snprintf(rest, sizeof rest, "be settled");
     snprintf(c->awaited, sizeof c->awaited, "batch %" PRIu64 " to %s", c->batch, rest);
@@ -145,14 +176,14 @@ static void await_batch(struct claim *c, const struct node_l1_at *at, const stru
 
 static void await_thaw(struct l1_session *s, struct claim *c, const struct node_l1_at *at)
 {
-    char when[32];
+    char when[BRIDGE_TIME_BYTES];
     struct td_addr council;
     uint64_t until;
     if (node_l1_view(at, &s->contract, abi_bridge_council(&council)) != TD_OK ||
         node_l1_view(at, &council, abi_council_frozen_until(&until)) != TD_OK)
         until = UINT64_MAX >> 1;
     snprintf(c->awaited, sizeof c->awaited, "the council's freeze of payouts to end, at %s",
-             time_text(when, until));
+             bridge_time_print(when, until));
 }
 
 /* What the contracts say of the claim, all at one block. */
@@ -197,6 +228,76 @@ static bool paid_by_another(struct l1_session *s, struct claim *c)
     return true;
 }
 
+/* What has reached an escrow and not left it; zero for a token that does not answer. */
+static bool escrow_balance(struct l1_session *s, const struct td_addr *escrow,
+                           const struct td_addr *token, struct td_wei *out)
+{
+    struct l1_head head;
+    bool answered;
+    *out = td_wei_of_u64(0);
+    if (!td_addr_is_zero(token))
+        return session_try_call(s, s->l1, L1_LATEST, token, abi_erc20_balance_of(*escrow, out),
+                                &answered);
+    while (l1_rpc_head(s->l1, L1_LATEST, &head) != TD_OK ||
+           l1_rpc_balance(s->l1, escrow, &head, out) != TD_OK)
+        if (!session_retry(s, s->l1))
+            return false;
+    return true;
+}
+
+/* Anybody can claim a withdrawal into its escrow, or add to that, and `collect` then pays what is
+ * there. */
+static bool describe_escrow(struct l1_session *s, struct claim *c)
+{
+    char amount[BRIDGE_AMOUNT_BYTES];
+    struct td_wei held;
+    bool spent;
+    if (!is_spent(s, L1_LATEST, c->batch, c->index, &spent) ||
+        (spent && !escrow_balance(s, &c->escrow, &c->order.token, &held)))
+        return false;
+    if (spent) {
+        session_put_amount(c->report, "amount", &held);
+        session_say(s, "the withdrawal is claimed, and its escrow holds %s",
+                    bridge_amount_print(amount, &c->asset, &held));
+    }
+    return true;
+}
+
+/* Whom an order's withdrawal pays.  *filled: another's fill has left the sender nothing to claim.
+ */
+static bool find_due(struct l1_session *s, struct claim *c, bool *filled)
+{
+    char when[BRIDGE_TIME_BYTES], filler[TD_ADDR_TEXT_BYTES];
+    struct abi_advance_orders_result record;
+    struct l1_head head;
+    if (!bridge_read_head(s, s->l1, &head) ||
+        !session_call(s, s->l1, &c->advance, abi_advance_orders(node_order_id(&c->order), &record)))
+        return false;
+    if (td_addr_is_zero(&record.payee)) {
+        if (head.time <= c->order.fill_by)
+            snprintf(c->awaited, sizeof c->awaited,
+                     "the order's fillBy, %s, until which a filler may pay the recipient",
+                     bridge_time_print(when, c->order.fill_by));
+        return true;
+    }
+    *filled = !td_addr_eq(&record.payee, &s->account);
+    session_put_address(c->report, "filler", &record.payee);
+    session_put_address(c->report, "to",
+                        *filled        ? &c->order.recipient
+                        : c->redirects ? &c->to
+                                       : &record.payee);
+    if (!*filled)
+        return true;
+    td_addr_print(filler, &record.payee);
+    session_put_text(c->report, "status", "filled");
+    session_say(s,
+                "the filler %s has paid the recipient already, so the withdrawal is the filler's",
+                filler);
+    if (c->redirects)
+        node_cli_warn(s->cli, s->err, "it was filled earlier, so --to changes nothing");
+    return true;
+}
+
 /* One attempt.  It leaves c->awaited empty when the message is paid. */
 static bool attempt(struct l1_session *s, struct claim *c)
 {
@@ -211,12 +312,14 @@ static bool attempt(struct l1_session *s, struct claim *c)
     td_hash_print(digest, &hash);
     snprintf(name, sizeof name, "%s %.8s", c->entry != NULL ? "refund" : "claim", digest + 2);
     if (trial.result == L1_ESTIMATE_REVERTS) {
-        if (!l1_revert_is(trial.reason, "AlreadyClaimed"))
+        if (!l1_revert_is(trial.reason, "AlreadyClaimed|NothingToCollect"))
             return session_refused(s, c->entry != NULL ? "the refund" : "the claim", trial.reason);
         if (!session_started(s, &step, &started))
             return false;
         if (!started)
             return paid_by_another(s, c);
+    } else if (c->has_order && !describe_escrow(s, c)) {
+        return false;
     }
     if (!session_try(s, &step))
         return false;
@@ -239,10 +342,14 @@ bool bridge_collect(struct l1_session *s, const char *params, const struct bridg
     if (!session_address_option(s, "--to", bridge_options(s)->to, &c.to))
         return false;
     for (bool first = true; fetch(s, &c, params, first); first = false) {
+        bool filled = false;
         c.awaited[0] = '\0';
-        if (!c.closed)
+        if (c.has_order && !find_due(s, &c, &filled))
+            return false;
+        const bool due = !filled && c.awaited[0] == '\0';
+        if (due && !c.closed)
             snprintf(c.awaited, sizeof c.awaited, "batch %" PRIu64 " to end", c.batch);
-        else if (!attempt(s, &c))
+        else if (due && !attempt(s, &c))
             return false;
         if (c.awaited[0] == '\0')
             return true;
@@ -262,11 +369,17 @@ bool bridge_collect(struct l1_session *s, const char *params, const struct bridg
 bool bridge_list(struct l1_session *s, const struct td_addr *to,
                  bool (*visit)(struct l1_session *s, const json_t *item, void *ctx), void *ctx)
 {
-    char filter[TD_ADDR_TEXT_BYTES + 2u] = "null", address[TD_ADDR_TEXT_BYTES];
+    char filter[2u * TD_ADDR_TEXT_BYTES + 20u] = "null", address[TD_ADDR_TEXT_BYTES];
     uint64_t batch = 0, index = 0;
+    bool orders;
     if (to != NULL) {
+        if (!bridge_node_lists_orders(s, &orders))
+            return false;
         td_addr_print(address, to);
-        snprintf(filter, sizeof filter, "\"%s\"", address);
+        if (orders)
+            snprintf(filter, sizeof filter, "\"%s\",\"recipient\":\"%s\"", address, address);
+        else
+            snprintf(filter, sizeof filter, "\"%s\"", address);
     }
     for (bool more = true; more;) {
         const uint64_t batch_before = batch, index_before = index;
@@ -288,14 +401,40 @@ bool bridge_list(struct l1_session *s, const struct td_addr *to,
     return s->code == NODE_EXIT_OK;
 }
 
+/* Whether an order for the sender is done with.  Less than half of its amount in the escrow is a
+ * stranger's gift, which may not be worth the gas; a token's fee leaves more. */
+static bool is_order_paid(struct l1_session *s, const struct abi_order *order, bool spent,
+                          bool *out)
+{
+    const struct td_hash id = node_order_id(order);
+    struct abi_advance_orders_result record = {.settled = false};
+    struct td_wei held, half = order->amount;
+    struct td_addr advance;
+    bool answered;
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &advance) ||
+        !session_try_call(s, s->l1, L1_LATEST, &advance, abi_advance_orders(id, &record),
+                          &answered))
+        return false;
+    *out = !td_addr_is_zero(&record.payee) && !td_addr_eq(&record.payee, &s->account);
+    if (*out || !spent)
+        return true;
+    const struct td_addr escrow = node_order_escrow(&advance, &id);
+    (void)td_wei_div_u32(&half, 2);
+    if (!escrow_balance(s, &escrow, &order->token, &held))
+        return false;
+    *out = td_wei_cmp(&held, &half) <= 0;
+    return true;
+}
+
 /* Only the asset that was named: anybody can send anybody tokens that waste the claimant's gas. */
 static bool claim_listed(struct l1_session *s, const json_t *item, void *ctx)
 {
     const struct td_addr *wanted = ctx;
     struct td_addr token = {{0}};
+    struct abi_order order;
     char params[96];
     uint64_t batch, index;
-    bool spent;
+    bool paid;
     if (!session_get_number(&batch, item, "batch") || !session_get_number(&index, item, "index") ||
         (session_is(item, "type", "token") &&
          !session_get_fixed(token.b, TD_ADDR_BYTES, json_object_get(item, "token"))))
@@ -304,8 +443,9 @@ static bool claim_listed(struct l1_session *s, const json_t *item, void *ctx)
         return true;
     snprintf(params, sizeof params, "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
              batch, index);
-    return is_spent(s, node_l1_final(&s->cli->config), batch, index, &spent) &&
-           (spent || bridge_collect(s, params, NULL));
+    return is_spent(s, node_l1_final(&s->cli->config), batch, index, &paid) &&
+           (!bridge_order_read(&order, item) || is_order_paid(s, &order, paid, &paid)) &&
+           (paid || bridge_collect(s, params, NULL));
 }
 
 /* Whether the node lacks the last batch that L1 has proven, or has another of that number, as after

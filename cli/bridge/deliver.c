@@ -57,14 +57,6 @@ static bool read_crossing(struct crossing *c, const json_t *answer)
            (json_is_null(token) || session_get_fixed(c->token.b, TD_ADDR_BYTES, token));
 }
 
-static bool read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *out)
-{
-    while (l1_rpc_head(rpc, L1_LATEST, out) != TD_OK)
-        if (!session_retry(s, rpc))
-            return false;
-    return true;
-}
-
 /* ---- one step */
 
 /* --to must never end in a payment to another address. */
@@ -98,7 +90,7 @@ static bool choose(struct l1_session *s, const struct route *r, const struct cro
                       abi_l2_bridge_outcome(id, c->batch, c->index, &outcome)) ||
         !session_call(s, there, &r->l2_bridge, abi_l2_bridge_roots(id, c->batch, &root)) ||
         !session_call(s, there, &r->l2_bridge, abi_l2_bridge_relayed(id, c->token, &relayed)) ||
-        !read_head(s, there, &head))
+        !bridge_read_head(s, there, &head))
         return false;
     const bool late = c->deadline != 0 && head.time > c->deadline;
     if (outcome != 0) {
@@ -119,6 +111,29 @@ static bool relay_fee(struct l1_session *s, struct td_wei *out)
            bridge_fee(s, EXEC_INBOX_SPEND, gas, BRIDGE_RELAY_BYTES, out);
 }
 
+/* An order's delivery pays its filler, if it has one, and waits for Advance to exist. */
+static bool explain_order(struct l1_session *s, const struct crossing *c)
+{
+    char filler[TD_ADDR_TEXT_BYTES];
+    struct abi_advance_orders_result record;
+    struct abi_order order;
+    if (!bridge_order_read(&order, c->answer))
+        return true;
+    const struct td_hash id = node_order_id(&order);
+    session_put_hash(c->report, "order", &id);
+    if (!bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l2, "the destination") ||
+        !session_call(s, s->l2, &c->to, abi_advance_orders(id, &record)))
+        return false;
+    if (td_addr_is_zero(&record.payee)) {
+        session_say(s, "nobody has filled this order, so its recipient gets the whole amount");
+        return true;
+    }
+    td_addr_print(filler, &record.payee);
+    session_put_address(c->report, "filler", &record.payee);
+    session_say(s, "the filler %s has paid the recipient, and the delivery repays it", filler);
+    return true;
+}
+
 /* RELAY, DELIVER or SEND_BACK, with the destination in use.  A refusal is no failure. */
 static bool perform(struct l1_session *s, const struct route *r, const struct crossing *c,
                     enum action action, struct session_step *step)
@@ -130,9 +145,12 @@ static bool perform(struct l1_session *s, const struct route *r, const struct cr
     struct td_writer w;
     bool started = false;
     step->on_l2 = action != RELAY;
+    if (!bridge_message_read(&m, c->answer))
+        return session_bad_answer(s, "tandem_getTransfer");
     /* Undelivered, it returns after its deadline. */
     if (action == DELIVER &&
-        !bridge_check_twin(s, &c->token, r->redirect != NULL ? r->redirect : &c->to)) {
+        !(bridge_check_delivery(s, &r->l2_bridge, m.abi.payload, r->redirect) &&
+          explain_order(s, c))) {
         session_end(s);
         return false;
     }
@@ -140,8 +158,6 @@ static bool perform(struct l1_session *s, const struct route *r, const struct cr
         (!session_started(s, step, &started) || (!started && !relay_fee(s, &step->call.value))))
         return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    if (!bridge_message_read(&m, c->answer))
-        return session_bad_answer(s, "tandem_getTransfer");
     if (action == RELAY)
         abi_bridge_relay(&w, m.abi, &c->batch, 1);
     else if (action == SEND_BACK)
@@ -199,7 +215,7 @@ static bool find_return(struct l1_session *s, const struct route *r, const struc
     struct l1_head head;
     td_hash_print(topic, &event);
     td_addr_print(address, &r->l2_bridge);
-    if (!read_head(s, r->destination.rpc, &head))
+    if (!bridge_read_head(s, r->destination.rpc, &head))
         return false;
     for (uint64_t end = head.number + 1u; end > 0;) {
         const uint64_t first = end > LOG_BLOCKS ? end - LOG_BLOCKS : 0;

@@ -114,6 +114,11 @@ static bool fee_of(struct l1_session *s, uint8_t kind, struct l1_view (*gas)(uin
            bridge_fee(s, kind, limit, bytes, out);
 }
 
+bool bridge_token_deposit_fee(struct l1_session *s, struct td_wei *out)
+{
+    return fee_of(s, EXEC_INBOX_REFUNDABLE, abi_bridge_deposit_gas, DEPOSIT_BYTES, out);
+}
+
 /* The first depositor of any token pays for the L2 bridge. */
 static bool create_l2_bridge(struct l1_session *s)
 {
@@ -136,43 +141,31 @@ static bool create_l2_bridge(struct l1_session *s)
     return session_refused(s, "the creation of the L2 bridge", step.reason);
 }
 
-static bool approve(struct l1_session *s, const struct deposit *d, const char *name,
-                    struct td_wei amount)
-{
-    struct td_writer w = calldata(s);
-    abi_erc20_approve(&w, s->contract, amount);
-    struct session_step step = {
-        .name = name, .preparatory = true, .call = call_of(&d->asset.token, &w)};
-    return session_send(s, &step);
-}
-
 /* Of the L2 bridge's creation, if that is due, the approval and the deposit. */
 static bool check_ether(struct l1_session *s)
 {
     struct td_wei fee, creation = {{0}};
     bool has;
     if (!session_call(s, s->l1, &s->contract, abi_bridge_has_l2_bridge(s->chain_id, &has)) ||
-        !fee_of(s, EXEC_INBOX_REFUNDABLE, abi_bridge_deposit_gas, DEPOSIT_BYTES, &fee) ||
+        !bridge_token_deposit_fee(s, &fee) ||
         (!has && !fee_of(s, EXEC_INBOX_SPEND, abi_bridge_creation_gas, CREATION_BYTES, &creation)))
         return false;
     return td_wei_add(&fee, &fee, &creation) != TD_OK ||
            session_afford(s, fee, has ? REQUEST_SLOTS : 2u * REQUEST_SLOTS);
 }
 
+bool bridge_prepare_token_deposit(struct l1_session *s)
+{
+    return check_ether(s) && bridge_warn_if_unbacked(s) && create_l2_bridge(s);
+}
+
 static bool prepare_token(struct l1_session *s, const struct deposit *d)
 {
-    struct td_wei have, allowed;
-    if (!session_call(s, s->l1, &d->asset.token, abi_erc20_balance_of(s->account, &have)) ||
-        !bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) || !check_ether(s) ||
-        !bridge_warn_if_unbacked(s) || !create_l2_bridge(s) ||
-        !session_call(s, s->l1, &d->asset.token,
-                      abi_erc20_allowance(s->account, s->contract, &allowed)))
-        return false;
-    if (td_wei_cmp(&allowed, &d->amount) >= 0)
-        return true;
-    /* Some tokens change an allowance only from or to zero. */
-    return (td_wei_is_zero(&allowed) || approve(s, d, "reset of the approval", td_wei_of_u64(0))) &&
-           approve(s, d, "approval", d->amount);
+    struct td_wei have;
+    return session_call(s, s->l1, &d->asset.token, abi_erc20_balance_of(s->account, &have)) &&
+           bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) &&
+           bridge_prepare_token_deposit(s) &&
+           bridge_approve(s, false, &d->asset.token, &s->contract, &d->amount);
 }
 
 static bool deposit_token(struct l1_session *s, const struct deposit *d)
@@ -189,9 +182,8 @@ static bool deposit_token(struct l1_session *s, const struct deposit *d)
     session_say(s, "the token's address on L2 is %s", shown);
     abi_bridge_deposit_token(&w, s->chain_id, d->asset.token, d->to, d->amount);
     step.call = call_of(&s->contract, &w);
-    return fee_of(s, EXEC_INBOX_REFUNDABLE, abi_bridge_deposit_gas, DEPOSIT_BYTES,
-                  &step.call.value) &&
-           session_send(s, &step) && bridge_follow(s, &step.tx);
+    return bridge_token_deposit_fee(s, &step.call.value) && session_send(s, &step) &&
+           bridge_follow(s, &step.tx);
 }
 
 bool bridge_deposit(struct l1_session *s)

@@ -22,6 +22,12 @@ static enum td_error read_account(void *self, const struct td_addr *addr, struct
     return TD_OK;
 }
 
+static bool find_pinned(struct l1_session *s, struct node_l1_contracts *c)
+{
+    return bridge_find_pinned(s, NODE_PINNED_ADVANCE, &c->advance) &&
+           bridge_find_pinned(s, NODE_PINNED_LOCKBOX, &c->lockbox);
+}
+
 /* From L1, because these commands work without a node. */
 static bool read_chain(struct l1_session *s, struct node_loss_chain *out, struct exec_reader *state)
 {
@@ -34,7 +40,8 @@ static bool read_chain(struct l1_session *s, struct node_loss_chain *out, struct
            session_read_address(s, &s->chain, abi_chain_governor, &c->timelock) &&
            session_read_address(s, &s->chain, abi_chain_rewards, &c->rewards) &&
            session_read_address(s, &s->contract, abi_bridge_council, &c->council) &&
-           session_read_address(s, &s->contract, abi_bridge_l2_bridge, &c->l2_bridge);
+           session_read_address(s, &s->contract, abi_bridge_l2_bridge, &c->l2_bridge) &&
+           find_pinned(s, c);
 }
 
 static bool judge(struct l1_session *s, bool lost, const struct node_loss *loss)
@@ -86,6 +93,15 @@ bool bridge_check_twin(struct l1_session *s, const struct td_addr *token, const 
     struct td_addr l2_bridge;
     return session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&l2_bridge)) &&
            judge(s, node_loss_at_twin(&loss, &l2_bridge, token, to), &loss);
+}
+
+bool bridge_check_delivery(struct l1_session *s, const struct td_addr *l2_bridge,
+                           struct td_bytes payload, const struct td_addr *redirect)
+{
+    struct node_l1_contracts contracts = {.l2_bridge = *l2_bridge};
+    struct node_loss loss;
+    return find_pinned(s, &contracts) &&
+           judge(s, node_loss_of_delivery(&loss, &contracts, payload, redirect), &loss);
 }
 
 bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_value,

@@ -10,6 +10,8 @@
 #define NAME "transfer"
 #define MESSAGE_BYTES_MAX 1024u /* Transfer.sol */
 #define LIFETIME_DEFAULT_S (UINT64_C(30) * 86400u)
+/* Of an order: its filler loses the fill if the transfer goes back. */
+#define LIFETIME_FAST_S (UINT64_C(365) * 86400u)
 #define LIFETIME_MAX_S (UINT64_C(3650) * 86400u)
 #define TIMEOUT_MS 15000u
 
@@ -45,7 +47,12 @@ static bool read_message(struct l1_session *s, struct transfer *t)
 static bool read_options(struct l1_session *s, struct transfer *t)
 {
     const struct node_bridge_options *o = bridge_options(s);
-    t->lifetime_s = LIFETIME_DEFAULT_S;
+    t->lifetime_s = o->fast ? LIFETIME_FAST_S : LIFETIME_DEFAULT_S;
+    if (!bridge_fast_options(s, false))
+        return false;
+    if (o->fast && o->destination_rpc == NULL)
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "--fast checks the destination first\nAdd --destination-rpc URL");
     if (o->chain == NULL || !node_cli_number(&t->destination, o->chain, 1, INT64_MAX))
         return session_fail(s, NODE_EXIT_USAGE,
                             "--chain ID names the destination, by its chain id");
@@ -151,16 +158,16 @@ static bool prepare(struct l1_session *s, const struct transfer *t)
 
 /* ---- sending */
 
-static bool make_call(struct l1_session *s, struct transfer *t, struct l1_call *out)
+static bool make_call(struct l1_session *s, const struct transfer *t, const struct td_addr *to,
+                      struct td_bytes message, struct l1_call *out)
 {
     struct l1_head head;
     struct td_writer w;
-    while (l1_rpc_head(s->l2, L1_LATEST, &head) != TD_OK)
-        if (!session_retry(s, s->l2))
-            return false;
+    if (!bridge_read_head(s, s->l2, &head))
+        return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    abi_l2_bridge_send(&w, t->destination, t->asset.token, t->to, t->amount,
-                       td_bytes_of(t->message, t->message_len), head.time + t->lifetime_s);
+    abi_l2_bridge_send(&w, t->destination, t->asset.token, *to, t->amount, message,
+                       head.time + t->lifetime_s);
     *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(s->calldata, w.len)};
     if (td_addr_is_zero(&t->asset.token))
         out->value = t->amount;
@@ -226,6 +233,28 @@ static bool follow(struct l1_session *s, const struct transfer *t, const struct 
     return true;
 }
 
+/* An earlier run's order needs no offer.  Should it revert, the empty call that would be its next
+ * try is refused. */
+static bool send_fast(struct l1_session *s, const struct transfer *t, struct session_step *step,
+                      bool started)
+{
+    struct bridge_order o = {.terms = {.destination = t->destination,
+                                       .token = t->asset.token,
+                                       .amount = t->amount,
+                                       .recipient = t->to},
+                             .asset = &t->asset,
+                             .there = t->there};
+    uint8_t message[NODE_ORDER_MESSAGE_BYTES];
+    step->call.to = t->l2_bridge;
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &o.advance) ||
+        !(started || bridge_order_prepare(s, &o)))
+        return false;
+    node_order_message(message, &o.terms);
+    return (started ||
+            make_call(s, t, &o.advance, td_bytes_of(message, sizeof message), &step->call)) &&
+           session_send(s, step) && bridge_order_follow(s, &o, &step->tx);
+}
+
 static bool run(struct l1_session *s, struct transfer *t)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
@@ -243,15 +272,19 @@ static bool run(struct l1_session *s, struct transfer *t)
     td_keccak256(&digest, t->message, t->message_len);
     td_hash_print(message, &digest);
     if (!session_begin(s, NAME " %s %s %s %" PRIu64 " %s", amount, token, to, t->destination,
-                       message))
+                       bridge_options(s)->fast ? "fast" : message))
         return false;
     bridge_asset_put(s->result, &t->asset, &t->amount);
     session_put_address(s->result, "to", &t->to);
     session_put_number(s->result, "destination", t->destination);
     session_say(s, "sending %s to %s on chain %" PRIu64,
                 bridge_amount_print(amount, &t->asset, &t->amount), to, t->destination);
-    return session_started(s, &step, &started) && (started || prepare(s, t)) &&
-           make_call(s, t, &step.call) && session_send(s, &step) && follow(s, t, &step);
+    if (!session_started(s, &step, &started) || !(started || prepare(s, t)))
+        return false;
+    if (bridge_options(s)->fast)
+        return send_fast(s, t, &step, started);
+    return make_call(s, t, &t->to, td_bytes_of(t->message, t->message_len), &step.call) &&
+           session_send(s, &step) && follow(s, t, &step);
 }
 
 bool bridge_transfer(struct l1_session *s)

@@ -97,10 +97,7 @@ static bool call_twin(struct l1_session *s, const struct move *m, struct td_wei 
         .call = {.to = m->twin.address, .value = value, .data = td_bytes_of(m->data, m->w.len)}};
     if (!session_send(s, &step))
         return false;
-    session_end(s);
-    session_put_text(s->result, "status", "executed");
-    session_put_hash(s->result, "l2Transaction", &step.tx);
-    session_put_number(s->result, "l2Block", step.block);
+    bridge_executed(s, &step);
     return true;
 }
 
@@ -137,18 +134,6 @@ static bool create_twin(struct l1_session *s, const struct move *m)
     return balance_of(s, &m->twin.address, &balance, &exists) && (exists || session_send(s, &step));
 }
 
-static bool approve(struct l1_session *s, const struct move *m)
-{
-    uint8_t data[sizeof m->data];
-    struct td_writer w;
-    td_writer_init(&w, data, sizeof data);
-    abi_erc20_approve(&w, m->twin.address, m->amount);
-    return session_send(s, &(struct session_step){
-                               .name = "approval",
-                               .on_l2 = true,
-                               .call = {.to = m->asset.token, .data = td_bytes_of(data, w.len)}});
-}
-
 static bool prepare_deposit(struct l1_session *s, const struct move *m)
 {
     const bool ether = td_addr_is_zero(&m->asset.token);
@@ -157,7 +142,8 @@ static bool prepare_deposit(struct l1_session *s, const struct move *m)
     return (ether ? session_balance(s, s->l2, &have)
                   : balance_of(s, &m->asset.token, &have, &exists)) &&
            bridge_asset_covers(s, &m->asset, "L2", &have, &m->amount) && show_risks(s) &&
-           create_twin(s, m) && (ether || approve(s, m));
+           create_twin(s, m) &&
+           (ether || bridge_approve(s, true, &m->asset.token, &m->twin.address, &m->amount));
 }
 
 bool bridge_volition_in(struct l1_session *s)

@@ -56,41 +56,85 @@ static bool check_balance(struct l1_session *s, const struct withdrawal *x)
            bridge_asset_covers(s, &x->asset, "L2", &have, &x->amount);
 }
 
+void bridge_executed(struct l1_session *s, const struct session_step *step)
+{
+    session_end(s);
+    session_put_text(s->result, "status", "executed");
+    session_put_hash(s->result, "l2Transaction", &step->tx);
+    session_put_number(s->result, "l2Block", step->block);
+}
+
 static bool send_on_l2(struct l1_session *s, const struct withdrawal *x)
 {
     struct session_step step = {.name = NAME, .on_l2 = true, .call = x->call};
     if (!session_send(s, &step))
         return false;
-    session_end(s);
-    session_put_text(s->result, "status", "executed");
-    session_put_hash(s->result, "l2Transaction", &step.tx);
-    session_put_number(s->result, "l2Block", step.block);
+    bridge_executed(s, &step);
     return true;
+}
+
+static bool make_order(struct l1_session *s, struct bridge_order *o, struct l1_call *out)
+{
+    struct td_addr l2_token;
+    struct td_writer w;
+    if (!bridge_l1_chain_id(s, &o->terms.destination) || !bridge_order_prepare(s, o))
+        return false;
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    abi_advance_withdraw(&w, o->terms);
+    out->data = td_bytes_of(s->calldata, w.len);
+    if (td_addr_is_zero(&o->terms.token)) {
+        out->value = o->terms.amount;
+        return true;
+    }
+    return session_call(s, s->l1, &s->contract, abi_bridge_l2_token(o->terms.token, &l2_token)) &&
+           bridge_approve(s, true, &l2_token, &o->advance, &o->terms.amount);
+}
+
+/* An earlier run's order needs no offer.  Should it revert, the empty call that would be its next
+ * try is refused. */
+static bool send_fast(struct l1_session *s, const struct withdrawal *x, bool started)
+{
+    struct bridge_order o = {
+        .terms = {.token = x->asset.token, .amount = x->amount, .recipient = x->to},
+        .asset = &x->asset,
+        .there = s->l1};
+    struct session_step step = {.name = NAME, .on_l2 = true};
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &o.advance))
+        return false;
+    step.call.to = o.advance;
+    if (!(started || make_order(s, &o, &step.call)) || !session_send(s, &step))
+        return false;
+    session_put_number(s->result, "l2Block", step.block);
+    return bridge_order_follow(s, &o, &step.tx);
 }
 
 bool bridge_withdraw(struct l1_session *s)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
-    const bool force = bridge_options(s)->force;
+    const bool force = bridge_options(s)->force, fast = bridge_options(s)->fast;
     struct withdrawal x;
     bool started;
-    if (!session_need_contract(s) || !bridge_asset_options(s, &x.asset, &x.amount) ||
+    if (!bridge_fast_options(s, true) || !session_need_contract(s) ||
+        !bridge_asset_options(s, &x.asset, &x.amount) ||
         !session_address_option(s, "--to", bridge_options(s)->to, &x.to) ||
         !(force || session_need_node(s)) || !make_call(s, &x))
         return false;
     td_addr_print(to, &x.to);
     td_addr_print(token, &x.asset.token);
     td_wei_print(amount, &x.amount);
-    if (!session_begin(s, "withdraw %s %s %s %d", amount, token, to, force))
+    if (!session_begin(s, "withdraw %s %s %s %d%s", amount, token, to, force, fast ? " fast" : ""))
         return false;
     bridge_asset_put(s->result, &x.asset, &x.amount);
     session_put_address(s->result, "to", &x.to);
     session_say(s, "withdrawing %s to %s", bridge_amount_print(amount, &x.asset, &x.amount), to);
     if (!session_started(s, &(struct session_step){.name = NAME, .on_l2 = !force}, &started) ||
         !(started || check_balance(s, &x)) ||
-        !(force ? bridge_submit_call(s, NAME, &x.call, started) : send_on_l2(s, &x)))
+        !(force  ? bridge_submit_call(s, NAME, &x.call, started)
+          : fast ? send_fast(s, &x, started)
+                 : send_on_l2(s, &x)))
         return false;
-    session_say(s, "Collect it on L1: tandem bridge claim %s",
-                json_string_value(json_object_get(s->result, "l2Transaction")));
+    if (!session_is(s->result, "status", "filled"))
+        session_say(s, "Collect it on L1: tandem bridge claim %s",
+                    json_string_value(json_object_get(s->result, "l2Transaction")));
     return true;
 }

@@ -487,7 +487,7 @@ static bool loses_by_message(struct node_loss *out, const struct node_loss_chain
     struct abi_order order;
     struct td_reader r;
     td_reader_init(&r, log->data.ptr, log->data.len);
-    (void)td_get_view(&r, 2u * WORD - sizeof(uint32_t)); /* an offset, and the length's zeros */
+    (void)td_get_view(&r, 2u * WORD - 4u); /* an offset, and the length's zeros */
     const struct td_bytes payload = td_get_view(&r, td_get_u32(&r));
     if (r.err != TD_OK)
         return false;

@@ -1,0 +1,254 @@
+/* What fast transfers and withdrawals share: an order's terms, its checks, and the wait for a
+ * filler. */
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/keccak.h"
+#include "cli/bridge/bridge_internal.h"
+
+#include "settlement/client/any_method.h"
+
+#define FILL_SECONDS 600u
+
+bool bridge_fast_options(struct l1_session *s, bool takes_max_fee)
+{
+    const struct node_bridge_options *o = bridge_options(s);
+    const char *offer = o->filler != NULL ? "--filler" : o->max_fee != NULL ? "--max-fee" : NULL;
+    const char *other = o->force               ? "--force"
+                        : o->message != NULL   ? "--message"
+                        : o->valid_for != NULL ? "--valid-for"
+                                               : NULL;
+    if (!o->fast && (o->fee != NULL || o->filler != NULL || (offer != NULL && !takes_max_fee)))
+        return session_fail(s, NODE_EXIT_USAGE, "%s needs --fast",
+                            o->fee != NULL ? "--fee" : offer);
+    if (o->fast && other != NULL)
+        return session_fail(s, NODE_EXIT_USAGE, "--fast and %s exclude each other", other);
+    return o->fee == NULL || offer == NULL ||
+           session_fail(s, NODE_EXIT_USAGE, "--fee and %s exclude each other", offer);
+}
+
+/* ---- what the node says */
+
+bool bridge_node_lists_orders(struct l1_session *s, bool *out)
+{
+    json_t *contracts;
+    if (!session_ask(s, &contracts, NULL, "tandem_l1Contracts", "[]"))
+        return false;
+    *out = json_is_string(json_object_get(contracts, "advance"));
+    json_decref(contracts);
+    return true;
+}
+
+bool bridge_order_read(struct abi_order *out, const json_t *item)
+{
+    const json_t *order = json_object_get(item, "order"), *token = json_object_get(order, "token");
+    out->token = (struct td_addr){{0}};
+    return session_get_number(&out->source, order, "source") &&
+           session_get_number(&out->destination, order, "destination") &&
+           session_get_fixed(out->sender.b, TD_ADDR_BYTES, json_object_get(order, "sender")) &&
+           (json_is_null(token) || session_get_fixed(out->token.b, TD_ADDR_BYTES, token)) &&
+           session_get_word(&out->amount, order, "amount") &&
+           session_get_fixed(out->recipient.b, TD_ADDR_BYTES,
+                             json_object_get(order, "recipient")) &&
+           session_get_word(&out->fee, order, "fee") &&
+           session_get_number(&out->fill_by, order, "fillBy") &&
+           session_get_fixed(out->salt.b, TD_HASH_BYTES, json_object_get(order, "salt"));
+}
+
+/* ---- before it is sent */
+
+static bool is_withdrawal(const struct l1_session *s, const struct bridge_order *o)
+{
+    return o->there == s->l1;
+}
+
+static struct td_wei net_amount(const struct abi_order *order)
+{
+    struct td_wei net;
+    return td_wei_sub(&net, &order->amount, &order->fee) == TD_OK ? net : td_wei_of_u64(0);
+}
+
+/* Run a fill by the sender, who gets the ether for it from a state override. */
+static bool simulate_ether(struct l1_session *s, const struct bridge_order *o)
+{
+    uint8_t fill[L1_ABI_SELECTOR + NODE_ORDER_BYTES];
+    char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
+    char data[2u * sizeof fill + sizeof "0x"], params[sizeof data + 400u];
+    const struct td_wei net = net_amount(&o->terms);
+    struct td_writer w;
+    json_t *answer;
+    td_writer_init(&w, fill, sizeof fill);
+    abi_advance_fill(&w, o->terms);
+    TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, fill, w.len) == TD_OK);
+    td_addr_print(from, &s->account);
+    td_addr_print(to, &o->advance);
+    td_quantity_print(value, &net);
+    snprintf(params, sizeof params,
+             "[{\"from\":\"%s\",\"to\":\"%s\",\"value\":\"%s\",\"data\":\"%s\"},\"latest\","
+             "{\"%s\":{\"balance\":\"%s\"}}]",
+             from, to, value, data, from, value);
+    /* Only a chain's estimate counts its native units, and L1's endpoints may estimate differently.
+     */
+    const char *method = is_withdrawal(s, o) ? "eth_call" : "eth_estimateGas";
+    while (l1_rpc_any(o->there, method, params, &answer) != TD_OK)
+        if (!session_retry(s, o->there))
+            return false;
+    const json_t *error = json_object_get(answer, "error");
+    const char *why = json_string_value(json_object_get(error, "message"));
+    const bool good =
+        error == NULL || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                      "a trial of the payment to the recipient fails: %.160s\nGive "
+                                      "--to an account that takes ether",
+                                      why != NULL ? why : "no reason is given");
+    json_decref(answer);
+    return good;
+}
+
+/* A token of L1 may bar a recipient.  The bridge holds enough of it for the trial. */
+static bool simulate_token(struct l1_session *s, const struct abi_order *order)
+{
+    uint8_t transfer[L1_ABI_SELECTOR + 2u * L1_ABI_WORD], reason[L1_ABI_SELECTOR];
+    const struct l1_rpc_call call = {
+        .from = s->contract, .to = order->token, .data = td_bytes_of(transfer, sizeof transfer)};
+    struct l1_head head;
+    struct td_writer w;
+    bool reverted;
+    td_writer_init(&w, transfer, sizeof transfer);
+    abi_erc20_transfer(&w, order->recipient, order->amount);
+    while (l1_rpc_head(s->l1, L1_LATEST, &head) != TD_OK ||
+           l1_rpc_try(s->l1, &call, &head, &reverted, reason) != TD_OK)
+        if (!session_retry(s, s->l1))
+            return false;
+    return !reverted || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                     "the token refuses to pay the recipient on L1\nGive --to an "
+                                     "account that may hold it");
+}
+
+/* An account without code takes any ether, and a bridged token bars nobody. */
+static bool simulate(struct l1_session *s, const struct bridge_order *o)
+{
+    uint8_t byte;
+    size_t len;
+    if (!td_addr_is_zero(&o->terms.token))
+        return !is_withdrawal(s, o) || simulate_token(s, &o->terms);
+    return bridge_read_code(s, o->there, &o->terms.recipient, &byte, 1, &len) &&
+           (len == 0 || simulate_ether(s, o));
+}
+
+static bool need_orders(struct l1_session *s)
+{
+    bool listed;
+    return bridge_node_lists_orders(s, &listed) &&
+           (listed || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                   "the L2 node lists no orders: it is of an earlier release, or "
+                                   "has not read L1 yet\nName another node: --rpc URL"));
+}
+
+bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
+{
+    char fee[BRIDGE_AMOUNT_BYTES], net[BRIDGE_AMOUNT_BYTES], whole[BRIDGE_AMOUNT_BYTES];
+    const bool withdraws = is_withdrawal(s, o);
+    struct l1_head source, destination;
+    o->terms.source = s->chain_id;
+    o->terms.sender = s->account;
+    /* The run's name is random, and outlives an interruption. */
+    td_keccak256(&o->terms.salt, s->run, strlen(s->run));
+    bool good = need_orders(s) &&
+                bridge_need_pinned(s, NODE_PINNED_ADVANCE, withdraws ? s->l2 : o->there,
+                                   withdraws ? "L2" : "the destination") &&
+                bridge_order_fee(s, o->asset, &o->terms) && bridge_read_head(s, s->l2, &source) &&
+                bridge_read_head(s, o->there, &destination);
+    if (good) {
+        /* An idle chain's head may be old. */
+        o->terms.fill_by =
+            FILL_SECONDS + (source.time > destination.time ? source.time : destination.time);
+        good = simulate(s, o);
+    }
+    if (!good) {
+        session_end(s);
+        return false;
+    }
+    const struct td_wei arrives = net_amount(&o->terms);
+    session_say(s, "a filler pays the recipient %s, and keeps a fee of %s",
+                bridge_amount_print(net, o->asset, &arrives),
+                bridge_amount_print(fee, o->asset, &o->terms.fee));
+    session_say(s, "if nobody fills it within %u minutes, the whole %s %s at the standard time",
+                FILL_SECONDS / 60u, bridge_amount_print(whole, o->asset, &o->terms.amount),
+                withdraws ? "can be claimed" : "arrives");
+    return true;
+}
+
+/* ---- afterwards */
+
+/* From the node, because an earlier run may have sent it with another fee or time. */
+static bool read_sent(struct l1_session *s, struct bridge_order *o, const struct td_hash *tx)
+{
+    const char *method = is_withdrawal(s, o) ? "tandem_getWithdrawal" : "tandem_getTransfer";
+    char hash[TD_HASH_TEXT_BYTES];
+    uint64_t batch, index;
+    json_t *item;
+    td_hash_print(hash, tx);
+    if (!need_orders(s) || !session_ask(s, &item, NULL, method, "[\"%s\"]", hash))
+        return false;
+    const bool good = bridge_order_read(&o->terms, item) &&
+                      session_get_number(&batch, item, "batch") &&
+                      session_get_number(&index, item, "index");
+    json_decref(item);
+    if (!good)
+        return session_bad_answer(s, method);
+    const struct td_wei arrives = net_amount(&o->terms);
+    const struct td_hash id = node_order_id(&o->terms);
+    session_put_number(s->result, "batch", batch);
+    session_put_number(s->result, "index", index);
+    session_put_hash(s->result, "order", &id);
+    session_put_amount(s->result, "fee", &o->terms.fee);
+    session_put_amount(s->result, "arrives", &arrives);
+    session_put_number(s->result, "fillBy", o->terms.fill_by);
+    return true;
+}
+
+static void report(struct l1_session *s, const struct bridge_order *o,
+                   const struct abi_advance_orders_result *record, bool late)
+{
+    char amount[BRIDGE_AMOUNT_BYTES], filler[TD_ADDR_TEXT_BYTES];
+    const struct td_wei net = net_amount(&o->terms);
+    if (!td_addr_is_zero(&record->payee)) {
+        td_addr_print(filler, &record->payee);
+        session_put_text(s->result, "status", "filled");
+        session_put_address(s->result, "filler", &record->payee);
+        session_say(s, "filled: %s has paid the recipient %s", filler,
+                    bridge_amount_print(amount, o->asset, &net));
+    } else if (record->settled) {
+        session_put_text(s->result, "status", "delivered");
+        session_say(s, "delivered: the recipient has been paid");
+    } else if (late) {
+        session_put_text(s->result, "status", "unfilled");
+        session_put_amount(s->result, "arrives", &o->terms.amount);
+        session_say(s, "nobody has filled it, so the recipient gets the whole amount at the "
+                       "standard time");
+    }
+}
+
+bool bridge_order_follow(struct l1_session *s, struct bridge_order *o, const struct td_hash *tx)
+{
+    char when[BRIDGE_TIME_BYTES];
+    session_put_text(s->result, "status", "sent");
+    session_put_hash(s->result, "l2Transaction", tx);
+    if (!read_sent(s, o, tx))
+        return false;
+    for (;;) {
+        struct abi_advance_orders_result record;
+        struct l1_head head;
+        /* In this order, so that a fill in the last second is not missed. */
+        if (!bridge_read_head(s, o->there, &head) ||
+            !session_call(s, o->there, &o->advance,
+                          abi_advance_orders(node_order_id(&o->terms), &record)))
+            return false;
+        report(s, o, &record, head.time > o->terms.fill_by);
+        if (s->o->no_wait || !session_is(s->result, "status", "sent"))
+            break;
+        session_wait(s, "a filler, until %s", bridge_time_print(when, o->terms.fill_by));
+    }
+    session_end(s);
+    return true;
+}

@@ -1,0 +1,311 @@
+#!/usr/bin/env python3
+"""`tandem bridge --fast`, `claim` and `deliver` for orders, and `export`, `wrap` and `unwrap`, with real nodes and
+contracts. The test plays the filler, so that it decides which orders are filled.
+NO PROOFS: the network's own L1 gets a verifier that accepts everything."""
+import signal
+import unittest
+
+from tests.lib.abi import ETHER, ZERO, calldata, encode
+from tests.lib.anvil import RETURNS_TRUE, bytecode
+from tests.lib.bridge import await_request, claim, submit, withdraw
+from tests.lib.counted import passed
+from tests.lib.endpoint import Endpoint, Server
+from tests.lib.network import RELAYER
+from tests.lib.orders import DEADLINE_S, FILL_S, ORDER, SEND, Order
+from tests.lib.proofs import CALLDATA, end_epoch, finalize
+from tests.lib.two_chains import Pair
+from tests.lib.walk import arguments, network, play
+
+OPTIONS = arguments(__doc__)
+REFUSING = "0x6003600a5f3960035ff35f5ffd"  # creation code of a contract that reverts
+MESSAGE = "(uint64,uint64,uint64,address,bytes,bytes32[16])"
+# An amount whose rate must be rounded up, and the fee of the better offer for it.
+ODD, ODD_FEE = ETHER + 1, 10**14 + 5 * 10**14 + 1
+
+
+def stranger(byte):
+    return "0x" + f"{byte:02x}" * 20
+
+
+def order_of(item):
+    shown = item["order"] | {"token": item["order"]["token"] or ZERO}
+    names = "source destination sender token amount recipient fee fillBy salt".split()
+    order = Order(*(shown[name] if name in ("sender", "token", "recipient") else int(shown[name], 16)
+                    for name in names))
+    assert order.id == shown["id"], shown
+    return order
+
+
+class Walk(unittest.TestCase):
+    def __init__(self, net):
+        super().__init__()
+        self.a, self.b = a, b = net.chains
+        a.begin("--prover", "off", "--profile", "single", "--second-profile", "single", settle=[CALLDATA],
+                without=[RELAYER])
+        a.mock_verifier()
+        self.user, self.other, self.filler = a.accounts[1:4]
+        named = a.await_l1("the node reads L1", lambda: (said := a.l2("tandem_l1Contracts"))["advance"] and said)
+        self.advance, self.lockbox, self.l1_id = named["advance"], named["lockbox"], int(named["l1ChainId"], 16)
+        self.token = self.user.create(a.l2, bytecode("TestToken"), [self.user.address])
+        self.across = "--chain", b.chain_id, "--destination-rpc", b.l2
+        self.offers = {}
+        server = Server(lambda request: request.reply(self.offers.get(request.path, b"<html>")))
+        self.url = net.enter_context(server).url
+
+    def offer(self, path, *changes):
+        """Serves an offer with each of these changes, and returns the filler's URL."""
+        usual = {"source": self.a.chain_id, "destination": self.b.chain_id, "token": None, "flatFee": str(10**14),
+                 "ratePpm": 500, "limit": str(100 * ETHER), "available": str(10 * ETHER)}
+        self.offers[f"/{path}/offers"] = {"filler": self.filler.address, "offers": [usual | one for one in changes]}
+        return f"{self.url}/{path}"
+
+    def bridge(self, *words, code=0):
+        return self.user.run("bridge", *words, code=code)
+
+    def refuses(self, text, *words, code=1, rpc=None):
+        """The command sends nothing. `rpc` stands in for the chain's node."""
+        a, user = self.a, self.user
+        nonces = a.l1.nonce(user.address), a.l2.nonce(user.address)
+        command = a.start("bridge", *words, *user.flags(), *(["--rpc", rpc] if rpc else []))
+        self.assertIn(text, command.result(code)["error"])
+        self.assertEqual((a.l1.nonce(user.address), a.l2.nonce(user.address)), nonces)
+        return command.text()
+
+    def node_that_says(self, method, result):
+        quirk = lambda asked, _: asked == method and {"result": result}  # noqa: E731
+        return self.a.enter_context(Endpoint(self.a.l2.url, quirk)).url
+
+    def sent(self, *words, method="tandem_getWithdrawal"):
+        """An order that the command does not wait for: its transaction, and the order."""
+        done = self.bridge(*words, "--fast", "--no-wait")
+        order = order_of(self.a.l2(method, done["l2Transaction"]))
+        self.assertEqual((done["status"], done["order"]), ("sent", order.id))
+        return done["l2Transaction"], order
+
+    def waiting(self, *words, method="tandem_getWithdrawal"):
+        """A command that waits for a filler, its transaction, and the order."""
+        command = self.user.start("bridge", *words, "--fast")
+        tx = command.says(rf"{words[0]}\w*: in block \d+ of L2, transaction (0x\w{{64}})")[1]
+        command.says("waiting for a filler")
+        return command, tx, order_of(self.a.l2(method, tx))
+
+    def fill(self, rpc, order):
+        self.filler.send(rpc, "--value", order.amount - order.fee, self.advance, calldata(f"fill({ORDER})", order))
+
+    def claim_into_escrow(self, tx):
+        """As a client does that knows no orders."""
+        proof = self.a.l2("tandem_getWithdrawal", tx)["proof"]
+        message = (proof["chainId"], proof["batch"], proof["index"], proof["sender"],
+                   bytes.fromhex(proof["payload"][2:]), tuple(proof["path"]))
+        self.other.send(self.a.l1, self.a.bridge, calldata(f"withdraw({MESSAGE})", message))
+
+    def force_order_for_twin(self):
+        """Commands and node refuse that, so it goes through L1's inbox. Returns its hash on L2."""
+        a, b = self.a, self.b
+        order = Order(a.chain_id, b.chain_id, self.other.address, ZERO, ETHER, a.l2("tandem_getTwin", ZERO)["address"],
+                      1, 0, 0)
+        send = calldata(SEND, b.chain_id, ZERO, self.advance, ETHER, order.message, a.l1.time() + DEADLINE_S)
+        data = encode(ETHER) + b"\0" + bytes.fromhex(send[2:])
+        return await_request(a, submit(self.other, 2, a.l2_bridge, gas=1_000_000, data=data))["hash"]
+
+    # ---- stages
+
+    def before_the_contracts_exist(self):
+        self.refuses("L1 does not have the contract Advance", "withdraw", "1ether", "--fast", "--fee", "1gwei")
+        self.refuses("L1 does not have the contract Lockbox", "export", "--token", self.token)
+        for address in self.advance, self.lockbox:
+            self.assertIn("would be lost", self.a.l2.refusal("eth_estimateGas", {"to": address, "value": "0x1"}))
+        equipped = self.other.run("chain", "equip")
+        self.assertEqual((equipped["advance"].lower(), equipped["lockbox"].lower()), (self.advance, self.lockbox))
+        passed("nothing goes to contracts that do not exist")
+
+    def export_and_wrap(self):
+        a, user, own = self.a, self.user, ("--token", self.token)
+        self.refuses("has not arrived", "wrap", "1", *own)
+        self.refuses("has no code on L2", "export", "--token", stranger(0x01))
+        self.refuses("--token ADDR names the token", "export", code=64)
+        for words in ["export"], ["wrap", "1"]:
+            self.refuses("off-chain contract", *words, *own, rpc=self.node_that_says("tandem_getDataMode", "committee"))
+        self.assertFalse(a.has_l2_bridge())
+        with a.l1.paused():
+            export = user.start("bridge", "export", *own)
+            export.says("to take the creation")
+            a.l1.mine()
+            export.says("to take the export")
+            export.stop(signal.SIGKILL)
+        nonce = a.l1.nonce(user.address, "pending")
+        done = self.bridge("export", *own)
+        self.mirror, self.bridged = done["mirror"].lower(), done["l2Token"]
+        self.assertEqual((done["status"], a.l2.balance(self.lockbox, token=self.bridged)), ("executed", 2**128))
+        self.assertEqual(a.l1.read(self.mirror, "symbol()"), a.l2.read(self.token, "symbol()"))
+        self.assertEqual(self.bridge("export", *own)["status"], "already exported")
+        self.assertEqual(a.l1.nonce(user.address), nonce)
+
+        self.refuses("less than 2000000 TEST", "wrap", "2000000", *own)
+        self.assertEqual(self.bridge("wrap", "250", *own)["amount"], str(250 * ETHER))
+        self.assertEqual([a.l2.balance(user.address, token=self.bridged), a.l2.balance(self.lockbox, token=self.token)],
+                         [250 * ETHER] * 2)
+        self.refuses("came over the bridge", "wrap", "1", "--token", self.bridged)
+        self.refuses("as the mirror, less than 251 TEST", "unwrap", "251", *own)
+        passed("a token is exported once, and wrapped")
+
+    def connect(self):
+        a, b = self.a, self.b
+        relayer = a.relay("--l1.confirmations", "latest")
+        a.await_l1("the other L2 bridge", b.has_l2_bridge)
+        finalize(b, end_epoch(b))
+        a.await_l1("the announcement", a.reaches_other)
+        relayer.stop()
+        self.refuses("the destination does not have", "transfer", "1ether", *self.across, "--fast", "--fee", "1gwei")
+        b.accounts[2].run("chain", "equip")
+
+    def refusals(self):
+        a, b = self.a, self.b
+        transfer, withdrawal = ("transfer", "1ether", *self.across), ("withdraw", "1ether")
+        fast = "--fast", "--fee", "1gwei"
+        for text, *words in (("--fee needs --fast", *withdrawal, "--fee", "1gwei"),
+                             ("--max-fee needs --fast", *transfer, "--max-fee", "1gwei"),
+                             ("--force exclude", *withdrawal, *fast, "--force"),
+                             ("--message exclude", *transfer, *fast, "--message", "x"),
+                             ("--filler exclude", *withdrawal, *fast, "--filler", self.url),
+                             ("Add --destination-rpc", *transfer[:4], *fast),
+                             ("no filler is named", *withdrawal, "--fast"),
+                             ('--fee "much"', *withdrawal, "--fast", "--fee", "much")):
+            self.refuses(text, *words, code=64)
+        self.refuses("leaves nothing", *withdrawal, "--fast", "--fee", "1ether")
+
+        self.assertIn("no offers from", self.refuses("no filler offers", *transfer, "--fast", "--filler", self.url))
+        useless = self.offer("useless", {"source": 5}, {"destination": self.l1_id}, {"token": a.token}, {"token": 0},
+                             {"available": str(ETHER - 1)}, {"ratePpm": -1}, {"ratePpm": "0"}, {"flatFee": "-1"},
+                             {"flatFee": str(2**256 - 1)})
+        self.refuses("no filler offers", *transfer, "--fast", "--filler", useless)
+        greedy = self.offer("greedy", {"flatFee": "1", "ratePpm": 10_000})
+        self.refuses("more than the limit of 0.01ether", *transfer, "--fast", "--filler", greedy)
+        self.refuses("more than the limit", *transfer, "--fast", "--filler", self.offer("fair", {}),
+                     "--max-fee", "1gwei")
+
+        ether_twin, token_twin = (a.l2("tandem_getTwin", asset)["address"] for asset in (ZERO, self.bridged))
+        for words, there in (transfer, b.l2), (withdrawal, a.l1):
+            self.refuses("trial of the payment", *words, *fast, "--to", self.other.create(there, REFUSING))
+            self.refuses("off-chain twin", *words, *fast, "--to", ether_twin)
+            self.refuses("off-chain twin", words[0], "1", *words[2:], "--fast", "--fee", "0", "--token", self.mirror,
+                         "--to", token_twin)
+        for words in transfer, withdrawal, ("deposit", "1ether"):
+            self.refuses("the contract Advance", *words, "--to", self.advance)
+            self.refuses("the contract Lockbox", *words, "--to", self.lockbox)
+        self.refuses("other code", *withdrawal, *fast, rpc=self.node_that_says("eth_getCode", RETURNS_TRUE))
+        released = {name: value for name, value in a.l2("tandem_l1Contracts").items() if name != "advance"}
+        self.refuses("lists no orders", *withdrawal, *fast, rpc=self.node_that_says("tandem_l1Contracts", released))
+        code = a.l1("eth_getCode", self.mirror, "latest")
+        a.l1.set_code(self.mirror, "0x5f5ffd")
+        self.refuses("the token refuses", "withdraw", "1", "--token", self.mirror, "--fast", "--fee", "0")
+        a.l1.set_code(self.mirror, code)
+        passed("bad flags, offers, recipients and code are refused, and nothing is sent")
+
+    def filled(self):
+        a, b, user = self.a, self.b, self.user
+        fillers = self.offer("dear", {"ratePpm": 600}), f"{self.url}/none", self.offer("best", {"ratePpm": 700}, {})
+        user.home.joinpath("tandem.toml").write_text(f"[portal]\nfillers = {list(fillers)}\n")
+        to = b.accounts[2].create(b.l2, "0x6001600a5f3960015ff300")  # a contract that takes ether
+        words = "transfer", f"{ODD}wei", *self.across, "--to", to
+        command, self.filled_transfer, order = self.waiting(*words, method="tandem_getTransfer")
+        self.assertIn("if nobody fills it", command.text())
+        self.assertEqual((order.fee, order.amount, order.recipient), (ODD_FEE, ODD, to))
+        deadline = int(a.l2("tandem_getTransfer", self.filled_transfer)["deadline"], 16)
+        self.assertGreater(deadline - order.fill_by, DEADLINE_S - 2 * FILL_S)
+        command.stop(signal.SIGKILL)
+        self.offers.clear()
+        nonce = a.l2.nonce(user.address)
+        command = user.start("bridge", *words, "--fast")
+        command.says("waiting for a filler")
+        self.fill(b.l2, order)
+        done = command.result()
+        self.assertEqual([done[name] for name in ("status", "order", "arrives")],
+                         ["filled", order.id, str(ODD - ODD_FEE)])
+        self.assertEqual((b.l2.balance(to), a.l2.nonce(user.address)), (ODD - ODD_FEE, nonce))
+
+        filler = self.offer("l1", {"destination": self.l1_id, "ratePpm": 20_000})
+        command, self.filled_withdrawal, order = self.waiting("withdraw", "1ether", "--filler", filler,
+                                                              "--max-fee", "0.03ether")
+        self.fill(a.l1, order)
+        self.assertEqual([command.result()[name] for name in ("status", "fee")], ["filled", str(201 * 10**14)])
+        self.assertNotIn("bridge claim", command.text())
+        passed("the best offer is taken, and an interrupted command follows the same order to its fill")
+
+    def unfilled(self):
+        a, fee = self.a, ("--fee", "1gwei")
+        self.late, self.late_transfer, _ = self.waiting("transfer", "30", "--token", self.mirror, *self.across, "--fee",
+                                                        "1", "--to", stranger(0xb1), method="tandem_getTransfer")
+        self.plain, order = self.sent("withdraw", "2ether", *fee, "--to", stranger(0xa1))
+        again = self.sent("withdraw", "2ether", *fee, "--to", stranger(0xa1))
+        self.assertNotEqual(again[1].salt, order.salt, "once ended, the same words make another order")
+        self.preempted = again[0]
+        self.own = [self.sent("withdraw", f"{n}ether", *fee)[0] for n in (3, 4)]
+        self.tokens = self.sent("withdraw", "100", "--token", self.mirror, "--fee", "1")[0]
+        withdraw(self.user, "20", "--token", self.mirror)
+        self.for_twin = self.force_order_for_twin()
+        finalize(a, end_epoch(a))
+        early = self.bridge("claim", self.plain, "--no-wait")["claims"][0]
+        self.assertRegex(early["waitingFor"], "fillBy, .* UTC")
+        a.warp(FILL_S + 60)
+        done = self.late.result()
+        self.assertEqual((done["status"], done["arrives"]), ("unfilled", str(30 * ETHER)))
+        passed("without a filler, an order waits for its fillBy")
+
+    def claims(self):
+        a, user, heir = self.a, self.user, stranger(0xe1)
+        nonce = a.l1.nonce(user.address)
+        said, = self.bridge("claim", self.filled_withdrawal, "--to", heir)["claims"]
+        self.assertEqual([said["status"], said["filler"].lower(), said["to"].lower(), a.l1.nonce(user.address)],
+                         ["filled", self.filler.address, user.address, nonce])
+        self.assertEqual(self.other.run("bridge", "claim", self.plain, "--to", heir, code=1)["revert"],
+                         "NotTheRecipient")
+        self.assertEqual(claim(self.other, self.plain), [2 * ETHER])
+        self.assertEqual(self.bridge("claim", self.plain)["claims"][0]["status"], "already claimed")
+        for tx in self.preempted, self.own[0], self.tokens:
+            self.claim_into_escrow(tx)
+        self.assertEqual(a.l1.balance(stranger(0xa1)), 2 * ETHER)
+        self.assertEqual(claim(self.other, self.preempted), [2 * ETHER])
+        self.assertEqual(a.l1.balance(stranger(0xa1)), 4 * ETHER)
+
+        self.assertEqual(claim(user, "--to", heir), [3 * ETHER, 4 * ETHER])
+        self.assertEqual(a.l1.balance(heir), 7 * ETHER)
+        self.other.send(a.l1, "--value", 5, a.l2("tandem_getWithdrawal", self.own[1])["to"])
+        self.assertEqual(self.bridge("claim")["claims"], [], "a gift to an escrow is not worth the gas")
+        self.assertEqual(claim(user, self.own[1]), [5])
+        self.assertEqual(claim(self.filler, self.filled_withdrawal, "--to", stranger(0xf1)), [ETHER])
+        self.assertEqual(a.l1.balance(stranger(0xf1)), ETHER)
+        passed("claim pays whoever is due, also out of the escrow")
+
+    def deliveries(self):
+        b = self.b
+        before = b.l2.balance(self.filler.address)
+        repaid, paid = (self.other.run("bridge", "deliver", tx, *self.across[2:])["transfers"][0]
+                        for tx in (self.filled_transfer, self.late_transfer))
+        self.assertEqual((repaid["filler"].lower(), b.l2.balance(self.filler.address) - before),
+                         (self.filler.address, ODD))
+        self.assertEqual(("filler" in paid, b.l2.balance(stranger(0xb1), token=self.bridged)), (False, 30 * ETHER))
+        self.assertIn("off-chain twin", self.other.run("bridge", "deliver", self.for_twin, *self.across[2:],
+                                                       code=1)["error"])
+        relayer = self.a.relay()
+        self.a.await_text(relayer, "T4051.*its recipient is ether's off-chain twin")
+        relayer.stop()
+        passed("deliver repays the filler, or pays the recipient unless that is a twin")
+
+    def token_returns(self):
+        a, user = self.a, self.user
+        self.assertEqual(claim(user, "--token", self.mirror), [100 * ETHER, 20 * ETHER])
+        self.assertEqual(a.l1.balance(user.address, token=self.mirror), 120 * ETHER)
+        self.bridge("deposit", "120", "--token", self.mirror)
+        self.bridge("unwrap", "220", "--token", self.token)
+        self.assertEqual([a.l2.balance(who, token=token) // ETHER for who, token in
+                          ((user.address, self.token), (user.address, self.bridged), (self.lockbox, self.token))],
+                         [1_000_000 - 30, 0, 30])
+        passed("the token has gone to L1 and back")
+
+
+if __name__ == "__main__":
+    with network(OPTIONS, Pair, proves=False) as pair:
+        walk = Walk(pair)
+        play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.connect, walk.refusals, walk.filled,
+             walk.unfilled, walk.claims, walk.deliveries, walk.token_returns)
