@@ -235,7 +235,7 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 
 ##@ Test settlement
 
-invariants: ## the contracts' twelve invariants, 10,000 runs each (an hour of a core)
+invariants: ## the contracts' sixteen invariants, 10,000 runs each (80 core-minutes)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py
 
@@ -248,7 +248,7 @@ contracts-checked: ## the model with its replay (50 core-minutes, or ARGS=RUNS),
 	@python3 -m tests.settlement.model.check --seed $(SEED) --campaign $(ARGS)
 	@$(MAKE) --no-print-directory contracts-symbolic contracts-slither ARGS=
 
-contracts-symbolic: ## halmos proves properties 16 to 22 (10 core-minutes); resumes, and ARGS selects by name
+contracts-symbolic: ## halmos proves properties 16 to 25 (12 core-minutes); resumes, and ARGS selects by name
 	@tools/npm.sh contracts-symbolic .
 	@python3 tests/settlement/symbolic/run.py $(ARGS)
 
