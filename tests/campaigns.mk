@@ -45,6 +45,10 @@ chains: programs ## transfers between two chains, with a relayer that is killed;
 	@tools/npm.sh chains . && tools/npm.sh chains tests/e2e
 	@python3 tests/testnet/chains.py $(ARGS) $(BUILD)/tandem
 
+fast-bridge: programs ## the bridge commands for fast transfers and for tokens born on a chain; no proofs
+	@tools/npm.sh fast-bridge . && tools/npm.sh fast-bridge tests/e2e
+	@python3 tests/testnet/fast_bridge.py $(ARGS) $(BUILD)/tandem
+
 chains-walk: programs ## two chains, a validium and a TEE, with four proofs (ARGS=--no-proof: none)
 	@tools/npm.sh chains-walk . && tools/npm.sh chains-walk tests/e2e
 	@python3 tests/testnet/chains_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/chains-walk
