@@ -36,6 +36,9 @@ struct l1_sender_config {
     enum l1_tag final;  /* which blocks end an intent */
     uint64_t min_tip;   /* wei per gas */
     bool daemon;        /* it waits only so long for a nonce that is locked and in no pool */
+    /* Estimates get only the gas that a call's gas_max allows, for calls whose callee may be slow
+     * on purpose.  One that needs more may then count as reverting, not as too large. */
+    bool caps_estimates;
     struct l1_outbox_config outbox;
     /* `key` is about to be sent.  Look at L1 as it is `at` this block.  NULL: always needed. */
     enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at);

@@ -13,10 +13,12 @@
 static enum td_error estimate_at(struct l1_sender *s, const struct l1_call *call,
                                  const struct l1_head *at, struct l1_estimate *out)
 {
+    const bool capped = s->config.caps_estimates && call->gas_max != 0;
     const struct l1_rpc_call try = {.from = s->account,
                                     .to = call->to,
                                     .create = call->create,
                                     .value = call->value,
+                                    .gas = capped ? l1_gas_limit(call->gas_max) : 0,
                                     .data = call->data,
                                     .blob_count = call->blob_count,
                                     .blobs = call->blobs};

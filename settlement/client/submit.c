@@ -464,22 +464,20 @@ enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
                               const struct l1_head *at, struct l1_estimate *out)
 {
     char words[TEXT_BYTES];
-    struct l1_rpc_call open = *call;
     struct l1_estimate other;
     const struct l1_fees fees = fees_at(r, call, at);
-    open.gas = 0;
-    enum td_error err = estimate_with(r, &open, &fees, at, out);
+    enum td_error err = estimate_with(r, call, &fees, at, out);
     if (err != TD_OK || out->result == L1_ESTIMATE_OK ||
         (l1_revert_has_reason(out->reason) && !l1_revert_is(out->reason, INNER_FAILURES)))
         return err;
     snprintf(words, sizeof words, "%s", l1_rpc_why(r));
     other = *out;
-    err = estimate_with(r, &open, &NO_FEES, at, out);
+    err = estimate_with(r, call, &NO_FEES, at, out);
     if (err == TD_OK && (out->result == L1_ESTIMATE_OK || out->result == L1_ESTIMATE_FUNDS))
-        err = weigh_funds(r, &open, &fees, at, &other, words, out);
+        err = weigh_funds(r, call, &fees, at, &other, words, out);
     /* Some clients give the reason only to eth_call. */
     if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS && !l1_revert_has_reason(out->reason) &&
-        simulate(r, &open, &fees, at, &other) == TD_OK)
+        simulate(r, call, &fees, at, &other) == TD_OK)
         memcpy(out->reason, other.reason, sizeof out->reason);
     return err;
 }

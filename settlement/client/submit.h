@@ -23,11 +23,11 @@ struct l1_estimate {
     uint8_t reason[L1_REVERT_BYTES]; /* REVERTS */
 };
 
-/* What `call` would do after block `at`; call->gas is not looked at.  The request offers that
- * block's fees, since geth runs a call without fees at base fee 0, and contracts read the base fee.
- * One request where it succeeds or reverts with a reason (two with blobs), more where endpoints
- * need to be asked differently.  TD_E_IO, TD_E_BUSY: too few endpoints say, or they find the fees
- * too low. */
+/* What `call` would do after block `at`; call->gas bounds the search, unless it is 0.  The request
+ * offers that block's fees, since geth runs a call without fees at base fee 0, and contracts read
+ * the base fee. One request where it succeeds or reverts with a reason (two with blobs), more where
+ * endpoints need to be asked differently.  TD_E_IO, TD_E_BUSY: too few endpoints say, or they find
+ * the fees too low. */
 TD_MUST_CHECK enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
                                             const struct l1_head *at, struct l1_estimate *out);
 
