@@ -437,15 +437,40 @@ static bool passes_advance(const struct td_addr *advance, const struct exec_log 
     return false;
 }
 
+static struct td_wei amount_of(const struct exec_log *log)
+{
+    struct td_wei amount = {{0}};
+    if (log->data.len == WORD)
+        td_wei_decode(&amount, log->data.ptr);
+    return amount;
+}
+
+/* Whether the transfer `in` is part of a wrap.  The last one is, whatever amount a token with a fee
+ * logs.  An earlier one is only if the wrap has credited it and all those behind it. */
+static bool is_wrapped(const struct exec_log *in, const struct exec_log *wrap, struct td_wei behind)
+{
+    const struct td_wei own = amount_of(in), credited = amount_of(wrap);
+    return names(wrap, 1, &in->addr) &&
+           (td_wei_is_zero(&behind) ||
+            (td_wei_add(&behind, &behind, &own) == TD_OK && td_wei_cmp(&behind, &credited) <= 0));
+}
+
 /* Whether a wrap, an unwrap or an export's deposit is the reason of the transfer `in` to Lockbox.
  * A wrapped token may log more behind its transfer; a bridged one does not. */
 static bool enters_lockbox(const struct node_l1_contracts *c, const struct exec_log *in,
                            const struct exec_log *end)
 {
+    struct td_wei behind = {{0}};
     for (const struct exec_log *log = in + 1; log < end; log++) {
         if (td_addr_eq(&log->addr, &c->lockbox))
-            return is_event(log, &ABI_LOCKBOX_WRAPPED_EVENT) ? names(log, 1, &in->addr)
+            return is_event(log, &ABI_LOCKBOX_WRAPPED_EVENT) ? is_wrapped(in, log, behind)
                                                              : log == in + 1;
+        if (td_addr_eq(&log->addr, &in->addr) && names(log, 2, &c->lockbox) &&
+            td_hash_eq(&log->topic[0], &in->topic[0])) {
+            const struct td_wei amount = amount_of(log);
+            if (td_wei_add(&behind, &behind, &amount) != TD_OK)
+                return false;
+        }
         if (td_addr_eq(&log->addr, &c->l2_bridge) && names(log, 2, &c->lockbox))
             return is_event(log, &ABI_L2_BRIDGE_DEPOSIT_FINALIZED_EVENT);
     }

@@ -684,48 +684,14 @@ static enum td_error no_account(void *self, const struct td_addr *addr, struct e
 
 /* BRIDGED is what L2_BRIDGE makes of TOKEN, and so has TOKEN_TWIN. */
 #define BRIDGED NULL
-#define MOVES(token, from, to)                                                                     \
-    {                                                                                              \
-        token, &ABI_ERC20_TRANSFER_EVENT,                                                          \
-        {                                                                                          \
-            from, to                                                                               \
-        }                                                                                          \
-    }
-#define WRAPPED(token)                                                                             \
-    {                                                                                              \
-        LOCKBOX, &ABI_LOCKBOX_WRAPPED_EVENT,                                                       \
-        {                                                                                          \
-            token, SENDER                                                                          \
-        }                                                                                          \
-    }
-#define UNWRAPPED                                                                                  \
-    {                                                                                              \
-        LOCKBOX, &ABI_LOCKBOX_UNWRAPPED_EVENT,                                                     \
-        {                                                                                          \
-            TOKEN, SENDER                                                                          \
-        }                                                                                          \
-    }
-#define DEPOSITED(from)                                                                            \
-    {                                                                                              \
-        L2_BRIDGE, &ABI_L2_BRIDGE_DEPOSIT_FINALIZED_EVENT,                                         \
-        {                                                                                          \
-            TOKEN, from, LOCKBOX                                                                   \
-        }                                                                                          \
-    }
-#define FILLED(to)                                                                                 \
-    {                                                                                              \
-        ADVANCE, &ABI_ADVANCE_FILLED_EVENT,                                                        \
-        {                                                                                          \
-            "1d", SENDER, to                                                                       \
-        }                                                                                          \
-    }
-#define SETTLED(to)                                                                                \
-    {                                                                                              \
-        ADVANCE, &ABI_ADVANCE_SETTLED_EVENT,                                                       \
-        {                                                                                          \
-            "1d", to                                                                               \
-        }                                                                                          \
-    }
+/* clang-format off */
+#define MOVES(token, from, to) {token, &ABI_ERC20_TRANSFER_EVENT, {from, to}}
+#define WRAPPED(token) {LOCKBOX, &ABI_LOCKBOX_WRAPPED_EVENT, {token, SENDER}}
+#define UNWRAPPED {LOCKBOX, &ABI_LOCKBOX_UNWRAPPED_EVENT, {TOKEN, SENDER}}
+#define DEPOSITED(from) {L2_BRIDGE, &ABI_L2_BRIDGE_DEPOSIT_FINALIZED_EVENT, {TOKEN, from, LOCKBOX}}
+#define FILLED(to) {ADVANCE, &ABI_ADVANCE_FILLED_EVENT, {"1d", SENDER, to}}
+#define SETTLED(to) {ADVANCE, &ABI_ADVANCE_SETTLED_EVENT, {"1d", to}}
+/* clang-format on */
 
 Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
 {
@@ -735,7 +701,7 @@ Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
             const char *by;
             const struct l1_abi_entry *event;
             const char *topics[3];
-        } logs[4];
+        } logs[5];
     } RUNS[] = {
         {NULL, {MOVES(BRIDGED, SENDER, ADVANCE), MOVES(BRIDGED, ADVANCE, "0")}},
         {NULL, {MOVES(BRIDGED, "0", ADVANCE), SETTLED(FRIEND), MOVES(BRIDGED, ADVANCE, FRIEND)}},
@@ -748,6 +714,11 @@ Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
         {AT_ADVANCE,
          {MOVES(BRIDGED, SENDER, ADVANCE), MOVES(BRIDGED, SENDER, ADVANCE),
           MOVES(BRIDGED, ADVANCE, "0")}},
+        /* Each log has the amount 1, but one of Wrapped has 2. */
+        {NULL, {MOVES(TOKEN, SENDER, LOCKBOX), MOVES(TOKEN, SENDER, LOCKBOX), WRAPPED(TOKEN)}},
+        {AT_LOCKBOX,
+         {MOVES(TOKEN, SENDER, LOCKBOX), MOVES(TOKEN, SENDER, LOCKBOX),
+          MOVES(TOKEN, SENDER, LOCKBOX), WRAPPED(TOKEN)}},
         {AT_LOCKBOX, {MOVES(TOKEN, SENDER, LOCKBOX)}},
         {AT_LOCKBOX, {MOVES(BRIDGED, SENDER, LOCKBOX), WRAPPED(TOKEN)}},
         {AT_LOCKBOX, {MOVES(TOKEN, SENDER, LOCKBOX), MOVES(BRIDGED, SENDER, LOCKBOX), UNWRAPPED}},
@@ -756,6 +727,7 @@ Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
         {"ether's off-chain", {FILLED(ETHER_TWIN)}},
         {"token's off-chain", {SETTLED(TOKEN_TWIN), MOVES(BRIDGED, ADVANCE, TOKEN_TWIN)}},
     };
+    static const uint8_t AMOUNTS[2][32] = {{[31] = 1}, {[31] = 2}};
     const struct exec_reader state = {.account = no_account};
     const struct td_addr token = address(TOKEN);
     struct node_loss_chain chain = {.state = &state};
@@ -769,6 +741,8 @@ Test(old_chain, tokens_reach_advance_and_lockbox_only_by_their_own_functions)
             logs[n].addr =
                 by != BRIDGED ? address(by) : node_l1_bridged_token(&chain.l1.l2_bridge, &token);
             logs[n].topic[0] = l1_abi_id(RUNS[i].logs[n].event);
+            logs[n].data =
+                td_bytes_of(AMOUNTS[RUNS[i].logs[n].event == &ABI_LOCKBOX_WRAPPED_EVENT], 32);
             logs[n].topic_count = topics[2] != NULL ? 4 : 3;
             for (uint32_t t = 1; t < logs[n].topic_count; t++)
                 put_padded(logs[n].topic[t].b, TD_HASH_BYTES, topics[t - 1]);
