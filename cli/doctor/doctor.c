@@ -108,6 +108,26 @@ static void check_config(struct doctor *d)
                                             : "defaults: there is no tandem.toml");
 }
 
+static void check_all(struct doctor *d)
+{
+    check_config(d);
+    const bool fills = doctor_has_filler(d);
+    if (fills && d->checked->report.err == TD_E_NOTFOUND) { /* no node lives there */
+        doctor_check_folder(d);
+        doctor_check_outboxes(d, "l1");
+    } else {
+        doctor_check_home(d);
+        if (!d->signer)
+            doctor_check_stores(d);
+        doctor_check_machine(d);
+        doctor_check_network(d);
+        if (!d->signer)
+            doctor_check_l1(d);
+    }
+    if (fills)
+        doctor_check_filler(d);
+}
+
 int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
 {
     const struct node_cli_spec spec = {
@@ -124,14 +144,7 @@ int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
     TD_ASSERT(d->err != NULL);
     int code = node_cli_parse(&d->cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !d->cli.help) {
-        check_config(d);
-        doctor_check_home(d);
-        if (!d->signer)
-            doctor_check_stores(d);
-        doctor_check_machine(d);
-        doctor_check_network(d);
-        if (!d->signer)
-            doctor_check_l1(d);
+        check_all(d);
         fputs(d->cli.json ? "]\n" : "", out);
         code = d->failed == 0 ? NODE_EXIT_OK : NODE_EXIT_CHECK_FAILED;
     }

@@ -1,6 +1,6 @@
 /* What the checks share.  doctor.c runs them and prints; files.c looks at the home, stores.c at
  * its databases, machine.c at limits and programs, network.c at ports, peers and a running node,
- * l1.c at L1. */
+ * l1.c at L1, filler.c at what `tandem fill` keeps. */
 #pragma once
 
 #include "cli/found/check.h"
@@ -39,12 +39,20 @@ static inline bool doctor_has_l1(const struct doctor *d)
     return d->genesis != NULL && !td_addr_is_zero(&d->genesis->contract);
 }
 
+/* Checks that the home exists and is private. */
+void doctor_check_folder(struct doctor *d);
 void doctor_check_home(struct doctor *d);
 void doctor_check_database(struct doctor *d, const char *path);
 /* Advises on the form and size of that database, and names page files that are not its own. */
 struct store_chain_reader;
 void doctor_check_form(struct doctor *d, const char *path, struct store_chain_reader *reader);
 void doctor_check_stores(struct doctor *d);
+/* Checks the outboxes in the home's folder `name`, if there is one. */
+void doctor_check_outboxes(struct doctor *d, const char *name);
+/* Returns whether the home has a filler's offers or its folder. */
+bool doctor_has_filler(const struct doctor *d);
+/* Checks that filler's offers, fills, outboxes on the chains, and ether on L1. */
+void doctor_check_filler(struct doctor *d);
 /* Whether `tandem settle` finds its outbox on this L1. */
 struct l1_rpc;
 void doctor_check_outbox_l1(struct doctor *d, struct l1_rpc *rpc, const struct td_addr *account);

@@ -16,7 +16,7 @@
 #include "node/signer/home.h"
 #include "storage/guard.h"
 
-static void check_folder(struct doctor *d)
+void doctor_check_folder(struct doctor *d)
 {
     struct stat st;
     char keys[NODE_PATH_BYTES];
@@ -223,7 +223,7 @@ void doctor_check_home(struct doctor *d)
     node_cli_path(database, &d->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     node_cli_path(log, &d->cli, NODE_OPT_LOG_FILE, "");
     d->running = is_locked(database);
-    check_folder(d);
+    doctor_check_folder(d);
     check_genesis(d);
     check_transport(d);
     check_envelope_key(d);

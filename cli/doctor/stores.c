@@ -146,7 +146,7 @@ static bool account_of(struct td_addr *out, const char *name)
 }
 
 /* Any one of them that cannot be read stops its account's search for the right one. */
-static void check_outboxes(struct doctor *d, const char *name)
+void doctor_check_outboxes(struct doctor *d, const char *name)
 {
     char folder[NODE_PATH_BYTES], path[NODE_PATH_BYTES + 256u];
     node_cli_home_path(folder, &d->cli, name);
@@ -182,8 +182,8 @@ void doctor_check_stores(struct doctor *d)
 {
     if (has_endpoints(d))
         check_archive(d);
-    check_outboxes(d, "l1");
-    check_outboxes(d, "relay");
+    doctor_check_outboxes(d, "l1");
+    doctor_check_outboxes(d, "relay");
     if (strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") != 0)
         check_jobs(d);
     check_replica(d, "data/da/state.db");

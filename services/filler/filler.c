@@ -315,6 +315,10 @@ static void report(struct filler *f)
                                              : w->report.error);
     }
     (void)multichain_report(&f->base);
+    /* This is not worth a line of the log, but the filler is not healthy yet. */
+    for (struct filler_worker *w = f->chains; w < f->chains + f->base.count; w++)
+        if (w->report.made_ms == 0)
+            (void)layer_fail(&w->probe, "not checked yet");
     multichain_ops_publish(f->ops);
     pthread_mutex_unlock(&f->lock);
 }

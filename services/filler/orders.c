@@ -79,11 +79,12 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
             return layer_unreachable(w->at);
         l1_rpc_wake(w->at->rpc);
         /* Anybody can fill one block with messages, which must not end the scan. */
-        w->next_block += blocks == 1 ? 1u : 0u;
-        return blocks > 1 || layer_fail(w->at,
-                                        "a block's orders are skipped, since its logs are "
-                                        "refused: %s",
-                                        l1_rpc_why(w->at->rpc));
+        if (blocks == 1) {
+            w->next_block++;
+            (void)layer_fail(w->at, "a block's orders are skipped, since its logs are refused: %s",
+                             l1_rpc_why(w->at->rpc));
+        }
+        return true;
     }
     l1_range_served(&w->range, blocks);
     w->next_block += blocks;
@@ -134,8 +135,7 @@ static bool is_lost(struct filler_worker *w, const struct abi_order *order,
     const struct exec_reader state = {.self = w->at, .account = read_account};
     const struct node_loss_chain known = {
         .contract = chain->probe.contract, .l1 = chain->contracts, .state = &state};
-    if (!(filler_is_l1(w) ? node_loss_on_l1 : node_loss_on_l2)(&loss, &known, &order->recipient) &&
-        !node_loss_at_twin(&loss, &known.l1.l2_bridge, &order->token, &order->recipient))
+    if (!node_loss_of_order(&loss, &known, order, filler_is_l1(w)))
         return false;
     snprintf(detail, LAYER_TEXT_BYTES, "its recipient is %s", loss.what);
     return true;

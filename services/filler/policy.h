@@ -23,6 +23,8 @@
 #define FILLER_FRESH_MS 60000u
 #define FILLER_UNPROVEN_S (FILLER_DAY_S / 2u)
 #define FILLER_REQUEST_S FILLER_DAY_S
+/* A fill is reported after twice what its repayment takes under a daily budget for settling. */
+#define FILLER_OVERDUE_S (UINT64_C(2) * FILLER_DAY_S)
 /* Each failed fill is charged at least this part of the daily budget, which bounds their number. */
 #define FILLER_FAILURES_MAX 256u
 

@@ -17,8 +17,6 @@
 #define CHECK_MAX_MS 300000u
 /* Fills that a round checks, so that new orders get their turn. */
 #define CHECKS_MAX 16u
-/* Twice what a repayment takes under a daily budget for settling. */
-#define OVERDUE_S (UINT64_C(2) * FILLER_DAY_S)
 #define WARN_MS 3600000u
 #define COLLECT_GAS_MAX 2000000u
 /* An order, and a withdrawal of up to 73 bytes with its proof. */
@@ -331,7 +329,7 @@ static void check(struct filler_worker *w, uint32_t index)
     }
     t->ended = fill->released = false;
     t->due_ms = t->collecting ? layer_now_ms() + CHECK_MIN_MS : t->due_ms;
-    if (filler_wall_s() > fill->stored_s + OVERDUE_S)
+    if (filler_wall_s() > fill->stored_s + FILLER_OVERDUE_S)
         warn_unrepaid(w, index, "two days have passed");
 }
 

@@ -12,7 +12,11 @@ static bool read_contracts(struct filler *f, struct filler_worker *w)
 {
     struct layer *l1 = &f->base.l1;
     const struct td_addr *chain = &w->probe.contract;
-    struct node_l1_contracts c = {.bridge = f->base.bridge, .l2_bridge = f->base.l2_bridge};
+    struct node_l1_contracts c = {
+        .bridge = f->base.bridge,
+        .l2_bridge = f->base.l2_bridge,
+        .advance = f->network.advance,
+        .lockbox = node_pinned_address(NODE_PINNED_LOCKBOX, f->network.l1_id, &f->base.bridge)};
     if (!layer_read(l1, chain, abi_chain_registry(&c.registry)) ||
         !layer_read(l1, chain, abi_chain_verifier_hub(&c.verifier_hub)) ||
         !layer_read(l1, chain, abi_chain_message_hub(&c.message_hub)) ||

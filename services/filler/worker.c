@@ -220,14 +220,14 @@ int filler_work(struct filler_worker *w)
         (void)layer_fail(at, "%s", at->txmgr.error);
     const bool able = w->equipped && layer_knows_account(at);
     /* Before the orders, so that a fill that has just failed is charged to the budget. */
-    if (able)
-        filler_track(w, true);
-    publish(w);
-    filler_serve(w);
     if (able) {
-        filler_track(w, false);
+        filler_track(w, true);
         read_all_funds(w);
     }
+    publish(w);
+    filler_serve(w);
+    if (able)
+        filler_track(w, false);
     publish(w);
     return NODE_EXIT_OK;
 }

@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
 """`tandem config check` and `tandem doctor` pass only what will work.  Usage: test_doctor.py TANDEM"""
 import json
+import re
 import shutil
 import sqlite3
 import sys
+import unittest
 from contextlib import closing
 
 from tests.lib import ports
+from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.cli import ALICE, BINARY, INPUTS, MISTYPED, Case
 from tests.lib.counted import run_counted
+from tests.lib.paths import ANVIL
 
 URL, PEER = "http://127.0.0.1:1", "ab" * 32 + "@"
 
@@ -60,6 +64,29 @@ class Doctor(Case):
 
     def failed(self, *flags, **where):
         return {row["check"]: row["text"] for row in self.rows(1, *flags, **where) if not row["good"]}
+
+    @unittest.skipUnless(ANVIL, NO_ANVIL)
+    def test_a_fillers_home(self):
+        (self.folder / "f/fill/orders").mkdir(parents=True)
+        offer = ('[[offer]]\nsource = 7\ndestination = "l1"\ntoken = "ether"\n'
+                 'flat_fee = 0\nrate = "1%"\nlimit = "5ether"')
+        self.write("f/offers.toml", offer)
+        self.assertExit(0, "keys", "new", "fill", "--home", "f", "--light", "--no-guard", "--password-file",
+                        self.write("pw", "a password"))
+        shutil.copy(self.folder / "f/keys/fill.json", self.folder / "f")
+        account = "0x" + self.read("f/fill.json")["address"]
+        with Anvil() as l1:
+            self.assertEqual(list(self.failed(f"--l1.endpoints={l1}", home="f")), ["filler on L1"])
+            for ether, warning in (4, True), (5, None):
+                l1.set_balance(account, ether * 10**18)
+                self.assertEqual(self.rows(0, f"--l1.endpoints={l1}", home="f")[-1].get("warning"), warning)
+        self.write("f/offers.toml", offer.replace("%", ""))
+        self.write(f"f/fill/orders/0x{1:064x}.fill", "cut short")
+        failed = self.failed(home="f")
+        self.assertIn("offers.toml:6: rate", failed["offers"])
+        remedy = re.search("`tandem (fill write-off .*)`", failed["fills"])[1]
+        self.assertExit(0, *remedy.split(), "--home", "f")
+        self.assertEqual(list(self.failed(home="f")), ["offers"])
 
     def test_what_would_not_start(self):
         self.found_alone()

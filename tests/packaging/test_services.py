@@ -23,8 +23,8 @@ from tests.packaging.prefix import dockerfile, install
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 HOME = "/var/lib/tandem"
-PASSWORDS = {"password": "of the validator\n", **dict.fromkeys(("l1-password", "da-password", "relay-password"),
-                                                               "of the account\n")}
+PASSWORDS = {"password": "of the validator\n",
+             **{f"{name}-password": "of the account\n" for name in ("l1", "da", "relay", "fill")}}
 SILENCE_S = 2.5  # more than two turns of any loop that feeds a watchdog
 
 
@@ -129,15 +129,18 @@ class Services(unittest.TestCase):
         signer.expect("WATCHDOG=1")
         signer.stop()
 
-    def test_member_relayer_and_attester_do_too(self):
+    def test_member_relayer_filler_and_attester_do_too(self):
         genesis = json.loads((self.home / "genesis.json").read_text())
         genesis["l1"]["contract"] = "0x" + "c0" * 20
         (self.home / "genesis.json").write_text(json.dumps(genesis))
-        shutil.copy(self.home / "keys/account.json", self.home / "relay.json")
+        for name in ("relay.json", "fill.json"):
+            shutil.copy(self.home / "keys/account.json", self.home / name)
+        (self.home / "offers.toml").write_text("")
         shutil.copytree(self.home, f"{self.home}-attest")
         member, attester = free_address(), free_address()
         services = [self.start("tandem-da.service", "--da.listen", member),
                     self.start("tandem-relay.service", f"http://{free_address()}", f"http://{free_address()}"),
+                    self.start("tandem-fill.service", f"http://{free_address()}"),
                     self.start("tandem-attest.service", "--software", "--tee.listen", attester)]
         taken = Service(self, [self.program, "da", "serve", "--home", f"{self.home}-attest", "--da.listen", member,
                                "--l1.password_file", self.store / "tandem.da-password"])

@@ -6,6 +6,7 @@ foreach name, row : {
   'da_snapshot': [['rpc_stub.c'], [services_da, l1_fixtures], 'unit', 240],
   'deadlines': [['rpc_stub.c', '../storage/chain_folder.c'], [services_settle], 'unit', 60],
   'escape': [[], [services_escape, l1_fixtures], 'unit', 60],
+  'filler': [[], [services_filler], 'unit', 60],
   'run_pool': [[], [services_worker], 'unit', 120],
   'signer': [[], [node_fixtures], 'unit', 240],
 }

@@ -1,0 +1,363 @@
+#!/usr/bin/env python3
+"""`tandem fill` against two real chains: what it must not fill, its limits across a kill, each reason to stop, and its
+repayment. Proofs are the mock prover's."""
+import json
+import re
+import shutil
+import signal
+import threading
+
+from tests.lib.abi import ETHER, ZERO, calldata, encode, word
+from tests.lib.anvil import RETURNS_TRUE
+from tests.lib.bridge import SUBMIT, deposit
+from tests.lib.counted import expect, passed
+from tests.lib.endpoint import Endpoint, error
+from tests.lib.network import RELAYER
+from tests.lib.orders import DEADLINE_S, FILLED, ORDER, SEND, Orders
+from tests.lib.ports import free_port
+from tests.lib.rpc import page
+from tests.lib.two_chains import Pair
+from tests.lib.waiting import until, wait_for
+from tests.lib.walk import arguments, network, play
+from tests.lib.wallet import unsigned
+
+OPTIONS = arguments(__doc__, only={"help": "the stages to play after the first, with commas"})
+MESSENGER, COUNCIL = "0x" + "8002".rjust(40, "0"), "0x" + "c0" * 20
+FEE, LIMIT, DAY_S = ETHER // 100, 10 * ETHER, 86400
+OFFERS = """
+[[offer]]
+source = {source}
+destination = {destination}
+token = "{token}"
+flat_fee = "0.001{unit}"
+rate = "0.1%"
+limit = "10{unit}"
+"""
+# Code of recipients. The second takes ether only without a tip, which is how a simulation sends it.
+REFUSING, TWO_FACED, GREEDY = "5f5ffd", "483a11600757005b5f5ffd", "5a620493e010600a57fe5b00"
+
+
+class Walk:
+    def __init__(self, pair):
+        self.a, self.b = a, b = pair.chains
+        a.up("--prover", "mock", "--profile", "single", "--second-profile", "single", "-n", 1, "--second-n", 1)
+        a.await_contracts()
+        b.await_contracts()
+        self.user, self.owner = a.accounts[1], a.accounts[7]
+        self.url, self.filler = f"127.0.0.1:{free_port()}", None
+        self.l1_id = int(a.l1("eth_chainId"), 16)
+        self.owner.home.mkdir()
+        shutil.copy(a.home() / "genesis.json", self.owner.home)
+        (self.owner.home / "offers.toml").write_text("".join(
+            OFFERS.format(source=a.chain_id, destination=destination, token=token, unit=unit)
+            for destination in (b.chain_id, '"l1"') for token, unit in (("ether", "ether"), (a.token, ""))))
+
+    # ---- the filler
+
+    def start(self, *options, l1=None, source=None):
+        self.stop()
+        self.filler = self.a.start("fill", source or self.a.l2, self.b.l2, "--l1", l1 or self.a.l1, "--sender",
+                                   self.owner.file, "--home", self.owner.home, "--listen", self.url,
+                                   "--l1.resubmit_after=5s", *options)
+
+    def stop(self):
+        if self.filler is not None:
+            self.filler.stop()
+
+    def command(self, *words, code=0):
+        return self.a.run("fill", *words, "--home", self.owner.home, "--json", code=code)
+
+    def stored(self):
+        return {fill["id"] for fill in self.command("list").result()}
+
+    def available(self, destination=None, token=None):
+        self.filler.check_alive()
+        offers = json.loads(page(f"http://{self.url}/offers")[1] or '{"offers": []}')["offers"]
+        return next((int(offer["available"]) for offer in offers if offer["destination"] ==
+                     (destination or self.b.chain_id) and (offer["token"] or ZERO).lower() == (token or ZERO)), None)
+
+    def await_available(self, amount, *offer):
+        self.a.await_l1(f"{amount} is available", lambda: self.available(*offer) == amount, 240)
+
+    def await_health(self, reason):
+        until(f"/healthz says {reason}", lambda: self.filler.check_alive() or re.search(
+            reason, page(f"http://{self.url}/healthz")[1]), every=0.5)
+
+    # ---- orders
+
+    def order(self, amount=ETHER, destination=None, **changes):
+        return self.orders.make(destination or self.b.chain_id, amount, FEE)._replace(**changes)
+
+    def call(self, to, data, value=0):
+        l2, key = self.a.l2, self.orders.key
+        raw = key.signed(unsigned(l2.nonce(key.address), to, value, 1_000_000, bytes.fromhex(data[2:]), self.a.chain_id))
+        expect(l2.receipt(l2("eth_sendRawTransaction", raw))["status"], "0x1", "the transaction")
+
+    def transfer(self, order, extra=b"", valid_s=DEADLINE_S):
+        return calldata(SEND, order.destination, order.token, self.orders.advance, order.amount, order.message + extra,
+                        self.a.l2.time() + valid_s)
+
+    def send(self, order, **how):
+        value = order.amount if order.token == ZERO else 0
+        if order.destination == self.l1_id:
+            self.call(self.orders.advance, calldata(f"withdraw({ORDER})", order), value)
+        else:
+            self.call(self.a.l2_bridge, self.transfer(order, **how), value)
+        return order
+
+    def force(self, order, **how):
+        """Through L1's inbox, since the node refuses what would be lost."""
+        a = self.a
+        before = a.l2.read(a.l2_bridge, "sent(uint64,address)", order.destination, ZERO)[0]
+        data = encode(order.amount) + b"\0" + bytes.fromhex(self.transfer(order, **how)[2:])
+        a.l1.send(self.user.address, a.chain, calldata(SUBMIT, 2, a.l2_bridge, 0, 1_000_000, data), ETHER // 10, 500_000)
+        a.await_l1("the request", lambda: a.l2.read(a.l2_bridge, "sent(uint64,address)", order.destination, ZERO)[0] > before)
+        return order
+
+    def fills(self, order):
+        return len(self.orders.events(self.a.l1 if order.destination == self.l1_id else self.b.l2, FILLED, order))
+
+    def fill(self, order):
+        self.send(order)
+        until("the fill", lambda: self.filler.check_alive() or self.fills(order))
+        return order
+
+    def declines(self, order, reason):
+        self.filler.says(f"declining an order order={order.id}.*{reason}")
+        expect(self.fills(order), 0, "fills")
+
+    def recipient(self, code):
+        size = len(code) // 2
+        return self.b.accounts[2].create(self.b.l2, f"0x{0x5f + size:02x}{code}5f5260{size:02x}60{32 - size:02x}f3")
+
+    # ---- stages
+
+    def waits_until_equipped(self):
+        a, b = self.a, self.b
+        self.start()
+        self.filler.says(rf"can lose this.*source={a.chain_id} token=ether amount=20ether")
+        self.await_health("L1: .*lacks the contract Advance")
+        a.accounts[3].run("chain", "equip")
+        self.await_health(f"chain {b.chain_id}: .*lacks the contract Advance")
+        self.await_available(LIMIT, self.l1_id)
+        expect(self.available(), 0, "for the chain without it")
+        a.await_l1("funds on the second chain", lambda: b.owns(ZERO, b.accounts[3].address))
+        b.accounts[3].run("chain", "equip")
+        self.await_available(LIMIT)
+        self.await_health("^ok")
+        self.orders = Orders(a, self.user.key)
+        deposit(self.user, "100", "--token", a.token)
+        a.await_l1("the chains are connected", a.reaches_other)
+        a.stop("services", RELAYER)
+        passed("it waits for Advance on each layer, and says what it can lose")
+
+    def declines_bad_orders(self):
+        a, b = self.a, self.b
+        posed = self.order()
+        self.call(MESSENGER, calldata("sendToL1(bytes)", b"\4" + posed.destination.to_bytes(8) + bytes(20) + 2 * word(
+            posed.amount) + bytes.fromhex(posed.sender[2:] + self.orders.advance[2:]) + b"\x7f" * 8 + posed.message))
+        published = self.order(destination=self.l1_id)
+        self.call(MESSENGER, calldata("sendToL1(bytes)", encode(*published)))
+        longer = self.force(self.order(), extra=b"\0")
+        self.declines(self.force(self.order(recipient=a.l2("tandem_getTwin", ZERO)["address"])), "off-chain twin")
+        self.declines(self.send(self.order(), valid_s=359 * DAY_S), "less than 360 days")
+        self.declines(self.send(self.order(fee=ETHER // 500 - 1)), "below the offer's")
+        self.declines(self.send(self.order(LIMIT + 1, fee=10 * FEE)), "exceed the offer's limit")
+        self.declines(self.send(self.order(destination=self.l1_id, fill_by=a.l2.time() + 50)), "too near")
+        self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "PaymentRefused")
+        self.declines(self.send(self.order(recipient=self.recipient(GREEDY))), "more than 200,000 gas")
+        expect([order.id in self.filler.text() for order in (posed, published, longer)], [False] * 3, "taken for orders")
+        expect((b.l2.nonce(self.owner.address), self.stored()), (0, set()), "transactions and stored fills")
+        passed("forged, malformed, cheap, short, late, lossy and failing orders cost it nothing")
+
+    def keeps_its_limit_across_a_kill(self):
+        first = self.fill(self.order(4 * ETHER))
+        expect(self.b.l2.balance(first.recipient), first.amount - FEE, "the recipient has")
+        self.send(first)
+        self.start("--fault.enabled=true")
+        self.await_available(6 * ETHER)
+        self.a.fault(self.owner.home, "point", "before_send")
+        second = self.send(self.order(5 * ETHER))
+        self.filler.finish(-signal.SIGKILL)
+        expect((self.stored(), self.fills(second)), ({first.id, second.id}, 0), "stored, and not sent")
+        third = self.send(self.order(2 * ETHER))
+        self.start()
+        self.declines(third, "exceed the offer's limit")
+        until("the stored fill is sent", lambda: self.fills(second))
+        self.await_available(ETHER)
+        expect(self.b.l2.nonce(self.owner.address), 2, "an order that is sent twice is filled once")
+        self.command("write-off", second.id, code=83)
+        self.stop()
+        self.command("write-off", second.id)
+        self.start()
+        self.filler.says(f"declining an order order={second.id}.*filled or delivered already")
+        until("the third order has room", lambda: self.fills(third))
+        self.await_available(4 * ETHER)
+        passed("a fill that was stored before a kill counts, is sent once, and can be written off")
+
+    def stops_after_failed_fills(self):
+        self.start("--failure-budget", "0.000001ether")
+        room = wait_for("it runs", self.available)
+        order = self.send(self.order(recipient=self.recipient(TWO_FACED)))
+        self.filler.says(f"T4061.*{order.id}")
+        self.await_health("used up the daily budget")
+        nonce = self.b.l2.nonce(self.owner.address)
+        self.start("--failure-budget", "0.000001ether")
+        self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "budget")
+        self.await_available(LIMIT, self.l1_id)
+        self.start()
+        self.await_available(room)
+        expect(self.b.l2.nonce(self.owner.address), nonce, "a failed fill is not tried again")
+        passed("a fill that reverts is tried once, and its cost outlasts a restart")
+
+    def stops_for_each_reason(self):
+        """L1 and the source's node are shown through proxies that alter single words of their answers."""
+        a, b, changes = self.a, self.b, {}
+
+        def alter_l1(method, params):
+            key = method == "eth_call" and (params[0]["to"].lower(), params[0].get("data", params[0].get("input"))[:10])
+            if key not in changes:
+                return None
+            if changes[key] is None:
+                return error("execution reverted", 3)
+            index, value = changes[key]
+            result = bytearray.fromhex(a.l1(method, *params)[2:])
+            result[32 * index:32 * index + 32] = word(value)
+            return {"result": "0x" + result.hex()}
+
+        def age_blocks(method, params):
+            if "old" in changes and method == "eth_getBlockByNumber" and params[0].startswith("0x"):
+                return {"result": a.l2(method, *params) | {"timestamp": hex(a.l1.time() - DAY_S // 2 - 60)}}
+            return None
+
+        def stops(chain, reason, contract, function, change):
+            changes[contract, calldata(function)] = change
+            self.await_health(f"chain {chain.chain_id}: {reason}")
+            expect(self.available(), 0, reason)
+
+        with Endpoint(a.l1, alter_l1) as l1, Endpoint(a.l2, age_blocks) as source:
+            self.start(l1=l1.url, source=source.url)
+            room = wait_for("it runs", self.available)
+            # Each reason goes before those above it.
+            stops(b, "a request has been unproven for a day", b.chain, "overdueAt()", (0, a.l1.time() - DAY_S))
+            stops(b, "its node has not seen the chain's new era", b.chain, "currentEra()", (0, 1))
+            stops(b, "the chain is halted", b.chain, "halted()", (0, 1))
+            stops(b, "the chain's era is closed", b.chain, "currentEra()", (1, 1))
+            stops(b, "the chain is frozen", b.chain, "status()", (7, 1))
+            stops(b, "the chain cannot be read on L1", b.chain, "status()", None)
+            expect(self.available(self.l1_id), LIMIT, "withdrawals from the other chain go on")
+            changes.clear()
+            changes["old"] = True
+            self.await_health(f"chain {a.chain_id}: a block has been unproven for twelve hours")
+            stops(a, "the chain's genesis ether is not backed", a.bridge, "unbacked(uint64)", (0, 1))
+            stops(a, "the council has frozen payouts", a.contracts["council"], "frozen()", (0, 1))
+            # An upgrade names another council, which says 1 to every question.
+            a.l1.set_code(COUNCIL, RETURNS_TRUE)
+            stops(a, "a fault stands", a.chain, "council()", (0, COUNCIL))
+            self.declines(self.send(self.order(destination=self.l1_id)), "a fault stands")
+            changes.clear()
+            self.await_available(room)
+            self.stop()
+        passed("it stops for each reason, also by a council that an upgrade has brought, and goes on afterwards")
+
+    def fills_while_l1_hangs(self):
+        answers, asked = threading.Event(), threading.Event()
+
+        def hold(*_):
+            if not answers.is_set():
+                asked.set()
+                answers.wait()
+
+        answers.set()
+        with Endpoint(self.a.l1, hold) as l1:
+            self.start(l1=l1.url)
+            self.await_health("^ok")
+            answers.clear()
+            try:
+                until("a request to L1", asked.is_set)
+                self.fill(self.order(ETHER // 10))
+                self.await_health("cannot be read on L1")
+                expect(self.available(), 0, "once the request has timed out")
+            finally:
+                answers.set()
+            self.stop()
+        passed("a fill between chains does not wait for L1")
+
+    def is_not_fooled_about_repayment(self):
+        a, b = self.a, self.b
+
+        def forget(method, _):
+            return {"result": None} if method == "tandem_getWithdrawal" else None
+
+        self.stop()
+        taken = self.send(self.order(ETHER // 10))
+        b.accounts[2].send(b.l2, self.orders.advance, calldata(f"fill({ORDER})", taken), "--value", taken.amount - FEE)
+        with Endpoint(a.l2, forget) as source:
+            self.start(source=source.url)
+            self.filler.says(f"declining an order order={taken.id}.*filled or delivered already")
+            dropped = self.fill(self.order(destination=self.l1_id))
+            self.filler.says(f"T4062.*{dropped.id}.*does not have the order's transaction")
+            expect((taken.id in self.stored(), dropped.id in self.stored()), (False, True), "stored")
+            expect(self.available(self.l1_id) <= LIMIT - dropped.amount, True, "it counts against the limit")
+            self.stop()
+        passed("it leaves an order that another has filled, and keeps counting one that the source has lost")
+
+    def fills_tokens_and_is_repaid(self):
+        a, b, owner = self.a, self.b, self.owner
+        a.relay()
+        self.start()
+        deposit(b.accounts[7], "50", "--token", a.token)
+        self.await_available(LIMIT, b.chain_id, a.token)
+        self.await_available(LIMIT, self.l1_id, a.token)
+        held = b.owns(a.token, owner.address), a.l1.balance(owner.address, token=a.token)
+        self.call(a.l2_token, calldata("approve(address,uint256)", self.orders.advance, ETHER))
+        moved, withdrawn = (self.fill(self.order(destination=to, token=a.token)) for to in (b.chain_id, self.l1_id))
+        expect((b.owns(a.token, moved.recipient), a.l1.balance(withdrawn.recipient, token=a.token)), (ETHER - FEE,) * 2,
+               "the recipients have")
+        a.await_l1("both repayments", lambda: (b.owns(a.token, owner.address), a.l1.balance(
+            owner.address, token=a.token)) == (held[0] + FEE, held[1] + FEE))
+        for offer in ((b.chain_id, a.token), (self.l1_id, a.token), ()):
+            self.await_available(LIMIT, *offer)
+        a.await_l1("the files are gone", lambda: not self.stored() & {moved.id, withdrawn.id}, every=2)
+        passed("it approves a token, fills it on both layers, and is repaid")
+
+    def collects_after_a_reorg_and_a_claim(self):
+        a, owner = self.a, self.owner
+        self.start()
+        self.await_available(LIMIT, self.l1_id)
+        order = self.fill(self.order(3 * ETHER, self.l1_id))
+        block = int(self.orders.events(a.l1, FILLED, order)[0]["blockNumber"], 16)
+        a.l1.reorg(a.l1.height() - block + 1)
+        until("the fill is in a block again", lambda: self.fills(order))
+        self.stop()
+        expect((order.id in self.stored(), a.l1.balance(order.recipient)), (True, order.amount - FEE), "the fill")
+        tx = next(fill["transactionHash"] for fill in self.command("list").result() if fill["id"] == order.id)
+        a.await_l1("the withdrawal is final", lambda: a.l2("tandem_getWithdrawal", tx)["stage"] == "finalized")
+        claim = a.l2("tandem_getWithdrawal", tx)
+        proof = claim["proof"]
+        message = (a.chain_id, proof["batch"], proof["index"], proof["sender"], bytes.fromhex(proof["payload"][2:]),
+                   tuple(proof["path"]))
+        a.l1.send(self.user.address, a.bridge, calldata("withdraw((uint64,uint64,uint64,address,bytes,bytes32[16]))",
+                                                        message))
+        expect(a.l1.balance(claim["to"]), order.amount, "the escrow holds")
+        before = a.l1.balance(owner.address)
+        self.start()
+        self.filler.says(f"collecting a withdrawal order={order.id}")
+        a.await_l1("the file is gone", lambda: order.id not in self.stored(), every=2)
+        expect((a.l1.balance(claim["to"]), a.l1.balance(owner.address) > before + order.amount - FEE), (0, True),
+               "the escrow, and whether the filler has its money")
+        passed("a fill outlasts a reorganization of L1, and is collected from the escrow after a stranger's claim")
+
+
+def main():
+    with network(OPTIONS, Pair, proves=False) as pair:
+        walk = Walk(pair)
+        stages = (walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill, walk.stops_after_failed_fills,
+                  walk.stops_for_each_reason, walk.fills_while_l1_hangs, walk.is_not_fooled_about_repayment,
+                  walk.fills_tokens_and_is_repaid, walk.collects_after_a_reorg_and_a_claim)
+        play(walk.waits_until_equipped,
+             *(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))
+
+
+if __name__ == "__main__":
+    main()
