@@ -10,6 +10,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/text.h"
 #include "common/config/suggest.h"
 #include "common/config/toml.h"
 #include "common/config/typed.h"
@@ -197,6 +198,9 @@ static int read_offers(const struct reader *r, struct td_arena *arena, struct td
     struct node_toml_error error;
     if (node_toml_parse(&toml, &error, arena, text) != TD_OK)
         return fail(r, error.line, "%s", error.text);
+    /* A failed copy leaves such a file, and would end all offers. */
+    if (td_text_trim(text).len == 0)
+        return fail(r, 1, "the file is empty\nTo offer nothing, leave a comment in it");
     int code = check_names(r, &toml);
     if (code == NODE_EXIT_OK && toml.table_count > FILLER_OFFERS_MAX)
         return fail(r, toml.tables[FILLER_OFFERS_MAX].line, "more than %u offers",

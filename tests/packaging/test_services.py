@@ -135,7 +135,7 @@ class Services(unittest.TestCase):
         (self.home / "genesis.json").write_text(json.dumps(genesis))
         for name in ("relay.json", "fill.json"):
             shutil.copy(self.home / "keys/account.json", self.home / name)
-        (self.home / "offers.toml").write_text("")
+        (self.home / "offers.toml").write_text("# none")
         shutil.copytree(self.home, f"{self.home}-attest")
         member, attester = free_address(), free_address()
         services = [self.start("tandem-da.service", "--da.listen", member),

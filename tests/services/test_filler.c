@@ -319,6 +319,7 @@ Test(filler_files, offers_are_read_in_their_tokens_units)
     cr_expect(coins->rate_ppm == 10000 && l1_abi_u64(coins->flat_fee) == 125);
     cr_expect_eq(l1_abi_u64(coins->limit), 12500000);
     cr_expect_eq(filler_offer_scale(&offers, &cli, err, 1, 6, "DAI"), NODE_EXIT_CONFIG);
+    cr_expect(load("# winding down") == 0 && offers.count == 0);
     cr_assert_eq(load(ROUTE("1") TERMS ROUTE("'l1'") TERMS), 0);
     cr_expect_eq(filler_offers_set_l1(&offers, &cli, err, L1), NODE_EXIT_CONFIG);
 }
@@ -327,6 +328,7 @@ Test(filler_files, a_mistake_in_the_offers_is_named_with_its_line)
 {
     static const char *const CASES[][2] = {
         {ROUTE("8") TERMS ROUTE("8") TERMS, ":8: the offer in line 1 has the same"},
+        {" \n", ":1: the file is empty"},
         {ROUTE("7") TERMS, ":3: destination: it is the source"},
         {ROUTE("'mainnet'") TERMS, ":3: destination: \"mainnet\" is neither"},
         {ROUTE("8"), ":1: this offer has no token"},

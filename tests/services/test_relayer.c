@@ -65,7 +65,7 @@ Test(relayer, gather_lets_the_batches_of_its_duration_share_a_relay)
     world.each_round = settle_a_transfer_every_ten_minutes;
     cr_assert_eq(relay(6u * HOUR, "--gather", "95m"), 0);
     cr_expect(world_delivered() == 20 && world.relays == 2 && world.roots_most == 10);
-    cr_expect_lt(world.transfers[0].finished_s, 95u * 60u + PROMPTLY);
+    cr_expect_lt(world.transfers[0].finished_s, UINT64_C(95) * 60u + PROMPTLY);
 }
 
 Test(relayer, gather_does_not_hold_a_full_relay)

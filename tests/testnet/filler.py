@@ -90,7 +90,7 @@ class Walk:
 
     def call(self, to, data, value=0):
         l2, key = self.a.l2, self.orders.key
-        raw = key.signed(unsigned(l2.nonce(key.address), to, value, 1_000_000, bytes.fromhex(data[2:]), self.a.chain_id))
+        raw = key.signed(unsigned(l2.nonce(key.address), to, value, 10**6, bytes.fromhex(data[2:]), self.a.chain_id))
         expect(l2.receipt(l2("eth_sendRawTransaction", raw))["status"], "0x1", "the transaction")
 
     def transfer(self, order, extra=b"", valid_s=DEADLINE_S):
@@ -108,10 +108,11 @@ class Walk:
     def force(self, order, **how):
         """Through L1's inbox, since the node refuses what would be lost."""
         a = self.a
-        before = a.l2.read(a.l2_bridge, "sent(uint64,address)", order.destination, ZERO)[0]
+        total = a.l2_bridge, "sent(uint64,address)", order.destination, ZERO
+        before = a.l2.read(*total)
         data = encode(order.amount) + b"\0" + bytes.fromhex(self.transfer(order, **how)[2:])
-        a.l1.send(self.user.address, a.chain, calldata(SUBMIT, 2, a.l2_bridge, 0, 1_000_000, data), ETHER // 10, 500_000)
-        a.await_l1("the request", lambda: a.l2.read(a.l2_bridge, "sent(uint64,address)", order.destination, ZERO)[0] > before)
+        a.l1.send(self.user.address, a.chain, calldata(SUBMIT, 2, a.l2_bridge, 0, 10**6, data), ETHER // 10, 500_000)
+        a.await_l1("the request", lambda: a.l2.read(*total) > before)
         return order
 
     def fills(self, order):
@@ -166,7 +167,7 @@ class Walk:
         self.declines(self.send(self.order(destination=self.l1_id, fill_by=a.l2.time() + 50)), "too near")
         self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "PaymentRefused")
         self.declines(self.send(self.order(recipient=self.recipient(GREEDY))), "more than 200,000 gas")
-        expect([order.id in self.filler.text() for order in (posed, published, longer)], [False] * 3, "taken for orders")
+        expect([order.id in self.filler.text() for order in (posed, published, longer)], [False] * 3, "judged")
         expect((b.l2.nonce(self.owner.address), self.stored()), (0, set()), "transactions and stored fills")
         passed("forged, malformed, cheap, short, late, lossy and failing orders cost it nothing")
 
