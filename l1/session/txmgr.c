@@ -164,6 +164,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         .final = L1_LATEST,
         .min_tip = L2_MIN_TIP,
         .daemon = ROLES[c->role].daemon,
+        .caps_estimates = c->role == L1_ROLE_FILL,
         .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS, .may_cancel = c->role == L1_ROLE_SETTLE},
         .need = c->need != NULL ? c->need : need_awaited,
         .trace = c->trace,

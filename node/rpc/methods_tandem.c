@@ -210,6 +210,7 @@ static void status(struct node_rpc_call *c)
     put_name(t, "chain", b->genesis->name);
     put_quantity(t, "chainId", b->genesis->chain_id);
     put_hash(t, "genesisHash", &b->genesis->genesis_hash);
+    put_quantity(t, "era", b->genesis->era.start.number);
     put_name(t, "mode", mode_text(s.view.mode));
     put_bool(t, "syncing", s.syncing);
     put_quantity(t, "latest", heads.latest);

@@ -59,16 +59,16 @@ static struct td_addr token_here(const struct filler_worker *w, const struct td_
 }
 
 bool filler_read_balance(struct filler_worker *w, const struct td_addr *token,
-                         const struct td_addr *owner, struct td_wei *out)
+                         const struct td_addr *owner, struct td_wei *out, bool *answered)
 {
     struct layer *at = w->at;
-    bool answered;
+    *answered = true;
     if (td_addr_is_zero(token))
         return (at->up && l1_rpc_balance(at->rpc, owner, &at->head, out) == TD_OK) ||
                layer_unreachable(at);
     const struct td_addr contract = token_here(w, token);
-    const bool good = layer_try_read(at, &contract, abi_erc20_balance_of(*owner, out), &answered);
-    if (!answered)
+    const bool good = layer_try_read(at, &contract, abi_erc20_balance_of(*owner, out), answered);
+    if (!*answered)
         *out = td_wei_of_u64(0);
     return good;
 }
@@ -93,7 +93,7 @@ static void approve(struct filler_worker *w, struct filler_route *route,
     const struct l1_call call = {
         .to = *token, .gas_max = APPROVAL_GAS_MAX, .data = td_bytes_of(calldata, writer.len)};
     const struct l1_rpc_call trial = {.from = w->f->base.account, .to = call.to, .data = call.data};
-    if (!layer_simulate(w->at, &trial, APPROVAL_GAS_MAX, "it needs too much gas", refusal) &&
+    if (!layer_simulate(w->at, &trial, APPROVAL_GAS_MAX, "it needs too much gas", refusal, NULL) &&
         refusal[0] != '\0') {
         const struct td_log_field fields[] = {TD_LOG_STR("layer", w->at->name),
                                               TD_LOG_ADDR("token", token),
@@ -121,13 +121,13 @@ bool filler_read_funds(struct filler_worker *w, uint32_t offer)
     const struct td_wei price = td_wei_of_u64(w->at->txmgr.state.fee);
     TD_ASSERT(td_wei_mul_u64(&funds->gas_reserve, &price,
                              UINT64_C(2) * L1_OPEN_MAX * FILLER_GAS_MAX, 0) == TD_OK);
-    if (!filler_read_balance(w, &(struct td_addr){{0}}, &f->base.account, &funds->ether))
+    if (!filler_read_balance(w, &(struct td_addr){{0}}, &f->base.account, &funds->ether, &answered))
         return false;
     w->draft.has_balance = true;
     w->draft.ether = funds->ether;
     if (td_addr_is_zero(&terms->token))
         return true;
-    if (!filler_read_balance(w, &terms->token, &f->base.account, &funds->token))
+    if (!filler_read_balance(w, &terms->token, &f->base.account, &funds->token, &answered))
         return false;
     if (td_wei_is_zero(&funds->token))
         return true;

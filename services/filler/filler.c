@@ -43,8 +43,9 @@ static int read_budget(struct filler *f, const char *text)
     if (code != NODE_EXIT_OK)
         return code;
     (void)td_wei_div_u32(&budget, GWEI);
-    f->budget_gwei = l1_abi_u64(budget);
-    return f->budget_gwei >= BUDGET_MIN_GWEI && f->budget_gwei <= BUDGET_MAX_GWEI
+    const uint64_t gwei = l1_abi_u64(budget);
+    f->budget_gwei = gwei / 2u;
+    return gwei >= BUDGET_MIN_GWEI && gwei <= BUDGET_MAX_GWEI
                ? NODE_EXIT_OK
                : FAIL(f, NODE_EXIT_USAGE, "--failure-budget: 0.000001ether to 1000ether");
 }

@@ -43,11 +43,12 @@ struct filler_report {
     uint64_t made_ms; /* 0: none yet */
     char error[LAYER_TEXT_BYTES];
     enum filler_stop as_source, as_destination;
+    uint64_t gas_price; /* wei, with the tip */
     bool has_balance;
     struct td_wei ether;
     uint32_t unrepaid;
-    uint64_t oldest_s; /* when the oldest of those was stored */
-    uint64_t failure_gwei;
+    uint64_t oldest_s;        /* when the oldest of those was stored */
+    uint64_t failure_gwei[2]; /* charged for fills to accounts, and to contracts */
     uint64_t acts[FILLER_ACTS], failures;
 };
 
@@ -92,7 +93,7 @@ struct filler_worker {
     struct filler_waiting {
         struct filler_candidate candidate;
         uint32_t offer;
-        uint64_t found_ms;
+        uint64_t found_ms, era; /* of its source, when it was read */
     } queue[FILLER_QUEUE_MAX];
 };
 
@@ -111,7 +112,7 @@ struct filler {
     struct filler_store store;
     struct filler_offers offers;
     struct filler_route routes[FILLER_OFFERS_MAX];
-    uint64_t budget_gwei;
+    uint64_t budget_gwei;       /* for each kind of failure: half of --failure-budget */
     struct multichain_ops *ops; /* NULL without --listen */
     struct event_base *fault_base;
     struct node_fault *fault; /* NULL without fault.enabled */
@@ -177,10 +178,10 @@ bool filler_progress(struct filler_worker *w, const char *name, struct l1_progre
  * if w->at->up is false then, it is unknown. */
 bool filler_send(struct filler_worker *w, enum filler_act act, const char *name,
                  const struct l1_call *call);
-/* Reads what `owner` has of a token of L1, or of ether, on the worker's layer.  A token that does
- * not answer there counts as nothing. */
+/* Reads what `owner` has of a token of L1, or of ether, on the worker's layer.  If the token does
+ * not answer there, that is no error, *out is zero and *answered is false. */
 bool filler_read_balance(struct filler_worker *w, const struct td_addr *token,
-                         const struct td_addr *owner, struct td_wei *out);
+                         const struct td_addr *owner, struct td_wei *out, bool *answered);
 /* Reads the funds of the offer with this index, and sends the approval that its token lacks. */
 bool filler_read_funds(struct filler_worker *w, uint32_t offer);
 

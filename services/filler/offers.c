@@ -10,6 +10,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/quantity.h"
 #include "base/host/text.h"
 #include "common/config/suggest.h"
 #include "common/config/toml.h"
@@ -19,12 +20,15 @@
 #define PERCENT_DECIMALS 4u /* a millionth */
 /* Until L1 has told a token's decimals, its amounts are checked with more than tokens have. */
 #define TRIAL_DECIMALS 36u
+/* Without max_gas_price.  An order of ether is judged by what its gas costs instead. */
+#define TOKEN_GAS_PRICE UINT64_C(10000000000)
 
-enum key { SOURCE, DESTINATION, TOKEN, FLAT_FEE, RATE, LIMIT, KEYS };
-static const char *const KEY_NAMES[KEYS] = {"source",   "destination", "token",
-                                            "flat_fee", "rate",        "limit"};
+enum key { SOURCE, DESTINATION, TOKEN, FLAT_FEE, RATE, LIMIT, MAX_GAS_PRICE, KEYS };
+static const char *const KEY_NAMES[KEYS] = {"source", "destination", "token",        "flat_fee",
+                                            "rate",   "limit",       "max_gas_price"};
 static const char *const EXAMPLES[KEYS] = {"271828",          "271829, or \"l1\"", "\"ether\"",
-                                           "\"0.0001ether\"", "\"0.05%\"",         "\"100ether\""};
+                                           "\"0.0001ether\"", "\"0.05%\"",         "\"100ether\"",
+                                           "\"5gwei\""};
 
 struct reader {
     struct filler_offers *offers;
@@ -74,6 +78,15 @@ static const char *parse_rate(uint32_t *out, const char *text)
     return l1_abi_u64(ppm) < FILLER_PPM ? NULL : "is not below 100%";
 }
 
+static const char *parse_gas_price(uint64_t *out, const char *text)
+{
+    int64_t wei;
+    if (!td_gwei_parse(&wei, text) || wei == 0)
+        return "is not a price of gas, such as \"5gwei\"";
+    *out = (uint64_t)wei;
+    return NULL;
+}
+
 /* Without a symbol, any unit is taken for the token's. */
 static const char *parse_amount(struct td_wei *out, const struct td_addr *token, const char *text,
                                 uint32_t decimals, const char *symbol)
@@ -109,6 +122,9 @@ static int read_text(const struct reader *r, struct filler_amount_text *out,
                      enum key key)
 {
     const struct node_toml_entry *e = node_toml_find(toml, "offer", table->index, KEY_NAMES[key]);
+    *out = (struct filler_amount_text){.line = 0};
+    if (e == NULL && key == MAX_GAS_PRICE)
+        return NODE_EXIT_OK;
     if (e == NULL)
         return fail(r, table->line, "this offer has no %s\nAn example: %s = %s", KEY_NAMES[key],
                     KEY_NAMES[key], EXAMPLES[key]);
@@ -138,6 +154,9 @@ static int read_offer(const struct reader *r, struct filler_offer_entry *out,
                                  parse_chain(&o->destination, v[DESTINATION].text, true),
                              [TOKEN] = parse_token(&o->token, v[TOKEN].text),
                              [RATE] = parse_rate(&o->rate_ppm, v[RATE].text)};
+    o->max_gas_price = td_addr_is_zero(&o->token) ? UINT64_MAX : TOKEN_GAS_PRICE;
+    if (v[MAX_GAS_PRICE].line != 0)
+        why[MAX_GAS_PRICE] = parse_gas_price(&o->max_gas_price, v[MAX_GAS_PRICE].text);
     for (enum key key = SOURCE; key < KEYS; key++)
         if (why[key] != NULL)
             return fail(r, v[key].line, "%s: \"%s\" %s", KEY_NAMES[key], v[key].text, why[key]);
@@ -166,7 +185,7 @@ static int check_names(const struct reader *r, const struct node_toml *toml)
         if (near == KEYS)
             return fail(r, e->line,
                         "an offer has no key \"%s\"\nIts keys are source, destination, token, "
-                        "flat_fee, rate and limit",
+                        "flat_fee, rate, limit and max_gas_price",
                         e->key);
         if (strcmp(KEY_NAMES[near], e->key) != 0)
             return fail(r, e->line, "an offer has no key \"%s\"; did you mean %s?", e->key,

@@ -7,6 +7,7 @@
  *     flat_fee = "0.0001ether"
  *     rate = "0.05%"
  *     limit = "100ether"
+ *     max_gas_price = "5gwei"      # optional
  *
  * Functions that return int return an exit code, and have printed a failure with its line. */
 #pragma once
@@ -14,7 +15,7 @@
 #include "home/options.h"
 #include "services/filler/policy.h"
 
-/* With six keys each, a third of the entries that a TOML file may have. */
+/* With seven keys each, under half of the entries that a TOML file may have. */
 #define FILLER_OFFERS_MAX 64u
 /* The 78 digits of the largest amount, a point, and a unit. */
 #define FILLER_AMOUNT_TEXT_BYTES 104u

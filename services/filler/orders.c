@@ -11,6 +11,8 @@
 #define LOOKBACK_BLOCKS 1024u
 /* An order is declined after this time in a queue, since its block is not looked at again. */
 #define WAIT_MS 60000u
+/* A round serves orders for so long.  Its thread also reads a source, or the reasons to stop. */
+#define SERVE_MS 1000u
 /* With the twelfth that l1_gas_limit adds, this is FILLER_GAS_MAX. */
 #define ESTIMATE_MAX (FILLER_GAS_MAX * 12u / 13u)
 #define CALLDATA_BYTES (L1_ABI_SELECTOR + NODE_ORDER_BYTES)
@@ -59,7 +61,8 @@ static enum filler_verdict enqueue(struct filler_worker *source, const struct fi
     struct filler_worker *to = filler_worker_of(f, c->order.destination);
     verdict = to == NULL ? FILLER_STOPPED : to->queued == FILLER_QUEUE_MAX ? FILLER_BUSY : verdict;
     if (verdict == FILLER_ACCEPTED) {
-        to->queue[to->queued++] = (struct filler_waiting){*c, offer, layer_now_ms()};
+        to->queue[to->queued++] =
+            (struct filler_waiting){*c, offer, layer_now_ms(), source->seen_era};
         filler_wake(to);
     }
     pthread_mutex_unlock(&f->lock);
@@ -156,15 +159,30 @@ static enum filler_verdict judge_amount(struct filler_worker *w, const struct fi
     return filler_judge_amount(&room, &next->candidate.order.amount);
 }
 
-/* FILLER_STOPPED: the layer has an error. */
+/* The gas limit also bounds the time that a recipient can make the endpoint spend. */
+static enum filler_verdict simulate(struct filler_worker *w, const struct abi_order *order,
+                                    const struct l1_call *call, char detail[LAYER_TEXT_BYTES])
+{
+    const struct l1_rpc_call trial = {.from = w->f->base.account,
+                                      .to = call->to,
+                                      .value = call->value,
+                                      .gas = FILLER_GAS_MAX,
+                                      .data = call->data};
+    uint64_t gas;
+    if (!layer_simulate(w->at, &trial, ESTIMATE_MAX, "it needs too much", detail, &gas))
+        return detail[0] != '\0' ? FILLER_FAILS : FILLER_STOPPED;
+    return filler_judge_gas(order, filler_is_l1(w), gas, w->at->txmgr.state.fee);
+}
+
+/* FILLER_STOPPED: the layer has an error.  *to_contract is set with FILLER_ACCEPTED. */
 static enum filler_verdict judge(struct filler_worker *w, const struct filler_waiting *next,
-                                 uint32_t index, const struct l1_call *call,
+                                 uint32_t index, const struct l1_call *call, bool *to_contract,
                                  char detail[LAYER_TEXT_BYTES])
 {
     struct filler *f = w->f;
     const struct filler_candidate *c = &next->candidate;
-    const struct l1_rpc_call trial = {
-        .from = f->base.account, .to = call->to, .value = call->value, .data = call->data};
+    struct td_hash code;
+    size_t code_bytes;
     struct abi_advance_orders_result record;
     enum filler_verdict verdict = filler_judge_terms(c, &f->offers.list[next->offer].terms,
                                                      filler_is_l1(w), filler_time_s(w));
@@ -181,9 +199,12 @@ static enum filler_verdict judge(struct filler_worker *w, const struct filler_wa
         return verdict;
     if (is_lost(w, &c->order, detail))
         return FILLER_LOSS;
-    if (layer_simulate(w->at, &trial, ESTIMATE_MAX, "it needs more than 200,000 gas", detail))
-        return FILLER_ACCEPTED;
-    return detail[0] != '\0' ? FILLER_FAILS : FILLER_STOPPED;
+    if (!filler_read_code(w->at, &c->order.recipient, &code, &code_bytes))
+        return FILLER_STOPPED;
+    *to_contract = code_bytes > 0;
+    if (*to_contract && w->draft.failure_gwei[1] >= f->budget_gwei)
+        return FILLER_CONTRACT;
+    return simulate(w, &c->order, call, detail);
 }
 
 static void reach_fail_point(struct filler *f)
@@ -196,16 +217,14 @@ static void reach_fail_point(struct filler *f)
     pthread_mutex_unlock(&f->lock);
 }
 
-static enum filler_verdict store_and_send(struct filler_worker *w, const struct filler_candidate *c,
+static enum filler_verdict store_and_send(struct filler_worker *w, const struct filler_fill *fill,
                                           uint32_t index, const char *name,
                                           const struct l1_call *call, char detail[LAYER_TEXT_BYTES])
 {
-    const struct filler_fill fill = {
-        .order = c->order, .tx = c->tx, .stored_s = filler_wall_s(), .id = c->id, .sending = true};
     const bool first = index == w->count;
-    if (!filler_save_fill(w, &fill))
+    if (!filler_save_fill(w, fill))
         return FILLER_STOPPED;
-    filler_set_fill(w, index, &fill);
+    filler_set_fill(w, index, fill);
     reach_fail_point(w->f);
     if (filler_send(w, FILLER_FILL, name, call))
         return FILLER_ACCEPTED;
@@ -247,10 +266,13 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
                            .data = td_bytes_of(calldata, writer.len)};
     if (td_addr_is_zero(&c->order.token)) /* the source's thread has compared the two */
         TD_ASSERT(td_wei_sub(&call.value, &c->order.amount, &c->order.fee) == TD_OK);
-    enum filler_verdict verdict =
-        index == FILLER_FILLS_MAX ? FILLER_BUSY : judge(w, next, index, &call, detail);
+    struct filler_fill fill = {
+        .order = c->order, .tx = c->tx, .stored_s = filler_wall_s(), .id = c->id, .sending = true};
+    enum filler_verdict verdict = index == FILLER_FILLS_MAX
+                                      ? FILLER_BUSY
+                                      : judge(w, next, index, &call, &fill.to_contract, detail);
     if (verdict == FILLER_ACCEPTED)
-        verdict = store_and_send(w, c, index, name, &call, detail);
+        verdict = store_and_send(w, &fill, index, name, &call, detail);
     conclude(w->f, c, verdict, verdict == FILLER_STOPPED ? w->at->error : detail);
 }
 
@@ -272,6 +294,9 @@ static bool dequeue(struct filler_worker *w, bool can_send, struct filler_waitin
     for (uint32_t i = 0; i < w->queued && !found; i++) {
         *out = w->queue[i];
         *stop = filler_offer_stop(w->f, &w->f->offers.list[out->offer].terms);
+        /* Its block may be dropped.  If it is not, the source's thread finds it again. */
+        if (filler_worker_of(w->f, out->candidate.order.source)->era != out->era)
+            *stop = FILLER_OLD_ERA;
         found = layer_now_ms() - out->found_ms > WAIT_MS ||
                 (*stop == FILLER_RUNS ? can_send : !filler_stop_is_transient(*stop));
         if (found)
@@ -285,8 +310,8 @@ void filler_serve(struct filler_worker *w)
 {
     struct filler_waiting next;
     enum filler_stop stop;
-    /* A bounded share, since sources keep adding orders and the head has to be read again. */
-    for (uint32_t n = 0; n < FILLER_QUEUE_MAX; n++) {
+    const uint64_t until_ms = layer_now_ms() + SERVE_MS;
+    while (layer_now_ms() < until_ms) {
         const bool can_send = has_nonce(w);
         if (!dequeue(w, can_send, &next, &stop))
             return;
@@ -297,4 +322,7 @@ void filler_serve(struct filler_worker *w)
         else
             consider(w, &next);
     }
+    pthread_mutex_lock(&w->f->lock);
+    filler_wake(w);
+    pthread_mutex_unlock(&w->f->lock);
 }

@@ -20,6 +20,9 @@ void filler_put_offers(FILE *out, const void *ctx)
             continue;
         const struct filler_offer *terms = &f->offers.list[i].terms;
         const struct td_wei available = available_of(f, i);
+        const struct filler_worker *to = filler_worker_of(f, terms->destination);
+        const struct td_wei flat_fee =
+            filler_quoted_fee(terms, to == &f->l1, to != NULL ? to->report.gas_price : 0);
         json_t *offer = json_object();
         session_put_number(offer, "source", terms->source);
         session_put_number(offer, "destination", terms->destination);
@@ -27,7 +30,7 @@ void filler_put_offers(FILE *out, const void *ctx)
             (void)json_object_set_new(offer, "token", json_null());
         else
             session_put_address(offer, "token", &terms->token);
-        session_put_amount(offer, "flatFee", &terms->flat_fee);
+        session_put_amount(offer, "flatFee", &flat_fee);
         session_put_number(offer, "ratePpm", terms->rate_ppm);
         session_put_amount(offer, "limit", &terms->limit);
         session_put_amount(offer, "available", &available);
@@ -94,10 +97,11 @@ static void put_layer(FILE *out, const struct filler *f, const char *layer,
         fprintf(out, "%s} %" PRIu64 "\n", head, now_s > r->oldest_s ? now_s - r->oldest_s : 0);
     else if (metric == BALANCE && r->has_balance)
         fprintf(out, "%s} %s\n", head, wei);
-    else if (metric == CHARGE)
-        fprintf(out, "%s} %g\n", head, (double)r->failure_gwei / (double)f->budget_gwei);
     else if (metric == FAILURES)
         fprintf(out, "%s} %" PRIu64 "\n", head, r->failures);
+    for (size_t i = 0; metric == CHARGE && i < 2; i++)
+        fprintf(out, "%s,recipient=\"%s\"} %g\n", head, i == 0 ? "account" : "contract",
+                (double)r->failure_gwei[i] / (double)f->budget_gwei);
     for (size_t i = 0; metric == TRANSACTIONS && i < FILLER_ACTS; i++)
         fprintf(out, "%s,kind=\"%s\"} %" PRIu64 "\n", head, FILLER_ACT_NAMES[i], r->acts[i]);
 }

@@ -2,9 +2,14 @@
 
 #include <string.h>
 
-#include "base/core/keccak.h"
+#include "base/core/assert.h"
 
-#define MESSAGE_EVENT "L1MessageSent(address,bytes32,bytes)"
+#define CONTRACT_FAILURES_MAX 256u
+#define RACES_MAX 4096u
+/* What collecting a withdrawal takes (tests/settlement/l1/gas.txt), and an ordinary fill that
+ * creates its recipient's account. */
+#define COLLECT_GAS 180000u
+#define USUAL_FILL_GAS 120000u
 
 const struct td_addr FILLER_MESSENGER = {{[18] = 0x80, 0x02}};
 
@@ -14,14 +19,18 @@ const struct filler_words FILLER_VERDICT_WORDS[FILLER_VERDICTS] = {
     [FILLER_BAD_FEE] = {"bad_fee", "its fee is not below its amount"},
     [FILLER_LOW_FEE] = {"low_fee", "its fee is below the offer's"},
     [FILLER_LATE] = {"late", "its fillBy is too near"},
+    [FILLER_TOO_FAR] = {"too_far", "its fillBy is over an hour ahead"},
     [FILLER_SHORT_DEADLINE] = {"short_deadline", "its deadline is less than 360 days ahead"},
     [FILLER_OVER_LIMIT] = {"over_limit", "it would exceed the offer's limit"},
     [FILLER_NO_FUNDS] = {"no_funds", "the account lacks the amount, an approval, or ether for gas"},
+    [FILLER_GAS_COST] = {"gas_cost", "its fee does not cover the gas"},
+    [FILLER_CONTRACT] = {"contract",
+                         "its recipient has code, and such fills have used up their budget"},
     [FILLER_STOPPED] = {"stopped", "the filler has stopped"},
     [FILLER_BUSY] = {"busy", "too many orders are ahead of it"},
     [FILLER_LOSS] = {"loss", "its value would be lost"},
     [FILLER_TAKEN] = {"taken", "it is filled or delivered already"},
-    [FILLER_FAILS] = {"fails", "its fill would fail"},
+    [FILLER_FAILS] = {"fails", "its fill would fail with 200,000 gas"},
 };
 
 const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
@@ -37,10 +46,11 @@ const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
     [FILLER_UNBACKED] = {"unbacked", "the chain's genesis ether is not backed"},
     [FILLER_UNPROVEN] = {"unproven", "a block has been unproven for twelve hours"},
     [FILLER_REQUEST_WAITS] = {"request_waits", "a request has been unproven for a day"},
-    [FILLER_OLD_ERA] = {"old_era", "its node has not seen the chain's new era"},
+    [FILLER_OLD_ERA] = {"old_era", "its node is not in the chain's present era"},
     [FILLER_DELEGATED] = {"delegated", "the account has code, which could refuse a repayment"},
     [FILLER_BUDGET_SPENT] = {"budget_spent", "failed fills have used up the daily budget"},
-    [FILLER_GAS_PRICE] = {"gas_price", "gas costs more than half of the highest fee that it pays"},
+    [FILLER_GAS_PRICE] = {"gas_price",
+                          "gas costs more than max_gas_price or l1.max_fee_gwei allows"},
     [FILLER_FULL] = {"full", "too many fills await their repayment"},
 };
 
@@ -49,11 +59,9 @@ const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
 bool filler_candidate_of_log(struct filler_candidate *out, const struct filler_network *network,
                              uint64_t source, const struct l1_log *log)
 {
-    struct td_hash event;
     struct td_reader r;
-    td_keccak256(&event, MESSAGE_EVENT, sizeof MESSAGE_EVENT - 1u);
-    if (!td_addr_eq(&log->contract, &FILLER_MESSENGER) || log->topic_count != 3 ||
-        !td_hash_eq(&log->topics[0], &event))
+    /* Its only event is L1MessageSent(sender, hash, payload). */
+    if (!td_addr_eq(&log->contract, &FILLER_MESSENGER) || log->topic_count != 3)
         return false;
     const struct td_addr sender = l1_abi_addr_of_word(&log->topics[1]);
     td_reader_init(&r, log->data.ptr, log->data.len);
@@ -116,12 +124,39 @@ enum filler_verdict filler_judge_terms(const struct filler_candidate *candidate,
     const struct td_wei least = least_fee(offer, order->amount);
     if (!is_ahead(order->fill_by, now_s, on_l1 ? FILLER_L1_MARGIN_S : FILLER_MARGIN_S))
         return FILLER_LATE;
+    if (order->fill_by - now_s > FILLER_FILL_BY_MAX_S)
+        return FILLER_TOO_FAR;
     if (td_wei_cmp(&order->fee, &order->amount) >= 0)
         return FILLER_BAD_FEE;
     if (td_wei_cmp(&order->fee, &least) < 0)
         return FILLER_LOW_FEE;
     return is_ahead(candidate->deadline_s, now_s, FILLER_DEADLINE_S) ? FILLER_ACCEPTED
                                                                      : FILLER_SHORT_DEADLINE;
+}
+
+static struct td_wei cost_of(uint64_t gas, uint64_t price)
+{
+    struct td_wei cost = td_wei_of_u64(price);
+    TD_ASSERT(td_wei_mul_u64(&cost, &cost, gas, 0) == TD_OK); /* it has 128 bits at most */
+    return cost;
+}
+
+enum filler_verdict filler_judge_gas(const struct abi_order *order, bool on_l1, uint64_t gas,
+                                     uint64_t price)
+{
+    const struct td_wei collecting = cost_of(on_l1 ? COLLECT_GAS : 0, price);
+    const struct td_wei cost = saturating_add(cost_of(gas, price), &collecting);
+    return td_addr_is_zero(&order->token) && td_wei_cmp(&order->fee, &cost) < 0 ? FILLER_GAS_COST
+                                                                                : FILLER_ACCEPTED;
+}
+
+struct td_wei filler_quoted_fee(const struct filler_offer *offer, bool on_l1, uint64_t price)
+{
+    const uint64_t gas = USUAL_FILL_GAS + (on_l1 ? COLLECT_GAS : 0);
+    const struct td_wei cost = cost_of(gas + gas / 4u, price);
+    return td_addr_is_zero(&offer->token) && td_wei_cmp(&cost, &offer->flat_fee) > 0
+               ? cost
+               : offer->flat_fee;
 }
 
 /* ---- fills */
@@ -162,14 +197,14 @@ bool filler_failed_lately(const struct filler_fill *fill, uint64_t now_s)
     return fill->failed_s != 0 && !is_ahead(now_s, fill->failed_s, FILLER_DAY_S);
 }
 
-uint64_t filler_failure_charge(const struct filler_fill *fills, size_t count, uint64_t budget_gwei,
-                               uint64_t now_s)
+uint64_t filler_failure_charge(const struct filler_fill *fills, size_t count, bool to_contract,
+                               uint64_t budget_gwei, uint64_t now_s)
 {
-    const uint64_t least = budget_gwei / FILLER_FAILURES_MAX + 1u;
+    const uint64_t least = budget_gwei / (to_contract ? CONTRACT_FAILURES_MAX : RACES_MAX) + 1u;
     uint64_t sum = 0;
     for (const struct filler_fill *fill = fills; fill < fills + count; fill++) {
         const uint64_t charge = fill->failure_gwei > least ? fill->failure_gwei : least;
-        if (filler_failed_lately(fill, now_s))
+        if (fill->to_contract == to_contract && filler_failed_lately(fill, now_s))
             sum = charge > UINT64_MAX - sum ? UINT64_MAX : sum + charge;
     }
     return sum;

@@ -19,14 +19,15 @@
 /* The least time before fillBy in which a fill is begun: ten blocks of a chain, five of L1. */
 #define FILLER_MARGIN_S 10u
 #define FILLER_L1_MARGIN_S 60u
+/* The most by which fillBy may lie ahead: Advance's hour for withdrawals, and a minute for clocks.
+ * A fill that has failed or was dropped can be sent again until then, and succeed. */
+#define FILLER_FILL_BY_MAX_S 3660u
 /* A reading of L1 or a report of a chain's node counts for five slots of Ethereum. */
 #define FILLER_FRESH_MS 60000u
 #define FILLER_UNPROVEN_S (FILLER_DAY_S / 2u)
 #define FILLER_REQUEST_S FILLER_DAY_S
 /* A fill is reported after twice what its repayment takes under a daily budget for settling. */
 #define FILLER_OVERDUE_S (UINT64_C(2) * FILLER_DAY_S)
-/* Each failed fill is charged at least this part of the daily budget, which bounds their number. */
-#define FILLER_FAILURES_MAX 256u
 
 /* ---- orders */
 
@@ -56,7 +57,8 @@ struct filler_offer {
     uint64_t source, destination; /* chain ids; L1's for withdrawals */
     struct td_addr token;         /* on L1; zero: ether */
     struct td_wei flat_fee, limit;
-    uint32_t rate_ppm; /* below FILLER_PPM */
+    uint32_t rate_ppm;      /* below FILLER_PPM */
+    uint64_t max_gas_price; /* wei at the destination, above which it stops */
 };
 
 /* Returns whether the order has the offer's source, destination and token. */
@@ -68,13 +70,16 @@ enum filler_verdict {
     FILLER_BAD_FEE,
     FILLER_LOW_FEE,
     FILLER_LATE,
+    FILLER_TOO_FAR,
     FILLER_SHORT_DEADLINE,
     FILLER_OVER_LIMIT,
     FILLER_NO_FUNDS,
+    FILLER_GAS_COST,
     /* The daemon finds these itself. */
     FILLER_STOPPED,
     FILLER_BUSY,
     FILLER_LOSS,
+    FILLER_CONTRACT,
     FILLER_TAKEN,
     FILLER_FAILS,
 };
@@ -92,6 +97,15 @@ enum filler_verdict filler_judge_terms(const struct filler_candidate *candidate,
                                        const struct filler_offer *offer, bool on_l1,
                                        uint64_t now_s);
 
+/* Judges whether an order of ether pays for its fill with this estimate, and on L1 for collecting,
+ * at `price` wei per gas.  A token's fee does not compare with gas, so its offer has max_gas_price.
+ */
+enum filler_verdict filler_judge_gas(const struct abi_order *order, bool on_l1, uint64_t gas,
+                                     uint64_t price);
+/* Returns the flat fee to show to clients: the offer's, or for ether what an ordinary fill costs if
+ * that is more, with a quarter to spare for a rising price. */
+struct td_wei filler_quoted_fee(const struct filler_offer *offer, bool on_l1, uint64_t price);
+
 /* ---- fills */
 
 struct filler_fill {
@@ -99,6 +113,7 @@ struct filler_fill {
     struct abi_order order;
     struct td_hash tx; /* that made the order */
     uint64_t stored_s; /* by this machine's clock, as is failed_s */
+    bool to_contract;  /* its recipient had code */
     bool located;      /* a withdrawal's batch and index are known */
     uint64_t batch, index;
     uint64_t failed_s, failure_gwei; /* when it was seen to revert, or 0; what that has cost */
@@ -132,9 +147,12 @@ enum filler_verdict filler_judge_amount(const struct filler_room *room,
 
 /* Returns whether a fill has failed within the day before `now_s`. */
 bool filler_failed_lately(const struct filler_fill *fill, uint64_t now_s);
-/* Returns what the fills that have failed within that day are charged, in gwei. */
-uint64_t filler_failure_charge(const struct filler_fill *fills, size_t count, uint64_t budget_gwei,
-                               uint64_t now_s);
+/* Returns what the fills that have failed within that day are charged, in gwei: those whose
+ * recipient had code, or the others.  Each kind has a budget of its own, because such a recipient
+ * can make a fill fail at will, and any other fill fails only by losing a race.  A failure is
+ * charged at least a 256th or a 4,096th of its budget, which bounds how many are kept. */
+uint64_t filler_failure_charge(const struct filler_fill *fills, size_t count, bool to_contract,
+                               uint64_t budget_gwei, uint64_t now_s);
 
 enum filler_fate {
     FILLER_PENDING, /* it has not happened, and still can */
@@ -184,7 +202,7 @@ struct filler_standing {
     uint64_t read_ms; /* monotonic */
     uint64_t time_s;  /* of that block */
     bool fault, payouts_frozen, frozen, closed, halted, unbacked;
-    bool old_era; /* the chain's node has not seen the era that L1 has */
+    bool old_era; /* the blocks of the chain's node are not of the era that L1 has */
     /* The times of its oldest block and of its oldest request that are not proven; 0: none. */
     uint64_t unproven_s, request_s;
 };

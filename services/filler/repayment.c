@@ -108,33 +108,39 @@ static bool is_withdrawal_of(const struct filler_fill *fill, const struct td_add
            td_addr_eq(&token, &fill->order.token) && td_wei_cmp(&amount, &fill->order.amount) == 0;
 }
 
-/* The position is stored, since a node that was rebuilt from L1 knows no transactions. */
+/* Looks for the withdrawal by its transaction.  The position is stored, and only ever replaced by
+ * another, since a node that was rebuilt from L1 knows no transactions. */
 static void locate(struct filler_worker *w, uint32_t index, struct layer *node,
                    const struct td_addr *escrow)
 {
     struct filler_fill *fill = &w->fills[index];
     struct filler_tracking *t = &w->tracking[index];
     char tx[TD_HASH_TEXT_BYTES];
-    uint64_t count = 0;
+    uint64_t count = 0, batch = 0, place = 0;
+    bool found = false;
     td_hash_print(tx, &fill->tx);
     /* A contract's transaction may have sent any number of other messages first. */
-    for (uint32_t n = 0; n < CHECKS_MAX && !fill->located && (n == 0 || t->message != 0); n++) {
+    for (uint32_t n = 0; n < CHECKS_MAX && !found && (n == 0 || t->message != 0); n++) {
         json_t *answer;
         if (layer_ask(node, &answer, "tandem_getWithdrawal", "[\"%s\",\"0x%" PRIx64 "\"]", tx,
                       t->message) &&
             answer == NULL)
             (void)layer_fail(node, "the source does not have the order's transaction");
-        fill->located = is_withdrawal_of(fill, escrow, answer) &&
-                        session_get_number(&fill->batch, answer, "batch") &&
-                        session_get_number(&fill->index, answer, "index");
+        found = is_withdrawal_of(fill, escrow, answer) &&
+                session_get_number(&batch, answer, "batch") &&
+                session_get_number(&place, answer, "index");
         (void)session_get_number(&count, answer, "messageCount");
-        t->message = !fill->located && t->message + 1u < count ? t->message + 1u : 0;
+        t->message = !found && t->message + 1u < count ? t->message + 1u : 0;
         json_decref(answer);
     }
-    if (fill->located)
-        (void)filler_save_fill(w, fill);
-    else if (t->message == 0)
+    if (!found && t->message == 0)
         (void)layer_fail(node, "the order's transaction has not made its withdrawal");
+    if (!found)
+        return;
+    fill->located = true;
+    fill->batch = batch;
+    fill->index = place;
+    (void)filler_save_fill(w, fill);
 }
 
 /* False without an error of the source's `probe`: the withdrawal is not final yet. */
@@ -146,20 +152,21 @@ static bool read_withdrawal(struct filler_worker *w, uint32_t index, struct fill
     json_t *answer;
     if (!fill->located)
         locate(w, index, node, escrow);
-    if (!fill->located || fill->batch >= source->finalized ||
-        !layer_ask(node, &answer, "tandem_getWithdrawal",
-                   "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", fill->batch,
-                   fill->index))
+    if (!fill->located || fill->batch >= source->finalized)
         return false;
+    (void)layer_ask(node, &answer, "tandem_getWithdrawal",
+                    "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", fill->batch,
+                    fill->index);
     out->abi = (struct abi_message){.chain_id = fill->order.source,
                                     .batch = fill->batch,
                                     .index = fill->index,
                                     .sender = td_addr_is_zero(&fill->order.token)
                                                   ? (struct td_addr){{[18] = 0x80, 0x01}}
                                                   : w->f->network.l2_bridge};
-    fill->located = is_withdrawal_of(fill, escrow, answer);
-    const bool good = fill->located && bridge_message_read(out, answer);
+    const bool good = is_withdrawal_of(fill, escrow, answer) && bridge_message_read(out, answer);
     json_decref(answer);
+    if (!good) /* its transaction may have run again in a new era */
+        locate(w, index, node, escrow);
     return good;
 }
 
@@ -184,8 +191,10 @@ static void collect(struct filler_worker *w, uint32_t index, const char *name,
                                  .needs_reserve = true, /* a stranger's claim changes its work */
                                  .gas_max = COLLECT_GAS_MAX,
                                  .data = td_bytes_of(calldata, writer.len)};
-    const struct l1_rpc_call trial = {.from = w->f->base.account, .to = call.to, .data = call.data};
-    if (layer_simulate(w->at, &trial, COLLECT_GAS_MAX, "collecting needs too much gas", refusal))
+    const struct l1_rpc_call trial = {
+        .from = w->f->base.account, .to = call.to, .gas = COLLECT_GAS_MAX, .data = call.data};
+    if (layer_simulate(w->at, &trial, COLLECT_GAS_MAX, "collecting needs too much gas", refusal,
+                       NULL))
         w->tracking[index].collecting = filler_send(w, FILLER_COLLECT, name, &call);
     else if (refusal[0] != '\0')
         warn_unrepaid(w, index, refusal);
@@ -207,7 +216,7 @@ static bool check_withdrawal(struct filler_worker *w, uint32_t index)
     struct bridge_message message;
     struct l1_progress progress;
     struct td_wei held;
-    bool claimed;
+    bool claimed, answered;
     filler_name(name, FILLER_COLLECT, td_bytes_of(fill->id.b, TD_HASH_BYTES));
     if (source == NULL || !filler_progress(w, name, &progress))
         return false;
@@ -221,8 +230,12 @@ static bool check_withdrawal(struct filler_worker *w, uint32_t index)
     }
     if (!layer_read(w->at, &f->base.bridge,
                     abi_bridge_spent(fill->order.source, fill->batch, fill->index, &claimed)) ||
-        !filler_read_balance(w, &fill->order.token, &escrow, &held))
+        !filler_read_balance(w, &fill->order.token, &escrow, &held, &answered))
         return false;
+    if (claimed && !answered) {
+        warn_unrepaid(w, index, "the token does not say what the escrow holds");
+        return false;
+    }
     if (filler_is_collected(&fill->order, claimed, &held))
         return true;
     collect(w, index, name, &message);

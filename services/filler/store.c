@@ -22,6 +22,8 @@
 #define ID_DIGITS (TD_HASH_TEXT_BYTES - 1u)
 #define PATH_BYTES (NODE_PATH_BYTES + TD_HASH_TEXT_BYTES + 8u)
 
+enum { LOCATED = 1, TO_CONTRACT = 2 }; /* flags */
+
 static void path_of(char out[PATH_BYTES], const struct filler_store *s, const struct td_hash *id,
                     const char *ending)
 {
@@ -79,7 +81,9 @@ static bool decode(struct filler_fill *out, struct td_addr *account, struct td_b
     out->id = node_order_id(&out->order);
     td_get_hash(&r, &out->tx);
     out->stored_s = td_get_u64(&r);
-    out->located = td_get_u8(&r) != 0;
+    const uint8_t flags = td_get_u8(&r);
+    out->located = (flags & LOCATED) != 0;
+    out->to_contract = (flags & TO_CONTRACT) != 0;
     out->batch = td_get_u64(&r);
     out->index = td_get_u64(&r);
     out->failed_s = td_get_u64(&r);
@@ -141,7 +145,7 @@ bool filler_store_put(const struct filler_store *s, const struct filler_fill *fi
     abi_order_encode(&w, fill->order);
     td_put_hash(&w, &fill->tx);
     td_put_u64(&w, fill->stored_s);
-    td_put_u8(&w, fill->located ? 1u : 0u);
+    td_put_u8(&w, (uint8_t)((fill->located ? LOCATED : 0) | (fill->to_contract ? TO_CONTRACT : 0)));
     td_put_u64(&w, fill->batch);
     td_put_u64(&w, fill->index);
     td_put_u64(&w, fill->failed_s);

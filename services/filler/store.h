@@ -1,7 +1,7 @@
 /* The fills that may be unrepaid, one file each, on stable storage before the fill is signed.
  *
  *     HOME/fill/orders/ID.fill   version 1 | account 20 | order 288 | transaction 32 | stored 8 |
- *                                located 1 | batch 8 | index 8 | failed 8 | cost 8 | checksum 8
+ *                                flags 1 | batch 8 | index 8 | failed 8 | cost 8 | checksum 8
  *     HOME/fill/orders/ID.lost   the same, after the operator has written the fill off
  *
  * 1. A file is replaced whole, so a process that is killed leaves the old one or the new one.

@@ -33,29 +33,26 @@ static bool read_council(struct layer *l1, const struct td_addr *chain, struct f
 {
     struct td_addr council;
     uint64_t fault_s;
-    bool recorded;
     if (!layer_read(l1, chain, abi_chain_council(&council)))
         return false;
     if (td_addr_is_zero(&council))
         return true;
-    if (!layer_read(l1, &council, abi_council_frozen(&out->payouts_frozen)))
+    if (!layer_read(l1, &council, abi_council_frozen(&out->payouts_frozen)) ||
+        !layer_read(l1, &council, abi_council_fault_since(&fault_s)))
         return false;
-    const struct node_l1_at at = {l1->rpc, l1->head};
-    if (node_l1_read_fault_since(&at, &council, &fault_s, &recorded) != TD_OK)
-        return layer_unreachable(l1);
     out->fault = fault_s != 0;
     return true;
 }
 
-/* Until its node has seen a new era in a final block of L1, it may go on with dropped blocks. */
+/* A node enters an era only once L1 has finalized it, and goes on with dropped blocks until then.
+ * The era in its `rollup` is L1's, and says nothing about that. */
 static bool read_node_era(struct layer *node, uint64_t era, struct filler_standing *out)
 {
     json_t *status;
-    uint64_t seen;
+    uint64_t own;
     if (!layer_ask(node, &status, "tandem_status", "[]"))
         return false;
-    out->old_era =
-        !session_get_number(&seen, json_object_get(status, "rollup"), "era") || seen < era;
+    out->old_era = !session_get_number(&own, status, "era") || own != era;
     json_decref(status);
     return true;
 }
@@ -121,7 +118,7 @@ static bool read_standing(struct filler *f, struct filler_worker *w, struct fill
     out->unbacked = !td_wei_is_zero(&unbacked);
     out->request_s = overdue_s != 0 ? overdue_s - delays.overdue : 0;
     w->finalized = status.finalized;
-    return (era->number == w->era || read_node_era(&w->probe, era->number, out)) &&
+    return (era->number == 0 || read_node_era(&w->probe, era->number, out)) &&
            read_unproven(w, &status, era, out);
 }
 

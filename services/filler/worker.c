@@ -59,8 +59,10 @@ enum filler_stop filler_offer_stop(const struct filler *f, const struct filler_o
 {
     const uint64_t now_ms = layer_now_ms();
     const enum filler_stop source = stop_of(filler_worker_of(f, offer->source), true, now_ms);
-    return source != FILLER_RUNS ? source
-                                 : stop_of(filler_worker_of(f, offer->destination), false, now_ms);
+    const struct filler_worker *to = filler_worker_of(f, offer->destination);
+    const enum filler_stop stop = source != FILLER_RUNS ? source : stop_of(to, false, now_ms);
+    return stop == FILLER_RUNS && to->report.gas_price > offer->max_gas_price ? FILLER_GAS_PRICE
+                                                                              : stop;
 }
 
 void filler_wake(struct filler_worker *w)
@@ -151,17 +153,20 @@ static void draft_report(struct filler_worker *w)
 {
     struct filler_report *r = &w->draft;
     r->made_ms = layer_now_ms();
-    r->failure_gwei = filler_failure_charge(w->fills, w->count, w->f->budget_gwei, filler_wall_s());
+    for (size_t kind = 0; kind < 2; kind++)
+        r->failure_gwei[kind] = filler_failure_charge(w->fills, w->count, kind == 1,
+                                                      w->f->budget_gwei, filler_wall_s());
     r->as_source = !w->at->up || l1_pace_stale(&w->at->pace, r->made_ms) ? FILLER_UNREACHABLE
                    : !w->equipped                                        ? FILLER_UNEQUIPPED
                                                                          : FILLER_RUNS;
-    r->as_destination = r->as_source != FILLER_RUNS            ? r->as_source
-                        : !layer_knows_account(w->at)          ? FILLER_UNREACHABLE
-                        : w->delegated                         ? FILLER_DELEGATED
-                        : r->failure_gwei >= w->f->budget_gwei ? FILLER_BUDGET_SPENT
-                        : w->at->txmgr.state.too_dear          ? FILLER_GAS_PRICE
-                        : w->count == FILLER_FILLS_MAX         ? FILLER_FULL
-                                                               : FILLER_RUNS;
+    r->as_destination = r->as_source != FILLER_RUNS               ? r->as_source
+                        : !layer_knows_account(w->at)             ? FILLER_UNREACHABLE
+                        : w->delegated                            ? FILLER_DELEGATED
+                        : r->failure_gwei[0] >= w->f->budget_gwei ? FILLER_BUDGET_SPENT
+                        : w->at->txmgr.state.too_dear             ? FILLER_GAS_PRICE
+                        : w->count == FILLER_FILLS_MAX            ? FILLER_FULL
+                                                                  : FILLER_RUNS;
+    r->gas_price = w->at->txmgr.state.fee;
     r->unrepaid = 0;
     r->oldest_s = UINT64_MAX;
     for (const struct filler_fill *fill = w->fills; fill < w->fills + w->count; fill++) {
@@ -174,7 +179,7 @@ static void draft_report(struct filler_worker *w)
 static void publish(struct filler_worker *w)
 {
     struct filler *f = w->f;
-    bool pays = false;
+    bool pays = false, too_dear = false;
     draft_report(w);
     for (uint32_t i = 0; i < f->offers.count; i++) {
         if (!pays_at(w, i))
@@ -182,11 +187,13 @@ static void publish(struct filler_worker *w)
         const struct filler_room room =
             filler_room_of(&f->offers.list[i].terms, &f->routes[i].funds, w->fills, w->count);
         pays = true;
+        too_dear = too_dear || w->draft.gas_price > f->offers.list[i].terms.max_gas_price;
         pthread_mutex_lock(&f->lock);
         f->routes[i].room = room;
         pthread_mutex_unlock(&f->lock);
     }
-    const enum filler_stop stop = pays ? w->draft.as_destination : w->draft.as_source;
+    enum filler_stop stop = pays ? w->draft.as_destination : w->draft.as_source;
+    stop = stop == FILLER_RUNS && too_dear ? FILLER_GAS_PRICE : stop;
     memcpy(w->draft.error, w->at->error, sizeof w->draft.error);
     if (w->draft.error[0] == '\0')
         snprintf(w->draft.error, sizeof w->draft.error, "%s", FILLER_STOP_WORDS[stop].text);

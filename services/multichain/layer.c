@@ -77,10 +77,10 @@ bool layer_ask(struct layer *at, json_t **result, const char *method, const char
 /* ---- transactions */
 
 bool layer_simulate(struct layer *at, const struct l1_rpc_call *call, uint64_t max_gas,
-                    const char *too_large, char refusal[LAYER_TEXT_BYTES])
+                    const char *too_large, char refusal[LAYER_TEXT_BYTES], uint64_t *gas)
 {
     char text[L1_REVERT_TEXT_BYTES], shortfall[L1_SHORTFALL_BYTES];
-    struct l1_estimate e;
+    struct l1_estimate e = {.gas = 0};
     refusal[0] = '\0';
     if (!at->up)
         return layer_unreachable(at);
@@ -99,6 +99,8 @@ bool layer_simulate(struct layer *at, const struct l1_rpc_call *call, uint64_t m
     } else if (e.result == L1_ESTIMATE_TOO_LARGE || e.gas > max_gas) {
         snprintf(refusal, LAYER_TEXT_BYTES, "%s", too_large);
     }
+    if (gas != NULL)
+        *gas = e.gas;
     return refusal[0] == '\0';
 }
 

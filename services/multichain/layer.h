@@ -53,10 +53,10 @@ __attribute__((format(printf, 4, 5))) bool layer_ask(struct layer *at, json_t **
 /* Simulates a call at the layer's head.  False with refusal[0] != '\0' is no error of the layer:
  * the call would fail for that reason.  If it needs more than `max_gas`, the reason is `too_large`.
  * An account that lacks only the ether for gas passes, since the sender then waits and names the
- * sum.
+ * sum.  *gas, unless NULL, gets the estimate; 0 if there is none.
  */
 bool layer_simulate(struct layer *at, const struct l1_rpc_call *call, uint64_t max_gas,
-                    const char *too_large, char refusal[LAYER_TEXT_BYTES]);
+                    const char *too_large, char refusal[LAYER_TEXT_BYTES], uint64_t *gas);
 /* Drives the open transactions, as l1_txmgr_step does with `head`.  After a failure of the disk the
  * outbox is closed, so that it is read again as after a restart. */
 bool layer_step(struct layer *at, const struct l1_head *head);

@@ -43,7 +43,7 @@ bool relayer_send(struct relayer *r, struct relayer_chain *chain, enum relayer_a
     char key[STORE_OUTBOX_KEY_BYTES];
     if (!layer_simulate(at, &trial, max_gas,
                         "it needs too much gas; raise --max-gas, or run `tandem bridge deliver`",
-                        refusal))
+                        refusal, NULL))
         return false;
     if (at->wanted[0] == '\0')
         snprintf(at->wanted, sizeof at->wanted, "%" PRIu64 " ", td_clock_wall_ms(&clock));

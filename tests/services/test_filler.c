@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "common/exit_codes.h"
 #include "services/filler/offers.h"
@@ -71,12 +70,10 @@ static struct filler_candidate found;
 
 static bool is_order(struct message m, const struct td_addr *sender)
 {
-    static const char EVENT[] = "L1MessageSent(address,bytes32,bytes)";
     struct l1_log log = {.contract = FILLER_MESSENGER,
                          .topic_count = 3,
                          .topics[1] = l1_abi_word_of_addr(sender),
                          .data = td_bytes_of(m.data, sizeof m.data)};
-    td_keccak256(&log.topics[0], EVENT, sizeof EVENT - 1u);
     td_wei_encode(m.data, &WEI(32));
     td_wei_encode(m.data + 32, &WEI(m.len));
     return filler_candidate_of_log(&found, &NETWORK, SOURCE, &log);
@@ -152,6 +149,26 @@ Test(filler, deadline_and_fill_by_count_from_the_time_of_the_fill)
     cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW + 591u), FILLER_LATE);
     cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, true, NOW + 541u), FILLER_LATE);
     cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, true, NOW + 601u), FILLER_LATE);
+    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW - 3060u), FILLER_ACCEPTED);
+    cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW - 3061u), FILLER_TOO_FAR);
+}
+
+Test(filler, an_order_of_ether_pays_for_its_gas_and_the_quoted_fee_suffices)
+{
+    struct abi_order order = ORDER;
+    struct filler_offer tokens = OFFER;
+    order.fee = WEI(2000000);
+    cr_expect_eq(filler_judge_gas(&order, false, 100000, 20), FILLER_ACCEPTED);
+    cr_expect_eq(filler_judge_gas(&order, false, 100001, 20), FILLER_GAS_COST);
+    cr_expect_eq(filler_judge_gas(&order, true, 100000, 20), FILLER_GAS_COST,
+                 "it is collected too");
+    order.fee = filler_quoted_fee(&OFFER, true, 100);
+    cr_expect_eq(filler_judge_gas(&order, true, 120000, 125), FILLER_ACCEPTED);
+    cr_expect_eq(filler_judge_gas(&order, true, 184000, 125), FILLER_GAS_COST);
+    cr_expect_eq(l1_abi_u64(filler_quoted_fee(&OFFER, true, 0)), 10);
+    order.token = tokens.token = TOKEN;
+    cr_expect_eq(filler_judge_gas(&order, true, 184000, 125), FILLER_ACCEPTED);
+    cr_expect_eq(l1_abi_u64(filler_quoted_fee(&tokens, true, 100)), 10);
 }
 
 /* ---- limits */
@@ -192,16 +209,19 @@ Test(filler, funds_exclude_gas_and_the_payments_of_any_offer_that_are_under_way)
     cr_expect_eq(l1_abi_u64(filler_room_of(&tokens, &funds, fills, 2).available), 0);
 }
 
-Test(filler, failures_are_charged_for_a_day_and_cheap_ones_are_bounded)
+Test(filler, failures_are_charged_for_a_day_to_the_budget_of_their_kind)
 {
-    static struct filler_fill fills[FILLER_FAILURES_MAX];
+    static struct filler_fill fills[256];
     fills[0] = (struct filler_fill){.failed_s = NOW, .failure_gwei = 5000};
-    cr_expect_eq(filler_failure_charge(fills, 2, 10000, NOW + DAY - 1u), 5000);
-    cr_expect_eq(filler_failure_charge(fills, 2, 10000, NOW + DAY), 0);
-    cr_expect_eq(filler_failure_charge(fills, 2, 10000, NOW - DAY), 5000, "the clock went back");
-    for (size_t i = 0; i < FILLER_FAILURES_MAX; i++)
-        fills[i] = (struct filler_fill){.failed_s = NOW, .failure_gwei = 1};
-    cr_expect_geq(filler_failure_charge(fills, FILLER_FAILURES_MAX, 10000, NOW), 10000);
+    cr_expect_eq(filler_failure_charge(fills, 2, false, 10000, NOW + DAY - 1u), 5000);
+    cr_expect_eq(filler_failure_charge(fills, 2, false, 10000, NOW + DAY), 0);
+    cr_expect_eq(filler_failure_charge(fills, 2, false, 10000, NOW - DAY), 5000,
+                 "a clock went back");
+    cr_expect_eq(filler_failure_charge(fills, 2, true, 10000, NOW), 0);
+    for (size_t i = 0; i < 256; i++)
+        fills[i] = (struct filler_fill){.to_contract = true, .failed_s = NOW, .failure_gwei = 1};
+    cr_expect_geq(filler_failure_charge(fills, 256, true, 10000, NOW), 10000);
+    cr_expect_eq(filler_failure_charge(fills, 256, false, 10000, NOW), 0);
 }
 
 /* ---- repayment */
@@ -309,12 +329,14 @@ static int load(const char *text)
 Test(filler_files, offers_are_read_in_their_tokens_units)
 {
     const struct filler_offer *ether = &offers.list[0].terms, *coins = &offers.list[1].terms;
-    cr_assert_eq(load(ROUTE("8") TERMS ROUTE("'l1'") COINS), 0, "%s", said);
+    cr_assert_eq(load(ROUTE("8") TERMS "max_gas_price = '0.5 gwei'\n" ROUTE("'l1'") COINS), 0, "%s",
+                 said);
     cr_assert_eq(filler_offers_set_l1(&offers, &cli, err, L1), 0);
     cr_assert_eq(filler_offer_scale(&offers, &cli, err, 1, 6, "USDC"), 0, "%s", said);
     cr_expect(offers.count == 2 && ether->destination == 8 && ether->rate_ppm == 500);
     cr_expect_eq(l1_abi_u64(ether->flat_fee), 1000000000);
     cr_expect_eq(l1_abi_u64(ether->limit), 2000000000000000000);
+    cr_expect(ether->max_gas_price == 500000000 && coins->max_gas_price == 10000000000);
     cr_expect(coins->destination == L1 && td_addr_eq(&coins->token, &TOKEN));
     cr_expect(coins->rate_ppm == 10000 && l1_abi_u64(coins->flat_fee) == 125);
     cr_expect_eq(l1_abi_u64(coins->limit), 12500000);
@@ -363,15 +385,15 @@ Test(filler_files, the_store_gives_back_a_fill_and_refuses_any_changed_byte)
     char path[2u * NODE_PATH_BYTES], id[TD_HASH_TEXT_BYTES];
     struct filler_store store, second;
     size_t len;
-    const struct filler_fill fill = {
-        ORDER, {{1}}, 2, true, 3, 4, 5, 6, .id = node_order_id(&ORDER)};
+    const struct filler_fill fill = {ORDER, {{1}}, 2, true, false,
+                                     3,     4,     5, 6,    .id = node_order_id(&ORDER)};
     filler_store_init(&store, &cli);
     filler_store_init(&second, &cli);
     cr_assert(filler_store_lock(&store, &cli, err) == 0 && filler_store_put(&store, &fill, &ME));
     cr_expect_eq(filler_store_lock(&second, &cli, err), NODE_EXIT_RUNNING);
     cr_assert(filler_store_each(&store, &cli, err, keep, NULL) == 0 && kept_count == 1);
     cr_expect(td_hash_eq(&kept.id, &fill.id) && kept.tx.b[0] == 1 && kept.stored_s == 2);
-    cr_expect(kept.located && kept.batch == 3 && kept.index == 4);
+    cr_expect(kept.to_contract && !kept.located && kept.batch == 3 && kept.index == 4);
     cr_expect(kept.failed_s == 5 && kept.failure_gwei == 6 && !kept.released);
     td_hash_print(id, &fill.id);
     snprintf(path, sizeof path, "%s/%s.fill", store.folder, id);

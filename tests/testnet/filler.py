@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
 """`tandem fill` against two real chains: what it must not fill, its limits across a kill, each reason to stop, and its
 repayment. Proofs are the mock prover's."""
+import collections
+import itertools
 import json
 import re
 import shutil
 import signal
 import threading
+import time
 
-from tests.lib.abi import ETHER, ZERO, calldata, encode, word
+from tests.lib.abi import ETHER, GWEI, ZERO, calldata, encode, word
 from tests.lib.anvil import RETURNS_TRUE
 from tests.lib.bridge import SUBMIT, deposit
 from tests.lib.counted import expect, passed
@@ -17,12 +20,12 @@ from tests.lib.orders import DEADLINE_S, FILLED, ORDER, SEND, Orders
 from tests.lib.ports import free_port
 from tests.lib.rpc import page
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import until, wait_for
+from tests.lib.waiting import until
 from tests.lib.walk import arguments, network, play
 from tests.lib.wallet import unsigned
 
 OPTIONS = arguments(__doc__, only={"help": "the stages to play after the first, with commas"})
-MESSENGER, COUNCIL = "0x" + "8002".rjust(40, "0"), "0x" + "c0" * 20
+MESSENGER, COUNCIL, WALL = "0x" + "8002".rjust(40, "0"), "0x" + "c0" * 20, "0x" + "c1" * 20
 FEE, LIMIT, DAY_S = ETHER // 100, 10 * ETHER, 86400
 OFFERS = """
 [[offer]]
@@ -54,10 +57,10 @@ class Walk:
 
     # ---- the filler
 
-    def start(self, *options, l1=None, source=None):
+    def start(self, *options, l1=None, source=None, destination=None):
         self.stop()
-        self.filler = self.a.start("fill", source or self.a.l2, self.b.l2, "--l1", l1 or self.a.l1, "--sender",
-                                   self.owner.file, "--home", self.owner.home, "--listen", self.url,
+        self.filler = self.a.start("fill", source or self.a.l2, destination or self.b.l2, "--l1", l1 or self.a.l1,
+                                   "--sender", self.owner.file, "--home", self.owner.home, "--listen", self.url,
                                    "--l1.resubmit_after=5s", *options)
 
     def stop(self):
@@ -70,11 +73,15 @@ class Walk:
     def stored(self):
         return {fill["id"] for fill in self.command("list").result()}
 
-    def available(self, destination=None, token=None):
+    def offer(self, destination=None, token=ZERO):
         self.filler.check_alive()
         offers = json.loads(page(f"http://{self.url}/offers")[1] or '{"offers": []}')["offers"]
-        return next((int(offer["available"]) for offer in offers if offer["destination"] ==
-                     (destination or self.b.chain_id) and (offer["token"] or ZERO).lower() == (token or ZERO)), None)
+        return next((offer for offer in offers if offer["destination"] == (destination or self.b.chain_id)
+                     and (offer["token"] or ZERO).lower() == token), None)
+
+    def available(self, *which):
+        offer = self.offer(*which)
+        return offer and int(offer["available"])
 
     def await_available(self, amount, *offer):
         self.a.await_l1(f"{amount} is available", lambda: self.available(*offer) == amount, 240)
@@ -166,7 +173,10 @@ class Walk:
         self.declines(self.send(self.order(LIMIT + 1, fee=10 * FEE)), "exceed the offer's limit")
         self.declines(self.send(self.order(destination=self.l1_id, fill_by=a.l2.time() + 50)), "too near")
         self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "PaymentRefused")
-        self.declines(self.send(self.order(recipient=self.recipient(GREEDY))), "more than 200,000 gas")
+        self.declines(self.send(self.order(recipient=self.recipient(GREEDY))), "would fail with 200,000 gas")
+        self.declines(self.send(self.order(fill_by=a.l2.time() + 7200)), "over an hour ahead")
+        lockbox = a.l2("tandem_l1Contracts")["lockbox"]
+        self.declines(self.force(self.order(recipient=lockbox)), "lost: its recipient is the contract Lockbox")
         expect([order.id in self.filler.text() for order in (posed, published, longer)], [False] * 3, "judged")
         expect((b.l2.nonce(self.owner.address), self.stored()), (0, set()), "transactions and stored fills")
         passed("forged, malformed, cheap, short, late, lossy and failing orders cost it nothing")
@@ -197,19 +207,71 @@ class Walk:
         passed("a fill that was stored before a kill counts, is sent once, and can be written off")
 
     def stops_after_failed_fills(self):
-        self.start("--failure-budget", "0.000001ether")
-        room = wait_for("it runs", self.available)
+        b, budget = self.b, ("--failure-budget", "0.000001ether")
+        self.start(*budget)
+        self.await_health("^ok")
         order = self.send(self.order(recipient=self.recipient(TWO_FACED)))
         self.filler.says(f"T4061.*{order.id}")
-        self.await_health("used up the daily budget")
-        nonce = self.b.l2.nonce(self.owner.address)
-        self.start("--failure-budget", "0.000001ether")
-        self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "budget")
+        self.start(*budget)
+        self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "used up their budget")
+        self.fill(self.order(ETHER // 10))
+        raced = self.order(ETHER // 10)
+
+        def overtake(method, _):
+            if method == "eth_sendRawTransaction" and not self.fills(raced):
+                b.accounts[2].send(b.l2, self.orders.advance, calldata(f"fill({ORDER})", raced), "--value",
+                                   raced.amount - FEE)
+
+        with Endpoint(b.l2, overtake) as destination:
+            self.start(*budget, destination=destination.url)
+            self.send(raced)
+            self.filler.says(f"T4061.*{raced.id}")
+            self.await_health("used up the daily budget")
+            self.stop()
+        nonce = b.l2.nonce(self.owner.address)
+        self.start(*budget)
         self.await_available(LIMIT, self.l1_id)
+        self.await_health(f"chain {b.chain_id}: failed fills")
         self.start()
-        self.await_available(room)
-        expect(self.b.l2.nonce(self.owner.address), nonce, "a failed fill is not tried again")
-        passed("a fill that reverts is tried once, and its cost outlasts a restart")
+        self.fill(self.order(ETHER // 10))
+        expect(b.l2.nonce(self.owner.address), nonce + 1, "a failed fill is not tried again")
+        expect({order.id, raced.id} <= self.stored(), True, "failures stay on disk")
+        passed("contracts that make fills revert shut out only contracts, and lost races stop one destination")
+
+    def bounds_simulations_and_gas(self):
+        a, calls, tip = self.a, [], []
+        fill = calldata(f"fill({ORDER})")
+
+        def slow_and_dear(method, params):
+            if method == "eth_estimateGas" and params[0]["data"].startswith(fill):
+                calls.append(int(params[0].get("gas", "0x1000000"), 16))
+                time.sleep(0.3)
+            elif method == "eth_getBlockByNumber":
+                calls.append(0)
+            elif method == "eth_feeHistory" and tip:
+                history = a.l1(method, *params)
+                return {"result": history | {"reward": [[hex(tip[0])] * len(row) for row in history["reward"]]}}
+            return None
+
+        self.stop()
+        a.l1.set_code(WALL, "0x" + REFUSING)
+        hostile = [self.send(self.order(ETHER // 10, self.l1_id, recipient=WALL)) for _ in range(6)]
+        with Endpoint(a.l1, slow_and_dear) as l1:
+            self.start(l1=l1.url)
+            self.declines(hostile[-1], "PaymentRefused")
+            turns = [gas for gas, _ in itertools.groupby(calls) if gas]
+            expect(len(turns) > 1, True, "it reads L1 between slow simulations")
+            self.fill(self.order(ETHER // 10, self.l1_id))
+            expect(max(calls), 200_000, "the most gas of a simulation")
+            tip.append(50 * GWEI)
+            self.start(l1=l1.url)
+            self.await_health("L1: gas costs more than max_gas_price")
+            expect(self.available(self.l1_id, a.token), 0, "of the token")
+            quoted = int(self.offer(self.l1_id)["flatFee"])
+            self.declines(self.send(self.order(destination=self.l1_id, fee=ETHER // 500)), "does not cover the gas")
+            self.fill(self.order(destination=self.l1_id, fee=quoted + ETHER // 1000))
+            self.stop()
+        passed("simulations are bounded, and dear gas raises the quoted fee for ether and stops tokens")
 
     def stops_for_each_reason(self):
         """L1 and the source's node are shown through proxies that alter single words of their answers."""
@@ -229,6 +291,9 @@ class Walk:
         def age_blocks(method, params):
             if "old" in changes and method == "eth_getBlockByNumber" and params[0].startswith("0x"):
                 return {"result": a.l2(method, *params) | {"timestamp": hex(a.l1.time() - DAY_S // 2 - 60)}}
+            if method == "tandem_status":  # the node has read L1's new era, and may have entered it
+                status = a.l2(method)
+                return {"result": status | {"rollup": {"era": "0x1"}, "era": changes.get("era", status["era"])}}
             return None
 
         def stops(chain, reason, contract, function, change):
@@ -238,15 +303,22 @@ class Walk:
 
         with Endpoint(a.l1, alter_l1) as l1, Endpoint(a.l2, age_blocks) as source:
             self.start(l1=l1.url, source=source.url)
-            room = wait_for("it runs", self.available)
+            self.await_health("^ok")
             # Each reason goes before those above it.
             stops(b, "a request has been unproven for a day", b.chain, "overdueAt()", (0, a.l1.time() - DAY_S))
-            stops(b, "its node has not seen the chain's new era", b.chain, "currentEra()", (0, 1))
             stops(b, "the chain is halted", b.chain, "halted()", (0, 1))
             stops(b, "the chain's era is closed", b.chain, "currentEra()", (1, 1))
             stops(b, "the chain is frozen", b.chain, "status()", (7, 1))
             stops(b, "the chain cannot be read on L1", b.chain, "status()", None)
-            expect(self.available(self.l1_id), LIMIT, "withdrawals from the other chain go on")
+            expect(self.available(self.l1_id) > 0, True, "withdrawals from the other chain go on")
+            changes.clear()
+            stops(a, "its node is not in the chain's present era", a.chain, "currentEra()", (0, 1))
+            changes["era"] = "0x1"
+            self.await_health("^ok")
+            changes["era"] = "0x0"  # as after a restore
+            self.await_health("its node is not in the chain's present era")
+            changes.clear()
+            stops(a, "the chain cannot be read on L1", a.contracts["council"], "faultSince()", None)
             changes.clear()
             changes["old"] = True
             self.await_health(f"chain {a.chain_id}: a block has been unproven for twelve hours")
@@ -257,7 +329,7 @@ class Walk:
             stops(a, "a fault stands", a.chain, "council()", (0, COUNCIL))
             self.declines(self.send(self.order(destination=self.l1_id)), "a fault stands")
             changes.clear()
-            self.await_available(room)
+            self.await_health("^ok")
             self.stop()
         passed("it stops for each reason, also by a council that an upgrade has brought, and goes on afterwards")
 
@@ -301,7 +373,27 @@ class Walk:
             expect((taken.id in self.stored(), dropped.id in self.stored()), (False, True), "stored")
             expect(self.available(self.l1_id) <= LIMIT - dropped.amount, True, "it counts against the limit")
             self.stop()
+            expect(f"settled order={dropped.id}" in self.filler.text(), False, "taken for repaid")
         passed("it leaves an order that another has filled, and keeps counting one that the source has lost")
+
+    def collects_from_a_rebuilt_node(self):
+        """It knows no transactions, and at first lacks the batch too."""
+        asked = collections.Counter()
+
+        def rebuilt(method, params):
+            if method != "tandem_getWithdrawal":
+                return None
+            by_transaction = isinstance(params[0], str)
+            asked[str(params[0])] += 1
+            first = asked[str(params[0])] == 1
+            return None if first == by_transaction else {"result": None}
+
+        with Endpoint(self.a.l2, rebuilt) as source:
+            self.start(source=source.url)
+            order = self.fill(self.order(destination=self.l1_id))
+            self.a.await_text(self.filler, f"settled order={order.id}", 180)
+            self.stop()
+        passed("it keeps a withdrawal's position when the source's node forgets the transaction")
 
     def fills_tokens_and_is_repaid(self):
         a, b, owner = self.a, self.b, self.owner
@@ -324,14 +416,23 @@ class Walk:
 
     def collects_after_a_reorg_and_a_claim(self):
         a, owner = self.a, self.owner
+
+        def holds(who):
+            return a.l1.balance(who, token=a.token)
+
+        def paused(method, params):
+            return error("execution reverted", 3) if method == "eth_call" and a.token in params[0]["to"].lower() and (
+                params[0]["data"].startswith(calldata("balanceOf(address)"))) else None
+
         self.start()
-        self.await_available(LIMIT, self.l1_id)
-        order = self.fill(self.order(3 * ETHER, self.l1_id))
+        self.await_available(LIMIT, self.l1_id, a.token)
+        self.call(a.l2_token, calldata("approve(address,uint256)", self.orders.advance, 3 * ETHER))
+        order = self.fill(self.order(3 * ETHER, self.l1_id, token=a.token))
         block = int(self.orders.events(a.l1, FILLED, order)[0]["blockNumber"], 16)
         a.l1.reorg(a.l1.height() - block + 1)
         until("the fill is in a block again", lambda: self.fills(order))
         self.stop()
-        expect((order.id in self.stored(), a.l1.balance(order.recipient)), (True, order.amount - FEE), "the fill")
+        expect((order.id in self.stored(), holds(order.recipient)), (True, order.amount - FEE), "the fill")
         tx = next(fill["transactionHash"] for fill in self.command("list").result() if fill["id"] == order.id)
         a.await_l1("the withdrawal is final", lambda: a.l2("tandem_getWithdrawal", tx)["stage"] == "finalized")
         claim = a.l2("tandem_getWithdrawal", tx)
@@ -340,13 +441,15 @@ class Walk:
                    tuple(proof["path"]))
         a.l1.send(self.user.address, a.bridge, calldata("withdraw((uint64,uint64,uint64,address,bytes,bytes32[16]))",
                                                         message))
-        expect(a.l1.balance(claim["to"]), order.amount, "the escrow holds")
-        before = a.l1.balance(owner.address)
+        expect(holds(claim["to"]), order.amount, "the escrow holds")
+        before = holds(owner.address)
+        with Endpoint(a.l1, paused) as l1:
+            self.start(l1=l1.url)
+            self.filler.says(f"T4062.*{order.id}.*what the escrow holds", 60)
+            self.stop()
         self.start()
-        self.filler.says(f"collecting a withdrawal order={order.id}")
         a.await_l1("the file is gone", lambda: order.id not in self.stored(), every=2)
-        expect((a.l1.balance(claim["to"]), a.l1.balance(owner.address) > before + order.amount - FEE), (0, True),
-               "the escrow, and whether the filler has its money")
+        expect((holds(claim["to"]), holds(owner.address)), (0, before + order.amount), "escrow and filler hold")
         passed("a fill outlasts a reorganization of L1, and is collected from the escrow after a stranger's claim")
 
 
@@ -354,7 +457,8 @@ def main():
     with network(OPTIONS, Pair, proves=False) as pair:
         walk = Walk(pair)
         stages = (walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill, walk.stops_after_failed_fills,
-                  walk.stops_for_each_reason, walk.fills_while_l1_hangs, walk.is_not_fooled_about_repayment,
+                  walk.bounds_simulations_and_gas, walk.stops_for_each_reason, walk.fills_while_l1_hangs,
+                  walk.is_not_fooled_about_repayment, walk.collects_from_a_rebuilt_node,
                   walk.fills_tokens_and_is_repaid, walk.collects_after_a_reorg_and_a_claim)
         play(walk.waits_until_equipped,
              *(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))

@@ -43,12 +43,10 @@ static void check_payload(struct td_bytes in)
  */
 static void check_log(struct td_bytes in)
 {
-    static const char EVENT[] = "L1MessageSent(address,bytes32,bytes)";
     static const struct filler_network NETWORK = {.l1_id = 0, .l2_bridge = {{1}}};
     static const struct filler_offer OFFER = {.rate_ppm = FILLER_PPM - 1u};
     struct l1_log log = {.contract = FILLER_MESSENGER, .topic_count = 3, .data = in};
     struct filler_candidate c;
-    td_keccak256(&log.topics[0], EVENT, sizeof EVENT - 1u);
     for (uint8_t sender = 0; sender < 3; sender++) {
         log.topics[1] = l1_abi_word_of_addr(&(struct td_addr){{sender}});
         if (!filler_candidate_of_log(&c, &NETWORK, 0, &log))
