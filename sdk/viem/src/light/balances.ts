@@ -28,6 +28,13 @@ export function readBalanceCall(call: unknown): BalanceCall | null {
     : null;
 }
 
+/** Whether `call` reads a balance through Multicall3, as viem makes `getBalance` and `balanceOf` do when it batches. */
+export function isBatchedBalanceCall(call: unknown): boolean {
+  const { input, data = input } = Object(call) as Record<string, unknown>;
+  // getEthBalance, or aggregate3 with that or balanceOf in it. The deployless form has code before aggregate3.
+  return /^0x4d2301cc|82ad56cb0{62}20.*(4d2301cc|70a08231)0{24}/i.test(String(data));
+}
+
 /** Each bridged token is an ERC-1167 clone of the template, which the L2 bridge creates first. */
 export function bridgedCodeHash(l2Bridge: Address): Hash {
   const template = getCreateAddress({ from: l2Bridge, nonce: 1n });

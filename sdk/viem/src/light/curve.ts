@@ -1,7 +1,7 @@
 // Sums of many multiples of points on secp256k1. The time depends on the input, so this is only for public values.
 // Additions are affine and share their inversions, which makes them several times faster than the library's.
+import { FpInvertBatch } from "@noble/curves/abstract/modular";
 import { secp256k1 } from "@noble/curves/secp256k1";
-import type { Hex } from "viem";
 
 /** Never the point at infinity. Coordinates are reduced. */
 export type Point = { x: bigint; y: bigint };
@@ -9,21 +9,52 @@ export type Point = { x: bigint; y: bigint };
 export type Term = { scalar: bigint; multiples: Point[]; isImage?: boolean };
 
 const { ProjectivePoint, CURVE } = secp256k1,
-  { Fp } = CURVE,
-  { beta, splitScalar } = CURVE.endo!;
+  { beta, splitScalar } = CURVE.endo!,
+  P = CURVE.Fp.ORDER,
+  LOW = 2n ** 256n - 1n,
+  WRAP = 2n ** 256n - P;
 
-/** From the 33 bytes of SEC 1. Throws if they are no point. */
-export const decompress = (bytes: Hex): Point => ProjectivePoint.fromHex(bytes.slice(2)).toAffine();
+/** x modulo P, for a magnitude below 2^520. Since 2^256 is congruent to a small number, it needs no division. */
+export function reduce(x: bigint): bigint {
+  x = (x & LOW) + (x >> 256n) * WRAP;
+  x = (x & LOW) + (x >> 256n) * WRAP;
+  return x < 0n ? x + P : x < P ? x : x - P;
+}
+const Fp = { ...CURVE.Fp, mul: (a: bigint, b: bigint) => reduce(a * b) };
+
+/** x to the power of (P + 1) / 4, whose bits are 223 ones, a zero, 22 ones and 00001100. */
+function squareRoot(x: bigint): bigint {
+  // ones[n] has an exponent of n ones.
+  const ones: Record<number, bigint> = { 0: 1n, 1: x };
+  const append = (power: bigint, bits: number, count: number): bigint => {
+    for (let i = 0; i < bits; i++) power = reduce(power * power);
+    return reduce(power * ones[count]!);
+  };
+  let length = 1;
+  for (const more of [1, 1, 3, 3, 2, 11, 22, 44, 88, 44, 3]) {
+    ones[length + more] = append(ones[length]!, more, more);
+    length += more;
+  }
+  return append(append(append(ones[223]!, 23, 22), 6, 2), 2, 0);
+}
+
+/** The point with that x, which is below P, and with an odd or even y. Null if there is none. */
+export function liftX(x: bigint, isOdd: boolean): Point | null {
+  const square = reduce(reduce(x * x) * x + 7n),
+    y = squareRoot(square);
+  return reduce(y * y) === square ? { x, y: Boolean(y & 1n) === isOdd ? y : P - y } : null;
+}
 
 /** The sum of each pair, or null where that is the point at infinity. */
 function addPairs(pairs: [Point, Point][]): (Point | null)[] {
   // The group's order is odd, so no y is zero, and neither is any of these.
-  const inverses = Fp.invertBatch(pairs.map(([a, b]) => (a.x === b.x ? Fp.add(a.y, a.y) : Fp.sub(b.x, a.x))));
+  const divisors = pairs.map(([a, b]) => (a.x === b.x ? 2n * a.y : b.x > a.x ? b.x - a.x : b.x - a.x + P)),
+    inverses = FpInvertBatch(Fp, divisors);
   return pairs.map(([a, b], i) => {
     if (a.x === b.x && a.y !== b.y) return null;
-    const slope = Fp.mul(a.x === b.x ? 3n * a.x * a.x : b.y - a.y, inverses[i]!),
-      x = Fp.create(slope * slope - a.x - b.x);
-    return { x, y: Fp.create(slope * (a.x - x) - a.y) };
+    const slope = reduce((a.x === b.x ? reduce(3n * a.x * a.x) : b.y - a.y) * inverses[i]!),
+      x = reduce(slope * slope - a.x - b.x);
+    return { x, y: reduce(slope * (a.x - x) - a.y) };
   });
 }
 
@@ -51,13 +82,18 @@ export function isZeroSum(terms: Term[]): boolean {
   const columns: Point[][] = [];
   for (const { scalar, multiples, isImage } of terms) {
     const window = Math.log2(multiples.length) + 2;
-    for (let rest = scalar, bit = 0; rest !== 0n; rest >>= 1n, bit++) {
-      columns[bit] ??= [];
-      if (!(rest & 1n)) continue;
-      const digit = BigInt.asIntN(window, rest),
-        { x, y } = multiples[Math.abs(Number(digit)) >> 1]!;
-      columns[bit]!.push({ x: isImage ? Fp.mul(x, beta) : x, y: digit < 0n ? Fp.ORDER - y : y });
-      rest -= digit;
+    for (let rest = scalar, bit = 0; rest !== 0n;) {
+      // It steps over all zeros at once, since each operation on a bigint allocates.
+      const low = Number(BigInt.asIntN(window, rest)),
+        step = low === 0 || low & 1 ? window : 31 - Math.clz32(low & -low);
+      if (low & 1) {
+        const { x, y } = multiples[Math.abs(low) >> 1]!;
+        while (columns.length <= bit) columns.push([]);
+        columns[bit]!.push({ x: isImage ? reduce(x * beta) : x, y: low < 0 ? P - y : y });
+        rest -= BigInt(low);
+      }
+      rest >>= BigInt(step);
+      bit += step;
     }
   }
   while (columns.some(({ length }) => length > 1)) {

@@ -13,6 +13,12 @@ export type NodeRequest = (call: { method: string; params?: unknown }) => Promis
  */
 type Anchor = { startedAt: number; signers: Promise<Signers>; attested: Map<Hash, Promise<boolean>> };
 
+/**
+ * The newest block that was returned. Blocks are compared by time, which rises with each [P-2.6] and across eras. A
+ * forged time is bounded by the clock, while a forged height would refuse the chain for good.
+ */
+type Floor = Pick<Cursor, "number" | "timeMs">;
+
 /** No result rests on an older reading of L1. */
 const L1_LIFETIME_MS = 60_000;
 /** A read that starts later reads L1 again, so each has at least the difference to finish. */
@@ -36,8 +42,8 @@ export class Read {
     private readonly anchor: Anchor,
     readonly signers: Signers,
     private readonly maxAge: number,
-    /** The lowest block that it accepts. */
-    public floor: bigint,
+    /** The earliest block that it accepts. */
+    public floor: Floor,
   ) {}
 
   /** The account and those of its slots. */
@@ -50,8 +56,10 @@ export class Read {
     do {
       const state = verifyStateProof(await this.ask("eth_getProof", address, keys, "latest"), address, slots),
         { cursor } = state;
-      if (cursor.number < this.floor)
-        throw new UnverifiedRequestError(`The node is at block ${cursor.number}, behind ${this.floor}. Try again.`);
+      if (cursor.timeMs < this.floor.timeMs)
+        throw new UnverifiedRequestError(
+          `The node is at block ${cursor.number}, behind ${this.floor.number}. Try again.`,
+        );
       this.checkAge(cursor);
       if (cursor.number !== waiting[0]?.cursor.number) waiting = [state, ...waiting.slice(0, ATTESTATION_WINDOW)];
       else await new Promise((resume) => setTimeout(resume, POLL_MS));
@@ -59,7 +67,7 @@ export class Read {
         found = waiting[attested.indexOf(true)];
       if (!found) continue;
       this.cursors.push(found.cursor);
-      this.floor = found.cursor.number;
+      this.floor = found.cursor;
       return found;
     } while (Date.now() < end);
     throw new UnverifiedRequestError(
@@ -131,8 +139,7 @@ function isYounger({ startedAt }: Anchor, ms: number): boolean {
 export class Reader {
   private anchor?: Anchor;
   private signers?: Signers;
-  /** The newest block that was returned, by the era's domain: a restart may go back to an earlier height. */
-  private readonly floors = new Map<Hash, bigint>();
+  private floor: Floor = { number: 0n, timeMs: 0 };
 
   constructor(
     private readonly node: NodeRequest,
@@ -145,13 +152,12 @@ export class Reader {
   async read<T>(work: (read: Read) => Promise<T>): Promise<T> {
     const anchor = this.currentAnchor();
     const run = async (): Promise<T> => {
-      const signers = await anchor.signers,
-        floor = () => this.floors.get(signers.domain) ?? 0n;
+      const signers = await anchor.signers;
       // The floor is that of its start, since concurrent reads may finish in any order.
-      const read = new Read(this.node, anchor, signers, this.maxAge, floor()),
+      const read = new Read(this.node, anchor, signers, this.maxAge, this.floor),
         result = await work(read);
       read.checkFresh();
-      if (read.floor > floor()) this.floors.set(signers.domain, read.floor);
+      if (read.floor.timeMs > this.floor.timeMs) this.floor = read.floor;
       return result;
     };
     let timer: ReturnType<typeof setTimeout> | undefined;

@@ -7,7 +7,7 @@ import { Field } from "@noble/curves/abstract/modular";
 import { secp256k1 } from "@noble/curves/secp256k1";
 import { randomBytes } from "@noble/hashes/utils";
 import { type Hash, type Hex, bytesToBigInt } from "viem";
-import { type Point, type Term, decompress, isZeroSum, oddMultiples, splitTerm } from "./curve.js";
+import { type Point, type Term, isZeroSum, liftX, oddMultiples, splitTerm } from "./curve.js";
 
 const ORDER = secp256k1.CURVE.n,
   Scalar = Field(ORDER);
@@ -21,16 +21,12 @@ const GENERATOR: PublicKey = { compressed: `0x${secp256k1.ProjectivePoint.BASE.t
 
 /** From the 64 bytes of ERC-2098. Null for a high s [P-1.3], and for whatever `ecrecover` refuses. */
 function decode(signature: Hex): { r: bigint; s: bigint; minusR: Point } | null {
-  const x = signature.slice(2, 66),
-    r = BigInt(`0x${x}`),
+  const r = BigInt(signature.slice(0, 66)),
     parityAndS = BigInt(`0x${signature.slice(66)}`),
     s = BigInt.asUintN(255, parityAndS);
   if (r === 0n || r >= ORDER || s === 0n || s > ORDER / 2n) return null;
-  try {
-    return { r, s, minusR: decompress(`0x${parityAndS === s ? "03" : "02"}${x}`) };
-  } catch {
-    return null; // no point has this x
-  }
+  const minusR = liftX(r, parityAndS === s);
+  return minusR && { r, s, minusR };
 }
 
 /** Whether each key has signed `digest`. Signatures have 64 bytes. */
@@ -38,7 +34,7 @@ export function verifyAll(digest: Hash, signed: { key: PublicKey; signature: Hex
   const decoded = signed.map(({ signature }) => decode(signature));
   if (!decoded.every((one) => one !== null)) return false;
   const unused = [GENERATOR, ...signed.map(({ key }) => key)].filter(({ multiples }) => !multiples),
-    keys = unused.map(({ compressed }) => decompress(compressed));
+    keys = unused.map(({ compressed }) => secp256k1.ProjectivePoint.fromHex(compressed.slice(2)).toAffine());
   for (const [i, multiples] of oddMultiples(keys, KEY_MULTIPLES).entries()) unused[i]!.multiples = multiples;
 
   const inverses = Scalar.invertBatch(decoded.map(({ s }) => s)),

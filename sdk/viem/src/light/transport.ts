@@ -13,7 +13,7 @@ import {
 import { readContract } from "viem/actions";
 import { bridgeAbi, chainAbi } from "../abi.js";
 import { TandemError } from "../errors.js";
-import { bridgedCodeHash, readBalance, readBalanceCall } from "./balances.js";
+import { bridgedCodeHash, isBatchedBalanceCall, readBalance, readBalanceCall } from "./balances.js";
 import { type NodeRequest, Reader } from "./reader.js";
 import { UnverifiedRequestError } from "./untrusted.js";
 
@@ -88,6 +88,11 @@ export function verifiedTransport(parameters: VerifiedTransportParameters): Tran
         if (address().toLowerCase() === HISTORY) return null;
         return word((await reader.read((read) => read.state(address(), [slotOf(rest[0])]))).values[0]!);
       case "eth_call": {
+        // Even if eth_call is listed, since the application has asked for a read that it believes to be verified.
+        if (isBatchedBalanceCall(first))
+          throw new UnverifiedRequestError(
+            "A balance in a multicall cannot be verified. Turn off batch.multicall, and read each balance by itself.",
+          );
         const call = readBalanceCall(first);
         if (!call) return null;
         const codeHash = (bridged ??= await readBridgedCodeHash()),

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { invert } from "@noble/curves/abstract/modular";
+import { invert, mod } from "@noble/curves/abstract/modular";
 import { secp256k1 } from "@noble/curves/secp256k1";
 import { getTokenMetadata, verifiedTransport } from "@tandem/viem";
 import * as viem from "viem";
-import { isZeroSum, oddMultiples, splitTerm } from "../../src/light/curve.js";
+import { isZeroSum, liftX, oddMultiples, reduce, splitTerm } from "../../src/light/curve.js";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
 import { twinOf } from "../../src/twins.js";
 import { refuses, refusesEachLie } from "./lies.mjs";
@@ -104,6 +104,35 @@ scenario("other blocks and methods go to the node only if they are listed", asyn
   chain.hooks.eth_getProof = (proof) => ({ ...proof, codeHash: keccak256("0x00") });
   await refuses(balanceOf(trusting, TOKEN), /not the proven one/);
   await refuses(getTokenMetadata(client, { address: TOKEN }), /cannot be verified/);
+});
+
+scenario("a multicall cannot turn a verified read into the node's word", async (chain) => {
+  const transport = () => ({ request: chain.client({ unverified: ["eth_call"] }).request, config: {} }),
+    contracts = { multicall3: { address: STORE } },
+    batching = (multicall, account) =>
+      viem.createClient({ transport, chain: { contracts }, batch: { multicall }, account }).extend(viem.publicActions);
+  for (const client of [batching(true), batching({ deployless: true })]) {
+    await refuses(balance(client), /batch.multicall/);
+    await refuses(balanceOf(client, TOKEN), /batch.multicall/);
+  }
+  await refuses(balance(batching(true, ALICE)), /batch.multicall/); // with a sender, viem calls getEthBalance directly
+  assert.equal(count(chain, "eth_call"), 0);
+  const returnData = toHex(18, { size: 32 });
+  chain.hooks.eth_call = () =>
+    viem.encodeFunctionResult({
+      abi: viem.multicall3Abi,
+      functionName: "aggregate3",
+      result: [{ success: true, returnData }],
+    });
+  for (const client of [batching(true), batching({ deployless: true })])
+    assert.equal(await client.readContract({ address: TOKEN, abi: erc20Abi, functionName: "decimals" }), 18);
+});
+
+scenario("a contract of release 0.1 is named, and a failure of L1's endpoint is not taken for one", async (chain) => {
+  chain.l1.missing = ["currentEra", "halted", "haltedAt", "delays"];
+  await refuses(balance(chain.client()), /release 0.2 or later/);
+  const request = (call) => (call.method === "eth_call" ? Promise.reject(Error("overloaded")) : chain.l1.request(call));
+  await assert.rejects(balance(chain.client({ l1: viem.custom({ request }, { retryCount: 0 }) })), /overloaded/);
 });
 
 scenario("wrong parameters are named", async (chain, client) => {
@@ -273,6 +302,18 @@ scenario("two false signatures whose errors cancel in a sum are refused", async 
   await refuses(balance(client), /signature that is false/);
 });
 
+test("reduction and square roots agree with the library's, also at the edges", () => {
+  const { ORDER: p } = secp256k1.CURVE.Fp;
+  for (const near of [0n, p, 2n ** 256n, 2n * p, p * p, 2n ** 512n, (2n ** 263n + 1n) * p, 2n ** 520n - 2n])
+    for (const x of [near - 1n, near, near + 1n]) for (const one of [x, -x]) assert.equal(reduce(one), mod(one, p));
+  for (const x of [1n, 2n, 3n, 4n, p - 3n, secp256k1.CURVE.Gx])
+    for (const prefix of ["02", "03"]) {
+      const point = secp256k1.ProjectivePoint.fromHex(prefix + pad(toHex(x)).slice(2));
+      assert.deepEqual(liftX(x, prefix === "03"), point.toAffine());
+    }
+  for (const x of [0n, 5n, p - 1n]) assert.equal(liftX(x, false), null);
+});
+
 test("sums of points are right also where two addends are equal or opposite", () => {
   const { BASE } = secp256k1.ProjectivePoint,
     { n } = secp256k1.CURVE;
@@ -340,7 +381,7 @@ scenario("a sealed set that the chain never adopted is refused", async (chain, c
   const handOff = { nextSetHash: B.hash(epoch) };
   for (const [earlier, reason] of [
     [(honest) => honest, /have not handed over/],
-    [() => null, /no certificate of block/],
+    [() => null, /lacks the history/],
     [(honest) => by(B, honest, handOff), /have not handed over/],
     [(honest) => ({ ...honest, nextSetHash: B.hash(BigInt(honest.epoch) + 1n) }), /signature that is false/],
   ]) {
@@ -378,6 +419,87 @@ scenario("L1's next set overrides a hand-off that its predecessor forged", async
   skip(60_000);
   chain.mine();
   await refuses(balance(client), /have not handed over/);
+});
+
+scenario("L1 overrides a forged epoch also with the members of an earlier set", async (chain, client) => {
+  adopt(chain, [A, B, B], [A, B, A]);
+  await works(client);
+  chain.mine(2n ** 60n);
+  await works(client);
+  chain.l1.opened.push(1n, 1n, 2n);
+  skip(80_000);
+  chain.mine();
+  await refuses(balance(client), /have not handed over/);
+  adopt(chain, [A, B, B, A], [A, B, A]);
+  await works(client);
+});
+
+scenario("a forged height does not outlast L1's override", async (chain, client) => {
+  skip(69_000);
+  chain.mine(2n ** 64n - 1n);
+  skip(-69_000);
+  await works(client);
+  chain.l1.opened.push(1n);
+  skip(70_000);
+  adopt(chain, [A, B], [A, B]);
+  await works(client);
+});
+
+scenario("it refuses while a drop or revert may have taken a later set from L1", async (chain, client) => {
+  const { l1 } = chain;
+  adopt(chain, [A, B], [A, B]);
+  l1.opened = [0n, 1n];
+  await works(client);
+  Object.assign(l1, { opened: [0n], lastTime: 999n });
+  skip(60_000);
+  adopt(chain, [A, A], [A, B]); // what the first set would have it believe
+  for (const one of [client, chain.client()]) await refuses(balance(one), /may lack the current validators/);
+  l1.sealed = [A];
+  await works(chain.client()); // there is no later set
+  Object.assign(l1, { sealed: [A, B], eraTime: 2000n });
+  await works(chain.client()); // the era has begun since, and has no batch yet
+});
+
+scenario("a client keeps the later set when L1's epoch falls", async (chain, client) => {
+  const forged = new MockChain(ACCOUNTS, A);
+  adopt(chain, [A, B, C], [A, B, C]);
+  for (const opened of [[0n, 1n, 2n], [0n], [0n, 1n]]) {
+    chain.l1.opened = opened;
+    skip(60_000);
+    chain.mine();
+    forged.schedule = [chain.l1.sealed[opened.at(-1)]];
+    forged.mine(chain.latest.height);
+    if (opened.length < 3) {
+      for (const method of ["eth_getProof", CERTIFICATE])
+        chain.hooks[method] = (_, ...params) => (skip(5000), forged.request({ method, params }));
+      await refuses(balance(client), /no certificate of the current validators/);
+    }
+    chain.hooks = {};
+    chain.mine();
+    await works(client);
+  }
+});
+
+scenario("a node that has kept only the hand-offs of early epochs is enough, within a bound", async (chain) => {
+  // As after a snapshot or pruning.
+  const keepFrom = (first) => {
+    chain.hooks[CERTIFICATE] = (certificate) => {
+      const epoch = BigInt(certificate.epoch);
+      return epoch >= first || chain.setOf(epoch) !== chain.setOf(epoch + 1n) ? certificate : null;
+    };
+    chain.calls = [];
+    return chain.client();
+  };
+  adopt(chain, [...Array(3).fill(A), ...Array(5).fill(B), ...Array(4).fill(C)], [A, B, C]);
+  for (const first of [1n, 4n, 6n, 9n, 12n]) await works(keepFrom(first));
+  const certificate = chain.certificate.bind(chain);
+  adopt(chain, [...Array(1000).fill(A), B], [A, B]);
+  // Only to save the time of signing them.
+  chain.certificate = (height) => (height < 990n * EPOCH_LENGTH ? null : certificate(height));
+  chain.hooks = {};
+  chain.calls = [];
+  await refuses(balance(chain.client()), /lacks the history/);
+  assert.ok(count(chain, CERTIFICATE) < 150);
 });
 
 // ---- age

@@ -51,7 +51,8 @@ export async function refusesEachLie(hooks, method, sample, read, applies = () =
       if (told++ === 0 && /result\.(setHash|epoch) last/.test(name)) skip(5000);
       return lie(result);
     };
-    await refuses(read(), /answer is invalid|protocol version|no certificate/, `${method}: ${name}`);
+    const reasons = /answer is invalid|protocol version|no certificate|lacks the history/;
+    await refuses(read(), reasons, `${method}: ${name}`);
     assert.ok(told > 0, `${method}: ${name} was refused for another reason`);
   }
   delete hooks[method];

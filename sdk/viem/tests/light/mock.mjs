@@ -66,18 +66,27 @@ export class MockL1 {
   /** The number of each open epoch's set. */
   opened = [0n];
   readings = 0;
+  /** The time of the last committed block, and the highest one that was ever committed. */
+  lastTime = 1000n;
+  certifiedTime = 1000n;
+  eraTime = 0n;
+  /** Functions that revert, as in an earlier release. */
+  missing = [];
 
   constructor(domain, sealed, epochLength = EPOCH_LENGTH) {
     Object.assign(this, { domain, sealed, epochLength });
   }
 
   call(name, [argument] = []) {
-    const { era, closed, frozen, halted, opened, sealed, epochLength } = this;
+    const { era, closed, frozen, halted, opened, sealed, epochLength, lastTime, certifiedTime, eraTime } = this;
+    if (this.missing.includes(name)) throw { code: 3, message: "execution reverted" };
     return {
       chainId: () => CHAIN_ID,
-      currentEra: () => ({ number: era, closed }),
-      status: () => ({ epochs: opened.length, frozen }),
+      currentEra: () => ({ number: era, closed, l1Time: eraTime }),
+      status: () => ({ epochs: opened.length, frozen, lastTime }),
       halted: () => halted,
+      haltedAt: () => (certifiedTime > eraTime ? certifiedTime : eraTime) + 86400n,
+      delays: () => ({ halt: 86400 }),
       rules: () => ({ epochLength }),
       registry: () => REGISTRY,
       bridge: () => BRIDGE,
@@ -206,12 +215,13 @@ export class MockChain {
   }
 
   mine(height = this.latest.height + 1n) {
-    this.latest = this.#block(height);
+    // Timestamps rise with each block [P-2.6].
+    this.latest = this.#block(height, Math.max(Date.now(), Number(this.latest?.tandem.timestampMs ?? 0) + 1));
     this.#blocks.set(height, this.latest);
     return this.latest;
   }
 
-  #block(height) {
+  #block(height, timeMs = Date.now()) {
     const { version, state } = this,
       epoch = (height - 1n) / EPOCH_LENGTH,
       word = (value, size) => [toHex(value), version === 1 ? 32 : size];
@@ -219,7 +229,7 @@ export class MockChain {
       treeRoot: [state.rollup.root, 36],
       leafCount: word(state.rollup.leaves.length, 4),
       blockNumber: word(height, 8),
-      timestampMs: word(Date.now(), 8),
+      timestampMs: word(timeMs, 8),
       epoch: word(epoch, 8),
       blockHash: [keccak256(toHex(height)), 32],
       baseFeeNext: word(7, 32),
