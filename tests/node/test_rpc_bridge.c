@@ -710,6 +710,7 @@ Test(rpc_bridge, status_has_era_backing_freezes_and_upgrades)
     ask("tandem_status", "");
     const json_t *rollup = json_object_get(answer, "rollup");
     cr_expect_str_eq(text_of(rollup, "era"), "0x2");
+    cr_expect_str_eq(text_of(answer, "era"), "0x0", "the node has not entered it");
     cr_expect_str_eq(text_of(rollup, "councilFreezeUntil"), "0x99");
     cr_expect_str_eq(text_of(rollup, "unbacked"), "0x10000000000000000");
     cr_expect_str_eq(text_of(json_array_get(json_object_get(rollup, "upgrades"), 0), "readyTime"),
