@@ -28,7 +28,7 @@ flat_fee = "{}wei"
 rate = "0.1%"
 limit = "{}wei"
 """
-FLAT_FEE, LIMIT, STOCK = ETHER // 1000, 100 * ETHER, 100 * ETHER
+FLAT_FEE, LIMIT, STOCK = ETHER // 100, 100 * ETHER, 100 * ETHER
 
 
 class Walk:
