@@ -49,6 +49,10 @@ fast-bridge: programs ## the bridge commands for fast transfers and for tokens b
 	@tools/npm.sh fast-bridge . && tools/npm.sh fast-bridge tests/e2e
 	@python3 tests/testnet/fast_bridge.py $(ARGS) $(BUILD)/tandem
 
+filler: programs ## `tandem fill` against bad orders, a kill, each reason to stop and a reorg; mock proofs
+	@tools/npm.sh filler .
+	@python3 tests/testnet/filler.py $(ARGS) $(BUILD)/tandem
+
 chains-walk: programs ## two chains, a validium and a TEE, with four proofs (ARGS=--no-proof: none)
 	@tools/npm.sh chains-walk . && tools/npm.sh chains-walk tests/e2e
 	@python3 tests/testnet/chains_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/chains-walk
