@@ -374,7 +374,7 @@ class FastWalk(Visit):
         page.shows("What you send appears here")
         page.fill("hash", "")
         page.click("#find")
-        page.finishes("#activity", "Found 4")
+        page.finishes("#activity", "Found 5")
         for title in ("Fast transfer to testnet 2", "Fast withdrawal"):
             self.row(f"{title}0.99 TESTFilled")
         passed("an order that nobody had filled was claimed, and a recipient found its fills after their repayment")

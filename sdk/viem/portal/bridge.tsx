@@ -35,8 +35,7 @@ function costRows({ client }: Session, cost: WithdrawalCost, isFast: boolean): R
   const { chain } = client.l1,
     { fee, claimGas, claimFee, collectFee } = cost,
     gas = formatAmount(claimGas, { ...chain.nativeCurrency, decimals: 0, symbol: "gas" });
-  if (isFast)
-    return { Cost: "the fee and gas", "Claim, if nobody fills it": formatEstimate(collectFee, chain.nativeCurrency) };
+  if (isFast) return { "Claim, if nobody fills it": formatEstimate(collectFee, chain.nativeCurrency) };
   return {
     [`Fee on ${client.chain.name}`]:
       fee === undefined ? "known once you hold this token" : formatEstimate(fee, client.chain.nativeCurrency),
@@ -178,6 +177,7 @@ export function BridgeForm({ type, preset, session, history, mode }: Props): JSX
               ? typeof fee.value === "bigint" && `${formatAmount(fee.value, from.chain.nativeCurrency)} and gas`
               : !cost &&
                 `gas now, and on ${client.l1.chain.name} ${destination ? "unless a relayer pays" : "for the claim"}`,
+          ...(speed.isFast && { Cost: "the fee and gas" }),
           ...(cost && costRows(session, cost, speed.isFast)),
         }}
       />

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { explain } from "./text.js";
 
 export type Loaded<T> = { value?: T; error?: string; cause?: unknown };
-const REFRESH_MS = 4000;
+export const REFRESH_MS = 4000;
 const changes = new EventTarget();
 
 /** Loads again after an error, and while `repeats` says so. A value never outlives its `inputs`. */
@@ -11,7 +11,7 @@ export function useLoaded<T>(
   load: () => Promise<T>,
   inputs: unknown[],
   repeats: (value: T) => boolean = () => true,
-  everyMs = REFRESH_MS,
+  everyMs: number | ((value: T) => number) = REFRESH_MS,
 ): Loaded<T> {
   const key = useMemo(() => ({}), inputs),
     [state, setState] = useState<Loaded<T> & { key?: object }>({});
@@ -30,7 +30,8 @@ export function useLoaded<T>(
       if (done || own !== run) return;
       setState((last) => ({ ...(last.key === key && last), ...found, key }));
       done = "value" in found && !repeats(found.value);
-      timer = window.setTimeout(refresh, found.error ? REFRESH_MS : everyMs);
+      const waitMs = !("value" in found) ? REFRESH_MS : typeof everyMs === "number" ? everyMs : everyMs(found.value);
+      timer = window.setTimeout(refresh, waitMs);
     }
     const refresh = () => void look(),
       listening = new AbortController(),

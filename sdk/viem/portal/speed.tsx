@@ -3,7 +3,7 @@ import { type FastOptions, type Offer, bestOffer } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { getAddress } from "viem";
-import { useLoaded } from "./hooks.js";
+import { REFRESH_MS, useLoaded } from "./hooks.js";
 import { Notice, type Token } from "./parts.js";
 import type { Client, Session } from "./settings.js";
 import { formatAmount, readAmount, short } from "./text.js";
@@ -19,7 +19,7 @@ type Speed = {
   confirm: (token: Token, amount: bigint) => Promise<FastOptions | undefined>;
 };
 
-/** Rarely, so that the fee hardly ever changes between a look and a click. */
+/** An offer is renewed rarely, so that the fee hardly ever changes between a look and a click. */
 const OFFERS_MS = 60_000;
 
 function amountOf(text: string, token?: Token): bigint | undefined {
@@ -46,8 +46,8 @@ export function useSpeed({ client, site }: Session, { token, destination, amount
   const offers = useLoaded(
     async () => (isFast && token ? ask(site.fillers, token) : undefined),
     [isFast, token, destination?.chain.id],
-    () => true,
-    OFFERS_MS,
+    (found) => found !== undefined,
+    (found) => (found?.some(({ available }) => available > 0n) ? OFFERS_MS : REFRESH_MS),
   ).value;
   const amount = amountOf(amountText, token),
     best = offers && amount ? bestOffer(offers, amount) : undefined,

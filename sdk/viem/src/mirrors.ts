@@ -15,6 +15,7 @@ import { type FeeOptions, prepareTokenDeposit } from "./inbox.js";
 import { type SendOptions, estimate, send } from "./send.js";
 import { checkAmount, getAssetBalance, l2TokenOf, sendWithAllowance } from "./tokens.js";
 import { getDataMode } from "./volition.js";
+import { afterOwnWrites } from "./writes.js";
 
 export type Mirror = {
   /** The mirror's address on L1, by which the bridge's actions name it. */
@@ -36,6 +37,14 @@ type Metadata = ContractFunctionReturnType<typeof lockboxAbi, "view", "metadataO
 
 const SUPPLY = 1n << 128n;
 
+/** The lockbox on L1 has none of a mirror from its export until a refund. */
+async function hasLeftL1(client: BridgeClient, mirror: Address): Promise<boolean> {
+  const { l1 } = client,
+    { address } = (await getContracts(client)).lockbox;
+  if (!(await getCode(l1, { address: mirror }))) return false;
+  return (await afterOwnWrites(l1, () => getAssetBalance(l1, { token: mirror, address }))) === 0n;
+}
+
 /** `metadata` is what `export` needs, and missing once the mirror is fixed. */
 async function readMirror(client: BridgeClient, token: Address): Promise<{ mirror: Mirror; metadata?: Metadata }> {
   const lockbox = await getDeployed(client, "lockbox", client);
@@ -50,14 +59,12 @@ async function readMirror(client: BridgeClient, token: Address): Promise<{ mirro
   }
   // In one block, since a wrap changes both balances.
   const [l2, blockNumber] = await Promise.all([l2TokenOf(client, l1), getBlockNumber(client, { cacheTime: 0 })]);
-  const [arrived, created, refunded, locked, undistributed] = await Promise.all([
+  const [arrived, locked, undistributed] = await Promise.all([
     getCode(client, { address: l2, blockNumber }),
-    getCode(client.l1, { address: l1 }),
-    getAssetBalance(client.l1, { token: l1, address: lockbox.address }),
     getAssetBalance(client, { token, address: lockbox.address, blockNumber }),
     getAssetBalance(client, { token: l2, address: lockbox.address, blockNumber }),
   ]);
-  const stage = arrived ? "exported" : created && !refunded ? "exporting" : "unexported",
+  const stage = arrived ? "exported" : (await hasLeftL1(client, l1)) ? "exporting" : "unexported",
     circulating = arrived ? SUPPLY - undistributed : 0n;
   return { mirror: { l1, l2, stage, isFixed: !metadata, locked, circulating }, metadata };
 }

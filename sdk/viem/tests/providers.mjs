@@ -3,7 +3,7 @@
 // token of the account's that is not exported yet, it tries mirrors and orders instead, for portal_walk.py.
 import assert from "node:assert/strict";
 import { connect, followTransaction, selectChain, tandemActions, testTokenAbi } from "@tandem/viem";
-import { createWalletClient, custom, toHex } from "viem";
+import { createWalletClient, custom, isHex, toHex } from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 
 const { KEY, RPC, L1, TOKEN: token, OWN: own } = process.env;
@@ -12,10 +12,10 @@ const account = privateKeyToAccount(KEY),
   { l1 } = client,
   to = account.address;
 
-/** Gives receipts at once, and state from two blocks before. */
+/** Gives receipts at once, and state from two blocks before, unless a block is named. */
 function lagging(real) {
   async function request({ method, params }) {
-    if (!["eth_call", "eth_estimateGas", "eth_getTransactionCount"].includes(method))
+    if (!["eth_call", "eth_estimateGas", "eth_getTransactionCount"].includes(method) || isHex(params[1]))
       return real.request({ method, params });
     const block = toHex((await real.getBlockNumber({ cacheTime: 0 })) - 2n);
     return real.request({ method, params: [params[0], block, ...params.slice(2)] });
@@ -36,7 +36,9 @@ async function depositsThroughALaggingProvider() {
 /** Each action needs an approval, and a balance that the one before it has just made. */
 async function wrapsAndFillsThroughLaggingProviders() {
   const user = lagging(client).extend(tandemActions({ l1: lagging(l1) }));
-  await client.waitForRequest({ hash: await user.exportToken({ token: own }) });
+  const hash = await user.exportToken({ token: own });
+  assert.notEqual((await user.getMirror({ token: own })).stage, "unexported");
+  await client.waitForRequest({ hash });
   await Promise.all([3n, 4n].map((amount) => user.wrapToken({ token: own, amount })));
   await user.unwrapToken({ token: own, amount: 2n });
   assert.equal((await client.getMirror({ token: own })).locked, 5n);
