@@ -149,8 +149,9 @@ enum filler_verdict filler_judge_amount(const struct filler_room *room,
 bool filler_failed_lately(const struct filler_fill *fill, uint64_t now_s);
 /* Returns what the fills that have failed within that day are charged, in gwei: those whose
  * recipient had code, or the others.  Each kind has a budget of its own, because such a recipient
- * can make a fill fail at will, and any other fill fails only by losing a race.  A failure is
- * charged at least a 256th or a 4,096th of its budget, which bounds how many are kept. */
+ * can make a fill fail at will.  Any other fill fails only by losing a race, to another fill or to
+ * new code at the recipient.  A failure is charged at least a 256th or a 4,096th of its budget,
+ * which bounds how many are kept. */
 uint64_t filler_failure_charge(const struct filler_fill *fills, size_t count, bool to_contract,
                                uint64_t budget_gwei, uint64_t now_s);
 

@@ -33,13 +33,17 @@ static bool read_council(struct layer *l1, const struct td_addr *chain, struct f
 {
     struct td_addr council;
     uint64_t fault_s;
+    bool answered;
     if (!layer_read(l1, chain, abi_chain_council(&council)))
         return false;
     if (td_addr_is_zero(&council))
         return true;
     if (!layer_read(l1, &council, abi_council_frozen(&out->payouts_frozen)) ||
-        !layer_read(l1, &council, abi_council_fault_since(&fault_s)))
+        !layer_try_read(l1, &council, abi_council_fault_since(&fault_s), &answered))
         return false;
+    if (!answered)
+        return layer_fail(l1, "the council does not answer faultSince(); if its contract is old, "
+                              "run `tandem l1 upgrade`");
     out->fault = fault_s != 0;
     return true;
 }

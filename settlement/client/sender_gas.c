@@ -91,7 +91,9 @@ enum td_error l1_sender_estimate(struct l1_sender *s, const struct l1_call *call
         *out = (struct l1_estimate){.result = L1_ESTIMATE_TOO_LARGE};
         return TD_OK;
     }
-    uint64_t extra = learned_gas(s, call, out->gas);
+    /* A callee that has failed on purpose must not win more gas for its next call. */
+    uint64_t extra =
+        s->config.caps_estimates && !call->needs_reserve ? 0 : learned_gas(s, call, out->gas);
     extra += call->needs_reserve ? L1_RESERVE_SLOTS * s->slot_gas : 0;
     extra = extra < most - out->gas ? extra : most - out->gas;
     while (extra > 0 && l1_outbox_admits(&s->outbox, out->gas + extra, 0) != L1_TX_ACCEPTED)

@@ -4,6 +4,7 @@
 The first chain has four validators, the second one sequencer. Each is proven twice: so that transfers open, and so that
 the filler is repaid. At the end the filler must own its capital and its fees, less the gas in its receipts."""
 import collections
+import re
 import shutil
 import signal
 
@@ -84,10 +85,15 @@ class Walk:
         self.filler = self.a.start("fill", self.a.l2, self.b.l2, "--l1", self.a.l1, "--sender", self.owner.file,
                                    "--home", self.owner.home, "--listen", self.url, "--fault.enabled=true",
                                    "--l1.resubmit_after=5s")
-        self.a.await_l1("the filler is healthy", lambda: self.filler.check_alive() or self.is_healthy())
+        self.a.await_l1("the offers", lambda: self.filler.check_alive() or self.open_offers() == 7)
 
-    def is_healthy(self):
-        return page(f"http://{self.url}/healthz")[0] == 200
+    def open_offers(self):
+        """Of eight: it has no token on the first chain. The others open once its approvals are in a block."""
+        return len(re.findall(r'"available":"[1-9]', page(f"http://{self.url}/offers")[1]))
+
+    def unrepaid(self):
+        """How many fills on each layer."""
+        return re.findall(r"^tandem_filler_unrepaid_fills{.*} (\d+)", page(f"http://{self.url}/metrics")[1], re.M)
 
     def stored(self):
         return self.a.run("fill", "list", "--home", self.owner.home, "--json").result()
@@ -141,8 +147,9 @@ class Walk:
 
     def repay(self):
         a = self.a
+        expect(self.unrepaid(), ["3", "1", "2"], "unrepaid fills on L1 and on both chains")
         self.settle_both()
-        a.await_l1("the filler is repaid", lambda: self.filler.check_alive() or not self.stored(), every=2)
+        a.await_l1("the filler is repaid", lambda: self.filler.check_alive() or self.unrepaid() == ["0"] * 3)
         self.filler.stop()
         for layer, begin, (ether, tokens) in zip(self.layers, self.begin, self.capital):
             blocks = layer.many("eth_getBlockReceipts", [[hex(n)] for n in range(begin + 1, layer.height() + 1)])

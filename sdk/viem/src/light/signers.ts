@@ -54,10 +54,12 @@ async function readL1(l1: Client, address: Address): Promise<Reading> {
     readContract(l1, { ...chain, functionName: "rules" }),
     readContract(l1, { ...chain, functionName: "haltedAt" }),
     readContract(l1, { ...chain, functionName: "delays" }),
+    // Release 0.2 lacks this. Its `haltedAt` counts from the last proof, so it would not show a drop.
+    readContract(l1, { ...chain, functionName: "discardableAt" }),
   ]).catch(ifUnanswered(null));
   if (!answers)
     throw new UnverifiedRequestError(
-      `L1 has no chain of release 0.2 or later at ${address}. Check \`contract\` and \`l1\`, or upgrade the contracts.`,
+      `L1 has no chain of release 0.3 or later at ${address}. Check \`contract\` and \`l1\`, or upgrade the contracts.`,
     );
   const [chainId, era, { epochs, frozen, lastTime }, halted, registry, { epochLength }, haltedAt, delays] = answers;
   const stop =

@@ -128,9 +128,9 @@ scenario("a multicall cannot turn a verified read into the node's word", async (
     assert.equal(await client.readContract({ address: TOKEN, abi: erc20Abi, functionName: "decimals" }), 18);
 });
 
-scenario("a contract of release 0.1 is named, and a failure of L1's endpoint is not taken for one", async (chain) => {
-  chain.l1.missing = ["currentEra", "halted", "haltedAt", "delays"];
-  await refuses(balance(chain.client()), /release 0.2 or later/);
+scenario("a contract of release 0.2 is named, and a failure of L1's endpoint is not taken for one", async (chain) => {
+  chain.l1.missing = ["discardableAt"];
+  await refuses(balance(chain.client()), /release 0.3 or later/);
   const request = (call) => (call.method === "eth_call" ? Promise.reject(Error("overloaded")) : chain.l1.request(call));
   await assert.rejects(balance(chain.client({ l1: viem.custom({ request }, { retryCount: 0 }) })), /overloaded/);
 });

@@ -87,6 +87,7 @@ export class MockL1 {
       halted: () => halted,
       haltedAt: () => (certifiedTime > eraTime ? certifiedTime : eraTime) + 86400n,
       delays: () => ({ halt: 86400 }),
+      discardableAt: () => 0n,
       rules: () => ({ epochLength }),
       registry: () => REGISTRY,
       bridge: () => BRIDGE,
