@@ -4,7 +4,9 @@
 In the part "bridge", the first chain is a rollup with volition, the second a validium with one sequencer; each gets one
 proof. The part "fast" has orders and mirrors, on two chains with one sequencer and mock proofs. Screenshots stay in
 FOLDER/logs, or FOLDER/fast/logs if both parts run."""
+import contextlib
 import json
+from collections.abc import Iterator
 
 from tests.lib.abi import ETHER, ZERO, address_of, calldata, topic
 from tests.lib.anvil import build_contracts
@@ -44,6 +46,15 @@ class Visit:
         self.page.finishes(".item", "")
         self.row(row, *result)
 
+    @contextlib.contextmanager
+    def token_deposits_fail(self) -> Iterator[None]:
+        """The bridge always gives enough gas, so meanwhile its code has a smaller constant."""
+        a, bridge = self.a, implementation(self.a, self.a.bridge)
+        code, gas = a.l1("eth_getCode", bridge, "latest"), a.read("bridge", "DEPOSIT_GAS()")
+        a.l1.set_code(bridge, code.replace(f"62{gas:06x}", f"62{35_000:06x}"))  # PUSH3
+        yield
+        a.l1.set_code(bridge, code)
+
 
 class Walk(Visit):
     def __init__(self, a: Pair, project: Project) -> None:
@@ -55,15 +66,11 @@ class Walk(Visit):
         return receipt["transactionHash"]
 
     def fail_token_deposit(self) -> str:
-        """The bridge always gives enough gas, so for this one its code has a smaller constant."""
-        a, amount, bridge = self.a, 8 * ETHER, implementation(self.a, self.a.bridge)
-        code, gas = a.l1("eth_getCode", bridge, "latest"), a.read("bridge", "DEPOSIT_GAS()")
+        a, amount = self.a, 8 * ETHER
         self.unlucky.send(a.l1, a.token, "approve(address,uint256)", a.bridge, amount)
-        a.l1.set_code(bridge, code.replace(f"62{gas:06x}", f"62{35_000:06x}"))  # PUSH3
         call = calldata("depositToken(uint64,address,address,uint256)", a.chain_id, a.token, FRIEND, amount)
-        receipt = self.unlucky.send(a.l1, "--value", ETHER, "--gas-limit", 10**6, a.bridge, call)
-        a.l1.set_code(bridge, code)
-        return receipt["transactionHash"]
+        with self.token_deposits_fail():
+            return self.unlucky.send(a.l1, "--value", ETHER, "--gas-limit", 10**6, a.bridge, call)["transactionHash"]
 
     # ---- stages
 
@@ -305,6 +312,11 @@ class FastWalk(Visit):
         page.fill("token", a.l2("tandem_getTwin", ZERO)["address"])
         page.awaits("#form .notice", "has no token at that address")
         page.fill("token", token)
+        with self.token_deposits_fail():
+            page.click("#export")
+            page.finishes("#form", "Exported")
+        page.awaits("#form .notice", "If its deposit fails")
+        self.act("Refund of a failed export", "Refund", "Paid out")
         page.click("#export")
         page.finishes("#form", "Exported")
         self.row("ExportHOME", "Arrived")
@@ -334,7 +346,7 @@ class FastWalk(Visit):
         page.fill("amount", "1")
         page.click("#wrap")
         page.finishes("#form", "Less of the token is locked than is owed")
-        passed("a token of the chain was exported, wrapped and unwrapped, its mirror withdrawn, and a shortfall shown")
+        passed("a token was exported after a refund, wrapped, unwrapped and withdrawn, and a shortfall shown")
 
     def scripts(self) -> None:
         a, page = self.a, self.page
