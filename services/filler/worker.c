@@ -225,6 +225,11 @@ int filler_work(struct filler_worker *w)
         filler_scan(w);
     if (at->up && layer_step(at, &at->head) && at->txmgr.state.obstacle != L1_OBSTACLE_NONE)
         (void)layer_fail(at, "%s", at->txmgr.error);
+    /* A burst of blocks can take finality past the round's head, which would look like a node that
+     * lags. */
+    if (at->up && at->head.number < at->txmgr.state.final.number &&
+        l1_rpc_head(at->rpc, L1_LATEST, &at->head) != TD_OK)
+        (void)layer_unreachable(at);
     const bool able = w->equipped && layer_knows_account(at);
     /* Before the orders, so that a fill that has just failed is charged to the budget. */
     if (able) {
