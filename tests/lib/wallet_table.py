@@ -4,6 +4,7 @@ A row's transactions are sent one after the other by an account of its own, whic
 receipts. Each ends as RAN, REVERTED, DROPPED (never in a block) or with an error that contains the given text."""
 import concurrent.futures
 import json
+from collections.abc import Callable
 from typing import NamedTuple
 
 from tests.lib.abi import ETHER
@@ -17,10 +18,11 @@ GWEI, FIRST_KEY, TO = 10**9, 0x7ab1e000, "0x" + "7a" * 20
 
 
 class Send(NamedTuple):
-    """Without `nonce` it is the path's pending one, and without `cap` twice the base fee and the tip."""
+    """Without `nonce` it is the path's pending one, and without `cap` twice the base fee and the tip. `data` may
+    be a function of the sender's address."""
     to: str = TO
     value: int = 1
-    data: str = "0x"
+    data: str | Callable[[str], str] = "0x"
     gas: int = 100_000
     nonce: int | None = None
     tip: int = GWEI
@@ -30,6 +32,9 @@ class Send(NamedTuple):
     def is_plain(self):
         """The package chooses the other fields itself."""
         return self[4:] == Send()[4:]
+
+    def by(self, sender):
+        return self._replace(data=self.data(sender)) if callable(self.data) else self
 
 
 class Row(NamedTuple):
@@ -95,13 +100,17 @@ def outcomes(rpc, results, wanted):
             for one in waited]
 
 
-def differences(rpc, funder, project, targets):
-    """Plays the table, and returns how many cells it has and those that are not as it says. `funder` is a Key."""
+def differences(rpc, funder, project, targets, gift=lambda address: []):
+    """Plays the table, and returns how many cells it has and those that are not as it says. `funder` is a Key. It also
+    makes the calls (to, value, gas, data) that `gift` returns for each account."""
     cells = [(name, path, row) for name, row in table(targets).items() for path in PATHS
              if path != PACKAGE or all(send.is_plain() for send in row.sends)]
     payer, *users = keys(rpc, FIRST_KEY, len(cells) + 1)
+    cells = [(name, path, row._replace(sends=[send.by(key.address) for send in row.sends]))
+             for key, (name, path, row) in zip(users, cells)]
     funder.nonce = rpc.nonce(funder.address, "pending")
-    gifts = sign_many(rpc, [(funder, key.address, ETHER, 100_000) for key in (payer, *users)], cap=100 * GWEI)
+    calls = [call for key in (payer, *users) for call in ((key.address, ETHER, 100_000), *gift(key.address))]
+    gifts = sign_many(rpc, [(funder, *call) for call in calls], cap=100 * GWEI)
     rpc.receipt(rpc.many("eth_sendRawTransaction", [[raw] for raw in gifts])[-1])
     jobs = [{"key": f"0x{key.key:064x}", "sends": [{**send._asdict(), "value": hex(send.value)} for send in row.sends]}
             for key, (_, path, row) in zip(users, cells) if path == PACKAGE]

@@ -13,9 +13,9 @@ from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ANVIL
 from tests.lib.process import run
-from tests.lib.rpc import Client
+from tests.lib.rpc import Client, page
 from tests.lib.waiting import wait_for
-from tests.lib.wallet import FRIEND, Key
+from tests.lib.wallet import FRIEND, PAYEE, Key
 
 BINARY = sys.argv.pop()
 SAYS_SO = "mock proofs: L1 accepts every batch without a proof"
@@ -103,6 +103,13 @@ class MockProofs(unittest.TestCase):
         net.accounts[0].unhurried("bridge", "transfer", "1ether", "--chain", 5001, "--to", FRIEND, "--destination-rpc",
                                   second["rpc"])
         self.assertEqual(Client(second["rpc"]).balance(FRIEND), ETHER)
+        # The network has equipped both chains meanwhile, the second one with the CREATE2 deployer too.
+        wait_for("the filler", lambda: page(said["filler"] + "/healthz")[0] == 200)
+        for words, there in ((("transfer", "--chain", 5001, "--destination-rpc", second["rpc"]), Client(second["rpc"])),
+                             (("withdraw",), net.l1)):
+            done = net.accounts[0].unhurried("bridge", *words, "1ether", "--to", PAYEE, "--fast", "--filler",
+                                             said["filler"])
+            self.assertEqual((done["status"], there.balance(PAYEE)), ("filled", ETHER - int(done["fee"])))
 
     def assert_proves_nothing(self, net):
         """A new `tandem settle` commits two batches, and leaves both unproven."""

@@ -8,18 +8,23 @@ import re
 import shutil
 import signal
 
-from tests.lib.abi import ETHER, ZERO
+from tests.lib.abi import ETHER, ZERO, calldata
 from tests.lib.anvil import bytecode
 from tests.lib.bridge import claim, deposit, withdraw
 from tests.lib.counted import check, expect, passed
 from tests.lib.light import check_light_client
-from tests.lib.orders import FILL_S
+from tests.lib.orders import FILL_S, ORDER, Orders
+from tests.lib.package import Project
+from tests.lib.paths import scratch
+from tests.lib.portal import build_portal
 from tests.lib.ports import free_port
 from tests.lib.proofs import CALLDATA, NO_PROVER, end_epoch, finalize
 from tests.lib.rpc import page
 from tests.lib.two_chains import Pair
+from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE
+from tests.lib.wallet import FRIEND, PAYEE, Key
+from tests.lib.wallet_table import Send, differences
 
 OFFER = """[[offer]]
 source = {}
@@ -172,6 +177,29 @@ class Walk:
         expect([a.l2.balance(self.lockbox, token=self.token), outside], [267 * ETHER] * 2, "locked, and in other hands")
         passed("an unfilled order paid its whole amount; the token came home, and its mirror is backed exactly")
 
+    def wallets(self):
+        """The table of wallet behaviour, with orders and wraps as its calls."""
+        a, project = self.a, Project(self.a.enter_context(scratch()))
+        build_portal(a.tandem)  # which installs what packing needs
+        project.install()
+        wait_for("a key list", lambda: not a.l2.refusal("tandem_getEnvelopeKeys"))
+        order = Orders(a, self.user.key).make(int(a.l1("eth_chainId"), 16), 1000, 1)
+
+        def withdrawal(**changes):
+            return Send(self.advance, order.amount, gas=500_000, data=lambda sender: calldata(
+                f"withdraw({ORDER})", order._replace(sender=sender, **changes)))
+
+        def mint(address):
+            return [(self.token, 0, 100_000, bytes.fromhex(calldata("mint(address,uint256)", address, 9)[2:]))]
+
+        approve, wrap = (Send(to, 0, calldata(f"{name}(address,uint256)", other, 9), 500_000) for to, name, other in (
+            (self.token, "approve", self.lockbox), (self.lockbox, "wrap", self.token)))
+        cells, wrong = differences(a.l2, Key(a.keys[4]), project, {
+            "a fast withdrawal": (withdrawal(salt=1), withdrawal(salt=2), withdrawal(fill_by=2**63)),
+            "a wrap": (approve, wrap, wrap)}, mint)
+        expect(wrong, {}, "cells that differ from the table")
+        passed(f"{cells} cells of the table of wallet behaviour, with fast withdrawals and wraps")
+
     def read(self):
         for chain in self.a, self.b:
             passed(check_light_client(chain, [self.user.address, self.owner.address, self.advance], [self.bridged]))
@@ -182,7 +210,8 @@ def main():
         net.begin("--prover", "cpu", "--second-profile", "single", "--block-interval", 1000 if net.proves else 500,
                   settle=[NO_PROVER, CALLDATA])
         walk = Walk(*net.chains)
-        play(walk.equip, walk.export, walk.stock, walk.kill, walk.go_round, walk.repay, walk.come_home, walk.read)
+        play(walk.equip, walk.export, walk.stock, walk.kill, walk.go_round, walk.repay, walk.come_home, walk.wallets,
+             walk.read)
 
 
 if __name__ == "__main__":
