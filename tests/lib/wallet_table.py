@@ -15,6 +15,7 @@ from tests.lib.wallet import CHAIN_ID, FEE_CAP, keys, sign_many, unsigned
 RAN, REVERTED, DROPPED = "ran", "reverted", "dropped"
 CLEAR, ENCRYPTED, PACKAGE = PATHS = "the clear path", "/encrypted", "sendEncryptedTransaction"
 GWEI, FIRST_KEY, TO = 10**9, 0x7ab1e000, "0x" + "7a" * 20
+PER_ACCOUNT = 64  # transactions in the mempool
 
 
 class Send(NamedTuple):
@@ -111,7 +112,8 @@ def differences(rpc, funder, project, targets, gift=lambda address: []):
     funder.nonce = rpc.nonce(funder.address, "pending")
     calls = [call for key in (payer, *users) for call in ((key.address, ETHER, 100_000), *gift(key.address))]
     gifts = sign_many(rpc, [(funder, *call) for call in calls], cap=100 * GWEI)
-    rpc.receipt(rpc.many("eth_sendRawTransaction", [[raw] for raw in gifts])[-1])
+    for at in range(0, len(gifts), PER_ACCOUNT):
+        rpc.receipt(rpc.many("eth_sendRawTransaction", [[raw] for raw in gifts[at:at + PER_ACCOUNT]])[-1])
     jobs = [{"key": f"0x{key.key:064x}", "sends": [{**send._asdict(), "value": hex(send.value)} for send in row.sends]}
             for key, (_, path, row) in zip(users, cells) if path == PACKAGE]
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
