@@ -99,6 +99,14 @@ bool bridge_order_follow(struct l1_session *s, struct bridge_order *o, const str
 bool bridge_order_read(struct abi_order *out, const json_t *item);
 /* Asks whether the L2 node knows Advance, and so gives that member. */
 bool bridge_node_lists_orders(struct l1_session *s, bool *out);
+/* Fails because the L2 node does not give it.  Always false. */
+bool bridge_fail_without_orders(struct l1_session *s);
+/* Returns what a fill pays the recipient: the amount less the fee, and at least zero. */
+struct td_wei bridge_order_net(const struct abi_order *order);
+/* Says what the recipient of anybody's order is sure to get, and puts `order`, `fee` and `arrives`
+ * into `report`. */
+void bridge_order_describe(struct l1_session *s, json_t *report, const struct abi_order *order,
+                           const struct bridge_asset *asset);
 
 /* ---- recipient.c: these fail for value that nobody could move again */
 

@@ -13,6 +13,7 @@
 
 struct claim {
     const struct bridge_entry *entry;
+    bool listed; /* found without a hash, so any stranger may have sent it */
     bool redirects;
     struct td_addr to; /* if it redirects */
     bool closed;       /* its batch is: `message` is known */
@@ -52,9 +53,8 @@ static bool take_order(struct l1_session *s, struct claim *c, const json_t *answ
         return false;
     const struct td_hash id = node_order_id(&c->order);
     c->escrow = node_order_escrow(&c->advance, &id);
-    session_put_hash(c->report, "order", &id);
     return (td_addr_eq(&c->escrow, paid) || session_bad_answer(s, METHOD)) &&
-           bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l1, "L1");
+           (c->listed || bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l1, "L1"));
 }
 
 static bool describe(struct l1_session *s, struct claim *c, const json_t *answer)
@@ -77,13 +77,19 @@ static bool describe(struct l1_session *s, struct claim *c, const json_t *answer
     if (!bridge_asset_read(s, &c->asset) || !take_order(s, c, answer, &to) ||
         (c->redirects && !bridge_check_twin(s, &c->asset.token, &c->to)))
         return false;
-    if (c->has_order)
+    if (c->has_order) {
         to = c->order.recipient;
+        value = bridge_order_net(&c->order);
+    }
+    if (c->redirects)
+        to = c->to;
     bridge_asset_put(c->report, &c->asset, &value);
-    session_put_address(c->report, "to", c->redirects ? &c->to : &to);
-    td_addr_print(shown, c->redirects && !c->has_order ? &c->to : &to);
-    session_say(s, "%s %s for %s", c->has_order ? "it is an order of" : "claiming",
-                bridge_amount_print(amount, &c->asset, &value), shown);
+    session_put_address(c->report, "to", &to);
+    td_addr_print(shown, &to);
+    if (c->has_order)
+        bridge_order_describe(s, c->report, &c->order, &c->asset);
+    else
+        session_say(s, "claiming %s for %s", bridge_amount_print(amount, &c->asset, &value), shown);
     return true;
 }
 
@@ -259,6 +265,9 @@ static bool describe_escrow(struct l1_session *s, struct claim *c)
         session_put_amount(c->report, "amount", &held);
         session_say(s, "the withdrawal is claimed, and its escrow holds %s",
                     bridge_amount_print(amount, &c->asset, &held));
+    } else {
+        session_say(s, "collecting the whole %s",
+                    bridge_amount_print(amount, &c->asset, &c->order.amount));
     }
     return true;
 }
@@ -267,20 +276,26 @@ static bool describe_escrow(struct l1_session *s, struct claim *c)
  */
 static bool find_due(struct l1_session *s, struct claim *c, bool *filled)
 {
-    char when[BRIDGE_TIME_BYTES], filler[TD_ADDR_TEXT_BYTES];
+    char when[BRIDGE_TIME_BYTES], filler[TD_ADDR_TEXT_BYTES], amount[BRIDGE_AMOUNT_BYTES];
+    const struct td_wei net = bridge_order_net(&c->order);
     struct abi_advance_orders_result record;
     struct l1_head head;
     if (!bridge_read_head(s, s->l1, &head) ||
         !session_call(s, s->l1, &c->advance, abi_advance_orders(node_order_id(&c->order), &record)))
         return false;
     if (td_addr_is_zero(&record.payee)) {
-        if (head.time <= c->order.fill_by)
+        const bool open = head.time <= c->order.fill_by;
+        session_put_amount(c->report, "amount", open ? &net : &c->order.amount);
+        session_put_amount(c->report, "arrives", open ? &net : &c->order.amount);
+        if (open)
             snprintf(c->awaited, sizeof c->awaited,
                      "the order's fillBy, %s, until which a filler may pay the recipient",
                      bridge_time_print(when, c->order.fill_by));
         return true;
     }
     *filled = !td_addr_eq(&record.payee, &s->account);
+    session_put_amount(c->report, "amount", *filled ? &net : &c->order.amount);
+    session_put_amount(c->report, "arrives", &net);
     session_put_address(c->report, "filler", &record.payee);
     session_put_address(c->report, "to",
                         *filled        ? &c->order.recipient
@@ -290,30 +305,64 @@ static bool find_due(struct l1_session *s, struct claim *c, bool *filled)
         return true;
     td_addr_print(filler, &record.payee);
     session_put_text(c->report, "status", "filled");
-    session_say(s,
-                "the filler %s has paid the recipient already, so the withdrawal is the filler's",
-                filler);
+    session_say(s, "the filler %s has paid the recipient %s, so the withdrawal is the filler's",
+                filler, bridge_amount_print(amount, &c->asset, &net));
     if (c->redirects)
         node_cli_warn(s->cli, s->err, "it was filled earlier, so --to changes nothing");
+    return true;
+}
+
+/* A node that lists no orders still shows that Advance has sent the next message, which is the
+ * order.  The claim would only fill the escrow. */
+static bool check_no_hidden_order(struct l1_session *s, const struct claim *c)
+{
+    char refusal[SESSION_LINE_BYTES];
+    struct td_addr advance, sender;
+    json_t *next;
+    bool orders;
+    if (c->has_order || c->entry != NULL || !bridge_node_lists_orders(s, &orders) || orders)
+        return s->code == NODE_EXIT_OK;
+    if (!bridge_find_pinned(s, NODE_PINNED_ADVANCE, &advance) ||
+        !session_ask(s, &next, refusal, METHOD,
+                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", c->batch,
+                     c->index + 1u))
+        return false;
+    const json_t *proof = json_object_get(next, "proof");
+    const bool hidden =
+        session_get_fixed(sender.b, TD_ADDR_BYTES, json_object_get(proof, "sender")) &&
+        td_addr_eq(&sender, &advance);
+    json_decref(next);
+    return !hidden || bridge_fail_without_orders(s);
+}
+
+/* A stranger's order must not keep the sender from its other withdrawals.  Always true. */
+static bool skip_order(struct l1_session *s, struct claim *c, const char *why)
+{
+    session_put_text(c->report, "status", "skipped");
+    session_put_text(c->report, "reason", why);
+    node_cli_warn(s->cli, s->err, "this order is skipped: %s", why);
     return true;
 }
 
 /* One attempt.  It leaves c->awaited empty when the message is paid. */
 static bool attempt(struct l1_session *s, struct claim *c)
 {
-    char name[41], digest[TD_HASH_TEXT_BYTES];
+    char name[41], digest[TD_HASH_TEXT_BYTES], why[L1_REVERT_TEXT_BYTES];
     struct session_step step = {.name = name, .call = call_of(s, c)};
     struct l1_estimate trial = {.result = L1_ESTIMATE_OK};
     struct td_hash hash;
     bool started = false;
-    if (!try_out(s, c, &step.call, &trial) || c->awaited[0] != '\0')
+    if (!check_no_hidden_order(s, c) || !try_out(s, c, &step.call, &trial) || c->awaited[0] != '\0')
         return s->code == NODE_EXIT_OK;
     td_keccak256(&hash, step.call.data.ptr, step.call.data.len);
     td_hash_print(digest, &hash);
     snprintf(name, sizeof name, "%s %.8s", c->entry != NULL ? "refund" : "claim", digest + 2);
     if (trial.result == L1_ESTIMATE_REVERTS) {
         if (!l1_revert_is(trial.reason, "AlreadyClaimed|NothingToCollect"))
-            return session_refused(s, c->entry != NULL ? "the refund" : "the claim", trial.reason);
+            return c->listed && c->has_order
+                       ? skip_order(s, c, l1_revert_text(why, trial.reason))
+                       : session_refused(s, c->entry != NULL ? "the refund" : "the claim",
+                                         trial.reason);
         if (!session_started(s, &step, &started))
             return false;
         if (!started)
@@ -332,10 +381,13 @@ static bool attempt(struct l1_session *s, struct claim *c)
     return true;
 }
 
-bool bridge_collect(struct l1_session *s, const char *params, const struct bridge_entry *entry)
+static bool collect(struct l1_session *s, const char *params, const struct bridge_entry *entry,
+                    bool listed)
 {
-    struct claim c = {
-        .entry = entry, .redirects = bridge_options(s)->to != NULL, .report = json_object()};
+    struct claim c = {.entry = entry,
+                      .listed = listed,
+                      .redirects = bridge_options(s)->to != NULL,
+                      .report = json_object()};
     if (json_array_append_new(json_object_get(s->result, "claims"), c.report) != 0)
         return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     session_put_text(c.report, "status", "unclaimed");
@@ -343,7 +395,15 @@ bool bridge_collect(struct l1_session *s, const char *params, const struct bridg
         return false;
     for (bool first = true; fetch(s, &c, params, first); first = false) {
         bool filled = false;
+        uint8_t byte;
+        size_t code_bytes = SIZE_MAX;
         c.awaited[0] = '\0';
+        if (first && listed && c.has_order &&
+            !bridge_read_code(s, s->l1, &c.advance, &byte, 1, &code_bytes))
+            return false;
+        if (code_bytes == 0)
+            return skip_order(s, &c,
+                              "L1 lacks the contract Advance, which `tandem chain equip` creates");
         if (c.has_order && !find_due(s, &c, &filled))
             return false;
         const bool due = !filled && c.awaited[0] == '\0';
@@ -362,6 +422,11 @@ bool bridge_collect(struct l1_session *s, const char *params, const struct bridg
         session_wait(s, "%s", c.awaited);
     }
     return false;
+}
+
+bool bridge_collect(struct l1_session *s, const char *params, const struct bridge_entry *entry)
+{
+    return collect(s, params, entry, false);
 }
 
 /* ---- which messages */
@@ -445,7 +510,7 @@ static bool claim_listed(struct l1_session *s, const json_t *item, void *ctx)
              batch, index);
     return is_spent(s, node_l1_final(&s->cli->config), batch, index, &paid) &&
            (!bridge_order_read(&order, item) || is_order_paid(s, &order, paid, &paid)) &&
-           (paid || bridge_collect(s, params, NULL));
+           (paid || collect(s, params, NULL, true));
 }
 
 /* Whether the node lacks the last batch that L1 has proven, or has another of that number, as after

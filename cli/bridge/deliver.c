@@ -32,7 +32,8 @@ struct crossing {
     uint64_t batch, index, deadline;
     struct td_addr token, from, to;
     struct td_wei total;
-    json_t *report; /* its part of the result */
+    json_t *report;            /* its part of the result */
+    struct bridge_asset asset; /* of an order */
 };
 
 enum action { AWAIT_FINALITY, RELAY, DELIVER, SEND_BACK, DELIVERED, RETURNED };
@@ -111,21 +112,39 @@ static bool relay_fee(struct l1_session *s, struct td_wei *out)
            bridge_fee(s, EXEC_INBOX_SPEND, gas, BRIDGE_RELAY_BYTES, out);
 }
 
+/* Once for each transfer, at whatever stage it is found. */
+static bool describe_order(struct l1_session *s, struct crossing *c)
+{
+    struct abi_order order;
+    if (json_object_get(c->report, "order") != NULL || !bridge_order_read(&order, c->answer))
+        return true;
+    c->asset.token = order.token;
+    if (!bridge_asset_read(s, &c->asset))
+        return false;
+    bridge_order_describe(s, c->report, &order, &c->asset);
+    return true;
+}
+
 /* An order's delivery pays its filler, if it has one, and waits for Advance to exist. */
 static bool explain_order(struct l1_session *s, const struct crossing *c)
 {
-    char filler[TD_ADDR_TEXT_BYTES];
+    char filler[TD_ADDR_TEXT_BYTES], amount[BRIDGE_AMOUNT_BYTES];
     struct abi_advance_orders_result record;
     struct abi_order order;
+    struct l1_head head;
     if (!bridge_order_read(&order, c->answer))
         return true;
-    const struct td_hash id = node_order_id(&order);
-    session_put_hash(c->report, "order", &id);
     if (!bridge_need_pinned(s, NODE_PINNED_ADVANCE, s->l2, "the destination") ||
-        !session_call(s, s->l2, &c->to, abi_advance_orders(id, &record)))
+        !bridge_read_head(s, s->l2, &head) ||
+        !session_call(s, s->l2, &c->to, abi_advance_orders(node_order_id(&order), &record)))
         return false;
     if (td_addr_is_zero(&record.payee)) {
-        session_say(s, "nobody has filled this order, so its recipient gets the whole amount");
+        /* A fill may still come first, or another's delivery has just cleared the payee. */
+        if (head.time <= order.fill_by || record.settled)
+            return true;
+        session_put_amount(c->report, "arrives", &order.amount);
+        session_say(s, "nobody has filled this order, so its recipient gets the whole %s",
+                    bridge_amount_print(amount, &c->asset, &order.amount));
         return true;
     }
     td_addr_print(filler, &record.payee);
@@ -277,6 +296,7 @@ static bool conclude(struct l1_session *s, const struct route *r, const struct c
         return true;
     }
     session_put_text(s->result, "status", "returned");
+    (void)json_object_del(c->report, "arrives");
     session_say(s, "it was not delivered before its deadline, and goes back to chain %" PRIu64,
                 r->source.id);
     /* A message without value ends here. */
@@ -306,7 +326,7 @@ static bool deliver_one(struct l1_session *s, const struct route *r, const char 
         session_put_number(c.report, "source", r->source.id);
         session_put_number(c.report, "batch", c.batch);
         session_put_number(c.report, "index", c.index);
-        good = good && advance(s, r, &c, &action) &&
+        good = good && describe_order(s, &c) && advance(s, r, &c, &action) &&
                (action < DELIVERED ? await(s, r, &c, action) : conclude(s, r, &c, action));
         json_decref(answer);
     }

@@ -39,6 +39,13 @@ bool bridge_node_lists_orders(struct l1_session *s, bool *out)
     return true;
 }
 
+bool bridge_fail_without_orders(struct l1_session *s)
+{
+    return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "the L2 node lists no orders: it is of an earlier release, or has not read "
+                        "L1 yet\nName another node: --rpc URL");
+}
+
 bool bridge_order_read(struct abi_order *out, const json_t *item)
 {
     const json_t *order = json_object_get(item, "order"), *token = json_object_get(order, "token");
@@ -55,17 +62,32 @@ bool bridge_order_read(struct abi_order *out, const json_t *item)
            session_get_fixed(out->salt.b, TD_HASH_BYTES, json_object_get(order, "salt"));
 }
 
+struct td_wei bridge_order_net(const struct abi_order *order)
+{
+    struct td_wei net;
+    return td_wei_sub(&net, &order->amount, &order->fee) == TD_OK ? net : td_wei_of_u64(0);
+}
+
+void bridge_order_describe(struct l1_session *s, json_t *report, const struct abi_order *order,
+                           const struct bridge_asset *asset)
+{
+    char recipient[TD_ADDR_TEXT_BYTES], net[BRIDGE_AMOUNT_BYTES], fee[BRIDGE_AMOUNT_BYTES];
+    const struct td_wei arrives = bridge_order_net(order);
+    const struct td_hash id = node_order_id(order);
+    session_put_hash(report, "order", &id);
+    session_put_amount(report, "fee", &order->fee);
+    session_put_amount(report, "arrives", &arrives);
+    td_addr_print(recipient, &order->recipient);
+    session_say(s, "it is an order for %s of %s, after a filler's fee of %s", recipient,
+                bridge_amount_print(net, asset, &arrives),
+                bridge_amount_print(fee, asset, &order->fee));
+}
+
 /* ---- before it is sent */
 
 static bool is_withdrawal(const struct l1_session *s, const struct bridge_order *o)
 {
     return o->there == s->l1;
-}
-
-static struct td_wei net_amount(const struct abi_order *order)
-{
-    struct td_wei net;
-    return td_wei_sub(&net, &order->amount, &order->fee) == TD_OK ? net : td_wei_of_u64(0);
 }
 
 /* Run a fill by the sender, who gets the ether for it from a state override. */
@@ -74,7 +96,7 @@ static bool simulate_ether(struct l1_session *s, const struct bridge_order *o)
     uint8_t fill[L1_ABI_SELECTOR + NODE_ORDER_BYTES];
     char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
     char data[2u * sizeof fill + sizeof "0x"], params[sizeof data + 400u];
-    const struct td_wei net = net_amount(&o->terms);
+    const struct td_wei net = bridge_order_net(&o->terms);
     struct td_writer w;
     json_t *answer;
     td_writer_init(&w, fill, sizeof fill);
@@ -138,10 +160,7 @@ static bool simulate(struct l1_session *s, const struct bridge_order *o)
 static bool need_orders(struct l1_session *s)
 {
     bool listed;
-    return bridge_node_lists_orders(s, &listed) &&
-           (listed || session_fail(s, NODE_EXIT_CHECK_FAILED,
-                                   "the L2 node lists no orders: it is of an earlier release, or "
-                                   "has not read L1 yet\nName another node: --rpc URL"));
+    return bridge_node_lists_orders(s, &listed) && (listed || bridge_fail_without_orders(s));
 }
 
 bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
@@ -168,7 +187,7 @@ bool bridge_order_prepare(struct l1_session *s, struct bridge_order *o)
         session_end(s);
         return false;
     }
-    const struct td_wei arrives = net_amount(&o->terms);
+    const struct td_wei arrives = bridge_order_net(&o->terms);
     session_say(s, "a filler pays the recipient %s, and keeps a fee of %s",
                 bridge_amount_print(net, o->asset, &arrives),
                 bridge_amount_print(fee, o->asset, &o->terms.fee));
@@ -196,7 +215,7 @@ static bool read_sent(struct l1_session *s, struct bridge_order *o, const struct
     json_decref(item);
     if (!good)
         return session_bad_answer(s, method);
-    const struct td_wei arrives = net_amount(&o->terms);
+    const struct td_wei arrives = bridge_order_net(&o->terms);
     const struct td_hash id = node_order_id(&o->terms);
     session_put_number(s->result, "batch", batch);
     session_put_number(s->result, "index", index);
@@ -211,7 +230,7 @@ static void report(struct l1_session *s, const struct bridge_order *o,
                    const struct abi_advance_orders_result *record, bool late)
 {
     char amount[BRIDGE_AMOUNT_BYTES], filler[TD_ADDR_TEXT_BYTES];
-    const struct td_wei net = net_amount(&o->terms);
+    const struct td_wei net = bridge_order_net(&o->terms);
     if (!td_addr_is_zero(&record->payee)) {
         td_addr_print(filler, &record->payee);
         session_put_text(s->result, "status", "filled");

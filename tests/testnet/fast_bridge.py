@@ -2,6 +2,7 @@
 """`tandem bridge --fast`, `claim` and `deliver` for orders, and `export`, `wrap` and `unwrap`, with real nodes and
 contracts. The test plays the filler, so that it decides which orders are filled.
 NO PROOFS: the network's own L1 gets a verifier that accepts everything."""
+import contextlib
 import signal
 import unittest
 
@@ -18,6 +19,7 @@ from tests.lib.walk import arguments, network, play
 
 OPTIONS = arguments(__doc__)
 REFUSING = "0x6003600a5f3960035ff35f5ffd"  # creation code of a contract that reverts
+REVERTS = "0x5f5ffd"
 MESSAGE = "(uint64,uint64,uint64,address,bytes,bytes32[16])"
 # An amount whose rate must be rounded up, and the fee of the better offer for it.
 ODD, ODD_FEE = ETHER + 1, 10**14 + 5 * 10**14 + 1
@@ -25,6 +27,10 @@ ODD, ODD_FEE = ETHER + 1, 10**14 + 5 * 10**14 + 1
 
 def stranger(byte):
     return "0x" + f"{byte:02x}" * 20
+
+
+def amounts(claimed):
+    return [int(claimed[name]) for name in ("amount", "fee", "arrives")]
 
 
 def order_of(item):
@@ -74,6 +80,22 @@ class Walk(unittest.TestCase):
     def node_that_says(self, method, result):
         quirk = lambda asked, _: asked == method and {"result": result}  # noqa: E731
         return self.a.enter_context(Endpoint(self.a.l2.url, quirk)).url
+
+    def node_without_orders(self):
+        def quirk(method, params):
+            if method in ("tandem_l1Contracts", "tandem_getWithdrawal"):
+                answer = self.a.l2.reply(method, *params)
+                for name in "advance", "order":
+                    (answer.get("result") or {}).pop(name, None)
+                return answer
+        return self.a.enter_context(Endpoint(self.a.l2.url, quirk)).url
+
+    @contextlib.contextmanager
+    def code_on_l1(self, address, code):
+        real = self.a.l1("eth_getCode", address, "latest")
+        self.a.l1.set_code(address, code)
+        yield
+        self.a.l1.set_code(address, real)
 
     def sent(self, *words, method="tandem_getWithdrawal"):
         """An order that the command does not wait for: its transaction, and the order."""
@@ -194,12 +216,9 @@ class Walk(unittest.TestCase):
             self.refuses("the contract Advance", *words, "--to", self.advance)
             self.refuses("the contract Lockbox", *words, "--to", self.lockbox)
         self.refuses("other code", *withdrawal, *fast, rpc=self.node_that_says("eth_getCode", RETURNS_TRUE))
-        released = {name: value for name, value in a.l2("tandem_l1Contracts").items() if name != "advance"}
-        self.refuses("lists no orders", *withdrawal, *fast, rpc=self.node_that_says("tandem_l1Contracts", released))
-        code = a.l1("eth_getCode", self.mirror, "latest")
-        a.l1.set_code(self.mirror, "0x5f5ffd")
-        self.refuses("the token refuses", "withdraw", "1", "--token", self.mirror, "--fast", "--fee", "0")
-        a.l1.set_code(self.mirror, code)
+        self.refuses("lists no orders", *withdrawal, *fast, rpc=self.node_without_orders())
+        with self.code_on_l1(self.mirror, REVERTS):
+            self.refuses("the token refuses", "withdraw", "1", "--token", self.mirror, "--fast", "--fee", "0")
         passed("bad flags, offers, recipients and code are refused, and nothing is sent")
 
     def filled(self):
@@ -241,12 +260,14 @@ class Walk(unittest.TestCase):
         self.assertNotEqual(again[1].salt, order.salt, "once ended, the same words make another order")
         self.preempted = again[0]
         self.own = [self.sent("withdraw", f"{n}ether", *fee)[0] for n in (3, 4)]
+        self.standard = self.bridge("withdraw", "5ether")["l2Transaction"]
         self.tokens = self.sent("withdraw", "100", "--token", self.mirror, "--fee", "1")[0]
         withdraw(self.user, "20", "--token", self.mirror)
         self.for_twin = self.force_order_for_twin()
         finalize(a, end_epoch(a))
         early = self.bridge("claim", self.plain, "--no-wait")["claims"][0]
         self.assertRegex(early["waitingFor"], "fillBy, .* UTC")
+        self.assertEqual(amounts(early), [2 * ETHER - 10**9, 10**9, 2 * ETHER - 10**9])
         a.warp(FILL_S + 60)
         done = self.late.result()
         self.assertEqual((done["status"], done["arrives"]), ("unfilled", str(30 * ETHER)))
@@ -258,17 +279,30 @@ class Walk(unittest.TestCase):
         said, = self.bridge("claim", self.filled_withdrawal, "--to", heir)["claims"]
         self.assertEqual([said["status"], said["filler"].lower(), said["to"].lower(), a.l1.nonce(user.address)],
                          ["filled", self.filler.address, user.address, nonce])
+        self.assertEqual(amounts(said), [9799 * 10**14, 201 * 10**14, 9799 * 10**14])
+        old_node = self.node_without_orders()
+        self.refuses("lists no orders", "claim", self.plain, rpc=old_node)
         self.assertEqual(self.other.run("bridge", "claim", self.plain, "--to", heir, code=1)["revert"],
                          "NotTheRecipient")
         self.assertEqual(claim(self.other, self.plain), [2 * ETHER])
-        self.assertEqual(self.bridge("claim", self.plain)["claims"][0]["status"], "already claimed")
+        said, = self.bridge("claim", self.plain)["claims"]
+        self.assertEqual((said["status"], amounts(said)), ("already claimed", [2 * ETHER, 10**9, 2 * ETHER]))
         for tx in self.preempted, self.own[0], self.tokens:
             self.claim_into_escrow(tx)
         self.assertEqual(a.l1.balance(stranger(0xa1)), 2 * ETHER)
         self.assertEqual(claim(self.other, self.preempted), [2 * ETHER])
         self.assertEqual(a.l1.balance(stranger(0xa1)), 4 * ETHER)
 
-        self.assertEqual(claim(user, "--to", heir), [3 * ETHER, 4 * ETHER])
+        with self.code_on_l1(self.advance, "0x"):
+            listed = self.bridge("claim")["claims"]
+        self.assertEqual([one["status"] for one in listed], ["skipped"] * 3 + ["claimed"])
+        self.assertIn("lacks the contract Advance", listed[0]["reason"])
+        said, = a.start("bridge", "claim", self.standard, *user.flags(), "--rpc", old_node).result()["claims"]
+        self.assertEqual(said["status"], "already claimed")
+        with self.code_on_l1(a.l2("tandem_getWithdrawal", self.own[0])["to"], REVERTS):
+            listed = self.bridge("claim", "--to", heir)["claims"]
+        self.assertEqual([one["status"] for one in listed], ["skipped", "claimed"])
+        self.assertEqual(claim(user, "--to", heir), [3 * ETHER])
         self.assertEqual(a.l1.balance(heir), 7 * ETHER)
         self.other.send(a.l1, "--value", 5, a.l2("tandem_getWithdrawal", self.own[1])["to"])
         self.assertEqual(self.bridge("claim")["claims"], [], "a gift to an escrow is not worth the gas")
@@ -285,6 +319,9 @@ class Walk(unittest.TestCase):
         self.assertEqual((repaid["filler"].lower(), b.l2.balance(self.filler.address) - before),
                          (self.filler.address, ODD))
         self.assertEqual(("filler" in paid, b.l2.balance(stranger(0xb1), token=self.bridged)), (False, 30 * ETHER))
+        again, = self.other.run("bridge", "deliver", self.filled_transfer, *self.across[2:])["transfers"]
+        self.assertEqual([(int(one["fee"]), int(one["arrives"])) for one in (repaid, again, paid)],
+                         [(ODD_FEE, ODD - ODD_FEE)] * 2 + [(ETHER, 30 * ETHER)])
         self.assertIn("off-chain twin", self.other.run("bridge", "deliver", self.for_twin, *self.across[2:],
                                                        code=1)["error"])
         relayer = self.a.relay()
