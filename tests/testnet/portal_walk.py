@@ -28,6 +28,17 @@ from tests.lib.wallet import FRIEND
 
 ARB_SYS, MULTICALL3 = address_of(0x64), "0xcA11bde05977b3631167028862bE2a173976CA11"
 
+# Makes the page see the filler's offers with no flat fee, and at the rate in `window.ratePpm`.
+OTHER_RATE = """{
+  window.realFetch = fetch;
+  window.fetch = async (url, options) => {
+    const answer = await realFetch(url, options);
+    if (!String(url).endsWith("/offers")) return answer;
+    const { filler, offers } = await answer.json();
+    return Response.json({ filler, offers: offers.map(offer => ({ ...offer, flatFee: "0", ratePpm })) });
+  };
+}"""
+
 
 class Visit:
     page: Portal
@@ -306,6 +317,36 @@ class FastWalk(Visit):
             expect(rpc.balance(FRIEND), arrives, f"what the {tab} paid")
         passed("`tandem fill` filled a transfer and a withdrawal, and the amounts that the portal had shown arrived")
 
+    def rising_fee(self) -> None:
+        page, sent = self.page, len(self.page.sent)
+
+        def offer(ppm: int) -> None:
+            page.value(f"window.ratePpm = {ppm}; document.dispatchEvent(new Event('visibilitychange'))")
+            page.awaits("#form", f"a fee of {ppm / 10**6:g} ETH")
+
+        def press(*outcomes: str) -> None:
+            for outcome in outcomes:
+                page.click("#send")
+                page.finishes("#form", outcome)
+
+        page.value("window.ratePpm = 500;" + OTHER_RATE)
+        page.fill("amount", "1")
+        offer(500)
+        offer(9000)
+        press("The offer has changed: its fee is 0.009 ETH")
+        offer(20_000)
+        press("The offer has changed", "Accept the high fee")
+        page.click("#high-fee")
+        offer(990_000)
+        press("The offer has changed", "Accept the high fee")
+        expect(len(page.sent), sent, "transactions")
+        page.click("#high-fee")
+        page.photograph("high-fee")
+        press("on its way")
+        self.row("Fast withdrawal0.01 ETHFilled", "Filler's fee0.99 ETH")
+        page.value("window.fetch = realFetch")
+        passed("a fee that had risen was refused once, and a high one needed a consent of its own")
+
     def mirror(self) -> None:
         a, page, token = self.a, self.page, self.own_token(self.user)
         page.go("mirror")
@@ -374,11 +415,14 @@ class FastWalk(Visit):
         page.open(f"{a.ops}/portal")
         page.install_wallet(connects=False)
         page.awaits("#wallets", "Disconnect")
-        for name in ("open", "unclaimed"):
-            page.enter("#hash", left[name])
+        for tx in left["hashes"].values():
+            page.enter("#hash", tx)
             page.finishes("#activity", "Found it")
-        self.row("Fast withdrawal1 ETH", "Waiting for a filler")
-        self.row("Fast withdrawal3 ETH", "Nobody filled it")
+        self.row("Fast withdrawalat least 0.99 ETH", "Waiting for a filler", "fee0.01 ETH, if filled")
+        self.row("Fast withdrawal3 ETH", "Nobody filled it", "fee0.01 ETH, not charged")
+        self.row("Fast transfer to testnet 2at least 0.99 ETH", "Delivered", "fee0.01 ETH, if filled")
+        self.row("Fast transfer to testnet 21 ETH", "Not delivered before its deadline", "Send it back")
+        self.row("Fast transfer to testnet 2at least 0.99 ETH", "Ready to deliver", "DeliverDetails")
         page.photograph("orders")
         self.act("Fast withdrawal3 ETH", "Claim", "Paid out")
         expect(a.l1.balance(left["patient"]), 3 * ETHER, "what the claim collected")
@@ -407,7 +451,7 @@ def walk_fast(options, project: Project) -> None:
         net.up("--profile", "single", "-n", 1, "--second-profile", "single", "--second-n", 1, "--prover", "mock",
                "--filler", "on", waits=True)
         walk = FastWalk(net, project)
-        play(walk.arrive, walk.order, walk.mirror, walk.scripts, walk.follow)
+        play(walk.arrive, walk.order, walk.rising_fee, walk.mirror, walk.scripts, walk.follow)
 
 
 def main() -> None:

@@ -1,11 +1,11 @@
-import { NotInBlockError, followTransaction, formatDuration, getTokenMetadata } from "@tandem/viem";
+import { NotInBlockError, type TokenMetadata, followTransaction, formatDuration, getTokenMetadata } from "@tandem/viem";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
 import { type History, type Item, keyOf } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
 import { AddressOn, Button, Explored, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
-import { viewOf } from "./progress.js";
+import { type View, viewOf } from "./progress.js";
 import type { Session } from "./settings.js";
 import { Steps, When } from "./steps.js";
 import { explain, formatAmount, readAddress, short } from "./text.js";
@@ -38,6 +38,15 @@ function useFate({ session, history }: Props, item: Item, isMissing: boolean): s
     return () => leaving.abort();
   }, [isMissing]);
   return isMissing ? fate : undefined;
+}
+
+function amountText({ amount, isAtLeast }: View, token: TokenMetadata): string {
+  return amount === undefined ? token.symbol : `${isAtLeast ? "at least " : ""}${formatAmount(amount, token)}`;
+}
+
+function feeText({ order, stage, isAtLeast }: View, token: TokenMetadata): string | undefined {
+  const condition = stage === "filled" ? "" : isAtLeast ? ", if filled" : ", not charged";
+  return order && formatAmount(order.fee, token) + condition;
 }
 
 function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
@@ -85,9 +94,7 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
     <li class={`item ${view?.failed ? "failed" : finished ? "finished" : ""}`}>
       <div class="spread">
         <h3>{view?.title ?? `Your ${item.type}`}</h3>
-        <strong>
-          {view && token && (view.amount === undefined ? token.symbol : formatAmount(view.amount, token))}
-        </strong>
+        <strong>{view && token && amountText(view, token)}</strong>
       </div>
       {unlisted && <small class="tag">Unlisted token {short(getAddress(view.token))}</small>}
       {!finished && steps}
@@ -125,7 +132,7 @@ function Row({ session, history, item }: Props & { item: Item }): JSX.Element {
                   `message ${item.id.index} of batch ${item.id.batch}`
                 ),
               Recipient: view?.to && <AddressOn site={site} chainId={view.toChain} address={view.to} />,
-              "Filler's fee": view?.stage === "filled" && view.order && token && formatAmount(view.order.fee, token),
+              "Filler's fee": view && token && feeText(view, token),
               "In its escrow": view?.order?.escrowed && token ? formatAmount(view.order.escrowed, token) : undefined,
               Token: view && view.token !== zeroAddress && <AddressOn site={site} chainId={l1} address={view.token} />,
             }}

@@ -82,18 +82,12 @@ export function Field({ label, set, ...rest }: FieldProps): JSX.Element {
   );
 }
 
-export function Consent({
-  accepted,
-  set,
-  text,
-}: {
-  accepted: boolean;
-  set: (accepted: boolean) => void;
-  text: string;
-}): JSX.Element {
+type ConsentProps = { id?: string; accepted: boolean; set: (accepted: boolean) => void; text: string };
+
+export function Consent({ id = "accepted", accepted, set, text }: ConsentProps): JSX.Element {
   return (
     <label class="consent">
-      <input id="accepted" type="checkbox" checked={accepted} onChange={() => set(!accepted)} />
+      <input id={id} type="checkbox" checked={accepted} onChange={() => set(!accepted)} />
       {text}
     </label>
   );

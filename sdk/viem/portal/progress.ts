@@ -23,6 +23,8 @@ export type View = Stage &
     token: Address;
     /** Missing for an export, whose amount means nothing. */
     amount?: bigint;
+    /** The recipient gets more than `amount` if no filler pays, or has paid. */
+    isAtLeast?: boolean;
     order?: OrderStatus;
     to?: Address;
     /** The chain on which the recipient is paid. */
@@ -70,10 +72,14 @@ function withOrder(view: View, wasFilled: boolean): View {
   if (!order) return view;
   const title = `Fast ${view.title.replace(/^./, (first) => first.toLowerCase())}`,
     fast = { ...view, title, steps: FAST, secondsLeft: 0, failed: false, action: undefined };
-  if (wasFilled)
-    return { ...fast, ...MESSAGE.filled, stage: "filled", amount: order.amount - order.fee, blocked: undefined };
-  if (order.stage === "open") return { ...fast, stage: "open", done: 1, text: "Waiting for a filler" };
-  return { ...view, title, text: order.stage === "settled" ? view.text : `Nobody filled it. ${view.text}` };
+  if (wasFilled) return { ...fast, ...MESSAGE.filled, stage: "filled", blocked: undefined };
+  // The whole amount goes back to the sender.
+  if (view.failed) return { ...view, title, amount: order.amount };
+  const isAtLeast = order.arrives < order.amount;
+  // A transfer can stay open for ever, and needs its buttons once it is settled.
+  if (order.stage === "open" && view.done <= MESSAGE.proven.done)
+    return { ...fast, isAtLeast, stage: "open", done: 1, text: "Waiting for a filler" };
+  return { ...view, title, isAtLeast, text: order.stage === "unfilled" ? `Nobody filled it. ${view.text}` : view.text };
 }
 
 export async function viewOf({ client, others }: Session, { type, chain, id }: Item): Promise<View> {
@@ -131,6 +137,7 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
       steps: [["final", "Final"], ...TO_L1, ["claimed", "Claimed"]],
       ...(status.stage === "claimable" && { action }),
     };
+    // No other withdrawal has this order's id, and L1 keeps the payee after the repayment.
     return withOrder(view, status.order?.payee !== undefined);
   }
   function clientOf(wanted: number) {
@@ -158,6 +165,6 @@ export async function viewOf({ client, others }: Session, { type, chain, id }: I
     steps: [["final", "Final"], ...TO_L1, ["relayed", "Relayed"], ["delivered", failed ? "Returned" : "Arrived"]],
   };
   // After the delivery, only the timeline knows of a fill.
-  const wasFilled = status.order?.stage === "settled" ? (await view.timeline()).filled : status.order?.payee;
-  return withOrder(view, wasFilled !== undefined);
+  const hasLog = status.order?.stage === "settled" && (await view.timeline()).filled !== undefined;
+  return withOrder(view, status.stage === "filled" || hasLog);
 }

@@ -1,10 +1,10 @@
 // The choice between a standard and a fast withdrawal or transfer, with the best offer of the operator's fillers.
 import { type FastOptions, type Offer, bestOffer } from "@tandem/viem";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { getAddress } from "viem";
 import { REFRESH_MS, useLoaded } from "./hooks.js";
-import { Notice, type Token } from "./parts.js";
+import { Consent, Notice, type Token } from "./parts.js";
 import type { Client, Session } from "./settings.js";
 import { formatAmount, readAmount, short } from "./text.js";
 
@@ -21,6 +21,8 @@ type Speed = {
 
 /** An offer is renewed rarely, so that the fee hardly ever changes between a look and a click. */
 const OFFERS_MS = 60_000;
+/** A higher fee needs the user's consent, since a filler can ask anything. The commands have the same limit. */
+const USUAL_FEE_PERCENT_MAX = 1n;
 
 function amountOf(text: string, token?: Token): bigint | undefined {
   try {
@@ -52,11 +54,26 @@ export function useSpeed({ client, site }: Session, { token, destination, amount
   const amount = amountOf(amountText, token),
     best = offers && amount ? bestOffer(offers, amount) : undefined,
     refusal = offers && token && !best ? whyNoOffer(offers, token, amount) : undefined;
+  // The lowest fee shown for this token, route and amount. The user may have missed that a renewal has raised it.
+  const route = [token?.l1, destination?.chain.id, amount].join(),
+    shown = useMemo<{ fee?: bigint }>(() => ({}), [route]);
+  useLayoutEffect(() => {
+    if (best && (shown.fee === undefined || best.fee < shown.fee)) shown.fee = best.fee;
+  }, [shown, offers]);
+  // Consent is for one fee, and lapses if that changes.
+  const [acceptedTerms, accept] = useState(""),
+    terms = `${route} ${best?.fee}`,
+    isHigh = best && amount && best.fee * 100n > amount * USUAL_FEE_PERCENT_MAX;
   async function confirm(token: Token, amount: bigint): Promise<FastOptions | undefined> {
     if (!isFast) return undefined;
     if (!best) throw new Error(refusal ?? "Wait for the fillers' offers.");
     const now = bestOffer(await ask([best.url], token), amount);
-    if (!now || now.fee > best.fee) throw new Error("The offer has changed. Check it, and press again.");
+    if (!now) throw new Error("The offer has changed. Check it, and press again.");
+    if (now.fee > best.fee || now.fee > (shown.fee ?? 0n)) {
+      shown.fee = now.fee;
+      throw new Error(`The offer has changed: its fee is ${formatAmount(now.fee, token)}. Press again to accept that.`);
+    }
+    if (isHigh && acceptedTerms !== terms) throw new Error("Accept the high fee above first, or choose Standard.");
     return { fee: now.fee };
   }
   const option = (id: string, fast: boolean, title: string, text: string) => (
@@ -84,7 +101,17 @@ export function useSpeed({ client, site }: Session, { token, destination, amount
     (refusal ? (
       <Notice text={refusal} />
     ) : (
-      <small>If nobody fills this, the whole amount arrives at the standard time.</small>
+      <>
+        <small>If nobody fills this, the whole amount arrives at the standard time.</small>
+        {isHigh && token ? (
+          <Consent
+            id="high-fee"
+            accepted={acceptedTerms === terms}
+            set={(yes) => accept(yes ? terms : "")}
+            text={`I accept a high fee: ${formatAmount(best.fee, token)} of my ${formatAmount(amount, token)}.`}
+          />
+        ) : null}
+      </>
     ));
   return { isFast, fields, rows, note, confirm };
 }

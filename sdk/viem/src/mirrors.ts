@@ -102,7 +102,9 @@ const wrapCall = (lockbox: Contracts["lockbox"], token: Address, amount: bigint)
 async function checkNotBridged(client: BridgeClient, token: Address): Promise<void> {
   const { lockbox } = await getContracts(client);
   await estimate(client, zeroAddress, wrapCall(lockbox, token, 0n)).catch((error: unknown) => {
-    if (!(error instanceof TandemError) || error.revert === "BridgedToken") throw error;
+    if (error instanceof TandemError && error.revert === "BridgedToken") throw error;
+    // After the export, this trial reaches the token, which may refuse it in any way.
+    ifUnanswered(undefined)(error);
   });
 }
 

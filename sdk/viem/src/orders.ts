@@ -33,11 +33,13 @@ export type OrderStatus = Order & {
   stage: OrderStage;
   /** Until it cannot be filled any more, by the destination's clock. */
   secondsLeft: number;
+  /** What the recipient is sure to get: the amount less the fee, or all of it if the order is known to be unfilled. */
+  arrives: bigint;
   /** Who has filled it. A chain forgets that when it delivers the transfer; L1 does not. */
   payee?: Address;
   /** Of a transfer: the last second for its delivery. */
   deadline?: bigint;
-  /** Of a withdrawal that has been claimed: what lies in its escrow, and has yet to be collected. */
+  /** Of a withdrawal that has been claimed at the bridge: what lies in its escrow. */
   escrowed?: bigint;
 };
 /** `fee` is the filler's part of the amount. It has `fillWithin` seconds, by default 600 and at most 3,600. */
@@ -49,6 +51,8 @@ const DAY_SECONDS = 86_400;
 /** A fast transfer's deadline, and what a filler needs of it to outlast a freeze, its repair and an escape. */
 export const DEADLINE_SECONDS = 365 * DAY_SECONDS,
   DEADLINE_SECONDS_MIN = 360 * DAY_SECONDS;
+/** Transfers can share an id, and so a fill. One that is nearer to its deadline may be refunded in spite of that. */
+export const FILLED_DEADLINE_SECONDS_MIN = 180 * DAY_SECONDS;
 export const FILL_SECONDS_MAX = 3600;
 
 function orderIdOf(order: Order): Hash {
@@ -61,7 +65,7 @@ export function messageOf({ recipient, fee, fillBy, salt }: Order): Hex {
 }
 
 /** A recipient that refuses the payment makes fill and delivery revert, and the sender wait a year for a refund. */
-async function checkPayable(client: BridgeClient, target: ChainClient, order: Order): Promise<void> {
+async function checkPayable(client: BridgeClient, target: ChainClient, order: Omit<Order, "fillBy">): Promise<void> {
   const { advance, bridge, lockbox } = await getContracts(client),
     { token, recipient: to, amount } = order;
   if ([advance, lockbox].some(({ address }) => isAddressEqual(address, to)))
@@ -80,12 +84,23 @@ async function checkPayable(client: BridgeClient, target: ChainClient, order: Or
   }
 }
 
-/** The account's order for a payment on `target`, after the checks that only an order needs. */
-export async function newOrder(
+/** By the later clock, since an idle chain's head may be old. */
+async function fillByOf(client: BridgeClient, target: ChainClient, fillWithin: number): Promise<bigint> {
+  const [{ timestamp: here }, { timestamp: there }] = await Promise.all([getBlock(client), getBlock(target)]),
+    fillBy = (here > there ? here : there) + BigInt(fillWithin),
+    latest = here + BigInt(FILL_SECONDS_MAX); // Advance refuses a withdrawal with a later one
+  return target === client.l1 && fillBy > latest ? latest : fillBy;
+}
+
+/**
+ * Makes the checks that only an order needs, for the account's payment on `target`. Returns the function that
+ * completes the order, and from whose call on fillers have their time.
+ */
+export async function prepareOrder(
   client: BridgeClient,
   target: ChainClient,
   { token = zeroAddress, amount, to, fast }: Asset & { to: Address; fast: FastOptions },
-): Promise<Order> {
+): Promise<() => Promise<Order>> {
   const { fee, fillWithin = 600 } = fast;
   if (!(fee >= 0n && fee < amount)) throw new TandemError("The filler's fee must be below the amount.", "BadOrder");
   if (!(Number.isInteger(fillWithin) && fillWithin > 0 && fillWithin <= FILL_SECONDS_MAX))
@@ -102,11 +117,10 @@ export async function newOrder(
     amount,
     recipient: to,
     fee,
-    fillBy: (await getBlock(client)).timestamp + BigInt(fillWithin),
     salt: toHex(randomBytes(32)),
   };
   await checkPayable(client, target, order);
-  return order;
+  return async () => ({ ...order, fillBy: await fillByOf(client, target, fillWithin) });
 }
 
 /** By the record at its destination. Only a transfer's or a withdrawal's own status can say that it is `settled`. */
@@ -133,10 +147,13 @@ export async function readOrder(client: BridgeClient, target: ChainClient, liste
     args: [id],
     blockNumber,
   }).catch(ifUnanswered([zeroAddress, false] as const));
-  if (payee !== zeroAddress) return { ...order, id, stage: "filled", secondsLeft: 0, payee };
-  return used || timestamp > order.fillBy
-    ? { ...order, id, stage: "unfilled", secondsLeft: 0 }
-    : { ...order, id, stage: "open", secondsLeft: Number(order.fillBy - timestamp) + 1 };
+  const status = { ...order, id, secondsLeft: 0, arrives: order.fee < order.amount ? order.amount - order.fee : 0n };
+  if (payee !== zeroAddress) return { ...status, stage: "filled", payee };
+  // A delivery has cleared the payee, if there was one.
+  if (used) return { ...status, stage: "unfilled" };
+  return timestamp > order.fillBy
+    ? { ...status, stage: "unfilled", arrives: order.amount }
+    : { ...status, stage: "open", secondsLeft: Number(order.fillBy - timestamp) + 1 };
 }
 
 /** The status as the recipient sees it, who waits for nothing once a filler has paid. */

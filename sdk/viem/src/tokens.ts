@@ -1,6 +1,7 @@
 import {
   type Address,
   type Hash,
+  type Hex,
   encodeFunctionData,
   erc20Abi,
   erc20Abi_bytes32,
@@ -101,11 +102,14 @@ export async function checkAmount(client: ChainClient, { token, amount }: Asset)
   });
 }
 
-/** Sends a call that takes `amount` of the token, after approving its recipient for no more than that. */
+/**
+ * Sends a call that takes `amount` of the token, after approving its recipient for no more than that. An approval can
+ * take any time, so data that age are given as a function.
+ */
 export function sendWithAllowance(
   client: ChainClient,
   name: StepName,
-  call: Call,
+  call: Call | { to: Address; data: () => Promise<Hex> },
   parameters: { token: Address; amount: bigint } & SendOptions,
 ): Promise<Hash> {
   const { token, amount } = parameters,
@@ -127,7 +131,8 @@ export function sendWithAllowance(
     // Some tokens change an allowance only from or to zero.
     if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), parameters);
     if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters, NEW_SLOT_GAS);
-    const hash = await sendNow(client, name, call, parameters);
+    const data = typeof call.data === "function" ? await call.data() : call.data,
+      hash = await sendNow(client, name, { ...call, data }, parameters);
     remember(client, fact, allowed > amount ? allowed - amount : 0n);
     return hash;
   });

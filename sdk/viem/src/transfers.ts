@@ -15,12 +15,13 @@ import {
 } from "./messages.js";
 import {
   DEADLINE_SECONDS,
+  FILLED_DEADLINE_SECONDS_MIN,
   type FastOptions,
   type OrderStatus,
   type RepaymentOptions,
   forRecipient,
   messageOf,
-  newOrder,
+  prepareOrder,
   readOrder,
 } from "./orders.js";
 import { checkEscape } from "./risks.js";
@@ -43,7 +44,7 @@ export type TransferParameters = Asset &
   };
 export type TransferId = MessageId & RepaymentOptions & { destination: BridgeClient };
 export type TransferStage = "filled" | "relayable" | "relayed" | "deliverable" | "expired" | "delivered" | "returned";
-/** A fast one has an `order`, and `to` is its recipient. */
+/** A fast one has an `order`; `to` is its recipient, and `amount` what that is sure to get. */
 export type TransferStatus = MessageStatus<TransferStage> & Required<Asset> & { to: Address; order?: OrderStatus };
 
 /** `token` is its address on L1. Returns the hash on the source, which names the transfer. */
@@ -68,7 +69,8 @@ export async function transferToChain(client: BridgeClient, parameters: Transfer
   await checkNotTwin(client, token, to);
   await Promise.all([checkEscape(destination), checkRecipientOnL2(destination, to), checkNotToken(client, token, to)]);
   if (amount !== 0n || message === "0x") await checkAmount(client, { token: await l2TokenOf(client, token), amount });
-  const order = fast && (await newOrder(client, destination, { token, amount, to, fast })),
+  const completeOrder = fast && (await prepareOrder(client, destination, { token, amount, to, fast })),
+    order = await completeOrder?.(),
     deadline = (await getBlock(client)).timestamp + BigInt(order ? DEADLINE_SECONDS : validFor);
   const data = encodeFunctionData({
     ...l2Bridge,
@@ -140,7 +142,11 @@ export async function getTransferStatus(client: BridgeClient, id: TransferId): P
   if (!record) return status;
   const order = { ...record, deadline: BigInt(message.deadline) };
   if (status.stage === "delivered") Object.assign(order, { stage: "settled", secondsLeft: 0 });
-  return forRecipient({ ...status, to: order.recipient, order }, id);
+  const own = { ...status, to: order.recipient, amount: order.arrives, order };
+  if (order.stage !== "filled") return own;
+  // This also keeps the stages `expired` and `returned`.
+  const isLasting = order.deadline - (await getBlock(destination)).timestamp >= FILLED_DEADLINE_SECONDS_MIN;
+  return isLasting ? forRecipient(own, id) : own;
 }
 
 /** Until it is filled, delivered or returned, or at one of the stages in `until`. */

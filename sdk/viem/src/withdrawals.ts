@@ -1,4 +1,12 @@
-import { type Address, type Hash, encodeFunctionData, maxUint256, zeroAddress } from "viem";
+import {
+  type Address,
+  type Hash,
+  InvalidInputRpcError,
+  encodeFunctionData,
+  isAddressEqual,
+  maxUint256,
+  zeroAddress,
+} from "viem";
 import { getBlockNumber, getGasPrice, readContract } from "viem/actions";
 import { systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed } from "./contracts.js";
@@ -10,10 +18,10 @@ import {
   type OrderStatus,
   type RepaymentOptions,
   forRecipient,
-  newOrder,
+  prepareOrder,
   readOrder,
 } from "./orders.js";
-import { type RpcMessage, rpc } from "./rpc.js";
+import { type RpcMessage, rpc, showsOrders } from "./rpc.js";
 import { type Call, type SendOptions, type WaitOptions, estimate, poll, recipientOf, send } from "./send.js";
 import {
   type Asset,
@@ -31,7 +39,10 @@ import { onceShown } from "./writes.js";
 export type WithdrawParameters = Asset & SendOptions & { to?: Address; fast?: FastOptions };
 export type WithdrawalId = MessageId & RepaymentOptions;
 export type ClaimStatus = MessageStatus<"claimable" | "claimed">;
-/** A fast one has an `order`, and `to` is its recipient. It is `claimed` only once its escrow is empty. */
+/**
+ * A fast one has an `order`; `to` is its recipient, and `amount` what that is sure to get. It is not `claimed` while
+ * the money lies in its escrow.
+ */
 export type WithdrawalStatus = MessageStatus<"filled" | "claimable" | "claimed"> &
   Required<Asset> & { to: Address; order?: OrderStatus };
 /** Anybody may claim. Only the recipient may redirect the money with `redirectTo`. */
@@ -98,11 +109,11 @@ export async function withdraw(client: BridgeClient, parameters: WithdrawParamet
   if (!fast) return send(client, "withdrawal", standard, parameters);
   await checkRecipientOnL1(client, to);
   const { advance } = await getContracts(client),
-    order = await newOrder(client, client.l1, { ...parameters, to, fast }),
-    call = { to: advance.address, data: encodeFunctionData({ ...advance, functionName: "withdraw", args: [order] }) };
+    completeOrder = await prepareOrder(client, client.l1, { ...parameters, to, fast }),
+    data = async () => encodeFunctionData({ ...advance, functionName: "withdraw", args: [await completeOrder()] });
   return isToken(token)
-    ? sendWithAllowance(client, "withdrawal", call, { ...parameters, token })
-    : send(client, "withdrawal", { ...call, value: amount }, parameters);
+    ? sendWithAllowance(client, "withdrawal", { to: advance.address, data }, { ...parameters, token })
+    : send(client, "withdrawal", { to: advance.address, data: await data(), value: amount }, parameters);
 }
 
 /** Withdraws through L1's inbox. The request's `l2Hash` names the withdrawal. */
@@ -133,7 +144,7 @@ async function withOrder(
 ): Promise<WithdrawalStatus> {
   const { l1 } = client,
     { bridge } = await getContracts(client),
-    common = { ...status, to: order.recipient, order };
+    common = { ...status, to: order.recipient, amount: order.arrives, order };
   if (status.stage !== "claimable" && status.stage !== "claimed") return common;
   // While a filler can still come, nobody can collect.
   if (order.stage === "open") return { ...common, stage: "proven", secondsLeft: order.secondsLeft };
@@ -145,9 +156,25 @@ async function withOrder(
     readContract(l1, { ...bridge, functionName: "spent", args, blockNumber }),
     getAssetBalance(l1, { token: status.token, address: status.to, blockNumber }),
   ]);
-  return spent && escrowed === 0n
-    ? { ...common, order: { ...order, stage: "settled" } }
+  // Up to half of the amount is a stranger's gift, which may not be worth the gas; a token's fee leaves more.
+  return spent && escrowed <= order.amount / 2n
+    ? { ...common, order: { ...order, stage: "settled", escrowed } }
     : { ...common, stage: "claimable", order: { ...order, escrowed } };
+}
+
+/** A node that shows no orders still shows that Advance has sent the next message, which is the order. */
+async function checkNoHiddenOrder(client: BridgeClient, { batch, index, proof }: RpcMessage): Promise<void> {
+  if (!proof || (await showsOrders(client))) return;
+  const place = paramsOf({ batch: Number(batch), index: Number(index) + 1 });
+  const next = await rpc(client, "tandem_getWithdrawal", ...place).catch((error: unknown) => {
+    if (error instanceof InvalidInputRpcError) return null; // the batch has no further message
+    throw error;
+  });
+  if (next?.proof && isAddressEqual(next.proof.sender, (await getContracts(client)).advance.address)) {
+    throw new TandemError(
+      `That is a fast withdrawal, but the node of ${client.chain.name} shows no orders. Use another node.`,
+    );
+  }
 }
 
 export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId): Promise<WithdrawalStatus> {
@@ -156,6 +183,7 @@ export async function getWithdrawalStatus(client: BridgeClient, id: WithdrawalId
     if (found && "amount" in found) return found;
     throw new NotInBlockError(`No block of ${client.chain.name} has that withdrawal yet.`);
   });
+  if (!message.order) await checkNoHiddenOrder(client, message);
   const token = message.token ?? zeroAddress,
     status = { ...(await claimStatus(client, message, token)), token, amount: BigInt(message.amount), to: message.to };
   if (!message.order) return status;

@@ -38,6 +38,7 @@ contract OwnToken {
     }
 
     function transferFrom(address from, address to, uint256 amount) external returns (bool) {
+        require(from != address(0));
         allowance[from][msg.sender] -= amount;
         return _move(from, to, amount);
     }

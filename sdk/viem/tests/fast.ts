@@ -3,15 +3,25 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ChainClient, type Timeline, bestOffer, connect, getAssetBalance, tandemActions } from "@tandem/viem";
+import {
+  type ChainClient,
+  type Step,
+  type Timeline,
+  bestOffer,
+  connect,
+  getAssetBalance,
+  tandemActions,
+} from "@tandem/viem";
 import {
   type Address,
   type Hash,
   createWalletClient,
   custom,
   encodePacked,
+  maxUint64,
   parseAbi,
   parseEther,
+  toHex,
   zeroAddress,
   zeroHash,
 } from "viem";
@@ -153,7 +163,10 @@ for (const [asset, assetOnL2, price] of [
   const parameters = { token: asset, amount, to, fast: price };
   const transfer = { hash: await client.transferToChain({ ...parameters, destination }), destination },
     withdrawal = { hash: await client.withdraw(parameters) };
-  for (const id of [transfer, withdrawal]) assert.equal((await client.getOrderStatus(id)).stage, "open");
+  for (const id of [transfer, withdrawal]) {
+    const { stage, arrives } = await client.getOrderStatus(id);
+    assert.deepEqual([stage, arrives], ["open", amount - price.fee]);
+  }
   const fills = [await filler.fillOrder({ ...transfer, destination: fillerThere }), await filler.fillOrder(withdrawal)];
   await assert.rejects(filler.fillOrder(withdrawal), { revert: "OrderUsed" });
   await has(destination, to, amount - price.fee, assetOnL2);
@@ -163,8 +176,9 @@ for (const [asset, assetOnL2, price] of [
       [status.stage, status.secondsLeft, status.to.toLowerCase(), status.order?.payee],
       ["filled", 0, to.toLowerCase(), filler.account.address],
     );
+    assert.deepEqual([status.amount, status.order?.amount], [amount - price.fee, amount]);
   }
-  filled.push({ asset, assetOnL2, transfer, withdrawal, fills });
+  filled.push({ asset, assetOnL2, transfer, withdrawal, fills, net: amount - price.fee });
 }
 for (const type of ["transfer", "withdrawal"] as const) {
   const listed = [];
@@ -178,16 +192,48 @@ for (const type of ["transfer", "withdrawal"] as const) {
 // ---- orders that nobody fills
 const patient = someone(),
   brief = { amount, to: patient, fast: { fee, fillWithin: 1 } };
-const late = { hash: await client.transferToChain({ ...brief, destination }), destination },
-  escrowed = { hash: await client.withdraw({ ...brief, token: mirror.l1 }) },
-  open = { hash: await client.withdraw({ amount, fast: { fee, fillWithin: 3600 } }) },
+// The time to fill counts from the later clock, and from the approval.
+let lag = 1000n;
+const behind = (real: typeof client) =>
+  altered(real, "eth_getBlockByNumber", (block: { timestamp: Hash }) => ({
+    ...block,
+    timestamp: toHex(BigInt(block.timestamp) - lag),
+  }));
+const start = (await destination.getBlock()).timestamp,
+  late = { hash: await behind(client).transferToChain({ ...brief, destination }), destination };
+lag = 10_000n;
+const onStep = ({ name }: Step) => void (name === "approval" && (lag = 0n)),
+  escrowed = { hash: await behind(client).withdraw({ ...brief, token: mirror.l1, onStep }) };
+for (const id of [late, escrowed]) assert.ok((await client.getOrderStatus(id)).fillBy > start);
+const open = { hash: await client.withdraw({ amount, fast: { fee, fillWithin: 3600 } }) },
   unclaimed = await client.withdraw({ ...brief, amount: 3n * amount }),
   standard = { hash: await client.withdraw({ amount }) };
-const now = (await client.getBlock()).timestamp,
-  message = encodePacked(["address", "uint256", "uint64", "bytes32"], [to, fee, now + 3600n, zeroHash]),
-  args = [BigInt(destination.chain.id), zeroAddress, advance.address, amount, message, now + 359n * 86_400n] as const;
-const short = await mined(client, client.writeContract({ ...l2Bridge, functionName: "send", args, value: amount }));
-await assert.rejects(filler.fillOrder({ hash: short.transactionHash, destination: fillerThere }), /under 360 days/);
+
+// ---- orders that the package would not make: they can be filled for ever, and have no salt
+async function sendOrder(recipient: Address, fee: bigint, validFor: bigint) {
+  const message = encodePacked(["address", "uint256", "uint64", "bytes32"], [recipient, fee, maxUint64, zeroHash]),
+    deadline = (await client.getBlock()).timestamp + validFor,
+    args = [BigInt(destination.chain.id), zeroAddress, advance.address, amount, message, deadline] as const;
+  const sent = await mined(client, client.writeContract({ ...l2Bridge, functionName: "send", args, value: amount }));
+  return { hash: sent.transactionHash, destination };
+}
+const victim = someone(),
+  short = await sendOrder(to, fee, 359n * 86_400n),
+  copies = [await sendOrder(victim, amount - 1n, 30n), await sendOrder(victim, amount - 1n, 30n)],
+  endless = await sendOrder(victim, fee, 365n * 86_400n);
+await assert.rejects(filler.fillOrder({ ...short, destination: fillerThere }), /under 360 days/);
+// Nodes refuse a fee above the amount, so such an order comes only through L1.
+const dear = altered(client, "tandem_getTransfer", (one: { order: object }) => ({
+  ...one,
+  order: { ...one.order, fee: toHex(2n * amount) },
+}));
+assert.equal((await dear.getTransferStatus(endless)).amount, 0n);
+const copied = await client.getOrderStatus(copies[0]!);
+await mined(fillerThere, fillerThere.writeContract({ ...advance, functionName: "fill", args: [copied], value: 1n }));
+for (const id of copies) {
+  const { stage, amount, order } = await client.getTransferStatus(id);
+  assert.deepEqual([stage === "filled", amount, order?.id, order?.stage], [false, 1n, copied.id, "filled"]);
+}
 for (const refused of [client.getOrderStatus, client.collectOrder])
   await assert.rejects(refused(standard), /not an order/);
 console.log("waiting for the proof");
@@ -195,12 +241,16 @@ console.log("waiting for the proof");
 await client.waitForWithdrawal(standard);
 assert.equal((await client.getWithdrawalStatus(open)).stage, "proven");
 await assert.rejects(client.claimWithdrawal(open), { revert: "StillFillable" });
+const orderless = altered(released as never, "tandem_getWithdrawal", (one: object) => ({ ...one, order: undefined }));
+await assert.rejects(orderless.claimWithdrawal(open), /shows no orders/);
+assert.equal((await orderless.getWithdrawalStatus(standard)).stage, "claimable");
 // A stranger's claim, which is all that release 0.3 can do, pays only the escrow.
 const { proof } = await client.waitForWithdrawal(escrowed);
 await assert.rejects(filler.fillOrder(escrowed), { revert: "FillTooLate" });
 await mined(l1, filler.l1.writeContract({ ...bridge, functionName: "withdraw", args: [proof!] }));
 const waiting = await client.getWithdrawalStatus(escrowed);
 assert.deepEqual([waiting.stage, waiting.order?.stage, waiting.order?.escrowed], ["claimable", "unfilled", amount]);
+assert.equal(waiting.amount, amount);
 assert.equal((await client.getWithdrawalTimeline(escrowed)).claimed, undefined);
 const collection = await client.claimWithdrawal(escrowed),
   timeline = await client.getWithdrawalTimeline(escrowed);
@@ -211,7 +261,7 @@ await assert.rejects(client.claimWithdrawal(escrowed), { revert: "NothingToColle
 
 // ---- the filler is repaid on L1: the ether at once, and the token from the escrow in two parts
 const vault = someone();
-for (const { asset, withdrawal, fills } of filled) {
+for (const { asset, withdrawal, fills, net } of filled) {
   const { stage, proof } = await filler.waitForWithdrawal({ ...withdrawal, repayment: true });
   assert.deepEqual([stage, (await client.getWithdrawalStatus(withdrawal)).stage], ["claimable", "filled"]);
   await assert.rejects(client.collectOrder({ ...withdrawal, redirectTo: vault }), { revert: "NotTheRecipient" });
@@ -223,25 +273,42 @@ for (const { asset, withdrawal, fills } of filled) {
   }
   await filler.collectOrder({ ...withdrawal, redirectTo: vault });
   await has(l1, vault, amount, asset);
-  assert.equal((await filler.getOrderStatus(withdrawal)).stage, "settled");
+  if (!asset) {
+    const args = [(await client.getOrderStatus(withdrawal)).id] as const,
+      escrow = await l1.readContract({ ...advance, functionName: "escrowOf", args });
+    await mined(l1, l1.sendTransaction({ to: escrow, value: 1n }));
+  }
+  const end = await client.getWithdrawalStatus(withdrawal);
+  assert.deepEqual(
+    [end.stage, end.amount, end.order?.stage, end.order?.escrowed],
+    ["claimed", net, "settled", asset ? 0n : 1n],
+  );
   assert.equal(hashOf((await client.getWithdrawalTimeline(withdrawal)).filled), fills[1]);
 }
 console.log("collected");
 
 // ---- deliveries
-for (const id of [...filled.map(({ transfer }) => transfer), late]) await client.relayTransfer(id);
-for (const { assetOnL2, transfer, fills } of filled) {
+for (const id of [...filled.map(({ transfer }) => transfer), late, ...copies, endless]) {
+  await client.waitForTransfer({ ...id, repayment: true, until: ["relayable", "relayed", "deliverable", "expired"] });
+  await client.relayTransfer(id);
+}
+for (const { assetOnL2, transfer, fills, net } of filled) {
   const { address } = filler.account;
   await filler.waitForTransfer({ ...transfer, repayment: true, until: ["deliverable"] });
   const before = await destination.getAssetBalance({ address, token: assetOnL2 });
   await client.deliverTransfer(transfer);
   await has(destination, address, before + amount, assetOnL2);
-  const { stage, order } = await client.getTransferStatus(transfer);
-  assert.deepEqual([stage, order?.stage], ["delivered", "settled"]);
+  const end = await client.getTransferStatus(transfer);
+  assert.deepEqual([end.stage, end.amount, end.order?.stage], ["delivered", net, "settled"]);
   assert.equal(hashOf((await client.getTransferTimeline(transfer)).filled), fills[0]);
 }
-assert.equal((await client.waitForTransfer({ ...late, until: ["deliverable"] })).order?.stage, "unfilled");
+const unfilled = await client.waitForTransfer({ ...late, until: ["deliverable"] });
+assert.deepEqual([unfilled.order?.stage, unfilled.amount], ["unfilled", amount]);
 await client.deliverTransfer(late);
 await has(destination, patient, amount);
 assert.equal((await client.getTransferTimeline(late)).filled, undefined);
-console.log(JSON.stringify({ to, patient, open: open.hash, unclaimed }));
+for (const id of copies) assert.equal((await client.waitForTransfer({ ...id, until: ["expired"] })).stage, "expired");
+await client.returnTransfer(copies[0]!);
+assert.equal((await client.getTransferStatus(copies[0]!)).stage, "returned");
+const hashes = { open: open.hash, unclaimed, late: late.hash, copy: copies[1]!.hash, endless: endless.hash };
+console.log(JSON.stringify({ to, patient, hashes }));
