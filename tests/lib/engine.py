@@ -20,7 +20,8 @@ BUILDER = Key(0xb01d)  # gets the tips, and pays for filling blocks
 FILLERS, FILLER_GAS_MIN = 4, 60_000  # four transactions can fill a block under the cap of 2^24 gas
 # Mainnet has it, and geth refuses the transaction that creates it, since that has no chain id.
 CREATE2_DEPLOYER = "0x4e59b44847b379578588920ca78fbf26c0b4956c"
-CREATE2_DEPLOYER_CODE = "0x7f" + "ff" * 31 + "e03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3"
+CREATE2_DEPLOYER_CODE = ("0x7f" + "ff" * 31 +
+                         "e03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3")
 
 
 def mainnet_genesis(balances, timestamp):

@@ -139,7 +139,13 @@ class Walk(unittest.TestCase):
             self.assertIn("would be lost", self.a.l2.refusal("eth_estimateGas", {"to": address, "value": "0x1"}))
         equipped = self.other.run("chain", "equip")
         self.assertEqual((equipped["advance"].lower(), equipped["lockbox"].lower()), (self.advance, self.lockbox))
-        passed("nothing goes to contracts that do not exist")
+        for said, text in (({"eth_getCode": RETURNS_TRUE}, "is not that on L1"),
+                           ({"eth_getCode": "0x", "eth_getTransactionCount": "0x1"}, "has failed there"),
+                           ({"eth_getCode": "0x", "eth_estimateGas": hex(100_001)}, "has too little gas")):
+            with Endpoint(self.a.l2.url, lambda asked, _: asked in said and {"result": said[asked]}) as node:
+                command = self.a.start("chain", "equip", *self.other.flags(), "--rpc", node.url)
+                self.assertIn(text, command.result(1, 30)["error"])
+        passed("nothing goes to contracts that do not exist, and equipping refuses foreign code and a lost deployer")
 
     def export_and_wrap(self):
         a, user, own = self.a, self.user, ("--token", self.token)
