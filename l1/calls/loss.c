@@ -510,12 +510,7 @@ static bool loses_by_message(struct node_loss *out, const struct node_loss_chain
     const struct td_addr sender = l1_abi_addr_of_word(&log->topic[1]);
     struct abi_l2_bridge_send_args transfer;
     struct abi_order order;
-    struct td_reader r;
-    td_reader_init(&r, log->data.ptr, log->data.len);
-    (void)td_get_view(&r, 2u * WORD - 4u); /* an offset, and the length's zeros */
-    const struct td_bytes payload = td_get_view(&r, td_get_u32(&r));
-    if (r.err != TD_OK)
-        return false;
+    const struct td_bytes payload = node_order_logged_payload(log->data);
     if (is(&sender, &c->advance))
         return node_order_of_publication(&order, payload) &&
                node_loss_of_order(out, chain, &order, true);

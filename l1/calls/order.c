@@ -57,6 +57,15 @@ bool node_order_read_message(struct abi_order *out, struct td_bytes message)
     return true;
 }
 
+struct td_bytes node_order_logged_payload(struct td_bytes data)
+{
+    struct td_reader r;
+    td_reader_init(&r, data.ptr, data.len);
+    (void)td_get_view(&r, 2u * L1_ABI_WORD - 4u); /* an offset, and the length's zeros */
+    const struct td_bytes payload = td_get_view(&r, td_get_u32(&r));
+    return r.err == TD_OK ? payload : td_bytes_of(data.ptr, 0);
+}
+
 bool node_order_of_transfer(struct abi_order *out, uint64_t *deadline, uint64_t source,
                             const struct td_addr *advance, struct td_bytes payload)
 {

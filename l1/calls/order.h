@@ -22,6 +22,9 @@ void node_order_message(uint8_t out[NODE_ORDER_MESSAGE_BYTES], const struct abi_
  * is, for any other length. */
 bool node_order_read_message(struct abi_order *out, struct td_bytes message);
 
+/* Returns the payload in the data of the messenger's log, L1MessageSent(sender, hash, payload), as
+ * a view of `data`.  It is empty if the data is cut short. */
+struct td_bytes node_order_logged_payload(struct td_bytes data);
 /* Reads the order and the deadline of a transfer (Transfer.sol).  The caller must have checked that
  * the L2 bridge of `source` sent the payload.  Returns false unless it is a transfer to `advance`
  * with an order's message. */

@@ -59,22 +59,18 @@ const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
 bool filler_candidate_of_log(struct filler_candidate *out, const struct filler_network *network,
                              uint64_t source, const struct l1_log *log)
 {
-    struct td_reader r;
     /* Its only event is L1MessageSent(sender, hash, payload). */
     if (!td_addr_eq(&log->contract, &FILLER_MESSENGER) || log->topic_count != 3)
         return false;
     const struct td_addr sender = l1_abi_addr_of_word(&log->topics[1]);
-    td_reader_init(&r, log->data.ptr, log->data.len);
-    (void)td_get_view(&r, 2u * L1_ABI_WORD - 4u); /* an offset, and the length's zeros */
-    const struct td_bytes payload = td_get_view(&r, td_get_u32(&r));
+    const struct td_bytes payload = node_order_logged_payload(log->data);
     *out = (struct filler_candidate){.tx = log->tx, .deadline_s = UINT64_MAX};
     /* Anybody can send any payload, so only its sender makes it an order. */
     const bool withdrawal = td_addr_eq(&sender, &network->advance);
-    const bool good = r.err == TD_OK &&
-                      (withdrawal ? node_order_of_publication(&out->order, payload)
-                                  : td_addr_eq(&sender, &network->l2_bridge) &&
-                                        node_order_of_transfer(&out->order, &out->deadline_s,
-                                                               source, &network->advance, payload));
+    const bool good = withdrawal ? node_order_of_publication(&out->order, payload)
+                                 : td_addr_eq(&sender, &network->l2_bridge) &&
+                                       node_order_of_transfer(&out->order, &out->deadline_s, source,
+                                                              &network->advance, payload);
     if (!good || out->order.source != source ||
         (out->order.destination == network->l1_id) != withdrawal)
         return false;
