@@ -52,6 +52,8 @@ export function readCertificate(result: unknown, height: bigint): Certificate {
 export class ValidatorSet {
   private readonly entries: Uint8Array;
   private readonly members: { key: PublicKey; stake: bigint }[] = [];
+  /** The last result of `hash`, which each block of an epoch needs again. */
+  private hashed?: { epoch: bigint; hash: Hash };
 
   /** `preimage` is the code that the registry wrote for the set with that `number`, in the form of [P-1.5]. */
   constructor(
@@ -70,7 +72,9 @@ export class ValidatorSet {
 
   /** The `setHash` of these members in that epoch. */
   hash(epoch: bigint): Hash {
-    return keccak256(concat([numberToBytes(epoch, { size: 8 }), this.entries]));
+    if (this.hashed?.epoch !== epoch)
+      this.hashed = { epoch, hash: keccak256(concat([numberToBytes(epoch, { size: 8 }), this.entries])) };
+    return this.hashed.hash;
   }
 
   /** Throws unless members with more than two thirds of the stake signed it in that EIP-712 domain [P-1.4]. */

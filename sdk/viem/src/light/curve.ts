@@ -1,114 +1,164 @@
 // Sums of many multiples of points on secp256k1. The time depends on the input, so this is only for public values.
-// Additions are affine and share their inversions, which makes them several times faster than the library's.
-import { FpInvertBatch } from "@noble/curves/abstract/modular";
-import { secp256k1 } from "@noble/curves/secp256k1";
+// Nearly all additions are affine and share their inversions, which more than halves their multiplications.
+// The exported functions reset the field that they are given.
+import { type Element, type Field, Fp } from "./field.js";
 
 /** Never the point at infinity. Coordinates are reduced. */
 export type Point = { x: bigint; y: bigint };
-/** `scalar` times the point P whose `multiples` are P, 3P, 5P and so on, or times its image under the endomorphism. */
-export type Term = { scalar: bigint; multiples: Point[]; isImage?: boolean };
+/** `scalar` is not negative, and has at most `SCALAR_BITS`. */
+export type Term = { scalar: bigint; point: Point };
+/** Null is the point at infinity. */
+type Affine = { x: Element; y: Element } | null;
+type Projective = { x: Element; y: Element; z: Element };
 
-const { ProjectivePoint, CURVE } = secp256k1,
-  { beta, splitScalar } = CURVE.endo!,
-  P = CURVE.Fp.ORDER,
-  LOW = 2n ** 256n - 1n,
-  WRAP = 2n ** 256n - P;
+/** Terms that share a table. For g of them with 256 bits, each costs (2^g + 256) / g additions, which is least at 6. */
+const GROUP = 6;
+const SCALAR_BITS = 256;
 
-/** x modulo P, for a magnitude below 2^520. Since 2^256 is congruent to a small number, it needs no division. */
-export function reduce(x: bigint): bigint {
-  x = (x & LOW) + (x >> 256n) * WRAP;
-  x = (x & LOW) + (x >> 256n) * WRAP;
-  return x < 0n ? x + P : x < P ? x : x - P;
-}
-const Fp = { ...CURVE.Fp, mul: (a: bigint, b: bigint) => reduce(a * b) };
-
-/** x to the power of (P + 1) / 4, whose bits are 223 ones, a zero, 22 ones and 00001100. */
-function squareRoot(x: bigint): bigint {
+/** x to the power of (P - 3) / 4, whose bits are 223 ones, a zero, 22 ones and 00001011. */
+function inverseRoot(F: Field, x: Element): Element {
   // ones[n] has an exponent of n ones.
-  const ones: Record<number, bigint> = { 0: 1n, 1: x };
-  const append = (power: bigint, bits: number, count: number): bigint => {
-    for (let i = 0; i < bits; i++) power = reduce(power * power);
-    return reduce(power * ones[count]!);
+  const ones: Record<number, Element> = { 1: x };
+  const append = (power: Element, bits: number, count: number): Element => {
+    for (let i = 0; i < bits; i++) power = F.mul(power, power);
+    return F.mul(power, ones[count]!);
   };
   let length = 1;
   for (const more of [1, 1, 3, 3, 2, 11, 22, 44, 88, 44, 3]) {
     ones[length + more] = append(ones[length]!, more, more);
     length += more;
   }
-  return append(append(append(ones[223]!, 23, 22), 6, 2), 2, 0);
+  return append(append(append(ones[223]!, 23, 22), 5, 1), 3, 2);
 }
 
 /** The point with that x, which is below P, and with an odd or even y. Null if there is none. */
-export function liftX(x: bigint, isOdd: boolean): Point | null {
-  const square = reduce(reduce(x * x) * x + 7n),
-    y = squareRoot(square);
-  return reduce(y * y) === square ? { x, y: Boolean(y & 1n) === isOdd ? y : P - y } : null;
+export function liftX(F: Field, x: bigint, isOdd: boolean): Point | null {
+  F.reset();
+  const square = F.from(Fp.create(x ** 3n + 7n)),
+    root = F.mul(inverseRoot(F, square), square),
+    y = F.toBigInt(root);
+  return F.is0(F.sub(F.mul(root, root), square)) ? { x, y: Boolean(y & 1n) === isOdd ? y : Fp.neg(y) } : null;
 }
 
-/** The sum of each pair, or null where that is the point at infinity. */
-function addPairs(pairs: [Point, Point][]): (Point | null)[] {
-  // The group's order is odd, so no y is zero, and neither is any of these.
-  const divisors = pairs.map(([a, b]) => (a.x === b.x ? 2n * a.y : b.x > a.x ? b.x - a.x : b.x - a.x + P)),
-    inverses = FpInvertBatch(Fp, divisors);
-  return pairs.map(([a, b], i) => {
-    if (a.x === b.x && a.y !== b.y) return null;
-    const slope = reduce((a.x === b.x ? reduce(3n * a.x * a.x) : b.y - a.y) * inverses[i]!),
-      x = reduce(slope * slope - a.x - b.x);
-    return { x, y: reduce(slope * (a.x - x) - a.y) };
+/** Each quotient, with one inversion for all (Montgomery's trick). No divisor is zero. */
+function divideAll(F: Field, dividends: Element[], divisors: Element[]): Element[] {
+  const quotients: Element[] = [];
+  let product = F.from(1n);
+  for (let i = 0; i < divisors.length; i++) {
+    quotients.push(F.mul(dividends[i]!, product));
+    product = F.mul(product, divisors[i]!);
+  }
+  // The inverse is the power P - 2, which is 4 (P - 3) / 4 + 1.
+  const root = inverseRoot(F, product),
+    square = F.mul(root, root);
+  for (let i = divisors.length - 1, inverse = F.mul(F.mul(square, square), product); i >= 0; i--) {
+    quotients[i] = F.mul(quotients[i]!, inverse);
+    inverse = F.mul(inverse, divisors[i]!);
+  }
+  return quotients;
+}
+
+/** The sums of the points that have the same index. */
+function addAll(F: Field, left: Affine[], right: Affine[]): Affine[] {
+  const sums: Affine[] = [],
+    indexes: number[] = [],
+    rises: Element[] = [],
+    runs: Element[] = [];
+  for (let i = 0; i < left.length; i++) {
+    const a = left[i],
+      b = right[i];
+    sums.push(a && b ? null : (a ?? b ?? null));
+    if (!a || !b) continue;
+    let rise = F.sub(b.y, a.y),
+      run = F.sub(b.x, a.x);
+    if (F.is0(run)) {
+      if (!F.is0(rise)) continue;
+      // The tangent. The group's order is odd, so no y is zero.
+      rise = F.mul(F.from(3n), F.mul(a.x, a.x));
+      run = F.add(a.y, a.y);
+    }
+    indexes.push(i);
+    rises.push(rise);
+    runs.push(run);
+  }
+  divideAll(F, rises, runs).forEach((slope, k) => {
+    const i = indexes[k]!,
+      a = left[i]!,
+      x = F.sub(F.sub(F.mul(slope, slope), a.x), right[i]!.x);
+    sums[i] = { x, y: F.sub(F.mul(slope, F.sub(a.x, x)), a.y) };
   });
+  return sums;
 }
 
-/** P, 3P, 5P and so on for each point: `count` of them, which is a power of two. */
-export function oddMultiples(points: Point[], count: number): Point[][] {
-  const tables = points.map((point) => [point]),
-    twice = addPairs(points.map((point) => [point, point]));
-  for (let last = 0; last + 1 < count && tables.length; last++)
-    addPairs(tables.map((table, i) => [table[last]!, twice[i]!])).forEach((sum, i) => tables[i]!.push(sum!));
+/** The formula of Renes, Costello and Batina, which has no special cases. `b3` is 21, three times the curve's b. */
+function addProjective(F: Field, p: Projective, q: Projective, b3: Element): Projective {
+  const xy = F.add(F.mul(p.x, q.y), F.mul(p.y, q.x)),
+    yz = F.add(F.mul(p.y, q.z), F.mul(p.z, q.y)),
+    xz = F.mul(b3, F.add(F.mul(p.x, q.z), F.mul(p.z, q.x))),
+    xx = F.mul(p.x, q.x),
+    yy = F.mul(p.y, q.y),
+    zz = F.mul(b3, F.mul(p.z, q.z));
+  const xx3 = F.add(F.add(xx, xx), xx),
+    plus = F.add(yy, zz),
+    minus = F.sub(yy, zz);
+  return {
+    x: F.sub(F.mul(xy, minus), F.mul(yz, xz)),
+    y: F.add(F.mul(plus, minus), F.mul(xx3, xz)),
+    z: F.add(F.mul(yz, plus), F.mul(xx3, xy)),
+  };
+}
+
+/** For each group, the sum of each subset of its points. The bits of an index say which points are in the subset. */
+function subsetSums(F: Field, groups: Term[][]): Affine[][] {
+  const tables = groups.map((): Affine[] => [null]);
+  for (let member = 0; member < GROUP; member++) {
+    const left: Affine[] = [],
+      right: Affine[] = [],
+      origins: Affine[][] = [];
+    for (let i = 0; i < groups.length; i++) {
+      const term = groups[i]![member];
+      if (!term) continue;
+      const point = { x: F.from(term.point.x), y: F.from(term.point.y) };
+      for (const sum of tables[i]!) {
+        left.push(sum);
+        right.push(point);
+        origins.push(tables[i]!);
+      }
+    }
+    addAll(F, left, right).forEach((sum, i) => origins[i]!.push(sum));
+  }
   return tables;
 }
 
-/** Two terms with that sum, whose scalars have 128 bits (Gallant, Lambert and Vanstone). It halves the doublings. */
-export function splitTerm(scalar: bigint, multiples: Point[]): Term[] {
-  const { k1, k1neg, k2, k2neg } = splitScalar(scalar);
-  return [
-    { scalar: k1neg ? -k1 : k1, multiples },
-    { scalar: k2neg ? -k2 : k2, multiples, isImage: true },
-  ];
+/** For each bit, from the highest, the subset of the group whose scalars have it. */
+function subsetsByBit(group: Term[]): number[] {
+  const subsets: number[] = Array(SCALAR_BITS).fill(0);
+  group.forEach(({ scalar }, member) => {
+    const bits = scalar.toString(2).padStart(SCALAR_BITS, "0");
+    for (let i = 0; i < bits.length; i++) if (bits[i] === "1") subsets[i]! |= 1 << member;
+  });
+  return subsets;
 }
 
-/** Whether the terms add up to the point at infinity. This is Straus's method, with windowed non-adjacent forms. */
-export function isZeroSum(terms: Term[]): boolean {
-  // The points in columns[i] count 2^i times.
-  const columns: Point[][] = [];
-  for (const { scalar, multiples, isImage } of terms) {
-    const window = Math.log2(multiples.length) + 2;
-    for (let rest = scalar, bit = 0; rest !== 0n;) {
-      // It steps over all zeros at once, since each operation on a bigint allocates.
-      const low = Number(BigInt.asIntN(window, rest)),
-        step = low === 0 || low & 1 ? window : 31 - Math.clz32(low & -low);
-      if (low & 1) {
-        const { x, y } = multiples[Math.abs(low) >> 1]!;
-        while (columns.length <= bit) columns.push([]);
-        columns[bit]!.push({ x: isImage ? reduce(x * beta) : x, y: low < 0 ? P - y : y });
-        rest -= BigInt(low);
-      }
-      rest >>= BigInt(step);
-      bit += step;
-    }
+/**
+ * Whether the terms add up to the point at infinity. This is Straus's method, so it is fastest if neighbours' scalars
+ * have the same length. There may be 513 terms, as 256 signatures need.
+ */
+export function isZeroSum(F: Field, terms: Term[]): boolean {
+  F.reset();
+  const groups: Term[][] = [];
+  for (let at = 0; at < terms.length; at += GROUP) groups.push(terms.slice(at, at + GROUP));
+  // Each column counts twice as much as the next.
+  let columns: Affine[] = Array(SCALAR_BITS).fill(null);
+  subsetSums(F, groups).forEach((table, i) => {
+    const addends = subsetsByBit(groups[i]!).map((subset) => table[subset]!);
+    columns = addAll(F, columns, addends);
+  });
+  const [zero, one, b3] = [F.from(0n), F.from(1n), F.from(21n)];
+  let sum = { x: zero, y: one, z: zero };
+  for (const point of columns) {
+    sum = addProjective(F, sum, sum, b3);
+    if (point) sum = addProjective(F, sum, { x: point.x, y: point.y, z: one }, b3);
   }
-  while (columns.some(({ length }) => length > 1)) {
-    const pairs: [Point, Point][] = [],
-      origins: Point[][] = [];
-    for (const column of columns) {
-      while (column.length > 1) {
-        pairs.push([column.pop()!, column.pop()!]);
-        origins.push(column);
-      }
-    }
-    for (const [i, sum] of addPairs(pairs).entries()) if (sum) origins[i]!.push(sum);
-  }
-  let sum = ProjectivePoint.ZERO;
-  for (const [point] of columns.reverse())
-    sum = point ? sum.double().add(ProjectivePoint.fromAffine(point)) : sum.double();
-  return sum.equals(ProjectivePoint.ZERO);
+  return F.is0(sum.z);
 }

@@ -7,45 +7,46 @@ import { Field } from "@noble/curves/abstract/modular";
 import { secp256k1 } from "@noble/curves/secp256k1";
 import { randomBytes } from "@noble/hashes/utils";
 import { type Hash, type Hex, bytesToBigInt } from "viem";
-import { type Point, type Term, isZeroSum, liftX, oddMultiples, splitTerm } from "./curve.js";
+import { type Point, type Term, isZeroSum, liftX } from "./curve.js";
+import { type Field as BaseField, fastestField } from "./field.js";
 
 const ORDER = secp256k1.CURVE.n,
   Scalar = Field(ORDER);
-/** A key's multiples serve many certificates, and those of an R only one. */
-const KEY_MULTIPLES = 32,
-  R_MULTIPLES = 4;
+const GENERATOR = secp256k1.ProjectivePoint.BASE.toAffine();
+/** Made at the first use, so that an import compiles nothing. */
+let field: BaseField | undefined;
 
-/** It keeps `multiples` from its first use on. */
-export type PublicKey = { readonly compressed: Hex; multiples?: Point[] };
-const GENERATOR: PublicKey = { compressed: `0x${secp256k1.ProjectivePoint.BASE.toHex(true)}` };
+/** It keeps `point` from its first use on. */
+export type PublicKey = { readonly compressed: Hex; point?: Point };
 
 /** From the 64 bytes of ERC-2098. Null for a high s [P-1.3], and for whatever `ecrecover` refuses. */
-function decode(signature: Hex): { r: bigint; s: bigint; minusR: Point } | null {
+function decode(F: BaseField, signature: Hex): { r: bigint; s: bigint; minusR: Point } | null {
   const r = BigInt(signature.slice(0, 66)),
     parityAndS = BigInt(`0x${signature.slice(66)}`),
     s = BigInt.asUintN(255, parityAndS);
   if (r === 0n || r >= ORDER || s === 0n || s > ORDER / 2n) return null;
-  const minusR = liftX(r, parityAndS === s);
+  const minusR = liftX(F, r, parityAndS === s);
   return minusR && { r, s, minusR };
 }
 
-/** Whether each key has signed `digest`. Signatures have 64 bytes. */
+/** Whether each key has signed `digest`. There are at most 256 signatures, of 64 bytes each. */
 export function verifyAll(digest: Hash, signed: { key: PublicKey; signature: Hex }[]): boolean {
-  const decoded = signed.map(({ signature }) => decode(signature));
+  const F = (field ??= fastestField()),
+    decoded = signed.map(({ signature }) => decode(F, signature));
   if (!decoded.every((one) => one !== null)) return false;
-  const unused = [GENERATOR, ...signed.map(({ key }) => key)].filter(({ multiples }) => !multiples),
-    keys = unused.map(({ compressed }) => secp256k1.ProjectivePoint.fromHex(compressed.slice(2)).toAffine());
-  for (const [i, multiples] of oddMultiples(keys, KEY_MULTIPLES).entries()) unused[i]!.multiples = multiples;
-
   const inverses = Scalar.invertBatch(decoded.map(({ s }) => s)),
-    points = decoded.map(({ minusR }) => minusR),
-    terms: Term[] = [];
+    random = randomBytes(16 * signed.length),
+    short: Term[] = [],
+    long: Term[] = [];
   let total = 0n;
-  for (const [i, multiples] of oddMultiples(points, R_MULTIPLES).entries()) {
-    const scalar = bytesToBigInt(randomBytes(16)),
-      factor = Scalar.mul(scalar, inverses[i]!);
-    terms.push({ scalar, multiples }, ...splitTerm(Scalar.mul(factor, decoded[i]!.r), signed[i]!.key.multiples!));
+  for (const [i, { r, minusR }] of decoded.entries()) {
+    const scalar = bytesToBigInt(random.subarray(16 * i, 16 * (i + 1))),
+      factor = Scalar.mul(scalar, inverses[i]!),
+      { key } = signed[i]!;
+    key.point ??= secp256k1.ProjectivePoint.fromHex(key.compressed.slice(2)).toAffine();
+    short.push({ scalar, point: minusR });
+    long.push({ scalar: Scalar.mul(factor, r), point: key.point });
     total += factor;
   }
-  return isZeroSum([...terms, ...splitTerm(Scalar.mul(total, BigInt(digest)), GENERATOR.multiples!)]);
+  return isZeroSum(F, [{ scalar: Scalar.mul(total, BigInt(digest)), point: GENERATOR }, ...long, ...short]);
 }

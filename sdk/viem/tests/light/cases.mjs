@@ -7,9 +7,10 @@ import { invert, mod } from "@noble/curves/abstract/modular";
 import { secp256k1 } from "@noble/curves/secp256k1";
 import { getTokenMetadata, verifiedTransport } from "@tandem/viem";
 import * as viem from "viem";
-import { isZeroSum, liftX, oddMultiples, reduce, splitTerm } from "../../src/light/curve.js";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
+import { verifyAll } from "../../src/light/signatures.js";
 import { twinOf } from "../../src/twins.js";
+import { testArithmetic } from "./arithmetic.mjs";
 import { refuses, refusesEachLie } from "./lies.mjs";
 import * as mock from "./mock.mjs";
 
@@ -302,29 +303,19 @@ scenario("two false signatures whose errors cancel in a sum are refused", async 
   await refuses(balance(client), /signature that is false/);
 });
 
-test("reduction and square roots agree with the library's, also at the edges", () => {
-  const { ORDER: p } = secp256k1.CURVE.Fp;
-  for (const near of [0n, p, 2n ** 256n, 2n * p, p * p, 2n ** 512n, (2n ** 263n + 1n) * p, 2n ** 520n - 2n])
-    for (const x of [near - 1n, near, near + 1n]) for (const one of [x, -x]) assert.equal(reduce(one), mod(one, p));
-  for (const x of [1n, 2n, 3n, 4n, p - 3n, secp256k1.CURVE.Gx])
-    for (const prefix of ["02", "03"]) {
-      const point = secp256k1.ProjectivePoint.fromHex(prefix + pad(toHex(x)).slice(2));
-      assert.deepEqual(liftX(x, prefix === "03"), point.toAffine());
-    }
-  for (const x of [0n, 5n, p - 1n]) assert.equal(liftX(x, false), null);
+test("a valid signature with a high s is refused, also where that fits 255 bits", () => {
+  const { n, Gx: r } = secp256k1.CURVE,
+    digest = keccak256("0x");
+  // The nonce is 1, whose point has an even y, and the key is chosen to give that s.
+  const verifies = (s) => {
+    const point = secp256k1.ProjectivePoint.BASE.multiply(mod((s - BigInt(digest)) * invert(r, n), n)),
+      signature = concat([r, s].map((part) => toHex(part, { size: 32 })));
+    return verifyAll(digest, [{ key: { compressed: `0x${point.toHex(true)}` }, signature }]);
+  };
+  assert.deepEqual([1n, n / 2n, n / 2n + 1n, 2n ** 255n - 1n].map(verifies), [true, true, false, false]);
 });
 
-test("sums of points are right also where two addends are equal or opposite", () => {
-  const { BASE } = secp256k1.ProjectivePoint,
-    { n } = secp256k1.CURVE;
-  for (const k of [1n, 2n, 7n, 2n ** 128n - 1n, n / 3n, n - 1n]) {
-    const [g, twice] = oddMultiples([BASE.toAffine(), BASE.multiply((2n * k) % n).toAffine()], 4),
-      term = splitTerm(k, g);
-    assert.ok(isZeroSum([...term, ...term, { scalar: -1n, multiples: twice }]), `2 times ${k}`);
-    assert.ok(!isZeroSum([...term, ...term, { scalar: 1n, multiples: twice }]), `4 times ${k}`);
-    assert.ok(isZeroSum([...term, ...splitTerm(n - k, g)]), `0 times ${k}`);
-  }
-});
+testArithmetic();
 
 scenario("a certificate of another chain or era is refused", async (chain, client) => {
   const laterEra = keccak256(concat([zeroHash, toHex(1, { size: 8 })]));
