@@ -4,7 +4,7 @@ import { getBlock, readContract } from "viem/actions";
 import type { bridgeAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, getContracts, getCouncil } from "./contracts.js";
 import { TandemError } from "./errors.js";
-import { type RpcMessage, type RpcPlace, rpc, showsOrders } from "./rpc.js";
+import { type RpcMessage, type RpcOrder, type RpcPlace, rpc, showsOrders } from "./rpc.js";
 
 /** A transaction on L2 and which of its messages, by default the first; or a place in a batch. */
 export type MessageId = { hash: Hash; index?: number } | { batch: number; index: number };
@@ -96,23 +96,26 @@ export async function messageStatus(
 
 export type ListParameters = { type: "withdrawal" | "transfer"; to: Address; fromBatch?: number };
 
-/** Withdrawals or transfers from this chain to a recipient, fast or standard, finished or not, the oldest first. */
-export async function* listMessages(
+/** What `listMessages` names, as the node lists it. */
+export async function* listedFor(
   client: ChainClient,
   { type, to, fromBatch = 0 }: ListParameters,
-): AsyncGenerator<MessageId> {
+): AsyncGenerator<RpcPlace & { transactionHash?: Hash; order?: RpcOrder }> {
   const filter = (await showsOrders(client)) ? { to, recipient: to } : { to };
   const pageAt = (place: RpcPlace) =>
     rpc(client, type === "transfer" ? "tandem_getTransfers" : "tandem_getWithdrawals", { ...filter, ...place });
   for (let next: RpcPlace | null = { batch: toHex(fromBatch), index: "0x0" }; next;) {
     const page = await pageAt(next);
-    for (const { batch, index, transactionHash: hash } of "transfers" in page ? page.transfers : page.withdrawals) {
-      // A rebuilt node has no hashes.
-      const first = hash && (await rpc(client, "tandem_getWithdrawal", hash));
-      yield first
-        ? { hash, index: Number(index) - Number(first.index) }
-        : { batch: Number(batch), index: Number(index) };
-    }
+    yield* "transfers" in page ? page.transfers : page.withdrawals;
     next = page.next;
+  }
+}
+
+/** Withdrawals or transfers from this chain to a recipient, fast or standard, finished or not, the oldest first. */
+export async function* listMessages(client: ChainClient, parameters: ListParameters): AsyncGenerator<MessageId> {
+  for await (const { batch, index, transactionHash: hash } of listedFor(client, parameters)) {
+    // A rebuilt node has no hashes.
+    const first = hash && (await rpc(client, "tandem_getWithdrawal", hash));
+    yield first ? { hash, index: Number(index) - Number(first.index) } : { batch: Number(batch), index: Number(index) };
   }
 }

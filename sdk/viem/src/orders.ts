@@ -5,6 +5,7 @@ import {
   type ContractFunctionArgs,
   type Hash,
   type Hex,
+  InvalidInputRpcError,
   encodeAbiParameters,
   encodeFunctionData,
   encodePacked,
@@ -19,8 +20,8 @@ import { getBlock, getCode, readContract } from "viem/actions";
 import { advanceAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, getContracts, getDeployed } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
-import type { Progress } from "./messages.js";
-import { type RpcOrder, showsOrders } from "./rpc.js";
+import { type Progress, listedFor } from "./messages.js";
+import { type RpcOrder, type RpcPlace, rpc, showsOrders } from "./rpc.js";
 import { accountOf, estimate } from "./send.js";
 import { type Asset, isToken } from "./tokens.js";
 
@@ -54,6 +55,8 @@ export const DEADLINE_SECONDS = 365 * DAY_SECONDS,
 /** Transfers can share an id, and so a fill. One that is nearer to its deadline may be refunded in spite of that. */
 export const FILLED_DEADLINE_SECONDS_MIN = 180 * DAY_SECONDS;
 export const FILL_SECONDS_MAX = 3600;
+/** How long before its `fillBy` a transfer can be sent and still show its fill. The second hour is for clock skew. */
+const FILL_WINDOW_SECONDS = 2n * BigInt(FILL_SECONDS_MAX);
 
 function orderIdOf(order: Order): Hash {
   return keccak256(encodeAbiParameters(getAbiItem({ abi: advanceAbi, name: "fill" }).inputs, [order]));
@@ -154,6 +157,33 @@ export async function readOrder(client: BridgeClient, target: ChainClient, liste
   return timestamp > order.fillBy
     ? { ...status, stage: "unfilled", arrives: order.amount }
     : { ...status, stage: "open", secondsLeft: Number(order.fillBy - timestamp) + 1 };
+}
+
+/** The time of a batch's last block so far, or 0 if the batch precedes the node's history. */
+async function lastTimeOf(client: ChainClient, batch: number): Promise<bigint> {
+  try {
+    const closed = await rpc(client, "tandem_getBatch", toHex(batch));
+    return closed ? BigInt(closed.lastTime) : (await getBlock(client)).timestamp;
+  } catch (error) {
+    if (error instanceof InvalidInputRpcError) return 0n;
+    throw error;
+  }
+}
+
+/**
+ * Whether the order's fill counts for the transfer at `place`, which it does for at most one. A sender can send an
+ * order many times, and fill it once from a contract that refuses every delivery, so that all copies are refunded.
+ * The fill belongs to the first copy. To bound the search for it, a transfer before the window never counts.
+ */
+export async function ownsFill(client: ChainClient, place: RpcPlace, order: OrderStatus): Promise<boolean> {
+  const isInWindow = async (batch: number) => (await lastTimeOf(client, batch)) > order.fillBy - FILL_WINDOW_SECONDS;
+  let fromBatch = Number(place.batch);
+  if (!(await isInWindow(fromBatch))) return false;
+  for (let step = 1; fromBatch > 0 && (await isInWindow(fromBatch - 1)); step *= 2)
+    fromBatch = Math.max(0, fromBatch - step);
+  for await (const copy of listedFor(client, { type: "transfer", to: order.recipient, fromBatch }))
+    if (copy.order?.id === order.id) return copy.batch === place.batch && copy.index === place.index;
+  return false;
 }
 
 /** The status as the recipient sees it, who waits for nothing once a filler has paid. */

@@ -21,6 +21,7 @@ import {
   type RepaymentOptions,
   forRecipient,
   messageOf,
+  ownsFill,
   prepareOrder,
   readOrder,
 } from "./orders.js";
@@ -143,10 +144,10 @@ export async function getTransferStatus(client: BridgeClient, id: TransferId): P
   const order = { ...record, deadline: BigInt(message.deadline) };
   if (status.stage === "delivered") Object.assign(order, { stage: "settled", secondsLeft: 0 });
   const own = { ...status, to: order.recipient, amount: order.arrives, order };
-  if (order.stage !== "filled") return own;
+  if (order.stage !== "filled" || id.repayment) return own;
   // This also keeps the stages `expired` and `returned`.
   const isLasting = order.deadline - (await getBlock(destination)).timestamp >= FILLED_DEADLINE_SECONDS_MIN;
-  return isLasting ? forRecipient(own, id) : own;
+  return isLasting && (await ownsFill(client, message, order)) ? forRecipient(own, id) : own;
 }
 
 /** Until it is filled, delivered or returned, or at one of the stages in `until`. */

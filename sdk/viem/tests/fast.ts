@@ -15,6 +15,7 @@ import {
 import {
   type Address,
   type Hash,
+  InvalidInputRpcError,
   createWalletClient,
   custom,
   encodePacked,
@@ -209,18 +210,20 @@ const open = { hash: await client.withdraw({ amount, fast: { fee, fillWithin: 36
   unclaimed = await client.withdraw({ ...brief, amount: 3n * amount }),
   standard = { hash: await client.withdraw({ amount }) };
 
-// ---- orders that the package would not make: they can be filled for ever, and have no salt
-async function sendOrder(recipient: Address, fee: bigint, validFor: bigint) {
-  const message = encodePacked(["address", "uint256", "uint64", "bytes32"], [recipient, fee, maxUint64, zeroHash]),
+// ---- orders that the package would not make: they have no salt, and by default can be filled for ever
+async function sendOrder(recipient: Address, fee: bigint, validFor: bigint, fillBy = maxUint64) {
+  const message = encodePacked(["address", "uint256", "uint64", "bytes32"], [recipient, fee, fillBy, zeroHash]),
     deadline = (await client.getBlock()).timestamp + validFor,
     args = [BigInt(destination.chain.id), zeroAddress, advance.address, amount, message, deadline] as const;
   const sent = await mined(client, client.writeContract({ ...l2Bridge, functionName: "send", args, value: amount }));
   return { hash: sent.transactionHash, destination };
 }
 const victim = someone(),
+  year = 365n * 86_400n,
+  soon = (await client.getBlock()).timestamp + 3600n,
   short = await sendOrder(to, fee, 359n * 86_400n),
-  copies = [await sendOrder(victim, amount - 1n, 30n), await sendOrder(victim, amount - 1n, 30n)],
-  endless = await sendOrder(victim, fee, 365n * 86_400n);
+  copies = [await sendOrder(victim, amount - 1n, 30n, soon), await sendOrder(victim, amount - 1n, 30n, soon)],
+  endless = await sendOrder(victim, fee, year);
 await assert.rejects(filler.fillOrder({ ...short, destination: fillerThere }), /under 360 days/);
 // Nodes refuse a fee above the amount, so such an order comes only through L1.
 const dear = altered(client, "tandem_getTransfer", (one: { order: object }) => ({
@@ -234,11 +237,27 @@ for (const id of copies) {
   const { stage, amount, order } = await client.getTransferStatus(id);
   assert.deepEqual([stage === "filled", amount, order?.id, order?.stage], [false, 1n, copied.id, "filled"]);
 }
+// One fill shows for one transfer, and for none that came too long before its fillBy to be compared with the others.
+const sendCopy = () => sendOrder(victim, fee, year, soon),
+  lasting = [await sendCopy(), await sendCopy()],
+  early = await sendOrder(victim, 2n * fee, year);
+for (const { hash } of [lasting[1]!, early]) await filler.fillOrder({ hash, destination: fillerThere });
+const areFilled = (ids: typeof lasting, source: Pick<typeof client, "getTransferStatus"> = client) =>
+  Promise.all(ids.map(async (id) => (await source.getTransferStatus(id)).stage === "filled"));
+assert.deepEqual(await areFilled([...lasting, early]), [true, false, false]);
 for (const refused of [client.getOrderStatus, client.collectOrder])
   await assert.rejects(refused(standard), /not an order/);
 console.log("waiting for the proof");
 
 await client.waitForWithdrawal(standard);
+const { batch: firstBatch } = await client.waitForTransfer({ ...lasting[0]!, repayment: true, until: ["relayable"] });
+lasting.push(await sendCopy());
+assert.deepEqual(await areFilled(lasting), [true, false, false], "a copy in a later batch");
+const young = altered(client, "tandem_getBatch", (batch, [number]: [Hash]) => {
+  if (Number(number) < firstBatch) throw new InvalidInputRpcError(new Error("before this node's oldest block"));
+  return batch;
+});
+assert.deepEqual(await areFilled(lasting, young), [true, false, false], "a node that began at a snapshot");
 assert.equal((await client.getWithdrawalStatus(open)).stage, "proven");
 await assert.rejects(client.claimWithdrawal(open), { revert: "StillFillable" });
 const orderless = altered(released as never, "tandem_getWithdrawal", (one: object) => ({ ...one, order: undefined }));
