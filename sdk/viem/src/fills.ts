@@ -16,7 +16,7 @@ export type OrderId = MessageId & { destination?: BridgeClient };
 export async function getOrderStatus(client: BridgeClient, id: OrderId): Promise<OrderStatus> {
   const { destination } = id,
     { order } = await (destination
-      ? getTransferStatus(client, { ...id, destination })
+      ? getTransferStatus(client, { ...id, destination, repayment: true })
       : getWithdrawalStatus(client, id));
   if (!order) throw new TandemError(`That is a standard ${destination ? "transfer" : "withdrawal"}, not an order.`);
   return order;

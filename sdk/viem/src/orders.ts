@@ -57,6 +57,9 @@ export const FILLED_DEADLINE_SECONDS_MIN = 180 * DAY_SECONDS;
 export const FILL_SECONDS_MAX = 3600;
 /** How long before its `fillBy` a transfer can be sent and still show its fill. The second hour is for clock skew. */
 const FILL_WINDOW_SECONDS = 2n * BigInt(FILL_SECONDS_MAX);
+/** A client's last results of `ownsFill`, whose search makes the node read hours of blocks. They take up to 2 MB. */
+const searched = new WeakMap<ChainClient, Map<string, boolean>>(),
+  SEARCHED_MAX = 10_000;
 
 function orderIdOf(order: Order): Hash {
   return keccak256(encodeAbiParameters(getAbiItem({ abi: advanceAbi, name: "fill" }).inputs, [order]));
@@ -176,13 +179,23 @@ async function lastTimeOf(client: ChainClient, batch: number): Promise<bigint> {
  * The fill belongs to the first copy. To bound the search for it, a transfer before the window never counts.
  */
 export async function ownsFill(client: ChainClient, place: RpcPlace, order: OrderStatus): Promise<boolean> {
+  const results = searched.get(client) ?? new Map<string, boolean>(),
+    key = `${order.id} ${place.batch} ${place.index}`;
+  searched.set(client, results);
+  if (results.has(key)) return results.get(key)!;
   const isInWindow = async (batch: number) => (await lastTimeOf(client, batch)) > order.fillBy - FILL_WINDOW_SECONDS;
   let fromBatch = Number(place.batch);
   if (!(await isInWindow(fromBatch))) return false;
   for (let step = 1; fromBatch > 0 && (await isInWindow(fromBatch - 1)); step *= 2)
     fromBatch = Math.max(0, fromBatch - step);
-  for await (const copy of listedFor(client, { type: "transfer", to: order.recipient, fromBatch }))
-    if (copy.order?.id === order.id) return copy.batch === place.batch && copy.index === place.index;
+  for await (const copy of listedFor(client, { type: "transfer", to: order.recipient, fromBatch })) {
+    if (copy.order?.id !== order.id) continue;
+    const isFirst = copy.batch === place.batch && copy.index === place.index;
+    if (results.size >= SEARCHED_MAX) results.delete(results.keys().next().value!);
+    results.set(key, isFirst);
+    return isFirst;
+  }
+  // A lagging node may not list the transfer yet, so this is not remembered.
   return false;
 }
 

@@ -166,7 +166,7 @@ export function waitForTransfer(
 /** For a `relayable` transfer, in place of a relayer. Returns the hash on L1 of a request to the destination. */
 export async function relayTransfer(client: BridgeClient, parameters: TransferId & FeeOptions): Promise<Hash> {
   const { bridge } = await getContracts(client),
-    proof = proofOf(await getTransferStatus(client, parameters));
+    proof = proofOf(await getTransferStatus(client, { ...parameters, repayment: true }));
   return send(
     client.l1,
     "relay",
@@ -183,7 +183,7 @@ export async function relayTransfer(client: BridgeClient, parameters: TransferId
 export async function deliverTransfer(client: BridgeClient, parameters: TransferId & ClaimOptions): Promise<Hash> {
   const { l2Bridge } = await getContracts(client),
     { destination, redirectTo } = parameters;
-  const status = await getTransferStatus(client, parameters),
+  const status = await getTransferStatus(client, { ...parameters, repayment: true }),
     proof = proofOf(status);
   await checkNotToken(client, status.token, redirectTo);
   await checkNotTwin(client, status.token, redirectTo ?? status.order?.payee ?? status.to);
@@ -198,7 +198,7 @@ export async function deliverTransfer(client: BridgeClient, parameters: Transfer
 /** For an `expired` transfer. Returns the hash on the destination, which names a new transfer to the sender. */
 export async function returnTransfer(client: BridgeClient, parameters: TransferId & SendOptions): Promise<Hash> {
   const { l2Bridge } = await getContracts(client),
-    proof = proofOf(await getTransferStatus(client, parameters));
+    proof = proofOf(await getTransferStatus(client, { ...parameters, repayment: true }));
   const data = encodeFunctionData({ ...l2Bridge, functionName: "sendBack", args: [proof] });
   return send(parameters.destination, "return", { to: l2Bridge.address, data }, parameters);
 }

@@ -245,6 +245,13 @@ for (const { hash } of [lasting[1]!, early]) await filler.fillOrder({ hash, dest
 const areFilled = (ids: typeof lasting, source: Pick<typeof client, "getTransferStatus"> = client) =>
   Promise.all(ids.map(async (id) => (await source.getTransferStatus(id)).stage === "filled"));
 assert.deepEqual(await areFilled([...lasting, early]), [true, false, false]);
+// A search makes the node read hours of blocks.
+let searches = 0;
+const counting = altered(client, "tandem_getTransfers", (page) => (searches++, page));
+await counting.getOrderStatus(lasting[0]!);
+assert.equal(searches, 0, "searches for an action that needs no stage");
+for (let poll = 0; poll < 2; poll++) assert.deepEqual(await areFilled(lasting, counting), [true, false]);
+assert.equal(searches, lasting.length, "searches while polling");
 for (const refused of [client.getOrderStatus, client.collectOrder])
   await assert.rejects(refused(standard), /not an order/);
 console.log("waiting for the proof");
