@@ -42,7 +42,10 @@ def run(target: str, log: pathlib.Path, inputs: str) -> Result:
     began = time.monotonic()
     with log.open("w") as out:
         status = subprocess.call(["make", target], stdin=subprocess.DEVNULL, stdout=out, stderr=out)
-    errors = [f"see {log}"] if status != 0 else avoidable(log.read_text(errors="replace"))
+    text = log.read_text(errors="replace")
+    errors = [f"see {log}"] if status != 0 else avoidable(text)
+    if set(re.findall(r"^(\d+) passed, ", text, re.M)) == {"0"}:
+        errors.append("it ran no test")
     return Result(inputs=inputs, error=errors[0] if errors else "", seconds=time.monotonic() - began)
 
 

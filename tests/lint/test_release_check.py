@@ -12,6 +12,7 @@ MAKEFILE = f"""
 check: ; @python3 {ROOT}/tools/release_check.py --folder build $(CAMPAIGNS)
 good: ; @echo "SKIP: eest_osaka.tar.xz not found"
 flaky: ; @test -e build/mended
+idle: ; @echo "0 passed, 0 failed, 2 skipped"
 toolless: ; @echo "SKIP kernels: this build is without nvcc"
 """
 
@@ -51,6 +52,10 @@ class ReleaseCheck(unittest.TestCase):
     def test_a_missing_tool_is_a_failure(self):
         self.check("toolless", code=2)
         self.assertIn("FAILED: SKIP kernels", self.said)
+
+    def test_a_campaign_that_ran_no_test_is_a_failure(self):
+        self.check("idle", code=2)
+        self.assertIn("FAILED: it ran no test", self.said)
 
 
 class Targets(unittest.TestCase):
