@@ -87,7 +87,8 @@ void testnet_status_print(FILE *out, const struct testnet *t)
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
     if (t->raises)
-        fprintf(out, "It activates protocol version %u at the end of a batch\n", EXEC_VERSION_MAX);
+        fprintf(out, "It changes to protocol version %u by itself, after its first batches\n",
+                EXEC_VERSION_MAX);
     if (t->validators > 1)
         fprintf(out, "Encrypted RPC http://127.0.0.1:%u/encrypted, %s\n",
                 (unsigned)testnet_http_port(t, 0),
