@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """A running network of release 0.3 gets this release's contracts, and then its programs node by node. Withdrawals from
-before and after the upgrade are proven and paid. With --convert, the nodes change to the page log before the second
-withdrawal, and release 0.3 runs on a backup of one."""
+before and after the upgrade are proven and paid, as is an order on the equipped chain. With --convert, the nodes change
+to the page log before the second withdrawal, and release 0.3 runs on a backup of one."""
 import signal
 
 from tests.lib.abi import ETHER, calldata
 from tests.lib.bridge import collect, deposit, withdraw
-from tests.lib.counted import check
+from tests.lib.counted import check, passed
 from tests.lib.geth_l1 import GethL1
 from tests.lib.governance import schedule, upgrade_contracts
+from tests.lib.orders import FILL_S
 from tests.lib.process import Process, run
 from tests.lib.proofs import finalize
 from tests.lib.upgrades import Rehearsal
@@ -82,6 +83,10 @@ class Walk(Rehearsal):
         self.await_back(node)
         check(self.is_converted(node), "storage.form has converted it again")
 
+    def equip(self):
+        self.user.run("chain", "equip")
+        self.order = withdraw(self.user, "3ether", "--to", PAYEE, "--fast", "--fee", "1wei", "--no-wait")
+
     def pay_out(self):
         net = self.net
         deposit(self.user, "1ether")
@@ -90,6 +95,9 @@ class Walk(Rehearsal):
         for tx in self.withdrawals:
             collect(self.user, tx, ETHER)
         check(net.l1.balance(FRIEND) == 2 * ETHER, "L1 has finalized the batches, and paid both withdrawals")
+        net.warp(FILL_S)
+        collect(self.user, self.order, 3 * ETHER, PAYEE)
+        passed("the order, which nobody filled, has paid its whole amount")
 
 
 def main():
@@ -101,7 +109,7 @@ def main():
         net.begin("--prover", "cpu", waits=True)
         walk = Walk(net, options.tandem)
         conversion = [walk.convert, lambda: walk.restore(options.old)] if options.convert else []
-        play(walk.begin_withdrawal, walk.upgrade, walk.install, *conversion, walk.pay_out)
+        play(walk.begin_withdrawal, walk.upgrade, walk.install, *conversion, walk.equip, walk.pay_out)
 
 
 if __name__ == "__main__":
