@@ -149,7 +149,7 @@ recovery-walk: programs ## release 0.2 upgraded, then overload, a halt, a repair
 	@tools/npm.sh recovery-walk . && tools/npm.sh recovery-walk tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.2)); python3 tests/testnet/recovery_walk.py $(ARGS) "$$old" $(BUILD)/tandem
 
-upgrade-stored: programs ## stored networks of releases 0.2 and 0.3, up to a proof on L1 and a withdrawal
+upgrade-stored: programs ## stored networks of releases 0.2 to 0.4, up to a proof on L1 and a withdrawal
 	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e
 	@python3 tests/compat/go_on.py $(ARGS) $(BUILD)/tandem
 

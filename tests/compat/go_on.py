@@ -26,4 +26,5 @@ if __name__ == "__main__":
     given = arguments(__doc__)
     skip_unless(given.l1 == "anvil", "the stored networks' L1 is an anvil")
     build_contracts(given.tandem)
-    play(lambda: go_on(given, "0.2", "rollup"), lambda: go_on(given, "0.3", "volition"))
+    play(lambda: go_on(given, "0.2", "rollup"), lambda: go_on(given, "0.3", "volition"),
+         lambda: go_on(given, "0.4", "volition"))

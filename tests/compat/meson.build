@@ -34,6 +34,7 @@ foreach name, args : {
   'rollup': [files('test_networks.py'), '0.2', 'rollup', tandem],
   'validium': [files('test_networks.py'), '0.2', 'validium', tandem],
   'volition': [files('test_networks.py'), '0.3', 'volition', tandem],
+  'orders': [files('test_networks.py'), '0.4', 'volition', tandem],
 }
   test('compat-' + name, find_program('python3'), args: args, depends: guest_default,
     suite: ['e2e', 'compat'] + (name == 'layouts' ? ['long'] : []), timeout: 900, env: test_env)

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Records what this checkout stores, as tests/fixtures/release-RELEASE. Run it once, at the release, after
 `make test-build`. Usage: record.py TANDEM RELEASE"""
+import hashlib
 import json
 import lzma
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -12,14 +14,16 @@ import tarfile
 from tests.compat.layouts import layouts
 from tests.lib import programs
 from tests.lib.abi import ETHER, ZERO, calldata
-from tests.lib.anvil import build_contracts
+from tests.lib.anvil import build_contracts, bytecode
 from tests.lib.bridge import deposit, withdraw
 from tests.lib.committee import member_rpc
+from tests.lib.dev import Dev
 from tests.lib.network import PATIENCE_S, SETTLE
 from tests.lib.paths import FIXTURES, FORGE_OUT, ROOT, scratch
 from tests.lib.process import run
 from tests.lib.proofs import prove
-from tests.lib.rpc import Client
+from tests.lib.rpc import Client, page
+from tests.lib.stored import GUESTS
 from tests.lib.two_chains import Pair
 from tests.lib.waiting import until, wait_for
 from tests.lib.wallet import FRIEND, PAYEE, Key, cast, pay, unsigned
@@ -62,6 +66,24 @@ def use_volition_and_encryption(net):
     return {"twin": twin, "envelopeKeys": net.l2("tandem_getEnvelopeKeys")["hash"]}
 
 
+def use_orders_and_a_mirror(net):
+    """Only withdrawals, since the deadline of a transfer would pass."""
+    user, filler = net.accounts[5], f"http://127.0.0.1:{net.base + 6}"
+    net.await_l1("the filler's offers", lambda: page(f"{filler}/healthz")[0] == 200)
+    token = user.create(net.l2, bytecode("TestToken"), [user.address])
+    mirror = user.run("bridge", "export", "--token", token)["mirror"].lower()
+    user.run("bridge", "wrap", "300", "--token", token)
+    fast = "bridge", "withdraw", "--to", PAYEE, "--fast"
+    return {"token": token, "mirror": mirror, "mirrored": withdraw(user, "20", "--token", mirror, "--no-wait"),
+            "filled": user.run(*fast, "5ether", "--filler", filler)["l2Transaction"],
+            "unfilled": user.run(*fast, "4ether", "--fee", "1wei", "--no-wait")["l2Transaction"]}
+
+
+def convert(net):
+    net.restart_node(0, "--storage.form=log")
+    until("the converted node", lambda: net.head() > 0, PATIENCE_S)
+
+
 def answers(chain, facts):
     """[method, parameters, result] of calls whose results cannot change."""
     status = chain.status()
@@ -76,7 +98,14 @@ def answers(chain, facts):
     if "twin" in facts:
         calls += [("eth_call", {"to": facts["twin"], "data": calldata("balanceOf(address)", FRIEND)}, head),
                   ("ots_searchTransactionsBefore", PAYEE, status["lastBlock"], 25)]
-    return [[method, params, chain.l2(method, *params)] for method, *params in calls]
+    if "mirror" in facts:
+        calls += [("tandem_getWithdrawal", facts[name]) for name in ("mirrored", "filled", "unfilled")]
+        calls += [("eth_getLogs", {"address": facts["token"], "fromBlock": "0x0", "toBlock": head})]
+    answered = [[method, params, chain.l2(method, *params)] for method, *params in calls]
+    for method, _, result in answered:
+        if method == "eth_getTransactionReceipt":
+            result["tandem"].pop("opHash", None)  # a restart forgets it
+    return answered
 
 
 def hold_transactions(chains):
@@ -95,12 +124,14 @@ def network(net):
         counter = programs.build(TANDEM, folder / "counter", {})
     net.l1.hurry = lambda: None  # its empty blocks would be half of the archive
     net.resume("--epoch-length=64", "--data=volition", "--second-profile=single",
-               "--second-data=validium")
+               "--second-data=validium", "--filler=on")
     net.stop("processes", 3)
     serving = net.start_node(3, "--storage.snapshot_blocks=64")
     settle_the_raise(net)
+    orders = use_orders_and_a_mirror(net)
+    convert(net)
     expected = {"chains": [use(chain, counter) for chain in net.chains]}
-    expected["chains"][0].update(use_volition_and_encryption(net))
+    expected["chains"][0].update(orders | use_volition_and_encryption(net))
     makers = [net.start("snapshot", "make", "--home", chain.home(), chain.dir / "state.snap") for chain in net.chains]
     for chain, height in [(chain, chain.height()) for chain in net.chains]:
         chain.await_commit(height)
@@ -113,6 +144,7 @@ def network(net):
     for chain, facts in zip(net.chains, expected["chains"]):
         facts.update(l1=chain.status(), head=chain.height())
         chain.stop("services", SETTLE)
+    net.stop("processes", 0)
     serving.stop()
     net.testnet("down")
     (net.folder / "expected.json").write_text(json.dumps(expected))
@@ -127,16 +159,49 @@ def anonymous(entry):
     return None if re.search(r"(\blogs?|^screen|/l1/cache)$", entry.name) else entry
 
 
+def without_copyleft(folder):
+    """A copy of the program whose new chains have only the well-known contracts that an installation has."""
+    credited = (ROOT / "packaging/debian/copyright").read_text()
+    known = json.loads(TANDEM.with_name("predeploys.json").read_text())
+    (folder / "predeploys.json").write_text(json.dumps({at: code for at, code in known.items() if at in credited}))
+    shutil.copy(TANDEM, folder)
+    for path in TANDEM.parent.iterdir():
+        if not (folder / path.name).exists():
+            (folder / path.name).symlink_to(path)
+    return folder / TANDEM.name
+
+
+def dump_of_dev(tandem):
+    with Dev(tandem, "--accounts", 1) as dev:
+        dev.set_balance(FRIEND, ETHER)
+        dev.set_code(PAYEE, "0x5f54")
+        dev("anvil_setStorageAt", PAYEE, "0x0", "0x" + "5a" * 32)
+        return dev("anvil_dumpState")
+
+
+def store(name, content):
+    (FOLDER / name).write_bytes(lzma.compress(content, preset=PRESET))
+
+
+def record_the_guest():
+    """Unless an earlier release has it, and so has its blocks and keys."""
+    digest = hashlib.sha256((TANDEM.parent / "tandem-guest.elf").read_bytes()).hexdigest()
+    if not any(digest in (FIXTURES / f"release-{release}/guest.sha256").read_text() for release in GUESTS):
+        store("blocks.xz", subprocess.check_output(TANDEM.parent / "tests/compat/record_blocks"))
+        (FOLDER / "keys.txt").write_text(run(TANDEM, "prover", "keys").stdout)
+        (FOLDER / "guest.sha256").write_text(f"{digest}  tandem-guest.elf\n")
+
+
 def main():
     build_contracts(TANDEM, FORGE_OUT)
     FOLDER.mkdir(exist_ok=True)
-    for name, content in (("blocks.xz", subprocess.check_output(TANDEM.parent / "tests/compat/record_blocks")),
-                          ("layouts.json.xz", json.dumps(layouts(ROOT), indent=1).encode())):
-        (FOLDER / name).write_bytes(lzma.compress(content, preset=PRESET))
-    (FOLDER / "keys.txt").write_text(run(TANDEM, "prover", "keys").stdout)
-    (FOLDER / "guest.sha256").write_text(run("sha256sum", "tandem-guest.elf", cwd=TANDEM.parent).stdout)
-    with Pair(TANDEM) as net:
-        network(net)
+    store("layouts.json.xz", json.dumps(layouts(ROOT), indent=1).encode())
+    record_the_guest()
+    with scratch(dir=ROOT, prefix="build-") as folder:  # beside the build, so that it finds the checkout's files
+        tandem = without_copyleft(folder)
+        store("dev-state.xz", dump_of_dev(tandem).encode())
+        with Pair(tandem) as net:
+            network(net)
 
 
 if __name__ == "__main__":

@@ -100,8 +100,9 @@ class Convert(unittest.TestCase):
 
     def test_there_and_back(self):
         self.nobody, self.listening = ports.free_port(), ports.listening()
-        archives = [sorted(release.rglob("*.tar.xz"))[0 if OLD else -1:] for release in FIXTURES.glob("release-*")]
-        self.assertGreaterEqual(len(archives), 3)
+        # Later releases stored converted databases, which test_networks.py opens.
+        archives = [sorted(one.rglob("*.tar.xz"))[0 if OLD else -1:] for one in FIXTURES.glob("release-0.[123]")]
+        self.assertEqual(len(archives), 3)
         for path in sum(archives, []):
             with scratch() as folder, tarfile.open(path) as archive:
                 archive.extractall(folder)

@@ -16,15 +16,15 @@ from tests.lib.blocks import write_witness
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch
 from tests.lib.process import Process, run
-from tests.lib.stored import RELEASES, Stored, key_of
+from tests.lib.stored import Stored, key_of
 
 TANDEM, *FILES = (pathlib.Path(word).resolve() for word in sys.argv[1:])
-IMAGES = dict(zip(RELEASES, FILES))
 MANIFESTS = ROOT / "executor/guest/released"
 SHA256_CONSTANT = (0x428a2f98).to_bytes(4, "little")  # in the data of every image
 # By release: protocol version, installed file, make's variable, doctor's row, a stored network.
 GUESTS = {"0.2": (2, "tandem-guest-0.2.elf", "GUEST_0_2", "guest of 0.2", "rollup"),
           "0.3": (3, "tandem-guest.elf", "GUEST", "guest image", "volition")}
+IMAGES = dict(zip(GUESTS, FILES))
 
 
 class Guest(unittest.TestCase):
@@ -46,7 +46,7 @@ class Guest(unittest.TestCase):
         return run(sys.executable, ROOT / "tools/guest_image.py", *words, self.folder / "out", code=code).stderr
 
     def test_the_images_and_all_keys_are_the_releases(self):
-        for release, flags in zip(RELEASES, (["--guest", "0.2"], [])):
+        for release, flags in zip(GUESTS, (["--guest", "0.2"], [])):
             stored = FIXTURES / f"release-{release}"
             digest, keys = (stored / "guest.sha256").read_text(), (stored / "keys.txt").read_text()
             self.assertEqual(hashlib.sha256(IMAGES[release].read_bytes()).hexdigest(), digest.split()[0])
@@ -93,7 +93,7 @@ class Guest(unittest.TestCase):
         run(released, "prover", "keys", "--home", net.home(), f"--l1.endpoints=http://127.0.0.1:{net.base + 8}",
             code=69)
         said = run(other, "l1", "verify", *where, code=1)
-        self.assertEqual(warning in said.stderr, release == RELEASES[-1])
+        self.assertEqual(warning in said.stderr, release == max(GUESTS))
         self.assertRegex(said.stdout, rf"✗ verifiers .* {release}, not of the one in use\n.*without {variable}\b")
         rows = run(other, "doctor", "--json", *where, code=1).json()
         self.assertEqual([row["check"] for row in rows if row.get("warning") and warning in row["text"]], [check])
@@ -121,7 +121,7 @@ class Guest(unittest.TestCase):
 
     @unittest.skipUnless(ANVIL and FORGE, NO_FOUNDRY)
     def test_doctor_and_verify(self):
-        for release in RELEASES:
+        for release in GUESTS:
             with self.subTest(release):
                 self.compare_with_the_release_and_with_l1(release)
 

@@ -13,12 +13,11 @@ from tests.lib.paths import FIXTURES, FORGE, FORGE_OUT, ROOT
 from tests.lib.stored import RELEASES
 
 PROXIED = ("Chain", "ChainExtension", "Bridge", "L2Bridge", "Council")
-# The council of these releases had no proxy. Its first layout behind one is in council_layout.json.
+# The council of these releases had no proxy.
 WITHOUT_COUNCIL = ("0.2", "0.3")
 
 
 def stored_layouts():
-    yield "first proxy", "Council", json.loads((ROOT / "tests/compat/council_layout.json").read_text())
     for release in RELEASES:
         stored = json.loads(lzma.decompress((FIXTURES / f"release-{release}/layouts.json.xz").read_bytes()))
         for contract in PROXIED:

@@ -3,23 +3,26 @@
 The contracts are upgraded while batches are unproven, and the validium's at the end.
 The verifier is a mock, so this shows nothing about proofs; go_on.py does.
 Usage: test_networks.py RELEASE NAME TANDEM"""
+import lzma
 import sys
 import unittest
 
 from tests.compat import upgrade
 from tests.lib import abi
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
-from tests.lib.bridge import collect
+from tests.lib.bridge import claim, collect
 from tests.lib.committee import ATTESTED, OFF_CHAIN, member_rpc
 from tests.lib.counted import run_counted, skip_unless
+from tests.lib.dev import Dev
 from tests.lib.governance import govern, implementation
 from tests.lib.network import ESCAPE_FINALITY_S, PATIENCE_S
-from tests.lib.paths import ANVIL, CAST, FORGE
+from tests.lib.orders import FILL_S, FILLED, SETTLED
+from tests.lib.paths import ANVIL, CAST, FIXTURES, FORGE
 from tests.lib.process import run
 from tests.lib.rpc import Client
-from tests.lib.stored import Stored
+from tests.lib.stored import GUESTS, Stored
 from tests.lib.waiting import until
-from tests.lib.wallet import FRIEND, pay
+from tests.lib.wallet import FRIEND, PAYEE, pay
 
 RELEASE, NAME, TANDEM = sys.argv[1:]
 
@@ -31,6 +34,11 @@ def as_far_as(got, stored):
     if isinstance(got, list) and isinstance(stored, list) and len(got) == len(stored):
         return list(map(as_far_as, got, stored))
     return got
+
+
+def fills(net):
+    """Those of the network's filler that are not repaid."""
+    return run(TANDEM, "fill", "list", "--home", net.dir / "l1/fill", "--json").json()
 
 
 class Network(unittest.TestCase):
@@ -56,7 +64,7 @@ class Network(unittest.TestCase):
             self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
             self.check_the_change_of_guest(net, jobs)
             upgrade.check_forged_history(net, old)
-        if NAME == "volition":
+        if RELEASE == "0.3":
             upgrade.upgrade_running(net)
         verifier = net.mock_verifier()
         for chain in net.chains:
@@ -65,6 +73,9 @@ class Network(unittest.TestCase):
         for chain in net.chains:
             chain.await_finality(chain.status()["proven"])
             collect(chain.accounts[1], chain.expected["withdrawal"], 2 * abi.ETHER)
+        if "mirror" in net.expected:
+            self.check_orders_and_the_mirror(net)
+            self.check_the_dump_of_dev()
         if NAME == "validium":
             net.l1.set_code(*verifier)
             third = upgrade.create_chain(net, 77)
@@ -76,6 +87,9 @@ class Network(unittest.TestCase):
     def check_files(self, chain):
         for home in chain.dir.glob("n[0-9]"):
             run(TANDEM, "db", "check", "--home", home)
+        if "filled" in chain.expected:
+            self.assertEqual(len(fills(chain)), 1)
+            self.assertIn(chain.expected["filled"], str(fills(chain)))
         self.assertIn("for L1", run(TANDEM, "prover", "list", "--home", chain.home()).stdout)
         for number, snapshot in enumerate([chain.dir / "state.snap", *chain.dir.glob("n*/data/*.snapshot-[1-9]*")]):
             home = chain.folder / f"new{number}"
@@ -83,6 +97,8 @@ class Network(unittest.TestCase):
             run(TANDEM, "snapshot", "load", "--home", home, snapshot)
 
     def check_answers(self, chain):
+        if "mirror" in chain.expected:  # without which the node knows no token's withdrawal
+            until("the contracts' addresses", lambda: chain.l2("tandem_l1Contracts").get("l2Bridge"), PATIENCE_S)
         for method, params, stored in chain.expected["answers"]:
             # A node shows a batch as committed once `tandem settle` has read L1.
             if method in ("tandem_getBatch", "tandem_getWithdrawal"):
@@ -130,7 +146,8 @@ class Network(unittest.TestCase):
 
     def check_jobs(self, net, stored):
         self.assertLessEqual(stored.items(), net.jobs().items())
-        self.assertEqual({*stored.values()} | {*net.jobs().values()}, {RELEASE})
+        guest = max(release for release in GUESTS if release <= RELEASE)
+        self.assertEqual({*stored.values()} | {*net.jobs().values()}, {guest})
 
     def check_the_change_of_guest(self, net, stored):
         """`tandem settle` chooses at its start and at each commit."""
@@ -139,6 +156,29 @@ class Network(unittest.TestCase):
         until("a chain plans for the new guest", lambda: "0.3" in net.jobs().values(), PATIENCE_S, 0.5)
         self.assertTrue(stored.keys() - net.jobs().keys(), "its old jobs are dropped")
         self.assertNotIn("two guests", upgrade.tandem(net, "l1", "verify").stdout)
+
+    def check_orders_and_the_mirror(self, net):
+        """The filler knows of its fill from its store, and collects it."""
+        user, stored = net.accounts[5], net.expected
+        paid = net.l1.balance(PAYEE)
+        net.await_l1("the filler is repaid", lambda: not fills(net))
+        advance = net.l2("tandem_l1Contracts")["advance"]
+        (filled,), (settled,) = (net.l1.logs(advance, abi.topic(event)) for event in (FILLED, SETTLED))
+        self.assertEqual(settled["topics"][1:3], filled["topics"][1:3], "the order and its filler")
+        self.assertEqual(claim(user, stored["mirrored"]), [20 * abi.ETHER])
+        self.assertEqual(net.l1.balance(user.address, token=stored["mirror"]), 20 * abi.ETHER)
+        before = net.l2.balance(user.address, token=stored["token"])
+        user.run("bridge", "unwrap", "280", "--token", stored["token"])
+        self.assertEqual(net.l2.balance(user.address, token=stored["token"]), before + 280 * abi.ETHER)
+        net.l1.pass_time(FILL_S)
+        self.assertEqual(claim(user, stored["unfilled"]), [4 * abi.ETHER])
+        self.assertEqual(net.l1.balance(PAYEE), paid + 4 * abi.ETHER)
+
+    def check_the_dump_of_dev(self):
+        with Dev(TANDEM) as dev, lzma.open(FIXTURES / f"release-{RELEASE}/dev-state.xz", "rt") as dump:
+            dev("anvil_loadState", dump.read())
+            self.assertEqual([dev.balance(FRIEND), dev("eth_getCode", PAYEE, "latest"),
+                              dev("eth_getStorageAt", PAYEE, "0x0", "latest")], [abi.ETHER, "0x5f54", "0x" + "5a" * 32])
 
     def check_the_interrupted_deposit(self, net):
         """Its transaction is in the outbox alone."""

@@ -19,7 +19,8 @@ from tools import audit_scope
 RELEASED = ROOT / "settlement/released"
 SHA256 = {"0.1": "4d77f3e3e92a168b07e0556f061d2fe9d082075d8d57d376b613c4edcbcd4bc8",
           "0.2": "9bb2a033e8914d66c15dac6161246afe6c5dd37b829e0ab986fc1467a3b143d0",
-          "0.3": "5e5ea55f19126ed1557bb0a799614f10cca23c15230833452de8da285026f83d"}
+          "0.3": "5e5ea55f19126ed1557bb0a799614f10cca23c15230833452de8da285026f83d",
+          "0.4": "9844487c4e4ad64c166a8e825cedf46169bf2f6c220e5c94e603177e211ae0fe"}
 PINNED = sorted((ROOT / "settlement/pinned").glob("*.hex"))
 # `cat settlement/pinned/*.hex | sha256sum`. Other code would have other addresses, and users' money is at these.
 PINNED_SHA256 = "c8296c3b540f8ebf282eb3d3314d30d99dd00c228aa5b684e45b958c32ebfb54"
@@ -85,7 +86,8 @@ class Released(unittest.TestCase):
 
     def test_they_have_the_code_of_the_stored_l1(self):
         pinned = {}
-        for release, file, least in (("0.3", "volition", 26), ("0.2", "rollup", 15), ("0.1", "network/network", 5)):
+        for release, file, least in (("0.4", "volition", 26), ("0.3", "volition", 26), ("0.2", "rollup", 15),
+                                     ("0.1", "network/network", 5)):
             pinned |= artifacts(release)
             with self.subTest(release), tarfile.open(FIXTURES / f"release-{release}/{file}.tar.xz") as archive:
                 (state,) = (name for name in archive.getnames() if name.endswith("l1/state.json"))

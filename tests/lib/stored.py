@@ -10,7 +10,8 @@ from tests.lib import ports
 from tests.lib.paths import FIXTURES
 from tests.lib.two_chains import Pair
 
-RELEASES = ("0.2", "0.3")
+RELEASES = ("0.2", "0.3", "0.4")
+GUESTS = ("0.2", "0.3")  # the releases that brought a guest image
 
 
 def key_of(release, name) -> list[int]:
@@ -44,7 +45,7 @@ class Stored(Pair):
 
     def jobs(self) -> dict[int, str]:
         """Of both chains, by id: the release with whose W the input begins."""
-        releases = {struct.pack("<9I", *key_of(release, "whitelist W")): release for release in RELEASES}
+        releases = {struct.pack("<9I", *key_of(release, "whitelist W")): release for release in GUESTS}
         with contextlib.closing(sqlite3.connect(self.home() / "data/jobs.db")) as store:
             return {job: releases[start] for job, start in store.execute(
                 "SELECT id, substr(bytes, 1, 36) FROM jobs JOIN artefacts ON hash = input")}
