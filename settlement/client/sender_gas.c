@@ -35,6 +35,12 @@ static struct td_hash function_of(const struct l1_call *call)
     return id;
 }
 
+/* A callee that may fail on purpose must not win more gas for its next call. */
+static bool learns_gas(const struct l1_sender *s, const struct l1_call *call)
+{
+    return !s->config.caps_estimates || call->needs_reserve;
+}
+
 static uint64_t learned_gas(const struct l1_sender *s, const struct l1_call *call,
                             uint64_t estimate)
 {
@@ -91,9 +97,7 @@ enum td_error l1_sender_estimate(struct l1_sender *s, const struct l1_call *call
         *out = (struct l1_estimate){.result = L1_ESTIMATE_TOO_LARGE};
         return TD_OK;
     }
-    /* A callee that has failed on purpose must not win more gas for its next call. */
-    uint64_t extra =
-        s->config.caps_estimates && !call->needs_reserve ? 0 : learned_gas(s, call, out->gas);
+    uint64_t extra = learns_gas(s, call) ? learned_gas(s, call, out->gas) : 0;
     extra += call->needs_reserve ? L1_RESERVE_SLOTS * s->slot_gas : 0;
     extra = extra < most - out->gas ? extra : most - out->gas;
     while (extra > 0 && l1_outbox_admits(&s->outbox, out->gas + extra, 0) != L1_TX_ACCEPTED)
@@ -121,6 +125,7 @@ static void explain(struct l1_sender *s, struct l1_failure *out, const struct l1
 {
     struct l1_estimate e;
     const bool answered = replay(s, call, &e);
+    const char *remedy = learns_gas(s, call) ? "; the next try gets more" : "";
     /* Each frame keeps a 64th back, so a call through proxies does not use quite all. */
     const bool exhausted = s->receipt.gas_used >= limit - limit / 16;
     out->by_contract = answered && e.result == L1_ESTIMATE_REVERTS &&
@@ -129,13 +134,12 @@ static void explain(struct l1_sender *s, struct l1_failure *out, const struct l1
     if (out->by_contract)
         l1_revert_text(out->text, e.reason);
     else if (out->out_of_gas)
-        snprintf(out->text, sizeof out->text,
-                 "out of gas at a limit of %" PRIu64 "; the next try gets more", limit);
+        snprintf(out->text, sizeof out->text, "out of gas at a limit of %" PRIu64 "%s", limit,
+                 remedy);
     else
-        snprintf(out->text, sizeof out->text,
-                 "it used %" PRIu64 " of %" PRIu64 " gas, and %s; the next try gets more",
+        snprintf(out->text, sizeof out->text, "it used %" PRIu64 " of %" PRIu64 " gas, and %s%s",
                  s->receipt.gas_used, limit,
-                 answered ? "does not fail when it is run again" : "no endpoint says why");
+                 answered ? "does not fail when it is run again" : "no endpoint says why", remedy);
 }
 
 enum td_error l1_sender_diagnose(struct l1_sender *s, const struct store_outbox_tx *tx,

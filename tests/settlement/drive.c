@@ -8,8 +8,8 @@
  *     spoil       the next page is not taken      resubmit     why KEY, of a revert in a block
  *
  * L1_DIE_AT=N in the environment: SIGKILL to itself before the N-th action.
- * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config.  L1_LOCKS, L1_DAEMON: as locks and
- * daemon of struct l1_sender_config. */
+ * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config.  L1_LOCKS, L1_DAEMON and
+ * L1_CAPS_ESTIMATES: as those members of struct l1_sender_config. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <signal.h>
@@ -268,6 +268,7 @@ int main(int argc, char **argv)
         .final = L1_FINALIZED,
         .min_tip = 100000000,
         .daemon = getenv("L1_DAEMON") != NULL,
+        .caps_estimates = getenv("L1_CAPS_ESTIMATES") != NULL,
         .outbox = {.max_fee = (argc > 5 ? strtoull(argv[5], NULL, 10) : 200) * 1000000000u,
                    .resubmit_ms = argc > 4 ? strtoull(argv[4], NULL, 10) : 1000,
                    .may_cancel = getenv("L1_MAY_CANCEL") != NULL},

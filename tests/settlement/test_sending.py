@@ -113,6 +113,15 @@ class Sending(Case):
         self.assertEqual([tx.gas for tx in self.endpoint.accepted], [g * 13 // 12 for g in (130_000, 200_000, 200_000)])
         self.assertIn("it needs 100000 gas, and may have 99999", said)
 
+    def test_with_capped_estimates_a_revert_adds_gas_only_to_calls_with_a_reserve(self):
+        self.set_code("fe")
+        self.connect(self.estimates(100_000, 10_000), L1_CAPS_ESTIMATES="1")
+        for word, more in enumerate(((), (), ("reserve", 200_000))):
+            self.drive.add(self.chain, str(word), word, "-", *more)
+            self.assertTrue(self.finish(self.chain, self.drive, str(word)))
+        self.assertEqual([tx.gas for tx in self.endpoint.accepted], [g * 13 // 12 for g in (100_000, 100_000, 200_000)])
+        self.assertEqual(["the next try gets more" in self.drive.ask("why", key) for key in "12"], [False, True])
+
     def test_a_reserve_that_the_account_cannot_pay_takes_no_nonce(self):
         self.chain("anvil_setBalance", self.chain.sender, hex(200_000 * GWEI))
         self.chain.mine()
