@@ -261,7 +261,10 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
     td_writer_init(&writer, calldata, sizeof calldata);
     abi_advance_fill(&writer, c->order);
     TD_ASSERT(writer.err == TD_OK);
+    /* A token's recipient can spend its balance after the estimate, and filling that slot again
+     * costs more than the margin.  Ether gets no reserve, since its recipient could burn it. */
     struct l1_call call = {.to = w->f->network.advance,
+                           .needs_reserve = !td_addr_is_zero(&c->order.token),
                            .gas_max = ESTIMATE_MAX,
                            .data = td_bytes_of(calldata, writer.len)};
     if (td_addr_is_zero(&c->order.token)) /* the source's thread has compared the two */

@@ -159,6 +159,15 @@ class Walk:
         a.stop("services", RELAYER)
         passed("it waits for Advance on each layer, and says what it can lose")
 
+    def refuses_a_chain_with_the_id_of_l1(self):
+        a, other = self.a, self.a.accounts[5]
+        other.home.mkdir(exist_ok=True)
+        (other.home / "offers.toml").write_text("# none\n")
+        with Endpoint(a.l1, lambda method, _: method == "eth_chainId" and {"result": hex(a.chain_id)}) as l1:
+            filler = a.start("fill", a.l2, "--l1", l1.url, "--sender", other.file, "--home", other.home)
+            filler.finish(78, 60).says(f"chain {a.chain_id} has L1's chain id")
+        passed("it refuses a chain that has L1's chain id")
+
     def declines_bad_orders(self):
         a, b = self.a, self.b
         posed = self.order()
@@ -167,7 +176,9 @@ class Walk:
         published = self.order(destination=self.l1_id)
         self.call(MESSENGER, calldata("sendToL1(bytes)", encode(*published)))
         longer = self.force(self.order(), extra=b"\0")
-        self.declines(self.force(self.order(recipient=a.l2("tandem_getTwin", ZERO)["address"])), "off-chain twin")
+        twin = a.l2("tandem_getTwin", ZERO)["address"]
+        # By its own check: a chain's node would refuse the simulation as well, but L1 would not.
+        self.declines(self.force(self.order(recipient=twin)), 'reason="its value would be lost.*off-chain twin')
         self.declines(self.send(self.order(), valid_s=359 * DAY_S), "less than 360 days")
         self.declines(self.send(self.order(fee=ETHER // 500 - 1)), "below the offer's")
         self.declines(self.send(self.order(LIMIT + 1, fee=10 * FEE)), "exceed the offer's limit")
@@ -311,6 +322,12 @@ class Walk:
             stops(b, "the chain is frozen", b.chain, "status()", (7, 1))
             stops(b, "the chain cannot be read on L1", b.chain, "status()", None)
             expect(self.available(self.l1_id) > 0, True, "withdrawals from the other chain go on")
+            # An order waits for that destination while its source enters an era. The second shows that it was read.
+            waiting = self.send(self.order(ETHER // 10))
+            self.declines(self.send(self.order(fee=1)), "below the offer's")
+            changes["era"] = "0x1"
+            changes[a.chain, calldata("currentEra()")] = 0, 1
+            self.declines(waiting, "not in the chain's present era")
             changes.clear()
             stops(a, "its node is not in the chain's present era", a.chain, "currentEra()", (0, 1))
             changes["era"] = "0x1"
@@ -332,6 +349,21 @@ class Walk:
             self.await_health("^ok")
             self.stop()
         passed("it stops for each reason, also by a council that an upgrade has brought, and goes on afterwards")
+
+    def stops_for_foreign_code(self):
+        foreign = {self.orders.advance, self.owner.address}
+
+        def show_code(method, params):
+            return method == "eth_getCode" and params[0].lower() in foreign and {"result": RETURNS_TRUE}
+
+        with Endpoint(self.b.l2, show_code) as destination:
+            self.start(destination=destination.url)
+            self.await_health(f"chain {self.b.chain_id}: it lacks the contract Advance")
+            foreign.remove(self.orders.advance)
+            self.await_health("the account has code")
+            self.declines(self.send(self.order(ETHER // 10)), "the account has code")
+            self.stop()
+        passed("it pays nothing through another Advance than L1's, or from an account that has code")
 
     def fills_while_l1_hangs(self):
         answers, asked = threading.Event(), threading.Event()
@@ -395,6 +427,28 @@ class Walk:
             self.stop()
         passed("it keeps a withdrawal's position when the source's node forgets the transaction")
 
+    def fills_a_token_whose_recipient_spends_its_balance(self):
+        a, b = self.a, self.b
+        recipient = b.accounts[4]
+        deposit(b.accounts[7], "1", "--token", a.token)
+        deposit(recipient, "0.1", "--token", a.token)
+        self.call(a.l2_token, calldata("approve(address,uint256)", self.orders.advance, ETHER))
+        for rpc, token, destination in (b.l2, a.l2_token, b.chain_id), (a.l1, a.token, self.l1_id):
+            held = [rpc.balance(recipient.address, token=token)]
+
+            def spend(sent):
+                if sent.to == self.orders.advance and held:
+                    recipient.send(rpc, token, calldata("transfer(address,uint256)", WALL, held.pop()))
+
+            with Endpoint(rpc, refuse=spend) as node:
+                self.start(**{"l1" if rpc is a.l1 else "destination": node.url})
+                until("the approval", lambda: self.available(destination, a.token))
+                order = self.send(self.order(ETHER // 2, destination, token=a.token, recipient=recipient.address))
+                until("the fill ends", lambda: self.fills(order) or "T4061" in self.filler.text())
+                expect(rpc.balance(recipient.address, token=token), order.amount - FEE, "the recipient has")
+                self.stop()
+        passed("a token's fill has the gas for a balance that was emptied after its estimate")
+
     def fills_tokens_and_is_repaid(self):
         a, b, owner = self.a, self.b, self.owner
         a.relay()
@@ -447,6 +501,15 @@ class Walk:
             self.start(l1=l1.url)
             self.filler.says(f"T4062.*{order.id}.*what the escrow holds", 60)
             self.stop()
+        final = a.l1.block("finalized")
+        with Endpoint(a.l1, lambda _, params: params[:1] == ["finalized"] and {"result": final}) as l1:
+            self.start(l1=l1.url)
+            a.await_text(self.filler, f"settled order={order.id}")
+            checks = l1.calls["eth_getBalance"]
+            until("it has read its funds twice more", lambda: l1.calls["eth_getBalance"] > checks + 4)
+            expect((order.id in self.stored(), self.available(self.l1_id, a.token) <= LIMIT - order.amount),
+                   (True, True), "stored and counted until the repayment is final")
+            self.stop()
         self.start()
         a.await_l1("the file is gone", lambda: order.id not in self.stored(), every=2)
         expect((holds(claim["to"]), holds(owner.address)), (0, before + order.amount), "escrow and filler hold")
@@ -456,9 +519,10 @@ class Walk:
 def main():
     with network(OPTIONS, Pair, proves=False) as pair:
         walk = Walk(pair)
-        stages = (walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill, walk.stops_after_failed_fills,
-                  walk.bounds_simulations_and_gas, walk.stops_for_each_reason, walk.fills_while_l1_hangs,
-                  walk.is_not_fooled_about_repayment, walk.collects_from_a_rebuilt_node,
+        stages = (walk.refuses_a_chain_with_the_id_of_l1, walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill,
+                  walk.stops_after_failed_fills, walk.bounds_simulations_and_gas, walk.stops_for_each_reason,
+                  walk.stops_for_foreign_code, walk.fills_while_l1_hangs, walk.is_not_fooled_about_repayment,
+                  walk.collects_from_a_rebuilt_node, walk.fills_a_token_whose_recipient_spends_its_balance,
                   walk.fills_tokens_and_is_repaid, walk.collects_after_a_reorg_and_a_claim)
         play(walk.waits_until_equipped,
              *(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))
