@@ -37,7 +37,9 @@ const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
     [FILLER_RUNS] = {"none", ""},
     [FILLER_UNREAD] = {"unread", "the chain cannot be read on L1"},
     [FILLER_UNREACHABLE] = {"unreachable", "its node does not answer, or shows no new blocks"},
-    [FILLER_UNEQUIPPED] = {"unequipped", "it lacks the contract Advance; run `tandem chain equip`"},
+    [FILLER_UNEQUIPPED] =
+        {"unequipped",
+         "it lacks the contract Advance; run `tandem chain equip --rpc URL` with the chain's node"},
     [FILLER_FAULT] = {"fault", "a fault stands"},
     [FILLER_PAYOUTS_FROZEN] = {"payouts_frozen", "the council has frozen payouts"},
     [FILLER_FROZEN] = {"frozen", "the chain is frozen"},
