@@ -68,6 +68,11 @@ bool bridge_need_pinned(struct l1_session *s, enum node_pinned which, struct l1_
     if (!bridge_read_code(s, s->l1, &address, on_l1, sizeof on_l1, &l1_len) ||
         !bridge_read_code(s, rpc, &address, there, sizeof there, &len))
         return false;
+    if (l1_len != 0 && len == 0 && rpc != s->l2)
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "%s does not have the contract %s yet\nAnybody can create it, with "
+                            "`tandem chain equip --rpc URL` and a node of that chain",
+                            layer, NODE_PINNED_NAMES[which]);
     if (l1_len == 0 || len == 0)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "%s does not have the contract %s yet\nAnybody can create it, with "

@@ -37,7 +37,8 @@ struct l1_sender_config {
     uint64_t min_tip;   /* wei per gas */
     bool daemon;        /* it waits only so long for a nonce that is locked and in no pool */
     /* Estimates get only the gas that a call's gas_max allows, for calls whose callee may be slow
-     * on purpose.  One that needs more may then count as reverting, not as too large. */
+     * on purpose.  One that needs more may then count as reverting, not as too large.  Reverts add
+     * gas (invariant 5) only to calls with needs_reserve. */
     bool caps_estimates;
     struct l1_outbox_config outbox;
     /* `key` is about to be sent.  Look at L1 as it is `at` this block.  NULL: always needed. */

@@ -84,6 +84,8 @@ class Fast(Walk):
         self.write("filler/offers.toml", OFFER.format(a.chain_id, '"l1"') + OFFER.format(a.chain_id, b.chain_id))
         self.runs_filler(f"{self.fill(a, b)} --sender {self.owner.file}")
         equip = self.quote(self.hears(self.filler, "it lacks the contract Advance"), "tandem chain equip", URL=b.l2)
+        transfer = f"tandem bridge transfer 1ether --chain {b.chain_id} --destination-rpc {b.l2} --fast{self.user}"
+        self.assertEqual(self.quote(self.type(transfer, 1), "tandem chain equip", URL=b.l2), equip)
         a.await_l1("funds on the second chain", lambda: b.l2.balance(b.accounts[3].address), PATIENCE_S)
         self.completes(f"{equip} --l1 {a.l1} --home filler --sender {b.accounts[3].file}")
         self.await_offers()
