@@ -64,6 +64,7 @@ validium: programs ## a committee's faults, the TEE factor and an escape from on
 advice: deps build geth ## the troubleshooting page and the errors' hints, followed to a working node (35 minutes)
 	@tools/npm.sh advice . && tools/npm.sh advice tests/e2e
 	@tools/hardhat.sh advice || [ $$? = 77 ]
+	@$(BUILD)/tandem l1 build # which a case types, and must not wait minutes for
 	@TD_VECTORS=$(VECTORS) python3 tests/advice/follow.py $(ARGS) $(BUILD)/tandem
 
 found-job: programs ## the manual's founding, joining and leaving, in network namespaces
