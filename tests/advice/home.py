@@ -282,4 +282,4 @@ class LocalNetwork(Operator):
             self.type("tandem testnet down --dir net")
         with socket.create_server(("127.0.0.1", self.net.base)):
             hint = self.type(self.up + " --fresh", 69)
-        self.type(f"{self.up.split(' --base-port')[0]} {self.quote(hint, '--base-port')} {ports.free_base()}")
+        self.type(f"{self.up.split(' --base-port')[0]} --fresh {self.quote(hint, '--base-port')} {ports.free_base()}")
