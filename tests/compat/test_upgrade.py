@@ -322,7 +322,7 @@ class Further(Stored):
         program = self.home / "elsewhere/build/tandem"
         program.parent.mkdir(parents=True)
         build = (ROOT / TANDEM).parent
-        for file in (TANDEM, *build.glob("tandem-guest*.elf"), *build.glob("executor/guest/tandem-guest*.elf")):
+        for file in (TANDEM, *build.glob("tandem-guest*.elf")):
             shutil.copy(file, program.parent)
         alone = shutil.copytree(CONTRACTS, self.home / "contracts", ignore=shutil.ignore_patterns("*.t.sol"))
         verify = program, "l1", "verify", "--genesis", self.genesis[0], "--home", self.home, "--l1", self.l1
