@@ -184,8 +184,10 @@ static struct bft_successor successor_of(struct sim_world *w, struct sim_node *n
     const struct sim_block *prev = sim_block_find(&w->chain, prev_hash);
     struct bft_successor b = {.prev_hash = *prev_hash,
                               .plain = prev != NULL && sim_block_held(prev, n->id)};
-    if (prev != NULL && prev->payload != NULL && !b.plain)
+    if (prev != NULL && prev->payload != NULL && !b.plain) {
+        n->opener.wanted = prev;
         sim_payload_want(w, n, prev);
+    }
     for (uint32_t i = 0; b.plain && i < prev->header.tx_count; i++)
         b.plain = prev->payload->kind[i] == SIM_TX_CLEAR;
     return b;

@@ -40,7 +40,8 @@ struct sim_opener {
     int64_t send_ns;
     const struct sim_block *undecided[SIM_UNDECIDED_MAX];
     uint32_t undecided_next;
-    struct bft_effect make; /* waits until make_ns, unless that is 0 */
+    const struct sim_block *wanted; /* a vote or proposal waits for its payload, however old */
+    struct bft_effect make;         /* waits until make_ns, unless that is 0 */
     int64_t make_ns;
     struct bft_moment executed; /* the checker's */
 };

@@ -201,7 +201,7 @@ void sim_fetch_payloads(struct sim_world *w, struct sim_node *n)
         bool needed = h->height > n->disk.live.executed_height;
         bool recent = h->epoch == n->view.epoch && h->round + 8 >= n->view.round;
         const struct sim_final *f = sim_final_at(&w->chain, h->height);
-        if (!needed || (!recent && (f == NULL || f->block != b)))
+        if (!needed || (!recent && b != n->opener.wanted && (f == NULL || f->block != b)))
             continue;
         n->waiting[kept++] = b;
     }

@@ -178,6 +178,9 @@ static void test_cli(void)
         {"a swarm of four seeds on two processes",
          0,
          {"--swarm", "4", "-j", "2", "--minutes", "1"}},
+        {"a voter fetches the payload of a parent that is many rounds old",
+         0,
+         {"--seed", "180", "--minutes", "30"}},
         {"a sample of twins, and f + 1 twins fork", 0, {"--twins", "--sample", "300", "-j", "2"}},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++)
