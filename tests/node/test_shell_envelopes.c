@@ -288,6 +288,19 @@ Test(shell_envelopes, shares_that_have_left_are_sent_again_however_old_the_origi
     cr_expect_eq(status(0).lapsed, 0);
 }
 
+Test(shell_envelopes, a_waiting_vote_fetches_its_parent_s_payload)
+{
+    stall();
+    struct node_shell *s = node(0);
+    const struct bft_header parent = *bft_header_find(s->replica, &s->view.final_hash);
+    struct shell_payload *p = node_table_find(&s->payloads, &parent.payload_root);
+    node_blob_drop(p->bytes);
+    p->bytes = NULL;
+    cr_expect_eq(vote_on(""), BFT_CONSENT_WAITS);
+    UNTIL(p->bytes != NULL);
+    cr_expect_eq(s->final, parent.height);
+}
+
 Test(shell_envelopes, without_shares_they_lapse_and_are_refused_until_the_next_epoch)
 {
     stall();

@@ -145,6 +145,10 @@ class Walk(unittest.TestCase):
             with Endpoint(self.a.l2.url, lambda asked, _: asked in said and {"result": said[asked]}) as node:
                 command = self.a.start("chain", "equip", *self.other.flags(), "--rpc", node.url)
                 self.assertIn(text, command.result(1, 30)["error"])
+        same = {"result": "0x" + encode(int(self.a.l1("eth_chainId"), 16)).hex()}
+        with Endpoint(self.a.l1, lambda _, params: calldata("chainId()") in str(params) and same) as l1:
+            command = self.a.start("chain", "equip", *self.other.flags(), "--l1", l1.url)
+            self.assertIn("has the id of L1", command.result(78, 30)["error"])
         passed("nothing goes to contracts that do not exist, and equipping refuses foreign code and a lost deployer")
 
     def export_and_wrap(self):
