@@ -28,4 +28,11 @@ const { createHardhatRuntimeEnvironment } = await import("hardhat/hre");
 const hre = await createHardhatRuntimeEnvironment({ networks: { l1 } }, {}, import.meta.dirname);
 const server = await hre.network.createServer("l1", "127.0.0.1", Number(values.port));
 const { address, port } = await server.listen();
+// Mainnet and anvil have the CREATE2 deployer, and its keyless transaction has too little gas under EIP-8037.
+const deployer = ["0x4e59b44847b379578588920cA78FbF26c0B4956C",
+  `0x7f${"ff".repeat(31)}e03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3`];
+await fetch(`http://${address}:${port}`, {
+  method: "POST",
+  body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "hardhat_setCode", params: deployer }),
+});
 console.log(`Hardhat's node (${values.hardfork}) listens on http://${address}:${port}`);
