@@ -43,7 +43,7 @@ struct filler_report {
     uint64_t made_ms; /* 0: none yet */
     char error[LAYER_TEXT_BYTES];
     enum filler_stop as_source, as_destination;
-    uint64_t gas_price; /* wei, with the tip */
+    struct filler_prices prices;
     bool has_balance;
     struct td_wei ether;
     uint32_t unrepaid;

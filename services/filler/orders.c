@@ -13,8 +13,6 @@
 #define WAIT_MS 60000u
 /* A round serves orders for so long.  Its thread also reads a source, or the reasons to stop. */
 #define SERVE_MS 1000u
-/* With the twelfth that l1_gas_limit adds, this is FILLER_GAS_MAX. */
-#define ESTIMATE_MAX (FILLER_GAS_MAX * 12u / 13u)
 #define CALLDATA_BYTES (L1_ABI_SELECTOR + NODE_ORDER_BYTES)
 
 /* `detail` adds to the verdict's words, unless it is empty. */
@@ -166,12 +164,12 @@ static enum filler_verdict simulate(struct filler_worker *w, const struct abi_or
     const struct l1_rpc_call trial = {.from = w->f->base.account,
                                       .to = call->to,
                                       .value = call->value,
-                                      .gas = FILLER_GAS_MAX,
+                                      .gas = filler_gas_max(&w->draft.prices),
                                       .data = call->data};
     uint64_t gas;
-    if (!layer_simulate(w->at, &trial, ESTIMATE_MAX, "it needs too much", detail, &gas))
+    if (!layer_simulate(w->at, &trial, call->gas_max, "it needs too much gas", detail, &gas))
         return detail[0] != '\0' ? FILLER_FAILS : FILLER_STOPPED;
-    return filler_judge_gas(order, filler_is_l1(w), gas, w->at->txmgr.state.fee);
+    return filler_judge_gas(order, gas, &w->draft.prices);
 }
 
 /* FILLER_STOPPED: the layer has an error.  *to_contract is set with FILLER_ACCEPTED. */
@@ -265,7 +263,8 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
      * costs more than the margin.  Ether gets no reserve, since its recipient could burn it. */
     struct l1_call call = {.to = w->f->network.advance,
                            .needs_reserve = !td_addr_is_zero(&c->order.token),
-                           .gas_max = ESTIMATE_MAX,
+                           /* l1_gas_limit adds a twelfth. */
+                           .gas_max = filler_gas_max(&w->draft.prices) * 12u / 13u,
                            .data = td_bytes_of(calldata, writer.len)};
     if (td_addr_is_zero(&c->order.token)) /* the source's thread has compared the two */
         TD_ASSERT(td_wei_sub(&call.value, &c->order.amount, &c->order.fee) == TD_OK);

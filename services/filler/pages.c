@@ -22,7 +22,7 @@ void filler_put_offers(FILE *out, const void *ctx)
         const struct td_wei available = available_of(f, i);
         const struct filler_worker *to = filler_worker_of(f, terms->destination);
         const struct td_wei flat_fee =
-            filler_quoted_fee(terms, to == &f->l1, to != NULL ? to->report.gas_price : 0);
+            to != NULL ? filler_quoted_fee(terms, &to->report.prices) : terms->flat_fee;
         json_t *offer = json_object();
         session_put_number(offer, "source", terms->source);
         session_put_number(offer, "destination", terms->destination);

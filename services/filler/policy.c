@@ -3,13 +3,18 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "settlement/client/tx.h"
 
 #define CONTRACT_FAILURES_MAX 256u
 #define RACES_MAX 4096u
-/* What collecting a withdrawal takes (tests/settlement/l1/gas.txt), and an ordinary fill that
- * creates its recipient's account. */
-#define COLLECT_GAS 180000u
+/* At Osaka's prices: a fill's limit, an ordinary fill that creates its recipient's account, and
+ * collecting a withdrawal (tests/settlement/l1/gas.txt). */
+#define FILL_GAS_MAX 200000u
 #define USUAL_FILL_GAS 120000u
+#define COLLECT_GAS 180000u
+/* The state that they create, in slots.  Under EIP-8037 an account costs as much as two. */
+#define FILL_SLOTS 3u
+#define COLLECT_SLOTS 4u
 
 const struct td_addr FILLER_MESSENGER = {{[18] = 0x80, 0x02}};
 
@@ -30,7 +35,7 @@ const struct filler_words FILLER_VERDICT_WORDS[FILLER_VERDICTS] = {
     [FILLER_BUSY] = {"busy", "too many orders are ahead of it"},
     [FILLER_LOSS] = {"loss", "its value would be lost"},
     [FILLER_TAKEN] = {"taken", "it is filled or delivered already"},
-    [FILLER_FAILS] = {"fails", "its fill would fail with 200,000 gas"},
+    [FILLER_FAILS] = {"fails", "its fill would fail"},
 };
 
 const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
@@ -139,19 +144,35 @@ static struct td_wei cost_of(uint64_t gas, uint64_t price)
     return cost;
 }
 
-enum filler_verdict filler_judge_gas(const struct abi_order *order, bool on_l1, uint64_t gas,
-                                     uint64_t price)
+static uint64_t repriced(uint64_t gas, uint32_t slots, const struct filler_prices *at)
 {
-    const struct td_wei collecting = cost_of(on_l1 ? COLLECT_GAS : 0, price);
-    const struct td_wei cost = saturating_add(cost_of(gas, price), &collecting);
+    const uint64_t slot_gas = at->slot_gas < UINT32_MAX ? at->slot_gas : UINT32_MAX;
+    return slot_gas > L1_OSAKA_SLOT_GAS ? gas + slots * (slot_gas - L1_OSAKA_SLOT_GAS) : gas;
+}
+
+static uint64_t collect_gas(const struct filler_prices *at)
+{
+    return at->on_l1 ? repriced(COLLECT_GAS, COLLECT_SLOTS, at) : 0;
+}
+
+uint64_t filler_gas_max(const struct filler_prices *at)
+{
+    return repriced(FILL_GAS_MAX, FILL_SLOTS, at);
+}
+
+enum filler_verdict filler_judge_gas(const struct abi_order *order, uint64_t gas,
+                                     const struct filler_prices *at)
+{
+    const struct td_wei collecting = cost_of(collect_gas(at), at->gas_price);
+    const struct td_wei cost = saturating_add(cost_of(gas, at->gas_price), &collecting);
     return td_addr_is_zero(&order->token) && td_wei_cmp(&order->fee, &cost) < 0 ? FILLER_GAS_COST
                                                                                 : FILLER_ACCEPTED;
 }
 
-struct td_wei filler_quoted_fee(const struct filler_offer *offer, bool on_l1, uint64_t price)
+struct td_wei filler_quoted_fee(const struct filler_offer *offer, const struct filler_prices *at)
 {
-    const uint64_t gas = USUAL_FILL_GAS + (on_l1 ? COLLECT_GAS : 0);
-    const struct td_wei cost = cost_of(gas + gas / 4u, price);
+    const uint64_t gas = repriced(USUAL_FILL_GAS, FILL_SLOTS, at) + collect_gas(at);
+    const struct td_wei cost = cost_of(gas + gas / 4u, at->gas_price);
     return td_addr_is_zero(&offer->token) && td_wei_cmp(&cost, &offer->flat_fee) > 0
                ? cost
                : offer->flat_fee;

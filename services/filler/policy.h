@@ -11,8 +11,6 @@
 
 #define FILLER_DAY_S 86400u
 #define FILLER_PPM 1000000u
-/* The gas limit of a fill. */
-#define FILLER_GAS_MAX 200000u
 /* A transfer must stay deliverable for so long.  That outlasts the 180 days in which a council can
  * refuse a repair, the repair, and an escape. */
 #define FILLER_DEADLINE_S (UINT64_C(360) * FILLER_DAY_S)
@@ -97,14 +95,22 @@ enum filler_verdict filler_judge_terms(const struct filler_candidate *candidate,
                                        const struct filler_offer *offer, bool on_l1,
                                        uint64_t now_s);
 
-/* Judges whether an order of ether pays for its fill with this estimate, and on L1 for collecting,
- * at `price` wei per gas.  A token's fee does not compare with gas, so its offer has max_gas_price.
- */
-enum filler_verdict filler_judge_gas(const struct abi_order *order, bool on_l1, uint64_t gas,
-                                     uint64_t price);
+/* What transactions cost at a destination. */
+struct filler_prices {
+    bool on_l1;
+    uint64_t gas_price; /* wei, with the tip */
+    uint64_t slot_gas;  /* for a new storage slot; 0: as under Osaka */
+};
+
+/* Returns the most gas that a fill gets: 200,000, or more where state has been repriced. */
+uint64_t filler_gas_max(const struct filler_prices *at);
+/* Judges whether an order of ether pays for its fill with this estimate, and on L1 for collecting.
+ * A token's fee does not compare with gas, so its offer has max_gas_price. */
+enum filler_verdict filler_judge_gas(const struct abi_order *order, uint64_t gas,
+                                     const struct filler_prices *at);
 /* Returns the flat fee to show to clients: the offer's, or for ether what an ordinary fill costs if
  * that is more, with a quarter to spare for a rising price. */
-struct td_wei filler_quoted_fee(const struct filler_offer *offer, bool on_l1, uint64_t price);
+struct td_wei filler_quoted_fee(const struct filler_offer *offer, const struct filler_prices *at);
 
 /* ---- fills */
 

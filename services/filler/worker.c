@@ -61,8 +61,9 @@ enum filler_stop filler_offer_stop(const struct filler *f, const struct filler_o
     const enum filler_stop source = stop_of(filler_worker_of(f, offer->source), true, now_ms);
     const struct filler_worker *to = filler_worker_of(f, offer->destination);
     const enum filler_stop stop = source != FILLER_RUNS ? source : stop_of(to, false, now_ms);
-    return stop == FILLER_RUNS && to->report.gas_price > offer->max_gas_price ? FILLER_GAS_PRICE
-                                                                              : stop;
+    return stop == FILLER_RUNS && to->report.prices.gas_price > offer->max_gas_price
+               ? FILLER_GAS_PRICE
+               : stop;
 }
 
 void filler_wake(struct filler_worker *w)
@@ -144,6 +145,12 @@ static void read_all_funds(struct filler_worker *w)
         return;
     w->funds_stale = false;
     w->funds_ms = layer_now_ms() + FUNDS_MS;
+    /* A fork of L1 may reprice state, while the protocol fixes a chain's prices. */
+    if (filler_is_l1(w) &&
+        l1_sender_slot_gas(w->at->txmgr.sender, &w->draft.prices.slot_gas) != TD_OK) {
+        w->funds_stale = true;
+        (void)layer_unreachable(w->at);
+    }
     for (uint32_t i = 0; i < w->f->offers.count; i++)
         if (pays_at(w, i) && !filler_read_funds(w, i))
             w->funds_stale = true;
@@ -166,7 +173,8 @@ static void draft_report(struct filler_worker *w)
                         : w->at->txmgr.state.too_dear             ? FILLER_GAS_PRICE
                         : w->count == FILLER_FILLS_MAX            ? FILLER_FULL
                                                                   : FILLER_RUNS;
-    r->gas_price = w->at->txmgr.state.fee;
+    r->prices.on_l1 = filler_is_l1(w);
+    r->prices.gas_price = w->at->txmgr.state.fee;
     r->unrepaid = 0;
     r->oldest_s = UINT64_MAX;
     for (const struct filler_fill *fill = w->fills; fill < w->fills + w->count; fill++) {
@@ -187,7 +195,7 @@ static void publish(struct filler_worker *w)
         const struct filler_room room =
             filler_room_of(&f->offers.list[i].terms, &f->routes[i].funds, w->fills, w->count);
         pays = true;
-        too_dear = too_dear || w->draft.gas_price > f->offers.list[i].terms.max_gas_price;
+        too_dear = too_dear || w->draft.prices.gas_price > f->offers.list[i].terms.max_gas_price;
         pthread_mutex_lock(&f->lock);
         f->routes[i].room = room;
         pthread_mutex_unlock(&f->lock);

@@ -78,6 +78,10 @@ TD_MUST_CHECK enum td_error l1_sender_poll(struct l1_sender *s);
  * blocks. */
 TD_MUST_CHECK enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head);
 
+/* Sets *out to the gas of a new storage slot, which is measured after a step and again every hour,
+ * or to 0 while the endpoints refuse that.  TD_E_BUSY, TD_E_IO: they have never answered. */
+TD_MUST_CHECK enum td_error l1_sender_slot_gas(struct l1_sender *s, uint64_t *out);
+
 /* What the limits learned from rejections say to a call: l1_outbox_admits. */
 enum l1_verdict l1_sender_admits(const struct l1_sender *s, uint64_t estimate, uint64_t bytes);
 

@@ -68,6 +68,13 @@ static enum td_error measure_slot(struct l1_sender *s)
     return passing && s->slot_ms == 0 ? err : TD_OK;
 }
 
+enum td_error l1_sender_slot_gas(struct l1_sender *s, uint64_t *out)
+{
+    const enum td_error err = measure_slot(s);
+    *out = s->slot_gas;
+    return err;
+}
+
 /* An estimate knows nothing of the gas that is added to it, and a pool's rejection comes only after
  * the call has taken a nonce. */
 static void check_balance(struct l1_sender *s, const struct l1_call *call, struct l1_estimate *e)
@@ -125,7 +132,7 @@ static void explain(struct l1_sender *s, struct l1_failure *out, const struct l1
 {
     struct l1_estimate e;
     const bool answered = replay(s, call, &e);
-    const char *remedy = learns_gas(s, call) ? "; the next try gets more" : "";
+    const char *remedy = learns_gas(s, call) ? "; the next such call gets more" : "";
     /* Each frame keeps a 64th back, so a call through proxies does not use quite all. */
     const bool exhausted = s->receipt.gas_used >= limit - limit / 16;
     out->by_contract = answered && e.result == L1_ESTIMATE_REVERTS &&

@@ -13,7 +13,8 @@
 #define TEXT_BYTES 200u
 #define ETHER_DIGITS 18u
 #define PROBE_SLOTS 16u
-/* A block of any L1 fills at least so many slots; at EIP-8037's prices, 60 million gas fill 580. */
+/* A block of any L1 fills at least so many slots; at EIP-8037's prices, 60 million gas fill 580.
+ * A chain's blocks may be smaller, but it has Osaka's prices. */
 #define BLOCK_SLOTS_MIN 64u
 /* No L1 has blocks of this much gas; below it, products with a fee are the only ones to overflow.
  */
@@ -503,7 +504,7 @@ enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
     const enum td_error err = l1_rpc_gas_limit(r, &block_gas);
     if (err != TD_OK)
         return err;
-    if (gas > block_gas / BLOCK_SLOTS_MIN) {
+    if (gas > L1_OSAKA_SLOT_GAS && gas > block_gas / BLOCK_SLOTS_MIN) {
         l1_rpc_fail(r, L1_CAUSE_OTHER,
                     "eth_estimateGas: %" PRIu64
                     " gas for a storage slot is implausible in blocks of %" PRIu64,

@@ -16,6 +16,8 @@
 
 /* An inbox entry fills up to two slots, and the rest of its work costs less than a third. */
 #define L1_RESERVE_SLOTS 3u
+/* No measurement of a new slot exceeds this at Osaka's prices, where it costs 22,100. */
+#define L1_OSAKA_SLOT_GAS 23000u
 
 struct l1_call {
     struct td_addr to;

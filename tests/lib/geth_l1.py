@@ -12,7 +12,7 @@ from tests.lib.paths import GETH
 from tests.lib.rpc import Client
 from tests.lib.wallet import unsigned
 
-CONTROLLED = ("anvil_", "evm_", "control_", "eth_accounts", "eth_sendTransaction")
+CONTROLLED = ("anvil_", "hardhat_", "evm_", "control_", "eth_accounts", "eth_sendTransaction")
 
 
 class GethClient(L1):

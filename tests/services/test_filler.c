@@ -153,22 +153,29 @@ Test(filler, deadline_and_fill_by_count_from_the_time_of_the_fill)
     cr_expect_eq(filler_judge_terms(&withdrawal, &OFFER, false, NOW - 3061u), FILLER_TOO_FAR);
 }
 
+#define AT(on_l1, price) (&(struct filler_prices){on_l1, price, 22200})
+#define REPRICED(price) (&(struct filler_prices){true, price, 103000})
+
 Test(filler, an_order_of_ether_pays_for_its_gas_and_the_quoted_fee_suffices)
 {
     struct abi_order order = ORDER;
     struct filler_offer tokens = OFFER;
     order.fee = WEI(2000000);
-    cr_expect_eq(filler_judge_gas(&order, false, 100000, 20), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_gas(&order, false, 100001, 20), FILLER_GAS_COST);
-    cr_expect_eq(filler_judge_gas(&order, true, 100000, 20), FILLER_GAS_COST,
+    cr_expect_eq(filler_judge_gas(&order, 100000, AT(false, 20)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_judge_gas(&order, 100001, AT(false, 20)), FILLER_GAS_COST);
+    cr_expect_eq(filler_judge_gas(&order, 100000, AT(true, 20)), FILLER_GAS_COST,
                  "it is collected too");
-    order.fee = filler_quoted_fee(&OFFER, true, 100);
-    cr_expect_eq(filler_judge_gas(&order, true, 120000, 125), FILLER_ACCEPTED);
-    cr_expect_eq(filler_judge_gas(&order, true, 184000, 125), FILLER_GAS_COST);
-    cr_expect_eq(l1_abi_u64(filler_quoted_fee(&OFFER, true, 0)), 10);
+    order.fee = filler_quoted_fee(&OFFER, AT(true, 100));
+    cr_expect_eq(filler_judge_gas(&order, 120000, AT(true, 125)), FILLER_ACCEPTED);
+    cr_expect_eq(filler_judge_gas(&order, 184000, AT(true, 125)), FILLER_GAS_COST);
+    cr_expect_eq(filler_judge_gas(&order, 120000, REPRICED(125)), FILLER_GAS_COST);
+    order.fee = filler_quoted_fee(&OFFER, REPRICED(100));
+    cr_expect_eq(filler_judge_gas(&order, 330000, REPRICED(125)), FILLER_ACCEPTED);
+    cr_expect_eq(l1_abi_u64(filler_quoted_fee(&OFFER, AT(true, 0))), 10);
     order.token = tokens.token = TOKEN;
-    cr_expect_eq(filler_judge_gas(&order, true, 184000, 125), FILLER_ACCEPTED);
-    cr_expect_eq(l1_abi_u64(filler_quoted_fee(&tokens, true, 100)), 10);
+    cr_expect_eq(filler_judge_gas(&order, 10000000, AT(true, 125)), FILLER_ACCEPTED);
+    cr_expect_eq(l1_abi_u64(filler_quoted_fee(&tokens, AT(true, 100))), 10);
+    cr_expect(filler_gas_max(AT(true, 1)) == 200000 && filler_gas_max(REPRICED(1)) == 440000);
 }
 
 /* ---- limits */

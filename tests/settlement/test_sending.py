@@ -102,6 +102,14 @@ class Sending(Case):
             self.drive.step()
         self.assertEqual([tx.gas for tx in self.endpoint.accepted], [50_000 * 13 // 12, 359_000 * 13 // 12])
 
+    def test_small_blocks_leave_a_reserve_at_osakas_price(self):
+        self.chain("evm_setBlockGasLimit", hex(1_000_000))
+        self.chain.mine()
+        self.connect(self.estimates(50_000, 22_200))
+        self.drive.add(self.chain, "small", 1, "-", "reserve")
+        self.drive.step()
+        self.assertEqual(self.endpoint.accepted[0].gas, (50_000 + 3 * 22_200) * 13 // 12)
+
     def test_a_ceiling_bounds_estimate_reserve_and_what_reverts_add(self):
         self.set_code("fe")  # burns all gas
         self.connect(self.estimates(100_000, 10_000))
@@ -120,7 +128,7 @@ class Sending(Case):
             self.drive.add(self.chain, str(word), word, "-", *more)
             self.assertTrue(self.finish(self.chain, self.drive, str(word)))
         self.assertEqual([tx.gas for tx in self.endpoint.accepted], [g * 13 // 12 for g in (100_000, 100_000, 200_000)])
-        self.assertEqual(["the next try gets more" in self.drive.ask("why", key) for key in "12"], [False, True])
+        self.assertEqual(["such call gets more" in self.drive.ask("why", key) for key in "12"], [False, True])
 
     def test_a_reserve_that_the_account_cannot_pay_takes_no_nonce(self):
         self.chain("anvil_setBalance", self.chain.sender, hex(200_000 * GWEI))

@@ -16,17 +16,19 @@ from tests.lib.bridge import SUBMIT, deposit
 from tests.lib.counted import expect, passed
 from tests.lib.endpoint import Endpoint, error
 from tests.lib.network import RELAYER
-from tests.lib.orders import DEADLINE_S, FILLED, ORDER, SEND, Orders
+from tests.lib.orders import DEADLINE_S, FILLED, ORDER, SEND, SETTLED, Orders
 from tests.lib.ports import free_port
 from tests.lib.rpc import page
 from tests.lib.two_chains import Pair
 from tests.lib.waiting import until
-from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import unsigned
+from tests.lib.walk import SWITCH, arguments, network, play
+from tests.lib.wallet import Key, unsigned
 
-OPTIONS = arguments(__doc__, only={"help": "the stages to play after the first, with commas"})
+OPTIONS = arguments(__doc__, only={"help": "the stages to play after the first, with commas"},
+                    repriced=SWITCH | {"help": "on Hardhat, at Glamsterdam's prices"})
+OPTIONS.l1 = "hardhat" if OPTIONS.repriced else OPTIONS.l1
 MESSENGER, COUNCIL, WALL = "0x" + "8002".rjust(40, "0"), "0x" + "c0" * 20, "0x" + "c1" * 20
-FEE, LIMIT, DAY_S = ETHER // 100, 10 * ETHER, 86400
+FEE, LIMIT, TIP, DAY_S = ETHER // 100, 10 * ETHER, 50 * GWEI, 86400
 OFFERS = """
 [[offer]]
 source = {source}
@@ -43,7 +45,8 @@ REFUSING, TWO_FACED, GREEDY = "5f5ffd", "483a11600757005b5f5ffd", "5a620493e0106
 class Walk:
     def __init__(self, pair):
         self.a, self.b = a, b = pair.chains
-        a.up("--prover", "mock", "--profile", "single", "--second-profile", "single", "-n", 1, "--second-n", 1)
+        a.up("--prover", "mock", "--profile", "single", "--second-profile", "single", "-n", 1, "--second-n", 1,
+             "--l1-profile", "glamsterdam" if OPTIONS.repriced else "dev")
         a.await_contracts()
         b.await_contracts()
         self.user, self.owner = a.accounts[1], a.accounts[7]
@@ -90,15 +93,20 @@ class Walk:
         until(f"/healthz says {reason}", lambda: self.filler.check_alive() or re.search(
             reason, page(f"http://{self.url}/healthz")[1]), every=0.5)
 
+    def high_tips(self, method, params):
+        history = method == "eth_feeHistory" and self.a.l1(method, *params)
+        return history and {"result": history | {"reward": [[hex(TIP)] * len(row) for row in history["reward"]]}}
+
     # ---- orders
 
     def order(self, amount=ETHER, destination=None, **changes):
         return self.orders.make(destination or self.b.chain_id, amount, FEE)._replace(**changes)
 
-    def call(self, to, data, value=0):
-        l2, key = self.a.l2, self.orders.key
-        raw = key.signed(unsigned(l2.nonce(key.address), to, value, 10**6, bytes.fromhex(data[2:]), self.a.chain_id))
-        expect(l2.receipt(l2("eth_sendRawTransaction", raw))["status"], "0x1", "the transaction")
+    def call(self, to, data, value=0, rpc=None, key=None):
+        rpc, key = rpc or self.a.l2, key or self.orders.key
+        raw = key.signed(unsigned(rpc.nonce(key.address), to, value, 10**6, bytes.fromhex(data[2:]),
+                                  int(rpc("eth_chainId"), 16)))
+        expect(rpc.receipt(rpc("eth_sendRawTransaction", raw))["status"], "0x1", "the transaction")
 
     def transfer(self, order, extra=b"", valid_s=DEADLINE_S):
         return calldata(SEND, order.destination, order.token, self.orders.advance, order.amount, order.message + extra,
@@ -184,7 +192,7 @@ class Walk:
         self.declines(self.send(self.order(LIMIT + 1, fee=10 * FEE)), "exceed the offer's limit")
         self.declines(self.send(self.order(destination=self.l1_id, fill_by=a.l2.time() + 50)), "too near")
         self.declines(self.send(self.order(recipient=self.recipient(REFUSING))), "PaymentRefused")
-        self.declines(self.send(self.order(recipient=self.recipient(GREEDY))), "would fail with 200,000 gas")
+        self.declines(self.send(self.order(recipient=self.recipient(GREEDY))), "its fill would fail")
         self.declines(self.send(self.order(fill_by=a.l2.time() + 7200)), "over an hour ahead")
         lockbox = a.l2("tandem_l1Contracts")["lockbox"]
         self.declines(self.force(self.order(recipient=lockbox)), "lost: its recipient is the contract Lockbox")
@@ -250,7 +258,7 @@ class Walk:
         passed("contracts that make fills revert shut out only contracts, and lost races stop one destination")
 
     def bounds_simulations_and_gas(self):
-        a, calls, tip = self.a, [], []
+        a, calls, dear = self.a, [], False
         fill = calldata(f"fill({ORDER})")
 
         def slow_and_dear(method, params):
@@ -259,10 +267,9 @@ class Walk:
                 time.sleep(0.3)
             elif method == "eth_getBlockByNumber":
                 calls.append(0)
-            elif method == "eth_feeHistory" and tip:
-                history = a.l1(method, *params)
-                return {"result": history | {"reward": [[hex(tip[0])] * len(row) for row in history["reward"]]}}
-            return None
+            elif method == "eth_estimateGas" and "to" not in params[0]:  # it cannot measure a slot
+                return error("this endpoint serves no creations")
+            return self.high_tips(method, params) if dear else None
 
         self.stop()
         a.l1.set_code(WALL, "0x" + REFUSING)
@@ -274,15 +281,27 @@ class Walk:
             expect(len(turns) > 1, True, "it reads L1 between slow simulations")
             self.fill(self.order(ETHER // 10, self.l1_id))
             expect(max(calls), 200_000, "the most gas of a simulation")
-            tip.append(50 * GWEI)
+            dear = True
             self.start(l1=l1.url)
             self.await_health("L1: gas costs more than max_gas_price")
             expect(self.available(self.l1_id, a.token), 0, "of the token")
-            quoted = int(self.offer(self.l1_id)["flatFee"])
             self.declines(self.send(self.order(destination=self.l1_id, fee=ETHER // 500)), "does not cover the gas")
-            self.fill(self.order(destination=self.l1_id, fee=quoted + ETHER // 1000))
             self.stop()
-        passed("simulations are bounded, and dear gas raises the quoted fee for ether and stops tokens")
+        passed("simulations are bounded, and dear gas stops tokens and cheap orders of ether")
+
+    def quotes_its_gas(self):
+        a = self.a
+        with Endpoint(a.l1, self.high_tips) as l1:
+            self.start(l1=l1.url)
+            self.await_health("L1: gas costs more than max_gas_price")
+            quoted = int(self.offer(self.l1_id)["flatFee"])
+            order = self.fill(self.order(destination=self.l1_id, fee=quoted + ETHER // 1000))
+            a.await_l1("it is collected", lambda: self.orders.events(a.l1, SETTLED, order))
+            self.stop()
+        used = [int(a.l1.receipt(self.orders.events(a.l1, event, order)[0]["transactionHash"])["gasUsed"], 16)
+                for event in (FILLED, SETTLED)]
+        expect(1.25 * sum(used) * TIP <= quoted <= 1.6 * sum(used) * TIP, True, f"{quoted} wei for the gas {used}")
+        passed(f"its quoted fee covers a withdrawal to a new account, whose fill and collection took {used} gas")
 
     def stops_for_each_reason(self):
         """L1 and the source's node are shown through proxies that alter single words of their answers."""
@@ -438,7 +457,8 @@ class Walk:
 
             def spend(sent):
                 if sent.to == self.orders.advance and held:
-                    recipient.send(rpc, token, calldata("transfer(address,uint256)", WALL, held.pop()))
+                    transfer = calldata("transfer(address,uint256)", WALL, held.pop())
+                    self.call(token, transfer, rpc=rpc, key=Key(recipient.key))
 
             with Endpoint(rpc, refuse=spend) as node:
                 self.start(**{"l1" if rpc is a.l1 else "destination": node.url})
@@ -520,10 +540,11 @@ def main():
     with network(OPTIONS, Pair, proves=False) as pair:
         walk = Walk(pair)
         stages = (walk.refuses_a_chain_with_the_id_of_l1, walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill,
-                  walk.stops_after_failed_fills, walk.bounds_simulations_and_gas, walk.stops_for_each_reason,
-                  walk.stops_for_foreign_code, walk.fills_while_l1_hangs, walk.is_not_fooled_about_repayment,
-                  walk.collects_from_a_rebuilt_node, walk.fills_a_token_whose_recipient_spends_its_balance,
-                  walk.fills_tokens_and_is_repaid, walk.collects_after_a_reorg_and_a_claim)
+                  walk.stops_after_failed_fills, walk.bounds_simulations_and_gas, walk.quotes_its_gas,
+                  walk.stops_for_each_reason, walk.stops_for_foreign_code, walk.fills_while_l1_hangs,
+                  walk.is_not_fooled_about_repayment, walk.collects_from_a_rebuilt_node,
+                  walk.fills_a_token_whose_recipient_spends_its_balance, walk.fills_tokens_and_is_repaid,
+                  walk.collects_after_a_reorg_and_a_claim)
         play(walk.waits_until_equipped,
              *(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))
 
