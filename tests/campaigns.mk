@@ -52,8 +52,12 @@ fast-bridge: programs ## the bridge commands for fast transfers and for tokens b
 filler: programs ## `tandem fill` against bad orders, a kill, each reason to stop and a reorg; mock proofs
 	@tools/npm.sh filler .
 	@python3 tests/testnet/filler.py $(ARGS) $(BUILD)/tandem
-	@if tools/hardhat.sh filler; then python3 tests/testnet/filler.py --repriced \
-		--only quotes_its_gas,fills_a_token_whose_recipient_spends_its_balance $(BUILD)/tandem; else [ $$? = 77 ]; fi
+
+repriced: programs ## the filler and the npm package at Glamsterdam's prices, on Hardhat; mock proofs
+	@tools/npm.sh repriced . && tools/npm.sh repriced sdk/viem && tools/hardhat.sh repriced
+	@python3 tests/testnet/repriced.py $(BUILD)/tandem
+	@python3 tests/testnet/filler.py $(BUILD)/tandem --repriced \
+		--only quotes_its_gas,fills_a_token_whose_recipient_spends_its_balance
 
 chains-walk: programs ## two chains, a validium and a TEE, with four proofs (ARGS=--no-proof: none)
 	@tools/npm.sh chains-walk . && tools/npm.sh chains-walk tests/e2e

@@ -54,8 +54,7 @@ class L1(Client):
     blob_flags: tuple[str, ...] = ()  # what a command needs to read this L1's blobs
 
     def mine(self, blocks=1, seconds_apart=None):
-        """anvil has this method under Hardhat's name too."""
-        self("hardhat_mine", hex(blocks), *([] if seconds_apart is None else [hex(seconds_apart)]))
+        self("anvil_mine", hex(blocks), *([] if seconds_apart is None else [hex(seconds_apart)]))
 
     def hurry(self):
         """Makes the newest block final, without moving the clock."""

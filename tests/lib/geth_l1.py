@@ -12,7 +12,7 @@ from tests.lib.paths import GETH
 from tests.lib.rpc import Client
 from tests.lib.wallet import unsigned
 
-CONTROLLED = ("anvil_", "hardhat_", "evm_", "control_", "eth_accounts", "eth_sendTransaction")
+CONTROLLED = ("anvil_", "evm_", "control_", "eth_accounts", "eth_sendTransaction")
 
 
 class GethClient(L1):
@@ -99,7 +99,14 @@ def history_of(state_file):
             for _, block in sorted(blocks.items())]
 
 
+class Hardhat(L1):
+    def hurry(self):
+        """Does nothing, since Hardhat 3.18 crashes if it mines on request twice within one block's time."""
+
+
 def local_l1(kind, base) -> L1:
     """A client of the L1 of `tandem testnet up --l1 KIND --base-port BASE`."""
     url = f"http://127.0.0.1:{base + 9}"
-    return GethClient(url, f"http://127.0.0.1:{base + 19}") if kind == "geth" else L1(url)
+    if kind == "geth":
+        return GethClient(url, f"http://127.0.0.1:{base + 19}")
+    return Hardhat(url) if kind == "hardhat" else L1(url)

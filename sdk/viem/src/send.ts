@@ -66,6 +66,17 @@ export async function estimate(
   });
 }
 
+/** At Osaka's prices a new storage slot costs 22,100, and no estimate of it exceeds this. */
+export const OSAKA_SLOT_GAS = 25_000n;
+
+/** The gas that a new storage slot costs beyond Osaka's price. It is 0 if the endpoint estimates no creations. */
+export async function slotSurcharge(client: ChainClient): Promise<bigint> {
+  const gasOf = (data: Hex) => estimateGas(client, { account: zeroAddress, data, prepare: false }),
+    // These creations fill one slot, and two.
+    [one, two] = await Promise.all([gasOf("0x6001600055"), gasOf("0x60016000556001600155")]).catch(() => [0n, 0n]);
+  return two - one > OSAKA_SLOT_GAS ? two - one - 22_100n : 0n;
+}
+
 /** Counts the account's pending transactions, and those of this program that the node may not show yet. */
 export async function nextNonce(client: ChainClient, address: Address): Promise<number> {
   const shown = await getTransactionCount(client, { address, blockTag: "pending" });
@@ -80,9 +91,11 @@ export async function sendNow(
   { onStep }: SendOptions,
   spareGas = 0n,
 ): Promise<Hash> {
-  // The inbox's gas depends on the block that takes the call.
+  // The inbox's gas depends on the block that takes the call: behind others' requests it may fill two more slots.
   const account = accountOf(client),
-    gas = ((await afterOwnWrites(client, () => estimate(client, account.address, call))) * 5n) / 4n + spareGas;
+    surcharge = client.chain.sourceId === undefined ? await slotSurcharge(client) : 0n,
+    estimated = await afterOwnWrites(client, () => estimate(client, account.address, call)),
+    gas = (estimated * 5n) / 4n + 2n * surcharge + spareGas;
   onStep?.({ name });
   const sendAndFollow = async () => {
     const nonce =

@@ -11,7 +11,7 @@ import {
 import { getBalance, getCode, readContract } from "viem/actions";
 import { type BridgeClient, type ChainClient, getContracts } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
-import { type Call, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
+import { type Call, OSAKA_SLOT_GAS, type SendOptions, type StepName, accountOf, sendNow } from "./send.js";
 import { twinOf } from "./twins.js";
 import { afterOwnWrites, inTurn, recall, remember } from "./writes.js";
 
@@ -20,9 +20,6 @@ export type TokenMetadata = { name: string; symbol: string; decimals: number };
 export type BridgedToken = TokenMetadata & { l1: Address; l2: Address };
 /** `amount` is in the smallest unit. Without `token`, or with the zero address, it is ether. */
 export type Asset = { token?: Address; amount: bigint };
-
-/** A provider that lags may estimate an approval with the allowance that has since been used up. */
-const NEW_SLOT_GAS = 25_000n;
 
 export const isToken = (token?: Address): token is Address => token !== undefined && token !== zeroAddress;
 
@@ -130,7 +127,8 @@ export function sendWithAllowance(
       allowed = left < shown ? left : shown;
     // Some tokens change an allowance only from or to zero.
     if (allowed > 0n && allowed < amount) await sendNow(client, "approval reset", approval(0n), parameters);
-    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters, NEW_SLOT_GAS);
+    // A provider that lags may estimate an approval with the allowance that has since been used up.
+    if (allowed < amount) await sendNow(client, "approval", approval(amount), parameters, OSAKA_SLOT_GAS);
     const data = typeof call.data === "function" ? await call.data() : call.data,
       hash = await sendNow(client, name, { ...call, data }, parameters);
     remember(client, fact, allowed > amount ? allowed - amount : 0n);

@@ -22,7 +22,16 @@ import {
   readOrder,
 } from "./orders.js";
 import { type RpcMessage, rpc, showsOrders } from "./rpc.js";
-import { type Call, type SendOptions, type WaitOptions, estimate, poll, recipientOf, send } from "./send.js";
+import {
+  type Call,
+  type SendOptions,
+  type WaitOptions,
+  estimate,
+  poll,
+  recipientOf,
+  send,
+  slotSurcharge,
+} from "./send.js";
 import {
   type Asset,
   checkAmount,
@@ -59,6 +68,9 @@ export type WithdrawalCost = { fee?: bigint; claimGas: bigint; claimFee: bigint;
 const CLAIM_GAS = 135_000n;
 /** Collecting also creates the escrow, and calls the bridge through it. */
 const COLLECT_GAS = CLAIM_GAS + 100_000n;
+/** The state that they create, in slots. Under EIP-8037 an account costs as much as two. */
+const CLAIM_SLOTS = 3n,
+  COLLECT_SLOTS = 6n;
 const SOMEBODY: Address = "0x5555555555555555555555555555555555555555";
 
 async function withdrawalCall(client: BridgeClient, { token, amount }: Asset, to: Address): Promise<Call> {
@@ -84,18 +96,20 @@ export async function estimateWithdrawalCost(
   { token }: { token?: Address },
 ): Promise<WithdrawalCost> {
   const address = client.account?.address ?? SOMEBODY;
-  const [price, l1Price, canSend] = await Promise.all([
+  const [price, l1Price, surcharge, canSend] = await Promise.all([
     getGasPrice(client),
     getGasPrice(client.l1),
+    slotSurcharge(client.l1),
     !isToken(token) || l2TokenOf(client, token).then((l2) => getAssetBalance(client, { token: l2, address })),
   ]);
   const call = await withdrawalCall(client, { token, amount: 1n }, address),
-    gas = canSend && (await estimate(client, address, call, true));
+    gas = canSend && (await estimate(client, address, call, true)),
+    claimGas = CLAIM_GAS + CLAIM_SLOTS * surcharge;
   return {
     fee: gas ? gas * price : undefined,
-    claimGas: CLAIM_GAS,
-    claimFee: CLAIM_GAS * l1Price,
-    collectFee: COLLECT_GAS * l1Price,
+    claimGas,
+    claimFee: claimGas * l1Price,
+    collectFee: (COLLECT_GAS + COLLECT_SLOTS * surcharge) * l1Price,
   };
 }
 
