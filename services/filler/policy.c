@@ -56,6 +56,8 @@ const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
     [FILLER_OLD_ERA] = {"old_era", "its node is not in the chain's present era"},
     [FILLER_DELEGATED] = {"delegated", "the account has code, which could refuse a repayment"},
     [FILLER_BUDGET_SPENT] = {"budget_spent", "failed fills have used up the daily budget"},
+    [FILLER_UNPRICED] = {"unpriced", "its endpoints estimate no creations, so the price of storage "
+                                     "is unknown; name another endpoint"},
     [FILLER_GAS_PRICE] = {"gas_price",
                           "gas costs more than max_gas_price or l1.max_fee_gwei allows"},
     [FILLER_FULL] = {"full", "too many fills await their repayment"},

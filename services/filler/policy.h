@@ -99,7 +99,7 @@ enum filler_verdict filler_judge_terms(const struct filler_candidate *candidate,
 struct filler_prices {
     bool on_l1;
     uint64_t gas_price; /* wei, with the tip */
-    uint64_t slot_gas;  /* for a new storage slot; 0: as under Osaka */
+    uint64_t slot_gas;  /* for a new storage slot on L1; 0 until it is measured */
 };
 
 /* Returns the most gas that a fill gets: 200,000, or more where state has been repriced. */
@@ -197,6 +197,7 @@ enum filler_stop {
     /* Of the account at a destination. */
     FILLER_DELEGATED,
     FILLER_BUDGET_SPENT,
+    FILLER_UNPRICED,
     FILLER_GAS_PRICE,
     FILLER_FULL,
 };

@@ -146,7 +146,7 @@ static void read_all_funds(struct filler_worker *w)
     w->funds_stale = false;
     w->funds_ms = layer_now_ms() + FUNDS_MS;
     /* A fork of L1 may reprice state, while the protocol fixes a chain's prices. */
-    if (filler_is_l1(w) &&
+    if (filler_is_l1(w) && w->at->up &&
         l1_sender_slot_gas(w->at->txmgr.sender, &w->draft.prices.slot_gas) != TD_OK) {
         w->funds_stale = true;
         (void)layer_unreachable(w->at);
@@ -166,13 +166,14 @@ static void draft_report(struct filler_worker *w)
     r->as_source = !w->at->up || l1_pace_stale(&w->at->pace, r->made_ms) ? FILLER_UNREACHABLE
                    : !w->equipped                                        ? FILLER_UNEQUIPPED
                                                                          : FILLER_RUNS;
-    r->as_destination = r->as_source != FILLER_RUNS               ? r->as_source
-                        : !layer_knows_account(w->at)             ? FILLER_UNREACHABLE
-                        : w->delegated                            ? FILLER_DELEGATED
-                        : r->failure_gwei[0] >= w->f->budget_gwei ? FILLER_BUDGET_SPENT
-                        : w->at->txmgr.state.too_dear             ? FILLER_GAS_PRICE
-                        : w->count == FILLER_FILLS_MAX            ? FILLER_FULL
-                                                                  : FILLER_RUNS;
+    r->as_destination = r->as_source != FILLER_RUNS                  ? r->as_source
+                        : !layer_knows_account(w->at)                ? FILLER_UNREACHABLE
+                        : w->delegated                               ? FILLER_DELEGATED
+                        : r->failure_gwei[0] >= w->f->budget_gwei    ? FILLER_BUDGET_SPENT
+                        : filler_is_l1(w) && r->prices.slot_gas == 0 ? FILLER_UNPRICED
+                        : w->at->txmgr.state.too_dear                ? FILLER_GAS_PRICE
+                        : w->count == FILLER_FILLS_MAX               ? FILLER_FULL
+                                                                     : FILLER_RUNS;
     r->prices.on_l1 = filler_is_l1(w);
     r->prices.gas_price = w->at->txmgr.state.fee;
     r->unrepaid = 0;

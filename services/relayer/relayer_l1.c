@@ -3,7 +3,8 @@
 
 #include "services/relayer/relayer_internal.h"
 
-/* With so many roots a relay stays below 300,000 gas (tests/settlement/bridge/Transfers.t.sol). */
+/* With so many roots a relay stays below 300,000 gas at Osaka's prices
+ * (tests/settlement/bridge/Transfers.t.sol). */
 #define ROOTS_MAX 16u
 /* An upper bound on the data of its request, for the fee. */
 #define ANNOUNCEMENT_BYTES 128u

@@ -267,8 +267,6 @@ class Walk:
                 time.sleep(0.3)
             elif method == "eth_getBlockByNumber":
                 calls.append(0)
-            elif method == "eth_estimateGas" and "to" not in params[0]:  # it cannot measure a slot
-                return error("this endpoint serves no creations")
             return self.high_tips(method, params) if dear else None
 
         self.stop()
@@ -291,6 +289,13 @@ class Walk:
 
     def quotes_its_gas(self):
         a = self.a
+        for answer in error("this endpoint serves no creations"), {"result": hex(10**6)}:
+            with Endpoint(a.l1, lambda asked, params: asked == "eth_estimateGas" and "to" not in params[0]
+                          and answer) as l1:
+                self.start(l1=l1.url)
+                self.await_health("L1: .*the price of storage is unknown")
+                self.declines(self.send(self.order(destination=self.l1_id)), "the price of storage is unknown")
+                self.stop()
         with Endpoint(a.l1, self.high_tips) as l1:
             self.start(l1=l1.url)
             self.await_health("L1: gas costs more than max_gas_price")
