@@ -59,11 +59,13 @@ static enum td_error measure_slot(struct l1_sender *s)
 {
     if (s->slot_ms != 0 && l1_sender_now_ms(s) - s->slot_ms < L1_LIMITS_MS)
         return TD_OK;
-    const enum td_error err =
-        l1_rpc_slot_gas(s->config.rpc, &s->account, &s->view.head, &s->slot_gas);
+    uint64_t gas = 0; /* it stays so at an endpoint that gives every call the same estimate */
+    const enum td_error err = l1_rpc_slot_gas(s->config.rpc, &s->account, &s->view.head, &gas);
     const enum l1_cause cause = l1_rpc_cause(s->config.rpc);
-    if (err == TD_OK)
+    if (gas != 0) {
+        s->slot_gas = gas;
         s->slot_ms = l1_sender_now_ms(s);
+    }
     const bool passing = cause == L1_CAUSE_BUSY || cause == L1_CAUSE_UNREACHABLE;
     return passing && s->slot_ms == 0 ? err : TD_OK;
 }

@@ -499,9 +499,7 @@ enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
         if (err != TD_OK || e[i].gas == 0)
             return err != TD_OK ? err : TD_E_NOTFOUND;
     }
-    if (e[1].gas <= e[0].gas)
-        return TD_E_NOTFOUND;
-    const uint64_t gas = (e[1].gas - e[0].gas) / (PROBE_SLOTS - 1u);
+    const uint64_t gas = e[1].gas > e[0].gas ? (e[1].gas - e[0].gas) / (PROBE_SLOTS - 1u) : 0;
     uint64_t block_gas;
     const enum td_error err = l1_rpc_gas_limit(r, &block_gas);
     if (err != TD_OK)

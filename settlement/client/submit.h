@@ -33,8 +33,7 @@ TD_MUST_CHECK enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rp
 
 /* What it costs after block `at` to fill an empty storage slot, measured by two estimates.  Errors
  * as above, also for more than both Osaka's price and a 64th of the block's gas limit;
- * TD_E_NOTFOUND: the endpoints refuse those calls, or give both the same gas.  *out is then
- * unchanged. */
+ * TD_E_NOTFOUND: the endpoints refuse those calls.  *out is then unchanged. */
 TD_MUST_CHECK enum td_error l1_rpc_slot_gas(struct l1_rpc *r, const struct td_addr *from,
                                             const struct l1_head *at, uint64_t *out);
 
