@@ -53,7 +53,7 @@ class Races(unittest.TestCase):
         # Without instrumentation nothing would ever be reported.
         self.assertIn(b"__tsan_init", pathlib.Path(GIVEN.tandem).read_bytes(), "not built with -Db_sanitize=thread")
         self.net = self.enterContext(Network(GIVEN.tandem))
-        self.nodes = {}
+        self.nodes, self.loading = {}, None
         self.answers = 0
         self.over = threading.Event()
         self.addCleanup(self.over.set)
@@ -80,7 +80,9 @@ class Races(unittest.TestCase):
         self.nodes[node] = self.net.start_node(node, *(f"--{name}={threads}" for name in THREAD_OPTIONS), *options)
 
     def load(self, nodes):
-        self.net.start("testnet", "load", "--tps", 50, "--seconds", 36000, "--dir", self.net.dir)
+        load = self.loading = self.net.start("testnet", "load", "--tps", 50, "--seconds", 36000, "--dir", self.net.dir)
+        # It ends if n0 is down while it starts.
+        load.until("the load is in a block", lambda: self.net.l2.block("latest")["transactions"], DEADLINE_S)
         for node in nodes:
             threading.Thread(target=self.ask, args=(node,), daemon=True).start()
 
@@ -89,6 +91,8 @@ class Races(unittest.TestCase):
         self.assertIn(self.nodes[node].wait(timeout=DEADLINE_S), (0, 66, -signal.SIGKILL), f"n{node} ended by itself")
 
     def finish(self, turns):
+        if self.loading:
+            self.loading.check_alive()
         top = max(map(self.net.head, self.nodes))
         for node in self.nodes.values():  # in the middle of answers
             node.send_signal(signal.SIGTERM)
