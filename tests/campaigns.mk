@@ -309,8 +309,14 @@ final: deps build ## a block of transfers, proven and accepted by the contract (
 plans: deps build npm-protocols ## segments, cells and padding of a corpus of real runs (minutes)
 	@tests/prover/segment/plans.sh $(BUILD)
 
-fleet: deps build ## provers on PostgreSQL: kills, faults of the store, Prometheus
-	@python3 tests/prover/test_fleet.py --all $(BUILD)/tandem $(BUILD)/executor/guest/hello-guest-soft.elf
+# Debian's package is only unpacked, since installing it would start a service.
+build-tools/prometheus:
+	@command -v promtool >/dev/null || { mkdir -p $@.new && cd $@.new && apt-get download prometheus && \
+		dpkg -x prometheus_*.deb . && mv "$(CURDIR)/$@.new" "$(CURDIR)/$@"; } || echo "Prometheus could not be fetched"
+
+fleet: deps build build-tools/prometheus ## provers on PostgreSQL: kills, faults of the store, Prometheus
+	@PATH="$$PATH:$(CURDIR)/build-tools/prometheus/usr/bin" \
+		python3 tests/prover/test_fleet.py --all $(BUILD)/tandem $(BUILD)/executor/guest/hello-guest-soft.elf
 	@tools/main_job.sh $(BUILD) --postgres
 	@python3 tests/testnet/job_store.py $(BUILD)/tandem
 
