@@ -341,10 +341,16 @@ static bool has_business(const struct node_shell *s)
            s->stats.envelopes.offer == NODE_OFFER_UNKNOWN;
 }
 
+static const struct bft_header *header_of(const struct node_shell *s, const struct td_hash *hash)
+{
+    const struct shell_block *b = node_table_find(&s->blocks, hash);
+    return b != NULL ? &b->header : bft_header_find(s->replica, hash);
+}
+
 static void retry(struct node_shell *s)
 {
     struct shell_opening *o = s->opening;
-    const struct bft_header *h = bft_header_find(s->replica, &o->wanted);
+    const struct bft_header *h = header_of(s, &o->wanted);
     const struct shell_block *b = h != NULL ? shell_block_add(s, &o->wanted, h) : NULL;
     o->wanted = (struct td_hash){{0}};
     o->waits = false;
@@ -427,12 +433,6 @@ void shell_opening_executed(struct node_shell *s, const struct bft_header *h,
     if (!ruled || !envelope_is_mentioned(payload))
         o->rules.due = BFT_DUE_NONE;
     shell_opening_wake(s);
-}
-
-static const struct bft_header *header_of(const struct node_shell *s, const struct td_hash *hash)
-{
-    const struct shell_block *b = node_table_find(&s->blocks, hash);
-    return b != NULL ? &b->header : bft_header_find(s->replica, hash);
 }
 
 /* Whether nothing can be due before a block of `epoch`, whatever execution will show. */

@@ -292,7 +292,9 @@ Test(shell_envelopes, a_waiting_vote_fetches_its_parent_s_payload)
 {
     stall();
     struct node_shell *s = node(0);
-    const struct bft_header parent = *bft_header_find(s->replica, &s->view.final_hash);
+    UNTIL(s->final == s->executed);
+    const struct shell_block *last = node_table_find(&s->blocks, &s->view.final_hash);
+    const struct bft_header parent = last->header;
     struct shell_payload *p = node_table_find(&s->payloads, &parent.payload_root);
     node_blob_drop(p->bytes);
     p->bytes = NULL;
