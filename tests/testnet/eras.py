@@ -193,6 +193,8 @@ class Keep(Case):
         kept = self.net.batch(self.status()["committed"] - 1)
         start_era(self.net, range(1, 4), says="  0 blocks that this node holds")
         self.assertIn(kept[POST_STATE], self.l1.read(self.net.chain, "currentEra()"))
+        # Until its peers have left the old era, n4 could fetch the kept blocks from them.
+        wait_for("the new era on the validators", lambda: min(map(self.net.height, range(4))) > self.last + 1)
         self.net.testnet("fault", "restart", "n4")
         wait_for("the new era on all nodes", lambda: min(map(self.net.height, range(5))) > self.last + 4)
         for node in range(4):
