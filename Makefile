@@ -182,8 +182,8 @@ lint-new: deps-all programs portal ## the linters and mypy over the files that r
 	@python3 tests/lint/test_new_code.py
 	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS)
 
-tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
-	@tools/tidy.sh $(BUILD) $(JOBS)
+tidy: deps-all build ## clang's static analyzer over the sources that release 0.1 did not have (slow)
+	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS) --analyzer
 
 test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
 	@tools/npm.sh "stored networks" tests/e2e | sed '/ passed, /d' || true

@@ -29,11 +29,11 @@ class NewCode(unittest.TestCase):
     def git(self, *words):
         subprocess.run(["git", *words], cwd=self.root, capture_output=True, check=True)
 
-    def failures(self, files):
+    def failures(self, files, *flags):
         for name, text in files.items():
             (self.root / name).write_text(text)
         done = subprocess.run([sys.executable, REPOSITORY / "tools/lint/new_code.py", "--root", self.root,
-                               "--build", ".", "--since", "HEAD"], capture_output=True, text=True, check=False)
+                               "--build", ".", "--since", "HEAD", *flags], capture_output=True, text=True, check=False)
         failed = [line.split()[1] for line in done.stdout.splitlines() if line.startswith("FAIL ")]
         self.assertEqual(done.returncode, int(bool(failed)), done.stdout + done.stderr)
         return failed
@@ -53,6 +53,8 @@ class NewCode(unittest.TestCase):
         entry = {"directory": str(self.root), "file": "new.c", "command": "cc -c new.c"}
         self.assertEqual(self.failures({"compile_commands.json": json.dumps([entry]), "new.c": "int one;\n"}), [])
         self.assertEqual(self.failures({"new.c": "#define TWICE(x) 2 * x\n"}), ["clang-tidy"])
+        self.assertEqual(self.failures({}, "--analyzer"), [])
+        self.assertEqual(self.failures({"new.c": "int f(int *p) { return p ? 0 : *p; }\n"}, "--analyzer"), ["analyzer"])
 
     def test_shell_scripts_are_linted_whatever_their_name(self):
         self.assertEqual(self.failures({"new.sh": '#!/bin/sh\nls "$1"\n'}), [])

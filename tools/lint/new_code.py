@@ -4,7 +4,7 @@ Python, ESLint for JavaScript and TypeScript, tsc, ShellCheck for shell scripts,
 Rust, gofmt for Go, Checkstyle for Java. Tests are linted but need no type annotations. A Cargo package gets rustfmt
 here: Clippy and `go vet` need the libraries, so they run where `make tools-walk` has installed those.
 
-Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N]"""
+Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N] [--analyzer]"""
 import argparse
 import concurrent.futures
 import json
@@ -19,6 +19,10 @@ RELEASE = "ebb0fcd"
 HERE = pathlib.Path(__file__).resolve().parent
 # A moved file stays exempt while git still knows it for the same one.
 SIMILARITY = "30%"
+# Left to --analyzer: the path-sensitive analyzer, which takes ten times as long as the other checks, and the check of a
+# literal's lower-case suffix, which takes a fifth of the rest.
+FAST_CHECKS = "-clang-analyzer-*,-cert-dcl16-c"
+SLOW_CHECKS = "-bugprone-*,-cert-*,cert-dcl16-c,-clang-analyzer-optin.*"
 SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 # $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
 TIDY_SDK = """folder=$(mktemp -d); trap 'rm -r "$folder"' EXIT; cp sdk/*.idl sdk/examples/*.idl "$folder"
@@ -42,6 +46,15 @@ def compiled(root: pathlib.Path, build: pathlib.Path) -> set[pathlib.Path]:
     """What the host's compiler builds: guest programs and kernels are not for clang-tidy."""
     entries = json.loads((root / build / "compile_commands.json").read_text())
     return {(pathlib.Path(entry["directory"]) / entry["file"]).resolve() for entry in entries}
+
+
+def clang_tidy(root: pathlib.Path, build: pathlib.Path, files: list[str], checks: str) -> list[list[str]]:
+    """One command for each file: given several, the analyzer takes every va_list after the first for uninitialised."""
+    c_files = [name for name in files if name.endswith(".c")]
+    built = compiled(root, build) if c_files else set()
+    own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
+    return [["clang-tidy", "-p", str(build), "--quiet", f"--checks={checks}", "--header-filter=.",
+             f"--line-filter={own_lines}", name] for name in c_files if root / name in built]
 
 
 def is_shell(path: pathlib.Path) -> bool:
@@ -75,20 +88,13 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
     # The kit's template needs Cargo and its own target, and a test sees that it builds without a warning.
     rust = [name for name in files if name.endswith(("/main.rs", "/lib.rs")) and name != "sdk/main.rs"]
     packages = [name for name in rust if name.endswith("src/main.rs")]
-    c_files = [name for name in files if name.endswith(".c")]
-    built = compiled(root, build) if c_files else set()
-    own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
     eslint = [str(HERE / "node_modules/.bin/eslint"), "--config", str(HERE / "eslint.config.mjs")]
     # The program itself: npm's wrapper around it always exits 0.
     forge = str(next(HERE.parents[1].glob("node_modules/@foundry-rs/forge-*/bin/forge"), "forge"))
     return {
-        # Left to `make tidy`: the path-sensitive analyzer, which takes ten times as long, and the check of a literal's
-        # lower-case suffix, which takes a fifth of the rest.
-        "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*,-cert-dcl16-c",
-                        "--header-filter=.", f"--line-filter={own_lines}", name]
-                       for name in c_files if root / name in built],
+        "clang-tidy": clang_tidy(root, build, files, FAST_CHECKS),
         "clang-tidy-sdk": [["sh", "-ec", TIDY_SDK, str(build / "tandem"), name]
-                           for name in c_files if name.startswith("sdk/")],
+                           for name in files if name.startswith("sdk/") and name.endswith(".c")],
         # Debian's, whatever toolchain rustup has chosen.
         "clippy": [["/usr/bin/clippy-driver", "--sysroot=/usr", "--edition=2021", "--crate-type=lib", "--emit=metadata",
                     "-Dwarnings", f"--out-dir={build}", name] for name in rust if name not in packages],
@@ -120,6 +126,7 @@ def main(argv: list[str]) -> int:
     parser.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build"))
     parser.add_argument("--since", default=RELEASE)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    parser.add_argument("--analyzer", action="store_true", help="only clang-tidy's slow checks, and not on tests")
     options = parser.parse_args(argv)
     root: pathlib.Path = options.root.resolve()
     try:
@@ -128,9 +135,12 @@ def main(argv: list[str]) -> int:
         print(f"SKIP new code: commit {options.since} is not in this clone (`git fetch --unshallow`)")
         print("0 passed, 0 failed, 1 skipped")
         return 0
+    sources = [name for name in files if not name.startswith("tests/")]
+    tools = ({"analyzer": clang_tidy(root, options.build, sources, SLOW_CHECKS)} if options.analyzer
+             else commands(root, options.build, files))
     passed = failed = 0
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        for tool, lines in commands(root, options.build, files).items():
+        for tool, lines in tools.items():
             if not lines:
                 continue
             faults = "".join(pool.map(lambda line: faults_of(root, line), lines))
