@@ -69,11 +69,14 @@ export async function estimate(
 /** At Osaka's prices a new storage slot costs 22,100, and no estimate of it exceeds this. */
 export const OSAKA_SLOT_GAS = 25_000n;
 
-/** The gas that a new storage slot costs beyond Osaka's price. It is 0 if the endpoint estimates no creations. */
-export async function slotSurcharge(client: ChainClient): Promise<bigint> {
+const GLAMSTERDAM_SURCHARGE = 81_000n;
+
+/** The gas that a new storage slot costs beyond Osaka's price, or `unknown` if the endpoint does not estimate it. */
+export async function slotSurcharge(client: ChainClient, unknown = 0n): Promise<bigint> {
   const gasOf = (data: Hex) => estimateGas(client, { account: zeroAddress, data, prepare: false }),
     // These creations fill one slot, and two.
     [one, two] = await Promise.all([gasOf("0x6001600055"), gasOf("0x60016000556001600155")]).catch(() => [0n, 0n]);
+  if (two <= one) return unknown;
   return two - one > OSAKA_SLOT_GAS ? two - one - 22_100n : 0n;
 }
 
@@ -92,8 +95,9 @@ export async function sendNow(
   spareGas = 0n,
 ): Promise<Hash> {
   // The inbox's gas depends on the block that takes the call: behind others' requests it may fill two more slots.
+  // Unused gas costs nothing, so an unknown price is taken to be high.
   const account = accountOf(client),
-    surcharge = client.chain.sourceId === undefined ? await slotSurcharge(client) : 0n,
+    surcharge = client.chain.sourceId === undefined ? await slotSurcharge(client, GLAMSTERDAM_SURCHARGE) : 0n,
     estimated = await afterOwnWrites(client, () => estimate(client, account.address, call)),
     gas = (estimated * 5n) / 4n + 2n * surcharge + spareGas;
   onStep?.({ name });

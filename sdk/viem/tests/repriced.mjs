@@ -14,15 +14,19 @@ const { l1, account } = client,
 
 // Two deposits of another user come between each estimate and its transaction. One entry in eight fills a further
 // slot, so that happens once to a deposit whose estimate did not.
+let busy;
 async function request(call) {
+  if (busy && call.method === "eth_estimateGas" && !call.params[0].to) throw new Error("too many requests");
   if (call.method === "eth_sendRawTransaction") for (let i = 0; i < 2; i++) await other.deposit({ amount });
   return l1.request(call);
 }
 const overtaken = createWalletClient({ account, chain: l1.chain, transport: custom({ request }, { retryCount: 0 }) }),
-  user = client.extend(tandemActions({ l1: overtaken })),
-  used = [];
-for (let i = 0; i < 8; i++) used.push(Number(await gasOf(await user.deposit({ amount }))));
-assert(Math.max(...used) > Math.min(...used) + 90_000, `no deposit has filled a slot: ${used}`);
+  user = client.extend(tandemActions({ l1: overtaken }));
+for (busy of [false, true]) {
+  const used = [];
+  for (let i = 0; i < 8; i++) used.push(Number(await gasOf(await user.deposit({ amount }))));
+  assert(Math.max(...used) > Math.min(...used) + 90_000, `no deposit has filled a slot: ${used}`);
+}
 
 const { claimGas, claimFee, collectFee } = await client.estimateWithdrawalCost({});
 for (const [fast, shown] of [
