@@ -274,5 +274,6 @@ enum filler_stop filler_stop_of(const struct filler_standing *s, uint64_t now_ms
 
 bool filler_stop_is_transient(enum filler_stop stop)
 {
-    return stop == FILLER_UNREAD || stop == FILLER_UNREACHABLE || stop == FILLER_UNEQUIPPED;
+    return stop == FILLER_UNREAD || stop == FILLER_UNREACHABLE || stop == FILLER_UNEQUIPPED ||
+           stop == FILLER_UNPRICED;
 }

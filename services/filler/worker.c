@@ -139,6 +139,14 @@ static bool pays_at(const struct filler_worker *w, uint32_t offer)
            w->f->offers.list[offer].terms.destination == w->id;
 }
 
+static bool is_destination(const struct filler_worker *w)
+{
+    for (uint32_t i = 0; i < w->f->offers.count; i++)
+        if (w->f->offers.list[i].terms.destination == w->id)
+            return true;
+    return false;
+}
+
 static void read_all_funds(struct filler_worker *w)
 {
     if (!w->funds_stale && layer_now_ms() < w->funds_ms)
@@ -146,7 +154,7 @@ static void read_all_funds(struct filler_worker *w)
     w->funds_stale = false;
     w->funds_ms = layer_now_ms() + FUNDS_MS;
     /* A fork of L1 may reprice state, while the protocol fixes a chain's prices. */
-    if (filler_is_l1(w) && w->at->up &&
+    if (filler_is_l1(w) && w->at->up && is_destination(w) &&
         l1_sender_slot_gas(w->at->txmgr.sender, &w->draft.prices.slot_gas) != TD_OK) {
         w->funds_stale = true;
         (void)layer_unreachable(w->at);

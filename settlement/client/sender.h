@@ -79,7 +79,8 @@ TD_MUST_CHECK enum td_error l1_sender_poll(struct l1_sender *s);
 TD_MUST_CHECK enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head);
 
 /* Sets *out to the gas of a new storage slot, which is measured after a step and again every hour,
- * or to 0 while the endpoints refuse that.  TD_E_BUSY, TD_E_IO: they have never answered. */
+ * or to 0 without a measurement in the last three hours.  TD_E_BUSY, TD_E_IO: the endpoints have
+ * never answered. */
 TD_MUST_CHECK enum td_error l1_sender_slot_gas(struct l1_sender *s, uint64_t *out);
 
 /* What the limits learned from rejections say to a call: l1_outbox_admits. */

@@ -9,6 +9,8 @@
 
 /* Reverts add at most so many times the estimate, since a recipient can burn gas on purpose. */
 #define EXTRA_FACTOR_MAX 3u
+/* Callers compute fees from a slot's price, so one that a fork may have outdated is withheld. */
+#define SLOT_AGE_MS_MAX (UINT64_C(3) * L1_LIMITS_MS)
 
 static enum td_error estimate_at(struct l1_sender *s, const struct l1_call *call,
                                  const struct l1_head *at, struct l1_estimate *out)
@@ -73,7 +75,7 @@ static enum td_error measure_slot(struct l1_sender *s)
 enum td_error l1_sender_slot_gas(struct l1_sender *s, uint64_t *out)
 {
     const enum td_error err = measure_slot(s);
-    *out = s->slot_gas;
+    *out = l1_sender_now_ms(s) - s->slot_ms < SLOT_AGE_MS_MAX ? s->slot_gas : 0;
     return err;
 }
 

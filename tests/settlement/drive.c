@@ -6,6 +6,7 @@
  *     need KEY yes|later|no                        head latest|finalized
  *     watch CONTRACT NEXT [HASH]                   read       events of one page, and the position
  *     spoil       the next page is not taken      resubmit     why KEY, of a revert in a block
+ *     slot MS     the price of a slot, once its measurement has aged by so much more
  *
  * L1_DIE_AT=N in the environment: SIGKILL to itself before the N-th action.
  * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config.  L1_LOCKS, L1_DAEMON and
@@ -20,7 +21,7 @@
 
 #include "base/core/hex.h"
 #include "settlement/client/inputs.h"
-#include "settlement/client/sender.h"
+#include "settlement/client/sender_internal.h"
 #include "settlement/client/sidecar.h"
 
 #define NEEDS_MAX 16u
@@ -217,6 +218,10 @@ static void obey(struct l1_rpc *rpc, struct l1_sender *s, char *line)
     } else if (strcmp(line, "why") == 0) {
         const struct l1_failure *failure = l1_sender_failure(s, rest);
         puts(failure != NULL ? failure->text : "unknown");
+    } else if (strcmp(line, "slot") == 0) {
+        uint64_t gas;
+        s->slot_ms -= strtoull(rest, NULL, 10);
+        printf("%" PRIu64 "\n", l1_sender_slot_gas(s, &gas) == TD_OK ? gas : UINT64_MAX);
     } else if (strcmp(line, "state") == 0) {
         state(s);
     } else if (strcmp(line, "endpoints") == 0) {

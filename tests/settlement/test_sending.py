@@ -102,6 +102,14 @@ class Sending(Case):
             self.drive.step()
         self.assertEqual([tx.gas for tx in self.endpoint.accepted], [50_000 * 13 // 12, 359_000 * 13 // 12])
 
+    def test_a_price_of_a_slot_that_cannot_be_measured_again_expires(self):
+        self.connect(self.estimates(50_000, 22_100)).step()
+        self.assertEqual(self.drive.ask("slot", 0), "22100")
+        self.endpoint.quirk = self.estimates(50_000, 0)
+        self.assertEqual([self.drive.ask("slot", 2 * 3_600_000) for _ in range(2)], ["22100", "0"])
+        self.endpoint.quirk = self.estimates(50_000, 103_000)
+        self.assertEqual(self.drive.ask("slot", 0), "103000")
+
     def test_small_blocks_leave_a_reserve_at_osakas_price(self):
         self.chain("evm_setBlockGasLimit", hex(1_000_000))
         self.chain.mine()

@@ -294,8 +294,23 @@ class Walk:
                           and answer) as l1:
                 self.start(l1=l1.url)
                 self.await_health("L1: .*the price of storage is unknown")
-                self.declines(self.send(self.order(destination=self.l1_id)), "the price of storage is unknown")
+                waiting = self.send(self.order(ETHER // 10, self.l1_id))
+                self.declines(self.send(self.order(fee=1)), "below the offer's")  # so the first has been read
+                expect(self.fills(waiting), 0, "fills without a price")
+                l1.quirk = None
+                a.await_l1("the waiting order is filled and collected",
+                           lambda: self.orders.events(a.l1, SETTLED, waiting))
                 self.stop()
+        offers = self.owner.home / "offers.toml"
+        whole = offers.read_text()
+        offers.write_text(OFFERS.format(source=a.chain_id, destination=self.b.chain_id, token="ether", unit="ether"))
+        with Endpoint(a.l1, lambda asked, _: asked == "eth_estimateGas" and 503) as l1:
+            self.start(l1=l1.url)
+            self.await_health("^ok")
+            expect(l1.calls["eth_estimateGas"], 0, "estimates on L1 without an offer there")
+            self.stop()
+        offers.write_text(whole)
+        passed("withdrawals wait for the price of storage, and other offers do not ask for it")
         with Endpoint(a.l1, self.high_tips) as l1:
             self.start(l1=l1.url)
             self.await_health("L1: gas costs more than max_gas_price")
