@@ -45,7 +45,7 @@ int node_rebuild_run(FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_cli cli;
     struct node_from_l1 f = {.cli = &cli, .err = err};
-    struct node_rebuild_progress done;
+    struct node_rebuild_progress done = {0};
     bool from_l1 = false;
     const struct node_cli_flag flags[] = {
         {.name = "--from-l1", .seen = &from_l1},      {.name = "--l1", .value = &f.l1},

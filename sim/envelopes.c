@@ -188,6 +188,7 @@ static struct bft_successor successor_of(struct sim_world *w, struct sim_node *n
         n->opener.wanted = prev;
         sim_payload_want(w, n, prev);
     }
+    TD_ASSERT(!b.plain || prev->header.tx_count == 0 || prev->payload != NULL);
     for (uint32_t i = 0; b.plain && i < prev->header.tx_count; i++)
         b.plain = prev->payload->kind[i] == SIM_TX_CLEAR;
     return b;

@@ -41,6 +41,7 @@ __attribute__((format(printf, 3, 4))) static bool report(const struct reader *r,
     char text[400], place[16] = "";
     va_list args;
     va_start(args, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): only where a file is compiled twice */
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     if (line > 0)

@@ -134,6 +134,7 @@ static enum td_error load_rows(struct node_pack *p, const struct exec_cursor *cu
         uint8_t *room = append(&p->open, height, row.block.len);
         if (room == NULL)
             return TD_E_NOMEM;
+        TD_ASSERT(row.block.ptr != NULL);
         memcpy(room, row.block.ptr, row.block.len);
     }
     return TD_OK;

@@ -146,6 +146,7 @@ static enum td_error stage_leaf(struct staging *g, uint8_t *row, size_t *len,
         err = used == 0 ? TD_E_CORRUPT
                         : add_history(g->d, node_page_id(0, c->index), p->bytes + p->at[i], used);
     } else {
+        TD_ASSERT(g->d->inserted.at != NULL);
         g->d->inserted.at[g->d->inserted.count++] = node_key_entry_of(&leaf.key, c->index);
     }
     if (err == TD_OK && c->access != EXEC_TREE_NONE)
@@ -212,6 +213,7 @@ static enum td_error stage_changes(struct staging *g, uint32_t *next)
         const uint32_t i = c->index % NODE_PAGE_WIDTH;
         if (!c->written)
             continue;
+        TD_ASSERT(d->changes != NULL);
         memcpy(d->changes + d->changes_len, &c->index, sizeof c->index);
         const size_t begin = d->changes_len += sizeof c->index;
         if ((err = stage_leaf(g, d->changes, &d->changes_len, p, c)) != TD_OK)

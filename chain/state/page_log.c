@@ -180,6 +180,7 @@ static enum td_error load_file(struct node_page_log *l, struct td_p2_digest *roo
         slot == l->last ? scan(l, why) : node_page_log_directory(l, &closed, f, why);
     const struct node_page_entry *e = slot == l->last ? l->directory : closed;
     for (uint32_t i = 0; i < f->is.records && err == TD_OK; i++) {
+        TD_ASSERT(e != NULL);
         if (e[i].number >= l->pages) {
             err = node_page_log_fail(l, why, TD_E_CORRUPT, f->is.number, "it has a foreign page");
             break;

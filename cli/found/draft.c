@@ -176,6 +176,7 @@ int node_draft_add_accounts(const struct node_draft *d)
     const char *why = len == 0 ? NULL : td_text_begin(&csv);
     int code = why != NULL ? node_cli_fail(d->cli, d->err, NODE_EXIT_CONFIG, "%s: %s", d->csv, why)
                            : open_draft(d, &c);
+    TD_ASSERT(code != NODE_EXIT_OK || c != NULL);
     if (code == NODE_EXIT_OK && !td_addr_is_zero(&c->genesis.factory))
         code = node_cli_fail(d->cli, d->err, NODE_EXIT_CONFIG,
                              "%s is of a factory's chain, which begins without accounts\nFund them "
@@ -245,6 +246,7 @@ int node_draft_add_validators(const struct node_draft *d)
     int code = d->stake == NULL ? NODE_EXIT_OK : read_weight(d, &weight);
     if (code == NODE_EXIT_OK)
         code = open_draft(d, &c);
+    TD_ASSERT(code != NODE_EXIT_OK || c != NULL);
     for (size_t i = 0; code == NODE_EXIT_OK && i < d->cli->word_count; i++)
         add_validator(c, d->cli->words[i], weight, given);
     if (code == NODE_EXIT_OK)

@@ -373,7 +373,7 @@ static bool find_slot(struct l1_session *s, struct slot *out, const struct td_ad
 bool gov_operation_id(struct l1_session *s, const struct gov_operation *op, struct td_hash *out)
 {
     struct node_l1_timelock timelock;
-    struct slot slot;
+    struct slot slot = {0};
     if (!gov_timelock(s, &timelock) || !find_slot(s, &slot, &timelock.scheduler, op))
         return false;
     *out = slot.id;
@@ -432,7 +432,7 @@ bool gov_schedule_operation(struct l1_session *s, const struct gov_operation *op
     char id[TD_HASH_TEXT_BYTES];
     struct session_step step = {.name = "scheduling"};
     struct node_l1_at at;
-    struct slot slot;
+    struct slot slot = {0};
     uint64_t delay_s;
     struct node_l1_timelock timelock;
     bool started, authorized;

@@ -108,7 +108,7 @@ static bool read_quote(struct l1_session *s, struct node_quote_fields *fields,
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
 {
     struct node_quote_platform platform;
-    struct node_quote_fields fields;
+    struct node_quote_fields fields = {0};
     struct abi_bytes16 tcb_svn;
     struct td_hash key[2];
     uint64_t previous = 0;

@@ -119,6 +119,7 @@ static enum td_error close_chunk(struct run *r, struct exec_stream *s, struct td
 {
     struct exec_batch *b = r->batch;
     struct exec_chunk_record *record = &out->record;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): there is one for each chunk */
     out->bytes = tail;
     if (s->chunk_bytes > 0) {
         uint8_t *whole;

@@ -51,6 +51,7 @@ struct td_bytes exec_run_codes_intern(struct exec_run_codes *c, const struct td_
     if (c == NULL || c->full)
         return code;
     e = &c->codes[c->count];
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a table that is not full has room */
     *e = (struct exec_run_code){.hash = *hash, .bytes = code};
     exec_code_digest(&e->digest, code);
     c->full = !exec_index_add(&c->index, &c->arena, first_word(hash), c->count) ||

@@ -119,7 +119,7 @@ static int tell(struct deploying *d)
 {
     const struct node_l1_step *s = &d->plan->steps[d->told];
     char text[TD_ADDR_TEXT_BYTES] = "";
-    struct l1_progress now;
+    struct l1_progress now = {0};
     const int code = await(d, d->told, L1_STAGE_MINED, &now);
     if (code != NODE_EXIT_OK)
         return code;

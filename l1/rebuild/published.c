@@ -390,7 +390,7 @@ static enum td_error pass_without_cursor(struct work *w)
 static enum td_error finish(struct work *w)
 {
     struct rebuild *r = w->r;
-    struct exec_cursor cursor;
+    struct exec_cursor cursor = {0};
     enum td_error err = find_cursor(&cursor, w);
     if (err == TD_OK)
         err = put_cursor(w, &cursor);

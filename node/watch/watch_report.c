@@ -132,6 +132,7 @@ void watch_report(struct node_l1_watch *w)
         w->logged = NULL;
         return;
     }
+    TD_ASSERT(p->cause != NULL);
     const uint64_t again_ms = w->logged == p->cause ? LOG_AGAIN_MS : GRACE_MS;
     if (w->logged != NULL && now - w->logged_ms < again_ms)
         return;

@@ -30,7 +30,7 @@ static bool is_whole(struct node_attest_client *c, struct td_reader *answer)
 bool node_attest_key(struct node_attest_client *c, struct td_addr *key)
 {
     const uint8_t kind = NODE_ATTEST_KEY;
-    struct td_reader answer;
+    struct td_reader answer = {0};
     if (!ask(c, &answer, td_bytes_of(&kind, 1)))
         return false;
     td_get_addr(&answer, key);
@@ -42,7 +42,7 @@ bool node_attest_quote(struct node_attest_client *c, struct td_addr *key, struct
 {
     uint8_t request[1 + TD_ADDR_BYTES + TD_HASH_BYTES] = {NODE_ATTEST_QUOTE};
     struct node_quote_fields fields;
-    struct td_reader answer;
+    struct td_reader answer = {0};
     memcpy(request + 1, factor->b, TD_ADDR_BYTES);
     memcpy(request + 1 + TD_ADDR_BYTES, block->b, TD_HASH_BYTES);
     if (!ask(c, &answer, td_bytes_of(request, sizeof request)))
@@ -52,6 +52,7 @@ bool node_attest_quote(struct node_attest_client *c, struct td_addr *key, struct
     if (answer.err != TD_OK || !node_quote_read(&fields, bytes) ||
         fields.checked_len > sizeof quote->bytes)
         return fail(c, "its answer is not a quote");
+    TD_ASSERT(bytes.ptr != NULL);
     quote->len = fields.checked_len;
     memcpy(quote->bytes, bytes.ptr, quote->len);
     return true;
@@ -63,7 +64,7 @@ static bool send_run(struct node_attest_client *c, struct node_attestation *a,
     uint8_t closed[NODE_CLOSED_BYTES_MAX] = {0};
     const size_t len = NODE_ATTEST_RUN_HEAD_BYTES + words.len;
     uint8_t *request = malloc(len);
-    struct td_reader answer;
+    struct td_reader answer = {0};
     struct td_writer w;
     if (request == NULL)
         return fail(c, "out of memory");

@@ -49,8 +49,7 @@ static enum td_error put(const char *dir, const char *kind, const struct td_hash
 {
     char path[NODE_PATH_BYTES];
     const struct td_bytes held = get(dir, kind, hash, bytes.len);
-    const bool same =
-        held.ptr != NULL && held.len == bytes.len && memcmp(held.ptr, bytes.ptr, bytes.len) == 0;
+    const bool same = held.ptr != NULL && td_bytes_eq(held, bytes);
     free((void *)held.ptr);
     path_of(path, dir, kind, hash);
     return same || td_file_replace(path, 0644, &bytes, 1) == 0 ? TD_OK : TD_E_IO;
@@ -113,8 +112,9 @@ bool node_da_store_get(const char *dir, struct node_l1_fetched *batch)
     uint8_t *data = malloc(batch->record_count * (size_t)L1_CHUNK_BYTES);
     size_t len = 0;
     for (uint32_t i = 0; data != NULL && i < batch->record_count; i++) {
+        TD_ASSERT(batch->records != NULL);
         const struct td_bytes chunk = node_da_store_chunk(dir, &batch->records[i].hash);
-        if (chunk.len == batch->records[i].length) {
+        if (chunk.ptr != NULL && chunk.len == batch->records[i].length) {
             memcpy(data + len, chunk.ptr, chunk.len);
             len += chunk.len;
         } else {

@@ -131,7 +131,7 @@ void filler_watch(struct filler *f, struct filler_worker *w)
     const struct layer *l1 = &f->base.l1;
     const struct filler_standing *last = &w->standing; /* which only this thread writes */
     struct filler_standing next = {.read_ms = layer_now_ms(), .time_s = l1->head.time};
-    struct abi_era era;
+    struct abi_era era = {0};
     if (l1->up && last->known && next.time_s < last->time_s + READING_S &&
         next.read_ms < last->read_ms + READING_S * UINT64_C(1000))
         return;

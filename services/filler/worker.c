@@ -103,7 +103,7 @@ static void check_code(struct filler_worker *w)
 {
     struct filler *f = w->f;
     struct td_hash hash, own;
-    size_t len, own_len = 0;
+    size_t len = 0, own_len = 0;
     /* On L1 a payee that refuses ether can collect to another address. */
     if (layer_now_ms() < w->equip_ms ||
         !filler_read_code(w->at, &f->network.advance, &hash, &len) ||

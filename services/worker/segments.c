@@ -104,7 +104,7 @@ enum td_error node_prover_prove_segment(struct node_proof *out, const struct nod
     struct tracing t = {.p = p};
     struct node_task task = {.program = &p->key, .trace = trace_segment, .self = &t};
     struct td_arena arena;
-    const char *why;
+    const char *why = "";
     uint32_t shape;
 
     *out = (struct node_proof){0};

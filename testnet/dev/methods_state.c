@@ -38,7 +38,7 @@ static void put_account(struct node_rpc_call *c, const struct td_addr *addr,
 static void set_balance(struct node_rpc_call *c)
 {
     struct td_addr addr;
-    struct exec_account account;
+    struct exec_account account = {0};
     if (read_account(c, &addr, &account) && dev_param_u256(c, 1, &account.balance))
         put_account(c, &addr, &account, NULL);
 }
@@ -46,7 +46,7 @@ static void set_balance(struct node_rpc_call *c)
 static void add_balance(struct node_rpc_call *c)
 {
     struct td_addr addr;
-    struct exec_account account;
+    struct exec_account account = {0};
     struct exec_u256 more;
     if (!read_account(c, &addr, &account) || !dev_param_u256(c, 1, &more))
         return;
@@ -59,7 +59,7 @@ static void add_balance(struct node_rpc_call *c)
 static void set_nonce(struct node_rpc_call *c)
 {
     struct td_addr addr;
-    struct exec_account account;
+    struct exec_account account = {0};
     if (read_account(c, &addr, &account) &&
         dev_read_u64(c, (struct node_rpc_place){.argument = 1}, node_rpc_param(c, 1), UINT64_MAX,
                      &account.nonce))
@@ -70,7 +70,7 @@ static void set_code(struct node_rpc_call *c)
 {
     const struct node_rpc_place at = {.argument = 1};
     struct td_addr addr;
-    struct exec_account account;
+    struct exec_account account = {0};
     struct td_bytes code;
     if (!read_account(c, &addr, &account) ||
         !node_rpc_read_bytes(c, at, node_rpc_param(c, 1), &code))

@@ -89,7 +89,7 @@ static bool place_piece(struct joined *data, const struct td_hash *batch_hash, s
         return false;
     if (data->ptr == NULL)
         *data = (struct joined){calloc(1, total + 1u), total};
-    if (data->ptr != NULL)
+    if (data->ptr != NULL && piece.ptr != NULL)
         memcpy(data->ptr + from, piece.ptr, piece.len);
     return data->ptr != NULL;
 }
