@@ -263,7 +263,7 @@ contracts-checked: ## the model with its replay (50 core-minutes, or ARGS=RUNS),
 	@python3 -m tests.settlement.model.check --seed $(SEED) --campaign $(ARGS)
 	@$(MAKE) --no-print-directory contracts-symbolic contracts-slither ARGS=
 
-contracts-symbolic: ## halmos proves properties 16 to 25 (12 core-minutes); resumes, and ARGS selects by name
+contracts-symbolic: ## halmos proves properties 16 to 26 (12 core-minutes); resumes, and ARGS selects by name
 	@tools/npm.sh contracts-symbolic .
 	@python3 tests/settlement/symbolic/run.py $(ARGS)
 

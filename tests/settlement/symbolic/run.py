@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Properties 16 to 25, proven with halmos on the artifacts that are deployed. `make contracts-symbolic` runs it.
+"""Properties 16 to 26, proven with halmos on the artifacts that are deployed. `make contracts-symbolic` runs it.
 
 A check passes if no path violates it, no solver call times out, no loop reaches its bound, and a second run finds an
 input that reaches its end. A later run leaves out what has passed with the same bytecode and checks."""
@@ -23,7 +23,7 @@ SOURCES = {
     "L2Bridge": f"{CONTRACTS}/bridge/L2Bridge.sol",
     "L2BridgeProxy": f"{CONTRACTS}/bridge/L2Bridge.sol",
     **{name: f"{CONTRACTS}/chain/{name}.sol" for name in ("Chain", "EraLib", "ProofLib", "Registry", "Rewards")},
-    **{name: f"{CONTRACTS}/pinned/{name}.sol" for name in ("Advance", "Escrow")},
+    **{name: f"{CONTRACTS}/pinned/{name}.sol" for name in ("Advance", "Escrow", "Lockbox")},
     PROXY: f"node_modules/@openzeppelin/contracts/proxy/transparent/{PROXY}.sol",
 }
 # The contracts that each suite creates. Suite NAME is the contract NAMEChecks in NAME.t.sol.
@@ -36,12 +36,14 @@ SUITES = {
     "Rewards": ["Rewards"],
     "Registry": ["Registry"],
     "Advance": ["Advance", "Escrow"],
+    "Lockbox": ["Lockbox"],
 }
 # An induction needs a check of each function that writes. These have none, for the reason given.
 UNCHECKED = {
     "Advance": {},
     "Bridge": {},
     "L2Bridge": {"upgrade": "it replaces the code"},
+    "Lockbox": {"export": "it runs only on L1, where nothing is locked"},
     "Rewards": {},
     "Registry": dict.fromkeys(
         ["admit", "appoint", "initialize", "initializeSuccessor", "seal", "setGatekeeper", "takeOver"],
@@ -60,6 +62,11 @@ FAULTS = [
           "bytes32(message[60:])", "bytes32(message[60:91])", "Advance.check_fill_and_its_delivery"),
     Fault("a recipient collects a second early", "pinned/Advance.sol",
           "block.timestamp <= order.fillBy", "block.timestamp < order.fillBy", "Advance.check_collect"),
+    Fault("a wrap ignores a token's fee", "pinned/Lockbox.sol",
+          "arrived = holds - held;", "arrived = amount;", "Lockbox.check_wrap"),
+    Fault("a wrap joins a shortfall", "pinned/Lockbox.sol", "held < SUPPLY &&", "held == 0 &&", "Lockbox.check_wrap"),
+    Fault("an unwrap takes another's mirror", "pinned/Lockbox.sol", "(mirror)).safeTransferFrom(msg.sender,",
+          "(mirror)).safeTransferFrom(token,", "Lockbox.check_unwrap"),
 ]
 # Any panic in a check is a violation. By default, an overflow there would end the path without a report.
 OPTIONS = ["--panic-error-codes", "*", "--loop", "16", "--solver", "yices", "--solver-threads", "1", "--early-exit",
