@@ -9,9 +9,10 @@ jobs=$2
 branches_min=95
 
 find "$build" -name '*.gcda' -delete
-# Unoptimised and instrumented: allow the tests ten times their usual time.
+# Unoptimised and instrumented: allow the tests ten times their usual time. Those of executor and prover would
+# take longest, and do not run consensus.
 python3 tools/run_tests.py --build "$build" --jobs "$jobs" --timeout-multiplier 10 \
-    --suite unit --suite vectors --suite sim
+    --suite unit --suite vectors --suite sim --no-suite executor --no-suite prover
 # Faulty networks reach corners that no table test builds; fixed seeds, so that the figure repeats.
 for seed in 1 2 3 4 5 6 7 8 9 10 11 12; do
     "$build/tandem" sim --seed "$seed" --nodes 7 --minutes 10 >"$build/coverage-sim.txt" || {
