@@ -67,7 +67,8 @@ class Settlement(unittest.TestCase):
         self.assertIn(status["epochs"] - 1, range(self.net.height() // genesis["epochLength"] + 1))
         self.assertEqual((status["chainId"], status["contract"]), (31337, contract))
         self.assertEqual(genesis["l1"], {"chainId": 31337, "contract": contract.lower()})
-        (said,) = [words(log["data"]) for log in self.l1.logs(contract) if len(words(log["data"])) == STARTED]
+        # The first such event: that of a commit may be as long.
+        said = next(words(log["data"]) for log in self.l1.logs(contract) if len(words(log["data"])) == STARTED)
         block = self.net.l2.block("0x0")
         self.assertEqual(said[0], genesis["chainId"])
         self.assertEqual(said[2], int(block["hash"], 16))
