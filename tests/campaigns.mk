@@ -184,6 +184,7 @@ coverage: deps-all ## branch coverage of consensus/ by the tests; fails under 95
 	@tools/configure.sh build-cov -Dbuildtype=debug -Db_coverage=true -Dtests=enabled \
 		-Dvectors=$(VECTORS)
 	@ninja -C build-cov -j $(JOBS)
+	@tools/predeploys.py build-cov
 	@tools/coverage.sh build-cov $(JOBS)
 
 scenarios: programs ## faults on real processes: SCENARIOS=all (an hour), l1, or names of files

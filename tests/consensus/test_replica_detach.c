@@ -102,3 +102,84 @@ Test(replica_detach, a_timeout_below_an_inherited_lock_stays_open)
     cr_expect_eq(c.node[0].signs[BFT_SIGNED_TIMEOUT], 0);
     cr_expect(cl_view(&c, 0).mode == BFT_MODE_ACTIVE && cl_view(&c, 0).last_timeout < before.round);
 }
+
+/* Node 1 shows a vote of node 0's key, so many rounds ahead.  Returns it as a guard keeps it. */
+static struct bft_signed show_own_vote(uint64_t rounds)
+{
+    const struct bft_view v = cl_view(&c, 0);
+    struct bft_msg m;
+    c.frozen = true;
+    cl_vote(&c, &m, 0, v.epoch, v.round + rounds, v.final_height + 2u, &(struct td_hash){{1}});
+    cl_give_verified(&c, 0, 1, &m);
+    cr_assert(cl_view(&c, 0).detached && c.node[0].halt == BFT_HALT_NONE);
+    return (struct bft_signed){BFT_SIGNED_VOTE, .u.vote = m.u.vote};
+}
+
+Test(replica_detach, a_vote_that_the_signer_knows_is_no_doppelganger)
+{
+    const struct bft_signed vote = show_own_vote(1);
+    bft_guard_keep(&c.node[0].guard, &vote, 0);
+    signer(&c.node[0].guard);
+    cr_expect(c.node[0].halt == BFT_HALT_NONE && cl_view(&c, 0).mode == BFT_MODE_ACTIVE);
+}
+
+Test(replica_detach, a_vote_that_the_signer_does_not_know_halts_it_whatever_is_shown_around_it)
+{
+    const struct bft_signed known = show_own_vote(1);
+    show_own_vote(2);
+    show_own_vote(1);
+    bft_guard_keep(&c.node[0].guard, &known, 0);
+    signer(&c.node[0].guard);
+    cr_expect_eq(c.node[0].halt, BFT_HALT_DOPPELGANGER);
+}
+
+Test(replica_detach, such_a_vote_before_it_is_active_keeps_it_from_signing)
+{
+    signer(NULL);
+    show_own_vote(1);
+    const uint32_t asked = c.node[0].fx[BFT_FX_SIGN];
+    signer(&c.node[0].guard);
+    cl_run(&c, 20000);
+    cr_expect(c.node[0].halt == BFT_HALT_NONE && cl_view(&c, 0).mode != BFT_MODE_ACTIVE);
+    cr_expect_eq(c.node[0].fx[BFT_FX_SIGN], asked);
+}
+
+/* Reattaches to a signer that has lost the requests so far. */
+static void lose_requests(void)
+{
+    signer(NULL);
+    c.node[0].no_sign = false;
+    signer(&c.node[0].guard);
+}
+
+Test(replica_detach, a_lost_request_for_a_timeout_is_made_again)
+{
+    c.frozen = c.node[0].no_sign = true;
+    cl_run(&c, 20000);
+    cr_assert(c.node[0].replica->timed_out && c.node[0].sent[BFT_MSG_TIMEOUT] == 0);
+    lose_requests();
+    cl_run(&c, 20000);
+    cr_expect_gt(c.node[0].sent[BFT_MSG_TIMEOUT], 0);
+}
+
+Test(replica_detach, a_lost_request_for_an_attestation_is_made_again)
+{
+    const uint64_t height = cl_view(&c, 0).final_height + 1u;
+    c.node[0].no_exec = true;
+    cr_assert(cl_until_height(&c, height, 60000));
+    c.frozen = c.node[0].no_sign = true;
+    cl_exec_flush(&c, 0, height);
+    lose_requests();
+    cl_run(&c, 20000);
+    cr_expect_eq(cl_sent(&c, 0, BFT_MSG_ATTEST)->u.attest.fields.height, height);
+}
+
+Test(replica_detach, a_signed_message_that_waits_for_the_disk_is_still_sent)
+{
+    c.frozen = c.node[0].no_persist = true;
+    cl_run(&c, 20000);
+    cr_assert(c.node[0].signs[BFT_SIGNED_TIMEOUT] == 1 && c.node[0].sent[BFT_MSG_TIMEOUT] == 0);
+    signer(NULL);
+    cl_persist_flush(&c, 0);
+    cr_expect_gt(c.node[0].sent[BFT_MSG_TIMEOUT], 0);
+}

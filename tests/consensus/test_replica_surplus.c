@@ -54,9 +54,16 @@ Test(surplus, only_what_follows_its_quorum_and_cannot_be_evidence)
     cr_expect(vote_is_surplus(3, &h, hash));
     cr_expect_not(vote_is_surplus(3, &h, other), "for another block");
     cr_expect_not(vote_is_surplus(0, &h, hash), "of this node's own key");
+    struct bft_header elsewhere = h;
+    elsewhere.height++;
+    cr_expect_not(vote_is_surplus(3, &elsewhere, hash), "for another height");
     cr_expect_not(commit_is_surplus(3, &h), "before finality");
     so_commits(&s, &h, NODES_1_AND_2);
     cr_expect(commit_is_surplus(3, &h));
+    cr_expect_not(commit_is_surplus(3, &elsewhere), "for another block");
+    elsewhere = h;
+    elsewhere.epoch++;
+    cr_expect_not(vote_is_surplus(3, &elsewhere, hash), "of another epoch");
 
     struct bft_msg m;
     cl_vote(&s.c, &m, 3, h.epoch, h.round, h.height, &other);
