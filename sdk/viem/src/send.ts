@@ -95,7 +95,7 @@ export async function sendNow(
   spareGas = 0n,
 ): Promise<Hash> {
   // The inbox's gas depends on the block that takes the call: behind others' requests it may fill two more slots.
-  // Unused gas costs nothing, so an unknown price is taken to be high.
+  // An unknown price is taken to be high: the balance must cover the limit, but unused gas is refunded.
   const account = accountOf(client),
     surcharge = client.chain.sourceId === undefined ? await slotSurcharge(client, GLAMSTERDAM_SURCHARGE) : 0n,
     estimated = await afterOwnWrites(client, () => estimate(client, account.address, call)),

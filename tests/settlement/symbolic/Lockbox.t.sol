@@ -44,8 +44,9 @@ contract Holding {
 }
 
 /// Property 26. A mirror has a fixed supply, so what is in other hands is SUPPLY less Lockbox's balance. Lockbox thus
-/// backs it while its balances of token and mirror add up to SUPPLY. No call changes that sum, and no wrap succeeds
-/// below it. A token's mirror is set once, so the sum always concerns the same two contracts.
+/// backs it while its balances of token and mirror add up to SUPPLY. No call for this token changes that sum, and no
+/// wrap succeeds below it. A token's mirror is set once, so the sum always concerns the same two contracts. A call for
+/// another token moves two other contracts, since a bridged mirror cannot be wrapped.
 contract LockboxChecks is Checks {
     uint160 private constant ALIAS = uint160(0x1111000000000000000000000000000000001111);
     address private constant BRIDGE = address(0xb41d);
@@ -54,6 +55,7 @@ contract LockboxChecks is Checks {
     Holding private token;
     Holding private bridged;
     address private mirror;
+    address private template;
 
     function setUp() public {
         CHEATS.chainId(CHAIN_ID);
@@ -63,7 +65,8 @@ contract LockboxChecks is Checks {
         mirror = lockbox.mirrorOf(CHAIN_ID, address(token), lockbox.metadataOf(address(token)));
         address l2Bridge = createdBy(address(uint160(BRIDGE) + ALIAS), 0x01);
         bytes32 salt = bytes32(uint256(uint160(mirror)));
-        bridged = Holding(Clones.predictDeterministicAddress(createdBy(l2Bridge, 0x01), salt, l2Bridge));
+        template = createdBy(l2Bridge, 0x01);
+        bridged = Holding(Clones.predictDeterministicAddress(template, salt, l2Bridge));
         CHEATS.etch(address(bridged), address(token).code);
     }
 
@@ -72,21 +75,36 @@ contract LockboxChecks is Checks {
         _expect(both(token.held() > locked, token.held() + bridged.held() >= SUPPLY));
     }
 
+    /// The token has the code of all bridged tokens: a clone of their template.
+    function check_wrap_bridged(uint256 amount) public proven {
+        CHEATS.etch(template, address(token).code);
+        CHEATS.etch(address(token), Clones.clone(template).code);
+        _start();
+        CHEATS.prank(USER);
+        (bool done,) = address(lockbox).call(abi.encodeCall(ILockbox.wrap, (address(token), amount)));
+        _expect(!done);
+    }
+
     function check_unwrap(uint256 amount) public proven {
         uint256 locked = _keepsTheSum(abi.encodeCall(ILockbox.unwrap, (address(token), amount)));
         _expect(token.held() + amount == locked);
     }
 
-    /// Makes the call before or after the token's first wrap, and returns how much was locked before it.
-    function _keepsTheSum(bytes memory call) private returns (uint256 locked) {
+    /// Any balances, before or after the token's first wrap.
+    function _start() private {
         uint256 slot = _slot("Lockbox.mirrors", uint160(address(token)));
         CHEATS.store(address(lockbox), bytes32(slot), bytes32(_choose(0, 1) * uint160(mirror)));
+        token.start(any(200, "locked"), true);
+        bridged.start(any(129, "unissued"), false);
+    }
+
+    /// Makes the call, and returns how much was locked before it.
+    function _keepsTheSum(bytes memory call) private returns (uint256 locked) {
+        _start();
         address other = address(uint160(any(160, "other")));
         address othersMirror = lockbox.mirrors(other);
-        uint256 unissued = any(129, "unissued");
-        locked = any(200, "locked");
-        token.start(locked, true);
-        bridged.start(unissued, false);
+        uint256 unissued = bridged.held();
+        locked = token.held();
 
         _succeed(USER, address(lockbox), 0, call);
         _expect(token.held() + bridged.held() == locked + unissued);

@@ -65,6 +65,8 @@ FAULTS = [
     Fault("a wrap ignores a token's fee", "pinned/Lockbox.sol",
           "arrived = holds - held;", "arrived = amount;", "Lockbox.check_wrap"),
     Fault("a wrap joins a shortfall", "pinned/Lockbox.sol", "held < SUPPLY &&", "held == 0 &&", "Lockbox.check_wrap"),
+    Fault("a bridged token is wrapped", "pinned/Lockbox.sol",
+          "if (token.codehash == bridgedCodehash) revert BridgedToken();", "", "Lockbox.check_wrap_bridged"),
     Fault("an unwrap takes another's mirror", "pinned/Lockbox.sol", "(mirror)).safeTransferFrom(msg.sender,",
           "(mirror)).safeTransferFrom(token,", "Lockbox.check_unwrap"),
 ]
