@@ -158,11 +158,16 @@ void shell_snapshot_publish(struct shell_snapshots *n, uint64_t height)
     node_thread_put(n->files, &q->job);
 }
 
+/* Whether a snapshot of block `height` would be outdated by two later ones up to block `known`. */
+static bool is_far_behind(const struct shell_snapshots *n, uint64_t height, uint64_t known)
+{
+    return known > height && (known - height) / 2u >= n->blocks;
+}
+
 bool shell_snapshots_release(struct shell_snapshots *n, uint64_t end)
 {
     /* Any peer's claim makes a node sync, so the distance must be confirmed as well. */
-    const uint64_t head = node_shell_head(n->s);
-    const bool far = (shell_catchup_now(n->s).known - head) / 2u >= n->blocks;
+    const bool far = is_far_behind(n, node_shell_head(n->s), shell_catchup_now(n->s).known);
     if (!far || atomic_load(&n->reading) != SHELL_READING_OFF)
         return false;
     struct file_job *q = n->published > 0 && n->published < end ? file_new(n) : NULL;
@@ -326,7 +331,9 @@ void shell_snapshot_block(struct node_shell *s, uint64_t height)
     } else if (n->making != NULL) {
         if (height > node_snapshot_making_height(n->making) + TD_EXEC_LAG)
             make_put(n, true);
-    } else if (s->view.syncing) { /* it would make many for nobody */
+    } else if (s->view.syncing || is_far_behind(n, height + TD_ATTEST_SLOTS, s->final)) {
+        /* It would make many for nobody.  Execution may lag long after the core has synced; by
+         * TD_ATTEST_SLOTS it may always. */
         (void)atomic_compare_exchange_strong(&n->reading, &free_, SHELL_READING_OFF);
     } else {
         (void)atomic_compare_exchange_strong(&n->reading, &off, SHELL_READING_FREE);

@@ -177,7 +177,8 @@ Test(prune, a_node_prunes_while_it_catches_up, .fini = tear_down)
     SHELL_BED_UNTIL(&bed, 120, bed.node[1].shell->snapshots->older_height > 0);
     shell_snapshot_path(bed.node[1].shell, path, "", bed.node[1].shell->snapshots->older_height);
     shell_bed_stop(&bed, 1);
-    const uint64_t left = shell_bed_head(&bed, 0), top = left + 4u * WINDOW;
+    /* So few that the core soon has them all, and only execution is behind. */
+    const uint64_t left = shell_bed_head(&bed, 0), top = left + 3u * WINDOW;
     SHELL_BED_UNTIL(&bed, 240, shell_bed_head(&bed, 0) >= top);
     shell_bed_start(&bed, 1);
     SHELL_BED_UNTIL(&bed, 120, prunes_beyond(left, top));
