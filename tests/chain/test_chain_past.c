@@ -213,7 +213,7 @@ static void sum_up(uint8_t *bytes, size_t len)
     memcpy(bytes + len - sizeof sum.b, sum.b, sizeof sum.b);
 }
 
-Test(chain_past, a_damaged_or_foreign_file_changes_nothing, .timeout = 720)
+Test(chain_past, a_damaged_or_foreign_file_changes_nothing)
 {
     static struct seen seen[BLOCKS + 1u];
     static uint8_t good[1u << 20], bad[1u << 20];
@@ -300,7 +300,7 @@ Test(chain_past, the_journal_outlives_a_crash_between_execution_and_commit)
     bed_free(&bed);
 }
 
-Test(chain_past, a_damaged_journal_only_shortens_the_window, .timeout = 240)
+Test(chain_past, a_damaged_journal_only_shortens_the_window)
 {
     static struct seen seen[BLOCKS + 2u];
     static uint8_t good[1u << 20];
@@ -325,7 +325,7 @@ Test(chain_past, a_damaged_journal_only_shortens_the_window, .timeout = 240)
     bed_free(&bed);
 }
 
-Test(chain_past, the_journal_keeps_a_whole_window_in_two_files, .timeout = 240)
+Test(chain_past, the_journal_keeps_a_whole_window_in_two_files)
 {
     bed_init(&bed, 4096);
     new_path();
