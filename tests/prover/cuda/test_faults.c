@@ -38,6 +38,11 @@ Test(gpu_driver, prototypes_are_those_of_cuda_h)
     cr_expect_eq(GPU_CU_BAD_DEVICE, CUDA_ERROR_INVALID_DEVICE);
     cr_expect_eq(GPU_CU_NOT_READY, CUDA_ERROR_NOT_READY);
 #else
+#ifdef __has_feature
+#if __has_feature(address_sanitizer)
+    cr_skip_test("no cuda.h under ASan: the ordinary build compares them");
+#endif
+#endif
     cr_skip_test("no cuda.h: this build is without the CUDA toolkit");
 #endif
 }

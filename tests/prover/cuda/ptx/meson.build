@@ -1,6 +1,6 @@
 test('prover_ptx', find_program('python3'),
   args: [files('test_ptx.py'), nvcc.found() ? nvcc.full_path() : '', meson.get_compiler('c').cmd_array()],
-  suite: ['unit', 'prover'], env: test_env, timeout: 120)
+  suite: ['unit', 'prover', 'once'], env: test_env, timeout: 120)
 
 # The comparisons once more, on the PTX of the fatbin: `make gpu-emulated`.  Not built by default:
 # another nvcc may emit what the translator does not know, and that must not stop a build.
