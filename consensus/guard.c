@@ -379,5 +379,7 @@ enum td_error bft_guard_decode(struct bft_guard *g, const uint8_t *buf, size_t l
     enum td_error err = td_reader_finish(&r);
     if (err != TD_OK)
         return err;
+    if (g->replaces_lost && round_or_mark != 1u)
+        return TD_E_CORRUPT;
     return record_holds(g) ? TD_OK : TD_E_CORRUPT;
 }

@@ -385,6 +385,7 @@ Test(guard, inconsistent_records_are_refused)
         {"magic", 0, 0, 0x55, TD_E_MALFORMED},
         {"version", 7, 0, 2, TD_E_UNSUPPORTED},
         {"present_2", 8, 0, 2, TD_E_MALFORMED},
+        {"lock_without_vote", 9, 0, 0, TD_E_CORRUPT},
         {"attests_absent", 12, 0, 0, TD_E_CORRUPT},
         {"batches_absent", 13, 0, 0, TD_E_CORRUPT},
         {"batch_cursor_4", 0, 32 + 1, 4, TD_E_CORRUPT},
