@@ -244,9 +244,11 @@ jitter: deps ## SUITES of tests, ROUNDS times, with syncs and threads delayed at
 		--jobs $(JOBS) --timeout-multiplier 4 $(addprefix --suite ,$(SUITES)); done
 
 fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions each
+	@tools/deps.sh fuzz
 	@CC=clang tools/configure.sh build-fuzz -Dbuildtype=debugoptimized -Dfuzz=true \
 		-Db_sanitize=address,undefined -Db_lundef=false -Dvectors=$(VECTORS)
-	@ninja -C build-fuzz -t targets all | sed -nE 's|^(tests/fuzz/\w+/fuzz_\w+): .*|\1|p' | xargs ninja -C build-fuzz -j $(JOBS)
+	@ninja -C build-fuzz -t targets all | sed -nE 's|^(tests/fuzz/\w+/fuzz_\w+): .*|\1|p' | \
+		xargs ninja -C build-fuzz -j $(JOBS) tests/consensus/golden_vectors
 	@JOBS=$(JOBS) tools/fuzz.sh build-fuzz $(FUZZ_RUNS) $(ARGS)
 
 ##@ Test settlement

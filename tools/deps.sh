@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fleet|dist|packaging|namespaces]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  both, and what `make test` needs
@@ -9,7 +9,7 @@
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
 #   dist  patchelf, for `make dist`        packaging  debootstrap and buildah, for `make installed-job dist-job`
-#   namespaces  ip and nft, for `make found-job`
+#   namespaces  ip and nft, for `make found-job`        fuzz  llvm-symbolizer, for `make fuzz`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
 
@@ -85,6 +85,7 @@ case "${1:-test}" in
     test) wanted=$LINT$'\n'$RUN$'\n'$TEST ;;
     checked) wanted=$VENV$'\n'$COQ ;;
     checked-long) wanted='cvc5|has_command cvc5' ;;
+    fuzz) wanted='llvm|has_command llvm-symbolizer' ;;
     fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     docs) wanted=$DOCS ;;
     diagrams) wanted='graphviz|has_command dot' ;;
@@ -92,7 +93,7 @@ case "${1:-test}" in
     packaging) wanted=$'debootstrap|has_command debootstrap\nbuildah|has_command buildah' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$COQ$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fleet|dist|packaging|namespaces]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|packaging|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {

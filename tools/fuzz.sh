@@ -21,25 +21,42 @@ mkdir -p "$findings"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
+# Prints the functions that the source of target $1 calls, but that no input has reached according to log $2. Without
+# a valid seed, a target may never get past its decoder to the checks.
+unreached() {
+    comm -12 <(find "$1.p" -name '*fuzz_*.o' -exec nm -uj {} + | sort -u) \
+        <(awk '/^UNCOVERED_FUNC/ {print $6}' "$2" | sort -u) |
+        grep -vxFf <(awk -v name="$(basename "$1")" '$1 == name' tests/fuzz/set_up.txt | tr ' ' '\n') | xargs
+}
+
 run_target() {
     name=$(basename "$1")
     mkdir -p "$scratch/$name"
     folders=("$scratch/$name")
     [ -d "tests/fuzz/corpus/$name" ] && folders+=("tests/fuzz/corpus/$name")
+    case $name in
+        fuzz_consensus_guard | fuzz_consensus_message | fuzz_consensus_set)
+            "$build/tests/consensus/golden_vectors" --seeds "$scratch/$name" ;;
+    esac
     log=$build/$name.log
     ASAN_OPTIONS=abort_on_error=1:detect_leaks=1:quarantine_size_mb=16 UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
-        "$1" -runs="$runs" -rss_limit_mb=2048 -timeout=20 -entropic=0 -print_final_stats=1 \
+        "$1" -runs="$runs" -rss_limit_mb=2048 -timeout=20 -entropic=0 -print_final_stats=1 -print_coverage=1 \
         -artifact_prefix="$findings/$name-" "${folders[@]}" >"$log" 2>&1
     status=$?
     executions=$(sed -n 's/^stat::number_of_executed_units: *//p' "$log")
-    if [ "$status" -eq 0 ] && [ -n "$executions" ]; then
-        printf 'ok   %-28s %12s executions in %s s\n' "$name" "$executions" "$SECONDS"
-    else
+    missed=$(unreached "$1" "$log")
+    if [ "$status" -ne 0 ] || [ -z "$executions" ]; then
         printf 'FAIL %-28s exit %s, log %s, input in %s\n' "$name" "$status" "$log" "$findings"
         grep -m5 -E 'ERROR|SUMMARY|runtime error|assertion' "$log"
+    elif ! grep -q '^COVERED_FUNC.* LLVMFuzzerTestOneInput ' "$log"; then
+        printf 'FAIL %-28s its log %s names no functions; install llvm-symbolizer\n' "$name" "$log"
+    elif [ -n "$missed" ]; then
+        printf 'FAIL %-28s no input reached %s; add one to tests/fuzz/corpus/%s\n' "$name" "$missed" "$name"
+    else
+        printf 'ok   %-28s %12s executions in %s s\n' "$name" "$executions" "$SECONDS"
     fi
 }
-export -f run_target
+export -f run_target unreached
 export build runs findings scratch
 
 printf '%s\0' "${targets[@]}" | xargs -0 -n 1 -P "${JOBS:-1}" bash -c "run_target \"\$0\"" | tee "$scratch/results"

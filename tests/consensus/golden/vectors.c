@@ -75,6 +75,8 @@ static int seeds_beyond_messages(const char *dir)
             bft_guard_keep(&g, &m.u.status.own[i], 7);
     }
     bad |= write_file(dir, "guard_full", "", bytes, bft_guard_encode(bytes, sizeof bytes, &g));
+    g.era = 1;
+    bad |= write_file(dir, "guard_era", "", bytes, bft_guard_encode(bytes, sizeof bytes, &g));
     bad |= write_file(dir, "set_seven", "", bytes, bft_set_encode(bytes, sizeof bytes, &f.set[1]));
     return bad;
 }

@@ -1,5 +1,5 @@
-# libFuzzer targets for the decoders of consensus/; -Dfuzz=true (clang) only.  Seeds:
-#   <build>/tests/consensus/golden_vectors --seeds DIR
+# libFuzzer targets for the decoders of consensus/; -Dfuzz=true (clang) only.  tools/fuzz.sh takes their seeds
+# from golden_vectors.
 if get_option('fuzz')
   fuzz_fixture = files('../../consensus/golden/fixture.c')
   foreach target : ['message', 'guard', 'set']

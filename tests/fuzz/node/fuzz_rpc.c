@@ -129,6 +129,7 @@ static void open_bed(void)
     snprintf(database, sizeof database, "%s/memory", folder);
     atexit(leave);
     bed.path = database;
+    genesis_version = EXEC_VERSION_MAX;
     bed_init(&bed, 4096);
     TD_ASSERT(bed.chain != NULL && chdir(here) == 0);
     add_block();
@@ -179,7 +180,9 @@ static void ask(struct td_bytes body, uint64_t conn)
     char *text = rpc_inline_ask(asker, body, conn, &len);
     if (text == NULL)
         return;
-    json_t *answer = json_loadb(text, len, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
+    /* The reason of a revert may hold \u0000. */
+    json_t *answer = json_loadb(
+        text, len, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
     TD_ASSERT(json_is_object(answer) || json_is_array(answer));
     json_decref(answer);
     free(text);
