@@ -8,6 +8,7 @@ import {IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {CHEATS, createFrom} from "../l1/Cheats.sol";
 import {BridgeWorld} from "./BridgeWorld.sol";
 import {Caller, OddToken, createMock} from "./Mocks.sol";
+import {OneSender} from "../l1/Campaign.sol";
 
 /// What must be tried for the invariants to mean something.
 enum Outcome {
@@ -241,7 +242,7 @@ contract Traffic is BridgeWorld {
 }
 
 /// forge-config: default.invariant.fail-on-revert = true
-contract BridgeInvariants {
+contract BridgeInvariants is OneSender {
     Traffic private _traffic;
 
     function setUp() external {

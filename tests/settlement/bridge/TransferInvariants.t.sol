@@ -6,6 +6,7 @@ import {Entry, IBridge, Message} from "../../../settlement/contracts/bridge/IBri
 import {L2Bridge} from "../../../settlement/contracts/bridge/L2Bridge.sol";
 import {CHEATS, createFrom} from "../l1/Cheats.sol";
 import {ChainsWorld} from "./ChainsWorld.sol";
+import {OneSender} from "../l1/Campaign.sol";
 
 /// Users of the honest chains A and B, a broken chain C, and relayers that repeat, omit and reorder. What moved and
 /// what arrived is measured in balances, not read from the contracts' totals.
@@ -141,7 +142,7 @@ contract Crossings is ChainsWorld {
 }
 
 /// forge-config: default.invariant.fail-on-revert = true
-contract TransferInvariants {
+contract TransferInvariants is OneSender {
     Crossings private _crossings;
 
     function setUp() external {

@@ -2,8 +2,16 @@
 // solc: unoptimized
 pragma solidity 0.8.37;
 
+abstract contract OneSender {
+    /// forge would also pick contracts. As `tx.origin`, which none can be on a real chain, the bridge gets no alias.
+    function targetSenders() external pure returns (address[] memory senders) {
+        senders = new address[](1);
+        senders[0] = address(0x10000);
+    }
+}
+
 /// Invariant tests in which forge calls only `step(uint256)` of one contract.
-abstract contract Campaign {
+abstract contract Campaign is OneSender {
     struct FuzzSelector {
         address addr;
         bytes4[] selectors;

@@ -8,6 +8,7 @@ import {Registry} from "../../../settlement/contracts/chain/Registry.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
 import {CHEATS, Wallet} from "./Cheats.sol";
 import {World} from "./World.sol";
+import {OneSender} from "./Campaign.sol";
 
 /// A network that lives: validators certify, provers prove, users ask, and some of it is wrong.  What
 /// must be refused is tried here; what must hold afterwards the invariants say.
@@ -245,7 +246,7 @@ abstract contract Watched {
 }
 
 /// Numbers are those of the design.
-contract NetworkInvariants is Watched {
+contract NetworkInvariants is Watched, OneSender {
     function targetContracts() external view returns (address[] memory targets) {
         targets = new address[](1);
         targets[0] = address(network);
@@ -276,7 +277,7 @@ contract NetworkInvariants is Watched {
     }
 }
 
-contract OutsiderInvariants is Watched {
+contract OutsiderInvariants is Watched, OneSender {
     /// With something to lose.
     function setUp() public override {
         super.setUp();

@@ -5,6 +5,7 @@ pragma solidity 0.8.37;
 import {Batch, Chunk, IChain, OffChainData} from "../../../settlement/contracts/chain/IChain.sol";
 import {CHEATS, Log} from "./Cheats.sol";
 import {Validium} from "./Validium.sol";
+import {OneSender} from "./Campaign.sol";
 
 /// Commits of batches with a second stream, and who appoints their committee.
 contract VolitionTest is Validium {
@@ -122,7 +123,7 @@ contract OffChainCommitter is Validium {
     }
 }
 
-contract VolitionInvariants {
+contract VolitionInvariants is OneSender {
     OffChainCommitter private _committer;
 
     function setUp() external {
