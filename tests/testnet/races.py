@@ -159,8 +159,9 @@ class Races(unittest.TestCase):
     @unittest.skipUnless(ANVIL, NO_ANVIL)
     def test_one_sequencer_and_a_committee(self):
         net = self.net
-        net.up_with_l1("--profile", "single", "--follower", 1, "--data", "validium", "--prover", "off")
-        net.await_contracts()
+        # Instrumented members may need longer than a local network waits before it publishes a batch instead.
+        net.begin("--profile", "single", "--follower", 1, "--data", "validium", "--prover", "off",
+                  settle=("--da.fallback_after", "1h"), without=())
         self.load(range(2))
         threading.Thread(target=self.ask_members, daemon=True).start()
         for node in range(2):
@@ -174,7 +175,8 @@ class Races(unittest.TestCase):
             self.start(node)
             start_member(net, member)
             top, signed = max(map(net.head, range(2))), len(net.events(ATTESTED))
-            until("both go on", lambda h=top: min(map(net.head, range(2))) > h, DEADLINE_S)
+            while (lowest := min(map(net.head, range(2)))) <= top:  # the follower may have far to go
+                until("both go on", lambda h=lowest: min(map(net.head, range(2))) > h, DEADLINE_S)
             until("the committee signs", lambda n=signed: len(net.events(ATTESTED)) > n, DEADLINE_S)
             turn += 1
         stop_members(net, range(MEMBERS))
