@@ -14,7 +14,7 @@
 #define COMPARE_BLOCKS 32u
 /* A lower head is that of an endpoint that lags, until it has lasted this long. */
 #define LAG_MS 30000u
-/* Batches whose blocks are removed at one look at finality. */
+/* Batches that one look at L1 may count, or whose blocks it may remove. */
 #define FORGET_MAX 1024u
 
 bool settle_is_stale(const struct settle *s, uint64_t block)
@@ -43,6 +43,19 @@ static enum settle_whose whose(const struct settle *s, const struct node_l1_at *
     return td_hash_eq(&there, &b->hash) ? SETTLE_OURS : SETTLE_FOREIGN;
 }
 
+/* L1's `count` of batches, or as many as a node that catches up has closed; it has closed `known`.
+ * Waiting for all of them would keep the files of its whole history until then. */
+static uint64_t closed_here(const struct settle *s, uint64_t count, uint64_t known)
+{
+    struct node_archive_batch b;
+    if (count <= known || node_archive_batch(s->config.archive, count - 1, &b) == TD_OK)
+        return count;
+    const uint64_t end = count - known < FORGET_MAX ? count : known + FORGET_MAX;
+    while (known < end && node_archive_batch(s->config.archive, known, &b) == TD_OK)
+        known++;
+    return known;
+}
+
 static void raise_to(uint64_t *height, uint64_t to)
 {
     *height = to > *height ? to : *height;
@@ -54,14 +67,15 @@ static void follow(struct settle *s)
     struct node_settling *t = &s->told;
     struct settle_view *v = &s->view;
     struct node_archive_batch b;
-    if (s->now.proven != t->batches.proven && whose(s, &s->l1, s->now.proven, &b) == SETTLE_OURS) {
-        t->batches.proven = s->now.proven;
+    const uint64_t proven = closed_here(s, s->now.proven, t->batches.proven);
+    const uint64_t finalized = closed_here(s, s->now.finalized, t->batches.finalized);
+    if (proven != t->batches.proven && whose(s, &s->l1, proven, &b) == SETTLE_OURS) {
+        t->batches.proven = proven;
         t->last_block.proven = b.closed.last_block;
         raise_to(&t->safe_block, b.closed.last_block);
     }
-    if (s->now.finalized != t->batches.finalized &&
-        whose(s, &s->l1, s->now.finalized, &b) == SETTLE_OURS) {
-        t->batches.finalized = s->now.finalized;
+    if (finalized != t->batches.finalized && whose(s, &s->l1, finalized, &b) == SETTLE_OURS) {
+        t->batches.finalized = finalized;
         t->last_block.finalized = b.closed.last_block;
         t->final_state = b.closed.post_state;
     }
@@ -91,11 +105,13 @@ static void read_final_counts(struct settle *s)
         td_hash_eq(&at.head.hash, &v->final_read))
         return;
     if (node_l1_read_status(&at, &s->config.genesis->contract, &sure) == TD_OK) {
-        if (sure.proven != v->sure_proven && whose(s, &at, sure.proven, &b) != SETTLE_OURS)
+        const uint64_t proven = closed_here(s, sure.proven, s->told.batches.proven);
+        if (proven != v->sure_proven && whose(s, &at, proven, &b) != SETTLE_OURS)
             return;
-        v->final_read = at.head.hash;
-        v->sure_proven = sure.proven;
-        v->sure_finalized = sure.finalized;
+        if (proven == sure.proven)
+            v->final_read = at.head.hash;
+        v->sure_proven = proven;
+        v->sure_finalized = sure.finalized < proven ? sure.finalized : proven;
     } else if (l1_checkpoints_take(&v->counts, &seen, at.rpc, at.head.number) == TD_OK) {
         raise_to(&v->sure_proven, seen.values[0]);
         raise_to(&v->sure_finalized, seen.values[1]);

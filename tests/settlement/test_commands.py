@@ -22,7 +22,7 @@ ALL = "--all" in sys.argv
 PATIENCE_S = 90
 PRUNED = error("pruned history unavailable", 4444)
 DEPLOYER = "0xa0ee7a142d267c1f36714e4a8f75612f20a79720"
-STATUS, COMMIT, COUNCIL = "0x200d2ed2", "0xfeb4b3f8", "0xe2c6d41c"
+STATUS, COMMIT, COUNCIL, BATCH_HASH = "0x200d2ed2", "0xfeb4b3f8", "0xe2c6d41c", "0x3fdeb0b8"
 
 
 def without_block_0(method, params):
@@ -96,6 +96,42 @@ class Outbox(Settling):
             self.wait("it has read its account", lambda: "balanceGwei" in self.status()["client"])
             self.assertEqual((len(self.outboxes()), self.status()["client"]["nonces"]), (files, 0))
             self.stop(self.process)
+
+
+class CatchingUp(Settling):
+    """The node has batches 0 to 2, which end at blocks 30, 46 and 100. L1 is made to say that it has proven five."""
+
+    def settle_behind(self, finalized, foreign=False):
+        def quirk(method, params):
+            if method == "eth_call" and params[0]["data"] == STATUS:
+                return {"result": "0x" + encode(5, 5, finalized, 200, 0, 0, 3, 0).hex()}
+            if method == "eth_call" and foreign and params[0]["data"].startswith(BATCH_HASH):
+                return {"result": "0x" + "11" * 32}
+            return None
+
+        self.start_own_l1("--no-mining")
+        self.settle(quirk)
+
+    def oldest_block(self):
+        return min(int(path.name) for path in (self.home / "data/l1/blocks").iterdir())
+
+    def assert_follows(self, finalized, last):
+        self.settle_behind(finalized)
+        self.wait("its batches are proven", lambda: self.status().get("lastBlock", {}).get("sure") == 100, blocks=1)
+        blocks = self.status()["lastBlock"]
+        self.assertEqual((blocks["proven"], blocks["finalized"], self.oldest_block()), (100, last, last + 1))
+
+    def test_settled_blocks_are_dropped_before_the_node_has_caught_up(self):
+        self.assert_follows(finalized=4, last=100)
+
+    def test_blocks_stay_until_their_batch_is_finalized(self):
+        self.assert_follows(finalized=2, last=46)
+
+    def test_another_chain_on_l1_settles_nothing(self):
+        self.settle_behind(finalized=4, foreign=True)
+        start = self.l1.height()
+        self.wait("several looks at finality", lambda: self.status()["client"].get("head", 0) > start + 100, blocks=20)
+        self.assertEqual((self.status()["lastBlock"]["sure"], self.oldest_block()), (0, 31))
 
 
 class Settle(Settling):
