@@ -106,12 +106,16 @@ static void read_final_counts(struct settle *s)
         return;
     if (node_l1_read_status(&at, &s->config.genesis->contract, &sure) == TD_OK) {
         const uint64_t proven = closed_here(s, sure.proven, s->told.batches.proven);
-        if (proven != v->sure_proven && whose(s, &at, proven, &b) != SETTLE_OURS)
+        /* The batch that the node has just closed may not be in its database yet. */
+        const uint64_t most = proven < sure.proven && proven > 0 ? proven - 1 : proven;
+        const uint64_t finalized = sure.finalized < most ? sure.finalized : most;
+        if ((proven != v->sure_proven || finalized != v->sure_finalized) &&
+            whose(s, &at, proven, &b) != SETTLE_OURS)
             return;
         if (proven == sure.proven)
             v->final_read = at.head.hash;
         v->sure_proven = proven;
-        v->sure_finalized = sure.finalized < proven ? sure.finalized : proven;
+        v->sure_finalized = finalized;
     } else if (l1_checkpoints_take(&v->counts, &seen, at.rpc, at.head.number) == TD_OK) {
         raise_to(&v->sure_proven, seen.values[0]);
         raise_to(&v->sure_finalized, seen.values[1]);
@@ -130,12 +134,15 @@ static void follow_finality(struct settle *s)
         raise_to(&s->told.sure_block, b.closed.last_block);
         raise_to(&s->told.safe_block, b.closed.last_block);
     }
-    const bool backfills = settle_is_upgraded(s) && s->config.secret != NULL && !s->backfill.done;
-    const uint64_t end =
-        backfills && s->backfill.next < v->sure_finalized ? s->backfill.next : v->sure_finalized;
-    for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < end; i++)
-        if (node_archive_batch(s->config.archive, s->forgotten++, &b) == TD_OK)
-            node_archive_drop(s->config.archive, &b);
+    const bool backfills = settle_is_upgraded(s) && s->config.secret != NULL;
+    for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < v->sure_finalized; i++, s->forgotten++) {
+        if (node_archive_batch(s->config.archive, s->forgotten, &b) != TD_OK)
+            continue;
+        if (backfills && s->forgotten >= s->backfill.next &&
+            !td_protocol_has_chunks(b.closed.version))
+            return;
+        node_archive_drop(s->config.archive, &b);
+    }
 }
 
 /* An upgrade may replace the council. */

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands that send to L1, behind limited endpoints, in the homes that release 0.1 left behind.
+"""The commands that send to L1, behind limited endpoints, in the homes that earlier releases left behind.
 
     test_commands.py TANDEM [--all]
 
@@ -7,6 +7,7 @@ The L1 is an anvil, fresh or with that network's contracts.  --all adds the case
 import json
 import sqlite3
 import sys
+import tarfile
 import unittest
 
 from tests.lib.abi import encode
@@ -14,7 +15,7 @@ from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
 from tests.lib.geth_errors import REVERTED, above_allowance
-from tests.lib.paths import ANVIL, CONTRACTS, scratch, unpack_network
+from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, scratch, unpack_network
 from tests.lib.process import Process, run
 
 TANDEM = sys.argv[1]
@@ -23,6 +24,7 @@ PATIENCE_S = 90
 PRUNED = error("pruned history unavailable", 4444)
 DEPLOYER = "0xa0ee7a142d267c1f36714e4a8f75612f20a79720"
 STATUS, COMMIT, COUNCIL, BATCH_HASH = "0x200d2ed2", "0xfeb4b3f8", "0xe2c6d41c", "0x3fdeb0b8"
+CURRENT_ERA, ERA_WORDS = "0x973628f6", 15
 
 
 def without_block_0(method, params):
@@ -99,39 +101,52 @@ class Outbox(Settling):
 
 
 class CatchingUp(Settling):
-    """The node has batches 0 to 2, which end at blocks 30, 46 and 100. L1 is made to say that it has proven five."""
+    """L1 is made to say that it has proven seven batches, which is more than the node has."""
 
-    def settle_behind(self, finalized, foreign=False):
+    def settle_behind(self, finalized, answers=()):
+        """`answers` pairs selectors with their results."""
+        results = {STATUS: encode(7, 7, finalized, 400, 0, 0, 3, 0), **dict(answers)}
+
         def quirk(method, params):
-            if method == "eth_call" and params[0]["data"] == STATUS:
-                return {"result": "0x" + encode(5, 5, finalized, 200, 0, 0, 3, 0).hex()}
-            if method == "eth_call" and foreign and params[0]["data"].startswith(BATCH_HASH):
-                return {"result": "0x" + "11" * 32}
-            return None
+            result = method == "eth_call" and results.get(params[0]["data"][:10])
+            return result and {"result": "0x" + result.hex()}
 
         self.start_own_l1("--no-mining")
         self.settle(quirk)
 
-    def oldest_block(self):
-        return min(int(path.name) for path in (self.home / "data/l1/blocks").iterdir())
+    def use_release_0_2(self):
+        """Its five batches end at blocks 30, 64, 128, 192 and 256."""
+        folder = self.enterContext(scratch())
+        with tarfile.open(FIXTURES / "release-0.2/rollup.tar.xz") as archive:
+            archive.extractall(folder, [one for one in archive if one.name.startswith(("net/n3/", "net/l1/"))])
+        self.net, self.home = folder / "net", folder / "net/n3"
 
-    def assert_follows(self, finalized, last):
-        self.settle_behind(finalized)
-        self.wait("its batches are proven", lambda: self.status().get("lastBlock", {}).get("sure") == 100, blocks=1)
-        blocks = self.status()["lastBlock"]
-        self.assertEqual((blocks["proven"], blocks["finalized"], self.oldest_block()), (100, last, last + 1))
-
-    def test_settled_blocks_are_dropped_before_the_node_has_caught_up(self):
-        self.assert_follows(finalized=4, last=100)
-
-    def test_blocks_stay_until_their_batch_is_finalized(self):
-        self.assert_follows(finalized=2, last=46)
-
-    def test_another_chain_on_l1_settles_nothing(self):
-        self.settle_behind(finalized=4, foreign=True)
+    def outcome(self):
+        """The last blocks that are proven, finalized and proven for good, and the oldest that is kept."""
         start = self.l1.height()
         self.wait("several looks at finality", lambda: self.status()["client"].get("head", 0) > start + 100, blocks=20)
-        self.assertEqual((self.status()["lastBlock"]["sure"], self.oldest_block()), (0, 31))
+        blocks = self.status()["lastBlock"]
+        oldest = min(int(path.name) for path in (self.home / "data/l1/blocks").iterdir())
+        return blocks["proven"], blocks["finalized"], blocks["sure"], oldest
+
+    def test_settled_blocks_are_dropped_except_for_the_newest_batch(self):
+        self.use_release_0_2()
+        self.settle_behind(finalized=6)
+        self.assertEqual(self.outcome(), (256, 256, 256, 193))
+
+    def test_blocks_stay_until_their_batch_is_finalized(self):
+        self.use_release_0_2()
+        self.settle_behind(finalized=2)
+        self.assertEqual(self.outcome(), (256, 64, 256, 65))
+
+    def test_another_chain_on_l1_settles_nothing(self):
+        self.use_release_0_2()
+        self.settle_behind(finalized=6, answers=[(BATCH_HASH, encode(1))])
+        self.assertEqual(self.outcome(), (0, 0, 0, 1))
+
+    def test_batches_of_version_1_stay_until_l1_is_known_to_have_their_data(self):
+        self.settle_behind(finalized=6, answers=[(COUNCIL, encode(1)), (CURRENT_ERA, bytes(32 * ERA_WORDS))])
+        self.assertEqual(self.outcome(), (100, 100, 100, 31))
 
 
 class Settle(Settling):
