@@ -67,8 +67,9 @@ static void follow(struct settle *s)
     struct node_settling *t = &s->told;
     struct settle_view *v = &s->view;
     struct node_archive_batch b;
-    const uint64_t proven = closed_here(s, s->now.proven, t->batches.proven);
+    /* In this order, since the node may close a batch in between. */
     const uint64_t finalized = closed_here(s, s->now.finalized, t->batches.finalized);
+    const uint64_t proven = closed_here(s, s->now.proven, t->batches.proven);
     if (proven != t->batches.proven && whose(s, &s->l1, proven, &b) == SETTLE_OURS) {
         t->batches.proven = proven;
         t->last_block.proven = b.closed.last_block;
