@@ -8,7 +8,6 @@ import json
 import re
 import shutil
 import sys
-import tarfile
 import unittest
 
 from tests.compat.earlier import ADD, DEPLOYER, ROLES, EarlierUpgrade
@@ -18,7 +17,7 @@ from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
 from tests.lib.governance import IMPLEMENTATION
 from tests.lib.network import OVERDUE_S, PATIENCE_S, UPGRADE_S
-from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch, secret, unpack_network
+from tests.lib.paths import ANVIL, CONTRACTS, FORGE, ROOT, scratch, secret, unpack, unpack_network
 from tests.lib.process import Process, run
 from tests.lib.wallet import DEV_KEYS
 
@@ -28,10 +27,8 @@ SCHEDULE = "schedule(address,uint256,bytes,bytes32,bytes32,uint256)"
 EXECUTE = "execute(address,uint256,bytes,bytes32,bytes32)"
 
 
-def unpack(folder, release, name):
-    with tarfile.open(FIXTURES / f"release-{release}/{name}.tar.xz") as archive:
-        archive.extractall(folder, [one for one in archive if re.match(r"net/(l1/\w+(\.json)?|.*n0/genesis.json)$",
-                                                                       one.name)])
+def unpack_l1(folder, release, name):
+    unpack(folder, release, name, only=r"net/(l1/\w+(\.json)?|.*n0/genesis.json)$")
     return folder / "net"
 
 
@@ -99,7 +96,7 @@ class Stored(Case):
 
     @classmethod
     def setUpClass(cls):
-        cls.start_l1(unpack(cls.enterClassContext(scratch()), "0.3", "volition"), cls.enterClassContext)
+        cls.start_l1(unpack_l1(cls.enterClassContext(scratch()), "0.3", "volition"), cls.enterClassContext)
         home = cls.enterClassContext(scratch())
         said = run(TANDEM, "l1", "upgrade", "--json", "--genesis", cls.genesis[0], "--home", home, "--l1", cls.l1,
                    "--l1.confirmations", "latest", "--sender", secret(home / "key", DEV_KEYS[1][2:]),
@@ -364,11 +361,11 @@ class UpgradedBefore(Case):
         self.check_roles_wait_for_the_upgrade()
 
     def test_from_0_2_a_change_of_roles_cannot_follow_the_upgrade(self):
-        self.begin(unpack(self.enterContext(scratch()), "0.2", "rollup"))
+        self.begin(unpack_l1(self.enterContext(scratch()), "0.2", "rollup"))
         self.check_roles_wait_for_the_upgrade()
 
     def test_from_0_2_by_0_3(self):
-        self.begin(unpack(self.enterContext(scratch()), "0.2", "rollup"))
+        self.begin(unpack_l1(self.enterContext(scratch()), "0.2", "rollup"))
         earlier = EarlierUpgrade(self.l1, self.chain, "0.3").from_0_2()
         earlier.schedule()
         self.verify()

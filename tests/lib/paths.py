@@ -3,6 +3,7 @@ import contextlib
 import hashlib
 import os
 import pathlib
+import re
 import sys
 import tarfile
 import tempfile
@@ -50,8 +51,13 @@ def secret(path, content, mode=0o600) -> pathlib.Path:
     return path
 
 
+def unpack(folder, release, name, only=""):
+    """Extracts an archive that a release stored: the members whose paths begin with the pattern `only`."""
+    with tarfile.open(FIXTURES / f"release-{release}/{name}.tar.xz") as archive:
+        archive.extractall(folder, (one for one in archive if re.match(only, one.name)))
+
+
 def unpack_network(folder, release="0.1") -> pathlib.Path:
     """The local network that a release left behind, as folder/testnet."""
-    with tarfile.open(FIXTURES / f"release-{release}/network/network.tar.xz") as archive:
-        archive.extractall(folder)
+    unpack(folder, release, "network/network")
     return folder / "testnet"

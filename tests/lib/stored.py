@@ -4,10 +4,9 @@ import json
 import re
 import sqlite3
 import struct
-import tarfile
 
 from tests.lib import ports
-from tests.lib.paths import FIXTURES
+from tests.lib.paths import FIXTURES, unpack
 from tests.lib.two_chains import Pair
 
 RELEASES = ("0.2", "0.3", "0.4")
@@ -34,8 +33,7 @@ class Stored(Pair):
 
     def __init__(self, tandem, name, folder=None, release="0.2", **options):
         super().__init__(tandem, folder, **options)
-        with tarfile.open(FIXTURES / f"release-{release}/{name}.tar.xz") as archive:
-            archive.extractall(self.folder)
+        unpack(self.folder, release, name)
         expected = json.loads((self.folder / "expected.json").read_text())
         self.deposit = expected["deposit"]
         self.expected, self.chains[1].expected = expected["chains"]

@@ -7,7 +7,6 @@ The L1 is an anvil, fresh or with that network's contracts.  --all adds the case
 import json
 import sqlite3
 import sys
-import tarfile
 import unittest
 
 from tests.lib.abi import encode
@@ -15,7 +14,7 @@ from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint, error
 from tests.lib.geth_errors import REVERTED, above_allowance
-from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, scratch, unpack_network
+from tests.lib.paths import ANVIL, CONTRACTS, scratch, unpack, unpack_network
 from tests.lib.process import Process, run
 
 TANDEM = sys.argv[1]
@@ -117,8 +116,7 @@ class CatchingUp(Settling):
     def use_release_0_2(self):
         """Its five batches end at blocks 30, 64, 128, 192 and 256."""
         folder = self.enterContext(scratch())
-        with tarfile.open(FIXTURES / "release-0.2/rollup.tar.xz") as archive:
-            archive.extractall(folder, [one for one in archive if one.name.startswith(("net/n3/", "net/l1/"))])
+        unpack(folder, "0.2", "rollup", only="net/(n3|l1)/")
         self.net, self.home = folder / "net", folder / "net/n3"
 
     def outcome(self):
