@@ -162,6 +162,8 @@ upgrade-stored: programs ## stored networks of releases 0.2 to 0.4, up to a proo
 
 ##@ Test consensus and the node
 
+# Also where CI is set, since prover_devices needs the plain kernels.
+test-campaigns: GPU_CODE = all
 test-campaigns: test-build ## reproducible guests, the Promela model, fleets of workers, random kills, faults of geth
 	@$(RUN_TESTS) --suite campaign --no-suite checked-long
 
