@@ -3,6 +3,7 @@ import dataclasses
 import json
 import pathlib
 import re
+import tempfile
 
 from tests.lib.process import run
 
@@ -38,10 +39,13 @@ def parse(text):
 
 def simulate(runs, seed):
     """The traces of this many runs. Quint's default backend would download a program."""
-    done = run(QUINT, "run", "main.qnt", "--backend", "typescript", "--step", "stepWithPlanted",
-               "--invariant", "reported", "--max-samples", runs, "--max-steps", STEPS_MAX, "--seed", seed,
-               "--verbosity", 1, cwd=HERE, env=ENVIRONMENT, timeout=None)
-    return traces_in(done.stdout)
+    # Into a file: Quint exits with status 0 and drops whatever a full pipe has not taken.
+    with tempfile.TemporaryFile("w+", encoding="utf-8") as output:
+        run(QUINT, "run", "main.qnt", "--backend", "typescript", "--step", "stepWithPlanted",
+            "--invariant", "reported", "--max-samples", runs, "--max-steps", STEPS_MAX, "--seed", seed,
+            "--verbosity", 1, cwd=HERE, env=ENVIRONMENT, timeout=None, stdout=output)
+        output.seek(0)
+        return traces_in(output.read())
 
 
 def traces_in(output):
