@@ -55,7 +55,8 @@ Test(relaying, blocks_in_shards_become_final_everywhere, .fini = tear_down)
         cr_assert_leq(shell_bed_transfer(&bed, n % 4, 2, n, &tx), NODE_MEMPOOL_QUEUED);
         shell_bed_turn(&bed, 20);
     }
-    SHELL_BED_UNTIL(&bed, 60, status_of(4).txs_executed == 50 && least_head(5) >= 20);
+    for (uint32_t i = 0; i < 5; i++)
+        SHELL_BED_UNTIL(&bed, 60, status_of(i).txs_executed >= 50 && least_head(5) >= 20);
     for (uint32_t i = 0; i < 5; i++) {
         const struct node_shell_status s = status_of(i);
         cr_expect_eq(refused(&s.relay), 0, "node %u", i);

@@ -100,8 +100,9 @@ Test(shell_versions, validators_become_ready_one_by_one_and_all_follow_the_raise
     /* The validator that never was ready takes a transaction, and a follower syncs from genesis. */
     cr_assert_eq(pay(3, 0, 0, 21000), NODE_MEMPOOL_OK);
     SHELL_BED_UNTIL(&bed, 60, status(3).txs_executed == 1);
-    wait_for_blocks(3, 1);
-    const uint64_t head = shell_bed_head(&bed, 3);
+    /* The stored head can be several blocks behind the one with the transaction. */
+    const uint64_t head = bed.node[3].shell->executed + 1u;
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= head);
     shell_bed_start(&bed, 4);
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 4) >= head);
     const struct node_block own = block_at(3, head), synced = block_at(4, head);
