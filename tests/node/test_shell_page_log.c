@@ -125,11 +125,13 @@ Test(shell_page_log, it_leaves_the_last_space_to_commits_and_reports_a_full_disk
     struct node_shell_status status;
     write_slots(0);
     SHELL_BED_UNTIL(&bed, 120, stats().checkpoints > 0);
-    const uint64_t before = stats().checkpoints;
     add_unlisted(5);
+    /* A checkpoint that is running now may have written all its pages, and then it still ends. */
+    const uint64_t most = stats().checkpoints + 1u;
     write_slots(0);
-    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell) || stats().checkpoints > before);
+    SHELL_BED_UNTIL(&bed, 120, shell_disk_full(bed.node[0].shell) || stats().checkpoints > most);
     cr_assert_eq(bed.node[0].shell->disk_full, SHELL_WAITS_PAGES);
+    const uint64_t before = stats().checkpoints;
     node_shell_status(bed.node[0].shell, &status);
     cr_expect_not_null(strstr(status.storage_error, "the disk is full"));
     bed.node[0].shell->o.min_free_bytes = 0;
