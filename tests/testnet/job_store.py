@@ -13,7 +13,7 @@ from tests.lib.network import PROVER, SETTLE, Network
 from tests.lib.paths import ANVIL
 from tests.lib.postgres import Postgres
 from tests.lib.process import Process, run
-from tests.lib.waiting import until
+from tests.lib.waiting import until, wait_for
 
 TANDEM = sys.argv.pop()
 SERVER = Postgres(tls=True)
@@ -147,6 +147,7 @@ class JobStore(Case):
 
 
 class Backlog(Case):
+    """Its waits include planning up to 15,000 transfers, which takes minutes on a busy machine."""
     OPTIONS = ["--block-interval", 100]
 
     @classmethod
@@ -164,7 +165,7 @@ class Backlog(Case):
 
     def begin(self, blocks, proofs):
         self.settle = self.start("settle", f"--prover.batch_blocks={blocks}")
-        until(f"jobs of {proofs} proofs", lambda: len(last_jobs()) >= proofs)
+        wait_for(f"jobs of {proofs} proofs", lambda: len(last_jobs()) >= proofs)
         self.rounds(4)
         self.assertEqual(len(last_jobs()), proofs)
         return last_jobs()
@@ -189,7 +190,7 @@ class Backlog(Case):
         self.memory.write_text("\n".join(self.memory.read_text().splitlines()[:2]))
         self.l1_has_proven(1)
         self.start("settle", "--prover.batch_blocks=100000")
-        until("the second is begun", lambda: (self.batches() or [0])[0] == 1)
+        wait_for("the second is begun", lambda: (self.batches() or [0])[0] == 1)
         return self.batches()[1]
 
     def units_up_to(self, batch):
@@ -213,7 +214,7 @@ class Backlog(Case):
         committed = self.status()["committed"]
         self.l1_has_proven(committed - 1)
         self.start("settle")
-        until("it says what is missing", lambda: f"no witnesses of batch {committed - 1}" in (self.dir / "settle.log").read_text())
+        wait_for("it says what is missing", lambda: f"no witnesses of batch {committed - 1}" in (self.dir / "settle.log").read_text())
         self.assertEqual(sql("SELECT count(*) FROM jobs"), "0")
         self.l1_has_proven(committed - 2)
         self.soon("the batch before it is begun", last_jobs)
@@ -228,12 +229,12 @@ class Backlog(Case):
         refuse_jobs(f"NEW.kind = {FOR_L1}")
         self.l1_has_proven(1)
         self.settle = self.start("settle", "--prover.batch_blocks=1")
-        until("some of its jobs are there", lambda: sql("SELECT id FROM jobs"))
+        wait_for("some of its jobs are there", lambda: sql("SELECT id FROM jobs"))
         self.stop()
         self.assertFalse(last_jobs())
         sql("DROP TRIGGER no_room ON jobs")
         self.start("settle", "--prover.batch_blocks=100000")
-        until("all are there", last_jobs)
+        wait_for("all are there", last_jobs)
         self.rounds(3)
         self.assertEqual(self.batches(), [1, 1])
         self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE kind <> {FOR_L1} AND id NOT IN (SELECT child FROM needs)"), "0")
@@ -244,7 +245,7 @@ class Backlog(Case):
         self.assertEqual(sum(stage["jobs"] for stage in self.status()["proving"]["stages"]),
                          int(sql(f"SELECT count(*) FROM jobs WHERE id <= {first}")))
         self.l1_has_proven(1)
-        until("it is the second one's turn, and a third is begun", lambda: self.batches() == [1, 1] and len(last_jobs()) == 2)
+        wait_for("it is the second one's turn, and a third is begun", lambda: self.batches() == [1, 1] and len(last_jobs()) == 2)
         self.assertEqual(last_jobs()[0], second)
         self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE id <= {first}"), "0")
 
@@ -253,13 +254,13 @@ class Backlog(Case):
         self.stop()
         self.l1_has_proven(2)
         self.start("settle", "--prover.batch_blocks=1")
-        until("it goes on from there", lambda: self.batches() == [2, 2])
+        wait_for("it goes on from there", lambda: self.batches() == [2, 2])
         self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE id <= {second}"), "0")
 
     def test_jobs_that_are_made_anew_come_before_the_next_proofs(self):
         first, second = self.begin(1, 2)
         sql(f"DELETE FROM jobs WHERE id = {first}")
-        until("both are new", lambda: [int(job) > int(second) for job in last_jobs()] == [True, True], 200)
+        wait_for("both are new", lambda: [int(job) > int(second) for job in last_jobs()] == [True, True])
 
     def test_a_next_proof_that_was_finished_before_a_reorg_is_kept(self):
         first, second = self.begin(1, 2)
@@ -269,7 +270,7 @@ class Backlog(Case):
         sql(f"UPDATE jobs SET state = 2, proof = input WHERE id <= {first}")
         self.l1_has_proven(1)
         self.start("settle", "--prover.batch_blocks=1")
-        until("it is the second one's turn", lambda: self.batches() == [1, 1])
+        wait_for("it is the second one's turn", lambda: self.batches() == [1, 1])
         self.assertIn(second, last_jobs())
 
     def test_a_next_proof_without_room_does_not_hold_up_the_first(self):
@@ -277,7 +278,7 @@ class Backlog(Case):
         self.stop()
         refuse_jobs("true")
         self.start("settle", "--prover.batch_blocks=1")
-        until("it is refused", lambda: "53100" in (self.dir / "settle.log").read_text())
+        wait_for("it is refused", lambda: "53100" in (self.dir / "settle.log").read_text())
         self.rounds(4)
         self.assertTrue(self.batches())
         self.assertEqual((self.dir / "settle.log").read_text().count("53100"), 1)
@@ -291,7 +292,7 @@ class Backlog(Case):
         sql(f"INSERT INTO artefacts VALUES ('\\x{new}', '\\x{other}'); UPDATE jobs SET input = '\\x{new}' WHERE id = {first}")
         self.memory.write_text(self.memory.read_text().replace(old, new))
         self.start("settle", "--prover.batch_blocks=1")
-        until("both are new", lambda: [int(job) > int(second) for job in last_jobs()] == [True, True], 200)
+        wait_for("both are new", lambda: [int(job) > int(second) for job in last_jobs()] == [True, True])
 
     def test_time_left_is_that_of_the_first_proof(self):
         first, _ = self.begin(1, 2)
