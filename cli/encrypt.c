@@ -9,7 +9,6 @@
 #include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "chain/envelope/enclose.h"
-#include "cli/legacy/encrypt.h"
 #include "common/exit_codes.h"
 #include "common/json/json.h"
 #include "common/keys/keystore.h"
@@ -52,6 +51,12 @@ static void read_chain_id(struct encrypting *e, struct node_json *j, const json_
 static void read_nonce(struct encrypting *e, struct node_json *j, const json_t *answer)
 {
     e->nonce = node_json_u64(j, answer, "result");
+}
+
+/* Reads the tip that a node's offer asks for, in wei.  A node of release 0.3 asks none. */
+static uint64_t encrypt_backlog_tip(struct node_json *j, const json_t *offer)
+{
+    return node_json_opt_u64(j, offer, "backlogTip", 0);
 }
 
 static void read_offer(struct encrypting *e, struct node_json *j, const json_t *answer)

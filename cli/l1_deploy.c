@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/secret.h"
 #include "cli/found/check.h"
 #include "cli/l1_internal.h"

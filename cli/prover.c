@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chain/genesis/genesis.h"
 #include "cli/legacy/prover.h"
 #include "cli/prover_bench.h"
 #include "cli/prover_internal.h"
@@ -19,6 +20,8 @@
 #include "home/argument.h"
 #include "home/image.h"
 #include "home/log.h"
+#include "l1/calls/guest.h"
+#include "l1/session/client.h"
 #include "prover/legacy/legacy.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_device.h"
@@ -371,11 +374,49 @@ static int inspect(struct prover_command *c)
     return with_proof(c, "prover inspect", inspect_bytes);
 }
 
+/* In the home of a chain with L1 endpoints, selects the guest that it proves with.  Returns an
+ * exit code: it fails if L1 does not tell. */
+static int choose_guest(struct prover_command *c)
+{
+    char path[NODE_PATH_BYTES], text[160];
+    struct node_genesis genesis;
+    struct node_genesis_error why;
+    struct node_l1_at at;
+    uint64_t version;
+    int code = NODE_EXIT_OK;
+    node_cli_home_path(path, &c->cli, "genesis.json");
+    if (node_genesis_load(&genesis, path, &why) != TD_OK)
+        return code;
+    const struct td_addr chain = genesis.contract;
+    node_genesis_free(&genesis);
+    if (td_addr_is_zero(&chain) || node_l1_rpc_new(&at.rpc, &c->cli.config, c->l1, text) != TD_OK)
+        return code;
+    const bool answers = l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK;
+    enum td_error err =
+        answers ? node_l1_view(&at, &chain, abi_chain_proven_version(&version)) : TD_E_IO;
+    if (err == TD_OK)
+        err = node_l1_choose_guest(&at, &chain, (uint32_t)version, &c->cli.config,
+                                   &c->w.config.guest);
+    if (err == TD_E_NOTFOUND)
+        node_cli_warn(&c->cli, c->err,
+                      "L1 lists no guest for this chain: these are the keys of a new deployment");
+    else if (err != TD_OK)
+        code = node_cli_fail(
+            &c->cli, c->err, NODE_EXIT_UNAVAILABLE,
+            "L1 did not say which guest this chain proves with: %s\nName it with --guest",
+            l1_rpc_why(at.rpc));
+    else if (c->w.config.guest != NODE_GUEST_NEWEST)
+        (void)fputs("This chain proves with release 0.2's guest; --guest 0.3 shows the other.\n",
+                    c->err);
+    l1_rpc_free(at.rpc);
+    return code;
+}
+
 static int keys(struct prover_command *c)
 {
     if (c->wrap || c->setup_name != NULL)
         return prover_wrap_keys(c);
-    int code = c->guest == NULL && c->elf_path == NULL ? prover_choose_guest(c) : NODE_EXIT_OK;
+    int code = c->guest == NULL && c->elf_path == NULL ? choose_guest(c) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK)
         return code;
     if (!wants_set_b(c) || (c->elf_path == NULL && c->set_name == NULL))

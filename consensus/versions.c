@@ -1,7 +1,9 @@
 /* Protocol versions: which one a header may have, and who votes for and proposes a raise.  [P-16]
  */
-#include "consensus/legacy/raise.h"
 #include "consensus/replica_internal.h"
+
+/* [P-16.4] Release 0.1 forgives the 50 points of one raise in 50 s. */
+#define RAISE_INTERVAL_NS (120000 * NS_PER_MS)
 
 bool bft_version_follows(const struct bft_node *parent, const struct bft_header *h)
 {

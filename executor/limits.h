@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 
 /* ---- a transaction */
 

@@ -9,7 +9,7 @@
  * 3. `version` is 1 .. EXEC_VERSION_MAX everywhere. */
 #pragma once
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "executor/chain.h"
 #include "executor/limits.h"
 

@@ -17,7 +17,6 @@
 #include "common/config/suggest.h"
 #include "common/exit_codes.h"
 #include "home/credentials.h"
-#include "home/legacy/release_0_1.h"
 
 extern char **environ;
 
@@ -515,6 +514,14 @@ static void join(char out[NODE_PATH_BYTES], const char *folder, const char *name
 void node_cli_home_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, const char *name)
 {
     join(out, cli->home, name);
+}
+
+/* Whether the home has a folder "~".  Release 0.1 took "~" for that folder, which still wins. */
+static bool node_legacy_has_tilde_folder(const struct node_cli *cli)
+{
+    char path[NODE_PATH_BYTES];
+    node_cli_home_path(path, cli, "~");
+    return access(path, F_OK) == 0;
 }
 
 void node_cli_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, enum node_option option,

@@ -8,11 +8,17 @@
 #include "base/host/text.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
-#include "home/legacy/release_0_1.h"
 
 void node_password_wipe(struct node_password *p)
 {
     td_secret_wipe(p, sizeof *p);
+}
+
+/* Whether a line that begins like another encoding may still be the password of an existing key.
+ * Random bytes may begin so, and release 0.1 encrypted keys with them. */
+static bool node_legacy_may_be_password(struct td_bytes line)
+{
+    return memchr(line.ptr, '\0', line.len) == NULL;
 }
 
 static int first_line(const struct node_cli *cli, FILE *err, const char *path, struct td_bytes text,

@@ -286,3 +286,6 @@ void store_chain_select(struct store_chain *c, bool off);
 void store_chain_reader_select(struct store_chain_reader *r, bool off);
 /* Empties that set, between begin and commit. */
 void store_chain_clear_off(struct store_chain *c);
+
+/* Sets STORE_CHAIN_VERSION_RAISED, so that release 0.2 refuses the file. */
+void store_chain_mark_raised(struct store_chain *c);

@@ -10,6 +10,7 @@
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "storage/chain_writer.h"
+#include "storage/files.h"
 
 #define SAMPLE_SHARE 4096u /* hashes are uniform, and this share of them is below 0x0010 */
 
@@ -76,4 +77,19 @@ enum td_error store_chain_estimate_txs(struct store_chain_reader *r, uint64_t *o
     const enum td_error err = store_sql_error(store_sql_number(r->db, sql, &count));
     *out = (uint64_t)count * SAMPLE_SHARE;
     return err == TD_OK || err == TD_E_CORRUPT ? err : TD_E_IO;
+}
+
+void store_chain_mark_raised(struct store_chain *c)
+{
+    char sql[64];
+    const int64_t version = store_writer_number(c, "PRAGMA user_version");
+    if (version == STORE_CHAIN_VERSION_LOG) {
+        (void)snprintf(sql, sizeof sql, "SELECT count(*) FROM meta WHERE number = %d",
+                       STORE_META_RAISED);
+        if (store_writer_number(c, sql) == 0)
+            store_writer_put_meta(c, STORE_META_RAISED, td_bytes_of(NULL, 0));
+    } else if (version != STORE_CHAIN_VERSION_RAISED) {
+        (void)snprintf(sql, sizeof sql, "PRAGMA user_version = %u", STORE_CHAIN_VERSION_RAISED);
+        store_writer_run(c, sql);
+    }
 }

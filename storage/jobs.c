@@ -7,7 +7,6 @@
 
 #include "base/core/keccak.h"
 #include "storage/jobs_internal.h"
-#include "storage/legacy/capabilities.h"
 
 const char *store_fault_text(enum store_fault fault)
 {
@@ -240,6 +239,15 @@ enum td_error store_jobs_add(struct store_jobs *jobs, const struct td_hash *key,
                              struct store_error *error)
 {
     return store_jobs_add_after(jobs, key, kind, input, NULL, 0, now_ms, id, error);
+}
+
+/* Keeps the new job `id`, which has `count` needs, from older workers if its kind has capabilities.
+ * Release 0.2 knows no capabilities, but leaves a job alone that needs itself. */
+static void store_legacy_hide_job(struct store_call *call, uint64_t id, uint32_t kind, size_t count)
+{
+    if (kind >> STORE_JOB_CAPABILITY_SHIFT != 0)
+        store_call_run(call, "INSERT INTO needs VALUES ($1, $2, $1)",
+                       SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(count)));
 }
 
 enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash *key,

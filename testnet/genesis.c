@@ -7,7 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/clock.h"
 #include "base/host/file.h"
 #include "base/host/secret.h"

@@ -19,7 +19,6 @@
 #include "chain/state/ledger.h"
 #include "chain/state/state.h"
 #include "storage/chain.h"
-#include "storage/legacy/raised.h"
 
 /* Items (store_chain_put_item) and kinds (store_chain_put_cert) of the chain database.  Numbers are
  * on disk: never reuse one.  Items 32 and 33 are the state's (chain/state/page.h). */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "chain/blocks/chunks.h"
 #include "chain/blocks/messages.h"
 

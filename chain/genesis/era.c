@@ -8,8 +8,13 @@
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "chain/genesis/genesis.h"
-#include "chain/genesis/legacy/release_0_2.h"
 #include "common/json/json.h"
+
+/* Whether an era's file names no state: release 0.2 saves it so before `showEraBatch`. */
+static bool node_legacy_era_unfinished(const struct bft_era *e)
+{
+    return td_hash_is_zero(&e->state);
+}
 
 static void read_fields(struct node_era *out, struct node_json *j, const json_t *root)
 {

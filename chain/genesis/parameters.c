@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/quantity.h"
 #include "chain/genesis/capacity.h"
 #include "chain/genesis/genesis_internal.h"

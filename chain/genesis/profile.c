@@ -5,7 +5,6 @@
 
 #include "base/core/assert.h"
 #include "chain/genesis/genesis.h"
-#include "chain/genesis/legacy/release_0_2.h"
 #include "common/config/options.h"
 
 #define SINGLE_EPOCH_BLOCKS 65536u
@@ -75,6 +74,13 @@ static void prefer(struct node_config *c, const struct node_config *general,
     if (c->values[option].origin <= NODE_ORIGIN_FILE &&
         node_config_number(c, option) == node_config_number(general, option))
         set(c, option, text);
+}
+
+/* Returns the gas that release 0.2 gave a call: a block's, up to 2^28. */
+static int64_t node_legacy_call_gas(const struct node_genesis *g)
+{
+    const uint64_t most = UINT64_C(1) << 28;
+    return (int64_t)(g->params.gas_limit < most ? g->params.gas_limit : most);
 }
 
 static void widen_gas_cap(struct node_config *c, const struct node_genesis *g)

@@ -1,6 +1,5 @@
 /* `tandem bridge deposit`. */
 #include "cli/bridge/bridge_internal.h"
-#include "cli/bridge/legacy/contracts.h"
 #include "home/assets.h"
 #include "l1/deploy/factory.h"
 #include "l1/deploy/pending.h"
@@ -79,6 +78,22 @@ bool bridge_show_data_mode(struct l1_session *s, const struct td_addr *chain, co
     return true;
 }
 
+/* Warns of genesis ether that nobody has paid in.  A chain that release 0.2 declared takes deposits
+ * all the same. */
+static bool warn_if_unbacked(struct l1_session *s)
+{
+    char shown[BRIDGE_AMOUNT_BYTES];
+    struct td_wei missing;
+    if (!session_call(s, s->l1, &s->contract, abi_bridge_unbacked(s->chain_id, &missing)))
+        return false;
+    if (!td_wei_is_zero(&missing))
+        node_cli_warn(s->cli, s->err,
+                      "no ether can leave this chain until somebody pays in %s for its genesis "
+                      "balances",
+                      session_ether_print(shown, &missing));
+    return true;
+}
+
 static bool deposit_ether(struct l1_session *s, const struct deposit *d)
 {
     struct exec_inbox_op op = {.kind = EXEC_INBOX_CALL, .to = d->to, .gas_limit = GAS_RESUMED};
@@ -86,11 +101,11 @@ static bool deposit_ether(struct l1_session *s, const struct deposit *d)
     struct td_wei have;
     td_wei_encode(bytes, &d->amount);
     exec_u256_from_be(&op.value, bytes, sizeof bytes);
-    if (!d->started && !(session_balance(s, s->l1, &have) &&
-                         bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) &&
-                         bridge_warn_if_unbacked(s) &&
-                         bridge_l2_gas(s, &(struct l1_call){.to = d->to, .value = d->amount}, true,
-                                       &op.gas_limit)))
+    if (!d->started &&
+        !(session_balance(s, s->l1, &have) &&
+          bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) && warn_if_unbacked(s) &&
+          bridge_l2_gas(s, &(struct l1_call){.to = d->to, .value = d->amount}, true,
+                        &op.gas_limit)))
         return false;
     return bridge_submit(s, "deposit", &op);
 }
@@ -156,7 +171,7 @@ static bool check_ether(struct l1_session *s)
 
 bool bridge_prepare_token_deposit(struct l1_session *s)
 {
-    return check_ether(s) && bridge_warn_if_unbacked(s) && create_l2_bridge(s);
+    return check_ether(s) && warn_if_unbacked(s) && create_l2_bridge(s);
 }
 
 static bool prepare_token(struct l1_session *s, const struct deposit *d)

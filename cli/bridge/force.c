@@ -4,7 +4,6 @@
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
 #include "cli/bridge/bridge_internal.h"
-#include "cli/bridge/legacy/contracts.h"
 #include "common/config/typed.h"
 #include "home/argument.h"
 
@@ -48,17 +47,43 @@ static const char *hash_text(char out[TD_HASH_TEXT_BYTES], struct td_bytes bytes
     return out;
 }
 
+/* Forces a signed transaction, in a step of this name, and follows it.  Release 0.1's contract has
+ * only `request`, and takes no fee for this kind. */
+static bool force_without_bridge(struct l1_session *s, const char *name, struct td_bytes raw)
+{
+    struct session_step step = {.name = name, .call.to = s->chain};
+    struct td_writer w;
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    abi_chain_request(&w, EXEC_INBOX_RAW, (struct td_addr){{0}}, 0, raw);
+    step.call.data = td_bytes_of(s->calldata, w.len);
+    return session_send(s, &step) && bridge_follow(s, &step.tx);
+}
+
+/* Asks the L2 node for s->chain_id if it is unknown, since release 0.1's contract does not tell it.
+ */
+static bool learn_chain_id(struct l1_session *s)
+{
+    json_t *id;
+    if (s->chain_id != 0)
+        return true;
+    if (!session_need_node(s) || !session_ask(s, &id, NULL, "eth_chainId", "[]"))
+        return false;
+    const bool good = session_get_number(&s->chain_id, id, NULL);
+    json_decref(id);
+    return good || session_bad_answer(s, "eth_chainId");
+}
+
 static bool force_signed(struct l1_session *s)
 {
     uint8_t raw[EXEC_INBOX_DATA_BYTES_MAX];
     char hash[TD_HASH_TEXT_BYTES];
     struct exec_inbox_op op = {.kind = EXEC_INBOX_RAW, .data.ptr = raw};
     if (!read_hex(s, "the transaction", bridge_options(s)->argument, raw, &op.data.len) ||
-        !bridge_learn_chain_id(s) || !check_transaction(s, op.data) ||
+        !learn_chain_id(s) || !check_transaction(s, op.data) ||
         !session_begin(s, "force %s", hash_text(hash, op.data)))
         return false;
     session_say(s, "forcing transaction %s", hash);
-    return td_addr_is_zero(&s->contract) ? bridge_force_without_bridge(s, NAME, op.data)
+    return td_addr_is_zero(&s->contract) ? force_without_bridge(s, NAME, op.data)
                                          : bridge_submit(s, NAME, &op);
 }
 

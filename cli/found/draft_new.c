@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/clock.h"
 #include "base/host/secret.h"
 #include "chain/genesis/capacity.h"

@@ -1,12 +1,12 @@
 /* `tandem gov schedule`: one call, named by a word and its arguments, as a timelock operation. */
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
 #include "base/host/list.h"
 #include "cli/governance/governance_internal.h"
-#include "cli/governance/legacy/operations.h"
 #include "home/argument.h"
 #include "home/home.h"
 #include "l1/deploy/genesis_file.h"
@@ -297,6 +297,13 @@ static const struct kind {
     {"tee-off", "", 0, NULL, put_tee_switch},
     {"call", " TARGET DATA", 2, NULL, put_any},
 };
+
+/* Whether the contracts of release 0.1 have the function that the operation of this name calls. */
+static bool gov_works_without_bridge(const char *name)
+{
+    return strcmp(name, "resume") == 0 || strcmp(name, "disable-verifier") == 0 ||
+           strcmp(name, "call") == 0;
+}
 
 static bool read_call(struct l1_session *s, struct call *call)
 {

@@ -2,10 +2,7 @@
 
 #include <inttypes.h>
 
-#include "chain/genesis/genesis.h"
 #include "common/exit_codes.h"
-#include "l1/calls/legacy/guest.h"
-#include "l1/session/client.h"
 #include "prover/legacy/legacy.h"
 #include "prover/segment/chain.h"
 
@@ -79,40 +76,4 @@ bool prover_legacy_output(uint32_t output[RV32_OUTPUT_WORDS], struct td_bytes pr
     /* Release 0.1 published a guest's words as two limbs each; a circuit's are as they are. */
     return prv_header_decode(&header, proof) && header.public_count == 2 * RV32_OUTPUT_WORDS &&
            prv_output_of_limbs(output, header.publics);
-}
-
-int prover_choose_guest(struct prover_command *c)
-{
-    char path[NODE_PATH_BYTES], text[160];
-    struct node_genesis genesis;
-    struct node_genesis_error why;
-    struct node_l1_at at;
-    uint64_t version;
-    int code = NODE_EXIT_OK;
-    node_cli_home_path(path, &c->cli, "genesis.json");
-    if (node_genesis_load(&genesis, path, &why) != TD_OK)
-        return code;
-    const struct td_addr chain = genesis.contract;
-    node_genesis_free(&genesis);
-    if (td_addr_is_zero(&chain) || node_l1_rpc_new(&at.rpc, &c->cli.config, c->l1, text) != TD_OK)
-        return code;
-    const bool answers = l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK;
-    enum td_error err =
-        answers ? node_l1_view(&at, &chain, abi_chain_proven_version(&version)) : TD_E_IO;
-    if (err == TD_OK)
-        err = node_l1_choose_guest(&at, &chain, (uint32_t)version, &c->cli.config,
-                                   &c->w.config.guest);
-    if (err == TD_E_NOTFOUND)
-        node_cli_warn(&c->cli, c->err,
-                      "L1 lists no guest for this chain: these are the keys of a new deployment");
-    else if (err != TD_OK)
-        code = node_cli_fail(
-            &c->cli, c->err, NODE_EXIT_UNAVAILABLE,
-            "L1 did not say which guest this chain proves with: %s\nName it with --guest",
-            l1_rpc_why(at.rpc));
-    else if (c->w.config.guest != NODE_GUEST_NEWEST)
-        (void)fputs("This chain proves with release 0.2's guest; --guest 0.3 shows the other.\n",
-                    c->err);
-    l1_rpc_free(at.rpc);
-    return code;
 }

@@ -1,5 +1,4 @@
-/* What `tandem prover` does for the proofs of release 0.1, and for chains that still prove with the
- * guest of release 0.2. */
+/* What `tandem prover` does for the proofs of release 0.1. */
 #pragma once
 
 #include "cli/prover_internal.h"
@@ -9,7 +8,3 @@ int prover_verify_legacy(struct prover_command *c, struct td_bytes proof);
 
 /* Reads the output that a guest's proof of release 0.1 claims, unchecked; false when it is none. */
 TD_MUST_CHECK bool prover_legacy_output(uint32_t output[RV32_OUTPUT_WORDS], struct td_bytes proof);
-
-/* In the home of a chain with L1 endpoints, selects the guest that it proves with.  Returns an
- * exit code: it fails if L1 does not tell. */
-int prover_choose_guest(struct prover_command *c);

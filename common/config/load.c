@@ -11,7 +11,6 @@
 #include "base/host/log.h"
 #include "base/host/quantity.h"
 #include "base/host/text.h"
-#include "common/config/legacy/lists.h"
 #include "common/config/options_internal.h"
 #include "common/config/suggest.h"
 
@@ -74,6 +73,13 @@ static const char *suggestion(char out[NAME_BYTES + 24u], const char *name,
 }
 
 /* ---- values */
+
+/* This option was one URL up to release 0.2.  So a string still stands for its list, a comma that
+ * no URL follows belongs to the URL, and a list of up to one is printed as a string. */
+static bool was_single(const struct node_option_info *o)
+{
+    return o == node_option_info(NODE_OPT_L1_BEACON);
+}
 
 /* A value as a variable, a flag or the table of defaults says it. */
 static bool set_text(struct node_option_value *v, const struct node_option_info *o,

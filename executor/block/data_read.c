@@ -1,5 +1,5 @@
 /* Frames and messages out of a batch's published data: executor/data.h. */
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "executor/data.h"
 #include "executor/system.h"
 #include "executor/tree/diff.h"

@@ -3,8 +3,8 @@
  *
  * Units are counted twice.  native_used is the prover's work, on skipped entries too: it meets the
  * threshold.  native_charged leaves those out: it moves the base fee. */
-#include "base/core/legacy/versions.h"
 #include "base/core/limits.h"
+#include "base/core/versions.h"
 #include "executor/block/block_internal.h"
 #include "executor/block/costs.h"
 #include "executor/crypto/secp.h"

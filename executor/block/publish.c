@@ -1,7 +1,7 @@
 /* What a block of protocol version 2 adds to its batch's data, and the chunks that it closes
  * (executor/data.h).  Between blocks the batch holds only the running hash of the open chunk; the
  * block that closes it is given its bytes again. */
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "executor/block/block_internal.h"
 #include "executor/block/costs.h"
 #include "executor/tree/diff.h"

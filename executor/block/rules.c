@@ -1,6 +1,6 @@
 #include "executor/rules.h"
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 
 #define GAS_PER_BYTE_OF_SCALE 16u /* calldata's price: a block of it is the scale for bytes */
 

@@ -1,6 +1,6 @@
 #include "executor/volition.h"
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "executor/limits.h"
 
 const struct td_addr EXEC_OFF_FACTORY_ADDRESS = {{[18] = 0x80, [19] = 4}};

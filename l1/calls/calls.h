@@ -2,10 +2,10 @@
  * and the calldata of what is said to it. */
 #pragma once
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "chain/batch/archive.h"
 #include "consensus/validators.h"
-#include "l1/calls/legacy/contracts.h"
+#include "l1/calls/optional_views.h"
 #include "settlement/client/proof.h"
 
 #define NODE_L1_BATCH_WORDS 20u

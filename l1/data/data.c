@@ -5,7 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 
 static const char TAG[] = "TandemData1";
 

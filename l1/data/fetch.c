@@ -8,7 +8,7 @@
 
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/clock.h"
 #include "l1/data/chunks.h"
 #include "l1/data/fetch_internal.h"

@@ -6,7 +6,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/list.h"
 #include "chain/genesis/capacity.h"
 #include "common/exit_codes.h"

@@ -4,7 +4,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/eip712.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "l1/deploy/hub.h"
 #include "l1/deploy/plan_internal.h"
 

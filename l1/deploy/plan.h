@@ -23,7 +23,7 @@
 #pragma once
 
 #include "base/core/arena.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "l1/calls/create2.h"
 #include "l1/deploy/artifact.h"
 #include "l1/deploy/genesis_file.h"

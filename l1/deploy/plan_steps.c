@@ -7,8 +7,8 @@
 #include "base/core/keccak.h"
 #include "base/core/rlp.h"
 #include "base/host/mem.h"
-#include "l1/deploy/legacy/pinned.h"
 #include "l1/deploy/plan_internal.h"
+#include "l1/deploy/released.h"
 
 /* Contracts, key and validators take less than a MiB; the rest is for the genesis file. */
 #define PLAN_BYTES (((size_t)4 << 20) + (size_t)NODE_L1_PARTS_MAX * NODE_L1_PART_BYTES)

@@ -4,7 +4,7 @@
  * Errors of reading are those of l1/calls/calls.h.  TD_E_MALFORMED: an artifact cannot be read. */
 #pragma once
 
-#include "l1/deploy/legacy/pinned.h"
+#include "l1/deploy/released.h"
 
 /* The contracts that stand behind proxies. */
 enum node_l1_proxied { NODE_L1_CHAIN, NODE_L1_BRIDGE, NODE_L1_COUNCIL };

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "base/core/assert.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "chain/batch/mark.h"
 #include "chain/blocks/chunks.h"
 #include "common/codes.h"

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "chain/blocks/chunks.h"
 #include "chain/blocks/record.h"
 #include "chain/state/build.h"

@@ -2,12 +2,11 @@
  * chunks and a stand-in for its last block. */
 #include <inttypes.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/poseidon2_vector.h"
 #include "chain/blocks/chunks.h"
 #include "chain/blocks/messages.h"
 #include "chain/blocks/record.h"
-#include "l1/rebuild/legacy/cursor.h"
 #include "l1/rebuild/rebuild_internal.h"
 
 struct work {
@@ -370,6 +369,17 @@ static enum td_error put_cursor(struct work *w, const struct exec_cursor *cursor
     return node_archive_put_cursor(r->options->archive, w->closed->number, bytes) == TD_OK
                ? TD_OK
                : archive_failed(r);
+}
+
+/* Fails with TD_E_NOTFOUND, and says who can still publish the cursor after that batch, which
+ * the data of protocol version 1 lacks. */
+static enum td_error rebuild_fail_without_cursor(struct rebuild *r, uint64_t batch)
+{
+    return rebuild_fail(r, TD_E_NOTFOUND,
+                        "L1 lacks the cursor after batch %" PRIu64 ", which is of version 1; "
+                        "after the contracts' upgrade, `tandem settle` publishes it beside a "
+                        "node that has proven with release 0.1",
+                        batch);
 }
 
 static enum td_error pass_without_cursor(struct work *w)

@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "base/host/mem.h"
 #include "l1/rebuild/rebuild_internal.h"
 #include "storage/files.h"

@@ -10,7 +10,6 @@
 #include "common/exit_codes.h"
 #include "executor/inbox.h"
 #include "l1/calls/calls.h"
-#include "l1/session/legacy/contracts.h"
 #include "l1/session/txmgr.h"
 
 /* An entry's data, and a claim's proof around it. */
@@ -141,3 +140,10 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
 bool session_try(struct l1_session *s, struct session_step *step);
 /* The same where a refusal ends the command. */
 bool session_send(struct l1_session *s, struct session_step *step);
+
+/* Fails unless the chain has a bridge, and with it all contracts of protocol version 2.  With
+ * those of release 0.1, s->contract is zero. */
+bool session_need_contract(struct l1_session *s);
+/* Calls a getter of an address on L1.  *out is zero if `to` is zero, or lacks the getter. */
+bool session_read_address(struct l1_session *s, const struct td_addr *to,
+                          struct l1_view (*getter)(struct td_addr *out), struct td_addr *out);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "node/rpc/precompile_failure.h"
 #include "node/rpc/trace_opcode.h"
 

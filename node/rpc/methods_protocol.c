@@ -1,6 +1,6 @@
 /* tandem_getProtocol: the rules that the block after a given one runs by, unless it raises the
  * version. */
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
 

@@ -4,7 +4,6 @@
 
 #include "chain/blocks/messages.h"
 #include "chain/blocks/requests.h"
-#include "node/rpc/legacy/requests.h"
 #include "node/rpc/lookups.h"
 #include "node/rpc/source.h"
 
@@ -82,6 +81,16 @@ bool node_rpc_deposit_minted(const struct exec_inbox_op *op, const struct node_r
      * publishes nothing. */
     return op->kind != EXEC_INBOX_FEE_FLOOR &&
            (receipt->status != EXEC_STATE_FULL || receipt->pubdata_bytes > 0);
+}
+
+/* Whether the entry at this place of the block's payload has a receipt.  Release 0.1 indexed no
+ * requests, so in its blocks only that shows where one was consumed. */
+static bool node_rpc_has_receipt_at(const struct node_block *block, uint32_t place)
+{
+    for (uint32_t i = 0; i < block->receipt_count; i++)
+        if (block->receipts[i].payload_index == place)
+            return true;
+    return false;
 }
 
 /* A payload may repeat an entry that an earlier block consumed, or hold one that has to wait. */

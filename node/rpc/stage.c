@@ -1,6 +1,6 @@
 #include "node/rpc/stage.h"
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "executor/volition.h"
 
 /* As the transactions of block `number` saw it. */

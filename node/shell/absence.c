@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "chain/batch/evictions.h"
 #include "consensus/absence.h"
 #include "node/shell/remote.h"

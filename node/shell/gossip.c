@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "base/core/legacy/versions.h"
 #include "base/core/rng.h"
+#include "base/core/versions.h"
 #include "base/host/secret.h"
 
 #define LENGTH_BYTES 4u

@@ -1,5 +1,5 @@
 /* Who reorders: counted for each leader, and never a reason to refuse a block.  [P-17.7] */
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "executor/inbox.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/control.h"

@@ -6,7 +6,6 @@
 #include "chain/batch/archive.h"
 #include "node/shell/sole.h"
 #include "node/signer/history.h"
-#include "node/signer/legacy/batches.h"
 
 #define WARN_EVERY_NS INT64_C(60000000000)
 #define CERTIFICATES 2u /* lock, entry */
@@ -231,6 +230,18 @@ static void learn_address(struct shell_remote *r, const struct td_addr *validato
         shell_again(r->s, "starting again with the remote signer's validator address");
     else
         report(r, "validator.address cannot be written in this node's home");
+}
+
+/* Whether the signer that gave this answer to NODE_SIGNER_PROBE takes NODE_SIGNER_BATCH; logs what
+ * it lacks if not.  One of release 0.2 refuses the probe, and has only NODE_SIGNER_SIGN.
+ * answer NULL: the connection was lost, and the result is false. */
+static bool node_signer_takes_batches(const struct td_log *log,
+                                      const struct node_signer_answer *answer)
+{
+    if (answer != NULL && answer->kind != NODE_SIGNER_IDENTITY)
+        TD_LOG(log, TD_LOG_INFO, "signer", "the signer is of release 0.2",
+               TD_LOG_STR("lacks", "the guard of batch numbers, and evictions that expire"));
+    return answer != NULL && answer->kind == NODE_SIGNER_IDENTITY;
 }
 
 static void on_probed(void *ctx, const struct node_signer_answer *answer)

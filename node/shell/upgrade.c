@@ -1,5 +1,5 @@
 /* This node's readiness for the next protocol version, for the core and the operator.  [P-16.3] */
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "node/shell/shell_internal.h"
 
 _Static_assert(BFT_VERSION_KNOWN == EXEC_VERSION_MAX, "consensus orders what the executor runs");

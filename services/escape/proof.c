@@ -11,7 +11,7 @@
 #include "base/host/file.h"
 #include "base/host/mem.h"
 #include "common/exit_codes.h"
-#include "l1/calls/legacy/guest.h"
+#include "l1/calls/guest.h"
 #include "services/worker/proof_cut.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_outlook.h"

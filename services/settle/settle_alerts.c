@@ -2,7 +2,7 @@
  * cannot prove.  Each shows in the log and in status.json for as long as it holds. */
 #include "base/core/hex.h"
 #include "l1/session/when.h"
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 
 #define REPEAT_MS 300000u
 

@@ -7,7 +7,7 @@
 #include "home/ports.h"
 #include "l1/calls/tee.h"
 #include "l1/deploy/governance.h"
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 
 #define TIMEOUT_MS 60000u
 /* Each round begins by asking for the key, so this is how long a hanging attester holds up commits.

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 
 /* Empty on a rollup, which is asked only once.  False: L1 does not answer. */
 static bool read_committee(struct settle *s, struct node_l1_committee *out)

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 
 /* Blocks between two requests for what changes seldom: on a local chain, and on one with blocks of
  * more than FAST_BLOCK_MS. */

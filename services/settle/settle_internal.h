@@ -562,3 +562,15 @@ void settle_escape_close(struct settle *s);
 /* ---- settle_status.c */
 
 void settle_write_status(struct settle *s);
+
+/* Whether the contracts are later than release 0.1's, which have no council, eras or rounds. */
+static inline bool settle_is_upgraded(const struct settle *s)
+{
+    return !td_addr_is_zero(&s->council);
+}
+
+/* Whether this release's proof can end with the batch; if not, that is a reason to wait. */
+bool settle_can_end_proof(struct settle *s, const struct node_archive_batch *last);
+/* Chooses as node_l1_choose_guest does.  But a frozen chain leaves release 0.2's guest as soon as a
+ * repair is scheduled that lists a later one.  False: L1 does not answer. */
+bool settle_read_guest(struct settle *s, uint32_t version, enum node_guest *out);

@@ -2,7 +2,7 @@
  * option asks for this: it takes a development genesis, and the mock's own code on L1. */
 #include "base/core/assert.h"
 #include "l1/calls/mock.h"
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 
 void settle_mock_look(struct settle *s)
 {

@@ -5,7 +5,7 @@
 #include "chain/batch/runs.h"
 #include "common/exit_codes.h"
 #include "l1/era/unproven.h"
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 #include "services/worker/prover_batch.h"
 
 /* ---- the range */

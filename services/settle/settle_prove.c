@@ -19,7 +19,7 @@
 #include "base/host/file.h"
 #include "base/host/mem.h"
 #include "common/exit_codes.h"
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 #include "services/worker/proof_cut.h"
 #include "services/worker/prover_batch.h"
 #include "services/worker/prover_take.h"

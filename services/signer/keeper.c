@@ -6,7 +6,6 @@
 #include "consensus/digest.h"
 #include "consensus/message.h"
 #include "l1/deploy/plan.h"
-#include "node/signer/legacy/batches.h"
 
 enum {
     SLOT_RECORD = 0,
@@ -193,6 +192,13 @@ static bool is_header_of(const struct bft_header *h, const struct bft_vote *vote
     bft_header_hash(&hash, h);
     return td_hash_eq(&hash, &vote->hash) && h->epoch == vote->epoch && h->round == vote->round &&
            h->height == vote->height && h->parent_round < h->round;
+}
+
+/* Whether a batch is signed without being shown, as a node of release 0.2 asks.  That passes only
+ * until a node has shown one.  last: the guard's record of the last batch shown, or empty. */
+static bool node_signer_admits_unshown(struct td_bytes last)
+{
+    return last.len == 0;
 }
 
 /* Two batches of one number cost the stake, and the guard's heights are not signed.  Fills what

@@ -149,6 +149,22 @@ int prover_add(struct node_worker *c, const char *path)
     return NODE_EXIT_OK;
 }
 
+int prover_open_job(struct node_worker *c, uint64_t id, struct store_jobs **jobs, bool *old_job)
+{
+    struct store_error error;
+    struct store_job job;
+    *old_job = false;
+    int code = prover_store_open(c, false, jobs);
+    if (code != NODE_EXIT_OK || store_jobs_get(*jobs, id, &job, &error) != TD_E_NOTFOUND)
+        return code;
+    struct store_jobs *old = prover_store_open_old(c);
+    *old_job = old != NULL && store_jobs_get(old, id, &job, &error) == TD_OK;
+    store_jobs_close(*old_job ? *jobs : old);
+    if (*old_job)
+        *jobs = old;
+    return NODE_EXIT_OK;
+}
+
 int prover_retry(struct node_worker *c, uint64_t id)
 {
     struct store_jobs *jobs;

@@ -112,6 +112,9 @@ TD_MUST_CHECK enum td_error prover_store_open_at(struct node_worker *c,
                                                  struct store_error *error);
 /* The job store that prover.queue names. */
 int prover_store_open(struct node_worker *c, bool create, struct store_jobs **jobs);
+/* Opens the store that has job `id`, or else today's; *old_job: it is release 0.1's.  An exit code.
+ */
+int prover_open_job(struct node_worker *c, uint64_t id, struct store_jobs **jobs, bool *old_job);
 /* Whether it would open; changes nothing.  TD_E_NOTFOUND: it would be made. */
 TD_MUST_CHECK enum td_error prover_store_check(const struct node_config *options, const char *home,
                                                struct store_error *error);

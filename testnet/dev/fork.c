@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/core/hex.h"
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "common/http/redact.h"
 #include "common/json/json.h"
 #include "testnet/dev/numbers.h"

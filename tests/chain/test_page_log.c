@@ -13,8 +13,8 @@
 #include "base/host/file.h"
 #include "chain/state/change_rows.h"
 #include "chain/state/damage.h"
+#include "storage/chain.h"
 #include "storage/file_system.h"
-#include "storage/legacy/raised.h"
 #include "tests/chain/log_bed.h"
 
 static struct store_files files;

@@ -13,9 +13,9 @@ import tempfile
 import unittest
 from unittest import mock
 
-import legacy
 import new_code
 import run
+import versions
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
 from tree import Skip, Tree
@@ -124,20 +124,14 @@ PLANTED = {
     "include_computed": ("layers", "consensus/bad.c", "#include HEADER\n"),
     "include_next": ("layers", "consensus/bad.c", "#include_next <stdint.h>\n"),
     "module_without_a_row": ("layers", "extra/bad.c", "int x;\n"),
-    # comments
-    "no_comment": ("comments", "prover/wrap/bad.h", "void f(void);\n"),
-    "comment_of_a_neighbour": ("comments", "prover/plonk/bad.h", "/* Both do it. */\nvoid f(void);\nint *g(void);\n"),
-    "comment_of_the_file": ("comments", "chain/envelope/bad.h", "/* It does it. */\n\nvoid f(void);\n"),
-    "trailing_comment": ("comments", "node/shell/opening.h", "#define N 1 /* It is one. */\nvoid f(void);\n"),
-    "no_sentence": ("comments", "executor/program/bad.h", "/* Static. */\nstatic inline int\nf(void)\n{\n}\n"),
-    # legacy
-    "version_below": ("legacy", "node/bad.c", "int f(void) { return s->final_version < 2u; }\n"),
-    "version_of_a_call": ("legacy", "chain/bad.h", "#define OLD(c) (exec_cursor_version(of(c)) == 1)\n"),
-    "version_on_the_right": ("legacy", "executor/bad.c", "int f(void) { return 3 <= r->header.version; }\n"),
-    "version_across_lines": ("legacy", "l1/bad.c", "int old = b[i].closed.version !=\n    0x02;\n"),
-    "version_minus_one": ("legacy", "node/bad.c", "int newer = env->upgrades > 0;\n"),
-    "version_beside_another_format": ("legacy", "cli/governance/tee.c", "int old = genesis.version == 1;\n"),
-    "legacy_in_a_name_only": ("legacy", "node/legacy.c", "int old = version == 1;\n"),
+    # versions
+    "version_below": ("versions", "node/bad.c", "int f(void) { return s->final_version < 2u; }\n"),
+    "version_of_a_call": ("versions", "chain/bad.h", "#define OLD(c) (exec_cursor_version(of(c)) == 1)\n"),
+    "version_on_the_right": ("versions", "executor/bad.c", "int f(void) { return 3 <= r->header.version; }\n"),
+    "version_across_lines": ("versions", "l1/bad.c", "int old = b[i].closed.version !=\n    0x02;\n"),
+    "version_minus_one": ("versions", "node/bad.c", "int newer = env->upgrades > 0;\n"),
+    "version_beside_another_format": ("versions", "cli/governance/tee.c", "int old = genesis.version == 1;\n"),
+    "legacy_in_a_name_only": ("versions", "node/legacy.c", "int old = version == 1;\n"),
     # signatures
     "getter_by_hand": ("signatures", "l1/bad.h", '#define F "epochs()"\n'),
     "event_by_hand": ("signatures", "cli/bad.c", 'char e[] = "Staked(address,uint256)";\n'),
@@ -245,10 +239,10 @@ class Gates(unittest.TestCase):
         new_code.git(self.root, "init", "-q")
         new_code.git(self.root, "add", "--", *files)
         new_code.git(self.root, "-c", "user.name=Test", "-c", "user.email=test@example.org", "commit", "-qm", "0.1")
-        self.enterContext(mock.patch.object(legacy, "RELEASE", "HEAD"))
+        self.enterContext(mock.patch.object(versions, "RELEASE", "HEAD"))
 
     def faults(self, gate):
-        if gate == "legacy" and not (self.root / ".git").exists():
+        if gate == "versions" and not (self.root / ".git").exists():
             self.release({"README.md": CLEAN["README.md"]})
         try:
             return run.importlib.import_module(gate).check(Tree(self.root))
@@ -271,7 +265,7 @@ class Gates(unittest.TestCase):
         write(self.root, {"docs/wide.md": "…" * 120 + "\n| " + "x" * 200 + " |\n\n| | a |\n| --- | --- |\n"})
         self.assertEqual(self.faults("width"), [])
 
-    def test_legacy_spares_old_files_and_what_is_no_protocol_version(self):
+    def test_versions_spares_old_files_and_what_is_no_protocol_version(self):
         old = "int old = version < 2;\n"
         self.release({"node/first.c": old})
         write(self.root, {"node/legacy/new.c": old, "tests/node/new.c": old,
@@ -279,23 +273,11 @@ class Gates(unittest.TestCase):
                           "executor/new.c": "int newer = env->upgrades > 0;\n",
                           "node/new.c": 'int a = version != 0 && version < TD_PROTOCOL_CHUNKS, b = 1 << version,\n'
                                         '    c = versions > 2, d = n + 1 < version; /* version < 2 */\n'})
-        self.assertEqual(self.faults("legacy"), [])
+        self.assertEqual(self.faults("versions"), [])
 
-    def test_legacy_counts_the_files_that_name_a_release(self):
-        names = "/* Release 0.2 did so. */\n"
-        write(self.root, {path: names for path in ["node/legacy/old.c", "tests/node/old.c", "docs/old.md"]})
-        write(self.root, {f"node/old_{number}.h": names for number in range(30)})
-        self.assertEqual(self.faults("legacy"), [])
-        write(self.root, {"settlement/Old.sol": names})
-        faults = self.faults("legacy")
-        self.assertEqual(len(faults), 31)
-        self.assertIn("settlement/Old.sol:1:", faults[-1])
-
-    def test_legacy_without_history_only_counts(self):
+    def test_versions_skips_without_history(self):
         with self.assertRaises(Skip):
-            legacy.check(Tree(self.root))
-        write(self.root, {f"node/old_{number}.c": "/* release 0.1 */\n" for number in range(31)})
-        self.assertEqual(len(legacy.check(Tree(self.root))), 31)
+            versions.check(Tree(self.root))
 
     def test_build_output_is_no_source(self):
         write(self.root, {"build/x/bad.c": "float f;\n", "build-cov/bad.md": "[x](y.md)\n"})

@@ -13,10 +13,6 @@
  * workers lease jobs of any kind, so this release's jobs are elsewhere, under higher ids. */
 struct store_jobs *prover_store_open_old(struct node_worker *c);
 
-/* Opens the store that has job `id`, or else today's; *old_job: it is release 0.1's.  An exit code.
- */
-int prover_open_job(struct node_worker *c, uint64_t id, struct store_jobs **jobs, bool *old_job);
-
 /* Does the proof show what the job asked for?  An exit code; after 0, *verdict says. */
 int prover_verify_old_job(enum prv_verdict *verdict, struct node_worker *c,
                           const struct store_job *job, struct td_bytes input,

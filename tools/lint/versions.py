@@ -1,5 +1,5 @@
-"""What serves only an earlier release lives in a folder `legacy`, and code newer than release 0.1 asks what a protocol
-version has instead of comparing it with a number (docs/internals/style.md)."""
+"""Code newer than release 0.1 asks what a protocol version has instead of comparing it with a number
+(docs/internals/style.md)."""
 # tree.py has no annotations.
 # mypy: allow-untyped-calls
 import re
@@ -8,12 +8,9 @@ import subprocess
 from new_code import RELEASE, new_files
 from tree import Skip, Tree, code_only, line_of
 
-TITLE = "earlier releases stay in legacy folders, and versions are not compared with numbers"
+TITLE = "protocol versions are not compared with numbers"
 
-PREDICATES = "base/core/legacy/versions.h"
-# Some files must name a release: in help texts, and in reasons that no code can take along.
-NAMING_FILES_MAX = 30
-NAMES_RELEASE = re.compile(r"release 0\.[0-9]", re.I)
+PREDICATES = "base/core/versions.h"
 
 RELATION = r"\s*(?:[=!<>]=|[<>])\s*"
 VERSION = r"(?:\w+(?:\[\w+\])?(?:\.|->))*(?:\w+_)?version\b(?:\((?:[^()]|\([^()]*\))*\))?"
@@ -37,15 +34,6 @@ def is_fenced(path: str) -> bool:
     return path.startswith("tests/") or "legacy" in path.split("/")[:-1]
 
 
-def naming_faults(tree: Tree) -> list[str]:
-    found = [(path, match.start()) for path in tree.paths if path.endswith((".c", ".h", ".sol")) and not is_fenced(path)
-             and (match := NAMES_RELEASE.search(tree.text(path)))]
-    if len(found) <= NAMING_FILES_MAX:
-        return []
-    return [f"{path}:{line_of(tree.text(path), at)}: one of {len(found)} files that name a release, where "
-            f"{NAMING_FILES_MAX} may; move the code that serves it to a folder `legacy`" for path, at in found]
-
-
 def comparison_faults(path: str, code: str) -> list[str]:
     found = [match.end() for match in COMPARISON.finditer(code)
              if (match["left"] or match["right"]) != OTHER_FORMATS.get(path)]
@@ -56,14 +44,9 @@ def comparison_faults(path: str, code: str) -> list[str]:
 
 
 def check(tree: Tree) -> list[str]:
-    faults = naming_faults(tree)
     try:
         new = set(new_files(tree.root, RELEASE))
     except (subprocess.CalledProcessError, FileNotFoundError) as error:
-        if faults:
-            return faults
         raise Skip(f"commit {RELEASE} is not in this clone (`git fetch --unshallow`)") from error
-    for path in tree.c_files():
-        if path in new and not is_fenced(path):
-            faults += comparison_faults(path, code_only(tree.text(path)))
-    return faults
+    return [fault for path in tree.c_files() if path in new and not is_fenced(path)
+            for fault in comparison_faults(path, code_only(tree.text(path)))]

@@ -2,7 +2,7 @@
  * Errors are those of l1/calls/calls.h, but a view that a contract lacks is none. */
 #pragma once
 
-#include "base/core/legacy/versions.h"
+#include "base/core/versions.h"
 #include "l1/calls/l1.h"
 
 struct node_l1_at;

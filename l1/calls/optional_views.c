@@ -1,4 +1,4 @@
-#include "l1/calls/legacy/contracts.h"
+#include "l1/calls/optional_views.h"
 
 #include "l1/calls/calls.h"
 

@@ -1,5 +1,5 @@
 #define _POSIX_C_SOURCE 200809L
-#include "l1/deploy/legacy/pinned.h"
+#include "l1/deploy/released.h"
 
 #include <string.h>
 #include <unistd.h>

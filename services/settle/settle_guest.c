@@ -1,7 +1,7 @@
-/* Proofs for chains whose batches or guest are those of an earlier release. */
-#include "l1/calls/legacy/guest.h"
+/* Which guest a proof is made with, and which batches it can end with. */
+#include "l1/calls/guest.h"
 #include "l1/deploy/pending.h"
-#include "services/settle/legacy/legacy.h"
+#include "services/settle/settle_internal.h"
 
 /* Of the timelock's events.  A repair is recent, and commits wait meanwhile. */
 #define REPAIR_PAGES 32u
