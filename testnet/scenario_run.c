@@ -27,6 +27,7 @@
 #include "testnet/folder.h"
 #include "testnet/links.h"
 #include "testnet/make.h"
+#include "testnet/ports.h"
 #include "testnet/process.h"
 #include "testnet/services.h"
 
@@ -34,11 +35,6 @@
 #define START_MS 60000
 #define LOAD_TRANSFERS_MAX 9000000 /* `testnet load` records ten million at most */
 #define DEPLOY_MS 900000           /* compiling the contracts takes a minute on an idle machine */
-/* HTTP, ops and p2p ports below those that systems choose for outgoing connections (32768 and up):
- * 9000 + 22000 and ten for each of sixteen nodes. */
-#define BASE_FIRST 9000u
-#define BASE_STEP 160u
-#define BASES 9u
 
 /* ---- waiting */
 
@@ -316,19 +312,17 @@ static bool ports_free(const struct testnet *t)
 static int choose_ports(struct scenario_run *r)
 {
     uint64_t base;
-    if (r->base != NULL) {
-        if (!node_cli_number(&base, r->base, 1, TESTNET_BASE_PORT_MAX))
-            return node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE, "--base-port: 1 to %u",
-                                 TESTNET_BASE_PORT_MAX);
-        r->net.base_port = (uint32_t)base;
-        if (ports_free(&r->net))
-            return NODE_EXIT_OK;
-    }
-    for (uint32_t k = 0; r->base == NULL && k < BASES; k++) {
-        r->net.base_port = BASE_FIRST + BASE_STEP * (((uint32_t)getpid() + k) % BASES);
-        if (ports_free(&r->net))
-            return NODE_EXIT_OK;
-    }
+    /* Reserved, since they look free to another scenario while this one's nodes are down.  Each
+     * node has ten, and L1 has one of the second ten. */
+    if (r->base == NULL)
+        return testnet_ports_pick(&r->net, &r->cli, r->out, r->err,
+                                  10u * (testnet_count(&r->net) + 1u));
+    if (!node_cli_number(&base, r->base, 1, TESTNET_BASE_PORT_MAX))
+        return node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE, "--base-port: 1 to %u",
+                             TESTNET_BASE_PORT_MAX);
+    r->net.base_port = (uint32_t)base;
+    if (ports_free(&r->net))
+        return NODE_EXIT_OK;
     return node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
                          "ports from %" PRIu32 " are in use\nChoose others: --base-port",
                          r->net.base_port);

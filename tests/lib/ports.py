@@ -7,7 +7,7 @@ import socket
 SERVERS = {"p2p.listen": 22000, "rpc.http": 0, "rpc.ws": 1, "ops.listen": 1000}
 NODES_A_BASE = 10
 FIRST_NODES = 64  # of a network have ten ports each; three later ones fit between two of them
-# A network also takes the ports 1,000 above its base, so every other thousand is left out.  Scenarios begin at 9000.
+# A network also takes the ports 1,000 above its base, so every other thousand is left out.
 # Browsers refuse port 6000, which would be the dashboard of base 5000.
 BASES = [base for base in range(3000, 8000, 100) if base // 1000 % 2 and base != 5000]
 # The oldest reservations are given up first.

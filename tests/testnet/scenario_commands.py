@@ -63,6 +63,12 @@ class Commands(unittest.TestCase):
     def lives(self, file):
         return is_alive(int((self.dir / file).read_text()))
 
+    def test_a_scenario_reserves_the_ports_that_it_picks(self):
+        words = self.words(command("look", "echo $RPC_URL >url; cat /proc/net/unix >sockets", at="setup"))
+        run(*words[:words.index("--base-port")], cwd=self.dir)
+        port = int((self.dir / "url").read_text().rsplit(":", 1)[1])
+        self.assertIn(f"@tandem-test-ports-{port}", (self.dir / "sockets").read_text().split())
+
     def test_commands_use_the_network_beside_its_load_and_their_output_stays(self):
         (self.dir / "pay.py").write_text(PAY)
         (self.dir / "tmp").mkdir()
