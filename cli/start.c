@@ -15,8 +15,10 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "consensus/opening.h"
+#include "home/assets.h"
 #include "home/companion.h"
 #include "home/home.h"
+#include "home/image.h"
 #include "home/options.h"
 #include "l1/rebuild/keeper.h"
 #include "l1/session/client.h"
@@ -45,7 +47,8 @@ struct starting {
     struct node_signer_remote remote;
     struct node_l1_watch_config watch;
     struct node_l1_keeper *keeper;
-    char guard[NODE_PATH_BYTES], database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
+    char guard[NODE_PATH_BYTES], database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES],
+        guest[NODE_PATH_BYTES];
 };
 
 static void reopen_log(void *ctx)
@@ -223,6 +226,14 @@ static int run(struct starting *s, bool settles, FILE *err)
         s->run.archive_runs =
             strcmp(node_config_text(&s->cli.config, NODE_OPT_PROVER_MODE), "off") != 0 ||
             node_config_text(&s->cli.config, NODE_OPT_TEE_ATTESTER)[0] != '\0';
+    }
+    if (node_config_boolean(&s->cli.config, NODE_OPT_NODE_GUEST_CHECK)) {
+        if (!node_asset_find(s->guest, NODE_ASSET_IMAGE, NODE_GUESTS[NODE_GUEST_NEWEST].file))
+            return node_cli_fail(&s->cli, err, NODE_EXIT_NO_INPUT,
+                                 "node.guest_check: cannot read the guest image %s\n"
+                                 "Install Tandem again, or turn the check off",
+                                 s->guest);
+        s->run.guest = s->guest;
     }
     s->run.name = node_config_text(&s->cli.config, NODE_OPT_NODE_NAME);
     s->run.log = &s->log;

@@ -29,8 +29,9 @@
 
 bool testnet_variable_passes(const char *entry)
 {
-    static const char FORM[] = "TANDEM_STORAGE_FORM=";
-    return strncmp(entry, "TANDEM_", 7) != 0 || strncmp(entry, FORM, sizeof FORM - 1u) == 0;
+    static const char FORM[] = "TANDEM_STORAGE_FORM=", CHECK[] = "TANDEM_NODE_GUEST_CHECK=";
+    return strncmp(entry, "TANDEM_", 7) != 0 || strncmp(entry, FORM, sizeof FORM - 1u) == 0 ||
+           strncmp(entry, CHECK, sizeof CHECK - 1u) == 0;
 }
 
 /* What passes of the caller's environment; malloc'ed. */

@@ -49,5 +49,5 @@ void testnet_last_line(FILE *out, const char *path);
 void testnet_end_text(char out[64], int status);
 
 /* Tells whether a network's processes inherit this NAME=VALUE.  TANDEM_… would set an option of
- * every node at once, which is wanted only of storage.form. */
+ * every node at once, which is wanted only of storage.form and node.guest_check. */
 bool testnet_variable_passes(const char *entry);

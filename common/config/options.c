@@ -42,6 +42,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "threads that check transactions from peers; 0: one a core, up to 16"),
     INTEGER(NODE_EXECUTION_THREADS, "node", "execution_threads", "0", 0, 64,
             "threads that share a block's signatures and hashing; 0: one a core, up to 16"),
+    BOOLEAN(NODE_GUEST_CHECK, "node", "guest_check", "false",
+            "for tests without proofs: run each block again in the emulated guest, and stop if "
+            "the results differ"),
 
     SOCKET(P2P_LISTEN, "p2p", "listen", "127.0.0.1:30645", "where peers connect to"),
     SOCKET(P2P_EXTERNAL_ADDRESS, "p2p", "external_address", "",

@@ -98,6 +98,7 @@ static int start_shell(struct run *r, FILE *err)
         .max_unproven_blocks = (uint64_t)node_config_number(c, NODE_OPT_PROVER_MAX_LAG_BLOCKS),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,
+        .guest = r->o.guest,
         .admission_pool = r->admission_pool,
         .execution_pool = r->execution_pool,
         .name = r->o.name,

@@ -28,6 +28,7 @@ struct node_run_options {
     const struct node_shell_l1 *l1; /* NULL: nobody reads L1 */
     const char *archive; /* folder for L1 and provers, or NULL; archive_runs: provers, too */
     bool archive_runs;
+    const char *guest;           /* as in node_shell_options */
     struct node_l1_era_news era; /* what the home has followed of L1 */
     uint32_t era_again_s;        /* unless 0: that has failed, and is due again after this time */
     const char *fault_home;      /* NULL: no faults; else of common/fault/fault.h */

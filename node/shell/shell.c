@@ -362,6 +362,8 @@ static struct node_chain_options chain_options(const struct node_shell *s)
                                        .pool = s->o.execution_pool,
                                        .archive = s->o.archive,
                                        .archive_runs = s->o.archive_runs,
+                                       .paranoid = s->o.guest != NULL,
+                                       .guest = s->o.guest,
                                        .archive_packs =
                                            g->block_interval_ms == 0 && s->o.block_gap_ns > 0};
 }

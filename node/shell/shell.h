@@ -109,6 +109,7 @@ struct node_shell_options {
     struct bft_readiness upgrade; /* as configured; zero: never ready  [P-16.3] */
     const char *archive;          /* folder for L1 and provers (chain/batch/archive.h), or NULL */
     bool archive_runs;            /* provers, too */
+    const char *guest;            /* the image in which each block runs again, or NULL */
     /* Helpers of the tx and exec threads; NULL: none.  Runs of one pool queue up, so with a common
      * one a flood of transactions would delay blocks. */
     struct td_pool *admission_pool, *execution_pool;

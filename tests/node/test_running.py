@@ -2,7 +2,9 @@
 """One validator alone, as its operator sees it: it makes blocks, rotates its log, says what stops it; `top`, `validator
 info` and `debug bundle` tell of it. Usage: test_running.py TANDEM"""
 import json
+import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -67,6 +69,17 @@ class Running(unittest.TestCase):
         until("an answer", lambda: self.status()["latest"] >= 3)
         reply = Client(f"http://{self.servers['rpc.http']}").reply("eth_getBalance", ADDRESS, "0x1")
         self.assertEqual(reply, response({"id": 1}, {"result": "0x0"}))
+
+    def test_the_guest_check_stops_a_node_whose_guest_disagrees(self):
+        build, image = pathlib.Path(BINARY).parent, self.folder / "tandem-guest.elf"
+        start = shutil.copy(BINARY, self.folder), "start", "--home", self.home, *self.flags, "--node.guest_check=true"
+        self.assertIn("cannot read the guest image", run(*start, code=66, timeout=60).text() + self.log())
+        shutil.copy(build / "executor/guest/hello-guest.elf", image)
+        self.assertNotEqual(run(*start, code=None, timeout=60).returncode, 0)
+        self.assertRegex(self.log(), "the guest stopped|differ in the guest")
+        shutil.copy(build / image.name, image)
+        with Process(*start) as node:
+            node.until("two blocks", lambda: self.status()["latest"] >= 2)
 
     def test_a_day_of_unproven_work_closes_the_mempool(self):
         def paused(day_units):
