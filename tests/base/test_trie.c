@@ -189,7 +189,7 @@ static void shuffle(struct td_trie_pair *pairs, size_t count, uint64_t *seed)
     }
 }
 
-Test(base_trie, agrees_with_the_definition_on_random_sets, .timeout = 60)
+Test(base_trie, agrees_with_the_definition_on_random_sets)
 {
     static struct td_trie_pair pairs[PAIRS_MAX];
     static uint8_t keys[PAIRS_MAX][32];

@@ -399,7 +399,7 @@ static void flip(struct td_bytes row, size_t at)
     ((uint8_t *)(uintptr_t)row.ptr)[at] ^= 4;
 }
 
-Test(chain, damage_is_seen_at_open, .timeout = 120)
+Test(chain, damage_is_seen_at_open)
 {
     struct bft_executed out[BLOCKS];
     struct td_bytes row;

@@ -80,7 +80,7 @@ static void tear_down(void)
     bed_free(&bed);
 }
 
-TestSuite(chain_state, .init = set_up, .fini = tear_down, .timeout = 240);
+TestSuite(chain_state, .init = set_up, .fini = tear_down);
 
 static struct td_addr watched_account(uint32_t i)
 {

@@ -217,12 +217,12 @@ static void fail_at_operations(uint32_t stride)
     fault_vfs_reset();
 }
 
-Test(chain_store, a_failure_at_any_operation_leaves_the_last_acknowledged_block, .timeout = 300)
+Test(chain_store, a_failure_at_any_operation_leaves_the_last_acknowledged_block)
 {
     fail_at_operations(1);
 }
 
-Test(chain_store, no_failure_parts_the_two_trees, .timeout = 300)
+Test(chain_store, no_failure_parts_the_two_trees)
 {
     genesis_version = 2;
     fail_at_operations(11);

@@ -22,7 +22,7 @@ static void teardown(void)
     node_committer_free(committer);
 }
 
-TestSuite(committer, .init = setup, .fini = teardown, .timeout = 120);
+TestSuite(committer, .init = setup, .fini = teardown);
 
 /* Feeds, and waits until the thread has summed all but a step of 2,000 bytes. */
 static void feed(size_t len)

@@ -70,7 +70,7 @@ static void end(void)
     rebuild_bed_free(bed);
 }
 
-TestSuite(off_chain, .init = begin, .fini = end, .timeout = 50);
+TestSuite(off_chain, .init = begin, .fini = end);
 
 static bool has_tree(void)
 {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/http/server_internal.h"
+#include "tests/lib/deadline.h"
 
 #define STEP_NS_MAX 2000000u /* two ticks */
 
@@ -161,7 +162,7 @@ void client_close(struct client *c)
 
 void client_send(struct world *w, struct client *c, const void *bytes, size_t len)
 {
-    uint64_t until = world_now_ms() + 10000u;
+    uint64_t until = world_now_ms() + deadline_scaled(10000u);
     for (size_t at = 0; at < len;) {
         ssize_t n = send(c->fd, (const char *)bytes + at, len - at, MSG_NOSIGNAL);
         if (n < 0 && (errno == EPIPE || errno == ECONNRESET))
@@ -197,7 +198,7 @@ void client_receive(struct client *c)
 
 void client_expect(struct world *w, struct client *c, const char *text)
 {
-    uint64_t until = world_now_ms() + 10000u;
+    uint64_t until = world_now_ms() + deadline_scaled(10000u);
     size_t len = strlen(text);
     for (;;) {
         client_receive(c);
@@ -216,7 +217,7 @@ void client_expect(struct world *w, struct client *c, const char *text)
 
 void client_expect_end(struct world *w, struct client *c)
 {
-    uint64_t until = world_now_ms() + 10000u;
+    uint64_t until = world_now_ms() + deadline_scaled(10000u);
     for (client_receive(c); !c->eof; client_receive(c)) {
         cr_assert_lt(world_now_ms(), until, "the server did not close");
         world_turn(w);

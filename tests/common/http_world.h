@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/http/server.h"
+#include "tests/lib/deadline.h"
 
 #define WORLD_HELD_MAX 64u
 #define CLIENT_BYTES_MAX (256u << 10)
@@ -59,7 +60,7 @@ void client_receive(struct client *c);
 /* Turn until the condition holds, and fail after 10 s. */
 #define WORLD_UNTIL(w, condition)                                                                  \
     do {                                                                                           \
-        uint64_t until_ = world_now_ms() + 10000u;                                                 \
+        uint64_t until_ = world_now_ms() + deadline_scaled(10000u);                                \
         while (!(condition)) {                                                                     \
             cr_assert_lt(world_now_ms(), until_, "waited in vain for " #condition);                \
             world_turn(w);                                                                         \

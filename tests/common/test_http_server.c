@@ -7,7 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/http/server_internal.h"
 #include "tests/common/http_world.h"
+#include "tests/lib/deadline.h"
 
 #define H "Host: 127.0.0.1\r\n"
 
@@ -348,7 +350,7 @@ Test(http_server, a_head_that_trickles_is_408)
         const uint64_t sent = world_now_ms();
         client_text(&w, &c, "x");
         WORLD_UNTIL(&w, world_now_ms() > sent);
-        cr_assert_lt(world_now_ms() - begun, 5000);
+        cr_assert_lt(world_now_ms() - begun, deadline_scaled(5000));
     }
     client_expect(&w, &c, "HTTP/1.1 408 ");
     client_close(&c);
@@ -466,7 +468,7 @@ Test(http_server, a_client_that_reads_slowly_gets_all)
     uint64_t begun = world_now_ms();
     static char piece[64u << 10];
     while (!c.eof) {
-        cr_assert_lt(world_now_ms() - begun, 30000);
+        cr_assert_lt(world_now_ms() - begun, deadline_scaled(30000));
         ssize_t n = recv(c.fd, piece, sizeof piece, 0);
         c.total += n > 0 ? (size_t)n : 0;
         c.eof = n == 0;
@@ -519,6 +521,14 @@ static void rate_2(struct world *w)
     w->options.rate_per_ip = 2;
 }
 
+static uint64_t held_ns;
+
+static uint64_t held_clock(void *ctx)
+{
+    (void)ctx;
+    return held_ns;
+}
+
 Test(http_server, requests_beyond_the_rate_are_429_and_others_are_not)
 {
     struct world w;
@@ -526,19 +536,19 @@ Test(http_server, requests_beyond_the_rate_are_429_and_others_are_not)
     world_open(&w, rate_2);
     client_open(&w, &c, "127.0.0.2");
     client_open(&w, &other, "127.0.0.3");
-    uint64_t begun = world_now_ms();
+    held_ns = td_clock_mono_ns(&w.http->clock);
+    w.http->clock.mono_ns = held_clock;
     for (unsigned i = 0; i < 2; i++) {
         client_text(&w, &c, "GET /a HTTP/1.1\r\n" H "\r\n");
         client_expect(&w, &c, "\r\n\r\n/a");
     }
     client_text(&w, &c, "GET /a HTTP/1.1\r\n" H "\r\n");
-    cr_assert_lt(world_now_ms() - begun, 450, "this machine is too slow for the test");
     client_expect(&w, &c, "HTTP/1.1 429 Too Many Requests\r\n");
     client_expect(&w, &c, "Retry-After: 1\r\n");
     client_expect(&w, &c, "slow down\n");
     client_text(&w, &other, "GET /b HTTP/1.1\r\n" H "\r\n");
     client_expect(&w, &other, "\r\n\r\n/b");
-    WORLD_UNTIL(&w, world_now_ms() >= begun + 1200u);
+    held_ns += 1200000000u;
     client_text(&w, &c, "GET /c HTTP/1.1\r\n" H "\r\n"); /* the same connection, later */
     client_expect(&w, &c, "\r\n\r\n/c");
     cr_assert_eq(world_stats(&w).refused_rate, 1);

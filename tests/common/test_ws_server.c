@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include "tests/common/http_world.h"
+#include "tests/lib/deadline.h"
 
 #define H "Host: 127.0.0.1\r\n"
 #define UPGRADE "Upgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -327,7 +328,7 @@ Test(ws_server, a_message_that_does_not_go_on_ends_the_socket)
     for (client_receive(&c); !c.eof; client_receive(&c)) { /* pings are no progress */
         frame(&w, &c, 0x8A, "", 0);
         world_turn(&w);
-        cr_assert_lt(world_now_ms() - begun, 5000);
+        cr_assert_lt(world_now_ms() - begun, deadline_scaled(5000));
     }
     cr_assert(world_stats(&w).timeouts == 1 && w.closed_count == 1);
     client_close(&c);

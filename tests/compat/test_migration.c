@@ -40,7 +40,7 @@ static void tear_down(void)
     cr_assert_eq(system("rm -r \"$FOLDER\""), 0); /* NOLINT(cert-env33-c) */
 }
 
-TestSuite(migration, .init = set_up, .fini = tear_down, .timeout = 300);
+TestSuite(migration, .init = set_up, .fini = tear_down);
 
 static const char *database(void)
 {

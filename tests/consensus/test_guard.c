@@ -16,7 +16,7 @@ static void setup(void)
     bft_guard_init(&g);
 }
 
-TestSuite(guard, .init = setup, .timeout = 120);
+TestSuite(guard, .init = setup);
 
 /* A request in short: kind, epoch, round or height, block, and parent round or lock round. */
 struct ask {

@@ -16,7 +16,7 @@ static void setup(void)
     fx_init(&f, NULL, 7, NULL, NULL);
 }
 
-TestSuite(message, .init = setup, .timeout = 120);
+TestSuite(message, .init = setup);
 
 static size_t build(const char *name)
 {

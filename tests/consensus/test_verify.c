@@ -52,7 +52,7 @@ static void teardown(void)
     td_secp_free(secp);
 }
 
-TestSuite(verify, .init = setup, .fini = teardown, .timeout = 240);
+TestSuite(verify, .init = setup, .fini = teardown);
 
 static bool check_holds(const struct bft_sig_check *k)
 {

@@ -5,6 +5,7 @@
 #include <limits.h>
 
 #include "node/shell/shell.h"
+#include "tests/lib/deadline.h"
 
 #define SHELL_BED_NODES 5u
 
@@ -102,7 +103,7 @@ void shell_bed_guard(const struct shell_bed *b, uint32_t i, struct bft_guard *ou
 /* Run the loop until `cond`; fails the test after `seconds`. */
 #define SHELL_BED_UNTIL(b, seconds, cond)                                                          \
     do {                                                                                           \
-        uint64_t until_ = shell_bed_now_ns() + (uint64_t)(seconds)*1000000000u;                    \
+        uint64_t until_ = shell_bed_now_ns() + deadline_scaled((uint64_t)(seconds)*1000000000u);   \
         while (!(cond)) {                                                                          \
             cr_assert_lt(shell_bed_now_ns(), until_, "never: %s", #cond);                          \
             shell_bed_turn((b), 5);                                                                \

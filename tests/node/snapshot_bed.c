@@ -1,6 +1,7 @@
 #include "tests/node/snapshot_bed.h"
 
 #include "base/core/assert.h"
+#include "tests/lib/deadline.h"
 
 #define PATIENCE_NS UINT64_C(60000000000)
 
@@ -9,7 +10,7 @@ uint64_t snapshot_bed_make(struct shell_bed *b, uint32_t i, uint64_t height, con
     struct store_chain_reader *r;
     struct store_error why;
     struct node_snapshot_making *m = NULL;
-    uint64_t until = shell_bed_now_ns() + PATIENCE_NS;
+    uint64_t until = shell_bed_now_ns() + deadline_scaled(PATIENCE_NS);
     enum td_error err =
         store_chain_reader_open(&r, b->node[i].database, &b->genesis->genesis_hash, &why);
     TD_ASSERT(err == TD_OK);

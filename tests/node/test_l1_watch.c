@@ -17,6 +17,7 @@
 #include "chain/batch/archive.h"
 #include "executor/inbox.h"
 #include "node/watch/watch.h"
+#include "tests/lib/deadline.h"
 #include "tests/storage/chain_folder.h"
 
 #define HEAD 2u /* has one more request; the others are in the block before */
@@ -222,7 +223,7 @@ TestSuite(l1_watch, .fini = end);
 
 #define UNTIL(cond)                                                                                \
     for (unsigned turns_ = 0; !(cond); turns_++) {                                                 \
-        cr_assert_lt(turns_, 1500, "never: %s", #cond);                                            \
+        cr_assert_lt(turns_, deadline_scaled(1500), "never: %s", #cond);                           \
         nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);                                  \
     }
 

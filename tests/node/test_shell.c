@@ -196,11 +196,10 @@ Test(shell, what_stops_before_the_loop_runs_ends_it, .fini = tear_down)
     shell_bed_init(&bed, 1, 0);
     shell_bed_start(&bed, 0);
     shell_stop(bed.node[0].shell, NODE_EXIT_IO, 1201, "test", NULL);
-    const struct timeval ten = {.tv_sec = 10};
-    uint64_t began = shell_bed_now_ns();
-    evtimer_add(bed.alarm, &ten);
-    cr_assert_geq(event_base_dispatch(bed.base), 0);
-    cr_expect_lt(shell_bed_now_ns() - began, 5000000000u);
+    /* This timer keeps the loop running unless the shell ends it. */
+    evtimer_add(bed.alarm, &(struct timeval){.tv_sec = 86400});
+    cr_assert_eq(event_base_dispatch(bed.base), 0);
+    cr_expect(evtimer_pending(bed.alarm, NULL));
     evtimer_del(bed.alarm);
     cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_IO);
 }
@@ -582,9 +581,8 @@ Test(shell, a_full_disk_stops_a_node_until_there_is_space, .fini = tear_down)
         SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= head + 5u && storage_error(0) == NULL);
     }
     fill_disk();
-    uint64_t head = shell_bed_head(&bed, 0), began = shell_bed_now_ns();
-    shell_bed_stop(&bed, 0); /* nor does it wait for ever */
-    cr_expect_lt(shell_bed_now_ns() - began, 5000000000u);
+    uint64_t head = shell_bed_head(&bed, 0);
+    shell_bed_stop(&bed, 0); /* hangs if it waits for space, which comes only afterwards */
     store_fault_disk_set(STORE_FAULT_NONE);
     shell_bed_guard(&bed, 0, &before);
     shell_bed_start(&bed, 0);

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE 1 /* MSG_DONTWAIT, usleep's relatives */
 #include "tests/p2p/nets.h"
+#include "tests/lib/deadline.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -284,7 +285,7 @@ void rogue_connect(struct rogue *r, uint32_t to)
 void rogue_send(struct rogue *r, const void *bytes, size_t len)
 {
     const uint8_t *at = bytes;
-    uint64_t until = nets_now_ns() + 10u * P2P_SECOND_NS;
+    uint64_t until = nets_now_ns() + deadline_scaled(10u * P2P_SECOND_NS);
     while (len > 0) {
         ssize_t n = send(r->fd, at, len, MSG_NOSIGNAL | MSG_DONTWAIT);
         if (n < 0 && errno != EAGAIN)
@@ -301,7 +302,7 @@ void rogue_send(struct rogue *r, const void *bytes, size_t len)
 
 bool rogue_read(struct rogue *r, uint8_t *bytes, size_t len)
 {
-    uint64_t until = nets_now_ns() + 10u * P2P_SECOND_NS;
+    uint64_t until = nets_now_ns() + deadline_scaled(10u * P2P_SECOND_NS);
     while (len > 0) {
         ssize_t n = recv(r->fd, bytes, len, MSG_DONTWAIT);
         if (n == 0 || (n < 0 && errno != EAGAIN))
@@ -356,7 +357,7 @@ void rogue_hello(struct rogue *r, const struct p2p_hello *h)
 void rogue_closed(struct rogue *r)
 {
     uint8_t bytes[4096];
-    uint64_t until = nets_now_ns() + 10u * P2P_SECOND_NS;
+    uint64_t until = nets_now_ns() + deadline_scaled(10u * P2P_SECOND_NS);
     for (;;) {
         ssize_t n = recv(r->fd, bytes, sizeof bytes, MSG_DONTWAIT);
         if (n == 0 || (n < 0 && errno != EAGAIN))

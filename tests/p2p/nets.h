@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "p2p/net_internal.h"
+#include "tests/lib/deadline.h"
 
 #define NODES_MAX 8u
 #define SEEN_MAX 4096u
@@ -55,7 +56,7 @@ void record_of(struct p2p_record *r, uint32_t i, uint16_t port, uint64_t sequenc
 /* Run the loop until `cond`; fails the test after ten seconds. */
 #define UNTIL(cond)                                                                                \
     do {                                                                                           \
-        uint64_t until_ = nets_now_ns() + 10u * P2P_SECOND_NS;                                     \
+        uint64_t until_ = nets_now_ns() + deadline_scaled(10u * P2P_SECOND_NS);                    \
         while (!(cond)) {                                                                          \
             cr_assert_lt(nets_now_ns(), until_, "never: %s", #cond);                               \
             nets_turn(5);                                                                          \

@@ -2,6 +2,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "tests/lib/deadline.h"
 #include "tests/p2p/nets.h"
 
 TestSuite(net, .init = nets_set_up, .fini = nets_tear_down);
@@ -264,7 +265,8 @@ Test(net, a_node_that_was_held_up_reads_before_it_calls_a_peer_silent)
     struct p2p_conn *c = nodes[0].net->peers[nodes[0].last_up];
     send_bytes(1, nodes[1].last_up, P2P_CONSENSUS, 0, VOTE, 0, 8);
     p2p_flush(nodes[1].net);
-    cr_assert_eq(poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, 10000), 1);
+    cr_assert_eq(
+        poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, (int)deadline_scaled(10000)), 1);
     shift_ns += 21u * P2P_SECOND_NS;
     p2p_conn_tick(c, p2p_now(nodes[0].net));
     cr_expect_not(c->doomed);

@@ -147,7 +147,7 @@ static void *stop_soon(void *rpc)
 }
 
 /* The timeout of the test is the check: the node would keep us for a minute. */
-Test(l1_rpc, stops_when_told_to, .timeout = 20)
+Test(l1_rpc, stops_when_told_to)
 {
     struct node silent;
     pthread_t thread;

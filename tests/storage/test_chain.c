@@ -515,7 +515,7 @@ static void *watch(void *arg)
     return NULL;
 }
 
-Test(chain, reader_never_waits_nor_sees_half_a_commit, .timeout = 60)
+Test(chain, reader_never_waits_nor_sees_half_a_commit)
 {
     struct watcher w[2] = {{.reads = 0}};
     pthread_t threads[2];

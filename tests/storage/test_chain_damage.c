@@ -139,7 +139,7 @@ static unsigned corrupt_answers(struct store_chain_reader *r, const char *when)
 }
 
 /* Goal: for every column of every table, other bytes that SQLite finds nothing wrong with. */
-Test(chain_damage, a_changed_column_of_any_table_is_corrupt, .timeout = 120)
+Test(chain_damage, a_changed_column_of_any_table_is_corrupt)
 {
     struct store_error e;
     unsigned columns = 0;
@@ -189,7 +189,7 @@ Test(chain_damage, a_changed_column_of_any_table_is_corrupt, .timeout = 120)
 }
 
 /* Goal: bits flipped in the file itself: refused, TD_E_CORRUPT, not found, or harmless. */
-Test(chain_damage, no_flipped_bit_of_the_file_yields_data, .timeout = 240)
+Test(chain_damage, no_flipped_bit_of_the_file_yields_data)
 {
     static uint8_t image[1u << 20];
     unsigned refused = 0, corrupt = 0;

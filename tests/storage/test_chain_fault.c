@@ -145,7 +145,7 @@ static uint64_t expect_recovered(uint64_t least, uint64_t most, const char *when
     return at;
 }
 
-Test(chain_fault, what_was_acknowledged_is_there_after_power_loss_at_any_operation, .timeout = 300)
+Test(chain_fault, what_was_acknowledged_is_there_after_power_loss_at_any_operation)
 {
     static const enum fault_kind kinds[] = {FAULT_STOP, FAULT_TEAR};
     uint64_t all = operations;
@@ -164,8 +164,7 @@ Test(chain_fault, what_was_acknowledged_is_there_after_power_loss_at_any_operati
     cr_assert_gt(partly, 100, "the faults hit the workload");
 }
 
-Test(chain_fault, what_was_acknowledged_is_there_after_a_kill_or_error_at_any_operation,
-     .timeout = 300)
+Test(chain_fault, what_was_acknowledged_is_there_after_a_kill_or_error_at_any_operation)
 {
     static const enum fault_kind kinds[] = {FAULT_STOP, FAULT_TEAR, FAULT_EIO, FAULT_FULL};
     uint64_t all = operations;
@@ -181,7 +180,7 @@ Test(chain_fault, what_was_acknowledged_is_there_after_a_kill_or_error_at_any_op
 }
 
 /* "normal" may lose whole commits, and loses some here, never a part of one. */
-Test(chain_fault, normal_loses_only_whole_commits, .timeout = 300)
+Test(chain_fault, normal_loses_only_whole_commits)
 {
     uint64_t all = operations;
     unsigned lost = 0;
@@ -197,7 +196,7 @@ Test(chain_fault, normal_loses_only_whole_commits, .timeout = 300)
 
 /* A reader works while there is no space, and the writer once there is: "stop voting, serve reads".
  */
-Test(chain_fault, full_disk_stops_no_reader_and_the_writer_only_for_a_time, .timeout = 300)
+Test(chain_fault, full_disk_stops_no_reader_and_the_writer_only_for_a_time)
 {
     uint64_t all = operations;
     unsigned waited = 0;

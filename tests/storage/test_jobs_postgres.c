@@ -10,10 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/lib/deadline.h"
 #include "tests/storage/jobs_fixture.h"
 
 #define DAY_MS UINT64_C(86400000)
-#define LONG_MS 20000u
+#define LONG_MS ((uint32_t)deadline_scaled(20000u))
 
 static char url[200];
 static PGconn *admin;

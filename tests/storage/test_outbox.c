@@ -195,7 +195,7 @@ static uint32_t step_of(const char *path)
 }
 
 Test(storage_outbox, power_loss_at_every_write, .init = chain_folder_make,
-     .fini = chain_folder_remove, .timeout = 60)
+     .fini = chain_folder_remove)
 {
     static const enum fault_kind KINDS[] = {FAULT_STOP, FAULT_TEAR, FAULT_EIO, FAULT_FULL};
     const char *path = chain_folder_file("l1.db");

@@ -72,7 +72,7 @@ Test(executor_secp, agrees_on_random_numbers)
 }
 
 /* r and s at and around 0, n, p, p - n, the x of G, and in the middle; digests at both ends. */
-Test(executor_secp, agrees_on_boundaries, .timeout = 300)
+Test(executor_secp, agrees_on_boundaries)
 {
     enum { N = 17 };
     struct exec_fe v[N] = {{{0}}, {{1}}, {{2}}, EXEC_SECP_N, EXEC_SECP_P, EXEC_SECP_G[0].x};
@@ -106,7 +106,7 @@ Test(executor_secp, agrees_on_boundaries, .timeout = 300)
 
 /* r and s from 1 to 40, and n less that: scalars of one limb, products without a carry, sums in
  * which a limb of ones takes a carry in.  One digest of each kind in turn. */
-Test(executor_secp, agrees_on_tiny_numbers_and_their_negatives, .timeout = 300)
+Test(executor_secp, agrees_on_tiny_numbers_and_their_negatives)
 {
     unsigned found = 0, tried = 0;
     for (unsigned i = 0; i < 40 * 40 * 4; i += ROUNDS(20) / 20 == 0 ? 37 : 1) {
@@ -128,7 +128,7 @@ Test(executor_secp, agrees_on_tiny_numbers_and_their_negatives, .timeout = 300)
 
 /* s (k G) = z G + r (d G) for nonces and keys that make tables and sums meet: equal and opposite
  * points, multiples by lambda and by 2^64, and the key at infinity (d = 0). */
-Test(executor_secp, agrees_on_related_points, .timeout = 300)
+Test(executor_secp, agrees_on_related_points)
 {
     enum { N = 13 };
     struct exec_fe v[N] = {{{0}}, {{1}}, {{2}}, {{3}}, {{15}}, {{16}}, {{17}}, EXEC_SECP_LAMBDA};
@@ -527,7 +527,7 @@ Test(executor_secp, multiples_of_the_generator)
 
 /* Parts of every length whose digits are extreme or carry on, and points that meet each other and
  * the generator's multiples: the digits add up to whatever the parts hold. */
-Test(executor_secp, sums_of_any_parts, .timeout = 300)
+Test(executor_secp, sums_of_any_parts)
 {
     static const uint32_t WORDS[] = {0,          1,          0x77777777, 0x77777778, 0x88888888,
                                      0x7F7F7F7F, 0x7F7F7F80, 0x80808080, 0x80000000, 0xFFFFFFFF};

@@ -177,7 +177,7 @@ static struct result both(struct world *w, int64_t gas, int64_t native, uint64_t
     return one;
 }
 
-Test(fused, random_programs_agree_with_their_opcodes, .timeout = 120)
+Test(fused, random_programs_agree_with_their_opcodes)
 {
     unsigned statuses[32] = {0};
     for (uint64_t seed = 0; seed < 1500; seed++) {

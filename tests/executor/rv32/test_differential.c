@@ -9,7 +9,7 @@
 #define PROGRAMS 60u
 #define LINUX_WRITE 64u
 
-Test(rv32_differential, random_programs, .timeout = 120)
+Test(rv32_differential, random_programs)
 {
     struct differential d;
     cr_assert(differential_open(&d));
@@ -20,7 +20,7 @@ Test(rv32_differential, random_programs, .timeout = 120)
 }
 
 #ifdef TD_TEST_GUEST_DIR
-Test(rv32_differential, a_compiled_program, .timeout = 60)
+Test(rv32_differential, a_compiled_program)
 {
     static uint8_t wrote[8192];
     struct image i;

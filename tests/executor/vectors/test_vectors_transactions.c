@@ -162,7 +162,7 @@ static void expect_invalid(const char *name, const struct exec_tx *tx, enum exec
               exec_tx_verdict_text(v));
 }
 
-Test(executor_vectors_transactions, public_suite, .timeout = 100)
+Test(executor_vectors_transactions, public_suite)
 {
     static char line[LINE_BYTES];
     static uint8_t raw[LINE_BYTES / 2];

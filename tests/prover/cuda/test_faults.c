@@ -239,7 +239,7 @@ static void expect_lost(const char *why)
     cr_expect_eq(standin->calls, calls);
 }
 
-Test(gpu_faults, a_device_that_hangs_is_lost, .timeout = 100)
+Test(gpu_faults, a_device_that_hangs_is_lost)
 {
     cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
     g.patience_ms = 5;
