@@ -7,6 +7,7 @@ project('tandem', 'c',
 # docs/internals/style.md explains the choice; warning_level=3 adds -Wall -Wextra -Wpedantic.
 add_project_arguments('-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wvla', '-Wformat=2', '-Wundef', language: 'c')
+add_project_arguments('-pipe', language: 'c')
 
 fs = import('fs')
 root = include_directories('.')
@@ -35,8 +36,13 @@ endif
 
 # With sanitizers, -O2 compiles four times slower than -O0.  Only these parts repay that in the tests.
 compute_args = get_option('optimize_compute') ? ['-O2'] : []
-# For code that mostly waits for people, files or L1.  A first build is then quicker.
-command_args = get_option('optimization') == '3' ? ['-O1'] : []
+# These keep a first build short.  Commands mostly wait for people, files or L1.  Glue does run often, but spends its
+# time in what it calls: SQLite, libsodium, the executor or the prover.
+# Without inlining, gcc takes a view of a buffer that is filled later for a read of it.
+command_args = get_option('optimization') == '3' ? ['-O0'] : []
+command_args += meson.get_compiler('c').get_supported_arguments('-Wno-maybe-uninitialized')
+glue_args = get_option('optimization') == '3' ? ['-O1'] : []
+pch = meson.get_compiler('c').get_id() == 'gcc' ? [meson.project_source_root() / 'tools/pch/library.h'] : []
 # The vector kernels keep ASan there.  UBSan makes their unrolled code compile for minutes; `make fuzz` has it.
 vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefined'] : [])
 
@@ -105,7 +111,7 @@ tandem = executable('tandem', 'cli/main.c', dependencies: tandem_deps)
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,
-  c_args: ['-DTD_BYZ=1', command_args], dependencies: [cli, testnet])
+  c_args: ['-DTD_BYZ=1', glue_args], dependencies: [cli, testnet])
 # The sandbox of JavaScript tracers, also found beside `tandem`.  Its limits leave no room for a sanitizer.
 tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('duktape'),
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
@@ -116,7 +122,9 @@ foreach name, image : {'tandem-guest.elf': guest_used, 'tandem-guest-0.2.elf': g
     build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 endforeach
 # `make testnet` builds these alone.
-programs = [tandem, tandem_byz, tandem_js] + guest_default
+programs = [tandem, tandem_js] + guest_default
+alias_target('network', programs)
+programs += tandem_byz
 alias_target('programs', programs)
 # What `make install` and `make deb` take from the build; packaging/layout.py says where it goes.
 payload = programs

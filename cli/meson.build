@@ -19,5 +19,6 @@ cli_lib = static_library('cli',
   'validator_era.c', 'validator_send.c', 'validator_slash.c', 'validator_stake.c',
   'validator_steps.c',
   'legacy/prover.c',
-  include_directories: root, dependencies: cli_deps, c_args: command_args)
+  include_directories: root, dependencies: cli_deps,
+  c_args: [command_args, '-DTD_PCH="l1/session/session.h"'], c_pch: pch)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps)

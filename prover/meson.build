@@ -31,32 +31,41 @@ if host_machine.cpu_family() == 'x86_64'
       'avx512': ['-mavx512f']}
     prover_kernels += static_library('prover_' + path,
       prover_lanes_src + (path == 'plain' ? [] : prover_vector_src),
-      include_directories: root, dependencies: blst, c_args: [flags, vector_args])
+      include_directories: root, dependencies: blst, c_args: [flags, vector_args, '-DTD_PCH=<immintrin.h>'],
+      c_pch: path == 'plain' ? [] : pch)
   endforeach
 else
   prover_kernels += static_library('prover_plain', prover_lanes_src, include_directories: root, dependencies: blst)
 endif
 
 prover_kernels += static_library('prover_wrap_checker', prover_checker_src, include_directories: root,
-  dependencies: blst, c_args: ['-include', 'prover/wrap/backend.h'])
+  dependencies: blst, c_args: [glue_args, '-include', 'prover/wrap/backend.h'])
 
 # Logarithms, for what `tandem prover security` says.
 prover_math = meson.get_compiler('c').find_library('m', required: false)
 
 # Only stark/params.c differs between the two libraries.
-prover_common_src = [prover_legacy_data]
+prover_common_src = []
+prover_glue_src = [prover_legacy_data]
 foreach source : prover_verify_src + prover_src
-  if fs.name(source) != 'params.c'
+  # These describe tables and circuits or direct the kernels, and fill no rows.
+  if fs.parent(source) in ['prover/legacy', 'prover/wrap'] or fs.name(source) in ['aggregate.c', 'builder.c',
+      'contract.c', 'encoding.c', 'layers.c', 'protocol.c', 'security.c', 'setup.c', 'span.c', 'tables.c']
+    prover_glue_src += source
+  elif fs.name(source) != 'params.c'
     prover_common_src += source
   endif
 endforeach
-prover_lib = static_library('prover', prover_common_src, 'stark/params.c',
-  include_directories: root, dependencies: [base_host, blst, rv32], link_with: prover_kernels, c_args: compute_args)
+prover_glue = static_library('prover_glue', prover_glue_src, dependencies: [base_host, blst, rv32],
+  c_args: [compute_args, glue_args]).extract_all_objects(recursive: false)
+prover_lib = static_library('prover', prover_common_src, 'stark/params.c', objects: prover_glue,
+  include_directories: root, dependencies: [base_host, blst, rv32], link_with: prover_kernels,
+  c_args: [compute_args, '-DTD_PCH="prover/stark/machine.h"'], c_pch: pch)
 prover = declare_dependency(link_with: prover_lib, dependencies: [base_host, blst, rv32, prover_math])
 
 # The same with the worthless parameter set of tests; never linked into a program.
 prover_test_lib = static_library('prover_test', 'stark/params.c',
-  objects: prover_lib.extract_objects(prover_common_src),
+  objects: [prover_glue, prover_lib.extract_objects(prover_common_src)],
   include_directories: root, dependencies: [base_host, blst, rv32], c_args: '-DPRV_TEST_SETS=1',
   link_with: prover_kernels, build_by_default: false)
 prover_test = declare_dependency(link_with: prover_test_lib, dependencies: [base_host, blst, rv32, prover_math],

@@ -17,5 +17,5 @@ testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'backing.c', 'c
   'scenario_command.c', 'scenario_keeper.c', 'scenario_l1.c', 'scenario_run.c',
   'scenario_watch.c', 'services.c', 'status.c', 'testnet.c',
   'up.c', 'up_children.c', 'up_live.c', 'up_options.c', 'up_wait.c', include_directories: root, dependencies: testnet_deps,
-  c_args: command_args)
+  c_args: [command_args, '-DTD_PCH="testnet/network.h"'], c_pch: pch)
 testnet = declare_dependency(link_with: testnet_lib, dependencies: testnet_deps)

@@ -5,5 +5,5 @@ cli_devtools_lib = static_library('cli_devtools',
   'ordering.c', 'ordering_client.c', 'ordering_node.c', 'ordering_pool.c', 'sample.c', 'statetest.c', 'trace.c',
   'world.c', 'program.c', 'program_pack.c', 'program_try.c',
   'idl.c', 'idl_c.c', 'idl_rust.c', 'idl_solidity.c',
-  include_directories: root, dependencies: cli_devtools_deps, c_args: fuzz_quiet_args)
+  include_directories: root, dependencies: cli_devtools_deps, c_args: [fuzz_quiet_args, glue_args])
 cli_devtools = declare_dependency(link_with: cli_devtools_lib, dependencies: cli_devtools_deps)

@@ -3,5 +3,5 @@ common_keys_deps = [base_host, jansson, libcrypto, meson.get_compiler('c').find_
   'uninorm.h')]
 common_keys_lib = static_library('common_keys',
   'key.c', 'keystore.c', 'keystore_file.c', 'password_forms.c', 'secret_file.c',
-  include_directories: root, dependencies: common_keys_deps)
+  include_directories: root, dependencies: common_keys_deps, c_args: command_args)
 common_keys = declare_dependency(link_with: common_keys_lib, dependencies: common_keys_deps)

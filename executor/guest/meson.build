@@ -77,10 +77,18 @@ if guest_libgcc != ''
       command: [guest_gcc, guest_cflags, guest_variants[''], '-DTD_BYTE_CALLS=1', guest_mem_cflags, '-MMD',
         '-MF', '@DEPFILE@', '-c', meson.project_source_root() / source, '-o', '@OUTPUT@'])}
   endforeach
+  # No more than it calls, so that `make test` need not compile the executor for it.
+  hello_library = []
+  foreach source : executor_src + base_core_src
+    if fs.name(source) in ['chips.c', 'assert.c', 'field.c', 'poseidon2.c', 'poseidon2_words.c']
+      hello_library += source
+    endif
+  endforeach
   foreach program, main : {'tandem-guest': files('main.c'), 'hello-guest': files('hello.c')}
     foreach variant, defines : guest_variants
       objects = []
-      foreach source : guest_support + main + executor_src + guest_own[variant] + base_core_src
+      library = program == 'tandem-guest' ? executor_src + guest_own[variant] + base_core_src : hello_library
+      foreach source : guest_support + main + library
         key = variant + fs.parent(source) / fs.name(source)
         objects += (program == 'tandem-guest' ? guest_byte_calls : {}).get(key, guest_objects[key])
       endforeach

@@ -6,5 +6,6 @@ l1_deploy_lib = static_library('l1_deploy',
   'upgrade.c', 'upgrade_next.c', 'upgrade_pending.c', 'upgrade_proofs.c',
   'legacy/first_release.c', 'legacy/outdated.c', 'released.c', 'legacy/succession.c', 'legacy/table.c',
   'legacy/version_1.c',
-  include_directories: root, dependencies: l1_deploy_deps, c_args: command_args)
+  include_directories: root, dependencies: l1_deploy_deps,
+  c_args: [command_args, '-DTD_PCH="l1/deploy/release.h"'], c_pch: pch)
 l1_deploy = declare_dependency(link_with: l1_deploy_lib, dependencies: l1_deploy_deps)

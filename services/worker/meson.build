@@ -5,5 +5,6 @@ services_worker_lib = static_library('services_worker',
   'prover_device.c', 'prover_fleet.c', 'prover_jobs.c', 'prover_outlook.c', 'prover_programs.c',
   'prover_take.c', 'prover_work.c', 'run_plan.c', 'run_pool.c', 'segments.c', 'setup.c', 'worker.c',
   'wrapper.c', 'legacy/prover_old.c',
-  include_directories: root, dependencies: services_worker_deps)
+  include_directories: root, dependencies: services_worker_deps,
+  c_args: [glue_args, '-DTD_PCH="services/worker/worker.h"'], c_pch: pch)
 services_worker = declare_dependency(link_with: services_worker_lib, dependencies: services_worker_deps)

@@ -23,6 +23,7 @@ SIMILARITY = "30%"
 # literal's lower-case suffix, which takes a fifth of the rest.
 FAST_CHECKS = "-clang-analyzer-*,-cert-dcl16-c"
 SLOW_CHECKS = "-bugprone-*,-cert-*,cert-dcl16-c,-clang-analyzer-optin.*"
+IMPORTED_FROM_ROOT = ["tools/check"]
 SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 # $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
 TIDY_SDK = """folder=$(mktemp -d); trap 'rm -r "$folder"' EXIT; cp sdk/*.idl sdk/examples/*.idl "$folder"
@@ -43,9 +44,15 @@ def new_files(root: pathlib.Path, since: str) -> list[str]:
 
 
 def compiled(root: pathlib.Path, build: pathlib.Path) -> set[pathlib.Path]:
-    """What the host's compiler builds: guest programs and kernels are not for clang-tidy."""
-    entries = json.loads((root / build / "compile_commands.json").read_text())
-    return {(pathlib.Path(entry["directory"]) / entry["file"]).resolve() for entry in entries}
+    """What the host's compiler builds: guest programs and kernels are not for clang-tidy. Writes their commands to
+    BUILD/tidy, without gcc's precompiled header, and only the first of each file: clang-tidy would run them all."""
+    entries = {(pathlib.Path(entry["directory"]) / entry["file"]).resolve():
+               entry | {"command": re.sub(r" -fpch-preprocess| -include library\.h", "", entry["command"])}
+               for entry in reversed(json.loads((root / build / "compile_commands.json").read_text()))}
+    (folder := root / build / "tidy").mkdir(exist_ok=True)
+    (draft := folder / str(os.getpid())).write_text(json.dumps(list(entries.values())))
+    draft.replace(folder / "compile_commands.json")
+    return set(entries)
 
 
 def clang_tidy(root: pathlib.Path, build: pathlib.Path, files: list[str], checks: str) -> list[list[str]]:
@@ -53,7 +60,7 @@ def clang_tidy(root: pathlib.Path, build: pathlib.Path, files: list[str], checks
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
     own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
-    return [["clang-tidy", "-p", str(build), "--quiet", f"--checks={checks}", "--header-filter=.",
+    return [["clang-tidy", "-p", str(build / "tidy"), "--quiet", f"--checks={checks}", "--header-filter=.",
              f"--line-filter={own_lines}", name] for name in c_files if root / name in built]
 
 
@@ -103,8 +110,8 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         "gofmt": [["sh", "-c", 'gofmt -s "$0" | diff -u "$0" -', name] for name in go],
         "checkstyle": [["checkstyle", "-c", str(HERE / "checkstyle.xml"), *java]] if java else [],
         "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
-        "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names]
-                 for names in typed.values()],
+        "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names,
+                  *["--explicit-package-bases"] * (folder in IMPORTED_FROM_ROOT)] for folder, names in typed.items()],
         "eslint": [[*eslint, *scripts]] if scripts else [],
         "tsc": [[str(HERE / "node_modules/.bin/tsc"), "--strict", "--noEmit", "--project", project]
                 for project in sorted(projects)],

@@ -72,21 +72,22 @@ secp_sources += meson.project_source_root() / 'executor/evm/u256.c'
 secp_variants = {'': [], '_portable': ['-DTD_PORTABLE_ONLY'],
   '_via_chips': ['-DTD_PORTABLE_ONLY', '-DEXEC_SECP_VIA_CHIPS']}
 foreach variant, defines : secp_variants
+  form = variant == '' ? executor : declare_dependency(link_with: static_library('secp' + variant, secp_sources,
+    include_directories: root, c_args: ['-O2', defines], build_by_default: false))
   foreach unit : ['secp', 'secp_field']
     test('executor_' + unit + variant,
-      executable('test_executor_' + unit + variant, 'test_' + unit + '.c', secp_sources,
-        include_directories: root, c_args: ['-O2', defines], dependencies: [base_host, criterion]),
+      executable('test_executor_' + unit + variant, 'test_' + unit + '.c',
+        include_directories: root, c_args: ['-O2', defines], dependencies: [form, base_host, criterion]),
       suite: ['unit', 'executor'] + (unit + variant == 'secp_via_chips' ? ['long'] : []), env: test_env, timeout: 600)
   endforeach
 endforeach
 test('executor_chips',
-  executable('test_executor_chips', 'test_chips.c', secp_sources, include_directories: root,
-    dependencies: [base_core, criterion]),
+  executable('test_executor_chips', 'test_chips.c', dependencies: [executor, criterion]),
   suite: ['unit', 'executor'], env: test_env, timeout: 60)
 test('executor_vectors_secp', python,
   args: [base_vectors_py, 'wycheproof', vectors_dir / '.', meson.current_build_dir(),
-    executable('test_executor_vectors_secp', 'test_vectors_secp.c', secp_sources,
-      include_directories: root, c_args: compute_args, dependencies: [base_host, criterion])],
+    executable('test_executor_vectors_secp', 'test_vectors_secp.c',
+      include_directories: root, c_args: compute_args, dependencies: [executor, base_host, criterion])],
   suite: ['vectors', 'executor'], env: test_env, timeout: 300)
 test('executor_secp_tables', files('../../../executor/crypto/gen/secp_tables.py'),
   args: ['--check', crypto_dir / 'secp_tables.c'], suite: ['lint', 'executor'])
