@@ -11,23 +11,16 @@ BUILD ?= build
 PREFIX ?= /usr/local
 DESTDIR ?=
 JOBS ?= $(shell nproc)
-# Many tests wait for blocks, so a few more run at once than there are cores.
-TEST_JOBS ?= $(shell expr $(JOBS) + 2)
-# A test's timeout is for a core of its own, and only there to end a hang.
-RUN_TESTS := python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --timeout-multiplier 4
-CHECKER := tools/checker.sh --build $(BUILD) --jobs $(JOBS)
-# In CI a warning is an error; elsewhere a newer compiler's new warning must not stop a user.
-WERROR ?= $(if $(CI),true,false)
+# A warning is an error with the compiler that CI has.  Another one's new warning must not stop a user.
+WERROR ?= $(if $(CI)$(shell $(CC) -v 2>&1 | tr '\n' ' ' | grep 'Target: x86_64.*gcc version 12.*Debian'),true,false)
 VECTORS ?= ../shared/vectors
 SEED ?= 1
 # The GPU of `make gpu`.
 DEVICE ?= 0
-# Of `make gpu` and `make gpu-emulated`: fast, plain, kernels, block, blocks, final, figures, sanitizer.
+# Of `make gpu` and `make gpu-emulated`: fast, plain, ptx, kernels, block, blocks, final, figures, sanitizer.
 PARTS ?=
-# Options of the script behind a campaign, such as --no-proof or "--l1 geth".
+# Options of the script behind a row, such as --no-proof or "--l1 geth".
 ARGS ?=
-# What `make test` leaves to `make test-long`.
-LONG_SUITES := long once shell e2e
 # The guest image that programs prove with: released, compiled (from the sources), or a file.
 GUEST ?= released
 # The same for chains of release 0.2: released, or a file.
@@ -39,25 +32,34 @@ CUDA = auto
 MESON_OPTIONS = -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST) \
 	-Dguest_0_2=$(GUEST_0_2) -Dgpu_code=$(GPU_CODE) -Dcuda=$(CUDA)
 
+# Rows for `make release-check`, `make campaigns` and `make check-table`, instead of their own choice.
+CAMPAIGNS ?=
+# `make campaigns` looks at the changes since this commit: release 0.4.
+SINCE ?= 245cc371
+# Options of the runner, such as --dry-run.
+CHECK ?=
+RUNNER = BUILD=$(BUILD) JOBS=$(or $(TEST_JOBS),$(JOBS)) VECTORS=$(VECTORS) SEED=$(SEED) MESON_OPTIONS="$(MESON_OPTIONS)" \
+	exec python3 -m tools.check $(CHECK)
+ROWS := $(sort $(shell sed -nE 's/^\[row\.([^]]*)\].*/\1/p; s/^also = \[([^]]*)\].*/\1/p' tests/checks.toml | tr '",' '  '))
+
 # No target is a file.
-.PHONY: $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' Makefile tests/campaigns.mk)
+.PHONY: $(ROWS) $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' Makefile tests/bench.mk)
 
 ##@ Run and install
 
-# What comes from npm arrives while the compiler runs.
+# What comes from npm arrives while the compiler runs.  A node looks for the portal at each request, so blocks need not
+# wait for that.
 testnet: deps-run ## a local network with four validators, an L1 and a prover, until Ctrl-C
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
-	@{ tools/npm.sh "L1 of the network" . || true; tools/portal.sh $(BUILD) || true; tools/predeploys.py $(BUILD); } \
-		>$(BUILD)/npm.log 2>&1 & \
-		status=0; ninja -C $(BUILD) -j $(JOBS) programs || status=$$?; wait $$! || status=$$?; \
-		sed '/ passed, /d' $(BUILD)/npm.log; exit $$status
+	@mkdir -p $(BUILD)
+	@{ tools/npm.sh "L1 of the network" . || true; tools/predeploys.py $(BUILD); } >$(BUILD)/npm.log 2>&1 & status=0; \
+		tools/configure.sh $(BUILD) $(MESON_OPTIONS) $(if $(wildcard $(BUILD)/build.ninja),,-Dtests=disabled) && \
+		ninja -C $(BUILD) -j $(JOBS) $(if $(filter --faults,$(ARGS))$(wildcard $(BUILD)/tandem-byz),programs,network) || \
+		status=$$?; wait $$! || status=$$?; sed '/ passed, /d' $(BUILD)/npm.log; exit $$status
+	@tools/portal.sh $(BUILD) >$(BUILD)/portal.log 2>&1 || echo "no portal: see $(BUILD)/portal.log" &
 	@$(BUILD)/tandem testnet up -n 4 $(ARGS)
 
-test: test-build ## the tests for every change
-	@$(RUN_TESTS) $(addprefix --no-suite ,$(LONG_SUITES))
-
 build: ## release build into build/ (the default target)
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) $$(grep -sqx -- -Dtests=disabled $(BUILD)/.make-options && echo -Dtests=auto)
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/predeploys.py $(BUILD)
 
@@ -72,8 +74,9 @@ portal: ## the page for wallets, which a node serves from build/portal.html; nee
 	@tools/portal.sh $(BUILD)
 
 package: portal ## @tandem/viem as a tarball in build/
-	@rm -rf sdk/viem/dist $(BUILD)/tandem-viem-*.tgz
-	@cd sdk/viem && npm pack --loglevel=error --ignore-scripts=false --pack-destination "$(abspath $(BUILD))"
+	@rm -f $(BUILD)/tandem-viem-*.tgz
+	@cd sdk/viem && exec 8<. && flock 8 && rm -rf dist && \
+		npm pack --loglevel=error --ignore-scripts=false --pack-destination "$(abspath $(BUILD))"
 
 install: payload ## programs, contracts, units and manual into PREFIX (/usr/local), below DESTDIR
 	@python3 packaging/install.py install --build $(BUILD) --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
@@ -97,8 +100,8 @@ list_targets = sed -nE 's/^\#\#@ (.*)/\n\1/p; s/^([a-z0-9-]+):[^\#]*\#\# /  make
 help: ## this list
 	@$(call list_targets,Makefile)
 
-help-campaigns: ## the targets of the long campaigns and benchmarks
-	@$(call list_targets,tests/campaigns.mk)
+help-campaigns: check-table ## the checks, and the targets of further benchmarks
+	@$(call list_targets,tests/bench.mk)
 
 ##@ Set up
 
@@ -158,7 +161,6 @@ test-build: deps
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/predeploys.py $(BUILD)
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
-	@tools/checker.sh --install || true
 
 ##@ Change the code
 
@@ -171,76 +173,57 @@ diagrams: ## draw docs/images/*.svg from their Graphviz sources
 format: ## clang-format over every C file
 	@git ls-files --cached --others --exclude-standard '*.c' '*.h' '*.cu' '*.cuh' | xargs -r clang-format -i
 
-lint: ## every lint gate, one line each
-	@tools/deps.sh lint
-	@python3 tools/lint/run.py
-
-lint-new: deps-all programs portal ## the linters and mypy over the files that release 0.1 did not have
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@tools/npm.sh ESLint tools/lint
-	@tools/npm.sh "forge fmt" .
-	@python3 tests/lint/test_new_code.py
-	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS)
-
-tidy: deps-all build ## clang's static analyzer over the sources that release 0.1 did not have (slow)
-	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS) --analyzer
-
-test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
-	@tools/npm.sh "stored networks" tests/e2e | sed '/ passed, /d' || true
-	@$(BUILD)/tandem l1 build || true # on all cores, before the test of storage layouts waits for it, and reports a failure
-	@$(RUN_TESTS) $(addprefix --suite ,$(LONG_SUITES)) --no-suite campaign
-
 artifacts: deps-run ## after an edit of a contract: its bindings, and its code in settlement/compiled
 	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
 	@tools/bindings.py update
 	@$(MAKE) --no-print-directory programs
 	@python3 packaging/artifacts.py update $(BUILD)/tandem
 
-contracts: deps ## the contracts' tests; UPDATE=--update accepts new gas figures
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@tools/contracts.sh $(BUILD) $(UPDATE)
-
-contracts-model: ## the contracts' model, and its traces replayed on them (2 core-minutes)
-	@tools/npm.sh contracts-model . && tools/npm.sh contracts-model tests/settlement/model
-	@python3 -m tests.settlement.model.check --seed $(SEED)
-
-sim-check: build ## 100 seeds of ten minutes: the check for every change
-	$(BUILD)/tandem sim --seed $(SEED) --swarm 100 --nodes 7 --minutes 10 -j $(JOBS)
-
-checked-inputs: deps
-	@tools/deps.sh checked
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) checked-inputs
-
-checked: checked-inputs ## prove the tables against their specifications, and check circuits, verifiers and lemmas
-	@meson test -C $(BUILD) --print-errorlogs --timeout-multiplier 4 prover_attacks prover_circuit \
-		prover_security prover_wrap checked_manuals executor_released_fuzz executor_released_requests
-	@$(CHECKER) $(ARGS)
-
 keys: ## write the circuits' fixed roots after a change of machine or circuits, if `make checked` passes
 	@$(MAKE) --no-print-directory checked ARGS=--for-keys || { echo "keys: none were written, since the check failed"; exit 1; }
 	@meson compile -C $(BUILD) keys
 
-##@ Test the whole
+##@ Check
 
-e2e: programs ## ethers, viem, web3.js and cast (from npm) against a local network of their own
-	@tools/e2e.sh $(BUILD)
+test: ## every part of the product, and a network from deposit to claim: for each commit
+	@$(RUNNER) --tier test
 
-tutorial: tutorial-deps ## the tutorial's commands, with one proof (ARGS=--no-proof: none)
-	@python3 tests/testnet/tutorial.py $(ARGS) $(BUILD)/tandem
+ci: ## .ci/run: also linters, sanitizers, contracts, networks and a real proof; needs micromamba
+	@.ci/run
 
-main-job: programs ## `make testnet` until a transfer and a large call are finalized on L1
-	@tools/main_job.sh $(BUILD) $(ARGS)
+ci-rows:
+	@$(RUNNER) --tier ci
 
-geth-job: programs geth npm-dapps ## four validators on geth, through a reorg and a crash, to a claim; ARGS=--no-proof
-	@python3 tests/testnet/geth_job.py $(ARGS) $(BUILD)/tandem
+release-check: deps-ci ## every row, with the campaigns at a tenth of their size; resumes
+	@$(RUNNER) --resume $(CAMPAIGNS)
+
+campaigns: deps-ci ## at full size, CAMPAIGNS="ROW…" or those of the parts that changed since the last release; resumes
+	@$(RUNNER) --resume --full $(or $(CAMPAIGNS),--changed-since $(SINCE))
+
+check-table: ## all rows with their last times; `make ROW` runs one, such as lint, contracts or main-job
+	@$(RUNNER) --table $(CAMPAIGNS)
+
+$(ROWS):
+	@$(RUNNER) --full $(if $(and $(OLD),$(filter upgrade,$@)),upgrade-0-1,$@)
+
+sanitize-build:
+	@$(RUNNER) --build-only sanitize
+
+checked-inputs:
+	@$(RUNNER) --build-only checked
+
+wrap-vectors:
+	@$(RUNNER) --build-only l1-wraps
+
+# Also where CI is set, since these need the plain kernels.
+release-check campaigns test-campaigns devices dist-job gpu gpu-emulated: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
-gpu gpu-emulated: CUDA = enabled
-gpu gpu-emulated: GPU_CODE = all
+dist-job: deps-dist
+devices dist-job gpu gpu-emulated: CUDA = enabled
 gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
@@ -249,10 +232,4 @@ gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures;
 bench: build ## figures of this machine; ARGS names some, such as prover-peers and node-table
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1 $(ARGS)
 
-ci:
-	@.ci/run
-
-release-check: deps-ci ## every campaign, or CAMPAIGNS="NAME…", with a table at the end; resumes
-	@python3 tools/release_check.py --folder $(BUILD)/release-check $(CAMPAIGNS)
-
-include tests/campaigns.mk
+include tests/bench.mk

@@ -148,9 +148,10 @@ static int needs(const struct testnet *t, const struct testnet_fault *f, const s
     bool lies = f->kind == TESTNET_FAULT_BYZ || f->kind == TESTNET_FAULT_FORGE ||
                 strcmp(f->word, "bad-proof") == 0;
     if (lies && !testnet_has_byz())
-        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
-                             "no `tandem-byz` beside this program\n`make` builds it, and `make "
-                             "install` installs both");
+        return node_cli_fail(
+            cli, err, NODE_EXIT_NO_INPUT,
+            "no `tandem-byz` beside this program\n`make programs` builds it, and `make "
+            "install` installs both");
     return links ? NODE_EXIT_OK : all_run(t, f->a, cli, err);
 }
 

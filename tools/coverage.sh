@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Branch coverage of consensus/ by the unit, vector and simulator tests and twelve simulator seeds.
+# Branch coverage of consensus/ by its own tests, the simulator's and twelve simulator seeds.
 # Usage: tools/coverage.sh BUILD JOBS   (BUILD configured with -Db_coverage=true, see `make coverage`)
 # Left out: the branches of TD_ASSERT itself, whose failing side means a bug and ends the process, and
 # the second, planted copy of the sources that only tests the simulator.
@@ -9,10 +9,8 @@ jobs=$2
 branches_min=95
 
 find "$build" -name '*.gcda' -delete
-# Unoptimised and instrumented: allow the tests ten times their usual time. Those of executor and prover would
-# take longest, and do not run consensus.
-python3 tools/run_tests.py --build "$build" --jobs "$jobs" --timeout-multiplier 10 \
-    --suite unit --suite vectors --suite sim --no-suite executor --no-suite prover
+# Unoptimised and instrumented: allow the tests ten times their usual time.
+meson test -C "$build" --num-processes "$jobs" --timeout-multiplier 10 --print-errorlogs --suite consensus --suite sim
 # Faulty networks reach corners that no table test builds; fixed seeds, so that the figure repeats.
 for seed in 1 2 3 4 5 6 7 8 9 10 11 12; do
     "$build/tandem" sim --seed "$seed" --nodes 7 --minutes 10 >"$build/coverage-sim.txt" || {

@@ -2,9 +2,9 @@
 # Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   guest the cross compiler, without which `make install` has only the released guest image
-#   lint  what `make lint` runs        test  both, and what `make test` needs
+#   lint  what `make lint` runs        test  run and guest, and what else `make test` needs
 #   checked  Coq and Python's venv, for `make checked`        checked-long  the second solver
-#   all   test and checked plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
+#   all   test, lint and checked plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
@@ -52,14 +52,17 @@ mkdocs-material|has_theme material'
 VENV='python3-venv|python3 -c "import ensurepip" 2>/dev/null'
 COQ='coq|has_command coqc'
 DIST='patchelf|has_command patchelf'
-TEST=$GUEST$'\n'$DOCS$'\n'$DIST$'\n'$VENV'
+TEST=$GUEST'
+git|has_command git
+libeatmydata1|[ -z "$(LD_PRELOAD=libeatmydata.so env true 2>&1)" ]
 libcriterion-dev|has_library criterion
 postgresql|has_postgres
 openssl|has_command openssl
-spin|has_command spin
 xz-utils|has_command xz
 picolibc-riscv64-unknown-elf|[ -f /usr/lib/picolibc/riscv64-unknown-elf/include/picolibc.h ]'
-ALL='clang|has_command clang
+ALL=$DOCS$'\n'$DIST$'\n'$VENV'
+spin|has_command spin
+clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy
 chromium|has_command chromium
@@ -82,7 +85,7 @@ case "${1:-test}" in
     run) wanted=$RUN ;;
     guest) wanted=$GUEST ;;
     lint) wanted=$LINT ;;
-    test) wanted=$LINT$'\n'$RUN$'\n'$TEST ;;
+    test) wanted=$RUN$'\n'$TEST ;;
     checked) wanted=$VENV$'\n'$COQ ;;
     checked-long) wanted='cvc5|has_command cvc5' ;;
     fuzz) wanted='llvm|has_command llvm-symbolizer' ;;

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Build a release from this repository's history, outside the tree and once:  tools/old_release.sh 0.1|0.2|0.3
-# Prints the path of its binary.
+# Build a release from this repository's history, outside the tree and once:  tools/old_release.sh 0.1|0.2|0.3 [LEVEL]
+# Prints the path of its binary.  LEVEL is that of optimization: 1 builds sooner than the release's own 3.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 declare -A commits=([0.1]=ebb0fcd [0.2]=d4194d9 [0.3]=a2f193cb)
 release=${1:-0.1}
 commit=${commits[$release]}
-folder=${XDG_CACHE_HOME:-$HOME/.cache}/tandem/$commit
+folder=${XDG_CACHE_HOME:-$HOME/.cache}/tandem/$commit${2:+-O$2}
 if [ ! -e "$folder/built" ]; then
     if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
         echo "commit $commit is not in this clone: git fetch --unshallow, or name a built release with OLD=PATH" >&2
@@ -16,7 +16,7 @@ if [ ! -e "$folder/built" ]; then
     mkdir -p "$folder"
     git archive "$commit" | tar -x -C "$folder"
     [ -e "$folder/build/build.ninja" ] ||
-        meson setup "$folder/build" "$folder" -Dbuildtype=release -Dtests=disabled -Dcuda=disabled >&2
+        meson setup "$folder/build" "$folder" -Doptimization="${2:-3}" -Dtests=disabled -Dcuda=disabled >&2
     ninja -C "$folder/build" "$([ "$release" = 0.1 ] && echo all || echo programs)" >&2
     touch "$folder/built"
 fi

@@ -11,6 +11,7 @@ from tests.lib.cli import BINARY, Case
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
 from tests.lib.process import run
+from tools.check.table import Table
 
 PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
          *("docs/operate/" + name
@@ -122,8 +123,8 @@ class Operations(Case):
                 self.assertIn(match[2], [None, *headings])
 
     def test_make_targets_that_messages_name_exist(self):
-        rules = (ROOT / "Makefile").read_text() + (ROOT / "tests/campaigns.mk").read_text()
-        targets = re.findall(r"^([a-z0-9-]+):", rules, re.M)
+        rules = (ROOT / "Makefile").read_text() + (ROOT / "tests/bench.mk").read_text()
+        targets = re.findall(r"^([a-z0-9-]+):", rules, re.M) + [*Table(ROOT).names()]
         found = named(re.compile(r"(?:`|: )make ((?:[a-z-]+ ?){1,2})(?=[`,\n]|$)"))
         self.assertGreater(len(found), 3)
         for file, match in found:

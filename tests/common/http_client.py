@@ -11,6 +11,8 @@ import subprocess
 import sys
 import urllib.request
 
+from tests.lib.waiting import scaled
+
 
 def check(condition, what):
     if not condition:
@@ -21,7 +23,7 @@ class WebSocket:
     GUID = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
     def __init__(self, port):
-        self.sock = socket.create_connection(("127.0.0.1", port), timeout=10)
+        self.sock = socket.create_connection(("127.0.0.1", port), timeout=scaled(10))
         key = base64.b64encode(os.urandom(16))
         self.sock.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
                           b"Connection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
@@ -59,7 +61,7 @@ class WebSocket:
 
 
 def http_side(port):
-    conn = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
+    conn = http.client.HTTPConnection("127.0.0.1", port, timeout=scaled(10))
     for size in (0, 1, 1000, 65536, 1 << 20):
         body = os.urandom(size).hex()[:size].encode()
         conn.request("POST", "/", body, {"Content-Type": "application/json"})
@@ -89,7 +91,7 @@ def http_side(port):
     conn.close()
     url = f"http://localhost:{port}/"
     request = urllib.request.Request(url, json.dumps({"id": 1}).encode())
-    with urllib.request.urlopen(request, timeout=10) as answer:
+    with urllib.request.urlopen(request, timeout=scaled(10)) as answer:
         check(json.load(answer) == {"id": 1}, "urllib")
 
 
@@ -122,7 +124,7 @@ def main():
         websocket_side(port)
     finally:
         server.stdin.close()
-        code = server.wait(10)
+        code = server.wait(scaled(10))
     check(code == 0, f"the server ended with {code}")
 
 

@@ -43,12 +43,14 @@ export async function rpc(url, method, params = []) {
   return answer.result;
 }
 
+export const scaled = (ms) => Math.ceil(ms * (process.env.TD_TIMEOUT_MULTIPLIER || 1));
+
 export async function until(what, check, ms = 20000) {
-  const end = Date.now() + ms;
+  const end = Date.now() + scaled(ms);
   for (;;) {
     const value = await check();
     if (value) return value;
-    if (Date.now() > end) throw new Error(`${what}: not within ${ms} ms`);
+    if (Date.now() > end) throw new Error(`${what}: not within ${scaled(ms)} ms`);
     await new Promise((r) => setTimeout(r, 50));
   }
 }

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { KEYS, rpc, steps } from "./common.mjs";
+import { KEYS, rpc, steps, scaled } from "./common.mjs";
 
 const TRANSFERS = 500;
 const PAYEE = "0x00000000000000000000000000000000f0e9e001";
@@ -32,7 +32,7 @@ export function withForge(http) {
           "script", "Payroll.sol:Payroll", "--sig", "run(address,uint256)", PAYEE, String(TRANSFERS), "--root", cwd,
           "--use", path("../../tools/solc.mjs"), "--offline", "--rpc-url", http, "--private-key", KEYS[2],
           "--broadcast",
-        ], { cwd, timeout: 300000 });
+        ], { cwd, timeout: scaled(300000) });
       } finally {
         rmSync(cwd, { recursive: true });
       }

@@ -37,9 +37,11 @@ def run(chain, base, blocks):
     """Returns (height, bytes of the pruned node, bytes of the archive) at a hundred heights."""
     node, *absent = (chain.add(base) for _ in range(4))
     payer, archive, window = wallet.Key(0xf00d), chain.add(base), blocks // 4
+    # Pruning waits for L1 and for an epoch's end. Both must stay short beside the window, or they decide the size.
+    interval_ms, batch = (0, 1024) if window >= 25_000 else (10, 256)
     chain.found({node: 10**6} | dict.fromkeys(absent, 1), [payer.address],
-                {"blockIntervalMs": 0, "deltaMs": 100, "epochLength": 4096,
-                 "batch.blocksMin": 1024, "batch.blocksMax": 1024})
+                {"blockIntervalMs": interval_ms, "deltaMs": 100, "epochLength": 4 * batch,
+                 "batch.blocksMin": batch, "batch.blocksMax": batch})
     archive.init()
     archive.options |= {"node.role": "follower", "storage.archive": "true", "storage.snapshot_blocks": 0}
     archive.start()

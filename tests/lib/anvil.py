@@ -45,7 +45,7 @@ def bytecode(source, name=None) -> str:
 
 def compile_contract(source, name) -> str:
     """The bytecode of a contract that `tandem l1 build` leaves out."""
-    run(FORGE, "build", "--quiet", source, cwd=ROOT)
+    run("flock", "foundry.toml", FORGE, "build", "--quiet", source, cwd=ROOT)
     return artifact(pathlib.Path(source).stem, name, FORGE_OUT)["bytecode"]["object"]
 
 

@@ -1,4 +1,4 @@
-"""Results, closed by the line that tools/run_tests.py counts."""
+"""Results, closed by the line that tools/check counts."""
 import sys
 import time
 import unittest

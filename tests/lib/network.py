@@ -17,7 +17,7 @@ from tests.lib.paths import ROOT, scratch
 from tests.lib.process import LOGS, Process, Result, at_exit, is_alive, run, show_logs
 from tests.lib.rpc import Client, page
 from tests.lib.settlement import Settlement
-from tests.lib.waiting import PATIENCE_S, until
+from tests.lib.waiting import PATIENCE_S, scaled, until
 
 NODES = 4  # by default
 EPOCH = 64  # blocks, in up_with_l1()
@@ -266,10 +266,10 @@ class Network(contextlib.ExitStack, Settlement):
 
     def await_end(self, process, code=0, seconds=PATIENCE_S) -> str:
         """With that exit status; None: any. Returns all that it has printed."""
-        end = time.monotonic() + seconds
+        end = time.monotonic() + scaled(seconds)
         while process.poll() is None and time.monotonic() < end:
             try:
-                process.wait(0.5)
+                subprocess.Popen.wait(process, 0.5)  # a pause, which must not be scaled
             except subprocess.TimeoutExpired:
                 self.hurry()
         assert process.poll() is not None and code in (None, process.poll()), process.report()

@@ -35,7 +35,7 @@ class Project:
     def install(self, *packages: str) -> None:
         """With these others, and its examples and tests in src/. Without others viem is only linked, which is quick."""
         pins = json.loads((PACKAGE / "package.json").read_text())["devDependencies"]
-        run("npm", "pack", "--ignore-scripts=false", "--pack-destination", self.folder, cwd=PACKAGE,
+        run("flock", PACKAGE, "npm", "pack", "--ignore-scripts=false", "--pack-destination", self.folder, cwd=PACKAGE,
             timeout=PATIENCE_S)
         (self.folder / "package.json").write_text('{"type": "module"}')
         self.run("npm", "install", "--ignore-scripts", "--prefer-offline", "--no-audit", *self.folder.glob("*.tgz"),

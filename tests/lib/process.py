@@ -12,17 +12,18 @@ import tempfile
 import threading
 import time
 
-from tests.lib.waiting import until
+from tests.lib.waiting import scaled, until
 
 COMMAND_S, STOP_S = 900, 60
 LOGS: set[pathlib.Path] = set()  # whose ends show_logs() prints
 LOGS_SHOWN, LINES_SHOWN = 12, 8
 SETTINGS = ("TANDEM_", "XDG_", "MESON_", "WATCHDOG_", "DESTDIR", "NOTIFY_SOCKET", "CREDENTIALS_DIRECTORY")
 FORM = "TANDEM_STORAGE_FORM"  # passed on, so that `log` runs every test on converted databases
+PASSED_ON = (FORM, "TANDEM_NODE_GUEST_CHECK")
 
 
 def environment(more=None):
-    kept = {name: value for name, value in os.environ.items() if name == FORM or not name.startswith(SETTINGS)}
+    kept = {name: value for name, value in os.environ.items() if name in PASSED_ON or not name.startswith(SETTINGS)}
     return kept | {name: str(value) for name, value in (more or {}).items()}
 
 
@@ -52,8 +53,8 @@ def run(*words, code=0, env=None, timeout=COMMAND_S, **options) -> Result:
     """Runs a command to its end, which must have that exit status (None: any). `options` are subprocess.run's."""
     streams = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
     stdin = {} if "input" in options else {"stdin": subprocess.DEVNULL}
-    done = subprocess.run([str(word) for word in words], env=environment(env), encoding="utf-8", timeout=timeout,
-                          check=False, **streams | stdin | options)
+    done = subprocess.run([str(word) for word in words], env=environment(env), encoding="utf-8",
+                          timeout=scaled(timeout), check=False, **streams | stdin | options)
     result = Result(done.args, done.returncode, done.stdout, done.stderr)
     assert code in (None, result.returncode), f"{done.args}\nexit {result.returncode}, not {code}:\n{result.text()}"
     return result
@@ -82,6 +83,9 @@ class Process(subprocess.Popen):
         for file in filter(None, (self.stdin, self.stdout, self.stderr, self.temporary)):
             with contextlib.suppress(BrokenPipeError):
                 file.close()
+
+    def wait(self, timeout=None):
+        return super().wait(scaled(timeout))
 
     def stop(self, how=signal.SIGTERM, seconds=STOP_S) -> int:
         """Its exit status; that of a kill if it has not ended in time."""

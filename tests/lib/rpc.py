@@ -7,7 +7,7 @@ import socket
 import urllib.parse
 
 from tests.lib import abi
-from tests.lib.waiting import until
+from tests.lib.waiting import scaled, until
 
 REQUEST_S = 300
 BATCH_CALLS = 1000
@@ -21,7 +21,7 @@ def exchange(url, body=None, headers=None, timeout=REQUEST_S) -> tuple[int, byte
     """The status and body of the answer to a GET, or with a body to a POST. Any body but bytes is sent as JSON."""
     parts = urllib.parse.urlsplit(str(url))
     body = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-    with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=timeout)) as connection:
+    with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=scaled(timeout))) as connection:
         try:
             connection.request("GET" if body is None else "POST", str(url).partition(parts.netloc)[2] or "/", body,
                                {"Content-Type": "application/json", **(headers or {})})
@@ -160,7 +160,7 @@ def websocket(address, call, path="/", host=None, binary=False, timeout=None):
             elif further := (yield json.loads(payload)):
                 send(1, json.dumps(further).encode())
 
-    with socket.create_connection(address, timeout) as s, s.makefile("rb") as stream:
+    with socket.create_connection(address, scaled(timeout)) as s, s.makefile("rb") as stream:
         s.sendall(f"GET {path} HTTP/1.1\r\nHost: {host or address[0]}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                   f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode())
         status = int(stream.readline()[9:12] or 0)

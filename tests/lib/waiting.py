@@ -1,14 +1,21 @@
 """Waiting for what cannot call back."""
+import os
 import time
 
 DEADLINE_S = 60
 PATIENCE_S = 600  # for anything on a network but a proof: the contracts may have to be compiled first
+MULTIPLIER = float(os.environ.get("TD_TIMEOUT_MULTIPLIER") or 1)
+
+
+def scaled(seconds):
+    """A deadline only ends a hang, so it grows with the runner's multiplier. This library scales what it is given."""
+    return seconds and seconds * MULTIPLIER
 
 
 def until(what, condition, seconds=DEADLINE_S, every=0.1, ignore=()):
     """The first true value of condition(), asked at most `every` seconds apart: more often at first, since most waits
     are short. An exception of the classes in `ignore` counts as false: OSError, for a server that is starting."""
-    end, pause, error = time.monotonic() + seconds, every / 8, None
+    end, pause, error = time.monotonic() + scaled(seconds), every / 8, None
     while time.monotonic() < end:
         try:
             if value := condition():
@@ -17,7 +24,7 @@ def until(what, condition, seconds=DEADLINE_S, every=0.1, ignore=()):
             error = ignored
         time.sleep(pause)
         pause = min(2 * pause, every)
-    raise AssertionError(f"not within {seconds} s: {what}") from error
+    raise AssertionError(f"not within {scaled(seconds):g} s: {what}") from error
 
 
 def wait_for(what, condition, seconds=PATIENCE_S, every=0.4):

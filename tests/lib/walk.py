@@ -55,7 +55,7 @@ def network(options, kind=Network, proves=True):
 
 
 def play(*stages, after_each=lambda: None):
-    """Ends at the first failure, or with the line that tools/run_tests.py counts."""
+    """Ends at the first failure, or with the line that tools/check counts."""
     for stage in stages:
         stage()
         after_each()

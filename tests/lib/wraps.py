@@ -6,7 +6,7 @@ import struct
 from tests.lib.abi import BATCH, calldata, encode
 from tests.lib.crypto import keccak
 from tests.lib.process import run
-from tests.lib.waiting import PATIENCE_S, until
+from tests.lib.waiting import PATIENCE_S, scaled, until
 
 PROVE_WRAPPED = f"proveWrapped(uint64,uint64,{BATCH},{BATCH},address,uint32[9],bytes)"
 CHAIN_DIGEST_SLOT = 11  # tests/settlement/l1/layout.txt
@@ -42,7 +42,7 @@ def forge(wrap_vectors, keys, *hashes) -> Wrap:
 
 @contextlib.contextmanager
 def job_store(home):
-    with contextlib.closing(sqlite3.connect(home / "data/jobs.db", timeout=60)) as db, db:
+    with contextlib.closing(sqlite3.connect(home / "data/jobs.db", timeout=scaled(60))) as db, db:
         yield db
 
 

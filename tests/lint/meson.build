@@ -6,7 +6,7 @@ foreach gate : lint_gates
   test('lint-' + gate, python, args: [lint, '--root', meson.project_source_root(), gate],
     suite: 'lint', timeout: 120)
 endforeach
-foreach unit : ['test_gates', 'test_release_check', 'test_tools']
+foreach unit : ['test_gates', 'test_runner', 'test_tools']
   test(unit, python, args: files(unit + '.py'), suite: 'lint', timeout: 180,
     env: test_env + {'PYTHONPATH': '@0@:@0@/tools/lint'.format(meson.project_source_root())})
 endforeach

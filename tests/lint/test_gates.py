@@ -34,8 +34,6 @@ CLEAN = {
     "storage/blocks.c": '#include <sqlite3.h>\n\n#include "base/core/types.h"\n',
     "p2p/frames.c": '#include <event2/event.h>\n#include <sodium.h>\n\n#include "base/host/log.h"\n',
     "prover/prove.c": '#include "executor/rv32/decode.h"\n#include "executor/witness.h"\n',
-    "prover/wrap/wrap.h": "struct wrap {\n    void (*done)(void);\n};\n\n/* Returns the rows,\n * all of them. */\n"
-                          "int wrap_rows(void);\n",
     "cli/main.c": '#include "consensus/votes.h"\n#include "sim/sim.h"\n#include "storage/blocks.h"\n'
                    '#include "td_version.h"\n#include "testnet/testnet.h"\n',
     "chain/meson.build": "foreach folder : [\n  'state',\n  'genesis', 'batch',\n  'blocks',\n]\n",

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The tools that decide whether a change is good: tools/run_tests.py (counting) and tools/deps.sh.
+"""The tools that decide whether a change is good: tools/check (counting) and tools/deps.sh.
 Method: planted test reports, each with the tally it must give; then a miniature meson project with a
 real Criterion program that passes, fails, crashes, hangs and skips, run end to end."""
 import pathlib
@@ -11,7 +11,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
-from tools import run_tests
+from tests.lint.miniature import MAIN_TREE, Miniature, row
+from tools.check.tally import tally_test
 
 TOOLS = ROOT / "tools"
 
@@ -73,48 +74,39 @@ class Tallies(unittest.TestCase):
 def report_case(is_criterion, result, out, err, expected):
     def test(self):
         entry = {"name": "x", "result": result, "stdout": out, "stderr": err, "returncode": 0}
-        tally = run_tests.tally_test(entry, is_criterion)
+        tally = tally_test(entry, is_criterion)
         self.assertEqual((tally.passed, tally.failed, tally.skipped), expected)
         self.assertEqual(len(tally.reasons), expected[2])
         self.assertEqual(bool(tally.problems), expected[1] > 0)
     return test
 
 
-for report_name, row in REPORTS.items():
-    setattr(Tallies, f"test_{report_name}", report_case(*row))
+for report_name, report in REPORTS.items():
+    setattr(Tallies, f"test_{report_name}", report_case(*report))
 
 CASES = {
     "good": "Test(m, a) { cr_assert(1); }\nTest(m, b) { cr_assert(1); }\n"
-            'Test(m, c) { cr_skip_test("no data in %s", "here"); }\n',
+            'Test(m, c) { cr_skip_test("not chosen in %s", "here"); }\n',
     "bad": "Test(m, a) { cr_assert(1); }\nTest(m, b) { cr_assert(0); }\n"
            "Test(m, c) { abort(); }\nTest(m, d, .timeout = 1) { for (;;) { } }\n",
     "noisy": 'Test(a, wrong) { cr_assert(0, "seven is not eight"); }\n'
              '#include <stdio.h>\nTest(a, crashes) { fputs("last words\\n", stderr); abort(); }\n'
-             'Test(x, other) { cr_skip_test("no tape"); }\n' + "".join(
-                 f'Test(y, s{i}) {{ cr_skip_test("no disk"); }}\nTest(z, p{i}) {{ cr_assert(1); }}\n'
+             'Test(x, other) { cr_skip_test("not asked for"); }\n' + "".join(
+                 f'Test(y, s{i}) {{ cr_skip_test("not chosen"); }}\nTest(z, p{i}) {{ cr_assert(1); }}\n'
                  for i in range(100)),
     "dead": "__attribute__((constructor)) static void die(void) { abort(); }\nTest(m, a) { cr_assert(1); }\n",
 }
 PROJECT = "project('mini', 'c')\ncriterion = dependency('criterion')\n"
 
 
-class EndToEnd(unittest.TestCase):
-    """run_tests.py on a meson project of its own."""
+class EndToEnd(Miniature):
+    """The runner on a meson project of its own."""
 
-    def setUp(self):
-        self.root = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.root)
-
-    def run_project(self, meson_build, *arguments):
-        (self.root / "meson.build").write_text(meson_build)
-        setup = subprocess.run(["meson", "setup", "build"], cwd=self.root, capture_output=True, text=True,
-                               check=False)
-        if "criterion" in meson_build and 'Dependency "criterion" not found' in setup.stdout:
-            self.skipTest("Criterion is not installed")
-        self.assertEqual(setup.returncode, 0, setup.stdout)
-        done = subprocess.run([sys.executable, str(TOOLS / "run_tests.py"), "--build", "build", *arguments],
-                              cwd=self.root, capture_output=True, text=True, check=False)
-        return done.returncode, done.stdout
+    def run_project(self, meson_build, selection="*"):
+        self.write({"meson.build": meson_build})
+        self.table(MAIN_TREE, row("all", meson=selection, load=0.5))
+        self.check("all", code=None)
+        return self.status, self.said
 
     def criterion_project(self, *names):
         text = PROJECT
@@ -127,7 +119,7 @@ class EndToEnd(unittest.TestCase):
     def test_good_program_counts_cases_and_prints_the_reason(self):
         status, out = self.run_project(self.criterion_project("good"))
         self.assertEqual(out.splitlines()[-1], "2 passed, 0 failed, 1 skipped")
-        self.assertIn("skipped: good m::c: no data in here", out)
+        self.assertIn("skipped: good m::c: not chosen in here", out)
         self.assertEqual(status, 0)
 
     def test_failing_crashing_and_dead_programs_fail(self):
@@ -137,8 +129,8 @@ class EndToEnd(unittest.TestCase):
 
     def test_the_end_of_the_output_says_which_case_failed_and_why(self):
         _, out = self.run_project(self.criterion_project("noisy"))
-        end = "\n".join(out.splitlines()[-12:])
-        self.assertRegex(end, r"failed: noisy: 2 of 102 cases failed: a::\w+, a::\w+")
+        end = "\n".join(out.splitlines()[-13:])
+        self.assertRegex(end, r"failed: all: noisy: 2 of 102 cases failed: a::\w+, a::\w+")
         for words in ("a::wrong", "noisy.c:3", "seven is not eight", "a::crashes", "last words"):
             self.assertIn(words, end)
 
@@ -146,10 +138,10 @@ class EndToEnd(unittest.TestCase):
         _, out = self.run_project(self.criterion_project("noisy"))
         lines = [line for line in out.splitlines() if line.startswith("skipped: ")]
         self.assertEqual(len(lines), 2)
-        self.assertRegex(out, r"skipped: noisy y::s\d+: no disk \(and 99 more cases\)")
-        self.assertIn("skipped: noisy x::other: no tape", lines)
+        self.assertRegex(out, r"skipped: noisy y::s\d+: not chosen \(and 99 more cases\)")
+        self.assertIn("skipped: noisy x::other: not asked for", lines)
         self.assertEqual(out.splitlines()[-1], "100 passed, 2 failed, 101 skipped")
-        self.assertEqual(len((self.root / "build/meson-logs/skipped.txt").read_text().splitlines()), 101)
+        self.assertEqual(len((self.root / "build/checks/skipped.txt").read_text().splitlines()), 101)
 
     def test_program_behind_a_wrapper_is_counted(self):
         project = self.criterion_project("good", "dead").replace(
@@ -167,7 +159,7 @@ class EndToEnd(unittest.TestCase):
 
     def test_everything_skipped_fails(self):
         status, out = self.run_project(
-            "project('mini', 'c')\ntest('s', find_program('sh'), args: ['-c', 'echo SKIP no data; exit 77'])\n")
+            "project('mini', 'c')\ntest('s', find_program('sh'), args: ['-c', 'echo SKIP not chosen; exit 77'])\n")
         self.assertEqual(out.splitlines()[-1], "0 passed, 1 failed, 1 skipped")
         self.assertEqual(status, 1)
 
@@ -180,7 +172,7 @@ class EndToEnd(unittest.TestCase):
     def test_suites_select(self):
         project = ("project('mini', 'c')\ntest('a', find_program('true'), suite: 'a')\n"
                    "test('b', find_program('false'), suite: 'b')\n")
-        status, out = self.run_project(project, "--suite", "a")
+        status, out = self.run_project(project, "--suite a")
         self.assertEqual((status, out.splitlines()[-1]), (0, "1 passed, 0 failed, 0 skipped"))
 
     def test_broken_build_fails(self):
@@ -193,17 +185,14 @@ class EndToEnd(unittest.TestCase):
 class WholeCheck(unittest.TestCase):
     """.ci/run with stand-ins for the programs that it calls."""
 
-    def run_with(self, failing, dying="none", slow="none", skipping="none"):
+    def run_with(self, failing, dying="none", slow="none"):
         root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, root)
         shutil.copytree(ROOT / ".ci", root / ".ci")
-        (root / "tools").symlink_to(ROOT / "tools")
         for name in ("make", "meson", "ninja"):
             (root / name).write_text(f"""#!/bin/sh
                 seq 500
                 [ "$1" = {slow} ] && sleep 2
-                [ "$1" = {skipping} ] && echo skipped: kernels: this build is without nvcc
-                echo skipped: vectors: eest_osaka.tar.xz not found
                 [ "$1" = {failing} ] && printf 'the cause\\n1 passed, 1 failed, 0 skipped\\n' && exit 1
                 echo 2 passed, 0 failed, 0 skipped
                 [ "$1" != {dying} ]""")
@@ -214,30 +203,23 @@ class WholeCheck(unittest.TestCase):
 
     def test_an_early_failure_is_told_again_at_the_end(self):
         status, lines = self.run_with(failing="test")
-        self.assertEqual((status, lines[-1]), (1, "26 passed, 1 failed, 0 skipped"))
+        self.assertEqual((status, lines[-1]), (1, "3 passed, 1 failed, 0 skipped"))
         self.assertIn("test| the cause", lines[-15:])
 
-    def test_a_failure_beside_the_stages_counts(self):
-        status, lines = self.run_with(failing="contracts")
-        self.assertEqual((status, lines[-1]), (1, "26 passed, 1 failed, 0 skipped"))
-        self.assertIn("contracts| the cause", lines[-15:])
+    def test_a_late_failure_counts(self):
+        status, lines = self.run_with(failing="ci-rows")
+        self.assertEqual((status, lines[-1]), (1, "3 passed, 1 failed, 0 skipped"))
+        self.assertIn("ci-rows| the cause", lines[-15:])
 
     def test_a_bad_status_after_a_clean_report_counts(self):
-        for stage in ("e2e", "contracts"):
+        for stage in ("test", "ci-rows"):
             status, lines = self.run_with(failing="none", dying=stage)
-            self.assertEqual((status, lines[-1]), (1, "27 passed, 1 failed, 0 skipped"), stage)
-
-    def test_a_skip_for_want_of_a_tool_counts(self):
-        for stage in ("test", "contracts"):
-            status, lines = self.run_with(failing="none", skipping=stage)
-            self.assertEqual((status, lines[-1]), (1, "27 passed, 1 failed, 0 skipped"), stage)
-            self.assertRegex(lines[-3], "this test must run.*without nvcc")
+            self.assertEqual((status, lines[-1]), (1, "4 passed, 1 failed, 0 skipped"), stage)
 
     def test_every_stage_has_its_time_at_the_end(self):
-        status, lines = self.run_with(failing="none", slow="e2e")
-        self.assertEqual((status, lines[-1]), (0, "27 passed, 0 failed, 0 skipped"))
-        self.assertRegex(lines[-2], r"^tools \d+ s, test \d+ s, .*main-job \d+ s.*; \d+ s in all$")
-        self.assertRegex(lines[-2], r", e2e [1-9]\d* s", "also one that ran beside the others")
+        status, lines = self.run_with(failing="none", slow="test")
+        self.assertEqual((status, lines[-1]), (0, "4 passed, 0 failed, 0 skipped"))
+        self.assertRegex(lines[-2], r"^tools \d+ s, test [1-9]\d* s, ci-rows \d+ s; \d+ s in all$")
 
 
 class Deps(unittest.TestCase):
@@ -310,6 +292,11 @@ class Deps(unittest.TestCase):
         missing = self.deps("run").stdout.split()
         self.assertIn("meson", missing)
         self.assertFalse({"postgresql", "spin", "libcriterion-dev", "clang-format", "codespell"} & set(missing))
+
+    def test_make_test_needs_no_pip_linter_or_solver(self):
+        missing = self.deps().stdout.split()
+        self.assertIn("libcriterion-dev", missing)
+        self.assertFalse({"python3-venv", "spin", "coq", "clang-format", "codespell"} & set(missing))
 
     def test_unknown_set_is_a_usage_error(self):
         self.assertEqual(self.deps("everything").returncode, 64)

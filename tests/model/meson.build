@@ -11,5 +11,6 @@ foreach mode : ['good', 'broken', 'selftest']
     ],
     suite: ['model', 'long', 'campaign'],
     timeout: 600,
+    env: test_env,
   )
 endforeach

@@ -17,6 +17,8 @@ import shutil
 import subprocess
 import sys
 
+from tests.lib.waiting import scaled
+
 SKIPPED = 77
 MEMORY_MIB = 4000
 DEPTH = 2000  # steps of the longest path; the search is refused if a path was longer
@@ -110,7 +112,7 @@ def explore(model, build, name, defines, depth=DEPTH, optimise="-O2"):
 
     def run(command, timeout):
         return subprocess.run(command, cwd=folder, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=timeout)
+                              stderr=subprocess.STDOUT, text=True, timeout=scaled(timeout))
 
     done = run(["spin", *flags, "-a", "consensus.pml"], 60)
     if done.returncode != 0 or not os.path.exists(os.path.join(folder, "pan.c")):

@@ -3,10 +3,10 @@
 
 package  in a clean Debian 12 root from debootstrap, by the Dockerfile's commands, as the package's user.
          Without the package of anvil, so npm fetches that. Needs root.
-source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved.
+source   `make install` in a clone of this checkout with its edits, which is then deleted; the prefix is moved.
          Its network has pairing proofs.
 
-Usage: installed_job.py PACKAGE.deb [package|source]"""
+Usage: installed_job.py PACKAGE.deb [package|source] [--no-proof]"""
 import os
 import pathlib
 import re
@@ -25,7 +25,8 @@ from tests.packaging import roots
 from tests.packaging.prefix import dockerfile
 
 PACKAGE = pathlib.Path(sys.argv[1]).resolve()
-PARTS = sys.argv[2:] or ["package", "source"]
+MOCK = ["--prover", "mock"] * ("--no-proof" in sys.argv)
+PARTS = [word for word in sys.argv[2:] if word != "--no-proof"] or ["package", "source"]
 PATIENCE_S = 3600
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 
@@ -42,7 +43,7 @@ class InstalledJob(unittest.TestCase):
 
     def main_job(self, tandem, cwd, *options, **environment):
         port, began = free_base(), time.monotonic()
-        up = Process(*tandem, "testnet", "up", "--base-port", port, *options, cwd=cwd, env=environment)
+        up = Process(*tandem, "testnet", "up", "--base-port", port, *MOCK or options, cwd=cwd, env=environment)
 
         def shown(pattern):
             text = up.text()
@@ -92,6 +93,7 @@ class InstalledJob(unittest.TestCase):
     def test_make_install_from_a_clone(self):
         clone, home = self.dir / "clone", self.dir / "user"
         run("git", "clone", "--quiet", f"file://{ROOT}", clone)
+        run("git", "apply", "--allow-empty", cwd=clone, input=run("git", "diff", "--binary", "HEAD", cwd=ROOT).stdout)
         # With a base folder, ccache shares objects between checkouts.
         run("make", "install", f"PREFIX={self.dir}/first", cwd=clone, timeout=PATIENCE_S, env={"CCACHE_BASEDIR": clone})
         shutil.rmtree(clone)

@@ -12,6 +12,7 @@ from tests.lib.abi import GWEI
 from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.paths import scratch
 from tests.lib.process import Process
+from tests.lib.waiting import scaled
 
 DRIVE = sys.argv.pop()
 CHAIN = (*ETHEREUM, "--no-mining", "--enable-tx-gas-limit")
@@ -103,7 +104,7 @@ class Case(unittest.TestCase):
 
     def finish(self, chain, drive, *keys):
         """Blocks and steps until all have an end; false when the client dies on the way."""
-        end = time.monotonic() + 60
+        end = time.monotonic() + scaled(60)
         while time.monotonic() < end:
             if drive.step() is None:
                 return False

@@ -6,10 +6,6 @@ l1_vectors = executable('l1_vectors', 'vectors.c', '../prover/child.c', '../prov
 # Random cases for Routines.t.sol.
 l1_routines = executable('l1_routines', 'routines.c', dependencies: prover_test,
   link_with: [prover_samples, wrap_cases])
-foreach name : ['reverts', 'routines']
-  test('settlement_' + name, find_program('python3'), args: [files('test_' + name + '.py'), l1_routines],
-    depends: l1_vectors, suite: ['settlement', 'campaign', 'checked-long', 'once'], env: test_env, timeout: 3600)
-endforeach
 
 # What C and Solidity both hash and sign; forge tests read the file.
 test('settlement_formats',

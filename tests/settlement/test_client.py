@@ -18,7 +18,7 @@ from tests.lib.endpoint import Server, error, response
 from tests.lib.paths import ANVIL
 from tests.lib.process import run
 from tests.lib.rpc import fetch
-from tests.lib.waiting import until
+from tests.lib.waiting import scaled, until
 from tests.settlement.drive import DRIVE, FINAL, Case, Chain, Drive, data
 
 BUSY = 10
@@ -38,7 +38,7 @@ class Proxy(Server):
     def answer(self, to):
         question = to.call
         if self.mode == "hang":
-            self.release.wait(30)
+            self.release.wait(scaled(30))
             return
         if self.mode == "down":
             to.close_connection = True

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Deletes each revert of the hash verifier and the pairing verifier in turn, and expects a test of forge's to fail.
 
-    test_reverts.py L1_ROUTINES
+    test_reverts.py [N] L1_ROUTINES      with N, only every Nth revert
 
 The compiler is slow, so a copy of the contracts is compiled once. There, each revert happens only if the calldata is
 shorter than a large number of its own, which is always so. Replacing that number by 0 in the compiled code deletes the
@@ -22,6 +22,7 @@ from tests.lib.process import run
 from tests.settlement.chain import QUICK
 
 ROUTINES = pathlib.Path(sys.argv.pop()).resolve()
+ONE_IN = int(sys.argv[1]) if sys.argv[1:] else 1
 COPY = ROUTINES.parent / "reverts"
 VECTORS, ARTIFACTS, RESULTS = COPY / "build/vectors", COPY / "build/forge/out", COPY / "results.json"
 VERIFIERS = sorted((ROOT / "settlement/contracts").glob("*.sol"))
@@ -157,7 +158,9 @@ class Reverts(unittest.TestCase):
         self.assertEqual(changed, "if (a) {}\n{} // revert\nassembly {{ {} }}\n".format(*parts))
 
     def test_only_the_listed_reverts_can_be_deleted(self):
-        reverts = make_copy()
+        everything = make_copy()
+        reverts = everything[::ONE_IN]
+        left_out = {revert.name for revert in everything if revert not in reverts}
         restore_artifacts()  # after an interruption
         run(FORGE, "build", "--quiet", cwd=COPY, timeout=None)
         digest = digest_of_inputs()
@@ -170,7 +173,8 @@ class Reverts(unittest.TestCase):
                 RESULTS.with_suffix(".new").write_text(json.dumps({digest: results}))
                 RESULTS.with_suffix(".new").replace(RESULTS)
             print(revert.name, "\n    without it, these fail:", ", ".join(results[revert.name]) or "none", flush=True)
-        self.assertEqual([revert.name for revert in reverts if not results[revert.name]], list(SURVIVORS))
+        self.assertEqual([revert.name for revert in reverts if not results[revert.name]],
+                         [name for name in SURVIVORS if name not in left_out])
 
 
 if __name__ == "__main__":

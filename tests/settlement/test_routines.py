@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs Routines.t.sol on more cases:  test_routines.py L1_ROUTINES"""
+"""Runs Routines.t.sol on more cases:  test_routines.py ROUNDS L1_ROUTINES"""
 import sys
 import unittest
 
@@ -10,7 +10,7 @@ from tests.lib.process import run
 
 ROUTINES = sys.argv.pop()
 TESTS = "tests/settlement/Routines.t.sol"
-SEED, ROUNDS = 2, 10  # test_contracts.py runs one round of seed 1.
+SEED, ROUNDS = 2, sys.argv.pop()  # test_contracts.py runs one round of seed 1.
 
 
 class Routines(unittest.TestCase):

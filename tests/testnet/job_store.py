@@ -297,8 +297,8 @@ class Backlog(Case):
     def test_time_left_is_that_of_the_first_proof(self):
         first, _ = self.begin(1, 2)
         sql(f"UPDATE jobs SET state = 2, proof = input, taken = 1000, changed = 8000 WHERE id < {first}")
-        self.rounds(2)
-        self.assertIn(self.status()["proving"]["secondsLeft"], range(1, 8))  # no job took longer than 7 s
+        # The estimate follows from these stored times, of 7 s a job, whenever the daemon gets to read them.
+        wait_for("the time of one job", lambda: self.status()["proving"]["secondsLeft"] in range(1, 8))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ import unittest
 
 from tests.lib.abi import calldata
 from tests.lib.browser import Browser
-from tests.lib.counted import run_counted, skip_unless
+from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import WALLETS
 from tests.lib.postgres import Postgres
@@ -35,6 +35,7 @@ SYSTEM_BRIDGE = "0x" + "8001".rjust(40, "0")
 # The least budget has the smallest segments.  A cell takes ten bytes or more, and a native unit is 100 cells.
 MEMORY_GIB = 3
 SEGMENT_UNITS_MAX = (MEMORY_GIB << 30) // 10 // 100
+needs_proof = unittest.skipIf(OPTIONS.no_proof, "this run makes no proof")
 
 
 class MainJob(unittest.TestCase):
@@ -42,7 +43,8 @@ class MainJob(unittest.TestCase):
     def setUpClass(cls):
         cls.net, began = cls.enterClassContext(Network(TANDEM)), time.monotonic()
         cls.dir, cls.l2, cls.l1 = cls.net.dir, cls.net.l2, cls.net.l1
-        cls.net.supervise("-n", 4, "--prover-memory", MEMORY_GIB, "--l1", L1_NODE,
+        cls.net.supervise("-n", 4, "--l1", L1_NODE,
+                          *(["--prover", "mock"] if OPTIONS.no_proof else ["--prover-memory", MEMORY_GIB]),
                           *(["--queue", SERVER.queue] if SERVER else []))
         keys = cls.net.keys
         print(f"first final block after {time.monotonic() - began:.1f} s")
@@ -102,6 +104,7 @@ class MainJob(unittest.TestCase):
             self.assertEqual(self.l2.block(l1["final_block"])["stateRoot"], l1["final_state"])
             self.assertEqual(self.l2("eth_getBalance", TO, hex(l1["final_block"])), "0x3")
 
+    @needs_proof
     def test_the_jobs_went_through_the_queue_that_was_named(self):
         self.assertEqual((self.dir / "n0/data/jobs.db").exists(), SERVER is None)
         if SERVER:
@@ -117,15 +120,20 @@ class MainJob(unittest.TestCase):
         for tx in self.sent:
             self.assertEqual(self.l2("tandem_getFinality", tx)["stage"], "finalized")
         self.assertEqual(self.l2("tandem_getBatch", "0x0")["stage"], "finalized")
+
+    @needs_proof
+    def test_wallets_get_the_proof(self):
         (self.dir / "proof").write_bytes(bytes.fromhex(self.l2("tandem_getBatchProof", "0x0")["proof"][2:]))
         self.assertIn("valid", run(TANDEM, "prover", "verify", self.dir / "proof").stdout)
 
+    @needs_proof
     def test_the_call_took_more_than_one_segment(self):
         call = self.receipts[-1]
         self.assertEqual(call["status"], "0x1")
         self.assertGreaterEqual(int(call["tandem"]["nativeUsed"], 16), SEGMENT_UNITS_MAX * 9 // 10)
         self.assertGreater(max(map(int, re.findall(r"(\d+) of \1 segments", self.net.screen())), default=0), 1)
 
+    @needs_proof
     def test_the_live_line_showed_segments_and_time_left(self):
         self.assertRegex(self.net.screen(), r"proving batch [\d–]+, [\w ]+, \d+ of \d+ segments, \d+ %, \d+ (s|min) left")
 
@@ -154,6 +162,5 @@ class MainJob(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    skip_unless(not OPTIONS.no_proof, "the main job is about its proof")
     with SERVER or contextlib.nullcontext():
         sys.exit(run_counted(__name__))

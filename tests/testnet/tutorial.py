@@ -13,7 +13,8 @@ import tempfile
 
 from tests.lib.paths import ROOT
 from tests.lib.ports import free_base
-from tests.lib.process import run
+from tests.lib.process import environment, run
+from tests.lib.waiting import scaled
 
 BLOCK = re.compile(r"^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?", re.M | re.S)
 MARK = "--- end of block ---"
@@ -35,14 +36,14 @@ def blocks(binary, proof):
 def follow(binary, script, seconds):
     """What the script printed, up to its end or the deadline."""
     with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile("w+") as log:
-        env = {k: v for k, v in os.environ.items() if not k.startswith(("TANDEM_", "FOUNDRY_", "ETH_"))}
+        env = {k: v for k, v in environment().items() if not k.startswith(("FOUNDRY_", "ETH_"))}
         env["FOUNDRY_EVM_VERSION"] = "prague"  # a reader's own setting must not reach the L1 contracts
         with subprocess.Popen(["bash", "-eu", "-c", script], cwd=ROOT, env={**env, "TMPDIR": folder},
                               stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True) as shell:
             try:
-                shell.wait(seconds)
+                shell.wait(scaled(seconds))
             except subprocess.TimeoutExpired:
-                print(f"not done after {seconds} s")
+                print(f"not done after {scaled(seconds):g} s")
             finally:
                 if shell.poll() is None:
                     os.killpg(shell.pid, signal.SIGKILL)

@@ -16,7 +16,7 @@ from checker.verifiers import jobs as verifiers
 PARTS = ("rows", "circuits", "faults", "lemmas", "long")
 
 
-def _jobs(part: str, build: Path, export: Export) -> list[Job]:
+def _jobs(part: str, build: Path, export: Export, one_in: int) -> list[Job]:
     if part == "rows":
         checks = (
             compiled.copies_are_equal,
@@ -42,8 +42,8 @@ def _jobs(part: str, build: Path, export: Export) -> list[Job]:
         return [*faults.jobs(export), *circuits.fault_jobs(build)]
     if part == "lemmas":
         return coq.jobs()
-    return [*mutants.jobs(export), *second_solver.jobs(export), *circuits.long_jobs(build),
-            *verifiers.long_jobs(build)]
+    return [*mutants.jobs(export, one_in), *second_solver.jobs(export),
+            *[*circuits.long_jobs(build), *verifiers.long_jobs(build)][::one_in]]
 
 
 def _summary(export: Export, results: list[runner.Result]) -> str:
@@ -60,6 +60,7 @@ def main() -> int:
     parser.add_argument("names", nargs="*", metavar="JOB", help="run only the jobs whose names end like this")
     parser.add_argument("--build", type=Path, default=Path("build"))
     parser.add_argument("--part", action="append", choices=PARTS, help="default: all but `long`")
+    parser.add_argument("--tenth", action="store_true", help="of the part `long`, every tenth mutant and circuit")
     parser.add_argument("--resume", action="store_true", help="leave out what has passed with the same inputs")
     parser.add_argument("--for-keys", action="store_true", help="fail if any table lacks a specification")
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
@@ -68,7 +69,8 @@ def main() -> int:
     parts, names = options.part or PARTS[:-1], tuple(options.names or [""])
     try:
         export = Export(build)
-        jobs = [job for part in parts for job in _jobs(part, build, export) if job.name.endswith(names)]
+        jobs = [job for part in parts for job in _jobs(part, build, export, 10 if options.tenth else 1)
+                if job.name.endswith(names)]
     except (OSError, subprocess.CalledProcessError) as error:
         print(f"FAIL the export: {error}. `make checked` builds the exporters, which abort if the honest prover fails.")
         print("0 passed, 1 failed, 0 skipped")

@@ -2,6 +2,7 @@
 import fnmatch
 import functools
 import gc
+import itertools
 import os
 import tomllib
 import traceback
@@ -45,21 +46,22 @@ def _patterns(name: str) -> list[str]:
             for table, listed in entry["mutants"].items() if table in names for pattern in listed]
 
 
-def check(export: Export, name: str, patterns: list[str]) -> int:
-    """Returns the number of mutants. A pattern that explains no survivor is a failure too."""
+def check(export: Export, name: str, patterns: list[str], one_in: int = 1) -> int:
+    """Returns the number of mutants. If all are tried, a pattern that explains no survivor is a failure too."""
     tables.check(export, export.table(name))
     gc.freeze()  # or each child would copy the whole heap to collect it
-    verdicts = [(label, _survives(export, label, mutant)) for label, mutant in mutation.mutants(export.table(name))]
+    chosen = itertools.islice(mutation.mutants(export.table(name)), 0, None, one_in)
+    verdicts = [(label, _survives(export, label, mutant)) for label, mutant in chosen]
     alive = [label for label, has_survived in verdicts if has_survived]
     unexplained = [label for label in alive if not any(fnmatch.fnmatchcase(label, pattern) for pattern in patterns)]
     require(not unexplained, "a mutant survives without a reason", "; ".join(unexplained))
     stale = [pattern for pattern in patterns if not fnmatch.filter(alive, pattern)]
-    require(not stale, "a reason has no survivor", "; ".join(stale))
+    require(one_in > 1 or not stale, "a reason has no survivor", "; ".join(stale))
     return len(verdicts)
 
 
-def jobs(export: Export) -> list[Job]:
+def jobs(export: Export, one_in: int) -> list[Job]:
     """The widest tables come first, since they take longest."""
-    return [Job(f"mutants of {name}", functools.partial(check, export, name, _patterns(name)),
-                [*tables.inputs(export, name), repr(_patterns(name)).encode()])
+    return [Job(f"mutants of {name}", functools.partial(check, export, name, _patterns(name), one_in),
+                [*tables.inputs(export, name), repr((_patterns(name), one_in)).encode()])
             for name in sorted(export.chips, key=lambda name: -len(export.chips[name]["interactions"]))]

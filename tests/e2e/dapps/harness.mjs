@@ -22,7 +22,7 @@ const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(["only", "json", "timeout", "rounds"].map((name) => [name, { type: "string" }])),
 });
-const RECEIPT_MS = 1000 * (options.timeout ?? 30);
+const RECEIPT_MS = Math.ceil(1000 * (options.timeout ?? 30) * (process.env.TD_TIMEOUT_MULTIPLIER || 1));
 const RUN_MS = 10 * RECEIPT_MS;
 export const ROUNDS = Number(options.rounds ?? 1);
 if (positionals.length !== 1 || ![RECEIPT_MS, ROUNDS].every((n) => Number.isInteger(n) && n > 0)) {

@@ -35,12 +35,11 @@ if guest_images.has_key('tandem-guest')
   test('executor_guest_run_codes', run_codes, suite: ['unit', 'executor', 'once'], timeout: 120,
     env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])
 
-  # Each meter's worst case, in blocks of 2 M gas; `ninja worst-cases` has 100 M.
+  # Each meter's worst case, in blocks of 2 M gas; `make worst-cases` has 100 M.
   guest_meters = executable('test_guest_meters', 'test_guest_meters.c', link_with: evm_world,
     dependencies: guest_fixture)
   test('executor_guest_meters', guest_meters, args: [guest_images['tandem-guest'], '2000000'],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
-  run_target('worst-cases', command: [guest_meters, guest_images['tandem-guest'], '100000000'])
 
   test('executor_guest_data',
     executable('test_guest_data', 'test_guest_data.c', link_with: evm_world, dependencies: guest_fixture),

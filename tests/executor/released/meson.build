@@ -22,6 +22,8 @@ if guest_images.has_key('tandem-guest')
     'request_loads.c', dependencies: released_fixture)
   test('executor_released_requests', released_requests, args: ['32', released_images],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
-  test('executor_released_requests_long', released_requests, args: ['1', released_images],
-    suite: ['checked-long', 'campaign', 'once'], env: test_env, timeout: 7200)
+  foreach name, one_in : {'tenth': '10', 'long': '1'}
+    test('executor_released_requests_' + name, released_requests, args: [one_in, released_images],
+      suite: ['checked-long', 'campaign', 'once'], env: test_env, timeout: 7200)
+  endforeach
 endif

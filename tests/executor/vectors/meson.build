@@ -23,7 +23,7 @@ foreach fork : ['prague', 'osaka']
       input: ['guest_case.c', guest_library], depend_files: [guest_link_script, 'guest_case.h'],
       command: [guest_gcc, guest_cflags, guest_link_flags, '-DTD_CHIPS=1', '-o', '@OUTPUT@', '@INPUT@',
         guest_libgcc], build_by_default: true)
-    foreach name, one_in : {'': '128', '_all': '1'}
+    foreach name, one_in : {'': '128', '_tenth': '10', '_all': '1'}
       test('executor_guest_statetests' + name, guest_statetests,
         args: [guest_case, eest_folder / 'eest_osaka', one_in], depends: eest,
         suite: ['executor', 'once', name == '' ? 'vectors' : 'campaign'], env: test_env, timeout: name == '' ? 300 : 7200)

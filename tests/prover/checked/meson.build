@@ -19,8 +19,9 @@ checked_inputs = [
 alias_target('checked-inputs', checked_inputs)
 
 checker = find_program(meson.project_source_root() / 'tools/checker.sh')
-checker_args = ['--build', meson.project_build_root(), '--resume', '--jobs', '1']
-foreach part, suite : {'rows': [], 'circuits': [], 'faults': [], 'lemmas': ['long']}
+checker_args = ['--build', meson.project_build_root(), '--jobs', '1']
+# The other parts are the row `checked` of tests/checks.toml.
+foreach part, suite : {'faults': [], 'lemmas': ['long']}
   test('checked_' + part, checker, args: checker_args + ['--part', part], depends: checked_inputs,
     suite: ['checked'] + suite, env: test_env, timeout: 600, priority: 1)
 endforeach

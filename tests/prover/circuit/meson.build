@@ -7,7 +7,6 @@ test('prover_hostile', test_prover_circuit,
 
 circuit_keys = executable('circuit_keys', 'keygen.c', dependencies: prover, build_by_default: false)
 test('prover_circuit_keys', circuit_keys, args: 'check', suite: ['unit', 'prover'], env: test_env, timeout: 600)
-# Minutes each: write prover/circuit/keys.c; compute every root and compare.
+# Takes minutes, and writes prover/circuit/keys.c.
 run_target('keys', command: [circuit_keys, 'write', meson.project_source_root() / 'prover/circuit/keys.c',
   meson.project_source_root() / 'prover/wrap/keys.c'])
-run_target('keys-recompute', command: [circuit_keys, 'recompute'])

@@ -18,7 +18,7 @@ from tests.lib import blocks
 TRANSFERS = [1, 2, 3, 4, 5, 7, 9, 12, 17, 40]  # of the ten blocks
 BATCH_RUNS = 64
 COMPARISONS = ["-j1", "--filter", "gpu_@(kernels|proofs)/*"]
-PARTS = ["fast", "plain", "kernels", "block", "blocks", "final", "figures", "sanitizer"]
+PARTS = ["fast", "plain", "ptx", "kernels", "block", "blocks", "final", "figures", "sanitizer"]
 TOOL_PATH = os.environ["PATH"] + ":/usr/local/cuda/bin"
 say = logging.info
 
@@ -110,11 +110,13 @@ class Campaign:
     def plain(self) -> None:
         self.fast(TD_GPU_PLAIN="1")
 
+    def ptx(self, *words, **env):
+        run(self.unit.parent / "ptx/test_prover_ptx", "-j1", *words, **env)
+
     def kernels(self):
         if self.emulated:  # of the long sizes only the transforms', whose upper levels are code of their own
-            ptx = self.unit.parent / "ptx/test_prover_ptx"
-            run(ptx, "-j1")
-            run(ptx, "-j1", "--filter", "gpu_kernels/transforms", TD_GPU_LONG="1")
+            self.ptx()
+            self.ptx("--filter", "gpu_kernels/transforms", TD_GPU_LONG="1")
         run(self.unit, *(["-j1"] if self.emulated else COMPARISONS), TD_GPU_LONG="1")
 
     def block(self, transfers=1):

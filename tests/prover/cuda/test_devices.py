@@ -11,6 +11,7 @@ import unittest
 from tests.lib.counted import run_counted
 from tests.lib.paths import scratch
 from tests.lib.process import Process, run
+from tests.lib.waiting import scaled
 
 STANDIN, HELLO_ELF, TANDEM = (pathlib.Path(sys.argv.pop()).resolve() for _ in range(3))
 ENV = dict(LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20))
@@ -61,7 +62,7 @@ class Devices(unittest.TestCase):
                                              env=ENV, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
             said = sorted(work.stdout.readline().split(":")[0] for _ in range(6))
             work.send_signal(stop)
-            errors = work.communicate(timeout=60)[1]  # until the last child has closed its pipes
+            errors = work.communicate(timeout=scaled(60))[1]  # until the last child has closed its pipes
             self.assertEqual((work.returncode, errors), (code, ""))
             self.assertEqual(said[:3], ["proving on GPU 0", "proving on GPU 1", "proving on the CPU"])
             self.assertIn("waiting for a job", said[3])
@@ -72,7 +73,7 @@ class Devices(unittest.TestCase):
         self.tandem("prover", "add", self.input, "--elf", HELLO_ELF)
         env = dict(ENV, TD_STANDIN_FREE=str(1 << 30), TD_STANDIN_FAULT="td_expand_calls", TD_STANDIN_GONE=self.home / "gone")
         work = self.enterContext(Process(
-            "timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
+            "timeout", scaled(200), TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
             "--prover.mode=cuda", env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         self.addCleanup(work.stop)
         self.assertIn("proving on GPU 0", work.stdout.readline())
@@ -96,7 +97,7 @@ class Devices(unittest.TestCase):
         gone = self.home / "gone"
         gone.touch()
         work = self.enterContext(Process(
-            "timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
+            "timeout", scaled(200), TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
             env=dict(ENV, TD_STANDIN_GONE=gone), stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         self.addCleanup(work.stop)
 
@@ -122,7 +123,7 @@ class Devices(unittest.TestCase):
     def test_a_new_process_takes_the_plain_kernels_after_a_fault_in_the_check(self):
         self.need_plain_kernels()
         work = self.enterContext(Process(
-            "timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home,
+            "timeout", scaled(200), TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home,
             env=dict(ENV, TD_STANDIN_FAULT="td_scan"), stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         self.addCleanup(work.stop)
         for expected in ("kernel td_scan fails", "waiting for a job", "a new process", "with the slower plain kernels"):

@@ -1,12 +1,11 @@
 #!/bin/sh
 # Make a corpus of runs and show their plans: `make plans`.
-# Usage, from the repository's root: plans.sh BUILD, a folder that is configured with tests.
+# Usage, from the repository's root: plans.sh BUILD, a folder in which its row has built the tools.
 set -eu
 build=$1
 tools=tests/prover/segment
 guest=executor/guest/tandem-guest.elf
 
-ninja -C "$build" tandem "$guest" "$tools/show_plans" tests/bench/bench_prover_machine
 {
     echo "$build/$guest"
     node "$tools/corpus.mjs" "$build/tandem" "$build/corpus"

@@ -13,6 +13,7 @@ import sys
 
 from tests.lib.paths import FORGE, FORGE_OUT, ROOT
 from tests.lib.process import run
+from tests.lib.waiting import scaled
 from tests.settlement.analysis import CONTRACTS, Fault, install, read_sources, solc
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -149,8 +150,8 @@ class Suite:
         settings = {"ARTIFACTS": folder.relative_to(ROOT), "WITNESS": purpose == "witness"}
         with (folder / "log").open("w") as log:
             # Unlike a kill, the signal of `timeout` lets halmos end its solver.
-            run("timeout", "--foreground", SUITE_S, "python3", "-u", HERE / "launch.py", *OPTIONS,
-                "--solver-timeout-assertion", f"{self.timeout_s}s", "--forge-build-out", OUT / "out",
+            run("timeout", "--foreground", scaled(SUITE_S), "python3", "-u", HERE / "launch.py", *OPTIONS,
+                "--solver-timeout-assertion", f"{scaled(self.timeout_s):.0f}s", "--forge-build-out", OUT / "out",
                 "--json-output", report, "--contract", f"{self.name}Checks",
                 "--match-test", rf"^({'|'.join(checks)})\(",
                 env=self.environment | self.places | settings, cwd=ROOT, stdout=log, stderr=subprocess.STDOUT,

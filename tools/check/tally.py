@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Run `meson test` and count test cases instead of test programs.
+"""Count test cases instead of test programs.
 
 What counts as one test:
   - each case of a Criterion program (its synthesis line holds the totals, its log the skips);
@@ -7,16 +6,10 @@ What counts as one test:
   - otherwise the program itself: exit 0 passed, 77 skipped, anything else failed.
 
 A program that dies, times out or stops before its report adds at least one failure, and so does a
-skip that names no reason. The last line printed is exactly "N passed, N failed, N skipped"; the exit
-status is 1 on any failure and when nothing was executed.
+skip that names no reason.
 """
-import argparse
-import json
 import os
-import pathlib
 import re
-import subprocess
-import sys
 
 CLOSING = re.compile(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", re.M)
 # Not anchored to the start of a line: a case may leave its own output without a line end.
@@ -39,13 +32,6 @@ class Tally:
         self.passed, self.failed, self.skipped = passed, failed, skipped
         self.reasons, self.problems = [], []
 
-    def add(self, other):
-        self.passed += other.passed
-        self.failed += other.failed
-        self.skipped += other.skipped
-        self.reasons += other.reasons
-        self.problems += other.problems
-
     def fail(self, problem):
         self.failed += 1
         self.problems.append(problem)
@@ -57,9 +43,6 @@ class Tally:
         else:
             self.skipped += 1
             self.reasons.append(f"{name}: {reason.strip()}")
-
-    def closing(self):
-        return f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped"
 
 
 def tally_criterion(name, result, log):
@@ -99,7 +82,7 @@ def tally_reporting(name, out):
 
 
 def tally_test(entry, is_criterion):
-    """Count one entry of meson's testlog.json."""
+    """Count one program: its name, result, returncode, stdout and stderr."""
     name, result = entry["name"], entry["result"]
     out, err = entry.get("stdout", ""), entry.get("stderr", "")
     if result == "SKIP":
@@ -127,7 +110,7 @@ def links_criterion(command, build):
     that its report may be demanded."""
     def loads(word):
         path = build / word  # an absolute word replaces `build`; meson runs tests there
-        return path.is_file() and os.access(path, os.X_OK) and b"libcriterion.so" in path.read_bytes()
+        return os.path.isfile(path) and os.access(path, os.X_OK) and b"libcriterion.so" in path.read_bytes()
     return any(loads(word) for word in command)
 
 
@@ -156,65 +139,3 @@ def show_output(entry):
             print(f"    ({len(lines) - OUTPUT_LINES_SHOWN} earlier lines of {stream} left out)")
         for line in lines[-OUTPUT_LINES_SHOWN:]:
             print(f"    {line}")
-
-
-def read_log(path):
-    """Entries of testlog.json; a line cut short (meson killed) is an error the caller counts."""
-    return [json.loads(line) for line in path.read_text().splitlines() if line.strip()]
-
-
-def run(build, suites, skip_suites, jobs, multiplier):
-    """The tally, and the log's entries of the programs that failed."""
-    log = build / "meson-logs" / "testlog.json"
-    log.unlink(missing_ok=True)
-    command = ["meson", "test", "-C", str(build), "--num-processes", str(jobs),
-               "--timeout-multiplier", str(multiplier)]
-    for suite in suites:
-        command += ["--suite", suite]
-    for suite in skip_suites:
-        command += ["--no-suite", suite]
-    # Level 1 names every case, with the reason of each skip.
-    env = dict(os.environ, CRITERION_VERBOSITY_LEVEL="1")
-    status = subprocess.run(command, env=env, check=False).returncode
-
-    total, failing = Tally(), []
-    try:
-        entries = read_log(log) if log.exists() else []
-    except ValueError as error:
-        entries = []
-        total.fail(f"{log} cannot be read: {error}")
-    for entry in entries:
-        tally = tally_test(entry, links_criterion(entry["command"], build))
-        if tally.failed:
-            failing.append(entry)
-        total.add(tally)
-    if status != 0 and total.failed == 0:
-        total.fail(f"meson test exited {status} with no failed test in its log")
-    return total, failing
-
-
-def main(argv):
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", default="build", type=pathlib.Path, help="build folder")
-    parser.add_argument("--suite", action="append", default=[], help="only this suite (repeatable)")
-    parser.add_argument("--no-suite", action="append", default=[], help="not this suite (repeatable)")
-    parser.add_argument("--jobs", default=os.cpu_count() or 1, type=int)
-    parser.add_argument("--timeout-multiplier", default=1, type=float, help="for slow builds")
-    options = parser.parse_args(argv)
-
-    total, failing = run(options.build, options.suite, options.no_suite, options.jobs,
-                         options.timeout_multiplier)
-    if total.passed + total.failed == 0:
-        total.fail("no test was executed")
-    print()
-    show_skips(total.reasons, options.build / "meson-logs" / "skipped.txt")
-    for entry in failing:  # last: often the end of a log is all that is kept
-        show_output(entry)
-    for problem in total.problems:
-        print(f"failed: {problem}")
-    print(total.closing(), flush=True)
-    return 1 if total.failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
