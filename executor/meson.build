@@ -45,10 +45,11 @@ endforeach
 executor_cc = meson.get_compiler('c')
 executor_quiet_args = executor_cc.get_id() == 'gcc' and executor_cc.version().version_compare('>=14') ? [
   '-Wno-array-bounds', '-Wno-stringop-overflow'] : []
-# Without compute_args: with sanitizers, clang takes half a minute to optimize each interpreter.
+# Without compute_args: with sanitizers, clang takes half a minute to optimize each interpreter, and with
+# libFuzzer's counters minutes.
 executor_scalar_lib = static_library('executor_scalar', executor_scalar_src,
   include_directories: root, dependencies: [base_core],
-  c_args: executor_scalar_args + fuzz_quiet_args)
+  c_args: executor_scalar_args + fuzz_quiet_args + (get_option('fuzz') ? ['-O0'] : []))
 executor_limbs_lib = static_library('executor_limbs', executor_limbs_src, dependencies: [base_core],
   c_args: executor_scalar_args + compute_args + fuzz_quiet_args)
 executor_deps = [base_core, blst, dependency('libcrypto'), dependency('libsecp256k1')]

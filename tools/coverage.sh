@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Branch coverage of consensus/ by its own tests, the simulator's and twelve simulator seeds.
+# Branch coverage of consensus/ by its own tests, the simulator's and 24 simulator seeds.
 # Usage: tools/coverage.sh BUILD JOBS   (BUILD configured with -Db_coverage=true, see `make coverage`)
 # Left out: the branches of TD_ASSERT itself, whose failing side means a bug and ends the process, and
 # the second, planted copy of the sources that only tests the simulator.
@@ -12,7 +12,7 @@ find "$build" -name '*.gcda' -delete
 # Unoptimised and instrumented: allow the tests ten times their usual time.
 meson test -C "$build" --num-processes "$jobs" --timeout-multiplier 10 --print-errorlogs --suite consensus --suite sim
 # Faulty networks reach corners that no table test builds; fixed seeds, so that the figure repeats.
-for seed in 1 2 3 4 5 6 7 8 9 10 11 12; do
+for seed in $(seq 24); do
     "$build/tandem" sim --seed "$seed" --nodes 7 --minutes 10 >"$build/coverage-sim.txt" || {
         cat "$build/coverage-sim.txt"
         exit 1
