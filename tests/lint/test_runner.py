@@ -136,6 +136,10 @@ class Resuming(Miniature):
         for path, text in ("install.sh", ""), ("build/v/tdx/a", ""), ("install.sh", ":"), ("build/v/tdx/b", ""):
             self.write({path: text})
             self.assertEqual(self.check("--resume", VECTORS="build/v"), {"a"}, path)
+        os.utime(self.root / "build/v/tdx/a", (1, 1))
+        self.assertEqual(self.check("--resume", VECTORS="build/v"), set())
+        self.write({"build/v/tdx/a": "other"})
+        self.assertEqual(self.check("--resume", VECTORS="build/v"), {"a"})
 
     def test_an_edit_during_the_run_voids_its_result(self):
         self.write({"page.md": ""})

@@ -7,7 +7,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from tools.check.records import digest
+from tools.check.records import digest, file_digest
 from tools.check.scheduler import Task
 from tools.check.table import PATH, Row, Setup, Table, has_tree, needs_of, require
 from tools.check.trees import MesonTest, Selection, Tree
@@ -139,6 +139,6 @@ class Plan:
                      if value and (name in named or VARIABLES.fullmatch(name))]
         # Files outside the checkout: the vectors, and programs that a variable names, such as OLD.
         outside = [*sorted(Path(os.environ["VECTORS"]).rglob("*")), *(Path(value) for _, value in variables)]
-        stamps = [(path, path.stat().st_size, path.stat().st_mtime_ns) for path in outside if os.path.isfile(path)]
-        return digest((scripts, commands, row.by_status, variables, stamps,
+        contents = [(path, file_digest(path)) for path in outside if os.path.isfile(path)]
+        return digest((scripts, commands, row.by_status, variables, contents,
                        [tree.commands(*targets) for tree, targets in self.builds(row)]))

@@ -1,6 +1,7 @@
 """What a row's last run found, and the inputs for which that holds."""
 import dataclasses
 import fnmatch
+import functools
 import hashlib
 import json
 import os
@@ -17,6 +18,12 @@ def digest(value: object) -> str:
     return hashlib.sha256(repr(value).encode()).hexdigest()[:32]
 
 
+@functools.cache
+def file_digest(path: Path) -> str:
+    """Covers the bytes and whether the file is executable, but not its time, which a new copy changes."""
+    return digest((hashlib.sha256(path.read_bytes()).digest(), os.access(path, os.X_OK)))
+
+
 class Snapshot:
     """The hashes of the source files before a run, so that an edit during the run voids its results. A folder's hash
     covers the names in it."""
@@ -26,7 +33,7 @@ class Snapshot:
         self.hashes: dict[str, str] = {}
         names: dict[str, set[str]] = {}
         for path in self.files:
-            self.hashes[path] = digest((hashlib.sha256(Path(path).read_bytes()).digest(), os.access(path, os.X_OK)))
+            self.hashes[path] = file_digest(Path(path))
             while path:
                 path, name = os.path.split(path)
                 names.setdefault(path, set()).add(name)
