@@ -211,6 +211,10 @@ class Targets(unittest.TestCase):
         self.assertEqual(set(re.findall(r"--full (\S+)", self.make("-n", *names))), names)
         self.assertLessEqual({"test-long", "test-campaigns", "upgrade", "lint", "exit-walk", "gpu-emulated"}, names)
 
+    def test_stale_keys_do_not_fail_the_check_that_comes_before_new_ones(self):
+        for one in Table(ROOT).named(["checked"]):
+            self.assertNotRegex(one.meson, r"--suite|\*|prover_circuit_keys", one.name)
+
 
 if __name__ == "__main__":
     sys.exit(run_counted(__name__))
