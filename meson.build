@@ -114,7 +114,7 @@ tandem_byz = executable('tandem-byz', testnet_byz_src,
   c_args: ['-DTD_BYZ=1', glue_args], dependencies: [cli, testnet])
 # The sandbox of JavaScript tracers, also found beside `tandem`.  Its limits leave no room for a sanitizer.
 tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('duktape'),
-  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
+  c_args: [glue_args, '-fno-sanitize=all'], link_args: '-fno-sanitize=all')
 # What `tandem guest` and `tandem prover` take by default.
 guest_default = []
 foreach name, image : {'tandem-guest.elf': guest_used, 'tandem-guest-0.2.elf': guest_used_0_2}

@@ -15,5 +15,6 @@ l1_lib = static_library('l1', bindings, 'client/abi.c', 'client/cause.c', 'clien
   'client/account.c', 'client/any_method.c', 'client/checkpoints.c', 'client/inclusion.c',
   'client/nonces.c', 'client/outbox_file.c', 'client/sender_gas.c', 'client/sender_step.c', 'client/submit.c',
   'client/blobs.c', 'client/history.c', 'client/inspect.c', 'client/revert.c', 'client/scan.c', 'client/sidecar.c',
-  include_directories: root, dependencies: l1_deps, c_args: glue_args)
+  include_directories: root, dependencies: l1_deps,
+  c_args: [command_args, '-DTD_PCH="settlement/client/rpc_internal.h"'], c_pch: pch)
 l1 = declare_dependency(link_with: l1_lib, sources: bindings[0], include_directories: root, dependencies: l1_deps)

@@ -7,7 +7,7 @@ foreach name : ['Advance', 'Lockbox']
 endforeach
 l1_pinned = declare_dependency(dependencies: l1,
   link_with: static_library('l1_pinned', 'create2.c', 'order.c', 'pinned.c', l1_pinned_code,
-    include_directories: root, dependencies: l1))
+    include_directories: root, dependencies: l1, c_args: command_args))
 
 # Calls and events of the chain's contracts.
 l1_calls_deps = [chain_batch, chain_genesis, common_keys, l1, l1_pinned, home, prover]
@@ -21,4 +21,5 @@ l1_calls = declare_dependency(link_with: l1_calls_lib, dependencies: l1_calls_de
 # Apart, because JSON-RPC needs nothing else of this folder.
 l1_loss_deps = [chain_genesis, chain_twin, l1, l1_pinned]
 l1_loss = declare_dependency(dependencies: l1_loss_deps,
-  link_with: static_library('l1_loss', 'loss.c', include_directories: root, dependencies: l1_loss_deps))
+  link_with: static_library('l1_loss', 'loss.c', include_directories: root, dependencies: l1_loss_deps,
+    c_args: glue_args))

@@ -13,5 +13,5 @@ dashboard_c = custom_target('dashboard', input: dashboard_page, output: 'dashboa
 node_ops_deps = [base_host, consensus, executor]
 node_ops_lib = static_library('node_ops',
   'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', dashboard_c,
-  include_directories: root, dependencies: node_ops_deps, c_args: glue_args)
+  include_directories: root, dependencies: node_ops_deps, c_args: command_args)
 node_ops = declare_dependency(link_with: node_ops_lib, dependencies: node_ops_deps)

@@ -33,4 +33,4 @@ endif
 # Goes with `prover` or `prover_test`.
 prover_cuda = declare_dependency(dependencies: dependency('dl'),
   link_with: static_library('prover_cuda', prover_cuda_src, include_directories: root, dependencies: blst,
-  c_args: [prover_cuda_args, compute_args, nvcc.found() ? [] : glue_args]))
+    c_args: [prover_cuda_args, compute_args, nvcc.found() ? [] : command_args]))

@@ -6,5 +6,5 @@ services_worker_lib = static_library('services_worker',
   'prover_take.c', 'prover_work.c', 'run_plan.c', 'run_pool.c', 'segments.c', 'setup.c', 'worker.c',
   'wrapper.c', 'legacy/prover_old.c',
   include_directories: root, dependencies: services_worker_deps,
-  c_args: [glue_args, '-DTD_PCH="services/worker/worker.h"'], c_pch: pch)
+  c_args: [command_args, '-DTD_PCH="services/worker/worker.h"'], c_pch: pch)
 services_worker = declare_dependency(link_with: services_worker_lib, dependencies: services_worker_deps)
