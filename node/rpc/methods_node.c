@@ -1,4 +1,6 @@
 /* What names the node and its chain: web3_, net_, and eth_'s constants. */
+#include <stdio.h>
+
 #include "node/rpc/params.h"
 #include "node/rpc/rpc_internal.h"
 #include "td_version.h"
@@ -7,7 +9,9 @@ static void client_version(struct node_rpc_call *c)
 {
     if (!node_rpc_params(c, 0, 0))
         return;
-    node_text_cstring(&c->out, "tandem/v" TD_VERSION "-" TD_COMMIT "/linux");
+    char version[128];
+    snprintf(version, sizeof version, "tandem/v%s-%s/linux", TD_VERSION, TD_COMMIT);
+    node_text_cstring(&c->out, version);
     node_rpc_answer(c);
 }
 
