@@ -53,12 +53,15 @@ foreach version : ['2', '3']
     guest_release += {f'@key@_@version@': value}
   endforeach
 endforeach
-configure_file(input: 'tools/td_version.h.in', output: 'td_version.h',
-  configuration: guest_release + {'VERSION': meson.project_version()})
+# Ninja's output, since in a build folder of release 0.4 Meson would else delete it as a dead one.
+version_header = custom_target(output: 'td_version.h', command: ['cp', '@INPUT@', '@OUTPUT@'],
+  input: configure_file(input: 'tools/td_version.h.in', output: 'td_version.h.in',
+    configuration: guest_release + {'VERSION': meson.project_version()}))
 # Not in the header: Meson would renew the precompiled headers, and all that has them, after each commit.
 commit_source = vcs_tag(command: ['git', 'describe', '--always', '--dirty', '--abbrev=12'],
   input: 'tools/td_commit.c.in', output: 'td_commit.c', fallback: 'unknown')
-version_dep = declare_dependency(link_with: static_library('commit', commit_source), include_directories: root)
+version_dep = declare_dependency(sources: version_header, include_directories: root,
+  link_with: static_library('commit', commit_source, version_header))
 
 vectors_dir = meson.project_source_root() / get_option('vectors')
 criterion = dependency('criterion', required: get_option('tests'))
