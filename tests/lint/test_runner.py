@@ -54,6 +54,7 @@ class Verdicts(Miniature):
         self.check(code=1)
         self.assertRegex(self.said, r"no registry\nfailed: a: `set up tool` has failed\nfailed: b: `set up tool`")
         self.assertIn("1 passed, 2 failed", self.said)
+        self.assertRegex(self.said, r"FAILED set up tool .*; see build/checks/setup/tool.log\n")
         self.assertEqual((self.root / "build/tries").read_text(), "no registry\n")
 
     def test_a_row_over_its_budget_is_named_and_passes_and_its_daemons_count(self):

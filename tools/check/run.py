@@ -118,19 +118,27 @@ class Run:
 
     def _on_end(self, task: Task) -> None:
         if not (one := self.owners.get(task)):
-            if not task.blocked_by and (task.status or task.cpu_s >= 3):
-                show("FAILED" if task.status else "done", task.name, task.wall_s, task.cpu_s)
+            if task.status and not task.blocked_by:
+                show_failure(task.name, task)
+            elif task.cpu_s >= 3:
+                show("done", task.name, task.wall_s, task.cpu_s)
             return
         if task.blocked_by:
             one.block(task.after)
         else:
             self._record(one, task)
         one.due.remove(task)
-        if not one.due:
+        is_whole_row = task.name == one.row.name
+        if task in one.failed_tasks:
+            show_failure(task.name if is_whole_row else f"{one.row.name}: {task.name}", task)
+        if not one.due and not (is_whole_row and task in one.failed_tasks):
             show("FAILED" if one.errors else "ok", one.row.name, one.record.wall_s, one.record.cpu_s)
-        elif task in one.failed_tasks:
-            show("FAILED", f"{one.row.name}: {task.name}", task.wall_s, task.cpu_s)
 
 
-def show(verdict: str, name: str, wall_s: float, cpu_s: float) -> None:
-    print(f"{verdict:7}{name:32}{wall_s:6.0f} s,{cpu_s:6.0f} s of CPU", flush=True)
+def show(verdict: str, name: str, wall_s: float, cpu_s: float, more: str = "") -> None:
+    print(f"{verdict:7}{name:32}{wall_s:6.0f} s,{cpu_s:6.0f} s of CPU{more}", flush=True)
+
+
+def show_failure(name: str, task: Task) -> None:
+    """Names the log at once, since the run may go on for hours before it prints the log's end."""
+    show("FAILED", name, task.wall_s, task.cpu_s, f"; see {os.path.relpath(task.log)}")
