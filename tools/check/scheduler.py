@@ -13,7 +13,6 @@ from typing import Callable
 
 from tools.check import supervisor
 
-LOWEST_PRIORITY = 19
 # A network takes up to three of the 29 ranges of ports in tests/lib/ports.py, and most take one.
 WAITING_TASKS_MAX = 10
 POLL_S = 0.02
@@ -88,7 +87,7 @@ def run(tasks: list[Task], cores: int, on_end: Callable[[Task], None]) -> None:
                     task.log.parent.mkdir(parents=True, exist_ok=True)
                     task.began = time.monotonic()
                     running[supervisor.start(task.command, {**os.environ, **task.env}, task.cwd, task.log,
-                                             task.timeout_s, 0 if task.load else LOWEST_PRIORITY)] = task
+                                             task.timeout_s, background=not task.load)] = task
             assert running or not due, "a task waits for one that is not in the list"
             if running:
                 on_end(_await_one(running))

@@ -13,6 +13,7 @@ from pathlib import Path
 TIMED_OUT = 124  # as for timeout(1)
 NOT_STARTED = 127
 GRACE_S = 10  # for a test to show its logs and remove its files
+NICE_MAX = 19
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 SIGNALS = {signal.SIGCHLD, signal.SIGTERM}
 
@@ -66,7 +67,15 @@ def _supervise(command: list[str], env: dict[str, str], cwd: Path, timeout_s: fl
     return TIMED_OUT if status is None else status
 
 
-def start(command: list[str], env: dict[str, str], cwd: Path, log: Path, timeout_s: float, nice: int) -> int:
+def _yield_the_cores() -> None:
+    """A local network's prover has the highest nice value too. Only the idle policy is below it: without that, the
+    prover gets a small share, and must then prove all the blocks that were made while it waited."""
+    os.nice(NICE_MAX)
+    with contextlib.suppress(OSError):  # a sandbox may refuse it, which costs only time
+        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+
+
+def start(command: list[str], env: dict[str, str], cwd: Path, log: Path, timeout_s: float, background: bool) -> int:
     """Returns the id of a child that exits with the command's status once all that it has started is gone. SIGTERM
     or the caller's death ends the command early. The caller must have no threads."""
     with log.open("wb") as out:
@@ -78,7 +87,8 @@ def start(command: list[str], env: dict[str, str], cwd: Path, log: Path, timeout
             os.setpgid(0, 0)  # Ctrl-C is for the caller
             os.dup2(out.fileno(), 1)
             os.dup2(out.fileno(), 2)
-            os.nice(nice)
+            if background:
+                _yield_the_cores()
             status = _supervise(command, env, cwd, timeout_s)
         except Exception:
             traceback.print_exc(limit=0)
