@@ -56,7 +56,7 @@ if guest_images.has_key('tandem-guest')
     '../executor/rv32/random.c',
     objects: bench_executor.extract_objects('executor_ledger.c', 'executor_token.c', 'timing.c',
       '../executor/evm/world.c'),
-    dependencies: [chain_state, prover])
+    dependencies: [chain_state, prover, version_dep])
   benchmark('prover-peers', find_program('python3'), timeout: 0, env: test_env,
     args: [files('prover_peers.py'), meson.project_build_root()],
     depends: [tandem, bench_prover_machine, guest_images['tandem-guest']])
