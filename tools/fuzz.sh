@@ -22,7 +22,8 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 # Prints the functions that the source of target $1 calls, but that no input has reached according to log $2. Without
-# a valid seed, a target may never get past its decoder to the checks.
+# a valid seed, a target may never get past its decoder to the checks. Only the seeds count, since what a short run
+# reaches beyond them is luck.
 unreached() {
     comm -12 <(find "$1.p" -name '*fuzz_*.o' -exec nm -uj {} + | sort -u) \
         <(awk '/^UNCOVERED_FUNC/ {print $6}' "$2" | sort -u) |
@@ -39,9 +40,11 @@ run_target() {
             "$build/tests/consensus/golden_vectors" --seeds "$scratch/$name" ;;
     esac
     log=$build/$name.log
-    ASAN_OPTIONS=abort_on_error=1:detect_leaks=1:quarantine_size_mb=16 UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
-        "$1" -runs="$runs" -rss_limit_mb=2048 -timeout=20 -entropic=0 -print_final_stats=1 -print_coverage=1 \
-        -artifact_prefix="$findings/$name-" "${folders[@]}" >"$log" 2>&1
+    export ASAN_OPTIONS=abort_on_error=1:detect_leaks=1:quarantine_size_mb=16
+    export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
+    command=("$1" -rss_limit_mb=2048 -timeout=20 -entropic=0 -artifact_prefix="$findings/$name-" "${folders[@]}")
+    "${command[@]}" -runs=0 -print_coverage=1 >"$log" 2>&1 &&
+        "${command[@]}" -runs="$runs" -print_final_stats=1 >>"$log" 2>&1
     status=$?
     executions=$(sed -n 's/^stat::number_of_executed_units: *//p' "$log")
     missed=$(unreached "$1" "$log")
@@ -51,7 +54,7 @@ run_target() {
     elif ! grep -q '^COVERED_FUNC.* LLVMFuzzerTestOneInput ' "$log"; then
         printf 'FAIL %-28s its log %s names no functions; install llvm-symbolizer\n' "$name" "$log"
     elif [ -n "$missed" ]; then
-        printf 'FAIL %-28s no input reached %s; add one to tests/fuzz/corpus/%s\n' "$name" "$missed" "$name"
+        printf 'FAIL %-28s no seed reaches %s; add one to tests/fuzz/corpus/%s\n' "$name" "$missed" "$name"
     else
         printf 'ok   %-28s %12s executions in %s s\n' "$name" "$executions" "$SECONDS"
     fi
