@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """`make upgrade-stored`: a stored network of each release goes on with this build. A worker does the jobs that it
 left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed."""
+import functools
+
 from tests.lib.abi import ETHER
 from tests.lib.anvil import build_contracts
 from tests.lib.bridge import collect
@@ -8,6 +10,8 @@ from tests.lib.counted import check, skip_unless
 from tests.lib.proofs import prove
 from tests.lib.stored import Stored
 from tests.lib.walk import arguments, play
+
+NETWORKS = {"0.2": "rollup", "0.3": "volition", "0.4": "volition"}
 
 
 def go_on(options, release, name):
@@ -23,8 +27,7 @@ def go_on(options, release, name):
 
 
 if __name__ == "__main__":
-    given = arguments(__doc__)
+    given = arguments(__doc__, releases={"nargs": "*", "help": f"by default {', '.join(NETWORKS)}"})
     skip_unless(given.l1 == "anvil", "the stored networks' L1 is an anvil")
     build_contracts(given.tandem)
-    play(lambda: go_on(given, "0.2", "rollup"), lambda: go_on(given, "0.3", "volition"),
-         lambda: go_on(given, "0.4", "volition"))
+    play(*(functools.partial(go_on, given, release, NETWORKS[release]) for release in given.releases or NETWORKS))

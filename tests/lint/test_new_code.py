@@ -54,7 +54,8 @@ class NewCode(unittest.TestCase):
         self.assertEqual(self.failures({"compile_commands.json": json.dumps([entry]), "new.c": "int one;\n"}), [])
         self.assertEqual(self.failures({"new.c": "#define TWICE(x) 2 * x\n"}), ["clang-tidy"])
         self.assertEqual(self.failures({}, "--analyzer"), [])
-        self.assertEqual(self.failures({"new.c": "int f(int *p) { return p ? 0 : *p; }\n"}, "--analyzer"), ["analyzer"])
+        null = {"new.c": "int f(int *p) { return p ? 0 : *p; }\n"}
+        self.assertEqual(self.failures(null, "--analyzer", "--tenth"), ["analyzer"])
 
     def test_shell_scripts_are_linted_whatever_their_name(self):
         self.assertEqual(self.failures({"new.sh": '#!/bin/sh\nls "$1"\n'}), [])

@@ -4,7 +4,7 @@ Python, ESLint for JavaScript and TypeScript, tsc, ShellCheck for shell scripts,
 Rust, gofmt for Go, Checkstyle for Java. Tests are linted but need no type annotations. A Cargo package gets rustfmt
 here: Clippy and `go vet` need the libraries, so they run where `make tools-walk` has installed those.
 
-Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N] [--analyzer]"""
+Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N] [--analyzer [--tenth]]"""
 import argparse
 import concurrent.futures
 import json
@@ -23,6 +23,8 @@ SIMILARITY = "30%"
 # literal's lower-case suffix, which takes a fifth of the rest.
 FAST_CHECKS = "-clang-analyzer-*,-cert-dcl16-c"
 SLOW_CHECKS = "-bugprone-*,-cert-*,cert-dcl16-c,-clang-analyzer-optin.*"
+# By default the analyzer leaves a function after 225,000 steps, and the few that get there take most of its time.
+TENTH = tuple(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=22500"))
 IMPORTED_FROM_ROOT = ["tools/check"]
 SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 # $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
@@ -55,13 +57,14 @@ def compiled(root: pathlib.Path, build: pathlib.Path) -> set[pathlib.Path]:
     return set(entries)
 
 
-def clang_tidy(root: pathlib.Path, build: pathlib.Path, files: list[str], checks: str) -> list[list[str]]:
+def clang_tidy(root: pathlib.Path, build: pathlib.Path, files: list[str], checks: str,
+               more: tuple[str, ...] = ()) -> list[list[str]]:
     """One command for each file: given several, the analyzer takes every va_list after the first for uninitialised."""
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
     own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
     return [["clang-tidy", "-p", str(build / "tidy"), "--quiet", f"--checks={checks}", "--header-filter=.",
-             f"--line-filter={own_lines}", name] for name in c_files if root / name in built]
+             f"--line-filter={own_lines}", *more, name] for name in c_files if root / name in built]
 
 
 def is_shell(path: pathlib.Path) -> bool:
@@ -134,6 +137,7 @@ def main(argv: list[str]) -> int:
     parser.add_argument("--since", default=RELEASE)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--analyzer", action="store_true", help="only clang-tidy's slow checks, and not on tests")
+    parser.add_argument("--tenth", action="store_true", help="the analyzer follows a tenth as many steps")
     options = parser.parse_args(argv)
     root: pathlib.Path = options.root.resolve()
     try:
@@ -143,7 +147,8 @@ def main(argv: list[str]) -> int:
         print("0 passed, 0 failed, 1 skipped")
         return 0
     sources = [name for name in files if not name.startswith("tests/")]
-    tools = ({"analyzer": clang_tidy(root, options.build, sources, SLOW_CHECKS)} if options.analyzer
+    depth = TENTH if options.tenth else ()
+    tools = ({"analyzer": clang_tidy(root, options.build, sources, SLOW_CHECKS, depth)} if options.analyzer
              else commands(root, options.build, files))
     passed = failed = 0
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
