@@ -24,7 +24,9 @@ SIMILARITY = "30%"
 FAST_CHECKS = "-clang-analyzer-*,-cert-dcl16-c"
 SLOW_CHECKS = "-bugprone-*,-cert-*,cert-dcl16-c,-clang-analyzer-optin.*"
 # By default the analyzer leaves a function after 225,000 steps, and the few that get there take most of its time.
-TENTH = tuple(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=22500"))
+TENTH = "max-nodes=22500"
+# The analyzer's own solver does no arithmetic, so it reports paths on which 4 * n is 0 and n is not. Z3 drops those.
+REFUTATION = "crosscheck-with-z3=true"
 IMPORTED_FROM_ROOT = ["tools/check"]
 SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 # $0 is tandem, which generates the headers that the kit's file $1 may include. They look for ../tandem_abi.h.
@@ -147,8 +149,9 @@ def main(argv: list[str]) -> int:
         print("0 passed, 0 failed, 1 skipped")
         return 0
     sources = [name for name in files if not name.startswith("tests/")]
-    depth = TENTH if options.tenth else ()
-    tools = ({"analyzer": clang_tidy(root, options.build, sources, SLOW_CHECKS, depth)} if options.analyzer
+    config = f"{REFUTATION},{TENTH}" if options.tenth else REFUTATION
+    more = tuple(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", config))
+    tools = ({"analyzer": clang_tidy(root, options.build, sources, SLOW_CHECKS, more)} if options.analyzer
              else commands(root, options.build, files))
     passed = failed = 0
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
