@@ -90,10 +90,17 @@ export async function getOffers(client: BridgeClient, parameters: OffersParamete
   return (await Promise.all(fillers.map(ask))).flat();
 }
 
-/** The cheapest offer that takes `amount`, with its `fee`, for the option `fast`. Of equal ones it is the first. */
-export function bestOffer(offers: readonly Offer[], amount: bigint): (Offer & { fee: bigint }) | undefined {
+/**
+ * The cheapest offer that takes `amount`, with its `fee`, for the option `fast`. Of equal ones it is the first.
+ * Without `maxFee`, which is in the unit of `amount`, a filler can ask for all but one unit of it.
+ */
+export function bestOffer(
+  offers: readonly Offer[],
+  amount: bigint,
+  { maxFee = amount }: { maxFee?: bigint } = {},
+): (Offer & { fee: bigint }) | undefined {
   return offers
     .map((offer) => ({ ...offer, fee: offer.flatFee + (amount * BigInt(offer.ratePpm) + MILLION - 1n) / MILLION }))
-    .filter(({ fee, available }) => fee < amount && amount <= available)
+    .filter(({ fee, available }) => fee < amount && fee <= maxFee && amount <= available)
     .sort((a, b) => Number(a.fee - b.fee))[0];
 }

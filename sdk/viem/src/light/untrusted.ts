@@ -10,6 +10,9 @@ export class UnverifiedRequestError extends TandemError {
   override name = "UnverifiedRequestError";
 }
 
+/** The start of a node's text, without the characters by which it could control a terminal or reorder a line. */
+export const printable = (text: string): string => text.slice(0, 200).replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "?");
+
 /** Throws unless `condition` holds. `fault` says what is wrong with the node's answer. */
 export function check(condition: unknown, fault: string): asserts condition {
   if (!condition) throw new UnverifiedRequestError(`The node's answer is invalid: ${fault}. Use another node.`);
