@@ -300,6 +300,16 @@ void dev_fork_forward(struct dev_fork *f, struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
+json_t *dev_fork_result(struct dev_fork *f, struct node_rpc_call *c, json_t *params)
+{
+    json_t *results = ask(f, json_pack("[[so]]", c->method->name, params));
+    json_t *result = json_incref(json_object_get(results, c->method->name));
+    json_decref(results);
+    if (result == NULL)
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s", f->why);
+    return result;
+}
+
 static json_t *hex_list(const struct td_hash *words, uint32_t count, size_t len)
 {
     json_t *list = count == 0 ? json_null() : json_array();
