@@ -21,7 +21,7 @@ class Sequencer(OnL1):
 
     @follows("Is this the home of a `tandem settle`?", "`tandem settle` has said nothing for",
              "no password file opens l1.keystore", "try again later, or check l1.beacon",
-             "l1.beacon needs a supernode")
+             "l1.beacon needs a node with half")
     def test_the_doctor_and_a_silent_settle(self):
         self.begin()
         self.type(START)

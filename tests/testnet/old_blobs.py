@@ -79,7 +79,7 @@ class OldBlobs(unittest.TestCase):
     def check_refusals(self):
         said = self.rebuild(66, self.beacon, self.full_node).stderr
         self.assertIn(f"{self.beacon.url}: HTTP status 404: Block not found; {self.full_node.url}: HTTP status 400: "
-                      f"{NO_SUPERNODE} (only a supernode", said)
+                      f"{NO_SUPERNODE} (it has pruned", said)
         with Archiver(self.blobs, lambda _: (500, {"message": "Internal server error"})) as broken:
             self.assertIn("try again later", self.rebuild(69, self.beacon, broken).stderr)
 
