@@ -70,6 +70,13 @@ void p2p_book_load(struct p2p_net *net)
         wrong = "it is not a regular file";
     } else {
         char *text = (char *)td_file_read(net->book_path, BOOK_BYTES_MAX, &len);
+        if (text == NULL && errno != EFBIG) {
+            if (errno != ENOENT)
+                p2p_warn_file(net, P2P_T_BOOK_DAMAGED, "the address book cannot be read",
+                              "check the disk; addresses are learnt again from peers",
+                              strerror(errno));
+            return;
+        }
         wrong = text == NULL ? strerror(errno) : read_text(net, text, len);
         free(text);
     }

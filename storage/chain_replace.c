@@ -42,23 +42,23 @@ enum td_error store_chain_remove(const char *path, struct store_error *error)
 }
 
 /* Does `path` hold anything that `with` has not: another chain, or blocks above its last?  One that
- * cannot be read at all holds nothing. */
+ * is damaged holds nothing, but one that only cannot be read at the moment may. */
 static bool has_more(const char *path, const char *with)
 {
     struct store_chain_reader *a = NULL, *b = NULL;
     struct td_hash genesis, same;
     struct store_error ignored;
     uint64_t final, old = 0, new = 0;
-    if (access(path, F_OK) != 0)
+    if (td_file_is_missing(path))
         return false;
     if (store_reader_open(&a, with, NULL, true, &genesis, &ignored) != TD_OK)
         return true; /* whatever `path` is, this is no better */
     enum td_error err =
         store_reader_open(&b, path, &genesis, !store_has_log(path), &same, &ignored);
-    bool more = err == TD_E_RANGE || err == TD_E_UNSUPPORTED;
     if (err == TD_OK)
-        more = store_chain_heights(a, &final, &new) != TD_OK ||
-               (store_chain_heights(b, &final, &old) == TD_OK && old >= new);
+        err = store_chain_heights(b, &final, &old);
+    const bool more = err == TD_OK ? store_chain_heights(a, &final, &new) != TD_OK || old >= new
+                                   : err != TD_E_CORRUPT &&err != TD_E_NOTFOUND;
     store_chain_reader_close(a);
     store_chain_reader_close(b);
     return more;

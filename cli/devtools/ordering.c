@@ -1,9 +1,8 @@
 #define _DEFAULT_SOURCE 1 /* MAP_ANONYMOUS, usleep */
-#define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
+#define _XOPEN_SOURCE 700 /* mkdtemp */
 #include "cli/devtools/ordering.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
+#include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "cli/devtools/ordering_client.h"
 #include "common/exit_codes.h"
@@ -279,14 +279,6 @@ static void stop(struct bench *b)
             waitpid(b->pid[i], NULL, 0);
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-    (void)st;
-    (void)kind;
-    (void)at;
-    return remove(path);
-}
-
 static int run(struct bench *b, const char *dir)
 {
     struct bench_plan *p = &b->plan;
@@ -300,7 +292,7 @@ static int run(struct bench *b, const char *dir)
     if (code == NODE_EXIT_OK)
         code = measure(b);
     stop(b);
-    nftw(p->dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    (void)td_folder_remove(p->dir);
     node_genesis_free(p->genesis);
     free(p->genesis);
     return code;
