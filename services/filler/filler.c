@@ -87,6 +87,22 @@ static int enable_faults(struct filler *f)
                : FAIL(f, NODE_EXIT_IO, "%s/fault: %s", f->base.cli->home, strerror(errno));
 }
 
+static void warn_of_doubts(struct filler *f)
+{
+    char doubt[FILLER_DOUBT_BYTES];
+    for (uint32_t i = 0; i < f->offers.count; i++) {
+        if (!filler_offer_doubt(doubt, &f->offers, i))
+            continue;
+        const struct td_log_field fields[] = {TD_LOG_STR("reason", doubt)};
+        td_log_put(&f->base.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                        .mod = "fill",
+                                                        .msg = "an offer has an implausible number",
+                                                        .code = NODE_T_OFFER_IMPLAUSIBLE,
+                                                        .fields = fields,
+                                                        .field_count = 1});
+    }
+}
+
 static int configure(struct filler *f, const struct node_filler_options *o)
 {
     const struct node_cli *cli = f->base.cli;
@@ -97,6 +113,8 @@ static int configure(struct filler *f, const struct node_filler_options *o)
         code = multichain_configure(&f->base, o->l1, o->sender);
     if (code == NODE_EXIT_OK)
         code = filler_offers_load(&f->offers, cli, f->base.err, o->offers);
+    if (code == NODE_EXIT_OK)
+        warn_of_doubts(f);
     for (uint32_t i = 0; code == NODE_EXIT_OK && i < f->base.count; i++)
         code = multichain_connect(&f->base, &f->chains[i].own, i);
     if (code == NODE_EXIT_OK)

@@ -105,6 +105,7 @@ struct filler_route {
     uint64_t approve_ms; /* no approval is sent before */
     /* Under the filler's lock. */
     struct filler_room room;
+    bool missed; /* an order has left the queue only because a layer did not answer */
 };
 
 struct filler {

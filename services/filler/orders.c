@@ -9,7 +9,8 @@
 /* Blocks that are read again after a start: with one a second, more than an order's usual ten
  * minutes. */
 #define LOOKBACK_BLOCKS 1024u
-/* An order is declined after this time in a queue, since its block is not looked at again. */
+/* An order leaves the queue after this time, since its block may be gone by then.  If it has waited
+ * for a layer, its source is read again once that layer is back. */
 #define WAIT_MS 60000u
 /* A round serves orders for so long.  Its thread also reads a source, or the reasons to stop. */
 #define SERVE_MS 1000u
@@ -101,9 +102,29 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
     return true;
 }
 
+/* Returns true once after an offer of this source, which has missed orders, runs again. */
+static bool has_missed_orders(struct filler_worker *w)
+{
+    struct filler *f = w->f;
+    bool found = false;
+    pthread_mutex_lock(&f->lock);
+    for (uint32_t i = 0; i < f->offers.count; i++) {
+        const struct filler_offer *terms = &f->offers.list[i].terms;
+        if (f->routes[i].missed && terms->source == w->id &&
+            filler_offer_stop(f, terms) == FILLER_RUNS) {
+            f->routes[i].missed = false;
+            found = true;
+        }
+    }
+    pthread_mutex_unlock(&f->lock);
+    return found;
+}
+
 void filler_scan(struct filler_worker *w)
 {
     const uint64_t end = w->at->head.number + 1u;
+    if (has_missed_orders(w))
+        w->scanning = false;
     /* A lower head shows that blocks were dropped, or that the node has lost them. */
     if (!w->scanning || w->next_block > end || end - w->next_block > LOOKBACK_BLOCKS) {
         w->next_block = end > LOOKBACK_BLOCKS ? end - LOOKBACK_BLOCKS : 0;
@@ -235,16 +256,22 @@ static enum filler_verdict store_and_send(struct filler_worker *w, const struct 
     return FILLER_FAILS;
 }
 
-/* Whether the order of a stored fill has had its one try.  It has not if the process was killed
- * before it signed. */
-static bool was_tried(struct filler_worker *w, uint32_t index, const char *name)
+/* Finds whether the order of a stored fill has had its one try.  It has not if the process was
+ * killed, or its layer failed, before it signed. */
+static bool read_tried(struct filler_worker *w, uint32_t index, const char *name, bool *tried)
 {
     struct l1_progress progress;
-    return w->fills[index].failed_s != 0 || w->tracking[index].ended ||
-           !filler_progress(w, name, &progress) || progress.stage >= L1_STAGE_SENT;
+    *tried = w->fills[index].failed_s != 0 || w->tracking[index].ended;
+    if (*tried)
+        return true;
+    if (!filler_progress(w, name, &progress))
+        return false;
+    *tried = progress.stage >= L1_STAGE_SENT;
+    return true;
 }
 
-static void consider(struct filler_worker *w, const struct filler_waiting *next)
+/* Returns false if the layer had an error, which decides nothing about the order. */
+static bool consider(struct filler_worker *w, const struct filler_waiting *next)
 {
     const struct filler_candidate *c = &next->candidate;
     char name[FILLER_NAME_BYTES], detail[LAYER_TEXT_BYTES] = "";
@@ -254,8 +281,11 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
     filler_name(name, FILLER_FILL, td_bytes_of(c->id.b, TD_HASH_BYTES));
     while (index < w->count && !td_hash_eq(&w->fills[index].id, &c->id))
         index++;
-    if (index < w->count && was_tried(w, index, name))
-        return;
+    bool tried = false;
+    if (index < w->count && !read_tried(w, index, name, &tried))
+        return false;
+    if (tried)
+        return true;
     td_writer_init(&writer, calldata, sizeof calldata);
     abi_advance_fill(&writer, c->order);
     TD_ASSERT(writer.err == TD_OK);
@@ -275,7 +305,20 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
                                       : judge(w, next, index, &call, &fill.to_contract, detail);
     if (verdict == FILLER_ACCEPTED)
         verdict = store_and_send(w, &fill, index, name, &call, detail);
-    conclude(w->f, c, verdict, verdict == FILLER_STOPPED ? w->at->error : detail);
+    if (verdict != FILLER_STOPPED)
+        conclude(w->f, c, verdict, detail);
+    return verdict != FILLER_STOPPED;
+}
+
+/* It goes to the end, so that an order that keeps failing holds up no other. */
+static void requeue(struct filler_worker *w, const struct filler_waiting *next)
+{
+    pthread_mutex_lock(&w->f->lock);
+    if (w->queued < FILLER_QUEUE_MAX)
+        w->queue[w->queued++] = *next;
+    else
+        w->f->routes[next->offer].missed = true;
+    pthread_mutex_unlock(&w->f->lock);
 }
 
 static bool has_nonce(const struct filler_worker *w)
@@ -301,6 +344,8 @@ static bool dequeue(struct filler_worker *w, bool can_send, struct filler_waitin
             *stop = FILLER_OLD_ERA;
         found = layer_now_ms() - out->found_ms > WAIT_MS ||
                 (*stop == FILLER_RUNS ? can_send : !filler_stop_is_transient(*stop));
+        if (found && *stop != FILLER_RUNS && filler_stop_is_transient(*stop))
+            w->f->routes[out->offer].missed = true;
         if (found)
             memmove(&w->queue[i], &w->queue[i + 1u], (--w->queued - i) * sizeof *out);
     }
@@ -321,8 +366,10 @@ void filler_serve(struct filler_worker *w)
             conclude(w->f, &next.candidate, FILLER_STOPPED, FILLER_STOP_WORDS[stop].text);
         else if (!can_send || layer_now_ms() - next.found_ms > WAIT_MS)
             conclude(w->f, &next.candidate, FILLER_BUSY, "");
-        else
-            consider(w, &next);
+        else if (!consider(w, &next)) {
+            requeue(w, &next);
+            return; /* until the next round */
+        }
     }
     pthread_mutex_lock(&w->f->lock);
     filler_wake(w);

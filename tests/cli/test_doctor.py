@@ -80,6 +80,10 @@ class Doctor(Case):
             for ether, warning in (4, True), (5, None):
                 l1.set_balance(account, ether * 10**18)
                 self.assertEqual(self.rows(0, f"--l1.endpoints={l1}", home="f")[-1].get("warning"), warning)
+        for price, warns in ("2000000000", True), ("2", False), ('"20000gwei"', False):
+            self.write("f/offers.toml", f"{offer}\nmax_gas_price = {price}")
+            self.assertEqual(any('write "2gwei"' in row["text"] or "no unit" in row["text"]
+                                 for row in self.rows(0, home="f")), warns, price)
         self.write("f/offers.toml", offer.replace("%", ""))
         self.write(f"f/fill/orders/0x{1:064x}.fill", "cut short")
         failed = self.failed(home="f")
