@@ -236,6 +236,7 @@ struct p2p_timing {
 struct p2p_net {
     struct p2p_net_options options; /* peers: not kept */
     struct p2p_net_events events;
+    void (*round_trip)(void *ctx, uint64_t ns); /* may be NULL */
     struct p2p_timing timing;
     struct td_clock clock;
     uint8_t self_key[P2P_NOISE_KEY_BYTES];
