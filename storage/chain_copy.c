@@ -1,9 +1,11 @@
 /* Copies of the chain database: made while the node runs, and put back in its place. */
 #define _POSIX_C_SOURCE 200809L
+#include <errno.h>
 #include <unistd.h>
 
 #include "storage/chain_form.h"
 #include "storage/chain_writer.h"
+#include "base/host/file.h"
 
 /* Everything `from` sees, into the file `draft`, synced. */
 static enum td_error copy_into(sqlite3 *from, const char *draft, const char *to,
@@ -70,7 +72,9 @@ enum td_error store_chain_backup(struct store_chain_reader *r, const char *to,
  * cannot be written, or in a folder to be kept clean, needs no log beside it. */
 static bool lone(const char *path)
 {
-    return store_log_bytes(path) == 0;
+    /* A log that cannot be examined shows no bytes, but counts as being there. */
+    errno = 0;
+    return store_log_bytes(path) == 0 && !td_errno_may_pass(errno);
 }
 
 static enum td_error check_draft(const char *draft, struct store_error *error)

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,13 +16,24 @@
 
 #define PREFIX ".tandem-draft-"
 #define PATTERN PREFIX "XXXXXX"
+/* A file, since NFS and SMB show a lock on a folder only to the host that holds it. */
+#define LOCK "/lock"
 #define SUFFIX_BYTES_MAX 32u
 /* A try fails only if another writer's sweep falls between two of its calls. */
 #define TRIES 8u
 
-static int open_folder(const char *path)
+static int open_lock(const char *folder, int flags)
 {
-    return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    char path[TD_DRAFT_PATH_BYTES + NAME_MAX + sizeof LOCK];
+    (void)snprintf(path, sizeof path, "%s" LOCK, folder);
+    return open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | flags, S_IRUSR | S_IWUSR);
+}
+
+/* Another user could replace parts of the tree by links while it is being removed. */
+static bool is_own_folder(const char *path)
+{
+    struct stat about;
+    return lstat(path, &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == geteuid();
 }
 
 /* `parent` is empty or ends with a slash. */
@@ -31,37 +43,37 @@ static void sweep(const char *parent)
     if (listing == NULL)
         return;
     for (const struct dirent *e; (e = readdir(listing)) != NULL;) {
-        char path[TD_DRAFT_PATH_BYTES + sizeof e->d_name];
+        char path[TD_DRAFT_PATH_BYTES + NAME_MAX];
         if (strlen(e->d_name) != strlen(PATTERN) || strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0)
             continue;
         (void)snprintf(path, sizeof path, "%s%s", parent, e->d_name);
-        const int folder = open_folder(path);
-        if (folder < 0)
+        const int lock = is_own_folder(path) ? open_lock(path, 0) : -1;
+        if (lock < 0)
             continue;
-        if (flock(folder, LOCK_EX | LOCK_NB) == 0)
+        if (flock(lock, LOCK_EX | LOCK_NB) == 0)
             (void)td_folder_remove(path);
-        close(folder);
+        close(lock);
     }
     closedir(listing);
 }
 
-/* Returns the locked descriptor of a new folder, whose name it completes, or -1 with errno. */
+/* Makes a folder, whose name it completes.  Returns the descriptor of its lock, or -1 with errno. */
 static int make_folder(char *pattern)
 {
     if (mkdtemp(pattern) == NULL)
         return -1;
-    const int folder = open_folder(pattern);
-    if (folder < 0) {
+    const int lock = open_lock(pattern, O_CREAT | O_EXCL);
+    if (lock < 0) {
         const int cause = errno;
         (void)rmdir(pattern);
-        errno = cause == ENOENT ? EAGAIN : cause;
+        errno = cause;
         return -1;
     }
     /* Where the file system has no locks, no sweep gets one either. */
-    const bool is_taken = flock(folder, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    const bool is_taken = flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
     if (!is_taken && access(pattern, F_OK) == 0)
-        return folder;
-    close(folder);
+        return lock;
+    close(lock);
     errno = EAGAIN;
     return -1;
 }
@@ -79,8 +91,8 @@ int td_draft_begin(struct td_draft *d, const char *path)
     sweep(d->path);
     for (unsigned i = 0; i < TRIES; i++) {
         memcpy(d->path + parent_len, PATTERN, sizeof PATTERN);
-        d->folder = make_folder(d->path);
-        if (d->folder >= 0) {
+        d->lock = make_folder(d->path);
+        if (d->lock >= 0) {
             memcpy(d->path + parent_len + strlen(PATTERN), "/draft", sizeof "/draft");
             return 0;
         }
@@ -122,7 +134,7 @@ void td_draft_end(struct td_draft *d)
 {
     const int cause = errno;
     *strrchr(d->path, '/') = '\0';
+    close(d->lock); /* first, since NFS keeps an open file under another name */
     (void)td_folder_remove(d->path);
-    close(d->folder);
     errno = cause;
 }

@@ -5,15 +5,15 @@
  * 1. No other name is created, changed or removed, so a user's FILE.new is safe.  What a writer
  *    puts beside its draft, such as SQLite's journal, is in that folder too.
  * 2. Two writers of one name never share a draft.
- * 3. A writer holds a lock on its folder.  The folder of one that was killed has none, and the next
- *    draft in the same place removes it. */
+ * 3. A writer locks a file in its folder.  The folder of one that was killed is not locked,
+ *    and the same user's next draft in that place removes it. */
 #pragma once
 
 #define TD_DRAFT_PATH_BYTES 4096u
 
 struct td_draft {
     char path[TD_DRAFT_PATH_BYTES]; /* for the caller to create; leaves room for a short suffix */
-    int folder;                     /* the descriptor that holds the lock */
+    int lock; /* its descriptor */
 };
 
 /* Makes the folder for a draft of the file `path`.  Returns 0, after which the caller calls

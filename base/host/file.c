@@ -99,7 +99,7 @@ void td_file_discard(struct td_file_draft *d)
     if (d->stream != NULL)
         fclose(d->stream);
     d->stream = NULL;
-    if (d->draft.folder >= 0)
+    if (d->draft.lock >= 0)
         td_draft_end(&d->draft);
     else
         unlink(d->draft.path);
@@ -109,7 +109,7 @@ void td_file_discard(struct td_file_draft *d)
 static int begin(struct td_file_draft *d, const char *path, unsigned mode, bool shared)
 {
     d->stream = NULL;
-    d->draft.folder = -1;
+    d->draft.lock = -1;
     if ((size_t)snprintf(d->draft.path, sizeof d->draft.path, "%s.new", path) >= sizeof d->path) {
         errno = ENAMETOOLONG;
         return -1;
@@ -150,7 +150,7 @@ int td_file_commit(struct td_file_draft *d, enum td_file_sync sync)
     d->stream = NULL;
     if (cause == 0 && (synced ? td_file_rename : rename)(d->draft.path, d->path) != 0)
         cause = errno;
-    if (cause != 0 || d->draft.folder >= 0)
+    if (cause != 0 || d->draft.lock >= 0)
         td_file_discard(d);
     if (cause != 0)
         errno = cause;

@@ -40,7 +40,7 @@ enum td_file_sync {
 struct td_file_draft {
     FILE *stream;
     char path[4096];
-    struct td_draft draft; /* without a folder, -1, it is PATH.new */
+    struct td_draft draft; /* without a lock, -1, it is PATH.new */
 };
 
 /* After 0, write to d->stream and end with td_file_commit or td_file_discard.  `mode` is subject to

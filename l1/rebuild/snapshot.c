@@ -13,6 +13,7 @@
 #include "chain/state/build.h"
 #include "l1/rebuild/rebuild_internal.h"
 #include "settlement/client/any_method.h"
+#include "base/host/file.h"
 
 #define TIMEOUT_MS 60000u
 #define MAKING_S 3600u /* that a member may take to make its snapshot */
@@ -129,6 +130,14 @@ static enum td_error fail(struct node_rebuild_result *out, enum td_error err, co
     return err;
 }
 
+/* Commits in a log that is left would be lost with the draft's folder. */
+static bool is_closed(const char *database)
+{
+    char log[TD_DRAFT_PATH_BYTES + sizeof "-wal"];
+    (void)snprintf(log, sizeof log, "%s-wal", database);
+    return td_file_is_missing(log);
+}
+
 static enum td_error load(struct node_rebuild_snapshot *s,
                           const struct node_rebuild_options *options,
                           struct node_rebuild_result *out)
@@ -144,6 +153,8 @@ static enum td_error load(struct node_rebuild_snapshot *s,
         return fail(out, TD_E_IO, strerror(errno));
     part.database = draft.path;
     enum td_error err = node_rebuild(&part, out);
+    if (err == TD_OK && !is_closed(draft.path))
+        err = fail(out, TD_E_IO, "the database could not be closed; is the disk full?");
     if (err == TD_OK && td_draft_publish(&draft, options->database) != 0)
         err = fail(out, TD_E_IO, "the database cannot be given its name");
     td_draft_end(&draft);

@@ -94,6 +94,8 @@ struct filler_worker {
         struct filler_candidate candidate;
         uint32_t offer;
         uint64_t found_ms, era; /* of its source, when it was read */
+        uint64_t block;         /* of its source */
+        bool met_error;         /* it has waited for a layer */
     } queue[FILLER_QUEUE_MAX];
 };
 
@@ -105,7 +107,8 @@ struct filler_route {
     uint64_t approve_ms; /* no approval is sent before */
     /* Under the filler's lock. */
     struct filler_room room;
-    bool missed; /* an order has left the queue only because a layer did not answer */
+    bool missed;           /* an order has left the queue only because a layer did not answer */
+    uint64_t missed_block; /* from which the source has all such orders */
 };
 
 struct filler {

@@ -41,7 +41,7 @@ static void conclude(struct filler *f, const struct filler_candidate *c,
 /* ---- at the source */
 
 /* Terms are judged here as well, so that orders without a chance take no room in the queue. */
-static enum filler_verdict enqueue(struct filler_worker *source, const struct filler_candidate *c)
+static enum filler_verdict enqueue(struct filler_worker *source, const struct filler_candidate *c, uint64_t block)
 {
     struct filler *f = source->f;
     uint32_t offer = 0;
@@ -61,7 +61,7 @@ static enum filler_verdict enqueue(struct filler_worker *source, const struct fi
     verdict = to == NULL ? FILLER_STOPPED : to->queued == FILLER_QUEUE_MAX ? FILLER_BUSY : verdict;
     if (verdict == FILLER_ACCEPTED) {
         to->queue[to->queued++] =
-            (struct filler_waiting){*c, offer, layer_now_ms(), source->seen_era};
+            (struct filler_waiting){*c, offer, layer_now_ms(), source->seen_era, block, false};
         filler_wake(to);
     }
     pthread_mutex_unlock(&f->lock);
@@ -94,7 +94,7 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
         if (!filler_candidate_of_log(&c, &w->f->network, w->id, &log) ||
             c.order.fill_by < filler_time_s(w))
             continue;
-        const enum filler_verdict verdict = enqueue(w, &c);
+        const enum filler_verdict verdict = enqueue(w, &c, log.block);
         if (verdict != FILLER_ACCEPTED)
             conclude(w->f, &c, verdict, "");
     }
@@ -102,29 +102,26 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
     return true;
 }
 
-/* Returns true once after an offer of this source, which has missed orders, runs again. */
-static bool has_missed_orders(struct filler_worker *w)
+/* Goes back to the orders that this source's offers have missed, once those offers run again. */
+static void return_to_missed(struct filler_worker *w)
 {
     struct filler *f = w->f;
-    bool found = false;
     pthread_mutex_lock(&f->lock);
     for (uint32_t i = 0; i < f->offers.count; i++) {
+        struct filler_route *route = &f->routes[i];
         const struct filler_offer *terms = &f->offers.list[i].terms;
-        if (f->routes[i].missed && terms->source == w->id &&
-            filler_offer_stop(f, terms) == FILLER_RUNS) {
-            f->routes[i].missed = false;
-            found = true;
-        }
+        if (!route->missed || terms->source != w->id || filler_offer_stop(f, terms) != FILLER_RUNS)
+            continue;
+        route->missed = false;
+        w->next_block = route->missed_block < w->next_block ? route->missed_block : w->next_block;
     }
     pthread_mutex_unlock(&f->lock);
-    return found;
 }
 
 void filler_scan(struct filler_worker *w)
 {
     const uint64_t end = w->at->head.number + 1u;
-    if (has_missed_orders(w))
-        w->scanning = false;
+    return_to_missed(w);
     /* A lower head shows that blocks were dropped, or that the node has lost them. */
     if (!w->scanning || w->next_block > end || end - w->next_block > LOOKBACK_BLOCKS) {
         w->next_block = end > LOOKBACK_BLOCKS ? end - LOOKBACK_BLOCKS : 0;
@@ -310,14 +307,24 @@ static bool consider(struct filler_worker *w, const struct filler_waiting *next)
     return verdict != FILLER_STOPPED;
 }
 
-/* It goes to the end, so that an order that keeps failing holds up no other. */
-static void requeue(struct filler_worker *w, const struct filler_waiting *next)
+/* With the lock held. */
+static void note_missed(struct filler *f, const struct filler_waiting *order)
 {
+    struct filler_route *route = &f->routes[order->offer];
+    if (!route->missed || order->block < route->missed_block)
+        route->missed_block = order->block;
+    route->missed = true;
+}
+
+/* It goes to the end, so that an order that keeps failing holds up no other. */
+static void requeue(struct filler_worker *w, struct filler_waiting next)
+{
+    next.met_error = true;
     pthread_mutex_lock(&w->f->lock);
     if (w->queued < FILLER_QUEUE_MAX)
-        w->queue[w->queued++] = *next;
+        w->queue[w->queued++] = next;
     else
-        w->f->routes[next->offer].missed = true;
+        note_missed(w->f, &next);
     pthread_mutex_unlock(&w->f->lock);
 }
 
@@ -342,10 +349,12 @@ static bool dequeue(struct filler_worker *w, bool can_send, struct filler_waitin
         /* Its block may be dropped.  If it is not, the source's thread finds it again. */
         if (filler_worker_of(w->f, out->candidate.order.source)->era != out->era)
             *stop = FILLER_OLD_ERA;
-        found = layer_now_ms() - out->found_ms > WAIT_MS ||
-                (*stop == FILLER_RUNS ? can_send : !filler_stop_is_transient(*stop));
-        if (found && *stop != FILLER_RUNS && filler_stop_is_transient(*stop))
-            w->f->routes[out->offer].missed = true;
+        const bool waits = *stop != FILLER_RUNS && filler_stop_is_transient(*stop);
+        const bool expired = layer_now_ms() - out->found_ms > WAIT_MS;
+        w->queue[i].met_error = out->met_error || waits;
+        found = expired || (*stop == FILLER_RUNS ? can_send : !waits);
+        if (expired && w->queue[i].met_error && (waits || *stop == FILLER_RUNS))
+            note_missed(w->f, out);
         if (found)
             memmove(&w->queue[i], &w->queue[i + 1u], (--w->queued - i) * sizeof *out);
     }
@@ -367,7 +376,7 @@ void filler_serve(struct filler_worker *w)
         else if (!can_send || layer_now_ms() - next.found_ms > WAIT_MS)
             conclude(w->f, &next.candidate, FILLER_BUSY, "");
         else if (!consider(w, &next)) {
-            requeue(w, &next);
+            requeue(w, next);
             return; /* until the next round */
         }
     }

@@ -12,6 +12,36 @@ static void set_number(json_t *params, size_t i, uint64_t number)
     (void)json_array_set_new(params, i, json_sprintf("0x%" PRIx64, number));
 }
 
+/* Takes `history`. */
+static void answer_with(struct node_rpc_call *c, json_t *history)
+{
+    char *text = json_dumps(history, JSON_COMPACT);
+    c->out.len = 0;
+    c->out.failed = text == NULL;
+    if (text != NULL)
+        node_text_put(&c->out, text, strlen(text));
+    free(text);
+    json_decref(history);
+    node_rpc_answer(c);
+}
+
+/* The fee after the last shared block is the fork's, which a test may have set. */
+static void forward_with_own_next_fee(struct dev *d, struct node_rpc_call *c, json_t *params, uint64_t head)
+{
+    const struct exec_cursor cursor = dev_chain_cursor(&d->chain, head);
+    struct node_text fee;
+    set_number(params, 1, head);
+    json_t *history = dev_fork_result(&d->chain.fork, c, json_incref(params));
+    if (history == NULL)
+        return;
+    json_t *fees = json_object_get(history, "baseFeePerGas");
+    node_text_init(&fee, c->out.max);
+    node_text_u256(&fee, &cursor.base_fee);
+    (void)json_array_set_new(fees, json_array_size(fees) - 1u, json_loadb(fee.ptr, fee.len, JSON_DECODE_ANY, NULL));
+    node_text_free(&fee);
+    answer_with(c, history);
+}
+
 /* What it cannot read, it leaves for the node's method to refuse. */
 static void ask_forked_chain(struct node_rpc_call *c)
 {
@@ -27,6 +57,10 @@ static void ask_forked_chain(struct node_rpc_call *c)
     const uint64_t own = newest.number > fork ? newest.number - fork : 0;
     if (count <= own)
         return;
+    if (own == 0 && newest.number == dev_chain_head(&d->chain)) {
+        forward_with_own_next_fee(d, c, params, newest.number);
+        return;
+    }
     if (own == 0) {
         set_number(params, 1, newest.number);
         dev_fork_forward(&d->chain.fork, c);
@@ -54,13 +88,7 @@ static void join(struct node_rpc_call *c, json_t *older)
     }
     if (blocks > 0)
         (void)json_object_set(own, "oldestBlock", json_object_get(older, "oldestBlock"));
-    char *text = json_dumps(own, JSON_COMPACT);
-    c->out.len = 0;
-    c->out.failed = text == NULL;
-    if (text != NULL)
-        node_text_put(&c->out, text, strlen(text));
-    free(text);
-    json_decref(own);
+    answer_with(c, own);
 }
 
 void dev_serve_fee_history(struct dev *d, struct node_rpc_call *c, struct node_rpc_worker *w)

@@ -61,7 +61,7 @@ Test(draft, that_of_a_killed_writer_goes_with_the_next_one)
     cr_assert_eq(td_draft_begin(&killed, "monday"), 0);
     put(killed.path, "half");
     memcpy(path, killed.path, sizeof path);
-    close(killed.folder); /* as the end of its process does */
+    close(killed.lock); /* as the end of its process does */
     cr_assert_eq(td_draft_begin(&next, "tuesday"), 0);
     cr_expect(td_file_is_missing(path));
     td_draft_end(&next);

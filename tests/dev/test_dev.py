@@ -246,6 +246,9 @@ class Forks(Case):
         fork, question = self.start("--fork", self.dev), ("eth_feeHistory", "0x5", "latest", [50])
         self.assertEqual(fork(*question), self.dev(*question))
         for node in fork, self.dev:
+            node("anvil_setNextBlockBaseFeePerGas", "0x1234")
+        self.assertEqual(fork(*question)["baseFeePerGas"][-1], "0x1234")
+        for node in fork, self.dev:
             send(node, BOB, maxPriorityFeePerGas="0x7", maxFeePerGas=hex(10**10))
         self.assertEqual(fork(*question), self.dev(*question))
         self.assertEqual(fork(*question)["reward"], [["0x0"], [hex(5 * 10**9)], ["0x7"]])

@@ -4,7 +4,7 @@
  * FAILURE_CALL:   the number of the one call that fails with EIO, from 1.  It is named on standard
  *                 error, in a line that begins with "injected:".
  * FAILURE_LINKS:  if set, the folder is like a FUSE mount that has no hard links, no flags for
- *                 rename, no locks on folders and no sync of them. */
+ *                 rename, no flock and no sync of a folder. */
 #define _GNU_SOURCE 1 /* RTLD_NEXT, syscall, renameat2 */
 #undef _FORTIFY_SOURCE
 #include <dirent.h>
@@ -124,7 +124,8 @@ int fsync(int fd)
 
 int flock(int fd, int operation)
 {
-    return is_refused_folder(fd, ENOLCK) ? -1 : (int)syscall(SYS_flock, fd, operation);
+    char path[PATH_MAX];
+    return is_refused(path_of(path, fd), ENOLCK) ? -1 : (int)syscall(SYS_flock, fd, operation);
 }
 
 int link(const char *from, const char *to)

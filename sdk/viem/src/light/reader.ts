@@ -1,9 +1,9 @@
 // Reads the newest state from an untrusted node, and returns it only if a quorum has attested it recently.
-import { type Address, type Client, type Hash, type Hex, BaseError, keccak256, numberToHex } from "viem";
+import { type Address, type Client, type Hash, type Hex, keccak256, numberToHex } from "viem";
 import { readCertificate } from "./certificate.js";
 import { Signers } from "./signers.js";
 import { type Account, type Cursor, type State, verifyStateProof } from "./state-proof.js";
-import { UnverifiedRequestError, check, printable, readBytes } from "./untrusted.js";
+import { UnverifiedRequestError, check, nodeFailure, readBytes } from "./untrusted.js";
 
 export type RpcCall = { method: string; params?: unknown };
 /** Each sends one request, without retries. The caller's signal ends only the first kind: other reads await the second. */
@@ -124,10 +124,7 @@ export class Read {
     try {
       return await this.node[method === CERTIFICATE ? "requestShared" : "request"]({ method, params });
     } catch (error) {
-      // Only its text goes on. viem would take the error's data for the revert of a call, and by CCIP-Read repeat the
-      // call with arguments that the node has chosen.
-      const text = error instanceof BaseError ? error.details || error.shortMessage : error;
-      throw new UnverifiedRequestError(`The node has failed at ${method}: ${printable(String(text))}`);
+      throw nodeFailure(method, error);
     }
   }
 }

@@ -29,7 +29,7 @@ import {
   refuseHiddenBalance,
 } from "./multicall.js";
 import { type Node, type Read, type RpcCall, Reader } from "./reader.js";
-import { UnverifiedRequestError } from "./untrusted.js";
+import { UnverifiedRequestError, nodeFailure } from "./untrusted.js";
 
 export type VerifiedTransportParameters = {
   /** A node of the chain, which is not trusted: its URL, or a transport. */
@@ -118,10 +118,11 @@ export function verifiedTransport(parameters: VerifiedTransportParameters): Tran
     const known = await Promise.all(items.map((item) => answerCall(caller, { to: item.target, data: item.callData }))),
       others = items.filter((_, i) => known[i] === null);
     for (const { callData } of others) refuseHiddenBalance({ data: callData });
-    if (others.length > 0 && !unverified.includes("eth_call")) return null;
-    const params = [{ to: caller.multicall3, data: encodeItems(others) }, "latest"],
-      told =
-        others.length > 0 ? readOutcomes(await caller.node.request({ method: "eth_call", params }), others.length) : [];
+    if (others.length === items.length || (others.length > 0 && !unverified.includes("eth_call"))) return null;
+    const call = { method: "eth_call", params: [{ to: caller.multicall3, data: encodeItems(others) }, "latest"] };
+    // The node's error would also be that of the verified items.
+    const ask = () => caller.node.request(call).catch((error) => Promise.reject(nodeFailure(call.method, error))),
+      told = others.length > 0 ? readOutcomes(await ask(), others.length) : [];
     return encodeOutcomes(known.map((returnData) => (returnData ? { success: true, returnData } : told.shift()!)));
   }
 

@@ -144,6 +144,15 @@ scenario("a multicall cannot turn a verified read into the node's word", async (
   assert.deepEqual(await mixed(), [11n, 18, 12n]);
   chain.hooks.eth_call = () => outcomes(1, 18, 1);
   await refuses(mixed(), /one result for each call/);
+  // With the error's data, viem would follow an OffchainLookup, and take the node's next answer for the balance.
+  chain.hooks.eth_call = () =>
+    Promise.reject(Object.assign(Error("execution reverted"), { code: 3, data: "0x556f1830" }));
+  const [{ reason }] = await Promise.allSettled([balanceOf(client, TOKEN), decimals(client)]);
+  assert.equal(
+    reason.walk((cause) => cause.data === "0x556f1830"),
+    null,
+  );
+  assert.match(reason.message, /The node has failed at eth_call/);
 });
 
 scenario("a backend of L1 that lacks the newest block is asked again", async (chain) => {
