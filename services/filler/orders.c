@@ -41,7 +41,8 @@ static void conclude(struct filler *f, const struct filler_candidate *c,
 /* ---- at the source */
 
 /* Terms are judged here as well, so that orders without a chance take no room in the queue. */
-static enum filler_verdict enqueue(struct filler_worker *source, const struct filler_candidate *c, uint64_t block)
+static enum filler_verdict enqueue(struct filler_worker *source, const struct filler_candidate *c,
+                                   uint64_t block)
 {
     struct filler *f = source->f;
     uint32_t offer = 0;
