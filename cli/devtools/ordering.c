@@ -15,6 +15,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/folder.h"
+#include "base/host/limits.h"
 #include "base/host/secret.h"
 #include "cli/devtools/ordering_client.h"
 #include "common/exit_codes.h"
@@ -197,7 +198,7 @@ static void print(struct bench *b, const struct totals *t, double seconds, doubl
     double per_s = (double)t->final / seconds, sync_ms = 0;
     if (t->syncs > 0)
         sync_ms = (double)t->sync_ns / 1e6 / (double)t->syncs;
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    long cores = td_limits_read().processors;
     if (b->cli.json) {
         fprintf(b->out,
                 "{\"nodes\":%u,\"payloadBytes\":%u,\"offeredPerSecond\":%" PRIu64

@@ -151,6 +151,15 @@ static void check_prover(struct doctor *d)
     doctor_say(d, "prover", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
 }
 
+static void check_memory(struct doctor *d)
+{
+    char text[PROVER_MEMORY_TEXT_BYTES];
+    if (strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") == 0)
+        return;
+    const bool lacks = prover_lacks_memory(&d->cli.config, text);
+    doctor_say(d, "memory", lacks ? DOCTOR_WARN : DOCTOR_PASS, "%s", text);
+}
+
 void doctor_check_machine(struct doctor *d)
 {
     check_clock(d);
@@ -163,5 +172,6 @@ void doctor_check_machine(struct doctor *d)
     check_image(d, NODE_GUEST_NEWEST, "guest image");
     check_image(d, NODE_GUEST_0_2, "guest of 0.2");
     check_prover(d);
+    check_memory(d);
     check_setup(d);
 }
