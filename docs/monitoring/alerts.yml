@@ -29,14 +29,23 @@ groups:
           description: Compare its tandem_head_height with tandem_highest_known_height, and look at its /readyz.
       - alert: TandemNodeDown
         # A target counts as a node if it has been one within a day, if its job is named so, or while this rule holds.
+        # A node is also down if something else answers in its place.
         expr: >-
           up == 0 and on (job, instance) (last_over_time(tandem_build_info[1d]) or up{job=~"(?i).*tandem.*"}
           or ALERTS{alertname="TandemNodeDown"})
+          or (up and on (job, instance) last_over_time(tandem_build_info[1d]) unless on (job, instance) tandem_build_info)
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: See whether the process runs; its exit code says why it ended.
+      - alert: TandemNodeFlaps
+        # Each answer in between restarts the wait of every other rule.
+        expr: changes(up[10m]) > 5 and on (job, instance) last_over_time(tandem_build_info[1h])
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped answering three times in ten minutes"
+          description: It may be restarting in a loop. Read its log.
       - alert: TandemNodeUnlisted
         expr: last_over_time(tandem_build_info[1h]) unless on (job, instance) up
         for: 30s
@@ -150,7 +159,10 @@ groups:
           summary: "{{ $labels.instance }}: its clock is {{ $value }} s from the others'"
           description: See whether time synchronization runs.
       - alert: TandemNoPeers
-        expr: sum by (instance) (tandem_peers) == 0
+        # A sole sequencer that makes blocks needs none.
+        expr: >-
+          sum by (instance) (tandem_peers) == 0
+          unless on (instance) (tandem_quorum_single_key == 1 and tandem_head_age_seconds <= 15)
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -1,7 +1,6 @@
 """The shipped dashboard and alert rules against the series of a running validator. Usage: test_alerts.py TANDEM"""
 import json
 import re
-import shutil
 import sys
 import unittest
 
@@ -9,6 +8,7 @@ from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ROOT, scratch
 from tests.lib.process import run
+from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS
 from tests.lib.waiting import until
 
 BINARY = sys.argv.pop()
@@ -76,7 +76,7 @@ FAULTS = {
     "UpgradePending": {"pending_upgrades": ON},
     "Envelopes": {"envelope_key_faulty": ON},
 }
-OF_TARGETS = {"NodeDown", "NodeUnlisted", "NotScraped"}
+OF_TARGETS = {"NodeDown", "NodeFlaps", "NodeUnlisted", "NotScraped"}
 # Only a node with a remote signer has it, and tests/node/test_remote_signer.py reads it from one.
 REMOTE = 'tandem_remote_signer_attached 1\n'
 
@@ -106,6 +106,8 @@ class Monitoring(unittest.TestCase):
         cls.named = metrics_in(" ".join(RULES.values()) + (MONITORING / "grafana.json").read_text())
         with Network(BINARY) as net:
             net.up("--prover", "mock", "--filler", "off", "--faults", waits=True)
+            for method in "no.such", 'a"} 1\nforged{b="':
+                net.l2.reply(method)
 
             def whole():
                 net.height()  # so that a method has been called
@@ -127,13 +129,16 @@ class Monitoring(unittest.TestCase):
                        'rpc_request_seconds_count{method="eth_blockNumber"}'):
             self.assertGreater(values[f"tandem_{series}"], 0, series)
 
+    def test_clients_choose_no_label(self):
+        self.assertNotRegex(self.page, r"no\.such|forged")
+
     def promtool(self, tests):
-        if not shutil.which("promtool"):
-            self.skipTest("no Prometheus here (tools/deps.sh fleet)")
+        if not HAS_PROMETHEUS:
+            self.skipTest(NO_PROMETHEUS)
         with scratch() as folder:
             (folder / "tests.yml").write_text(json.dumps({"rule_files": [str(MONITORING / "alerts.yml")],
                                                           "evaluation_interval": "5m", "tests": tests}))
-            run("promtool", "test", "rules", folder / "tests.yml")
+            self.assertIn("SUCCESS", run("promtool", "test", "rules", folder / "tests.yml").text())
 
     def inputs(self, alert):
         """n0 has the fault. `same` is a healthy node of its chain, and `other` one of a chain far ahead."""
@@ -157,7 +162,8 @@ class Monitoring(unittest.TestCase):
     def test_each_rule_fires_names_its_node_and_ends_with_its_fault(self):
         self.assertEqual(set(RULES), FAULTS.keys() | OF_TARGETS)
         self.promtool([{"name": alert, "interval": "1m", "input_series": self.inputs(alert),
-                        "promql_expr_test": [firing(alert, BEGIN - 5), firing(alert, END - 5, "n0"), firing(alert, LAST)]}
+                        "promql_expr_test": [firing(alert, BEGIN - 5), firing(alert, END - 5, "n0"),
+                                             firing(alert, LAST)]}
                        for alert in FAULTS])
 
     def test_a_node_is_down_until_it_answers_and_nothing_scraped_is_no_good_news(self):
@@ -169,7 +175,13 @@ class Monitoring(unittest.TestCase):
                               at("n1", "tandem_build_info", "", "1x1 stale"), at("n1", "up", "", "1x1 stale")],
              "promql_expr_test": [firing("NodeDown", 5), firing("NodeDown", 5 * days, "n0"),
                                   firing("NodeDown", 5 * days + 30), firing("NodeUnlisted", 30, "n1"),
-                                  firing("NotScraped", 5), firing("NotScraped", 30, "")]}])
+                                  firing("NotScraped", 5), firing("NotScraped", 30, "")]},
+            {"interval": "1m",
+             "input_series": [at("looping", "tandem_build_info", "", "1 stale " * 10 + "1x30"),
+                              at("looping", "up", "", "1 0 " * 10 + "1x30"),
+                              at("replaced", "tandem_build_info", "", "1x5 stale"), at("replaced", "up", "", "1x50")],
+             "promql_expr_test": [firing("NodeFlaps", 15, "looping"), firing("NodeFlaps", 45),
+                                  firing("NodeDown", 45, "replaced")]}])
 
 
 if __name__ == "__main__":
