@@ -7,10 +7,10 @@ import re
 import sys
 import unittest
 
-from tests.dev.contracts import (ALICE, BOB, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, creation, data,
-                                 deploy, send)
 from tests.lib.abi import ETHER, ZERO, calldata, words
 from tests.lib.anvil import TX_GAS_MAX
+from tests.lib.bytecode import (ALICE, BOB, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, creation, data,
+                                deploy, send)
 from tests.lib.counted import run_counted
 from tests.lib.dev import Dev
 from tests.lib.network import Network
