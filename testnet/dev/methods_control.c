@@ -148,9 +148,12 @@ static void mine_many(struct node_rpc_call *c)
         !optional(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &count) ||
         !optional(c, (struct node_rpc_place){.argument = 1}, node_rpc_param(c, 1), &step))
         return;
+    /* `time` is a second after the parent's if the clock has not moved. */
+    const uint64_t from =
+        time == dev_head_time(d) + 1u || d->plan.interval != DEV_NOW ? dev_head_time(d) : time;
     if (dev_called_as(c, "anvil_") && step != DEV_NOW && d->plan.pinned == DEV_NOW &&
-        dev_head_time(d) + step > time)
-        time = dev_head_time(d) + step;
+        from + step > time)
+        time = from + step;
     if (mine_blocks(c, count, time, step))
         dev_answer_done(c, TD_OK);
 }
@@ -166,8 +169,12 @@ static void mine_one(struct node_rpc_call *c)
         !optional(c, (struct node_rpc_place){0, "blocks"}, node_rpc_member(v, "blocks"), &count) ||
         !is_not_past(c, time))
         return;
-    if (mine_blocks(c, count, time != DEV_NOW ? time : dev_next_time(dev_of(c)), DEV_NOW))
-        node_rpc_answer_quantity(c, 0);
+    struct dev *d = dev_of(c);
+    if (!mine_blocks(c, count, time != DEV_NOW ? time : dev_next_time(d), DEV_NOW))
+        return;
+    if (time != DEV_NOW && count > 0) /* the clock goes on from there, also if it was further */
+        d->plan.ahead = (int64_t)dev_head_time(d) - (int64_t)dev_system_time();
+    node_rpc_answer_quantity(c, 0);
 }
 
 static void set_automine(struct node_rpc_call *c)
