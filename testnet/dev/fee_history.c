@@ -26,7 +26,8 @@ static void answer_with(struct node_rpc_call *c, json_t *history)
 }
 
 /* The fee after the last shared block is the fork's, which a test may have set. */
-static void forward_with_own_next_fee(struct dev *d, struct node_rpc_call *c, json_t *params, uint64_t head)
+static void forward_with_own_next_fee(struct dev *d, struct node_rpc_call *c, json_t *params,
+                                      uint64_t head)
 {
     const struct exec_cursor cursor = dev_chain_cursor(&d->chain, head);
     struct node_text fee;
@@ -37,7 +38,8 @@ static void forward_with_own_next_fee(struct dev *d, struct node_rpc_call *c, js
     json_t *fees = json_object_get(history, "baseFeePerGas");
     node_text_init(&fee, c->out.max);
     node_text_u256(&fee, &cursor.base_fee);
-    (void)json_array_set_new(fees, json_array_size(fees) - 1u, json_loadb(fee.ptr, fee.len, JSON_DECODE_ANY, NULL));
+    (void)json_array_set_new(fees, json_array_size(fees) - 1u,
+                             json_loadb(fee.ptr, fee.len, JSON_DECODE_ANY, NULL));
     node_text_free(&fee);
     answer_with(c, history);
 }

@@ -21,6 +21,9 @@ type Route = { source: number; destination: number; token: Address };
 
 /** Over a thousand offers. */
 const ANSWER_BYTES_MAX = 256 * 1024;
+/** After these statuses of a proxy, the filler is asked once more. */
+const BUSY = [429, 502, 503, 504];
+const BUSY_PAUSE_MS = 500;
 const MILLION = 1_000_000n;
 
 const isAnyAddress = (value: unknown): value is Address =>
@@ -39,11 +42,18 @@ async function download(url: string, timeout: number): Promise<unknown> {
   });
   try {
     // With a redirect, a filler could have this program call any address.
-    const request = fetch(`${url.replace(/\/+$/, "")}/offers`, {
-      signal: connection.signal,
-      redirect: "error",
-      credentials: "omit",
-      referrerPolicy: "no-referrer",
+    const get = () =>
+      fetch(`${url.replace(/\/+$/, "")}/offers`, {
+        signal: connection.signal,
+        redirect: "error",
+        credentials: "omit",
+        referrerPolicy: "no-referrer",
+      });
+    const request = get().then(async (first) => {
+      if (!BUSY.includes(first.status)) return first;
+      await first.body?.cancel();
+      await new Promise((resume) => setTimeout(resume, BUSY_PAUSE_MS));
+      return get();
     });
     const { ok, status, body } = await Promise.race([request, late]),
       decoder = new TextDecoder();

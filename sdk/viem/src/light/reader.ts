@@ -1,5 +1,6 @@
 // Reads the newest state from an untrusted node, and returns it only if a quorum has attested it recently.
 import { type Address, type Client, type Hash, type Hex, keccak256, numberToHex } from "viem";
+import { despiteErrors } from "../lag.js";
 import { readCertificate } from "./certificate.js";
 import { Signers } from "./signers.js";
 import { type Account, type Cursor, type State, verifyStateProof } from "./state-proof.js";
@@ -122,7 +123,8 @@ export class Read {
   private async ask(method: string, ...params: unknown[]): Promise<unknown> {
     this.checkFresh();
     try {
-      return await this.node[method === CERTIFICATE ? "requestShared" : "request"]({ method, params });
+      const send = this.node[method === CERTIFICATE ? "requestShared" : "request"];
+      return await despiteErrors(() => send({ method, params }));
     } catch (error) {
       throw nodeFailure(method, error);
     }

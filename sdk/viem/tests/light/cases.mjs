@@ -640,15 +640,15 @@ async function withServer(handle, use) {
   return requests;
 }
 
-scenario("the node is not asked again after Retry-After", async (chain) => {
+scenario("a busy node is asked three more times, whatever its Retry-After", async (chain) => {
   const requests = await withServer(
-    (response) => response.writeHead(429, { "Retry-After": "1" }).end(),
+    (response) => response.writeHead(429, { "Retry-After": "86400" }).end(),
     async (url) => {
       for (const rpc of [url, viem.http(url, { retryCount: 3 })])
         await refuses(balance(chain.client({ rpc })), /failed at eth_getProof/);
     },
   );
-  assert.equal(requests, 2);
+  assert.equal(requests, 8);
 });
 
 scenario("the node's error cannot pose as a revert that asks for another holder's balance", async (chain, client) => {
