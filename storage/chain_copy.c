@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "storage/chain_form.h"
 #include "storage/chain_writer.h"
-#include "base/host/file.h"
 
 /* Everything `from` sees, into the file `draft`, synced. */
 static enum td_error copy_into(sqlite3 *from, const char *draft, const char *to,

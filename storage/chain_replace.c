@@ -78,7 +78,8 @@ static enum td_error expect_less(const char *path, const char *with, struct stor
         *error = why;
         return err;
     }
-    return has_more ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it") : TD_OK;
+    return has_more ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it")
+                    : TD_OK;
 }
 
 enum td_error store_chain_may_replace(const char *path, const char *with, struct store_error *error)

@@ -57,7 +57,8 @@ static void sweep(const char *parent)
     closedir(listing);
 }
 
-/* Makes a folder, whose name it completes.  Returns the descriptor of its lock, or -1 with errno. */
+/* Makes a folder, whose name it completes.  Returns the descriptor of its lock, or -1 with errno.
+ */
 static int make_folder(char *pattern)
 {
     if (mkdtemp(pattern) == NULL)

@@ -13,7 +13,7 @@
 
 struct td_draft {
     char path[TD_DRAFT_PATH_BYTES]; /* for the caller to create; leaves room for a short suffix */
-    int lock; /* its descriptor */
+    int lock;                       /* its descriptor */
 };
 
 /* Makes the folder for a draft of the file `path`.  Returns 0, after which the caller calls

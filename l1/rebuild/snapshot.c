@@ -10,10 +10,10 @@
 
 #include "base/core/hex.h"
 #include "base/host/draft.h"
+#include "base/host/file.h"
 #include "chain/state/build.h"
 #include "l1/rebuild/rebuild_internal.h"
 #include "settlement/client/any_method.h"
-#include "base/host/file.h"
 
 #define TIMEOUT_MS 60000u
 #define MAKING_S 3600u /* that a member may take to make its snapshot */

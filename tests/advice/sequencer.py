@@ -3,10 +3,10 @@ import re
 import signal
 
 from tests.advice.settlement import START, OnL1
-from tests.advice.shell import PATIENCE_S, follows
 from tests.lib import ports
 from tests.lib.blobs import Beacon, blobs_on
 from tests.lib.endpoint import Endpoint
+from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.waiting import until
 
 
