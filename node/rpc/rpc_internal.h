@@ -17,7 +17,6 @@
 
 #include "base/core/arena.h"
 #include "executor/call.h"
-#include "node/ops/ops.h"
 #include "node/rpc/rpc.h"
 #include "node/rpc/scan.h"
 #include "node/rpc/text.h"
@@ -171,8 +170,7 @@ struct node_rpc_pool {
 };
 
 struct node_rpc_counters {
-    uint64_t errors;
-    struct node_histogram seconds;
+    uint64_t calls, errors, total_ns;
 };
 
 struct node_rpc_filters; /* methods_filter.c */
@@ -187,8 +185,7 @@ struct node_rpc {
     uint32_t method_count;
     uint32_t batch_max;
     struct node_rpc_counters *counters; /* [method_count] */
-    uint64_t errors[NODE_RPC_ERROR_KINDS];
-    struct node_rpc_request *requests; /* under way */
+    struct node_rpc_request *requests;  /* under way */
     struct node_rpc_filters *filters;
     struct node_indexer *indexer;     /* NULL: no address index */
     struct node_rpc_lookups *lookups; /* NULL: the database has all its rows */
