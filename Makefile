@@ -89,11 +89,17 @@ deb: payload anvil ## the same as a Debian package, and anvil as another, in bui
 
 dist: CUDA = enabled
 dist: GPU_CODE = all
-dist: deps-dist payload anvil ## a tarball that runs on a bare Debian, in build/dist; CUDA=disabled: without kernels
+dist: deps-dist payload anvil ## a tarball for Linux with glibc 2.35 or later, in build/dist; CUDA=disabled: without kernels
+	@ninja -C $(BUILD) -j $(JOBS) portable
 	@python3 packaging/dist.py --build $(BUILD) $(if $(filter enabled,$(CUDA)),,--without-kernels)
 
+dist-arm64: payload ## the same for arm64, cross-compiled and without kernels, in build-arm64/dist
+	@tools/deps.sh arm64
+	@JOBS=$(JOBS) packaging/arm64.sh build-arm64 -Dbuildtype=release -Dwerror=$(WERROR)
+	@python3 packaging/dist.py --build $(BUILD) --arm64 build-arm64
+
 clean: ## remove every build folder the Makefile makes
-	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-asan build-tools
+	rm -rf build build-arm64 build-nodejs build-fuzz build-tsan build-cov build-asan build-tools
 
 list_targets = sed -nE 's/^\#\#@ (.*)/\n\1/p; s/^([a-z0-9-]+):[^\#]*\#\# /  make \1\t/p' $(1) | expand -t 24 | tail -n +2
 

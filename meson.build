@@ -135,6 +135,7 @@ foreach name, image : guest_images
   payload += name == 'tandem-guest' ? [] : [image]
 endforeach
 alias_target('payload', payload)
+subdir('packaging')
 meson.add_install_script('packaging/install.py', 'install')
 if get_option('tests').allowed()
   subdir('tests')

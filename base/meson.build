@@ -9,7 +9,8 @@ base_core_lib = static_library('base_core', base_core_src, include_directories: 
 base_core = declare_dependency(link_with: base_core_lib, include_directories: root)
 
 base_host_deps = [dependency('libsecp256k1'), dependency('libsodium'), dependency('threads')]
-base_host_src = files('host/checksum.c', 'host/clock.c', 'host/csv.c', 'host/dev_keys.c', 'host/escape.c',
+base_host_src = files('host/checksum.c', 'host/clock.c', 'host/csv.c', 'host/dev_keys.c', 'host/disk.c',
+  'host/draft.c', 'host/escape.c', 'host/limits.c',
   'host/file.c', 'host/folder.c', 'host/heap.c', 'host/json_cost.c', 'host/keccak_batch.c', 'host/list.c', 'host/log.c',
   'host/log_file.c', 'host/mem.c', 'host/pool.c', 'host/poseidon2_vector.c', 'host/quantity.c',
   'host/secp.c', 'host/secp_scalar.c', 'host/scheduling.c', 'host/secret.c', 'host/text.c')

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/core/limits.h"
+#include "base/host/limits.h"
 #include "base/host/log.h"
 #include "cli/ask.h"
 #include "cli/doctor/doctor.h"
@@ -183,8 +184,11 @@ static void put_end(struct bundle *b, const char *name, const char *path, size_t
 static void print_version(struct bundle *b, FILE *out)
 {
     (void)b;
-    fprintf(out, "{\"name\":\"tandem\",\"version\":\"%s\",\"commit\":\"%s\",\"processors\":%ld}\n",
-            TD_VERSION, TD_COMMIT, sysconf(_SC_NPROCESSORS_ONLN));
+    const struct td_limits limits = td_limits_read();
+    fprintf(out,
+            "{\"name\":\"tandem\",\"version\":\"%s\",\"commit\":\"%s\",\"processors\":%" PRIu32
+            ",\"memory_bytes\":%" PRIu64 "}\n",
+            TD_VERSION, TD_COMMIT, limits.processors, limits.memory_bytes);
 }
 
 static void print_config(struct bundle *b, FILE *out)

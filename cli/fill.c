@@ -21,6 +21,9 @@ static const char USAGE[] =
     "  --offers FILE    routes, fees and limits (HOME/offers.toml)\n"
     "  --failure-budget AMOUNT\n"
     "                   the gas that failed fills may cost a day, at each destination (0.02ether)\n"
+    "  --accept-operations ID,…\n"
+    "                   go on filling while these operations of the timelock are ready;\n"
+    "                   `pruned` stands for those whose events L1's endpoints have pruned\n"
     "  --listen ADDR    serve /offers, /healthz and /metrics there\n\n"
     "  list             the fills that the home keeps, each until its repayment is final\n"
     "  write-off ID     give up a fill that will not be repaid, which frees its part of the "
@@ -125,6 +128,7 @@ int node_fill_cli_run(FILE *out, FILE *err, int argc, char **argv)
                                           {"--sender", NULL, &o.sender},
                                           {"--offers", NULL, &o.offers},
                                           {"--failure-budget", NULL, &o.failure_budget},
+                                          {"--accept-operations", NULL, &o.accept_operations},
                                           {"--listen", NULL, &o.listen}};
     const struct node_cli_spec spec = {.command = "fill",
                                        .usage = USAGE,

@@ -126,7 +126,8 @@ static int run_list(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !cli.help) {
         struct node_key_file *files = calloc(NODE_KEYS_MAX, sizeof *files);
         TD_ASSERT(files != NULL);
-        size_t count = node_home_keys(&cli, files, NODE_KEYS_MAX);
+        size_t count;
+        code = node_home_keys(&cli, err, files, NODE_KEYS_MAX, &count);
         fputs(cli.json ? "[" : "", out);
         for (size_t i = 0; i < count; i++) {
             print_key(out, &files[i], cli.json, i == 0);
@@ -136,7 +137,7 @@ static int run_list(FILE *out, FILE *err, int argc, char **argv)
                 code = NODE_EXIT_CHECK_FAILED;
         }
         fputs(cli.json ? "]\n" : "", out);
-        if (count == 0 && !cli.json)
+        if (count == 0 && !cli.json && code == NODE_EXIT_OK)
             (void)node_home_signer(&cli, err, NULL, files); /* which says what to do */
         free(files);
     }

@@ -121,7 +121,8 @@ static bool complete_abi(const char *root, const char *name)
     bool good = json_array_size(abi) == before;
     char *text = good ? NULL : json_dumps(artifact, JSON_COMPACT);
     if (text != NULL)
-        good = td_file_replace(path, 0644, (struct td_bytes[]){td_bytes_of_text(text)}, 1) == 0;
+        good =
+            td_file_replace_shared(path, 0644, (struct td_bytes[]){td_bytes_of_text(text)}, 1) == 0;
     free(text);
     json_decref(artifact);
     json_decref(interface);

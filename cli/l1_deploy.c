@@ -14,6 +14,7 @@
 #include "cli/l1_internal.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
+#include "l1/calls/timelock.h"
 #include "l1/deploy/factory.h"
 #include "l1/deploy/quote.h"
 
@@ -181,6 +182,26 @@ static int open_account(struct deploying *d)
     return code;
 }
 
+static void warn_of_governor(struct deploying *d)
+{
+    const struct l1_command *c = d->c;
+    uint8_t code[3u + TD_ADDR_BYTES]; /* a delegation */
+    struct l1_head head;
+    size_t len = 0;
+    if (c->genesis.development || c->by_factory)
+        return;
+    enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &head);
+    if (err == TD_OK)
+        err = l1_rpc_code(c->rpc, &d->in.governor, &head, code, sizeof code, &len);
+    if (err == TD_OK && node_l1_is_plain_key(td_bytes_of(code, len)))
+        node_cli_warn(&c->prover.cli, c->prover.err,
+                      "the governor is a plain key, whose thief can be neither vetoed nor "
+                      "replaced\nName a multisig, such as a Safe, with --governor");
+    else if (err != TD_OK && err != TD_E_NOSPACE)
+        node_cli_warn(&c->prover.cli, c->prover.err,
+                      "cannot check that the governor is a contract: %s", l1_rpc_why(c->rpc));
+}
+
 /* A script gets the warnings and goes on. */
 static int confirm_risks(struct deploying *d)
 {
@@ -244,8 +265,10 @@ static int deploy(struct deploying *d)
         code = l1_wrap_key(d->c, &d->in.choices, &d->in.wrap_key);
     if (code == NODE_EXIT_OK)
         code = d->c->by_factory ? plan_in_factory(d) : make_plan(d);
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK) {
+        warn_of_governor(d);
         code = confirm_risks(d);
+    }
     if (code != NODE_EXIT_OK)
         return code;
     if (d->c->dry_run)

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/host/clock.h"
-#include "base/host/file.h"
+#include "base/host/draft.h"
 #include "chain/snapshot/load.h"
 #include "chain/snapshot/make.h"
 #include "common/exit_codes.h"
@@ -129,27 +129,34 @@ static int make(struct context *c, FILE *out)
     struct store_chain_reader *r;
     struct store_error why;
     struct node_snapshot_making *m = NULL;
-    char draft[NODE_PATH_BYTES];
+    struct td_draft draft;
     if (access(c->file, F_OK) == 0)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CANT_CREATE, "%s is there already",
                              c->file);
     enum td_error err = store_chain_reader_open(&r, c->database, &c->genesis.genesis_hash, &why);
     if (err != TD_OK)
         return node_cli_fail(&c->cli, c->err, code_of(err), "%s", why.text);
-    snprintf(draft, sizeof draft, "%.4000s.making", c->file);
-    err = begin(c, r, draft, &m);
+    if (td_draft_begin(&draft, c->file) != 0) {
+        const int cause = errno;
+        store_chain_reader_close(r);
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", c->file, strerror(cause));
+    }
+    err = begin(c, r, draft.path, &m);
     if (err == TD_OK)
         err = finish(c, r, m);
     uint64_t height = m == NULL ? 0 : node_snapshot_making_height(m);
     node_snapshot_making_free(m);
     store_chain_reader_close(r);
-    if (err == TD_OK && td_file_rename(draft, c->file) != 0)
-        err = TD_E_IO;
+    const bool published = err == TD_OK && td_draft_publish(&draft, c->file) == 0;
+    td_draft_end(&draft);
+    if (err == TD_OK && !published)
+        return node_cli_fail(&c->cli, c->err,
+                             errno == EEXIST ? NODE_EXIT_CANT_CREATE : NODE_EXIT_IO, "%s: %s",
+                             c->file, strerror(errno));
     if (err == TD_OK) {
         fprintf(out, "%s: the state after block %" PRIu64 "\n", c->file, height);
         return NODE_EXIT_OK;
     }
-    (void)unlink(draft);
     if (err == TD_E_RANGE || err == TD_E_NOTFOUND)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
                              "no batch ends: there are no new blocks\n"

@@ -8,16 +8,19 @@
 #include "cli/ask.h"
 #include "cli/validator_internal.h"
 #include "common/exit_codes.h"
+#include "node/ops/ops.h"
 
 #define LOOK_S 2u
 /* Five minutes without a new block or an answer: the chain may need the rest of the stake. */
 #define IDLE_LOOKS_MAX (300u / LOOK_S)
+/* Half a minute without a new block, while the node says that it is behind. */
+#define STUCK_LOOKS_MAX (30u / LOOK_S)
 /* One until a set can be sealed, two until it signs, one for a turn to lead, and as many again for
  * a newcomer who came first. */
 #define EPOCHS_MAX 8u
 
 struct outlook {
-    bool offered, needs_key;
+    bool known, offered, needs_key;
     uint64_t keyed_stake, epoch, final;
 };
 
@@ -32,8 +35,13 @@ static bool look(struct node_ask *node, struct outlook *out)
     const json_t *envelopes = json_object_get(status, "envelopes");
     const json_t *keyed = json_object_get(envelopes, "keyed_stake"); /* an older node has none */
     const char *key = json_string_value(json_object_get(envelopes, "key"));
+    const char *state = json_string_value(json_object_get(envelopes, "state"));
+    const bool is_behind =
+        json_is_true(json_object_get(status, "syncing")) ||
+        (state != NULL && strcmp(state, node_offer_text(NODE_OFFER_UNKNOWN)) == 0);
     if (status != NULL)
-        *out = (struct outlook){.offered = json_is_true(json_object_get(envelopes, "offered")),
+        *out = (struct outlook){.known = !is_behind,
+                                .offered = json_is_true(json_object_get(envelopes, "offered")),
                                 .needs_key = key != NULL && strcmp(key, "waiting") == 0,
                                 .keyed_stake = keyed != NULL ? (uint64_t)json_integer_value(keyed)
                                                              : UINT64_MAX,
@@ -117,6 +125,28 @@ static int await_key(struct validator_command *v, struct node_ask *node, struct 
     return validator_check(v, validator_read(v));
 }
 
+/* A node that is behind tells of an old epoch, or of none. */
+static bool await_node(struct validator_command *v, struct node_ask *node, struct outlook *now)
+{
+    fputs(
+        "waiting until this home's node has caught up, to see whether the chain offers encryption; "
+        "--at-once does not wait\n",
+        v->l1.prover.out);
+    fflush(v->l1.prover.out);
+    for (uint32_t stuck = 0; !now->known && stuck < STUCK_LOOKS_MAX;) {
+        const uint64_t final = now->final;
+        sleep(LOOK_S);
+        stuck = look(node, now) && now->final > final ? 0 : stuck + 1u;
+    }
+    return now->known;
+}
+
+/* Whether it is harmless if every other member has an envelope key. */
+static bool is_small(const struct validator_command *v, struct td_wei total)
+{
+    return is_active(v) || fits(v, total, room_now(v, UINT64_MAX));
+}
+
 static int step(struct validator_command *v, struct node_ask *node, struct td_wei total,
                 const struct td_addr *weaker)
 {
@@ -125,9 +155,15 @@ static int step(struct validator_command *v, struct node_ask *node, struct td_we
     if (is_active(v) && td_wei_cmp(&total, &v->own.amount) <= 0)
         return NODE_EXIT_OK;
     if (!look(node, &now))
-        return is_active(v) || fits(v, total, room_now(v, UINT64_MAX))
-                   ? NODE_EXIT_OK
-                   : in_one_step(v, "this home's node does not answer");
+        return is_small(v, total) ? NODE_EXIT_OK
+                                  : in_one_step(v, "this home's node does not answer");
+    if (!now.known && !fits(v, total, room_now(v, UINT64_MAX))) {
+        if (!await_node(v, node, &now))
+            return in_one_step(v, "this home's node does not catch up");
+        const int code = validator_check(v, validator_read(v));
+        if (code != NODE_EXIT_OK)
+            return code;
+    }
     if (!now.offered || !now.needs_key || fits(v, total, room_now(v, now.keyed_stake)))
         return NODE_EXIT_OK;
     const struct td_wei most = room_now(v, UINT64_MAX);
@@ -150,7 +186,8 @@ int validator_await_envelope_key(struct validator_command *v, struct td_wei tota
 {
     struct node_ask node;
     if (node_config_text(&v->l1.prover.cli.config, NODE_OPT_OPS_LISTEN)[0] == '\0')
-        return NODE_EXIT_OK;
+        return is_small(v, total) ? NODE_EXIT_OK
+                                  : in_one_step(v, "without ops.listen the node cannot be asked");
     int code = node_ask_init(&node, &v->l1.prover.cli, v->l1.prover.err);
     if (code == NODE_EXIT_OK)
         code = step(v, &node, total, weaker);

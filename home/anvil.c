@@ -1,9 +1,8 @@
-#define _GNU_SOURCE /* environ, mkdtemp, nftw, posix_spawn_file_actions_addchdir_np */
+#define _GNU_SOURCE /* environ, mkdtemp, posix_spawn_file_actions_addchdir_np */
 #include "home/anvil.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <jansson.h>
 #include <signal.h>
 #include <spawn.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/host/file.h"
+#include "base/host/folder.h"
 #include "common/json/json.h"
 #include "home/assets.h"
 #include "home/npm.h"
@@ -64,19 +64,6 @@ bool node_anvil_find(char out[NODE_PATH_BYTES])
 }
 
 /* ---- fetching */
-
-static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *walk)
-{
-    (void)info;
-    (void)type;
-    (void)walk;
-    return remove(path);
-}
-
-static void remove_tree(const char *folder)
-{
-    (void)nftw(folder, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
-}
 
 /* A new folder beside the cache's, with the pin in it.  False with errno. */
 static bool make_draft(char *draft)
@@ -139,7 +126,7 @@ static bool publish(const struct cache *c, const char *draft)
     char program[NODE_PATH_BYTES];
     if (rename(draft, c->folder) == 0 || node_npm_program(program, c->folder, "anvil"))
         return true;
-    remove_tree(c->folder);
+    (void)td_folder_remove(c->folder);
     return rename(draft, c->folder) == 0;
 }
 
@@ -185,6 +172,6 @@ bool node_anvil_provide(FILE *progress, char why[NODE_ANVIL_WHY_BYTES])
     fflush(progress);
     snprintf(path, sizeof path, "%s.XXXXXX", c.folder);
     const bool fetched = fetch(&c, path, why);
-    remove_tree(path);
+    (void)td_folder_remove(path);
     return fetched;
 }

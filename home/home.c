@@ -30,7 +30,7 @@ int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bo
         return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
                              "%s, or a part of that path, is there and is no folder; move it away",
                              path);
-    return node_cli_fail(cli, err, errno == EIO ? NODE_EXIT_IO : NODE_EXIT_CANT_CREATE,
+    return node_cli_fail(cli, err, td_errno_may_pass(errno) ? NODE_EXIT_IO : NODE_EXIT_CANT_CREATE,
                          "cannot create the folder %s: %s", path, strerror(errno));
 }
 
@@ -102,9 +102,12 @@ static int load_era(const struct node_cli *cli, FILE *err, struct node_genesis *
 {
     char path[NODE_PATH_BYTES], why[200];
     node_cli_home_path(path, cli, NODE_ERA_FILE);
-    if (node_era_load(&g->era, path, &g->genesis_hash, why) != TD_E_MALFORMED)
+    const enum td_error e = node_era_load(&g->era, path, &g->genesis_hash, why);
+    if (e == TD_OK || e == TD_E_NOTFOUND)
         return NODE_EXIT_OK;
     node_genesis_free(g);
+    if (e == TD_E_IO)
+        return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot read %s: %s", path, why);
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                          "%s: %s\nRemove it; `tandem start` reads the era from L1 again", path,
                          why);
@@ -171,14 +174,21 @@ static int by_name(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-size_t node_home_keys(const struct node_cli *cli, struct node_key_file *files, size_t cap)
+int node_home_keys(const struct node_cli *cli, FILE *err, struct node_key_file *files, size_t cap,
+                   size_t *out_count)
 {
     char folder[NODE_PATH_BYTES], path[NODE_PATH_BYTES], name[NODE_KEY_NAME_MAX + 1u];
     size_t count = 0;
     node_cli_home_path(folder, cli, "keys");
     DIR *d = opendir(folder);
-    struct dirent *e;
-    while (d != NULL && count < cap && (e = readdir(d)) != NULL) {
+    int cause = d != NULL || errno == ENOENT || errno == ENOTDIR ? 0 : errno;
+    while (d != NULL && count < cap) {
+        errno = 0;
+        const struct dirent *e = readdir(d);
+        if (e == NULL) {
+            cause = errno;
+            break;
+        }
         size_t len = strlen(e->d_name);
         if (len <= 5 || len - 5 > NODE_KEY_NAME_MAX || strcmp(e->d_name + len - 5, ".json") != 0)
             continue;
@@ -192,7 +202,11 @@ size_t node_home_keys(const struct node_cli *cli, struct node_key_file *files, s
         closedir(d);
     if (count > 1)
         qsort(files, count, sizeof *files, by_name);
-    return count;
+    *out_count = count;
+    return cause == 0
+               ? NODE_EXIT_OK
+               : node_cli_fail(cli, err, cause == EACCES ? NODE_EXIT_KEY_ACCESS : NODE_EXIT_IO,
+                               "cannot read the folder %s: %s", folder, strerror(cause));
 }
 
 /* What to exit with when a key file is not as it must be. */
@@ -269,8 +283,8 @@ static int default_key(const struct node_cli *cli, FILE *err, struct node_key_fi
 {
     struct node_key_file *files = calloc(NODE_KEYS_MAX, sizeof *files);
     TD_ASSERT(files != NULL);
-    const size_t count = node_home_keys(cli, files, NODE_KEYS_MAX);
-    size_t candidates = 0;
+    size_t count, candidates = 0;
+    const int listed = node_home_keys(cli, err, files, NODE_KEYS_MAX, &count);
     for (size_t i = 0; i < count; i++) {
         const bool usual = strcmp(files[i].name, NODE_KEY_VALIDATOR) == 0;
         if (!usual && count > 1 && is_l1_keystore(cli, files[i].path))
@@ -280,9 +294,10 @@ static int default_key(const struct node_cli *cli, FILE *err, struct node_key_fi
         if (usual)
             break;
     }
-    const int code = candidates == 1   ? NODE_EXIT_OK
-                     : candidates == 0 ? no_key(cli, err)
-                                       : several_keys(cli, err, files, count);
+    const int code = listed != NODE_EXIT_OK ? listed
+                     : candidates == 1      ? NODE_EXIT_OK
+                     : candidates == 0      ? no_key(cli, err)
+                                            : several_keys(cli, err, files, count);
     free(files);
     return code;
 }

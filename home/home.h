@@ -65,8 +65,10 @@ void node_home_key_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, c
 /* Look at one key file; fills *out whatever it is. */
 void node_home_key_look(struct node_key_file *out, const char *path);
 
-/* Fill files[cap], sorted by name; returns how many there are, cap at most. */
-size_t node_home_keys(const struct node_cli *cli, struct node_key_file *files, size_t cap);
+/* Fills files[cap], sorted by name, and *count, which is cap at most.  Returns an exit code, after
+ * a complaint if the folder is there but cannot be read. */
+int node_home_keys(const struct node_cli *cli, FILE *err, struct node_key_file *files, size_t cap,
+                   size_t *count);
 
 /* The key that signs: `name` if not NULL, [signer] keystore, HOME/keys/validator.json, or the only
  * one in HOME/keys beside that of [l1] keystore. */

@@ -3,7 +3,8 @@
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
   'index', 'js', 'mempool', 'shards',
-  'ops', 'signer', 'rpc',
+  'ops', 'signer',
+  'rpc',
   'shell', 'watch',
   'payer',
   'run',

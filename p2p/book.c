@@ -70,12 +70,14 @@ void p2p_book_load(struct p2p_net *net)
         wrong = "it is not a regular file";
     } else {
         char *text = (char *)td_file_read(net->book_path, BOOK_BYTES_MAX, &len);
+        if (text == NULL && errno == ENOENT)
+            return;
         wrong = text == NULL ? strerror(errno) : read_text(net, text, len);
         free(text);
     }
     net->book_dirty = wrong != NULL;
     if (wrong != NULL)
-        p2p_warn_file(net, P2P_T_BOOK_DAMAGED, "the address book is damaged",
+        p2p_warn_file(net, P2P_T_BOOK_DAMAGED, "the address book cannot be read whole",
                       "nothing to do: its readable addresses are used, and it is written anew",
                       wrong);
 }

@@ -84,6 +84,8 @@ void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns)
         d->failures = 0;
     else if (!c->quiet && d->failures < 32u)
         d->failures++;
+    /* One alone may only show that the peer was stopped just then. */
+    d->failed_shakes = c->state == P2P_SHAKE ? d->failed_shakes + !c->quiet : 0;
     d->attempts += c->state < P2P_UP ? 1u : 0u;
     if (c->state == P2P_UP) {
         d->warned = false;
@@ -101,7 +103,7 @@ void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns)
     }
     if (!d->is_static || d->warned)
         return;
-    if (c->state == P2P_SHAKE && d->failures >= 3u) {
+    if (d->failed_shakes >= 3u) {
         d->warned = true;
         p2p_warn(net, P2P_T_HANDSHAKE, "a static peer does not complete the handshake",
                  "both nodes need the same genesis file, era and protocol version", d->host,

@@ -124,6 +124,8 @@ void p2p_control_take(struct p2p_conn *c, struct td_bytes body)
         if (kind == P2P_PONG && c->ping_nonce != 0 && nonce == c->ping_nonce) {
             c->info.rtt_ns = now_ns > c->ping_sent_ns ? now_ns - c->ping_sent_ns : 1;
             c->ping_nonce = 0;
+            if (c->net->round_trip != NULL)
+                c->net->round_trip(c->net->events.ctx, c->info.rtt_ns);
         } else if (kind == P2P_PING && c->pong == NULL) { /* one waiting pong answers for more */
             c->pong = nonce_body(P2P_PONG, nonce);
             p2p_conn_write(c);

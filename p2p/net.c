@@ -560,6 +560,11 @@ bool p2p_peer_info(const struct p2p_net *net, uint32_t peer, struct p2p_peer_inf
     return true;
 }
 
+void p2p_net_time_round_trips(struct p2p_net *net, void (*measured)(void *ctx, uint64_t ns))
+{
+    net->round_trip = measured;
+}
+
 void p2p_net_stats(const struct p2p_net *net, struct p2p_net_stats *out)
 {
     *out = net->stats;

@@ -153,4 +153,7 @@ struct p2p_net_stats {
     uint64_t accepted, dialled, refused_ip, refused_full, handshake_failed, hello_failed, banned;
     uint64_t frames_rejected, quota_closed, bytes_in, bytes_out, queue_dropped;
 };
+/* Has `measured` called with each round trip to a peer, in nanoseconds, and with the `ctx` of the
+ * events.  It must not call back into the net. */
+void p2p_net_time_round_trips(struct p2p_net *net, void (*measured)(void *ctx, uint64_t ns));
 void p2p_net_stats(const struct p2p_net *net, struct p2p_net_stats *out);

@@ -168,11 +168,12 @@ struct p2p_dial {
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
     bool has_ip;
-    struct p2p_ip ip;      /* where it was reached last */
-    uint32_t failures;     /* since a connection lasted */
-    uint32_t attempts;     /* that failed, ever: the next takes another address of a name */
-    uint64_t next_ns;      /* not before */
-    struct p2p_conn *conn; /* under way, or up */
+    struct p2p_ip ip;       /* where it was reached last */
+    uint32_t failures;      /* since a connection lasted */
+    uint32_t failed_shakes; /* in a row */
+    uint32_t attempts;      /* that failed, ever: the next takes another address of a name */
+    uint64_t next_ns;       /* not before */
+    struct p2p_conn *conn;  /* under way, or up */
 };
 
 /* A validator's newest record, and how to get there. */
@@ -236,6 +237,7 @@ struct p2p_timing {
 struct p2p_net {
     struct p2p_net_options options; /* peers: not kept */
     struct p2p_net_events events;
+    void (*round_trip)(void *ctx, uint64_t ns); /* may be NULL */
     struct p2p_timing timing;
     struct td_clock clock;
     uint8_t self_key[P2P_NOISE_KEY_BYTES];

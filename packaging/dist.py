@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Make a tarball of a built tree, which runs wherever it is unpacked. `make dist` calls this."""
 import argparse
+import dataclasses
 import gzip
 import hashlib
 import io
@@ -21,6 +22,7 @@ LIBRARIES = "lib/tandem/libraries"
 NOTICES = "share/doc/tandem/libraries"
 # The C library must match the system's loader and name services. Every Debian has both packages.
 SYSTEM_PACKAGES = ("libc6", "libgcc-s1")
+GLIBC_MINOR = 35  # of Ubuntu 22.04
 # The start of a CUDA fat binary: its magic number, version and header size.
 FATBIN = bytes.fromhex("50ed55ba01001000")
 NOTICE = """\
@@ -32,38 +34,58 @@ if you pass this tarball on.
 """
 
 
-def loaded(programs: list[pathlib.Path]) -> dict[str, pathlib.Path]:
-    """By the name that is asked for, each shared library of the programs, also the indirect ones."""
-    return {name: pathlib.Path(path).resolve()
-            for name, path in re.findall(r"^\t(\S+) => (/.*) \(0x", layout.output("ldd", *programs), re.M)}
+@dataclasses.dataclass(frozen=True)
+class Target:
+    """The system whose libraries the programs take: this one, or the one that arm64.sh has unpacked."""
+    programs: pathlib.Path
+    root: pathlib.Path = pathlib.Path("/")
+    machine: str = os.uname().machine
+
+    def query(self, *words: str) -> str:
+        return layout.output("dpkg-query", f"--admindir={self.root / 'var/lib/dpkg'}", *words)
+
+    def loaded(self, program: pathlib.Path) -> dict[str, pathlib.Path]:
+        """By the name that is asked for, each shared library of the program, also the indirect ones."""
+        loader = self.root / "lib/ld-linux-aarch64.so.1"
+        lister = ["ldd"] if self.root == Target.root else ["qemu-aarch64", "-L", str(self.root), str(loader), "--list"]
+        found = re.findall(r"^\t([^/\s]+) => /(.*) \(0x", layout.output(*lister, program), re.M)
+        return {name: (self.root / path).resolve() for name, path in found}
+
+    def owners(self, libraries: list[pathlib.Path]) -> dict[pathlib.Path, str]:
+        """The package of each. dpkg may know a file by another path, since /lib links to /usr/lib."""
+        found = re.findall(r"^(\S+): /(.*)", self.query("--search", *(f"*/{path.name}" for path in libraries)), re.M)
+        owner = {(self.root / path).resolve(): package for package, path in found}
+        if strangers := [str(path) for path in libraries if path not in owner]:
+            raise layout.Missing(f"no Debian package has {', '.join(strangers)}, so its licence is unknown")
+        return owner
 
 
-def owners(libraries: list[pathlib.Path]) -> dict[pathlib.Path, str]:
-    """The package of each. dpkg may know a file by another path, since /lib links to /usr/lib."""
-    found = layout.output("dpkg-query", "--search", *(f"*/{path.name}" for path in libraries))
-    owner = {pathlib.Path(path).resolve(): package for package, path in re.findall(r"^(\S+): (/.*)", found, re.M)}
-    if strangers := [str(path) for path in libraries if path not in owner]:
-        raise layout.Missing(f"no Debian package has {', '.join(strangers)}, so its licence is unknown")
-    return owner
-
-
-def libraries(programs: list[pathlib.Path]) -> dict[str, layout.File]:
+def libraries(target: Target) -> dict[str, layout.File]:
     """What a bare system lacks, and its licences."""
-    paths = loaded(programs)
-    owner = owners([*paths.values()])
+    paths = {name: path for one in layout.PROGRAMS for name, path in target.loaded(target.programs / one).items()}
+    owner = target.owners([*paths.values()])
     content, rows = {}, [("LIBRARY", "PACKAGE", "SOURCE=VERSION")]
+
+    def credit(name: str, known_as: str) -> None:
+        package = known_as.partition(":")[0]
+        content[f"{NOTICES}/{package}.copyright"] = layout.built(target.root / "usr/share/doc" / package / "copyright")
+        rows.append((name, package, target.query("--show", "--showformat", "${source:Package}=${source:Version}",
+                                                 known_as)))
     for name, path in sorted(paths.items()):
-        package = owner[path].partition(":")[0]
-        if package not in SYSTEM_PACKAGES:
-            notice = pathlib.Path("/usr/share/doc", package, "copyright")
+        if owner[path].partition(":")[0] not in SYSTEM_PACKAGES:
             content[f"{LIBRARIES}/{name}"] = layout.File(path.read_bytes())
-            content[f"{NOTICES}/{package}.copyright"] = layout.File(notice.read_bytes())
-            rows.append((name, package, layout.output("dpkg-query", "--show", "--showformat",
-                                                      "${source:Package}=${source:Version}", owner[path])))
+            credit(name, owner[path])
+    credit("(in the programs)", "libevent-dev")
     for name, file in layout.copies(pathlib.Path("/usr/share"), "common-licenses/*").items():
         content[f"{NOTICES}/{name}"] = file
     table = "".join(f"{name:<26} {package:<22} {source}\n" for name, package, source in rows)
     return content | {f"{NOTICES}/README": layout.File((NOTICE.format(folder=LIBRARIES) + table).encode())}
+
+
+def glibc_minor(content: dict[str, layout.File]) -> int:
+    """The newest version of the C library that a program or library names."""
+    return max(int(minor) for file in content.values() if file.content.startswith(b"\x7fELF")
+               for minor in re.findall(rb"\0GLIBC_2\.(\d+)", file.content))
 
 
 def relocated(program: pathlib.Path) -> layout.File:
@@ -92,20 +114,21 @@ def write(archive: pathlib.Path, top: str, content: dict[str, layout.File], seco
                                   f"{archive.name}.sha256": layout.File(digest.encode())})
 
 
-def make(build: pathlib.Path, manual: pathlib.Path, anvil: pathlib.Path, folder: pathlib.Path,
+def make(build: pathlib.Path, target: Target, manual: pathlib.Path, anvil: pathlib.Path, folder: pathlib.Path,
          needs_kernels: bool) -> pathlib.Path:
     content = layout.files(build, PREFIX, manual) | layout.anvil(anvil)
-    has_kernels = FATBIN in content["bin/tandem"].content
+    has_kernels = FATBIN in layout.built(target.programs / "tandem").content
     if needs_kernels and not has_kernels:
         raise layout.Missing(f"{build}/tandem has no CUDA kernels; `make dist CUDA=disabled` does without them")
-    programs = [build / name for name in layout.PROGRAMS]
-    content |= libraries(programs) | {f"bin/{program.name}": relocated(program) for program in programs}
+    content |= libraries(target) | {f"bin/{name}": relocated(target.programs / name) for name in layout.PROGRAMS}
+    if (minor := glibc_minor(content)) > GLIBC_MINOR:
+        print(f"dist: this tarball needs glibc 2.{minor}; one made on Debian 12 needs 2.{GLIBC_MINOR}", file=sys.stderr)
     top = f"tandem-{layout.version(build)}"
-    archive = folder / f"{top}-linux-{os.uname().machine}{'' if has_kernels else '-nocuda'}.tar.gz"
-    if folder == build / "dist":  # where scripts expect one tarball; any other folder is the user's
+    archive = folder / f"{top}-linux-{target.machine}{'' if has_kernels else '-nocuda'}.tar.gz"
+    if folder == target.programs.parent / "dist":  # where scripts expect one tarball; any other folder is the user's
         for older in folder.glob("tandem-*-linux-*.tar.gz*"):
             older.unlink()
-    write(archive, top, content, int(os.environ.get("SOURCE_DATE_EPOCH") or programs[0].stat().st_mtime))
+    write(archive, top, content, int(os.environ.get("SOURCE_DATE_EPOCH") or (build / "tandem").stat().st_mtime))
     return archive
 
 
@@ -116,10 +139,13 @@ def main() -> int:
     parser.add_argument("--manual", type=pathlib.Path, help="the output of `make docs`; BUILD/manual")
     parser.add_argument("--anvil", type=pathlib.Path, default=layout.ANVIL_PROGRAM)
     parser.add_argument("--without-kernels", action="store_true", help="accept a build without CUDA kernels")
+    parser.add_argument("--arm64", type=pathlib.Path, help="take programs and anvil from this folder of arm64.sh")
     options = parser.parse_args()
+    build, cross = options.build.absolute(), options.arm64 and options.arm64.resolve()
+    target = Target(cross / "packaging", cross / "sysroot", "aarch64") if cross else Target(build / "packaging")
     try:
-        print(make(options.build.absolute(), options.manual or options.build / "manual", options.anvil,
-                   options.out or options.build.absolute() / "dist", not options.without_kernels))
+        print(make(build, target, options.manual or build / "manual", cross / "anvil" if cross else options.anvil,
+                   options.out or (cross or build) / "dist", not options.without_kernels and not cross))
     except (layout.Missing, OSError) as error:
         print(f"dist: {error}", file=sys.stderr)
         return 1

@@ -198,13 +198,15 @@ static void go_on(struct sim_world *w, enum sim_fault f)
         sim_fault_count(w, f);
         return;
     }
-    if (below(w, 4) != 0)
+    /* The only window of a run leaves nothing to chance until the kind has struck. */
+    const bool is_owed = w->window.is_only && w->stats.fault[f] == 0;
+    if (!is_owed && below(w, 4) != 0)
         return;
     if (f == SIM_FAULT_ISOLATE)
         isolate_leader(w);
     else if (f == SIM_FAULT_CRASH)
         crash(w, any_node(w), "killed", (int64_t)(200 + below(w, 8000)) * SIM_MS);
-    else if (f == SIM_FAULT_KILLALL && below(w, 4) == 0)
+    else if (f == SIM_FAULT_KILLALL && (is_owed || below(w, 4) == 0))
         kill_all(w);
     else if (f == SIM_FAULT_PAUSE)
         pause_node(w, any_node(w));
@@ -221,23 +223,36 @@ static void go_on(struct sim_world *w, enum sim_fault f)
         sim_fault_count(w, f);
 }
 
+/* Shortens the window as far as it may, and then lengthens the run: recovery must be watched. */
+static void fit_window(struct sim_world *w)
+{
+    const int64_t earliest_ns = w->now_ns + WINDOW_MIN_NS, latest_ns = w->end_ns - WATCH_NS;
+    if (w->window.until_ns > latest_ns)
+        w->window.until_ns = latest_ns > earliest_ns ? latest_ns : earliest_ns;
+    if (w->end_ns < w->window.until_ns + WATCH_NS)
+        w->end_ns = w->window.until_ns + WATCH_NS;
+}
+
 static void open_window(struct sim_world *w)
 {
     enum sim_fault kinds[SIM_FAULTS];
     uint32_t count = 0;
     for (uint32_t f = 0; f < SIM_FAULT_BYZANTINE_FIRST; f++)
-        if ((w->cfg.faults & SIM_FAULT_BIT(f)) != 0 && f != SIM_FAULT_EPOCHS && f != SIM_FAULT_L1)
+        if ((w->cfg.faults & SIM_FAULT_WINDOWED & SIM_FAULT_BIT(f)) != 0)
             kinds[count++] = (enum sim_fault)f;
     w->window.open = true;
     w->window.count++;
     w->window.active = 0;
     w->window.until_ns =
         w->now_ns + WINDOW_MIN_NS + (int64_t)below(w, (uint64_t)(WINDOW_MAX_NS - WINDOW_MIN_NS));
+    if (w->window.is_only)
+        fit_window(w);
     if (count == 0)
         return;
-    uint32_t chosen = 1 + (uint32_t)below(w, KINDS_MAX);
+    const bool takes_all = w->window.is_only && count <= KINDS_MAX;
+    uint32_t chosen = takes_all ? count : 1 + (uint32_t)below(w, KINDS_MAX);
     for (uint32_t i = 0; i < chosen; i++) {
-        enum sim_fault f = kinds[below(w, count)];
+        enum sim_fault f = kinds[takes_all ? i : below(w, count)];
         if (w->window.active & SIM_FAULT_BIT(f))
             continue;
         w->window.active |= SIM_FAULT_BIT(f);
@@ -276,8 +291,10 @@ void sim_faults_act(struct sim_world *w)
 {
     if (!w->window.open) {
         /* The last window must leave time to heal and look. */
-        if (w->now_ns + WINDOW_MAX_NS + WATCH_NS > w->end_ns)
+        const bool fits = w->now_ns + WINDOW_MAX_NS + WATCH_NS <= w->end_ns;
+        if (!fits && (w->window.count > 0 || (w->cfg.faults & SIM_FAULT_WINDOWED) == 0))
             return;
+        w->window.is_only = !fits;
         sim_liveness_end(w);
         open_window(w);
         arm(w, 500 * SIM_MS);

@@ -51,6 +51,8 @@ enum sim_fault { SIM_FAULT_LIST(SIM_FAULT_ENUM) SIM_FAULTS };
 
 /* Kinds that make a validator count as faulty by stake. */
 #define SIM_FAULT_BYZANTINE_FIRST SIM_FAULT_EQUIVOCATE
+/* Kinds that the schedule's windows inject.  The others hold for a whole run. */
+#define SIM_FAULT_WINDOWED (SIM_FAULT_BIT(SIM_FAULT_EPOCHS) - 1)
 
 struct sim_world;
 

@@ -29,6 +29,8 @@ void sim_run(const struct sim_config *cfg, struct sim_outcome *out)
     struct sim_world *w = sim_world_new(cfg);
     sim_world_boot(w);
     sim_world_run(w, cfg->duration_ns);
+    if (w->end_ns > cfg->duration_ns) /* for the recovery from its only window of faults */
+        sim_world_run(w, w->end_ns);
     memset(out, 0, sizeof *out);
     out->cfg = *cfg;
     out->violation = w->violation;
@@ -85,6 +87,21 @@ static void print_faults(const struct sim_outcome *o, FILE *out)
         fprintf(out, "none");
 }
 
+/* Prints the kinds that were asked for and never struck, and returns whether there are any. */
+static bool print_untested(const struct sim_outcome *o, FILE *out, const char *before,
+                           const char *between, const char *quote)
+{
+    bool any = false;
+    for (uint32_t f = 0; f < SIM_FAULTS; f++) {
+        if ((o->cfg.faults & SIM_FAULT_WINDOWED & SIM_FAULT_BIT(f)) == 0 || o->stats.fault[f] > 0)
+            continue;
+        fprintf(out, "%s%s%s%s", any ? between : before, quote, sim_fault_name((enum sim_fault)f),
+                quote);
+        any = true;
+    }
+    return any;
+}
+
 void sim_report_text(const struct sim_outcome *o, FILE *out)
 {
     fprintf(out, "seed %" PRIu64 ", %u nodes, %.1f min of virtual time%s, commit %s\n", o->cfg.seed,
@@ -105,6 +122,8 @@ void sim_report_text(const struct sim_outcome *o, FILE *out)
             o->windows, o->stats.restarts, o->stats.evidence);
     if (o->worst_heal_ns > 0)
         fprintf(out, ", slowest recovery %.1f s", (double)o->worst_heal_ns / 1e9);
+    if (print_untested(o, out, "\n  untested    ", ", ", ""))
+        fprintf(out, "; take more minutes or seeds");
     fprintf(out, "\n  state hash  %016" PRIx64 ", event hash %016" PRIx64 "\n", o->state_hash,
             o->event_hash);
     fprintf(out, "  speed       %.2f s, %.0f x real time, %.2f us per message\n",
@@ -128,8 +147,10 @@ void sim_report_json(const struct sim_outcome *o, FILE *out)
         if (o->stats.fault[f] > 0)
             fprintf(out, "%s\"%s\":%" PRIu64, shown++ > 0 ? "," : "",
                     sim_fault_name((enum sim_fault)f), o->stats.fault[f]);
+    fprintf(out, "},\"untested\":[");
+    (void)print_untested(o, out, "", ",", "\"");
     fprintf(out,
-            "},\"slowest_recovery_seconds\":%.3f,\"state_hash\":\"%016" PRIx64
+            "],\"slowest_recovery_seconds\":%.3f,\"state_hash\":\"%016" PRIx64
             "\",\"event_hash\":\"%016" PRIx64 "\",\"wall_seconds\":%.3f,\"times_real_time\":%.1f,"
             "\"verdict\":\"%s\"",
             (double)o->worst_heal_ns / 1e9, o->state_hash, o->event_hash, (double)o->wall_ns / 1e9,

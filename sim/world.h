@@ -216,6 +216,7 @@ struct sim_window {
     uint64_t active; /* mask of enum sim_fault */
     int64_t until_ns;
     bool flapped;
+    bool is_only; /* the run is too short for a window of the usual kind */
     uint32_t count;
 };
 

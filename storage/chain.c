@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "base/host/folder.h"
 #include "storage/chain_writer.h"
 #include "storage/fault_internal.h"
 #include "storage/files.h"
@@ -83,8 +82,11 @@ static enum td_error expect_free(const char *path, struct store_error *error)
     char name[PATH_MAX];
     for (size_t i = 0; i < PARTS_COUNT; i++) {
         part_name(name, path, i);
-        if (lstat(name, &st) != 0)
-            continue;
+        if (lstat(name, &st) != 0) {
+            if (errno == ENOENT || errno == ENOTDIR)
+                continue;
+            return store_fail(error, TD_E_IO, path, "cannot create it: %s", strerror(errno));
+        }
         if (i == 0)
             return store_fail(error, TD_E_EXISTS, path, "there is one already; move it away first");
         if (st.st_size > 0 && strcmp(PARTS[i], "-shm") != 0)
@@ -98,42 +100,33 @@ static enum td_error expect_free(const char *path, struct store_error *error)
     return TD_OK;
 }
 
-/* An empty file that only we may read, where there was at most the draft of an earlier try. */
-enum td_error store_draft_make(char draft[PATH_MAX], const char *path, struct store_error *error)
+enum td_error store_draft_make(struct td_draft *draft, const char *path, struct store_error *error)
 {
-    char name[PATH_MAX];
-    if ((size_t)snprintf(draft, PATH_MAX, "%s.new", path) >= PATH_MAX - 16u)
+    if (strlen(path) >= PATH_MAX - 16u)
         return store_fail(error, TD_E_IO, path, "the path is too long");
-    enum td_error err = expect_free(path, error);
+    const enum td_error err = expect_free(path, error);
     if (err != TD_OK)
         return err;
-    for (size_t i = 0; i < PARTS_COUNT; i++) {
-        part_name(name, draft, i);
-        if (unlink(name) != 0 && errno != ENOENT)
-            return store_fail(error, TD_E_IO, path, "cannot remove an unfinished copy (.new): %s",
-                              strerror(errno));
+    if (td_draft_begin(draft, path) == 0) {
+        const int fd = open(draft->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+        if (fd >= 0) {
+            close(fd);
+            return TD_OK;
+        }
+        td_draft_end(draft);
     }
-    int fd = open(draft, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
-    if (fd < 0)
-        return store_fail(error, TD_E_IO, path, "cannot create it: %s", strerror(errno));
-    close(fd);
-    return TD_OK;
+    return store_fail(error, TD_E_IO, path, "cannot create it: %s", strerror(errno));
 }
 
-/* The draft under its name, if all went well; gone in any case. */
-enum td_error store_draft_end(const char *draft, const char *path, enum td_error err,
+enum td_error store_draft_end(struct td_draft *draft, const char *path, enum td_error err,
                               struct store_error *error)
 {
-    char name[PATH_MAX];
-    if (err == TD_OK && link(draft, path) != 0) /* unlike rename, never over another */
+    if (err == TD_OK && store_has_log(draft->path))
+        err = store_fail(error, TD_E_IO, path, "it could not be closed; is the disk full?");
+    if (err == TD_OK && td_draft_publish(draft, path) != 0)
         err = store_fail(error, errno == EEXIST ? TD_E_EXISTS : TD_E_IO, path,
                          "cannot put it in place: %s", strerror(errno));
-    for (size_t i = 0; i < PARTS_COUNT; i++) {
-        part_name(name, draft, i);
-        unlink(name);
-    }
-    if (err == TD_OK && td_folder_sync(path) != 0)
-        err = store_fail(error, TD_E_IO, path, "cannot sync its folder: %s", strerror(errno));
+    td_draft_end(draft);
     return err;
 }
 
@@ -160,11 +153,11 @@ static enum td_error fill(const char *draft, const char *path, const struct td_h
 static enum td_error create(const char *path, const struct td_hash *genesis,
                             struct store_error *error)
 {
-    char draft[PATH_MAX];
-    enum td_error err = store_draft_make(draft, path, error);
+    struct td_draft draft;
+    enum td_error err = store_draft_make(&draft, path, error);
     if (err != TD_OK) /* a log without its database */
         return err == TD_E_EXISTS ? TD_E_CORRUPT : err;
-    return store_draft_end(draft, path, fill(draft, path, genesis, error), error);
+    return store_draft_end(&draft, path, fill(draft.path, path, genesis, error), error);
 }
 
 /* ---- opening */

@@ -5,6 +5,7 @@
 
 #include "base/host/clock.h"
 #include "storage/chain_internal.h"
+#include "storage/vfs.h"
 
 #define ROWS_BETWEEN_CLOCKS 1024u
 #define PROGRESS_NS UINT64_C(100000000) /* ten times a second */
@@ -100,11 +101,14 @@ static enum td_error check_sqlite(struct store_chain_reader *r, struct store_err
 {
     sqlite3_stmt *q = NULL;
     enum td_error err = TD_OK;
+    const uint64_t failed_reads = store_failed_reads();
     int rc = sqlite3_prepare_v2(r->db, "PRAGMA integrity_check(1)", -1, &q, NULL);
     if (rc == SQLITE_OK && (rc = sqlite3_step(q)) == SQLITE_ROW) {
         const char *text = (const char *)sqlite3_column_text(q, 0);
         rc = SQLITE_OK;
-        if (text == NULL || strcmp(text, "ok") != 0)
+        if (store_failed_reads() != failed_reads)
+            err = store_fail(error, TD_E_IO, r->path, STORE_READ_FAILED);
+        else if (text == NULL || strcmp(text, "ok") != 0)
             err = store_fail(error, TD_E_CORRUPT, r->path, "SQLite's check found damage: %.80s",
                              text == NULL ? "" : text);
     } else if (rc == SQLITE_DONE) {

@@ -1,8 +1,9 @@
 /* Copies of the chain database: made while the node runs, and put back in its place. */
 #define _POSIX_C_SOURCE 200809L
-#include <stdio.h>
+#include <errno.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "storage/chain_form.h"
 #include "storage/chain_writer.h"
 
@@ -42,35 +43,23 @@ static enum td_error expect_rows(struct store_chain_reader *r, struct store_erro
                : store_fail(error, err, r->path, "cannot be read: %s", td_error_text(err));
 }
 
-/* The draft has had a writer, whose lock file must go, and whose log must be gone. */
-static enum td_error finish_converted(const char *draft, const char *to, enum td_error err,
-                                      struct store_error *error)
-{
-    char lock[PATH_MAX + sizeof ".lock"];
-    (void)snprintf(lock, sizeof lock, "%s.lock", draft);
-    (void)unlink(lock);
-    if (err == TD_OK && store_has_log(draft))
-        return store_fail(error, TD_E_IO, to, "it could not be closed; is the disk full?");
-    return err;
-}
-
 enum td_error store_chain_backup_converted(struct store_chain_reader *r, const char *to,
                                            enum td_error (*to_rows)(void *ctx, const char *copy),
                                            void *ctx, struct store_error *error)
 {
-    char draft[PATH_MAX];
+    struct td_draft draft;
     enum td_error err = expect_rows(r, error);
     const bool converted = err == TD_E_UNSUPPORTED && to_rows != NULL;
     if (err != TD_OK && !converted)
         return err;
     error->text[0] = '\0';
-    err = store_draft_make(draft, to, error);
+    err = store_draft_make(&draft, to, error);
     if (err != TD_OK)
         return err;
-    err = copy_into(r->db, draft, to, error);
+    err = copy_into(r->db, draft.path, to, error);
     if (err == TD_OK && converted)
-        err = finish_converted(draft, to, to_rows(ctx, draft), error);
-    return store_draft_end(draft, to, err, error);
+        err = to_rows(ctx, draft.path);
+    return store_draft_end(&draft, to, err, error);
 }
 
 enum td_error store_chain_backup(struct store_chain_reader *r, const char *to,
@@ -83,7 +72,9 @@ enum td_error store_chain_backup(struct store_chain_reader *r, const char *to,
  * cannot be written, or in a folder to be kept clean, needs no log beside it. */
 static bool lone(const char *path)
 {
-    return store_log_bytes(path) == 0;
+    /* A log that cannot be examined shows no bytes, but counts as being there. */
+    errno = 0;
+    return store_log_bytes(path) == 0 && !td_errno_may_pass(errno);
 }
 
 static enum td_error check_draft(const char *draft, struct store_error *error)
@@ -102,7 +93,7 @@ enum td_error store_chain_restore(const char *from, const char *to, const struct
 {
     struct store_chain_reader *r;
     struct td_hash found;
-    char draft[PATH_MAX];
+    struct td_draft draft;
     int lock = -1;
     enum td_error err = store_reader_open(&r, from, genesis, lone(from), &found, error);
     if (err != TD_OK)
@@ -111,12 +102,12 @@ enum td_error store_chain_restore(const char *from, const char *to, const struct
     if (err == TD_OK)
         err = store_lock_take(&lock, to, error);
     if (err == TD_OK)
-        err = store_draft_make(draft, to, error);
+        err = store_draft_make(&draft, to, error);
     if (err == TD_OK) {
-        err = copy_into(r->db, draft, to, error);
+        err = copy_into(r->db, draft.path, to, error);
         if (err == TD_OK)
-            err = check_draft(draft, error);
-        err = store_draft_end(draft, to, err, error);
+            err = check_draft(draft.path, error);
+        err = store_draft_end(&draft, to, err, error);
     }
     store_chain_reader_close(r);
     if (lock >= 0)

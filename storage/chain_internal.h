@@ -145,6 +145,9 @@ enum td_error store_sql_fail(struct store_error *error, const char *path, sqlite
  * the file is taken for immutable.  On failure *db is NULL. */
 TD_MUST_CHECK enum td_error store_sql_open(sqlite3 **db, const char *path, int flags,
                                            struct store_error *error);
+/* Returns the true cause of an SQLITE_CANTOPEN with ENOENT, which is ENOENT only if the database
+ * itself is missing.  `otherwise`, which may be NULL, is its path in case it never opened. */
+int store_sql_open_errno(sqlite3 *db, const char *otherwise);
 int store_sql_run(sqlite3 *db, const char *sql);
 /* The first column of the first row; SQLITE_CORRUPT when there is none. */
 int store_sql_number(sqlite3 *db, const char *sql, int64_t *out);

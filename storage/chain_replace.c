@@ -41,27 +41,45 @@ enum td_error store_chain_remove(const char *path, struct store_error *error)
     return err;
 }
 
-/* Does `path` hold anything that `with` has not: another chain, or blocks above its last?  One that
- * cannot be read at all holds nothing. */
-static bool has_more(const char *path, const char *with)
+static bool may_pass(enum td_error err)
 {
-    struct store_chain_reader *a = NULL, *b = NULL;
+    return err == TD_E_IO || err == TD_E_NOMEM || err == TD_E_BUSY;
+}
+
+/* Opens the database for the number of its last block.  *genesis: whose it must be, or NULL. */
+static enum td_error read_height(uint64_t *out, struct td_hash *found, const char *path,
+                                 const struct td_hash *genesis, struct store_error *error)
+{
+    struct store_chain_reader *r = NULL;
+    uint64_t final;
+    enum td_error err = store_reader_open(&r, path, genesis, !store_has_log(path), found, error);
+    if (err == TD_OK && (err = store_chain_heights(r, &final, out)) != TD_OK)
+        (void)store_fail(error, err, path, "cannot be read: %s", td_error_text(err));
+    store_chain_reader_close(r);
+    return err;
+}
+
+/* TD_E_EXISTS: `path` holds something that `with` has not: another chain, or blocks above its last.
+ * A damaged one holds nothing.  An error that may pass decides nothing, and is returned. */
+static enum td_error expect_less(const char *path, const char *with, struct store_error *error)
+{
     struct td_hash genesis, same;
-    struct store_error ignored;
-    uint64_t final, old = 0, new = 0;
-    if (access(path, F_OK) != 0)
-        return false;
-    if (store_reader_open(&a, with, NULL, true, &genesis, &ignored) != TD_OK)
-        return true; /* whatever `path` is, this is no better */
-    enum td_error err =
-        store_reader_open(&b, path, &genesis, !store_has_log(path), &same, &ignored);
-    bool more = err == TD_E_RANGE || err == TD_E_UNSUPPORTED;
-    if (err == TD_OK)
-        more = store_chain_heights(a, &final, &new) != TD_OK ||
-               (store_chain_heights(b, &final, &old) == TD_OK && old >= new);
-    store_chain_reader_close(a);
-    store_chain_reader_close(b);
-    return more;
+    struct store_error why;
+    uint64_t old = 0, new = 0;
+    if (td_file_is_missing(path))
+        return TD_OK;
+    enum td_error err = read_height(&new, &genesis, with, NULL, &why);
+    bool has_more = true; /* if `with` is unusable, whatever `path` is */
+    if (err == TD_OK) {
+        err = read_height(&old, &same, path, &genesis, &why);
+        has_more = err == TD_OK ? old >= new : err == TD_E_RANGE || err == TD_E_UNSUPPORTED;
+    }
+    if (may_pass(err)) {
+        *error = why;
+        return err;
+    }
+    return has_more ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it")
+                    : TD_OK;
 }
 
 enum td_error store_chain_may_replace(const char *path, const char *with, struct store_error *error)
@@ -70,9 +88,7 @@ enum td_error store_chain_may_replace(const char *path, const char *with, struct
         return store_fail(error, TD_E_NOTFOUND, with, "it is not there");
     if (store_has_log(with))
         return store_fail(error, TD_E_IO, with, "it was not closed whole");
-    return has_more(path, with)
-               ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it")
-               : TD_OK;
+    return expect_less(path, with, error);
 }
 
 enum td_error store_chain_replace(const char *path, const char *with, struct store_error *error)

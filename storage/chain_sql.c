@@ -6,7 +6,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/host/disk.h"
+#include "base/host/file.h"
 #include "storage/chain_internal.h"
+#include "storage/vfs.h"
 
 #define PATH_TAIL_BYTES 90u
 #define URI_BYTES 4096u
@@ -17,6 +20,7 @@
 __attribute__((constructor)) static void configure(void)
 {
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    store_vfs_register();
 }
 
 const char *store_path_tail(const char *path)
@@ -38,8 +42,6 @@ enum td_error store_fail(struct store_error *error, enum td_error err, const cha
 
 enum td_error store_sql_error(int rc)
 {
-    if (rc == SQLITE_IOERR_CORRUPTFS)
-        return TD_E_CORRUPT;
     switch (rc & 0xFF) {
     case SQLITE_OK:
     case SQLITE_ROW:
@@ -98,13 +100,26 @@ static const char *advice(int rc, int system_errno)
     return NULL;
 }
 
+/* When a file cannot be created, SQLite tries to open it for reading, and keeps only the ENOENT of
+ * that second try. */
+int store_sql_open_errno(sqlite3 *db, const char *otherwise)
+{
+    const char *opened = sqlite3_db_filename(db, "main");
+    const char *path = opened != NULL ? opened : otherwise;
+    if (path == NULL || td_file_is_missing(path))
+        return ENOENT;
+    return td_disk_free_bytes(path) == 0 ? ENOSPC : EIO;
+}
+
 enum td_error store_sql_fail(struct store_error *error, const char *path, sqlite3 *db, int rc)
 {
     enum td_error err = store_sql_error(rc);
     int system_errno = db == NULL ? 0 : sqlite3_system_errno(db);
-    const char *text = advice(rc, system_errno);
+    if ((rc & 0xFF) == SQLITE_CANTOPEN && system_errno == ENOENT)
+        system_errno = store_sql_open_errno(db, path);
     if ((rc & 0xFF) == SQLITE_CANTOPEN && system_errno == ENOENT)
         return store_fail(error, TD_E_NOTFOUND, path, "there is none");
+    const char *text = advice(rc, system_errno);
     if (text != NULL)
         return store_fail(error, err, path, "%s", text);
     if (err == TD_E_CORRUPT)

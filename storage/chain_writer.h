@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "base/core/assert.h"
+#include "base/host/draft.h"
 #include "storage/chain_internal.h"
 
 enum store_statement {
@@ -108,10 +109,12 @@ int store_list_committed(struct store_chain *c);
 int store_sweep_next(struct store_chain *c);
 void store_sweep_stop(struct store_chain *c);
 
-/* ---- drafts: a database is made under PATH.new and gets its name when it is whole */
+/* ---- drafts: a database is made as a draft and gets its name when it is whole */
 
-TD_MUST_CHECK enum td_error store_draft_make(char draft[PATH_MAX], const char *path,
+/* Makes an empty draft that only its owner may read, for store_draft_end.  TD_E_EXISTS: `path` or
+ * its log is there.  TD_E_IO. */
+TD_MUST_CHECK enum td_error store_draft_make(struct td_draft *draft, const char *path,
                                              struct store_error *error);
 /* The draft under its name if err is TD_OK; gone in any case.  Returns err or what failed here. */
-TD_MUST_CHECK enum td_error store_draft_end(const char *draft, const char *path, enum td_error err,
-                                            struct store_error *error);
+TD_MUST_CHECK enum td_error store_draft_end(struct td_draft *draft, const char *path,
+                                            enum td_error err, struct store_error *error);

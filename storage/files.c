@@ -83,6 +83,15 @@ bool store_files_locate(struct store_files *out, const char *path)
                             realpath(path, target) != NULL ? target : path) < sizeof out->folder;
 }
 
+struct store_space store_chain_space(const char *path)
+{
+    struct store_files files;
+    struct store_space space = {.database_bytes = td_disk_free_bytes(path)};
+    space.apart = store_files_locate(&files, path) && td_disks_differ(path, files.folder);
+    space.pages_bytes = space.apart ? td_disk_free_bytes(files.folder) : space.database_bytes;
+    return space;
+}
+
 enum td_error store_files_create(struct store_files *f, struct store_error *error)
 {
     do

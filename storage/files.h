@@ -14,6 +14,7 @@
  *    back another list than the one that is visible, so no file may be changed before it. */
 #pragma once
 
+#include "base/host/disk.h"
 #include "storage/chain.h"
 
 #define STORE_CHAIN_VERSION_LOG 4u
@@ -65,6 +66,16 @@ void store_listed_close(struct store_listed *l);
 /* Gives the bytes of a database's files that are not listed yet, or 0 in rows or after an error.
  * The next list frees about as many.  It opens a connection, so any thread may call it. */
 uint64_t store_chain_unlisted_bytes(const char *path);
+
+/* Free space, as td_disk_free_bytes gives it.  An operator may give PATH.pages a disk of its own.
+ */
+struct store_space {
+    uint64_t database_bytes, pages_bytes;
+    bool apart; /* if not, both are of the same disk */
+};
+/* Measures the free space of the database at `path` and of its page log.  Any thread may call it.
+ */
+struct store_space store_chain_space(const char *path);
 
 /* Tells whether store_chain_reader_select has chosen the off-chain tree, which is always in rows.
  */

@@ -15,8 +15,9 @@
 #include "base/core/assert.h"
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
-#include "base/host/folder.h"
+#include "base/host/draft.h"
 #include "storage/chain_internal.h"
+#include "storage/vfs.h"
 
 #define APPLICATION_ID 0x54644775 /* "TdGu", shown by file(1) */
 #define VERSION 1
@@ -54,6 +55,7 @@ static enum td_error fail(struct store_error *error, enum td_error err, const ch
 static enum td_error open_error(sqlite3 *db, int rc, struct store_error *error, const char *what)
 {
     enum td_error err = TD_E_IO;
+    int cause;
     switch (rc & 0xFF) {
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
@@ -67,7 +69,11 @@ static enum td_error open_error(sqlite3 *db, int rc, struct store_error *error, 
         err = TD_E_NOMEM;
         break;
     case SQLITE_CANTOPEN:
-        err = db != NULL && sqlite3_system_errno(db) == ENOENT ? TD_E_NOTFOUND : TD_E_IO;
+        cause = db != NULL ? sqlite3_system_errno(db) : ENOMEM;
+        cause = cause == ENOENT ? store_sql_open_errno(db, NULL) : cause;
+        if (cause == ENOSPC)
+            return fail(error, TD_E_IO, what, "the disk is full; free some space and start again");
+        err = cause == ENOENT ? TD_E_NOTFOUND : TD_E_IO;
         break;
     default:
         break;
@@ -316,6 +322,7 @@ static enum td_error check_file(sqlite3 *db, struct store_error *error)
 {
     int64_t id = 0, version = 0;
     bool whole = false;
+    const uint64_t failed_reads = store_failed_reads();
     int rc = number(db, "PRAGMA application_id", &id);
     if (rc == SQLITE_OK)
         rc = number(db, "PRAGMA user_version", &version);
@@ -328,6 +335,8 @@ static enum td_error check_file(sqlite3 *db, struct store_error *error)
         rc = text_is(db, "PRAGMA integrity_check", "ok", &whole);
     if (rc != SQLITE_OK)
         return open_error(db, rc, error, "sign guard");
+    if (store_failed_reads() != failed_reads)
+        return fail(error, TD_E_IO, "sign guard", STORE_READ_FAILED);
     return whole ? TD_OK : fail(error, TD_E_CORRUPT, "sign guard", "SQLite's check found damage");
 }
 
@@ -581,28 +590,27 @@ enum td_error store_guard_create(const char *path, const struct store_guard_iden
                                  const struct store_guard_item *items, size_t count,
                                  struct store_error *error)
 {
-    char draft[PATH_MAX], log[PATH_MAX];
+    struct td_draft draft;
+    char log[PATH_MAX];
     error->text[0] = '\0';
-    if ((size_t)snprintf(draft, sizeof draft, "%s.new", path) >= sizeof draft ||
-        (size_t)snprintf(log, sizeof log, "%s-wal", path) >= sizeof log)
+    if ((size_t)snprintf(log, sizeof log, "%s-wal", path) >= sizeof log)
         return fail(error, TD_E_IO, "sign guard", "the path is too long");
     if (access(path, F_OK) == 0)
         return fail(error, TD_E_EXISTS, "sign guard", "there is one already");
     if (access(log, F_OK) == 0) /* SQLite would lay its pages over the new file's */
         return fail(error, TD_E_IO, "sign guard",
                     "the log (-wal) of an earlier one is left; move it away first");
-    if (unlink(draft) != 0 && errno != ENOENT) /* of a creation that did not end */
+    if (errno != ENOENT)
         return fail(error, TD_E_IO, "sign guard, create", strerror(errno));
-    int fd = open(draft, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
-    if (fd < 0)
+    if (td_draft_begin(&draft, path) != 0)
         return fail(error, TD_E_IO, "sign guard, create", strerror(errno));
-    close(fd);
-    enum td_error err = fill(draft, identity, items, count, error);
-    if (err == TD_OK && link(draft, path) != 0) /* unlike rename, never over another */
+    const int fd = open(draft.path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    enum td_error err = fd >= 0 && close(fd) == 0
+                            ? fill(draft.path, identity, items, count, error)
+                            : fail(error, TD_E_IO, "sign guard, create", strerror(errno));
+    if (err == TD_OK && td_draft_publish(&draft, path) != 0)
         err = fail(error, errno == EEXIST ? TD_E_EXISTS : TD_E_IO, "sign guard, create",
                    strerror(errno));
-    unlink(draft);
-    if (err == TD_OK && td_folder_sync(path) != 0)
-        err = fail(error, TD_E_IO, "sign guard, sync of the folder", strerror(errno));
+    td_draft_end(&draft);
     return err;
 }

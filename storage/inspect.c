@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "storage/chain_internal.h"
 
 /* SQLite keeps its side files beside the target of a symbolic link. */
@@ -24,10 +25,12 @@ static bool stat_log(const char *path, struct stat *st)
            stat(name, st) == 0;
 }
 
+/* A log that cannot be examined counts, since the file alone would be read without its commits. */
 bool store_has_log(const char *path)
 {
     struct stat st;
-    return stat_log(path, &st);
+    errno = ENAMETOOLONG;
+    return stat_log(path, &st) || td_errno_may_pass(errno);
 }
 
 uint64_t store_log_bytes(const char *path)
@@ -98,12 +101,11 @@ enum td_error store_chain_inspect(struct store_chain_reader **out, const char *p
                                   const struct td_hash *genesis, struct store_error *error)
 {
     struct td_hash found;
-    struct stat st;
     *out = NULL;
     enum td_error err = store_check_access(path, error);
     if (err != TD_OK)
         return err == TD_E_NOTFOUND ? TD_E_IO : err;
-    if (stat(path, &st) != 0 && store_log_bytes(path) > 0)
+    if (td_file_is_missing(path) && store_log_bytes(path) > 0)
         return store_fail(error, TD_E_CORRUPT, path,
                           "a log (-wal) of an earlier one is beside it; move it away first");
     err = store_reader_open(out, path, genesis, !store_has_log(path), &found, error);

@@ -239,13 +239,25 @@ static void ignore_notice(void *self, const char *message)
     (void)self, (void)message;
 }
 
-static bool reconnect(struct server *s, struct store_call *call)
+/* `session`: a value of libpq's target_session_attrs. */
+static PGconn *connect_to(const char *url, const char *session)
 {
     /* The address comes last, so that what it says counts. */
     const char *const keys[] = {"fallback_application_name", "connect_timeout", "tcp_user_timeout",
-                                "dbname", NULL};
-    const char *const values[] = {"tandem", "5", "20000", s->url, NULL};
-    s->conn = PQconnectdbParams(keys, values, 1);
+                                "target_session_attrs",      "dbname",          NULL};
+    const char *const values[] = {"tandem", "5", "20000", session, url, NULL};
+    return PQconnectdbParams(keys, values, 1);
+}
+
+static bool reconnect(struct server *s, struct store_call *call)
+{
+    /* After a failover the first host may be a standby.  If no other answers, reads still work. */
+    s->conn = connect_to(s->url, "read-write");
+    if (PQstatus(s->conn) != CONNECTION_OK &&
+        strstr(PQerrorMessage(s->conn), "read-only") != NULL) {
+        PQfinish(s->conn);
+        s->conn = connect_to(s->url, "any");
+    }
     if (PQstatus(s->conn) == CONNECTION_OK && PQsetnonblocking(s->conn, 1) == 0) {
         PQsetNoticeProcessor(s->conn, ignore_notice, NULL);
         if (command(s, s->session))
@@ -415,7 +427,10 @@ static enum td_error migrate(struct store_jobs *jobs, struct store_error *error)
     if (version == 0) {
         char create[64];
         snprintf(create, sizeof create, "CREATE SCHEMA IF NOT EXISTS %s", server_of(jobs)->schema);
-        store_call_run(&call, create, NULL);
+        /* Even with IF NOT EXISTS it takes a right that the owner of a given schema may lack. */
+        if (store_call_number(&call, "SELECT count(*) FROM pg_namespace WHERE nspname = $1",
+                              SQL_WITH(SQL_TEXT(server_of(jobs)->schema))) == 0)
+            store_call_run(&call, create, NULL);
         store_call_run(&call, SCHEMA, NULL);
         version = FIRST_VERSION;
     }

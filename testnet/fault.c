@@ -135,7 +135,7 @@ int testnet_faults_save(const struct testnet_faults *list, const char *dir)
     char path[NODE_PATH_BYTES];
     struct td_file_draft draft;
     file_path(path, dir);
-    if (td_file_begin(&draft, path, 0666) != 0)
+    if (td_file_begin_shared(&draft, path, 0666) != 0)
         return -1;
     FILE *f = draft.stream;
     fprintf(f, "{\"next\":%" PRIu32 ",\"faults\":[", list->next);

@@ -48,7 +48,7 @@ static int tell(const struct testnet *t, uint32_t node, const char *name, const 
     if (text == NULL)
         return unlink(path) == 0 || errno == ENOENT ? 0 : -1;
     struct td_bytes line[] = {td_bytes_of_text(text), td_bytes_of_text("\n")};
-    return td_file_replace(path, 0666, line, 2);
+    return td_file_replace_shared(path, 0666, line, 2);
 }
 
 static int tell_all(const struct testnet *t, uint64_t set, const char *name, const char *text,

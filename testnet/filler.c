@@ -134,7 +134,7 @@ static int equip(struct testnet *t, const struct testnet *chain)
 static int write_offers(const struct testnet *t, const char *path)
 {
     struct td_file_draft draft;
-    if (td_file_begin(&draft, path, 0644) != 0)
+    if (td_file_begin_shared(&draft, path, 0644) != 0)
         return -1;
     for (uint64_t i = 0; i < (t->two_chains ? 2u : 1u); i++) {
         fprintf(draft.stream,

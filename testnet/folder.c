@@ -1,19 +1,18 @@
-#define _XOPEN_SOURCE 700 /* nftw */
+#define _XOPEN_SOURCE 700 /* mkdtemp */
 #include "testnet/folder.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/host/folder.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "testnet/make.h"
 
-#define REMOVE_FILES 16 /* open at once while a tree is walked */
 #define PARTS (TESTNET_NODES_MAX + 5u)
 
 bool testnet_any_alive(const struct testnet *t)
@@ -49,20 +48,12 @@ static bool has_part(const char *dir, char path[NODE_PATH_BYTES])
     return false;
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-    (void)st;
-    (void)kind;
-    (void)at;
-    return remove(path);
-}
-
 static int remove_parts(const char *dir, const struct node_cli *cli, FILE *err)
 {
     char path[NODE_PATH_BYTES];
     for (uint32_t i = 0; i < PARTS; i++) {
         part_path(path, dir, i);
-        if (nftw(path, remove_one, REMOVE_FILES, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
+        if (td_folder_remove(path) != 0 && errno != ENOENT)
             return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot remove %s: %s", path,
                                  strerror(errno));
     }

@@ -1,5 +1,6 @@
 # One executable per tests/<module>/test_<x>.c, suite ['unit', <module>], `env: test_env`.
 subdir('lint')
+subdir('jitter')
 if criterion.found()
   # gold links the test programs in a fraction of the default linker's time.
   criterion = declare_dependency(dependencies: criterion,
@@ -16,7 +17,6 @@ if criterion.found()
     subdir(folder)
   endforeach
 endif
-subdir('jitter')
 subdir('sim')
 subdir('model')
 subdir('fuzz')

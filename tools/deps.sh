@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|packaging|namespaces]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|arm64|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  run and guest, and what else `make test` needs
@@ -9,6 +9,7 @@
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 #   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
 #   dist  patchelf, for `make dist`        packaging  debootstrap and buildah, for `make installed-job dist-job`
+#   arm64  the cross compiler, for `make dist-arm64`        --libraries  only names the libraries of `run`
 #   namespaces  ip and nft, for `make found-job`        fuzz  llvm-symbolizer, for `make fuzz`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
@@ -46,6 +47,12 @@ libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
 npm|has_command npm'
+VERSIONS='meson 1.0
+python3 3.9
+libcurl 7.85
+libcrypto 3.0
+libsecp256k1 0.2
+sqlite3 3.37'
 GUEST='gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
 DOCS='mkdocs|has_command mkdocs
 mkdocs-material|has_theme material'
@@ -93,10 +100,12 @@ case "${1:-test}" in
     docs) wanted=$DOCS ;;
     diagrams) wanted='graphviz|has_command dot' ;;
     dist) wanted=$DIST ;;
+    arm64) wanted=$DIST$'\ngcc-aarch64-linux-gnu|has_command aarch64-linux-gnu-gcc\nqemu-user|has_command qemu-aarch64' ;;
+    --libraries) grep -oE '^[a-z0-9-]+-dev' <<<"$RUN"; exit ;;
     packaging) wanted=$'debootstrap|has_command debootstrap\nbuildah|has_command buildah' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$COQ$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|packaging|namespaces]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|guest|lint|test|checked|checked-long|all|docs|diagrams|fuzz|fleet|dist|arm64|packaging|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {
@@ -104,6 +113,22 @@ missing() {
     while IFS='|' read -r package probe; do
         eval "$probe" </dev/null || echo "$package"
     done <<<"$PYTHON"$'\n'"$wanted"
+}
+
+# A system's own packages may be too old, as on Ubuntu 22.04, and apt has no newer ones then.
+check_versions() {
+    local name least has old=
+    [[ $wanted == *libcurl4* ]] || return 0
+    while read -r name least; do
+        case $name in
+            meson | python3) has=$($name --version | grep -oE '[0-9.]+' | tail -n 1) ;;
+            *) has=$(pkg-config --modversion "$name") ;;
+        esac
+        printf '%s\n' "$least" "$has" | sort -CV || old+="deps: $name $has is too old: Tandem needs $least"$'\n'
+    done <<<"$VERSIONS"
+    [ -n "$old" ] || return 0
+    echo "${old}deps: build on Debian 12 or in the container, or take the tarball: docs/start/install.md" >&2
+    exit 69
 }
 
 give_up() {
@@ -116,6 +141,7 @@ give_up() {
 packages=$(missing | tr '\n' ' ')
 packages=${packages% }
 if [ -z "$packages" ]; then
+    check_versions
     echo "deps: everything is here"
     exit 0
 fi
@@ -151,4 +177,5 @@ if [ -n "$left" ]; then
     packages=${left% }
     give_up "$packages" "apt-get installed them, and they still do not work"
 fi
+check_versions
 echo "deps: installed $packages"

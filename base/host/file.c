@@ -64,6 +64,21 @@ uint8_t *td_file_read(const char *path, size_t max, size_t *len)
     return bytes;
 }
 
+bool td_file_is_missing(const char *path)
+{
+    return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
+bool td_errno_may_pass(int cause)
+{
+    static const int CAUSES[] = {EIO,    ENOSPC, EDQUOT,    ENOMEM, EMFILE,  ENFILE,
+                                 EAGAIN, EINTR,  ETIMEDOUT, ESTALE, ENOTCONN};
+    for (size_t i = 0; i < sizeof CAUSES / sizeof CAUSES[0]; i++)
+        if (CAUSES[i] == cause)
+            return true;
+    return false;
+}
+
 bool td_file_write_all(int fd, const char *at, size_t len)
 {
     while (len > 0) {
@@ -78,32 +93,50 @@ bool td_file_write_all(int fd, const char *at, size_t len)
     return true;
 }
 
-static int discard(const struct td_file_draft *d, int cause)
+void td_file_discard(struct td_file_draft *d)
 {
-    unlink(d->draft);
+    const int cause = errno;
+    if (d->stream != NULL)
+        fclose(d->stream);
+    d->stream = NULL;
+    if (d->draft.lock >= 0)
+        td_draft_end(&d->draft);
+    else
+        unlink(d->draft.path);
     errno = cause;
+}
+
+static int begin(struct td_file_draft *d, const char *path, unsigned mode, bool shared)
+{
+    d->stream = NULL;
+    d->draft.lock = -1;
+    if ((size_t)snprintf(d->draft.path, sizeof d->draft.path, "%s.new", path) >= sizeof d->path) {
+        errno = ENAMETOOLONG;
+        return -1;
+    }
+    snprintf(d->path, sizeof d->path, "%s", path);
+    if (!shared) /* a draft that a crash left would keep its mode */
+        unlink(d->draft.path);
+    else if (td_draft_begin(&d->draft, path) != 0)
+        return -1;
+    int fd = open(d->draft.path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, (mode_t)mode);
+    d->stream = fd >= 0 ? fdopen(fd, "w") : NULL;
+    if (d->stream != NULL)
+        return 0;
+    td_file_discard(d);
+    if (fd >= 0)
+        close(fd);
     return -1;
 }
 
 int td_file_begin(struct td_file_draft *d, const char *path, unsigned mode)
 {
-    d->stream = NULL;
-    if ((size_t)snprintf(d->path, sizeof d->path, "%s", path) >= sizeof d->path) {
-        errno = ENAMETOOLONG;
-        return -1;
-    }
-    snprintf(d->draft, sizeof d->draft, "%s.new", d->path);
-    /* A draft that a crash left would keep its mode. */
-    unlink(d->draft);
-    int fd = open(d->draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, (mode_t)mode);
-    if (fd < 0)
-        return -1;
-    d->stream = fdopen(fd, "w");
-    if (d->stream != NULL)
-        return 0;
-    int cause = errno;
-    close(fd);
-    return discard(d, cause);
+    return begin(d, path, mode, false);
+}
+
+int td_file_begin_shared(struct td_file_draft *d, const char *path, unsigned mode)
+{
+    return begin(d, path, mode, true);
 }
 
 int td_file_commit(struct td_file_draft *d, enum td_file_sync sync)
@@ -115,20 +148,34 @@ int td_file_commit(struct td_file_draft *d, enum td_file_sync sync)
     if (fclose(d->stream) != 0 && cause == 0)
         cause = errno;
     d->stream = NULL;
-    if (cause == 0 && (synced ? td_file_rename(d->draft, d->path) : rename(d->draft, d->path)) != 0)
+    if (cause == 0 && (synced ? td_file_rename : rename)(d->draft.path, d->path) != 0)
         cause = errno;
-    return cause == 0 ? 0 : discard(d, cause);
+    if (cause != 0 || d->draft.lock >= 0)
+        td_file_discard(d);
+    if (cause != 0)
+        errno = cause;
+    return cause == 0 ? 0 : -1;
+}
+
+static int write_parts(struct td_file_draft *d, const struct td_bytes *parts, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (parts[i].len > 0 && fwrite(parts[i].ptr, parts[i].len, 1, d->stream) != 1)
+            break;
+    return td_file_commit(d, TD_FILE_SYNCED);
 }
 
 int td_file_replace(const char *path, unsigned mode, const struct td_bytes *parts, size_t count)
 {
     struct td_file_draft d;
-    if (td_file_begin(&d, path, mode) != 0)
-        return -1;
-    for (size_t i = 0; i < count; i++)
-        if (parts[i].len > 0 && fwrite(parts[i].ptr, parts[i].len, 1, d.stream) != 1)
-            break;
-    return td_file_commit(&d, TD_FILE_SYNCED);
+    return td_file_begin(&d, path, mode) == 0 ? write_parts(&d, parts, count) : -1;
+}
+
+int td_file_replace_shared(const char *path, unsigned mode, const struct td_bytes *parts,
+                           size_t count)
+{
+    struct td_file_draft d;
+    return td_file_begin_shared(&d, path, mode) == 0 ? write_parts(&d, parts, count) : -1;
 }
 
 int td_file_rename(const char *from, const char *to)

@@ -1,13 +1,17 @@
-#define _POSIX_C_SOURCE 200809L
+#define _XOPEN_SOURCE 700 /* nftw */
 #include "base/host/folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define REMOVE_DESCRIPTORS 16 /* open at once while a tree is walked */
 
 int td_folder_sync(const char *path)
 {
@@ -24,7 +28,21 @@ int td_folder_sync(const char *path)
     int rc = fsync(fd), kept = errno;
     close(fd);
     errno = kept;
-    return rc;
+    /* Some network and FUSE file systems cannot sync a folder, and offer nothing in its place. */
+    return rc != 0 && errno == EINVAL ? 0 : rc;
+}
+
+static int remove_entry(const char *path, const struct stat *about, int kind, struct FTW *walk)
+{
+    (void)about;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+int td_folder_remove(const char *path)
+{
+    return nftw(path, remove_entry, REMOVE_DESCRIPTORS, FTW_DEPTH | FTW_PHYS);
 }
 
 int td_folder_make(const char *path, bool *made)
@@ -50,7 +68,10 @@ int td_folder_make(const char *path, bool *made)
                 return -1;
         } else if (errno != EEXIST) {
             return -1;
-        } else if (stat(part, &about) != 0 || !S_ISDIR(about.st_mode)) {
+        } else if (stat(part, &about) != 0) {
+            errno = errno == ENOENT ? ENOTDIR : errno; /* a link that leads nowhere */
+            return -1;
+        } else if (!S_ISDIR(about.st_mode)) {
             errno = ENOTDIR;
             return -1;
         }

@@ -11,6 +11,10 @@ int td_folder_sync(const char *path);
  * or -1 with errno: ENOTDIR when something else has the name.  `made` may be NULL. */
 int td_folder_make(const char *path, bool *made);
 
+/* Removes a file, or a folder with all that is in it, and follows no symbolic link.  Returns 0, or
+ * -1 with errno at the first entry that stays. */
+int td_folder_remove(const char *path);
+
 /* The running program's path; with a name, that of the file so named in its folder.  False, and
  * "", when it has none or `cap` (>= 1) is too small. */
 bool td_program_path(char *out, size_t cap, const char *name);

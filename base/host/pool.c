@@ -1,14 +1,12 @@
-#define _GNU_SOURCE /* sched_getaffinity */
 #include "base/host/pool.h"
 
 #include <pthread.h>
-#include <sched.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/limits.h"
 #include "base/host/scheduling.h"
 
 struct td_pool {
@@ -72,13 +70,8 @@ static void *worker(void *arg)
 
 size_t td_processor_count(void)
 {
-    cpu_set_t allowed; /* of 1,024 processors: the call fails on a larger machine */
-    const long online = sched_getaffinity(0, sizeof allowed, &allowed) == 0
-                            ? CPU_COUNT(&allowed)
-                            : sysconf(_SC_NPROCESSORS_ONLN);
-    return online < 1                           ? 1u
-           : online > (long)TD_POOL_THREADS_MAX ? TD_POOL_THREADS_MAX + 1u
-                                                : (size_t)online;
+    const uint32_t count = td_limits_read().processors;
+    return count > TD_POOL_THREADS_MAX ? TD_POOL_THREADS_MAX + 1u : count;
 }
 
 struct td_pool *td_pool_new(size_t threads)

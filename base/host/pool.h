@@ -20,7 +20,7 @@
 
 struct td_pool;
 
-/* Counts the processors that this thread may run on: 1 to TD_POOL_THREADS_MAX + 1. */
+/* Counts the processors that this thread may use (limits.h): 1 to TD_POOL_THREADS_MAX + 1. */
 size_t td_processor_count(void);
 
 /* Start `threads` workers (0 .. TD_POOL_THREADS_MAX; the caller of run works too).  NULL when the

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "common/json/json.h"
 
 static bool number(uint64_t *out, const json_t *object, const char *name)
@@ -79,7 +79,7 @@ enum td_error node_settling_read(struct node_settling *out, const char *path)
     json_t *root = node_json_load_file(path, 0, NULL);
     enum td_error err = node_settling_decode(out, root);
     json_decref(root);
-    return err != TD_OK && access(path, R_OK) != 0 ? TD_E_NOTFOUND : err;
+    return err != TD_OK && td_file_is_missing(path) ? TD_E_NOTFOUND : err;
 }
 
 void node_settling_print(const struct node_settling *s, FILE *out)

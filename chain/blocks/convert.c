@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <sys/statvfs.h>
 
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/lookup_mark.h"
@@ -52,12 +51,10 @@ static void report(const struct node_conversion *c, uint64_t done, uint64_t all)
         c->progress(c->ctx, done, all);
 }
 
-static enum td_error check_space(const struct node_conversion *c, uint64_t bytes, uint64_t reused)
+static enum td_error check_space(const struct node_conversion *c, uint64_t left, uint64_t bytes,
+                                 uint64_t reused)
 {
-    struct statvfs fs;
-    if (bytes <= reused || statvfs(c->path, &fs) != 0)
-        return TD_OK; /* where the system cannot tell, writing will */
-    const uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize, needed = bytes - reused;
+    const uint64_t needed = bytes > reused ? bytes - reused : 0;
     return left >= needed ? TD_OK
                           : fail(c, TD_E_IO,
                                  "converting the state needs %" PRIu64
@@ -158,7 +155,8 @@ static enum td_error write_log(const struct node_conversion *c, const struct exe
     uint64_t height = 0;
     if (!store_files_locate(&files, c->path))
         return fail(c, TD_E_IO, "the database's path is too long");
-    enum td_error err = check_space(c, (uint64_t)head->leaf_count * LOG_LEAF_BYTES, 0);
+    enum td_error err = check_space(c, store_chain_space(c->path).pages_bytes,
+                                    (uint64_t)head->leaf_count * LOG_LEAF_BYTES, 0);
     if (err == TD_OK)
         err = store_files_create(&files, c->error);
     if (err == TD_OK)
@@ -241,7 +239,8 @@ static enum td_error write_rows(const struct node_conversion *c, struct node_sta
     if (err == TD_OK)
         err = node_lookup_missing_bytes(&lookup_bytes, c->reader, c->error);
     if (err == TD_OK)
-        err = check_space(c, (uint64_t)cursor.leaf_count * ROWS_LEAF_BYTES + lookup_bytes,
+        err = check_space(c, store_chain_space(c->path).database_bytes,
+                          (uint64_t)cursor.leaf_count * ROWS_LEAF_BYTES + lookup_bytes,
                           store_chain_free_bytes(c->writer));
     if (err == TD_OK)
         err = write_pages(c, v, &(struct exec_tree_head){cursor.tree_root, cursor.leaf_count});

@@ -2,8 +2,8 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/core/keccak.h"
 #include "base/host/file.h"
@@ -52,11 +52,19 @@ enum td_error node_era_load(struct node_era *out, const char *path, const struct
     struct node_json j;
     struct td_hash of;
     memset(out, 0, sizeof *out);
-    if (access(path, F_OK) != 0 && errno == ENOENT)
-        return TD_E_NOTFOUND;
+    size_t len;
+    char *text = (char *)td_file_read(path, NODE_JSON_BYTES_MAX, &len);
+    if (text == NULL) {
+        const int cause = errno;
+        (void)snprintf(why, 200, "%s", strerror(cause));
+        return cause == ENOENT                     ? TD_E_NOTFOUND
+               : cause == EFBIG || cause == EISDIR ? TD_E_MALFORMED
+                                                   : TD_E_IO;
+    }
     td_arena_init(&arena, memory, sizeof memory);
     node_json_init(&j, &arena);
-    json_t *root = node_json_read(&j, path);
+    json_t *root = node_json_parse(&j, text, len);
+    free(text);
     node_json_hash(&j, root, "genesis", &of);
     if (!td_hash_eq(&of, genesis))
         node_json_fail(&j, "genesis", "of another chain");
@@ -92,7 +100,7 @@ int node_era_save(const struct node_era *era, const char *path, const struct td_
     const struct bft_era *e = &era->start;
     uint8_t members[BFT_SET_BYTES_MAX];
     struct td_file_draft draft;
-    if (td_file_begin(&draft, path, 0644) != 0)
+    if (td_file_begin_shared(&draft, path, 0644) != 0)
         return -1;
     FILE *out = draft.stream; /* the commit reports write errors */
     (void)fputs("{\n", out);

@@ -24,8 +24,8 @@ static inline bool node_era_is_later(const struct node_era *era)
     return era->start.number > 0 || era->read_only;
 }
 
-/* TD_E_NOTFOUND: there is no file.  TD_E_MALFORMED with `why`: it cannot be read, or is of another
- * genesis.  *out is era 0 after either. */
+/* TD_E_NOTFOUND: there is no file.  TD_E_IO with `why`: the system has refused to read it.
+ * TD_E_MALFORMED with `why`: it is damaged, or of another genesis.  *out is era 0 after each. */
 TD_MUST_CHECK enum td_error node_era_load(struct node_era *out, const char *path,
                                           const struct td_hash *genesis, char why[200]);
 /* Atomic and synced.  0, or -1 with errno. */

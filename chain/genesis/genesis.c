@@ -62,6 +62,15 @@ static void derive(struct node_genesis *g, struct node_genesis_report *report, u
         node_genesis_refuse(report, TD_E_RANGE, "%s", exec_genesis_text(verdict));
 }
 
+/* It replaces the findings about each key, among which the cause would be lost. */
+static void refuse_geth(struct node_genesis_report *report)
+{
+    memset(report, 0, sizeof *report);
+    node_genesis_refuse(report, TD_E_MALFORMED,
+                        "this is a genesis in geth's format, of which only `alloc` carries over: "
+                        "make a file with `tandem genesis new`, and copy that member into it");
+}
+
 /* `bytes`: of `in`, or the most it may have; else of `text`. */
 static void read_all(struct node_genesis *g, struct node_genesis_report *report, FILE *in,
                      struct td_bytes text, uint64_t bytes, unsigned flags)
@@ -85,6 +94,8 @@ static void read_all(struct node_genesis *g, struct node_genesis_report *report,
     node_read_genesis(r, (flags & NODE_GENESIS_DRAFT) != 0);
     if (r->scan.err != TD_OK)
         node_genesis_refuse(report, r->scan.err, "%s", r->scan.error);
+    else if (r->is_geth)
+        refuse_geth(report);
     else
         node_genesis_review(g, report);
     free(r);

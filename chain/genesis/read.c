@@ -307,9 +307,12 @@ void node_read_genesis(struct node_reader *r, bool draft)
     char path[NODE_PATH_TEXT_BYTES];
     uint32_t seen = 0;
     uint64_t listed = UINT64_MAX;
+    bool has_geth_key = false;
     if (!node_read_kind(r, "", NODE_TOKEN_OBJECT))
         return;
     for (bool first = true; node_scan_member(&r->scan, &first);) {
+        has_geth_key = has_geth_key || strcmp(r->scan.key, "config") == 0 ||
+                       strcmp(r->scan.key, "difficulty") == 0;
         const uint32_t i = node_read_key(r, path, "", KEYS, COUNT(KEYS), &seen);
         if (i == VALIDATORS)
             listed = node_read_kind(r, path, NODE_TOKEN_ARRAY) ? read_validators(r) : listed;
@@ -328,6 +331,7 @@ void node_read_genesis(struct node_reader *r, bool draft)
     node_scan_end(&r->scan);
     if (r->scan.err != TD_OK)
         return;
+    r->is_geth = has_geth_key && (seen >> VALIDATORS & 1u) == 0;
     node_read_parameters_end(r);
     for (uint32_t i = VALIDATORS; i <= ALLOC; i++)
         if ((seen >> i & 1u) == 0)

@@ -8,6 +8,7 @@
 #include "chain/genesis/genesis_internal.h"
 #include "chain/genesis/reader.h"
 #include "common/config/typed.h"
+#include "executor/system.h"
 
 /* The shortest text of an account, "ADDRESS":{}, and of a slot, "0x1":"0x1". */
 #define ACCOUNT_TEXT_MIN 45u
@@ -150,6 +151,13 @@ static void read_balance(struct node_reader *r, const char *path, struct node_ge
                           text, text);
 }
 
+/* Files of geth and Besu have these beside an account's state. */
+static bool is_annotation(const char *key)
+{
+    return strcmp(key, "secretKey") == 0 || strcmp(key, "privateKey") == 0 ||
+           strcmp(key, "comment") == 0;
+}
+
 static void read_fields(struct node_reader *r, const char *prefix, struct node_genesis_account *a)
 {
     enum { BALANCE, NONCE, CODE, STORAGE, FIELDS };
@@ -157,6 +165,10 @@ static void read_fields(struct node_reader *r, const char *prefix, struct node_g
     char path[NODE_PATH_TEXT_BYTES];
     uint32_t seen = 0;
     for (bool first = true; node_scan_member(&r->scan, &first);) {
+        if (is_annotation(r->scan.key)) {
+            node_scan_skip(&r->scan, node_scan_value(&r->scan));
+            continue;
+        }
         const uint32_t i = node_read_key(r, path, prefix, KEYS, FIELDS, &seen);
         const enum node_token token = i < FIELDS ? node_scan_value(&r->scan) : NODE_TOKEN_NULL;
         const bool scalar = token == NODE_TOKEN_STRING || token == NODE_TOKEN_INTEGER;
@@ -195,6 +207,14 @@ static void read_account(struct node_reader *r)
     const enum exec_genesis verdict = exec_genesis_account(&account, a.code, a.slot_count > 0);
     if (verdict != EXEC_GENESIS_OK && r->report->count[NODE_FINDING_INVALID] == before)
         node_genesis_refuse(r->report, TD_E_RANGE, "%s: %s", prefix, exec_genesis_text(verdict));
+    /* A file for Prague or later lists it, since geth does not add it. */
+    if (td_addr_eq(&a.addr, &EXEC_HISTORY_ADDRESS) && exec_u256_is_zero(&a.balance) &&
+        a.slot_count == 0) {
+        node_genesis_note(r->report, NODE_FINDING_WARNING,
+                          "%s: is ignored, since the node adds its own contract of EIP-2935",
+                          prefix);
+        return;
+    }
     if (node_genesis_is_system(&a.addr))
         node_genesis_refuse(r->report, TD_E_RANGE,
                             "%s: the system writes this account itself: leave it out", prefix);

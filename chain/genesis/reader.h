@@ -17,6 +17,7 @@ struct node_reader {
      * whose bounds depend on a version that may come later in the file. */
     bool seen[NODE_PARAMETERS_MAX], good[NODE_PARAMETERS_MAX];
     char digits[NODE_PARAMETERS_MAX][24];
+    bool is_geth; /* the file is a genesis of geth, Besu or anvil */
     /* Room in g->arena. */
     struct node_genesis_slot *slots;
     uint32_t accounts_max, slots_max, slot_count;

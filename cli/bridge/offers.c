@@ -1,5 +1,6 @@
 /* The fee of an order: --fee, or the lowest that a filler offers (docs/use/fast.md).  Fillers are
  * strangers, so their answers are bounded in time and size, and their fee by --max-fee. */
+#include <poll.h>
 #include <string.h>
 
 #include "base/host/log.h"
@@ -8,6 +9,7 @@
 #include "common/json/json.h"
 #include "home/argument.h"
 
+#define BUSY_PAUSE_MS 500
 #define TIMEOUT_MS 5000u
 #define ANSWER_BYTES_MAX (1u << 20) /* 5,000 offers */
 #define PPM 1000000u
@@ -60,20 +62,37 @@ static bool fee_of(struct td_wei *out, const json_t *offer, const struct abi_ord
     return td_wei_add(out, out, &flat) == TD_OK;
 }
 
-/* One filler that fails must not keep the user from the others. */
-static void ask_filler(struct l1_session *s, struct best *best, const char *url,
+/* A proxy that is busy is asked once more. */
+static enum td_error get_offers(struct node_http_client *client)
+{
+    const enum td_error err = node_http_get(client, "/offers");
+    if (err != TD_OK ||
+        l1_cause_of(&(struct l1_refusal){.status = client->status, .text = ""}) != L1_CAUSE_BUSY)
+        return err;
+    (void)poll(NULL, 0, BUSY_PAUSE_MS);
+    return node_http_get(client, "/offers");
+}
+
+/* One filler that fails must not keep the user from the others.  Returns whether its
+ * answer is final, which that of a filler or proxy that is down or busy is not. */
+static bool ask_filler(struct l1_session *s, struct best *best, const char *url,
                        const struct abi_order *order)
 {
     struct node_http_client client;
     char shown[L1_NAME_BYTES];
     const char *why = NULL;
     json_t *answer = NULL;
-    if (node_http_client_open(&client, url, TIMEOUT_MS, ANSWER_BYTES_MAX) != TD_OK)
+    bool may_pass = false;
+    if (node_http_client_open(&client, url, TIMEOUT_MS, ANSWER_BYTES_MAX) != TD_OK) {
         why = "it is no URL with http:// or https://";
-    else if (node_http_get(&client, "/offers") != TD_OK)
+    } else if (get_offers(&client) != TD_OK) {
         why = client.why;
-    else if (client.status == 200)
+        may_pass = client.outcome != NODE_HTTP_TOO_LARGE;
+    } else if (client.status == 200) {
         answer = node_json_load(td_bytes_of(client.body, client.body_len), 0, NULL);
+    } else {
+        may_pass = client.status == 429 || client.status >= 500;
+    }
     const json_t *offers = json_object_get(answer, "offers");
     (void)td_url_redact(shown, sizeof shown, td_bytes_of_text(url));
     if (!json_is_array(offers))
@@ -87,6 +106,7 @@ static void ask_filler(struct l1_session *s, struct best *best, const char *url,
     }
     json_decref(answer);
     node_http_client_free(&client);
+    return !may_pass;
 }
 
 static bool best_offer(struct l1_session *s, const struct bridge_asset *asset,
@@ -105,14 +125,16 @@ static bool best_offer(struct l1_session *s, const struct bridge_asset *asset,
     if (count == 0)
         return session_fail(s, NODE_EXIT_USAGE,
                             "no filler is named\nAdd --filler URL, or set portal.fillers");
+    uint32_t answers = 0;
     for (uint32_t i = 0; i < count; i++)
-        ask_filler(s, &best,
-                   o->filler != NULL ? o->filler
-                                     : node_config_item(config, NODE_OPT_PORTAL_FILLERS, i)->text,
-                   order);
+        answers += ask_filler(s, &best,
+                              o->filler != NULL
+                                  ? o->filler
+                                  : node_config_item(config, NODE_OPT_PORTAL_FILLERS, i)->text,
+                              order);
     order->fee = best.fee;
     if (!best.found)
-        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+        return session_fail(s, answers == 0 ? NODE_EXIT_UNAVAILABLE : NODE_EXIT_CHECK_FAILED,
                             "no filler offers this amount of this asset on this route\nSend less, "
                             "try later, or leave out --fast");
     return td_wei_cmp(&best.fee, &most) <= 0 ||

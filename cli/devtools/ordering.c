@@ -1,9 +1,8 @@
 #define _DEFAULT_SOURCE 1 /* MAP_ANONYMOUS, usleep */
-#define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
+#define _XOPEN_SOURCE 700 /* mkdtemp */
 #include "cli/devtools/ordering.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -15,6 +14,8 @@
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
+#include "base/host/folder.h"
+#include "base/host/limits.h"
 #include "base/host/secret.h"
 #include "cli/devtools/ordering_client.h"
 #include "common/exit_codes.h"
@@ -197,7 +198,7 @@ static void print(struct bench *b, const struct totals *t, double seconds, doubl
     double per_s = (double)t->final / seconds, sync_ms = 0;
     if (t->syncs > 0)
         sync_ms = (double)t->sync_ns / 1e6 / (double)t->syncs;
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    long cores = td_limits_read().processors;
     if (b->cli.json) {
         fprintf(b->out,
                 "{\"nodes\":%u,\"payloadBytes\":%u,\"offeredPerSecond\":%" PRIu64
@@ -279,14 +280,6 @@ static void stop(struct bench *b)
             waitpid(b->pid[i], NULL, 0);
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-    (void)st;
-    (void)kind;
-    (void)at;
-    return remove(path);
-}
-
 static int run(struct bench *b, const char *dir)
 {
     struct bench_plan *p = &b->plan;
@@ -300,7 +293,7 @@ static int run(struct bench *b, const char *dir)
     if (code == NODE_EXIT_OK)
         code = measure(b);
     stop(b);
-    nftw(p->dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    (void)td_folder_remove(p->dir);
     node_genesis_free(p->genesis);
     free(p->genesis);
     return code;

@@ -40,7 +40,7 @@ static int copy_file(const struct node_cli *cli, FILE *err, const char *name)
         return NODE_EXIT_NO_INPUT;
     bytes.ptr = file;
     snprintf(path, sizeof path, "%s/%s", cli->words[0], name);
-    const int code = td_file_replace(path, 0666, &bytes, 1) == 0
+    const int code = td_file_replace_shared(path, 0666, &bytes, 1) == 0
                          ? NODE_EXIT_OK
                          : node_cli_fail(cli, err, NODE_EXIT_IO, "%s: %s", path, strerror(errno));
     free(file);
@@ -96,7 +96,7 @@ static int write_bindings(const struct node_cli *cli, FILE *err, struct idl *d, 
     (void)mkdir(folder, 0777); /* if that fails and matters, so does the first file */
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         const char *path = idl_text(d, "%s/%s.%s", folder, d->stem, files[i].suffix);
-        const bool begun = td_file_begin(&draft, path, 0666) == 0;
+        const bool begun = td_file_begin_shared(&draft, path, 0666) == 0;
         if (begun)
             files[i].write(draft.stream, d);
         if (!begun || td_file_commit(&draft, TD_FILE_UNSYNCED) != 0)

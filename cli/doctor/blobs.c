@@ -1,4 +1,4 @@
-/* The sources in l1.beacon: each is asked for a recent blob of L1, and for an expired one. */
+/* The sources in l1.beacon: each is asked for a recent blob of L1, a late and an expired one. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,9 +11,8 @@
 
 #define CHECK "blob source"
 #define DAY_S UINT64_C(86400)
-#define KEPT_S                                                                                     \
-    (18u * DAY_S) /* beacon nodes keep blobs for 4,096 epochs, which is a little more              \
-                   */
+/* A complete node has a blob of this age, whenever it prunes. */
+#define LATE_S (17u * DAY_S)
 #define EXPIRED_S (19u * DAY_S)
 /* Where blobs are looked for: any in so many blocks, which on Ethereum suffices, then this chain's.
  */
@@ -56,9 +55,20 @@ static bool find_blob(const struct doctor *d, struct l1_blob_query *out, uint64_
     return found && l1_rpc_block(out->rpc, out->block.number, &out->block) == TD_OK;
 }
 
-/* `recent` and `old` may be NULL, but not both. */
+/* A blob that is at least so old. */
+static bool find_aged_blob(const struct doctor *d, struct l1_blob_query *out,
+                           const struct l1_head *latest, uint64_t age_s)
+{
+    uint64_t younger = 0;
+    return latest->time > age_s &&
+           l1_rpc_block_since(out->rpc, latest->time - age_s, latest->number, &younger) == TD_OK &&
+           younger > 0 && find_blob(d, out, younger - 1u);
+}
+
+/* Each query may be NULL, but not both `recent` and `old`. */
 static void try_source(struct doctor *d, struct l1_blobs *blobs, uint32_t index,
-                       const struct l1_blob_query *recent, const struct l1_blob_query *old)
+                       const struct l1_blob_query *recent, const struct l1_blob_query *late,
+                       const struct l1_blob_query *old)
 {
     char name[L1_NAME_BYTES], why[L1_NAME_BYTES + L1_BLOB_SOURCE_WHY_BYTES + 4u] = "";
     const char *url = node_config_item(&d->cli.config, NODE_OPT_L1_BEACON, index)->text;
@@ -69,7 +79,12 @@ static void try_source(struct doctor *d, struct l1_blobs *blobs, uint32_t index,
         snprintf(why, sizeof why, "%s", l1_blobs_why(blobs));
     const enum td_error of_old =
         old != NULL && of_recent != TD_E_BUSY ? l1_blobs_find_at(blobs, old, index) : TD_E_NOTFOUND;
-    if (of_recent == TD_OK)
+    if (of_recent == TD_OK && late != NULL && l1_blobs_find_at(blobs, late, index) != TD_OK)
+        doctor_say(d, CHECK, DOCTOR_WARN,
+                   "%s gave a blob of block %" PRIu64 ", but not one of 17 days ago, so it cannot "
+                   "serve a rebuild; let it backfill blobs, or add an archive to l1.beacon",
+                   name, recent->block.number);
+    else if (of_recent == TD_OK)
         doctor_say(d, CHECK, DOCTOR_PASS, "%s gave a blob of block %" PRIu64 "%s", name,
                    recent->block.number,
                    old == NULL       ? ""
@@ -89,19 +104,19 @@ static void try_source(struct doctor *d, struct l1_blobs *blobs, uint32_t index,
                    "no blob older than 18 days from %s; L1 has no recent one to try",
                    l1_blobs_why(blobs));
     else
-        doctor_say(d, CHECK, DOCTOR_FAIL,
-                   "no blob of block %" PRIu64
-                   " from %s; l1.beacon needs a supernode or an archive of this L1",
-                   recent->block.number, why);
+        doctor_say(
+            d, CHECK, DOCTOR_FAIL,
+            "no blob of block %" PRIu64
+            " from %s; l1.beacon needs a node with half of the columns, or an archive, of this L1",
+            recent->block.number, why);
 }
 
 void doctor_check_blobs(struct doctor *d, struct l1_rpc *rpc)
 {
     const uint32_t count = node_config_count(&d->cli.config, NODE_OPT_L1_BEACON);
-    struct l1_blob_query recent = {.rpc = rpc}, old = {.rpc = rpc};
+    struct l1_blob_query recent = {.rpc = rpc}, late = {.rpc = rpc}, old = {.rpc = rpc};
     struct l1_head final, latest;
     struct l1_blobs *blobs;
-    uint64_t unexpired = 0;
     if (count == 0 && rpc != NULL && doctor_has_l1(d) && !d->genesis->development)
         doctor_say(d, CHECK, DOCTOR_WARN,
                    "l1.beacon names none, so the data of a secret batch could not be kept "
@@ -111,19 +126,19 @@ void doctor_check_blobs(struct doctor *d, struct l1_rpc *rpc)
     const bool answers = rpc != NULL && l1_rpc_head(rpc, L1_FINALIZED, &final) == TD_OK &&
                          l1_rpc_head(rpc, L1_LATEST, &latest) == TD_OK;
     /* An archive may lack the newest blocks. */
-    const bool has_recent =
-        answers &&
-        ((find_blob(d, &recent, final.number) && recent.block.time + KEPT_S > latest.time) ||
-         (find_blob(d, &recent, latest.number) && recent.block.time + KEPT_S > latest.time));
-    const bool has_old =
-        answers && latest.time > EXPIRED_S &&
-        l1_rpc_block_since(rpc, latest.time - EXPIRED_S, latest.number, &unexpired) == TD_OK &&
-        unexpired > 0 && find_blob(d, &old, unexpired - 1u);
+    const bool has_recent = answers && ((find_blob(d, &recent, final.number) &&
+                                         recent.block.time + L1_BLOBS_KEPT_S > latest.time) ||
+                                        (find_blob(d, &recent, latest.number) &&
+                                         recent.block.time + L1_BLOBS_KEPT_S > latest.time));
+    const bool has_late = has_recent && find_aged_blob(d, &late, &latest, LATE_S) &&
+                          late.block.time + L1_BLOBS_KEPT_S > latest.time;
+    const bool has_old = answers && find_aged_blob(d, &old, &latest, EXPIRED_S);
     if (!has_recent && !has_old)
         doctor_say(d, CHECK, DOCTOR_WARN, "l1.beacon was not tried: %s",
                    answers ? "no blob was found on L1"
                            : "that needs an endpoint of L1 that answers");
     for (uint32_t i = 0; i < count && (has_recent || has_old); i++)
-        try_source(d, blobs, i, has_recent ? &recent : NULL, has_old ? &old : NULL);
+        try_source(d, blobs, i, has_recent ? &recent : NULL, has_late ? &late : NULL,
+                   has_old ? &old : NULL);
     l1_blobs_free(blobs);
 }

@@ -42,6 +42,11 @@ static bool check_offers(struct doctor *d, struct filler_offers *offers)
         return false;
     doctor_say(d, "offers", offers->count > 0 ? DOCTOR_PASS : DOCTOR_WARN, "%" PRIu32 " in %s",
                offers->count, offers->path);
+    for (uint32_t i = 0; i < offers->count; i++) {
+        char doubt[FILLER_DOUBT_BYTES];
+        if (filler_offer_doubt(doubt, offers, i))
+            doctor_say(d, "offers", DOCTOR_WARN, "%s", doubt);
+    }
     return true;
 }
 

@@ -2,9 +2,10 @@
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "base/host/clock.h"
 #include "base/host/log.h"
@@ -17,6 +18,7 @@
 #include "home/image.h"
 #include "services/worker/prover_device.h"
 #include "services/worker/setup.h"
+#include "storage/files.h"
 
 /* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
 #define CLOCK_LEAST_MS UINT64_C(1767225600000)
@@ -51,23 +53,47 @@ static void check_address_space(struct doctor *d)
     td_mem_arena_free(&arena);
 }
 
-static void check_disk(struct doctor *d)
+static void check_space(struct doctor *d, const char *row, const char *folder)
 {
-    struct statvfs v;
-    char path[NODE_PATH_BYTES];
     const uint64_t want = number_of(d, NODE_OPT_STORAGE_MIN_FREE_BYTES);
+    const uint64_t left = td_disk_free_bytes(folder);
+    if (left == TD_DISK_UNKNOWN)
+        doctor_say(d, row, DOCTOR_FAIL, "%s: %s", folder, strerror(errno));
+    else
+        doctor_say(d, row, left >= want ? DOCTOR_PASS : DOCTOR_FAIL,
+                   "%" PRIu64 " MiB free%s (storage.min_free_bytes: %" PRIu64 " MiB)", left >> 20,
+                   left >= want ? ""
+                   : left == 0  ? ", or no inode: make room"
+                                : ", too little: make room",
+                   want >> 20);
+}
+
+static void check_file_system(struct doctor *d, const char *folder)
+{
+    const char *hazard = td_disk_hazard(folder);
+    if (hazard != NULL)
+        doctor_say(d, "file system", DOCTOR_WARN, "%s: %s; use a local disk, such as ext4 or XFS",
+                   folder, hazard);
+}
+
+static void check_disks(struct doctor *d)
+{
+    struct store_files pages;
+    char path[NODE_PATH_BYTES];
     node_cli_path(path, &d->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
-    char *slash = strrchr(path, '/');
-    if (slash != NULL && slash != path)
-        *slash = '\0';
-    if (statvfs(path, &v) != 0 && statvfs(d->cli.home, &v) != 0) {
-        doctor_say(d, "disk", DOCTOR_FAIL, "%s: %s", path, strerror(errno));
-        return;
+    const bool pages_apart =
+        store_files_locate(&pages, path) && td_disks_differ(path, pages.folder);
+    /* The file itself may be a link to another disk.  Before the first start there is none. */
+    const char *data = access(path, F_OK) == 0 ? path : dirname(path);
+    if (access(data, F_OK) != 0)
+        data = d->cli.home;
+    check_space(d, "disk", data);
+    if (td_disks_differ(data, d->cli.home))
+        check_file_system(d, data);
+    if (pages_apart) {
+        check_space(d, "page log disk", pages.folder);
+        check_file_system(d, pages.folder);
     }
-    const uint64_t left = (uint64_t)v.f_bavail * (uint64_t)v.f_frsize;
-    doctor_say(d, "disk", left >= want ? DOCTOR_PASS : DOCTOR_FAIL,
-               "%" PRIu64 " MiB free%s (storage.min_free_bytes: %" PRIu64 " MiB)", left >> 20,
-               left >= want ? "" : ", too little: make room", want >> 20);
 }
 
 static void check_clock(struct doctor *d)
@@ -125,16 +151,27 @@ static void check_prover(struct doctor *d)
     doctor_say(d, "prover", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
 }
 
+static void check_memory(struct doctor *d)
+{
+    char text[PROVER_MEMORY_TEXT_BYTES];
+    if (strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") == 0)
+        return;
+    const bool lacks = prover_lacks_memory(&d->cli.config, text);
+    doctor_say(d, "memory", lacks ? DOCTOR_WARN : DOCTOR_PASS, "%s", text);
+}
+
 void doctor_check_machine(struct doctor *d)
 {
     check_clock(d);
+    check_file_system(d, d->cli.home);
     if (d->signer)
         return;
     check_files(d);
     check_address_space(d);
-    check_disk(d);
+    check_disks(d);
     check_image(d, NODE_GUEST_NEWEST, "guest image");
     check_image(d, NODE_GUEST_0_2, "guest of 0.2");
     check_prover(d);
+    check_memory(d);
     check_setup(d);
 }

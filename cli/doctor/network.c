@@ -13,6 +13,7 @@
 #include "common/http/client.h"
 #include "common/json/json.h"
 #include "home/ports.h"
+#include "node/ops/ops.h"
 
 #define STATUS_TIMEOUT_MS 3000u
 #define HOST_BYTES 256u
@@ -181,9 +182,12 @@ static void say_status(struct doctor *d, const json_t *status)
                number_in(quorum, "count"));
     const json_t *e = json_object_get(status, "envelopes");
     if (e != NULL)
-        doctor_say(d, "envelopes", DOCTOR_PASS, "%s; %lld opened, %lld void, %lld lapsed",
-                   text_in(e, "state"), number_in(e, "opened"), number_in(e, "void"),
-                   number_in(e, "lapsed"));
+        doctor_say(d, "envelopes",
+                   strcmp(text_in(e, "state"), node_offer_text(NODE_OFFER_UNKNOWN)) == 0
+                       ? DOCTOR_WARN
+                       : DOCTOR_PASS,
+                   "%s; %lld opened, %lld void, %lld lapsed", text_in(e, "state"),
+                   number_in(e, "opened"), number_in(e, "void"), number_in(e, "lapsed"));
     json_array_foreach(json_object_get(status, "affected"), i, item)
     {
         doctor_say(d, "health",

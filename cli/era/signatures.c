@@ -156,7 +156,7 @@ int era_sign(struct era_session *s)
         return code;
     td_addr_print(signer, &s->signer);
     const struct td_bytes line[] = {td_bytes_of_text(text), td_bytes_of_text("\n")};
-    if (s->c->file != NULL && td_file_replace(s->c->file, 0644, line, 2) != 0)
+    if (s->c->file != NULL && td_file_replace_shared(s->c->file, 0644, line, 2) != 0)
         return ERA_FAIL(s, NODE_EXIT_CANT_CREATE, "%s: %s", s->c->file, strerror(errno));
     if (s->c->cli->json)
         (void)fprintf(s->c->out, "{\"signer\":\"%s\",\"signature\":\"%s\"}\n", signer, text);

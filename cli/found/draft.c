@@ -21,20 +21,19 @@
 int node_draft_save(const struct node_draft *d, const struct node_genesis *g)
 {
     struct td_file_draft file;
-    if (td_file_begin(&file, d->path, 0644) != 0)
+    if (td_file_begin_shared(&file, d->path, 0644) != 0)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_CANT_CREATE, "%s: %s", d->path,
                              strerror(errno));
     struct node_checked *written = NULL;
     int code = NODE_EXIT_OK;
     if (node_genesis_write(g, file.stream) != 0) {
-        code = node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: %s", file.draft, strerror(errno));
+        code = node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: %s", d->path, strerror(errno));
     } else {
-        written = node_checked_read(file.draft, FLAGS);
+        written = node_checked_read(file.draft.path, FLAGS);
         code = node_checked_print(written, d->err, d->path, NODE_FINDING_UNSAFE);
     }
     if (code != NODE_EXIT_OK) {
-        fclose(file.stream);
-        unlink(file.draft);
+        td_file_discard(&file);
     } else if (td_file_commit(&file, TD_FILE_SYNCED) != 0) {
         code = node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: %s", d->path, strerror(errno));
     } else {

@@ -94,7 +94,7 @@ static int store_genesis(const struct context *c)
     char path[NODE_PATH_BYTES];
     struct td_file_draft file;
     node_cli_home_path(path, c->flags->cli, "genesis.json");
-    if (td_file_begin(&file, path, 0644) == 0) {
+    if (td_file_begin_shared(&file, path, 0644) == 0) {
         const bool written = node_genesis_write(&c->genesis, file.stream) == 0;
         if (td_file_commit(&file, TD_FILE_SYNCED) == 0 && written)
             return NODE_EXIT_OK;

@@ -220,7 +220,7 @@ static int make_config(const struct node_init *n)
     const unsigned mode = (exists ? st.st_mode & 0777u : 0644u) & (secret ? 0640u : 0777u);
     const struct td_bytes text = td_bytes_of_text(n->config_text);
     char *target = exists ? realpath(file, NULL) : NULL; /* a link stays one */
-    const int failed = td_file_replace(target != NULL ? target : file, mode, &text, 1);
+    const int failed = td_file_replace_shared(target != NULL ? target : file, mode, &text, 1);
     const int cause = errno;
     free(target);
     if (failed != 0)

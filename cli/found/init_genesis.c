@@ -128,19 +128,17 @@ static int store(const struct node_init *n, const char *path)
     struct stat st;
     const bool regular = stat(n->flags.genesis, &st) == 0 && S_ISREG(st.st_mode);
     FILE *from = regular ? fopen(n->flags.genesis, "re") : NULL;
-    bool good = td_file_begin(&file, path, 0644) == 0;
+    bool good = td_file_begin_shared(&file, path, 0644) == 0;
     if (good) {
         char piece[1u << 16];
         for (size_t len; from != NULL && (len = fread(piece, 1, sizeof piece, from)) > 0;)
             fwrite(piece, 1, len, file.stream);
         good =
             from != NULL ? !ferror(from) : node_genesis_write(&n->given->genesis, file.stream) == 0;
-        if (good) {
+        if (good)
             good = td_file_commit(&file, TD_FILE_SYNCED) == 0;
-        } else {
-            fclose(file.stream);
-            unlink(file.draft);
-        }
+        else
+            td_file_discard(&file);
     }
     const int cause = errno;
     if (from != NULL)

@@ -39,8 +39,10 @@ static enum node_option password_option(const struct node_init *n)
 static bool has_any_key(const struct node_init *n)
 {
     struct node_key_file file;
-    return node_home_keys(n->cli, &file, 1) > 0 || node_home_has_guard(n->cli) ||
-           node_init_option(n, NODE_OPT_SIGNER_KEYSTORE)[0] != '\0';
+    size_t count;
+    /* A folder that cannot be read may hold one. */
+    return node_home_keys(n->cli, n->err, &file, 1, &count) != NODE_EXIT_OK || count > 0 ||
+           node_home_has_guard(n->cli) || node_init_option(n, NODE_OPT_SIGNER_KEYSTORE)[0] != '\0';
 }
 
 /* Whether the L1 account is still to be made. */

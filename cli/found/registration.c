@@ -151,7 +151,7 @@ int node_registration_write(const struct node_registration *r, const char *path)
 {
     const struct node_genesis_validator *v = &r->validator;
     struct td_file_draft draft;
-    if (td_file_begin(&draft, path, 0644) != 0)
+    if (td_file_begin_shared(&draft, path, 0644) != 0)
         return -1;
     FILE *out = draft.stream;
     fprintf(out,

@@ -258,7 +258,7 @@ bool gov_proposal_write(struct l1_session *s, const struct gov_proposal *p, cons
     if (text == NULL)
         return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     const struct td_bytes parts[] = {td_bytes_of_text(text), td_bytes_of_text("\n")};
-    const bool good = td_file_replace(path, 0644, parts, 2) == 0 ||
+    const bool good = td_file_replace_shared(path, 0644, parts, 2) == 0 ||
                       session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", path, strerror(errno));
     free(text);
     return good;

@@ -131,6 +131,11 @@ static void check_grant(struct history *h, const struct td_addr *contract,
     else if (node_genesis_exposed_on_l1(v->c->genesis, who))
         verify_say(v, NODE_L1_FAILED, "%s can schedule upgrades, and its key is published",
                    verify_name(v, who));
+    else if (!v->c->genesis->development && node_l1_is_plain_key(verify_code_at(v, who)))
+        verify_say(v, NODE_L1_NOTICE,
+                   "%s can schedule upgrades, and is a plain key: its thief can be neither vetoed "
+                   "nor replaced",
+                   verify_name(v, who));
     else
         verify_say(v, NODE_L1_PASSED, "%s can schedule upgrades", verify_name(v, who));
 }

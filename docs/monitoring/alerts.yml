@@ -1,15 +1,17 @@
 # Prometheus alerting rules for Tandem.  Load with `rule_files`; scrape each node's ops port
 # (`metrics_path: /metrics`).  Durations fit 1 s blocks: multiply for slower chains.
-# A test (tests/node/test_ops.c) refuses a metric here that nodes do not export.
+# tests/services/test_alerts.py makes each rule fire, on series that a running node exports.
 groups:
   - name: tandem-chain
     rules:
       - alert: TandemBlocksStopped
-        expr: min(tandem_head_age_seconds) > 15
+        expr: >-
+          tandem_head_age_seconds > 15 unless on (instance) (tandem_chain_info and on (chain_id)
+          ((tandem_head_age_seconds <= 15) * on (job, instance) group_left (chain_id) tandem_chain_info))
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: No node has a block younger than 15 s
+          summary: "{{ $labels.instance }}: no node of its chain has a block younger than 15 s"
           description: The chain has stopped. /status of any node says why in `cause`.
       - alert: TandemNodeBehind
         expr: tandem_head_age_seconds > 15
@@ -26,12 +28,38 @@ groups:
           summary: "{{ $labels.instance }} is not at a head that its peers confirm"
           description: Compare its tandem_head_height with tandem_highest_known_height, and look at its /readyz.
       - alert: TandemNodeDown
-        expr: absent(tandem_build_info) or (count(count by (instance) (tandem_build_info offset 5m)) > count(count by (instance) (tandem_build_info)))
+        # A target counts as a node if it has been one within a day, if its job is named so, or while this rule holds.
+        # A node is also down if something else answers in its place.
+        expr: >-
+          up == 0 and on (job, instance) (last_over_time(tandem_build_info[1d]) or up{job=~"(?i).*tandem.*"}
+          or ALERTS{alertname="TandemNodeDown"})
+          or (up and on (job, instance) last_over_time(tandem_build_info[1d]) unless on (job, instance) tandem_build_info)
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: A node that was there five minutes ago is not scraped any more
+          summary: "{{ $labels.instance }} does not answer"
           description: See whether the process runs; its exit code says why it ended.
+      - alert: TandemNodeFlaps
+        # Each answer in between restarts the wait of every other rule.
+        expr: changes(up[10m]) > 5 and on (job, instance) last_over_time(tandem_build_info[1h])
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped answering three times in ten minutes"
+          description: It may be restarting in a loop. Read its log.
+      - alert: TandemNodeUnlisted
+        expr: last_over_time(tandem_build_info[1h]) unless on (job, instance) up
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has left Prometheus's targets within the last hour"
+          description: No rule watches it any more. Unless that was meant, look at the service discovery.
+      - alert: TandemNotScraped
+        expr: absent(tandem_build_info)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: No node is scraped, so the other rules check nothing
+          description: Add each node's ops port to Prometheus's targets.
       - alert: TandemQuorumLost
         expr: tandem_quorum_margin < 0
         for: 10s
@@ -40,11 +68,13 @@ groups:
           summary: "{{ $labels.instance }} sees {{ $value }} stake to a quorum"
           description: Blocks stop until validators come back. /status lists who is offline.
       - alert: TandemQuorumThin
-        expr: tandem_quorum_margin >= 0 and tandem_quorum_margin < tandem_quorum_margin offset 1h
+        expr: >-
+          tandem_quorum_margin >= 0 and tandem_quorum_margin <= tandem_quorum_margin_max / 2
+          and tandem_quorum_margin_max > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} sees fewer validators than an hour ago"
+          summary: "{{ $labels.instance }} misses half or more of the stake that the chain can do without"
           description: The chain goes on; another loss may stop it.
       - alert: TandemExecutionBehind
         expr: tandem_final_height - tandem_head_height > 3
@@ -54,12 +84,15 @@ groups:
           summary: "{{ $labels.instance }} executes {{ $value }} blocks behind what is ordered"
           description: Ordering waits at 3. The machine is too slow, or its disk is.
       - alert: TandemHeightsDiffer
-        expr: max(tandem_head_height) - min(tandem_head_height) > 30
+        expr: >-
+          max by (chain_id) (tandem_head_height * on (job, instance) group_left (chain_id) tandem_chain_info)
+          - on (chain_id) group_right ()
+          (tandem_head_height * on (job, instance) group_left (chain_id) tandem_chain_info) > 30
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: Nodes are {{ $value }} blocks apart
-          description: The lowest one catches up, or cannot. Look at its /readyz.
+          summary: "{{ $labels.instance }} is {{ $value }} blocks behind another node of its chain"
+          description: It catches up, or cannot. Look at its /readyz.
       - alert: TandemRoundsTimeOut
         expr: rate(tandem_round_changes_total{reason="timeout"}[5m]) > 0.1
         for: 5m
@@ -76,7 +109,7 @@ groups:
         expr: increase(tandem_equivocations_seen_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: A validator has signed twice
+          summary: "{{ $labels.instance }} has seen a validator sign twice"
           description: Evidence is kept. Find out whose key runs on two machines.
       - alert: TandemSignatureRefused
         expr: increase(tandem_sign_refused_total[10m]) > 0
@@ -126,7 +159,10 @@ groups:
           summary: "{{ $labels.instance }}: its clock is {{ $value }} s from the others'"
           description: See whether time synchronization runs.
       - alert: TandemNoPeers
-        expr: sum by (instance) (tandem_peers) == 0
+        # A sole sequencer that makes blocks needs none.
+        expr: >-
+          sum by (instance) (tandem_peers) == 0
+          unless on (instance) (tandem_quorum_single_key == 1 and tandem_head_age_seconds <= 15)
         for: 1m
         labels: {severity: warning}
         annotations:

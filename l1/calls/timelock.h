@@ -22,6 +22,13 @@ static inline bool node_l1_has_scheduler(const struct node_l1_timelock *t)
     return !td_addr_eq(&t->address, &t->scheduler);
 }
 
+/* Returns whether one key controls an account with this code: it has none, or a delegation of
+ * EIP-7702, which no contract's code can begin like (EIP-3541). */
+static inline bool node_l1_is_plain_key(struct td_bytes code)
+{
+    return code.len == 0 || code.ptr[0] == 0xef;
+}
+
 /* Of "PROPOSER_ROLE" and the like. */
 struct td_hash node_l1_role(const char *name);
 

@@ -305,6 +305,7 @@ struct wanted_chunk {
     uint8_t *out; /* [record->length] */
     bool found, only_calldata;
     uint64_t blob_time;    /* of the block whose blob was last asked for; 0: none */
+    bool has_expired;      /* that blob */
     bool blobs_unanswered; /* a source may have it all the same */
     struct l1_rpc *silent; /* such a node, or L1; NULL: none */
 };
@@ -338,12 +339,16 @@ static bool ask_anvil(struct node_l1_fetch *f, struct wanted_chunk *c)
 /* Sets c->found.  An error is L1's. */
 static enum td_error ask_for_blob(struct node_l1_fetch *f, struct wanted_chunk *c, uint64_t block)
 {
-    struct l1_blob_query query = {
-        .versioned_hash = c->record->versioned_hash, .rpc = f->rpc, .take = take_blob, .ctx = c};
+    struct l1_blob_query query = {.versioned_hash = c->record->versioned_hash,
+                                  .now_s = f->head.time,
+                                  .rpc = f->rpc,
+                                  .take = take_blob,
+                                  .ctx = c};
     enum td_error err = fetch_answered(f, l1_rpc_block(f->rpc, block, &query.block));
     if (err != TD_OK)
         return err;
     c->blob_time = query.block.time;
+    c->has_expired = l1_blob_has_expired(&query);
     err = l1_blobs_find(f->blobs, &query);
     c->blobs_unanswered = c->blobs_unanswered || err != TD_E_NOTFOUND;
     c->found = err == TD_OK || ask_anvil(f, c);
@@ -470,16 +475,18 @@ static enum td_error no_source_has(struct node_l1_fetch *f, const struct node_l1
 {
     const bool later = c->blobs_unanswered || c->silent != NULL;
     return fetch_fail(f, later ? TD_E_BUSY : TD_E_NOTFOUND,
-                      "%s chunk %" PRIu32 " of batch %" PRIu64 " (%s%s%s); %s%s",
+                      "%s chunk %" PRIu32 " of batch %" PRIu64
+                      " (%s%s%s); %s%s, or name a node of this chain that has the chunk",
                       later ? "a source does not answer for" : "no source has", index,
                       batch->batch.closed.number,
                       c->blob_time != 0 ? l1_blobs_why(f->blobs) : "the endpoints lack its event",
                       c->silent != NULL ? "; " : "", c->silent != NULL ? l1_rpc_why(c->silent) : "",
                       later ? "try again later, " : "",
-                      c->blob_time != 0 ? "add a supernode or an archive of blobs to l1.beacon, or "
-                                          "name a node of this chain that has the chunk"
-                                        : "use an endpoint that keeps old logs, or name a node of "
-                                          "this chain that has the chunk");
+                      c->blob_time == 0 ? "use an endpoint that keeps old logs"
+                      : c->has_expired  ? "beacon nodes keep blobs for only 18 days, so add an "
+                                          "archive of blobs to l1.beacon"
+                                       : "add a beacon node with half of the columns or an archive "
+                                         "of blobs to l1.beacon");
 }
 
 static bool ask_archive(const struct node_l1_fetch *f, struct wanted_chunk *c)

@@ -33,6 +33,7 @@ struct quote {
     struct node_l1_work further; /* that follows the plan */
     struct l1_head head;
     uint64_t contract_gas, byte_gas, slot_gas; /* on this L1; a contract with its transaction */
+    uint64_t calldata_gas;                     /* for a byte, at least; only for printing */
     uint64_t nonce;                            /* the account's next */
     bool foreign;                              /* it has sent something that is no step */
     uint64_t price;                            /* wei per gas */
@@ -81,6 +82,17 @@ static enum td_error read_gas_prices(struct quote *q)
     if (err == TD_OK)
         err = l1_rpc_slot_gas(q->d->rpc, &q->account, &q->head, &q->slot_gas);
     q->byte_gas = each(code, q->contract_gas, PROBE_BYTES);
+    return err;
+}
+
+static enum td_error read_calldata_price(struct quote *q)
+{
+    uint8_t bytes[PROBE_BYTES];
+    struct l1_estimate e = {.gas = 0};
+    memset(bytes, 0xff, sizeof bytes);
+    const struct l1_call call = {.to = q->account, .data = td_bytes_of(bytes, sizeof bytes)};
+    const enum td_error err = estimate(q, &call, &e);
+    q->calldata_gas = each(e.gas, CALL_GAS, PROBE_BYTES);
     return err;
 }
 
@@ -297,9 +309,15 @@ static void print_owners(const struct quote *q, FILE *out)
               out);
 }
 
+static struct node_l1_idle_cost idle_cost(const struct quote *q, bool pairing)
+{
+    return node_l1_idle_cost(q->in->genesis, pairing,
+                             &(struct node_l1_repriced){q->slot_gas, q->calldata_gas});
+}
+
 static void print_idle_cost(const struct quote *q, FILE *out, bool pairing)
 {
-    const struct node_l1_idle_cost gas = node_l1_idle_cost(q->in->genesis, pairing);
+    const struct node_l1_idle_cost gas = idle_cost(q, pairing);
     fprintf(out,
             "idle day   ~%.0f M gas (%.3fether) with %s proofs; ~%.0f M (%.3fether) on a budget\n",
             (double)gas.usual / 1e6, (double)gas.usual * (double)q->price / 1e18,
@@ -363,7 +381,7 @@ static json_t *json_wei(struct td_wei wei)
 
 static json_t *json_idle_cost(const struct quote *q, bool pairing)
 {
-    const struct node_l1_idle_cost gas = node_l1_idle_cost(q->in->genesis, pairing);
+    const struct node_l1_idle_cost gas = idle_cost(q, pairing);
     return json_pack("{s:I,s:I}", "usual", (json_int_t)gas.usual, "least", (json_int_t)gas.least);
 }
 
@@ -405,7 +423,7 @@ static int report(struct quote *q)
 {
     const struct node_l1_deployment *d = q->d;
     int code = NODE_EXIT_OK;
-    if (read_l1(q) != TD_OK || add_up(q, true) != TD_OK)
+    if (read_l1(q) != TD_OK || read_calldata_price(q) != TD_OK || add_up(q, true) != TD_OK)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
                              l1_rpc_why(d->rpc));
     if (d->cli->json)

@@ -37,7 +37,8 @@ static void load_era(struct node_era_home *h)
 {
     char path[NODE_PATH_BYTES], why[200];
     node_cli_home_path(path, h->cli, NODE_ERA_FILE);
-    if (node_era_load(&h->genesis->era, path, &h->genesis->genesis_hash, why) == TD_E_MALFORMED)
+    const enum td_error err = node_era_load(&h->genesis->era, path, &h->genesis->genesis_hash, why);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
         h->behind = true;
 }
 

@@ -1,12 +1,15 @@
 #define _POSIX_C_SOURCE 200809L
 #include "l1/rebuild/snapshot.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "base/host/draft.h"
 #include "base/host/file.h"
 #include "chain/state/build.h"
 #include "l1/rebuild/rebuild_internal.h"
@@ -14,7 +17,6 @@
 
 #define TIMEOUT_MS 60000u
 #define MAKING_S 3600u /* that a member may take to make its snapshot */
-#define PATH_BYTES 4096u
 #define BYTES_MAX (L1_ANSWER_BYTES_MAX / 2u)
 
 struct node_rebuild_snapshot {
@@ -128,28 +130,35 @@ static enum td_error fail(struct node_rebuild_result *out, enum td_error err, co
     return err;
 }
 
+/* Commits in a log that is left would be lost with the draft's folder. */
+static bool is_closed(const char *database)
+{
+    char log[TD_DRAFT_PATH_BYTES + sizeof "-wal"];
+    (void)snprintf(log, sizeof log, "%s-wal", database);
+    return td_file_is_missing(log);
+}
+
 static enum td_error load(struct node_rebuild_snapshot *s,
                           const struct node_rebuild_options *options,
                           struct node_rebuild_result *out)
 {
     struct node_rebuild_options part = *options;
-    char draft[PATH_BYTES + sizeof ".snapshot"];
-    struct store_error error;
-    (void)snprintf(draft, sizeof draft, "%s.snapshot", options->database);
-    part.database = draft;
+    struct td_draft draft;
     bool off_chain = false;
     part.batches = ask_batches(s->rpc, &off_chain);
     *(off_chain ? &part.off_snapshot : &part.snapshot) = s;
     if (part.batches == 0 || part.batches > options->batches)
         return fail(out, TD_E_NOTFOUND, "this member offers none of the batches that are wanted");
-    if (store_chain_remove(draft, &error) != TD_OK)
-        return fail(out, TD_E_IO, error.text);
-    const enum td_error err = node_rebuild(&part, out);
-    if (err == TD_OK && td_file_rename(draft, options->database) == 0)
-        return TD_OK;
-    if (store_chain_remove(draft, &error) != TD_OK && err == TD_OK)
-        return fail(out, TD_E_IO, error.text);
-    return err != TD_OK ? err : fail(out, TD_E_IO, "the database cannot be given its name");
+    if (td_draft_begin(&draft, options->database) != 0)
+        return fail(out, TD_E_IO, strerror(errno));
+    part.database = draft.path;
+    enum td_error err = node_rebuild(&part, out);
+    if (err == TD_OK && !is_closed(draft.path))
+        err = fail(out, TD_E_IO, "the database could not be closed; is the disk full?");
+    if (err == TD_OK && td_draft_publish(&draft, options->database) != 0)
+        err = fail(out, TD_E_IO, "the database cannot be given its name");
+    td_draft_end(&draft);
+    return err;
 }
 
 enum td_error node_rebuild_from_snapshot(const struct node_rebuild_options *options,

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/host/disk.h"
 #include "base/host/folder.h"
 
 #define DIGITS 16u
@@ -334,13 +334,10 @@ static size_t find_due(const struct node_parts *p)
 /* The merged file is no larger than its inputs, which stay until it is whole. */
 static bool has_room(const struct node_parts *p, size_t at, uint64_t keep_free)
 {
-    struct statvfs fs;
     uint64_t bytes = 0;
-    if (statvfs(p->folder, &fs) != 0)
-        return true; /* where the system cannot tell, writing will */
     for (size_t i = at; i < at + NODE_SEGMENT_MERGED; i++)
         bytes += node_segment_bytes(&p->closed[i].segment);
-    const uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize;
+    const uint64_t left = td_disk_free_bytes(p->folder);
     return left >= bytes && left - bytes >= keep_free;
 }
 

@@ -266,14 +266,10 @@ enum td_error node_segment_merge(struct node_segment *s, const char *path,
     g->m = m;
     enum td_error err =
         td_file_begin(&draft, path, 0600) == 0 ? merge_into(s, draft.stream, g) : TD_E_IO;
-    if (err == TD_OK) {
+    if (err == TD_OK)
         err = td_file_commit(&draft, TD_FILE_SYNCED) == 0 ? TD_OK : TD_E_IO;
-    } else if (draft.stream != NULL) {
-        const int cause = errno;
-        (void)fclose(draft.stream);
-        (void)unlink(draft.draft);
-        errno = cause;
-    }
+    else if (draft.stream != NULL)
+        td_file_discard(&draft);
     free(g);
     return release_on_error(s, err);
 }

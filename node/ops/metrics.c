@@ -145,6 +145,8 @@ static void network(struct node_ops_text *t, const struct node_ops_view *v)
         node_ops_print(t, "tandem_quorum_margin %" PRIu64 "\n", on.stake - v->quorum_stake);
     else
         node_ops_print(t, "tandem_quorum_margin -%" PRIu64 "\n", v->quorum_stake - on.stake);
+    one(t, "quorum_margin_max", "gauge", "That margin while all validators are online.",
+        on.stake_all > v->quorum_stake ? on.stake_all - v->quorum_stake : 0);
     struct node_ops_count peers[] = {{"in", v->peer_count - out}, {"out", out}};
     labelled(t, "peers", "gauge", "dir", "Connections to other nodes.",
              &(struct node_ops_counts){peers, 2});
@@ -236,7 +238,8 @@ static void machine(struct node_ops_text *t, const struct node_ops_view *v)
     one(t, "db_mended_total", "counter", "Damaged blocks on disk that peers made whole again.",
         v->rows_mended);
     if (v->disk_known)
-        one(t, "disk_free_bytes", "gauge", "Left where the chain database is.", v->disk_free_bytes);
+        one(t, "disk_free_bytes", "gauge", "Left for the chain database or its page log.",
+            v->disk_free_bytes);
     if (v->clock_known)
         seconds(t, "clock_skew_seconds", "Others' clocks against this one; above 0: it is behind.",
                 v->clock_skew_ns);
@@ -427,6 +430,8 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     node_ops_print(t, ",commit=");
     node_ops_label(t, v->commit);
     node_ops_print(t, "} 1\n");
+    head(t, "chain_info", "gauge", "Always 1; the label says which chain the node serves.");
+    node_ops_print(t, "tandem_chain_info{chain_id=\"%" PRIu64 "\"} 1\n", v->chain_id);
     chain(t, v);
     network(t, v);
     envelopes(t, &v->envelopes);

@@ -1,5 +1,5 @@
 # JSON-RPC: methods over a running node.  node_http_reply and its kind are the server's.
-node_rpc_deps = [blst, chain_genesis, chain_twin, l1_loss, node_index, node_mempool, version_dep, libevent]
+node_rpc_deps = [blst, chain_genesis, chain_twin, l1_loss, node_index, node_mempool, node_ops, version_dep, libevent]
 node_rpc_args = '-DTD_PCH="node/rpc/rpc_internal.h"'
 node_rpc_glue = static_library('node_rpc_glue',
   'access_list.c', 'arguments.c', 'batches.c', 'calls.c', 'failure.c', 'filters.c', 'js_process.c', 'loss.c',

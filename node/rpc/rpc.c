@@ -120,11 +120,35 @@ uint32_t node_rpc_stats(const struct node_rpc *r, struct node_rpc_method_stats *
     for (uint32_t i = 0; i < r->method_count && i < cap; i++) {
         const struct node_rpc_counters *n = &r->counters[i];
         out[i] = (struct node_rpc_method_stats){.name = r->methods[i]->name,
-                                                .calls = n->calls,
+                                                .calls = n->seconds.count,
                                                 .errors = n->errors,
-                                                .total_ns = n->total_ns};
+                                                .seconds = &n->seconds};
     }
     return r->method_count;
+}
+
+/* The last stands for all other codes. */
+static const struct {
+    int code;
+    const char *label;
+} ERROR_KINDS[NODE_RPC_ERROR_KINDS] = {{NODE_RPC_REVERTED, "3"},     {NODE_RPC_PARSE, "-32700"},
+                                       {NODE_RPC_REQUEST, "-32600"}, {NODE_RPC_METHOD, "-32601"},
+                                       {NODE_RPC_PARAMS, "-32602"},  {NODE_RPC_INTERNAL, "-32603"},
+                                       {NODE_RPC_SERVER, "-32000"},  {NODE_RPC_LIMIT, "-32005"},
+                                       {NODE_RPC_PRUNED, "4444"},    {NODE_RPC_OK, "other"}};
+
+static uint32_t error_kind(int code)
+{
+    uint32_t kind = 0;
+    while (kind + 1u < NODE_RPC_ERROR_KINDS && ERROR_KINDS[kind].code != code)
+        kind++;
+    return kind;
+}
+
+void node_rpc_errors(const struct node_rpc *r, struct node_ops_count *out)
+{
+    for (uint32_t i = 0; i < NODE_RPC_ERROR_KINDS; i++)
+        out[i] = (struct node_ops_count){ERROR_KINDS[i].label, r->errors[i]};
 }
 
 /* ---- requests */
@@ -134,14 +158,15 @@ static void count_calls(struct node_rpc *r, const struct node_rpc_request *q)
     uint32_t index = 0;
     for (uint32_t i = 0; i < q->count; i++) {
         const struct node_rpc_call *c = &q->calls[i];
+        if (c->code != NODE_RPC_OK)
+            r->errors[error_kind(c->code)]++;
         if (c->method == NULL)
             continue;
         if (r->methods[index] != c->method) /* batches tend to repeat one */
             index = find(r, c->method->name);
         struct node_rpc_counters *n = &r->counters[index];
-        n->calls++;
         n->errors += c->code != 0;
-        n->total_ns += c->ns;
+        node_histogram_observe(&n->seconds, c->ns);
     }
 }
 

@@ -57,9 +57,17 @@ void node_rpc_rewind(struct node_rpc *r, uint64_t kept, uint64_t head);
 /* [loop] A transaction entered the pool. */
 void node_rpc_pending(struct node_rpc *r, const struct td_hash *hash);
 
+struct node_histogram;
 /* Seconds and errors per method, for /metrics; methods in static order. */
 struct node_rpc_method_stats {
     const char *name;
-    uint64_t calls, errors, total_ns;
+    uint64_t calls, errors;
+    const struct node_histogram *seconds; /* lives as long as `r`, and changes on the loop */
 };
 uint32_t node_rpc_stats(const struct node_rpc *r, struct node_rpc_method_stats *out, uint32_t cap);
+
+#define NODE_RPC_ERROR_KINDS 10u
+/* [loop] Gives the number of calls that were answered with each common code, and with any other,
+ * in out[NODE_RPC_ERROR_KINDS]. */
+struct node_ops_count;
+void node_rpc_errors(const struct node_rpc *r, struct node_ops_count *out);

@@ -17,6 +17,7 @@
 
 #include "base/core/arena.h"
 #include "executor/call.h"
+#include "node/ops/ops.h"
 #include "node/rpc/rpc.h"
 #include "node/rpc/scan.h"
 #include "node/rpc/text.h"
@@ -170,7 +171,8 @@ struct node_rpc_pool {
 };
 
 struct node_rpc_counters {
-    uint64_t calls, errors, total_ns;
+    uint64_t errors;
+    struct node_histogram seconds;
 };
 
 struct node_rpc_filters; /* methods_filter.c */
@@ -185,7 +187,8 @@ struct node_rpc {
     uint32_t method_count;
     uint32_t batch_max;
     struct node_rpc_counters *counters; /* [method_count] */
-    struct node_rpc_request *requests;  /* under way */
+    uint64_t errors[NODE_RPC_ERROR_KINDS];
+    struct node_rpc_request *requests; /* under way */
     struct node_rpc_filters *filters;
     struct node_indexer *indexer;     /* NULL: no address index */
     struct node_rpc_lookups *lookups; /* NULL: the database has all its rows */

@@ -1,7 +1,6 @@
 /* The ops server: what the pages say of this node, and the pages over HTTP. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 #include "base/core/hex.h"
 #include "chain/blocks/form.h"
@@ -9,10 +8,11 @@
 #include "node/rpc/indexer.h"
 #include "node/rpc/lookups.h"
 #include "node/run/run_internal.h"
+#include "storage/files.h"
 #include "td_version.h"
 
 #define SHOWN_PEERS P2P_PEERS_MAX
-#define SHOWN_METHODS 96u
+#define SHOWN_METHODS 256u /* more than all namespaces have */
 #define STALL_AGAIN_NS UINT64_C(60000000000)
 /* The dashboard asks for 200 blocks' counts of transactions at once, in 100 bytes each. */
 #define REQUEST_BYTES_MAX 32768u
@@ -51,6 +51,8 @@ struct pages {
     char leaders[NODE_SHELL_RECENT][TD_ADDR_TEXT_BYTES];
     struct node_ops_count rejected[1], faults[3];
     struct node_ops_count relayed[2], shards[NODE_RELAY_VERDICTS + 1u];
+    struct node_ops_count proposals[2], votes[2], sign_refused[3], rpc_errors[NODE_RPC_ERROR_KINDS];
+    struct node_ops_method methods[SHOWN_METHODS];
     struct node_shell_status status;
     struct node_l1_reading reading;
     struct node_l1_standing standing;
@@ -144,6 +146,37 @@ static void fill_relay(struct node_ops_view *v)
     v->relay_shards = (struct node_ops_counts){pages.shards, NODE_RELAY_VERDICTS + 1u};
 }
 
+/* All are there from the start, since Prometheus sees no increase in a series that begins at 1. */
+static void fill_signatures(struct node_ops_view *v)
+{
+    const struct node_shell_status *s = &pages.status;
+    pages.proposals[0] = (struct node_ops_count){"made", s->proposals_made};
+    pages.proposals[1] = (struct node_ops_count){"received", s->proposals_received};
+    pages.votes[0] = (struct node_ops_count){"cast", s->votes_cast};
+    pages.votes[1] = (struct node_ops_count){"received", s->votes_received};
+    pages.sign_refused[0] = (struct node_ops_count){"conflict", s->sign_refused.conflict};
+    pages.sign_refused[1] = (struct node_ops_count){"old", s->sign_refused.old};
+    pages.sign_refused[2] = (struct node_ops_count){"locked", s->sign_refused.locked};
+    v->proposals = (struct node_ops_counts){pages.proposals, 2};
+    v->votes = (struct node_ops_counts){pages.votes, 2};
+    v->sign_refused = (struct node_ops_counts){pages.sign_refused, 3};
+}
+
+/* A method takes 19 series, so one that nobody has called is left out. */
+static void fill_rpc(const struct run *r, struct node_ops_view *v)
+{
+    struct node_rpc_method_stats all[SHOWN_METHODS];
+    if (r->rpc == NULL)
+        return;
+    const uint32_t count = node_rpc_stats(r->rpc, all, SHOWN_METHODS);
+    for (uint32_t i = 0; i < count && i < SHOWN_METHODS; i++)
+        if (all[i].calls > 0)
+            pages.methods[v->rpc_count++] = (struct node_ops_method){all[i].name, all[i].seconds};
+    v->rpc = pages.methods;
+    node_rpc_errors(r->rpc, pages.rpc_errors);
+    v->rpc_errors = (struct node_ops_counts){pages.rpc_errors, NODE_RPC_ERROR_KINDS};
+}
+
 static void fill_blocks(struct node_ops_view *v)
 {
     const uint64_t now = pages.status.now_ms;
@@ -165,10 +198,10 @@ static void fill_blocks(struct node_ops_view *v)
 
 static void fill_disk(const struct run *r, struct node_ops_view *v)
 {
-    struct statvfs fs;
-    v->disk_known = statvfs(r->o.database_path, &fs) == 0;
-    if (v->disk_known)
-        v->disk_free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+    const struct store_space space = store_chain_space(r->o.database_path);
+    v->disk_known = space.database_bytes != TD_DISK_UNKNOWN && space.pages_bytes != TD_DISK_UNKNOWN;
+    v->disk_free_bytes =
+        space.pages_bytes < space.database_bytes ? space.pages_bytes : space.database_bytes;
     v->disk_min_bytes = (uint64_t)node_config_number(r->o.config, NODE_OPT_STORAGE_MIN_FREE_BYTES);
 }
 
@@ -276,6 +309,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .commit_latency = &s->commit_latency,
         .exec = &s->exec_seconds,
         .db_fsync = &s->fsync_seconds,
+        .p2p_rtt = &s->rtt_seconds,
     };
     node_mempool_stats(node_shell_mempool(r->shell), &v->mempool);
     if (r->payer != NULL)
@@ -283,6 +317,8 @@ static void fill(const struct run *r, struct node_ops_view *v)
     fill_validators(r, v);
     fill_peers(r, v, mono);
     fill_relay(v);
+    fill_signatures(v);
+    fill_rpc(r, v);
     fill_blocks(v);
     fill_disk(r, v);
     fill_state(r, v);

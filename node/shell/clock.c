@@ -171,18 +171,29 @@ void shell_clock_look(struct node_shell *s)
 
 /* ---- other leaders */
 
-/* Of final blocks only, whose timestamps a quorum has checked. */
-void shell_clock_sample(struct node_shell *s, const struct bft_header *h, int64_t met_ns)
+void shell_leaders_see(struct shell_leaders *l, uint64_t ts, bool is_own, int64_t wall,
+                       int64_t delta)
 {
-    struct shell_clock *c = &s->clock;
-    c->live_ts_ms = h->ts_ms;
-    c->live_ns = met_ns;
-    if (h->proposer == s->view.signer)
+    /* After a leader whose clock is ahead, the next ones can only add a millisecond.  That shows
+     * that their clocks are no later, and not that they agree with it. */
+    const bool is_forced = ts == l->last_ts + 1u;
+    l->last_ts = ts;
+    if (!is_forced) {
+        l->prior_lead = is_own && l->follows_own ? max_of(l->lead, l->prior_lead) : 0;
+        l->lead = 0;
+        l->follows_own = is_own;
+    }
+    if (is_own)
         return;
-    const int64_t skew = (int64_t)h->ts_ms - (wall_of(s) - (shell_mono(s) - met_ns) / MS_NS);
-    /* Up to a delta of its age is the proposal's way here. */
-    c->samples[c->sample_count++ % SHELL_CLOCK_SAMPLES] =
-        skew > 0 ? skew : min_of(0, skew + s->config.delta_ns / MS_NS);
+    int64_t skew = (int64_t)ts - wall;
+    if (is_forced && l->follows_own) {
+        /* Each such block gives only a bound, which grows until this node leads again. */
+        l->lead = max_of(l->lead, -skew);
+        skew = -max_of(l->lead, l->prior_lead);
+    } else if (is_forced || skew < 0) {
+        skew = min_of(0, skew + delta);
+    }
+    l->samples[l->sample_count++ % SHELL_CLOCK_SAMPLES] = skew;
 }
 
 static int ascending(const void *a, const void *b)
@@ -191,19 +202,34 @@ static int ascending(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+int64_t shell_leaders_skew(const struct shell_leaders *l)
+{
+    int64_t sorted[SHELL_CLOCK_SAMPLES];
+    memcpy(sorted, l->samples, sizeof sorted);
+    qsort(sorted, SHELL_CLOCK_SAMPLES, sizeof sorted[0], ascending);
+    return sorted[SHELL_CLOCK_SAMPLES / 2u];
+}
+
+/* Of final blocks only, whose timestamps a quorum has checked. */
+void shell_clock_sample(struct node_shell *s, const struct bft_header *h, int64_t met_ns)
+{
+    struct shell_clock *c = &s->clock;
+    c->live_ts_ms = h->ts_ms;
+    c->live_ns = met_ns;
+    shell_leaders_see(&c->leaders, h->ts_ms, h->proposer == s->view.signer,
+                      wall_of(s) - (shell_mono(s) - met_ns) / MS_NS, s->config.delta_ns / MS_NS);
+}
+
 void shell_clock_status(const struct node_shell *s, struct node_shell_status *out)
 {
     const struct shell_clock *c = &s->clock;
     const int64_t most_ms = INT64_MAX / MS_NS;
-    int64_t skew_ms = c->problem[0] != '\0' ? c->skew_ms : 0, sorted[SHELL_CLOCK_SAMPLES];
+    int64_t skew_ms = c->problem[0] != '\0' ? c->skew_ms : 0;
     out->now_ms = shell_time_ms(s);
     out->clock_problem = c->problem[0] != '\0' ? c->problem : NULL;
     out->clock_known = shell_is_sole(s) ? c->expected.l1 != 0 || out->clock_problem != NULL
-                                        : c->sample_count >= SHELL_CLOCK_SAMPLES;
-    if (!shell_is_sole(s)) {
-        memcpy(sorted, c->samples, sizeof sorted);
-        qsort(sorted, SHELL_CLOCK_SAMPLES, sizeof sorted[0], ascending);
-        skew_ms = sorted[SHELL_CLOCK_SAMPLES / 2u];
-    }
+                                        : c->leaders.sample_count >= SHELL_CLOCK_SAMPLES;
+    if (!shell_is_sole(s))
+        skew_ms = shell_leaders_skew(&c->leaders);
     out->clock_skew_ns = max_of(-most_ms, min_of(skew_ms, most_ms)) * MS_NS;
 }

@@ -39,6 +39,22 @@ void shell_expected_read(struct shell_expected *e, int64_t l1, int64_t wall, int
 /* Call it regularly. */
 void shell_expected_tick(struct shell_expected *e, bool has_l1, int64_t wall, int64_t mono);
 
+/* What the final blocks' timestamps show of the other leaders' clocks.  Zero it first. */
+struct shell_leaders {
+    int64_t samples[SHELL_CLOCK_SAMPLES]; /* of their clocks against this one, a ring */
+    uint64_t sample_count;
+    uint64_t last_ts;
+    bool follows_own;         /* the last timestamp that a leader could choose was this node's */
+    int64_t lead, prior_lead; /* the least by which it was ahead then, and at its turn before */
+};
+
+/* Takes the next final block, whose proposal arrived when this node's clock showed `wall`, after a
+ * way of at most `delta`. */
+void shell_leaders_see(struct shell_leaders *l, uint64_t ts, bool is_own, int64_t wall,
+                       int64_t delta);
+/* Returns the median of their clocks less this one. */
+int64_t shell_leaders_skew(const struct shell_leaders *l);
+
 /* ---- in the shell */
 
 struct shell_clock {
@@ -46,10 +62,9 @@ struct shell_clock {
     uint64_t l1_readings; /* those that were taken */
     int64_t begun_mono, warn_mono;
     bool warned;
-    char problem[NODE_REASON_BYTES];      /* empty: none */
-    int64_t skew_ms;                      /* with a problem: the right time less the wall clock */
-    int64_t samples[SHELL_CLOCK_SAMPLES]; /* of other leaders' clocks against this one, a ring */
-    uint64_t sample_count;
+    char problem[NODE_REASON_BYTES]; /* empty: none */
+    int64_t skew_ms;                 /* with a problem: the right time less the wall clock */
+    struct shell_leaders leaders;
     uint64_t live_ts_ms; /* of the newest final block that came as a proposal; 0: none */
     int64_t live_ns;     /* ... and when that arrived */
 };

@@ -444,6 +444,7 @@ static void do_effect(struct node_shell *s, const struct bft_effect *fx)
 {
     switch (fx->kind) {
     case BFT_FX_SIGN:
+        s->stats.votes_cast += fx->u.sign.msg.kind == BFT_SIGNED_VOTE ? 1u : 0u;
         if (s->remote != NULL)
             shell_remote_sign(s, fx);
         else

@@ -708,6 +708,8 @@ static void enqueue(struct node_shell *s, const struct shell_relayed *from, uint
         inbound_free(in);
         return;
     }
+    s->stats.proposals_received += in->msg.kind == BFT_MSG_PROPOSAL ? 1u : 0u;
+    s->stats.votes_received += in->msg.kind == BFT_MSG_VOTE ? 1u : 0u;
     *s->in_end = in;
     s->in_end = &in->next;
     count_in(s, in);

@@ -325,6 +325,11 @@ static void on_signed(void *ctx, const struct node_signer_answer *answer)
         shell_local_run(r->s);
         return;
     }
+    if (answer != NULL && answer->kind == NODE_SIGNER_REFUSED) {
+        r->s->stats.sign_refused.conflict += answer->refusal == NODE_SIGNER_CONFLICT ? 1u : 0u;
+        r->s->stats.sign_refused.old += answer->refusal == NODE_SIGNER_OLD ? 1u : 0u;
+        r->s->stats.sign_refused.locked += answer->refusal == NODE_SIGNER_LOCKED ? 1u : 0u;
+    }
     if (answer != NULL)
         node_signer_client_drop(r->client, answer->kind == NODE_SIGNER_REFUSED
                                                ? node_signer_refusal_text(answer->refusal)

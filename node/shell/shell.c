@@ -20,6 +20,7 @@
 #include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
 #include "node/shell/sole.h"
+#include "storage/vfs.h"
 
 _Static_assert(P2P_PEERS_MAX <= BFT_PEERS_MAX, "every connection has a place in the core");
 
@@ -521,6 +522,12 @@ static bool make_threads(struct node_shell *s, struct node_shell_error *e)
     return true;
 }
 
+static void count_round_trip(void *shell, uint64_t ns)
+{
+    struct node_shell *s = shell;
+    node_histogram_observe(&s->stats.rtt_seconds, ns);
+}
+
 static bool listen_peers(struct node_shell *s, struct node_shell_error *e)
 {
     struct p2p_net_options n = s->o.net;
@@ -535,8 +542,10 @@ static bool listen_peers(struct node_shell *s, struct node_shell_error *e)
     n.log = s->o.log;
     const struct p2p_net_events events = {s, peer_up, peer_down, shell_frame};
     enum td_error err = p2p_net_new(&s->net, &n, &events, why);
-    if (err == TD_OK)
+    if (err == TD_OK) {
+        p2p_net_time_round_trips(s->net, count_round_trip);
         return true;
+    }
     snprintf(e->text, sizeof e->text, "%s", why);
     return fail(e, err == TD_E_BUSY ? NODE_EXIT_UNAVAILABLE : NODE_EXIT_CONFIG, "cannot listen");
 }
@@ -597,6 +606,18 @@ static struct node_shell *make_shell(const struct node_shell_options *options,
     return s;
 }
 
+/* After a failed read, neither a finding of damage nor a row that seemed absent can be believed. */
+static bool read_state(struct node_shell *s, struct node_shell_error *e)
+{
+    const uint64_t failed_reads = store_failed_reads();
+    const bool good =
+        open_stores(s, e) && make_pool(s, e) && shell_restore(s, e) && open_history(s, e);
+    if (store_failed_reads() == failed_reads)
+        return good;
+    (void)snprintf(e->text, sizeof e->text, "the databases cannot be used: " STORE_READ_FAILED);
+    return fail(e, NODE_EXIT_IO, "");
+}
+
 struct node_shell *node_shell_new(const struct node_shell_options *options,
                                   struct node_shell_error *error)
 {
@@ -604,14 +625,14 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
     if (s == NULL)
         return NULL;
     /* The core steps once the sockets are there: what it sends at start goes to who connects. */
-    if (make_memory(s, error) && open_stores(s, error) && make_pool(s, error) &&
-        shell_restore(s, error) && open_history(s, error) && make_threads(s, error) &&
+    if (make_memory(s, error) && read_state(s, error) && make_threads(s, error) &&
         listen_peers(s, error) &&
-        (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots")) &&
+        (shell_snapshots_new(s) ||
+         fail(error, NODE_EXIT_IO, "cannot open the database for snapshots")) &&
         (shell_absence_new(s) || fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
         ((shell_pacer_new(s) && shell_sole_new(s) && shell_backlog_new(s)) ||
          fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
-        (shell_prune_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot start pruning"))) {
+        (shell_prune_new(s) || fail(error, NODE_EXIT_IO, "cannot open the database for pruning"))) {
         begin(s);
         return s;
     }

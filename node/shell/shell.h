@@ -216,6 +216,10 @@ struct node_shell_status {
     uint64_t commits, fsync_ns; /* writer: group commits and time in them */
     uint64_t exec_blocks, exec_ns, gas_used, txs_executed, txs_skipped;
     uint64_t proposals_made, evidence_seen;
+    uint64_t proposals_received, votes_received, votes_cast;
+    struct {
+        uint64_t conflict, old, locked;
+    } sign_refused; /* by a remote signer's guard; a refusal by the own one ends the process */
     uint64_t rows_mended; /* damaged blocks on disk that are whole again */
     uint64_t tx_copies;   /* sent to peers, one transaction to one peer */
     uint32_t payloads_held;
@@ -231,7 +235,7 @@ struct node_shell_status {
     const char *start_error;  /* why a sole sequencer does not sign yet (sole.h); NULL: none */
     uint64_t signer_losses;   /* attachments that ended */
     uint64_t missed_leader_slots; /* own, by rounds that timed out */
-    struct node_histogram commit_latency, exec_seconds, fsync_seconds;
+    struct node_histogram commit_latency, exec_seconds, fsync_seconds, rtt_seconds;
     uint32_t recent_count;
     struct node_shell_block recent[NODE_SHELL_RECENT]; /* newest first */
 };

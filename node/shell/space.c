@@ -8,7 +8,6 @@
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <time.h>
 
 #include "node/shell/shell_internal.h"
@@ -50,24 +49,27 @@ void shell_disk_queued(struct node_shell *s)
                                       .field_count = 1});
 }
 
-/* UINT64_MAX: the system cannot tell, but writing will. */
-static uint64_t free_bytes(const struct node_shell *s)
+/* Returns whether one disk has room, which holds the database, its page log, or both. */
+static bool has_room(const struct node_shell *s, uint64_t left, bool has_database, bool has_pages)
 {
-    struct statvfs fs;
-    return statvfs(s->o.database_path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+    const uint64_t wanted = s->o.min_free_bytes;
+    if (left >= wanted)
+        return true;
+    const uint64_t usable = left + (has_database ? atomic_load(&s->reusable_bytes) : 0);
+    /* Pruning must be able to write, and what it frees stays inside the database.  A checkpoint
+     * must not stop the block that lists it, whose commit deletes what it has cleaned. */
+    return left >= wanted / RESERVE_PARTS &&
+           ((has_database && atomic_load(&s->pruning)) || usable >= wanted ||
+            (has_pages && usable + store_chain_unlisted_bytes(s->o.database_path) >= wanted));
 }
 
 bool shell_disk_has_room(const struct node_shell *s)
 {
-    const uint64_t wanted = s->o.min_free_bytes, left = wanted > 0 ? free_bytes(s) : 0;
-    if (left >= wanted)
+    if (s->o.min_free_bytes == 0)
         return true;
-    const uint64_t usable = left + atomic_load(&s->reusable_bytes);
-    /* Pruning must be able to write, and what it frees stays inside the database.  A checkpoint
-     * must not stop the block that lists it, whose commit deletes what it has cleaned. */
-    return left >= wanted / RESERVE_PARTS &&
-           (atomic_load(&s->pruning) || usable >= wanted ||
-            usable + store_chain_unlisted_bytes(s->o.database_path) >= wanted);
+    const struct store_space space = store_chain_space(s->o.database_path);
+    return has_room(s, space.database_bytes, true, !space.apart) &&
+           (!space.apart || has_room(s, space.pages_bytes, false, true));
 }
 
 static void tell(struct node_shell *s)
@@ -117,7 +119,8 @@ static void pages_written(void *s)
 static uint64_t pages_spare(void *ctx)
 {
     const struct node_shell *s = ctx;
-    const uint64_t left = free_bytes(s), reserve = s->o.min_free_bytes / PAGES_RESERVE_PARTS;
+    const uint64_t left = store_chain_space(s->o.database_path).pages_bytes;
+    const uint64_t reserve = s->o.min_free_bytes / PAGES_RESERVE_PARTS;
     return left > reserve ? left - reserve : 0;
 }
 

@@ -1,27 +1,15 @@
 /* Reads what status pages show of a chain's contracts: era, freezes, backing, and the timelock's
- * pending operations (struct node_l1_standing).
- *
- * The timelock keeps no list, so operations are found in its events: new ones at each reading, old
- * ones a few pages at a time, back to its deployment.  Errors as in l1/calls/calls.h. */
+ * pending operations (struct node_l1_standing).  Errors as in l1/calls/calls.h. */
 #pragma once
 
-#include "l1/calls/l1.h"
-#include "l1/calls/timelock.h"
-#include "settlement/client/scan.h"
+#include "l1/calls/operations.h"
 
 /* Zero it first.  One for each chain and struct l1_rpc. */
 struct node_l1_standing_reader {
     struct td_addr council, bridge;
-    struct node_l1_timelock timelock;
     bool is_rollup; /* it never becomes a validium, so that is asked once */
     uint64_t chain_id;
-    bool role_granted;   /* since `timelock` was read */
-    bool begun;          /* the members below are set */
-    struct l1_scan past; /* of the timelock, before the first reading */
-    uint64_t recent;     /* its events from this block on are read next time */
-    bool overflowed;
-    uint32_t operation_count;
-    struct node_l1_pending operations[NODE_L1_UPGRADES_MAX];
+    struct node_l1_operations operations;
 };
 
 /* About ten requests, and at most twice `pages` for events.  Failing to read those is no error:

@@ -1,11 +1,21 @@
-# The Debian packages as an image; docs/operate/containers.md explains it.
+# Tandem's Debian packages as an image; docs/operate/containers.md explains it.  The context is a checkout, or the
+# folder in which `make deb` has left the packages:
 #
-#     make deb
-#     docker build -t tandem -f packaging/docker/Dockerfile build/deb
-FROM debian:12-slim
+#     docker build -t tandem -f packaging/docker/Dockerfile .
+FROM debian:12-slim AS base
 
-COPY tandem*.deb /tmp/
-RUN apt-get update \
+FROM base AS packages
+COPY . /src
+RUN mkdir /packages && cd /src && if [ -f meson.build ]; then \
+      apt-get update && apt-get install -y --no-install-recommends make git ca-certificates && make deb && cd build/deb; \
+    fi && mv tandem*.deb /packages
+
+FROM base
+COPY --from=packages /packages/ /tmp/
+# By number, since Kubernetes' runAsNonRoot cannot judge a name.
+RUN groupadd --system --gid 999 tandem \
+ && useradd --system --uid 999 --gid 999 --home-dir /var/lib/tandem --shell /usr/sbin/nologin tandem \
+ && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/tandem*.deb \
  && rm -rf /tmp/tandem*.deb /var/lib/apt/lists/*
 
@@ -18,7 +28,7 @@ ENV TANDEM_HOME=/var/lib/tandem \
 EXPOSE 30645 8645 8646 9645
 VOLUME /var/lib/tandem
 WORKDIR /var/lib/tandem
-USER tandem
+USER 999:999
 
 ENTRYPOINT ["tandem"]
 CMD ["start"]

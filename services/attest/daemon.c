@@ -32,7 +32,7 @@ static int write_quote(const struct node_cli *cli, FILE *out, FILE *err, const c
     const struct td_bytes bytes = td_bytes_of(quote->bytes, quote->len);
     char text[TD_HASH_TEXT_BYTES];
     struct node_quote_fields fields;
-    if (!node_quote_read(&fields, bytes) || td_file_replace(path, 0644, &bytes, 1) != 0)
+    if (!node_quote_read(&fields, bytes) || td_file_replace_shared(path, 0644, &bytes, 1) != 0)
         return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, strerror(errno));
     td_hash_print(text, &fields.measurement);
     (void)fprintf(out, cli->json ? "{\"measurement\":\"%s\"}\n" : "measurement %s\n", text);

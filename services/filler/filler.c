@@ -50,6 +50,23 @@ static int read_budget(struct filler *f, const char *text)
                : FAIL(f, NODE_EXIT_USAGE, "--failure-budget: 0.000001ether to 1000ether");
 }
 
+/* Whole ids, since a proposer can find another operation whose id begins in the same way. */
+static int read_accepted(struct filler *f, const char *text)
+{
+    for (size_t len; text != NULL && *text != '\0'; text += len + strspn(text + len, ", ")) {
+        len = strcspn(text, ", ");
+        if (len == strlen("pruned") && strncmp(text, "pruned", len) == 0)
+            f->accepts_pruned = true;
+        else if (f->accepted_count == FILLER_ACCEPTED_MAX ||
+                 !filler_id_parse(&f->accepted[f->accepted_count++], text, len))
+            return FAIL(
+                f, NODE_EXIT_USAGE,
+                "--accept-operations: up to %u whole ids from `tandem gov list`, with commas",
+                FILLER_ACCEPTED_MAX);
+    }
+    return NODE_EXIT_OK;
+}
+
 /* Another account's fills would look like somebody else's, and be forgotten. */
 static int check_account(void *filler, const struct filler_fill *fill,
                          const struct td_addr *account)
@@ -87,6 +104,22 @@ static int enable_faults(struct filler *f)
                : FAIL(f, NODE_EXIT_IO, "%s/fault: %s", f->base.cli->home, strerror(errno));
 }
 
+static void warn_of_doubts(struct filler *f)
+{
+    char doubt[FILLER_DOUBT_BYTES];
+    for (uint32_t i = 0; i < f->offers.count; i++) {
+        if (!filler_offer_doubt(doubt, &f->offers, i))
+            continue;
+        const struct td_log_field fields[] = {TD_LOG_STR("reason", doubt)};
+        td_log_put(&f->base.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                        .mod = "fill",
+                                                        .msg = "an offer has an implausible number",
+                                                        .code = NODE_T_OFFER_IMPLAUSIBLE,
+                                                        .fields = fields,
+                                                        .field_count = 1});
+    }
+}
+
 static int configure(struct filler *f, const struct node_filler_options *o)
 {
     const struct node_cli *cli = f->base.cli;
@@ -94,9 +127,13 @@ static int configure(struct filler *f, const struct node_filler_options *o)
         .ctx = f, .metrics = filler_put_metrics, .json_path = "/offers", .json = filler_put_offers};
     int code = read_budget(f, o->failure_budget);
     if (code == NODE_EXIT_OK)
+        code = read_accepted(f, o->accept_operations);
+    if (code == NODE_EXIT_OK)
         code = multichain_configure(&f->base, o->l1, o->sender);
     if (code == NODE_EXIT_OK)
         code = filler_offers_load(&f->offers, cli, f->base.err, o->offers);
+    if (code == NODE_EXIT_OK)
+        warn_of_doubts(f);
     for (uint32_t i = 0; code == NODE_EXIT_OK && i < f->base.count; i++)
         code = multichain_connect(&f->base, &f->chains[i].own, i);
     if (code == NODE_EXIT_OK)
@@ -310,6 +347,14 @@ static void report(struct filler *f)
             continue;
         const enum filler_stop stop = filler_stop_of(&w->standing, now_ms);
         const bool hangs = now_ms > w->report.made_ms + FILLER_FRESH_MS;
+        if (stop == FILLER_OPERATION) {
+            char id[TD_HASH_TEXT_BYTES];
+            td_hash_print(id, &w->standing.operation);
+            (void)layer_fail(&w->probe,
+                             "%s; read it in `tandem gov list`, and if it drops no blocks, add "
+                             "--accept-operations %s",
+                             FILLER_STOP_WORDS[stop].text, id);
+        }
         (void)layer_fail(&w->probe, "%s",
                          stop != FILLER_RUNS ? FILLER_STOP_WORDS[stop].text
                          : hangs             ? FILLER_STOP_WORDS[FILLER_UNREACHABLE].text

@@ -7,6 +7,7 @@
 
 #include "common/codes.h"
 #include "l1/calls/loss.h"
+#include "l1/calls/operations.h"
 #include "services/filler/filler.h"
 #include "services/filler/offers.h"
 #include "services/filler/store.h"
@@ -23,6 +24,8 @@
 #define FILLER_COLLECTING_MAX 3u
 /* An intent's name: a verb, and enough of an id or address to tell it from all others. */
 #define FILLER_NAME_BYTES 60u
+/* As many operations as it can follow on all chains. */
+#define FILLER_ACCEPTED_MAX (NODE_L1_UPGRADES_MAX * MULTICHAIN_CHAINS_MAX)
 
 enum filler_act { FILLER_FILL, FILLER_APPROVE, FILLER_COLLECT, FILLER_ACTS };
 extern const char *const FILLER_ACT_NAMES[FILLER_ACTS];
@@ -79,7 +82,8 @@ struct filler_worker {
     /* ---- of L1's thread, for a chain */
     struct layer probe; /* a second connection to its node */
     char watch_error[LAYER_TEXT_BYTES];
-    uint64_t finalized;                 /* batches */
+    uint64_t finalized; /* batches */
+    struct node_l1_operations operations;
     struct node_l1_contracts contracts; /* others read it once `standing` is known */
 
     /* ---- under the filler's lock */
@@ -94,6 +98,8 @@ struct filler_worker {
         struct filler_candidate candidate;
         uint32_t offer;
         uint64_t found_ms, era; /* of its source, when it was read */
+        uint64_t block;         /* of its source */
+        bool met_error;         /* it has waited for a layer */
     } queue[FILLER_QUEUE_MAX];
 };
 
@@ -105,6 +111,8 @@ struct filler_route {
     uint64_t approve_ms; /* no approval is sent before */
     /* Under the filler's lock. */
     struct filler_room room;
+    bool missed;           /* an order has left the queue only because a layer did not answer */
+    uint64_t missed_block; /* from which the source has all such orders */
 };
 
 struct filler {
@@ -112,8 +120,11 @@ struct filler {
     struct filler_store store;
     struct filler_offers offers;
     struct filler_route routes[FILLER_OFFERS_MAX];
-    uint64_t budget_gwei;       /* for each kind of failure: half of --failure-budget */
-    struct multichain_ops *ops; /* NULL without --listen */
+    uint64_t budget_gwei; /* for each kind of failure: half of --failure-budget */
+    bool accepts_pruned;  /* operations whose events are pruned */
+    uint32_t accepted_count;
+    struct td_hash accepted[FILLER_ACCEPTED_MAX]; /* --accept-operations */
+    struct multichain_ops *ops;                   /* NULL without --listen */
     struct event_base *fault_base;
     struct node_fault *fault; /* NULL without fault.enabled */
     /* These two are set before the first chain's thread starts. */

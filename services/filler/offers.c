@@ -22,6 +22,9 @@
 #define TRIAL_DECIMALS 36u
 /* Without max_gas_price.  An order of ether is judged by what its gas costs instead. */
 #define TOKEN_GAS_PRICE UINT64_C(10000000000)
+#define WEI_PER_GWEI UINT64_C(1000000000)
+/* Twice the 5,000 gwei at which the filler stops on a chain anyway. */
+#define PLAUSIBLE_GWEI_MAX 10000u
 
 enum key { SOURCE, DESTINATION, TOKEN, FLAT_FEE, RATE, LIMIT, MAX_GAS_PRICE, KEYS };
 static const char *const KEY_NAMES[KEYS] = {"source", "destination", "token",        "flat_fee",
@@ -165,6 +168,7 @@ static int read_offer(const struct reader *r, struct filler_offer_entry *out,
     out->line = table->line;
     out->flat_fee = v[FLAT_FEE];
     out->limit = v[LIMIT];
+    out->max_gas_price = v[MAX_GAS_PRICE];
     return scale(r, out, TRIAL_DECIMALS, td_addr_is_zero(&o->token) ? "" : NULL);
 }
 
@@ -241,7 +245,10 @@ int filler_offers_load(struct filler_offers *out, const struct node_cli *cli, FI
         node_cli_home_path(out->path, cli, "offers.toml");
     uint8_t *text = td_file_read(out->path, NODE_TOML_BYTES_MAX, &len);
     if (text == NULL)
-        return node_cli_fail(cli, err, errno == ENOENT ? NODE_EXIT_NO_INPUT : NODE_EXIT_CONFIG,
+        return node_cli_fail(cli, err,
+                             errno == ENOENT            ? NODE_EXIT_NO_INPUT
+                             : td_errno_may_pass(errno) ? NODE_EXIT_IO
+                                                        : NODE_EXIT_CONFIG,
                              "cannot read the offers in %s: %s\nSee docs/operate/filler.md",
                              out->path, strerror(errno));
     void *memory = malloc(NODE_TOML_ARENA_BYTES);
@@ -257,6 +264,21 @@ int filler_offer_scale(struct filler_offers *offers, const struct node_cli *cli,
                        uint32_t index, uint32_t decimals, const char *symbol)
 {
     return scale(&(struct reader){offers, cli, err}, &offers->list[index], decimals, symbol);
+}
+
+bool filler_offer_doubt(char out[FILLER_DOUBT_BYTES], const struct filler_offers *offers,
+                        uint32_t index)
+{
+    char as_wei[TD_GWEI_TEXT_BYTES];
+    const struct filler_amount_text *price = &offers->list[index].max_gas_price;
+    const uint64_t gwei = offers->list[index].terms.max_gas_price / WEI_PER_GWEI;
+    if (price->line == 0 || strpbrk(price->text, "wW") != NULL || gwei <= PLAUSIBLE_GWEI_MAX)
+        return false;
+    (void)snprintf(out, FILLER_DOUBT_BYTES,
+                   "%.200s:%" PRIu32 ": max_gas_price has no unit, and is read as %" PRIu64
+                   " gwei, which never stops the offer; for that many wei, write \"%sgwei\"",
+                   offers->path, price->line, gwei, td_gwei_print(as_wei, gwei));
+    return true;
 }
 
 int filler_offers_set_l1(struct filler_offers *offers, const struct node_cli *cli, FILE *err,

@@ -31,7 +31,7 @@ struct filler_offers {
     struct filler_offer_entry {
         /* A destination of 0 stands for "l1".  A token's amounts need filler_offer_scale. */
         struct filler_offer terms;
-        struct filler_amount_text flat_fee, limit;
+        struct filler_amount_text flat_fee, limit, max_gas_price;
         uint32_t line;
     } list[FILLER_OFFERS_MAX];
 };
@@ -42,6 +42,11 @@ int filler_offers_load(struct filler_offers *out, const struct node_cli *cli, FI
 /* Reads the amounts of the offer with this index in its token's decimals and symbol. */
 int filler_offer_scale(struct filler_offers *offers, const struct node_cli *cli, FILE *err,
                        uint32_t index, uint32_t decimals, const char *symbol);
+#define FILLER_DOUBT_BYTES 480u
+/* Returns whether the offer with this index has a number that is valid but was probably meant in
+ * another unit.  `out` then names its place and both readings. */
+bool filler_offer_doubt(char out[FILLER_DOUBT_BYTES], const struct filler_offers *offers,
+                        uint32_t index);
 /* Gives the offers to "l1" that chain id, which may show that two of them are for one route. */
 int filler_offers_set_l1(struct filler_offers *offers, const struct node_cli *cli, FILE *err,
                          uint64_t l1_id);

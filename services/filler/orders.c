@@ -9,7 +9,8 @@
 /* Blocks that are read again after a start: with one a second, more than an order's usual ten
  * minutes. */
 #define LOOKBACK_BLOCKS 1024u
-/* An order is declined after this time in a queue, since its block is not looked at again. */
+/* An order leaves the queue after this time, since its block may be gone by then.  If it has waited
+ * for a layer, its source is read again once that layer is back. */
 #define WAIT_MS 60000u
 /* A round serves orders for so long.  Its thread also reads a source, or the reasons to stop. */
 #define SERVE_MS 1000u
@@ -40,7 +41,8 @@ static void conclude(struct filler *f, const struct filler_candidate *c,
 /* ---- at the source */
 
 /* Terms are judged here as well, so that orders without a chance take no room in the queue. */
-static enum filler_verdict enqueue(struct filler_worker *source, const struct filler_candidate *c)
+static enum filler_verdict enqueue(struct filler_worker *source, const struct filler_candidate *c,
+                                   uint64_t block)
 {
     struct filler *f = source->f;
     uint32_t offer = 0;
@@ -60,7 +62,7 @@ static enum filler_verdict enqueue(struct filler_worker *source, const struct fi
     verdict = to == NULL ? FILLER_STOPPED : to->queued == FILLER_QUEUE_MAX ? FILLER_BUSY : verdict;
     if (verdict == FILLER_ACCEPTED) {
         to->queue[to->queued++] =
-            (struct filler_waiting){*c, offer, layer_now_ms(), source->seen_era};
+            (struct filler_waiting){*c, offer, layer_now_ms(), source->seen_era, block, false};
         filler_wake(to);
     }
     pthread_mutex_unlock(&f->lock);
@@ -93,7 +95,7 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
         if (!filler_candidate_of_log(&c, &w->f->network, w->id, &log) ||
             c.order.fill_by < filler_time_s(w))
             continue;
-        const enum filler_verdict verdict = enqueue(w, &c);
+        const enum filler_verdict verdict = enqueue(w, &c, log.block);
         if (verdict != FILLER_ACCEPTED)
             conclude(w->f, &c, verdict, "");
     }
@@ -101,9 +103,26 @@ static bool read_page(struct filler_worker *w, uint32_t blocks)
     return true;
 }
 
+/* Goes back to the orders that this source's offers have missed, once those offers run again. */
+static void return_to_missed(struct filler_worker *w)
+{
+    struct filler *f = w->f;
+    pthread_mutex_lock(&f->lock);
+    for (uint32_t i = 0; i < f->offers.count; i++) {
+        struct filler_route *route = &f->routes[i];
+        const struct filler_offer *terms = &f->offers.list[i].terms;
+        if (!route->missed || terms->source != w->id || filler_offer_stop(f, terms) != FILLER_RUNS)
+            continue;
+        route->missed = false;
+        w->next_block = route->missed_block < w->next_block ? route->missed_block : w->next_block;
+    }
+    pthread_mutex_unlock(&f->lock);
+}
+
 void filler_scan(struct filler_worker *w)
 {
     const uint64_t end = w->at->head.number + 1u;
+    return_to_missed(w);
     /* A lower head shows that blocks were dropped, or that the node has lost them. */
     if (!w->scanning || w->next_block > end || end - w->next_block > LOOKBACK_BLOCKS) {
         w->next_block = end > LOOKBACK_BLOCKS ? end - LOOKBACK_BLOCKS : 0;
@@ -235,16 +254,22 @@ static enum filler_verdict store_and_send(struct filler_worker *w, const struct 
     return FILLER_FAILS;
 }
 
-/* Whether the order of a stored fill has had its one try.  It has not if the process was killed
- * before it signed. */
-static bool was_tried(struct filler_worker *w, uint32_t index, const char *name)
+/* Finds whether the order of a stored fill has had its one try.  It has not if the process was
+ * killed, or its layer failed, before it signed. */
+static bool read_tried(struct filler_worker *w, uint32_t index, const char *name, bool *tried)
 {
     struct l1_progress progress;
-    return w->fills[index].failed_s != 0 || w->tracking[index].ended ||
-           !filler_progress(w, name, &progress) || progress.stage >= L1_STAGE_SENT;
+    *tried = w->fills[index].failed_s != 0 || w->tracking[index].ended;
+    if (*tried)
+        return true;
+    if (!filler_progress(w, name, &progress))
+        return false;
+    *tried = progress.stage >= L1_STAGE_SENT;
+    return true;
 }
 
-static void consider(struct filler_worker *w, const struct filler_waiting *next)
+/* Returns false if the layer had an error, which decides nothing about the order. */
+static bool consider(struct filler_worker *w, const struct filler_waiting *next)
 {
     const struct filler_candidate *c = &next->candidate;
     char name[FILLER_NAME_BYTES], detail[LAYER_TEXT_BYTES] = "";
@@ -254,8 +279,11 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
     filler_name(name, FILLER_FILL, td_bytes_of(c->id.b, TD_HASH_BYTES));
     while (index < w->count && !td_hash_eq(&w->fills[index].id, &c->id))
         index++;
-    if (index < w->count && was_tried(w, index, name))
-        return;
+    bool tried = false;
+    if (index < w->count && !read_tried(w, index, name, &tried))
+        return false;
+    if (tried)
+        return true;
     td_writer_init(&writer, calldata, sizeof calldata);
     abi_advance_fill(&writer, c->order);
     TD_ASSERT(writer.err == TD_OK);
@@ -275,7 +303,30 @@ static void consider(struct filler_worker *w, const struct filler_waiting *next)
                                       : judge(w, next, index, &call, &fill.to_contract, detail);
     if (verdict == FILLER_ACCEPTED)
         verdict = store_and_send(w, &fill, index, name, &call, detail);
-    conclude(w->f, c, verdict, verdict == FILLER_STOPPED ? w->at->error : detail);
+    if (verdict != FILLER_STOPPED)
+        conclude(w->f, c, verdict, detail);
+    return verdict != FILLER_STOPPED;
+}
+
+/* With the lock held. */
+static void note_missed(struct filler *f, const struct filler_waiting *order)
+{
+    struct filler_route *route = &f->routes[order->offer];
+    if (!route->missed || order->block < route->missed_block)
+        route->missed_block = order->block;
+    route->missed = true;
+}
+
+/* It goes to the end, so that an order that keeps failing holds up no other. */
+static void requeue(struct filler_worker *w, struct filler_waiting next)
+{
+    next.met_error = true;
+    pthread_mutex_lock(&w->f->lock);
+    if (w->queued < FILLER_QUEUE_MAX)
+        w->queue[w->queued++] = next;
+    else
+        note_missed(w->f, &next);
+    pthread_mutex_unlock(&w->f->lock);
 }
 
 static bool has_nonce(const struct filler_worker *w)
@@ -299,8 +350,12 @@ static bool dequeue(struct filler_worker *w, bool can_send, struct filler_waitin
         /* Its block may be dropped.  If it is not, the source's thread finds it again. */
         if (filler_worker_of(w->f, out->candidate.order.source)->era != out->era)
             *stop = FILLER_OLD_ERA;
-        found = layer_now_ms() - out->found_ms > WAIT_MS ||
-                (*stop == FILLER_RUNS ? can_send : !filler_stop_is_transient(*stop));
+        const bool waits = *stop != FILLER_RUNS && filler_stop_is_transient(*stop);
+        const bool expired = layer_now_ms() - out->found_ms > WAIT_MS;
+        w->queue[i].met_error = out->met_error || waits;
+        found = expired || (*stop == FILLER_RUNS ? can_send : !waits);
+        if (expired && w->queue[i].met_error && (waits || *stop == FILLER_RUNS))
+            note_missed(w->f, out);
         if (found)
             memmove(&w->queue[i], &w->queue[i + 1u], (--w->queued - i) * sizeof *out);
     }
@@ -321,8 +376,10 @@ void filler_serve(struct filler_worker *w)
             conclude(w->f, &next.candidate, FILLER_STOPPED, FILLER_STOP_WORDS[stop].text);
         else if (!can_send || layer_now_ms() - next.found_ms > WAIT_MS)
             conclude(w->f, &next.candidate, FILLER_BUSY, "");
-        else
-            consider(w, &next);
+        else if (!consider(w, &next)) {
+            requeue(w, next);
+            return; /* until the next round */
+        }
     }
     pthread_mutex_lock(&w->f->lock);
     filler_wake(w);

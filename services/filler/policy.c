@@ -54,6 +54,9 @@ const struct filler_words FILLER_STOP_WORDS[FILLER_STOPS] = {
     [FILLER_UNPROVEN] = {"unproven", "a block has been unproven for twelve hours"},
     [FILLER_REQUEST_WAITS] = {"request_waits", "a request has been unproven for a day"},
     [FILLER_OLD_ERA] = {"old_era", "its node is not in the chain's present era"},
+    [FILLER_VACANT] = {"vacant", "the registry has no active validator"},
+    [FILLER_OPERATION] = {"operation",
+                          "an operation of the timelock is ready, or will be within a day"},
     [FILLER_DELEGATED] = {"delegated", "the account has code, which could refuse a repayment"},
     [FILLER_BUDGET_SPENT] = {"budget_spent", "failed fills have used up the daily budget"},
     [FILLER_UNPRICED] = {"unpriced", "its endpoints estimate no creations, so the price of storage "
@@ -260,6 +263,7 @@ enum filler_stop filler_stop_of(const struct filler_standing *s, uint64_t now_ms
 {
     if (!s->known || now_ms > s->read_ms + FILLER_FRESH_MS)
         return FILLER_UNREAD;
+    const bool is_near = s->operation_s != 0 && s->operation_s <= s->time_s + FILLER_OPERATION_S;
     return s->fault                                                  ? FILLER_FAULT
            : s->payouts_frozen                                       ? FILLER_PAYOUTS_FROZEN
            : s->frozen                                               ? FILLER_FROZEN
@@ -269,6 +273,8 @@ enum filler_stop filler_stop_of(const struct filler_standing *s, uint64_t now_ms
            : s->old_era                                              ? FILLER_OLD_ERA
            : has_lasted(s->request_s, s->time_s, FILLER_REQUEST_S)   ? FILLER_REQUEST_WAITS
            : has_lasted(s->unproven_s, s->time_s, FILLER_UNPROVEN_S) ? FILLER_UNPROVEN
+           : s->vacant                                               ? FILLER_VACANT
+           : is_near                                                 ? FILLER_OPERATION
                                                                      : FILLER_RUNS;
 }
 

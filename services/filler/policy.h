@@ -24,6 +24,7 @@
 #define FILLER_FRESH_MS 60000u
 #define FILLER_UNPROVEN_S (FILLER_DAY_S / 2u)
 #define FILLER_REQUEST_S FILLER_DAY_S
+#define FILLER_OPERATION_S FILLER_DAY_S
 /* A fill is reported after twice what its repayment takes under a daily budget for settling. */
 #define FILLER_OVERDUE_S (UINT64_C(2) * FILLER_DAY_S)
 
@@ -194,6 +195,8 @@ enum filler_stop {
     FILLER_UNPROVEN,
     FILLER_REQUEST_WAITS,
     FILLER_OLD_ERA,
+    FILLER_VACANT,
+    FILLER_OPERATION,
     /* Of the account at a destination. */
     FILLER_DELEGATED,
     FILLER_BUDGET_SPENT,
@@ -213,6 +216,10 @@ struct filler_standing {
     bool old_era; /* the blocks of the chain's node are not of the era that L1 has */
     /* The times of its oldest block and of its oldest request that are not proven; 0: none. */
     uint64_t unproven_s, request_s;
+    bool vacant; /* the registry has no active validator */
+    /* Of the timelock's operations that are not accepted, the first to be ready; 0: none. */
+    uint64_t operation_s;
+    struct td_hash operation;
 };
 
 /* Returns why no order from or to this chain is filled at the monotonic time `now_ms`. */

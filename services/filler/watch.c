@@ -4,8 +4,12 @@
 
 #include "services/filler/filler_internal.h"
 
-/* A reading takes ten requests, so it is made once in a slot of Ethereum. */
+/* A reading takes a dozen requests, so it is made once in a slot of Ethereum. */
 #define READING_S 12u
+/* Of the timelock's events in one reading, so that the first ones do not hold up L1's thread. */
+#define EVENT_PAGES 16u
+/* The delay of stage 2, and the time for which an operation stays ready. */
+#define HISTORY_S (UINT64_C(45) * 86400u + NODE_L1_GRACE_S)
 
 /* For the check of recipients only, so an upgrade that replaces one of them does no harm. */
 static bool read_contracts(struct filler *f, struct filler_worker *w)
@@ -99,6 +103,76 @@ static bool read_unproven(struct filler_worker *w, const struct abi_status *stat
     return true;
 }
 
+/* The chain is asked for the address each time, since an operation can replace the registry. */
+static bool read_vacancy(struct layer *l1, const struct td_addr *chain, struct filler_standing *out)
+{
+    struct td_addr registry;
+    struct abi_registry_active_result active;
+    if (!layer_read(l1, chain, abi_chain_registry(&registry)) ||
+        !layer_read(l1, &registry, abi_registry_active(&active)))
+        return false;
+    out->vacant = td_wei_is_zero(&active.count);
+    return true;
+}
+
+static bool is_accepted(const struct filler *f, const struct td_hash *id)
+{
+    for (uint32_t i = 0; i < f->accepted_count; i++)
+        if (td_hash_eq(&f->accepted[i], id))
+            return true;
+    return false;
+}
+
+/* Returns whether the events are read so far back that an older operation has expired, unless its
+ * proposer chose a longer delay than any stage requires. */
+static bool reaches_back(const struct node_l1_operations *r, const struct node_l1_at *at)
+{
+    struct l1_head first;
+    return r->past.from == r->past.end || (l1_rpc_block(at->rpc, r->past.end, &first) == TD_OK &&
+                                           first.time + HISTORY_S <= at->head.time);
+}
+
+static bool read_events(struct filler *f, struct filler_worker *w)
+{
+    const struct node_l1_at at = {f->base.l1.rpc, f->base.l1.head};
+    const char *const unread = FILLER_STOP_WORDS[FILLER_UNREAD].text;
+    struct node_l1_operations *r = &w->operations;
+    (void)node_l1_operations_update(r, &at, &w->probe.contract, EVENT_PAGES);
+    if (r->overflowed)
+        return layer_fail(&w->probe, "%s: its timelock has too many pending operations", unread);
+    if (!r->is_current)
+        return layer_fail(&w->probe,
+                          "%s: its timelock's new events are not read; last error: %.200s", unread,
+                          l1_rpc_why(at.rpc));
+    if ((r->pruned && f->accepts_pruned) || reaches_back(r, &at))
+        return true;
+    if (!r->pruned)
+        return layer_fail(&w->probe,
+                          "%s: its timelock's events before block %" PRIu64 " are not read yet",
+                          unread, r->past.end);
+    r->pruned = false; /* another backend may have them */
+    return layer_fail(&w->probe,
+                      "%s: L1's events before block %" PRIu64
+                      " are pruned, and may hide an operation; "
+                      "use another endpoint, or add --accept-operations pruned",
+                      unread, r->past.end);
+}
+
+/* Anybody can execute an operation that is ready, and so choose which blocks it drops. */
+static bool read_operations(struct filler *f, struct filler_worker *w, struct filler_standing *out)
+{
+    const struct node_l1_operations *pending = &w->operations;
+    if (!read_events(f, w))
+        return false;
+    for (const struct node_l1_pending *p = pending->list; p < pending->list + pending->count; p++) {
+        if (is_accepted(f, &p->id) || (out->operation_s != 0 && out->operation_s <= p->ready_time))
+            continue;
+        out->operation_s = p->ready_time;
+        out->operation = p->id;
+    }
+    return true;
+}
+
 static bool read_standing(struct filler *f, struct filler_worker *w, struct filler_standing *out,
                           struct abi_era *era)
 {
@@ -109,7 +183,8 @@ static bool read_standing(struct filler *f, struct filler_worker *w, struct fill
     struct td_wei unbacked;
     uint64_t overdue_s;
     if ((td_addr_is_zero(&w->contracts.bridge) && !read_contracts(f, w)) ||
-        !read_council(l1, chain, out) || !layer_read(l1, chain, abi_chain_status(&status)) ||
+        !read_council(l1, chain, out) || !read_vacancy(l1, chain, out) ||
+        !layer_read(l1, chain, abi_chain_status(&status)) ||
         !layer_read(l1, chain, abi_chain_current_era(era)) ||
         !layer_read(l1, chain, abi_chain_halted(&out->halted)) ||
         !layer_read(l1, &f->base.bridge, abi_bridge_unbacked(w->probe.id, &unbacked)) ||
@@ -123,7 +198,7 @@ static bool read_standing(struct filler *f, struct filler_worker *w, struct fill
     out->request_s = overdue_s != 0 ? overdue_s - delays.overdue : 0;
     w->finalized = status.finalized;
     return (era->number == 0 || read_node_era(&w->probe, era->number, out)) &&
-           read_unproven(w, &status, era, out);
+           read_unproven(w, &status, era, out) && read_operations(f, w, out);
 }
 
 void filler_watch(struct filler *f, struct filler_worker *w)

@@ -151,7 +151,7 @@ static void store_key(const struct plonk_key *key, const struct node_setup *setu
     plonk_key_hash(&entry.hash, key);
     if (node_cache_path(path, sizeof path, "") && td_folder_make(path, NULL) == 0 &&
         cache_path(path, setup))
-        (void)td_file_replace(path, 0644, &bytes, 1);
+        (void)td_file_replace_shared(path, 0644, &bytes, 1);
 }
 
 static enum td_error derive(struct plonk_key *out, const struct node_setup *setup,

@@ -2,11 +2,12 @@
 #include "services/worker/worker.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/host/limits.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
@@ -81,18 +82,16 @@ size_t prover_pool_threads(const struct node_worker *c)
     return (c->config.threads != 0 ? c->config.threads : td_processor_count()) - 1;
 }
 
-/* Returns the machine's memory, or that of this process's container if it is less. */
-static uint64_t memory_bytes(void)
+bool prover_lacks_memory(const struct node_config *options, char text[PROVER_MEMORY_TEXT_BYTES])
 {
-    const uint64_t all = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    char line[32];
-    FILE *file = fopen("/sys/fs/cgroup/memory.max", "re");
-    if (file == NULL)
-        return all;
-    /* Without a limit it says "max". */
-    const uint64_t limit = fgets(line, sizeof line, file) != NULL ? strtoull(line, NULL, 10) : 0;
-    fclose(file);
-    return limit != 0 && limit < all ? limit : all;
+    const uint64_t limit = (uint64_t)node_config_number(options, NODE_OPT_PROVER_MEM_LIMIT);
+    const uint64_t there = td_limits_read().memory_bytes;
+    (void)snprintf(
+        text, PROVER_MEMORY_TEXT_BYTES,
+        "prover.mem_limit is %" PRIu64 " MiB, and this process may use %" PRIu64 " MiB%s",
+        limit >> 20, there >> 20,
+        limit > there ? ": a large proof gets it killed, so lower prover.mem_limit" : "");
+    return limit > there;
 }
 
 uint32_t prover_plan_threads(const struct node_worker *c)
@@ -100,7 +99,8 @@ uint32_t prover_plan_threads(const struct node_worker *c)
     const int64_t chosen = node_config_number(c->config.options, NODE_OPT_PROVER_PLAN_THREADS);
     if (chosen != 0)
         return (uint32_t)chosen;
-    const uint64_t cores = prover_pool_threads(c) + 1, fit = memory_bytes() / PLAN_THREAD_BYTES;
+    const uint64_t cores = prover_pool_threads(c) + 1,
+                   fit = td_limits_read().memory_bytes / PLAN_THREAD_BYTES;
     return (uint32_t)(fit == 0 ? 1 : fit < cores ? fit : cores);
 }
 
@@ -122,8 +122,21 @@ int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **
                        path == NULL ? "the guest image" : path, text);
 }
 
+static void warn_of_memory(struct node_worker *c)
+{
+    char text[PROVER_MEMORY_TEXT_BYTES];
+    if (c->memory_checked || !prover_lacks_memory(c->config.options, text))
+        return;
+    c->memory_checked = true;
+    if (c->serving)
+        prover_warn(c, NODE_T_PROVER_MEMORY, "there is less memory than proofs may take", 0, text);
+    else
+        fprintf(c->config.err, "tandem %s: warning: %s\n", c->config.command, text);
+}
+
 int prover_load(struct node_worker *c)
 {
+    warn_of_memory(c);
     int code = prover_load_image(c, &c->prover, &c->elf, &c->elf_bytes, c->config.elf_path,
                                  c->config.guest);
     c->loaded = c->elf != NULL;

@@ -49,7 +49,7 @@ struct node_worker {
     bool serving;
     uint8_t *elf;
     size_t elf_bytes;
-    bool loaded;
+    bool loaded, memory_checked;
     struct node_prover prover;
     /* Of prover_device.h. */
     uint32_t device_entry; /* this worker's in prover.devices, from 1; 0: any */
@@ -71,6 +71,9 @@ int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **
                       const char *path, enum node_guest guest);
 /* Threads beside the caller's. */
 size_t prover_pool_threads(const struct node_worker *c);
+#define PROVER_MEMORY_TEXT_BYTES 160u
+/* Returns whether prover.mem_limit exceeds this process's memory, and writes both into `text`. */
+bool prover_lacks_memory(const struct node_config *options, char text[PROVER_MEMORY_TEXT_BYTES]);
 /* Returns how many threads plan runs: prover.plan_threads, or what cores and memory allow. */
 uint32_t prover_plan_threads(const struct node_worker *c);
 void prover_close(struct node_worker *c);

@@ -151,8 +151,9 @@ __attribute__((format(printf, 4, 5))) static void note(struct source *s, enum we
     va_end(args);
 }
 
-/* Since Fulu a node has only some columns of a blob, unless it is a supernode.  Clients say so with
- * the statuses 400, 404 and 500, and waiting does not help. */
+/* Since Fulu a node needs half of a blob's columns to serve it.  Clients say that they have fewer
+ * with the statuses 400, 404, 500 and 503, also once they have pruned them.  Waiting does not help.
+ */
 static bool lacks_columns(const char *message)
 {
     return strstr(message, "data column") != NULL || strstr(message, "custody") != NULL ||
@@ -185,8 +186,10 @@ static void note_refusal(struct source *s, const struct node_http_client *http)
          : message != NULL                         ? MESSAGE
          : text[0] != '\0'                         ? PLAIN_TEXT
                                                    : BARE_STATUS,
-         strlen(shown), "HTTP status %d%s%s%s", status, shown[0] != '\0' ? ": " : "", shown,
-         columns ? " (only a supernode serves blobs)"
+         /* The newer route, which comes first, names the smaller change of the node's options. */
+         columns ? SIZE_MAX : strlen(shown), "HTTP status %d%s%s%s", status,
+         shown[0] != '\0' ? ": " : "", shown,
+         columns ? " (it has pruned the blob, or keeps under half of its columns)"
          : moved ? " (redirects are not followed)"
                  : "");
     if (unanswered) {
@@ -303,6 +306,11 @@ static void ask_l1(struct l1_blobs *b, struct source *s)
     }
 }
 
+static uint64_t slot_at(const struct slot_clock *c, uint64_t time_s)
+{
+    return time_s > c->genesis_s ? (time_s - c->genesis_s) * 1000u / c->slot_ms : 0;
+}
+
 /* How a beacon API names the query's block.  False: that is not known. */
 static bool name_block(char out[TD_HASH_TEXT_BYTES], struct l1_blobs *b, struct source *s,
                        bool by_root)
@@ -310,8 +318,7 @@ static bool name_block(char out[TD_HASH_TEXT_BYTES], struct l1_blobs *b, struct 
     const uint64_t time_s = b->query->block.time;
     const struct slot_clock *c = by_root ? NULL : clock_for(b, s);
     if (c != NULL) {
-        snprintf(out, TD_HASH_TEXT_BYTES, "%" PRIu64,
-                 time_s > c->genesis_s ? (time_s - c->genesis_s) * 1000u / c->slot_ms : 0);
+        snprintf(out, TD_HASH_TEXT_BYTES, "%" PRIu64, slot_at(c, time_s));
         return true;
     }
     ask_l1(b, s);
@@ -373,6 +380,23 @@ static bool ask_route(struct l1_blobs *b, struct source *s, enum route route)
            (route == BLOBSCAN_STORAGE ? ask_storages(b, s) : take_answer(b, s, &s->http));
 }
 
+/* A beacon node answers for a slot that it has not reached as for a blob that it will never have.
+ * Its `is_syncing` can be false an epoch behind, so the slots are compared. */
+static void check_progress(const struct l1_blobs *b, struct source *s)
+{
+    if (node_http_get(&s->http, "/eth/v1/node/syncing") != TD_OK || s->http.status != 200)
+        return;
+    const uint64_t head = number_in(s, "head_slot"),
+                   slot = slot_at(&s->clock, b->query->block.time);
+    if (head >= slot || (head == 0 && number_in(s, "sync_distance") == 0))
+        return;
+    s->why[0] = '\0';
+    note(s, EXPLAINED, 0, "it is still syncing: at slot %" PRIu64 ", and the blob is in %" PRIu64,
+         head, slot);
+    s->unanswered = true;
+    s->retries = 1;
+}
+
 static bool ask(struct l1_blobs *b, struct source *s)
 {
     bool found = false;
@@ -383,6 +407,9 @@ static bool ask(struct l1_blobs *b, struct source *s)
         found = ask_route(b, s, route);
         s->route = found ? route : s->route;
     }
+    if (!found && !s->unanswered && !b->stop && s->clock.slot_ms != 0 &&
+        !l1_blob_has_expired(b->query))
+        check_progress(b, s);
     end_asking(s, found);
     return found;
 }

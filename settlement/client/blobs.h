@@ -28,12 +28,21 @@ typedef bool (*l1_blob_taker)(void *ctx, const uint8_t blob[L1_BLOB_BYTES]);
 struct l1_blob_query {
     struct td_hash versioned_hash;
     struct l1_head block; /* that has the blob: its number and time */
+    uint64_t now_s;       /* the time of L1's newest block; 0: unknown */
     struct l1_rpc *rpc;   /* is asked for the block's slot or root; may be NULL */
     /* Sees each blob before the commitment, which costs far more, is checked, and refuses those
      * that it knows to be others.  After TD_OK the last one was the blob.  May be NULL. */
     l1_blob_taker take;
     void *ctx;
 };
+
+/* Beacon nodes keep blobs for 4,096 epochs, which is a little more. */
+#define L1_BLOBS_KEPT_S (UINT64_C(18) * 86400u)
+
+static inline bool l1_blob_has_expired(const struct l1_blob_query *query)
+{
+    return query->now_s > query->block.time + L1_BLOBS_KEPT_S;
+}
 
 struct l1_blobs;
 
@@ -46,8 +55,8 @@ void l1_blobs_free(struct l1_blobs *b);
 /* From any thread: the search under way, and all later ones, end within about a second. */
 void l1_blobs_stop(struct l1_blobs *b);
 
-/* TD_E_NOTFOUND: every source said no.  TD_E_BUSY: none gave it, and one did not answer, so it may
- * still have it.  TD_E_CANCELLED. */
+/* TD_E_NOTFOUND: every source said no.  TD_E_BUSY: none gave it, and one did not answer or is
+ * behind the blob's slot, so it may still have it.  TD_E_CANCELLED. */
 TD_MUST_CHECK enum td_error l1_blobs_find(struct l1_blobs *b, const struct l1_blob_query *query);
 /* As that, but only source number `index` is asked for the blob. */
 TD_MUST_CHECK enum td_error l1_blobs_find_at(struct l1_blobs *b, const struct l1_blob_query *query,

@@ -606,8 +606,13 @@ static enum td_error ask_logs(struct l1_rpc *r, const struct td_addr *contract, 
              "\"%s}]",
              address, from, to, filter);
     *out = (struct l1_logs){.bytes = NULL};
-    enum td_error err =
-        l1_rpc_ask(r, &(struct l1_question){"eth_getLogs", params, read_events}, &answer);
+    const struct l1_question question = {"eth_getLogs", params, read_events};
+    enum td_error err = l1_rpc_ask(r, &question, &answer);
+    /* After an error that may pass, callers ask for fewer blocks.  With one they cannot. */
+    if (err == TD_E_IO && from == to && l1_rpc_cause(r) == L1_CAUSE_OTHER) {
+        l1_rpc_wake(r);
+        err = l1_rpc_ask(r, &question, &answer);
+    }
     if (err == TD_E_IO && may_be_too_large(l1_rpc_cause(r)))
         err = TD_E_LIMIT;
     if (err == TD_OK) {

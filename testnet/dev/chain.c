@@ -203,9 +203,15 @@ static enum td_error first_account(struct dev_chain *c, const struct td_addr *ad
     if (err == TD_OK)
         err = put_code(c, &out->code_hash, td_bytes_of(code, out->code_bytes));
     free(code);
-    for (uint32_t i = 0; i < c->funded_count; i++)
-        if (td_addr_eq(addr, &c->funded[i]))
-            out->balance = c->funds;
+    for (uint32_t i = 0; i < c->funded_count; i++) {
+        if (!td_addr_eq(addr, &c->funded[i]))
+            continue;
+        out->balance = c->funds;
+        /* Their keys are public, so strangers delegate them (EIP-7702) to code that takes all
+         * ether. */
+        out->code_hash = EXEC_EMPTY_CODE_HASH;
+        out->code_bytes = 0;
+    }
     return err == TD_OK ? dev_store_add(&c->known, &key, (union dev_value){.account = *out}, 0)
                         : err;
 }

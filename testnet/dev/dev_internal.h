@@ -28,6 +28,7 @@ struct dev_plan {
     int64_t ahead;     /* of the system's clock */
     uint64_t pinned;   /* its time, or DEV_NOW */
     uint64_t interval; /* after its parent, or DEV_NOW */
+    bool is_pin_tried; /* a send has been refused at `pinned`, where anvil makes a block */
 };
 
 struct dev_snapshot {
@@ -59,6 +60,7 @@ struct dev {
     struct event_base *base;
     struct node_rpc *rpc;
     struct node_rpc_call *call;    /* being served, or NULL */
+    json_t *older_fees;            /* of fee_history.c, during that call */
     struct td_arena work;          /* the state of one block */
     struct td_arena frames;        /* of one transaction */
     struct node_mempool_tx *taken; /* [DEV_POOL_TXS] */
@@ -143,12 +145,14 @@ TD_MUST_CHECK enum td_error dev_pool_save(const struct dev *d, struct dev_txs *o
 /* Replaces the pool by those of `saved` that the newest state admits. */
 void dev_pool_restore(struct dev *d, const struct dev_txs *saved);
 
-/* ---- backend.c, serve.c */
+/* ---- backend.c, fee_history.c, serve.c */
 
 /* Gives the backend, which borrows *d. */
 struct node_rpc_backend dev_backend(struct dev *d);
 /* As node_rpc_source's `serve`. */
 void dev_serve(void *dev, struct node_rpc_call *c, struct node_rpc_worker *w);
+/* Serves eth_feeHistory for a chain that is forked. */
+void dev_serve_fee_history(struct dev *d, struct node_rpc_call *c, struct node_rpc_worker *w);
 /* Runs eth_call or eth_estimateGas for `tx` in the next block, after the pool's transactions.
  * *gas, unless NULL, is the estimate.  False: c has that method's error. */
 bool dev_try(struct node_rpc_call *c, const json_t *tx, uint64_t *gas);

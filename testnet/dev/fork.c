@@ -10,16 +10,20 @@
 #include "base/core/versions.h"
 #include "common/http/redact.h"
 #include "common/json/json.h"
+#include "settlement/client/cause.h"
 #include "testnet/dev/numbers.h"
 #include "testnet/rpc.h"
 
 #define TIMEOUT_MS 45000u /* more than a node gives a request */
 #define ANSWER_BYTES ((size_t)64 << 20)
 #define CALLS_MAX 4u
-/* A node that limits the rate answers 429, and is asked again for five seconds. */
-#define TOO_MANY_REQUESTS 429
-#define RETRIES 20u
+/* A node that limits the rate is asked again for five seconds.  After another error that may pass,
+ * a load balancer gets two more chances to pick a better backend. */
+#define BUSY_RETRIES 20u
+#define OTHER_RETRIES 2u
+#define INTERNAL_ERROR (-32603)
 #define RETRY_NS 250000000
+#define PATIENCE_NS (UINT64_C(2) * BUSY_RETRIES * RETRY_NS) /* a gateway's errors can be slow */
 
 /* ---- requests */
 
@@ -34,6 +38,25 @@ static bool fail(struct dev_fork *f, const char *cause, const char *advice)
 static json_t *quantity(uint64_t v)
 {
     return json_sprintf("0x%" PRIx64, v);
+}
+
+/* Returns how often a request deserves to be repeated for this reply, which may be NULL. */
+static uint32_t retries_for(const struct dev_fork *f, const json_t *reply)
+{
+    const json_t *error = json_object_get(reply, "error");
+    const char *text = json_string_value(json_object_get(error, "message"));
+    const struct l1_refusal refusal = {.status = f->client.status,
+                                       .code = json_integer_value(json_object_get(error, "code")),
+                                       .text = text != NULL ? text : ""};
+    if (json_object_get(reply, "result") != NULL)
+        return 0;
+    const enum l1_cause cause = l1_cause_of(&refusal);
+    if (cause == L1_CAUSE_BUSY)
+        return BUSY_RETRIES;
+    const bool is_lost = reply == NULL && f->client.outcome != NODE_HTTP_TIMED_OUT &&
+                         f->client.outcome != NODE_HTTP_TOO_LARGE;
+    return cause == L1_CAUSE_BEHIND || refusal.code == INTERNAL_ERROR || is_lost ? OTHER_RETRIES
+                                                                                 : 0;
 }
 
 /* `calls`: [[method, params], ..], which is taken.  Returns what owns replies[], or NULL. */
@@ -52,8 +75,12 @@ static json_t *exchange(struct dev_fork *f, json_t *calls, json_t *replies[CALLS
     char *text = count > 0 ? json_dumps(batch, JSON_COMPACT) : NULL;
     for (uint32_t tries = 0; text != NULL; tries++) {
         root = testnet_rpc_batch(&f->client, td_bytes_of_text(text), replies, count);
-        if (root != NULL || f->client.status != TOO_MANY_REQUESTS || tries == RETRIES)
+        bool repeats = false;
+        for (uint32_t i = 0; i < count; i++)
+            repeats = repeats || tries < retries_for(f, replies[i]);
+        if (!repeats || td_clock_mono_ns(&clock) - began > PATIENCE_NS)
             break;
+        json_decref(root);
         (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
     }
     if (root == NULL)
@@ -298,6 +325,16 @@ void dev_fork_forward(struct dev_fork *f, struct node_rpc_call *c)
 {
     pass(f, c, json_pack("[sO]", c->method->name, json_object_get(c->root, "params")), false);
     node_rpc_answer(c);
+}
+
+json_t *dev_fork_result(struct dev_fork *f, struct node_rpc_call *c, json_t *params)
+{
+    json_t *results = ask(f, json_pack("[[so]]", c->method->name, params));
+    json_t *result = json_incref(json_object_get(results, c->method->name));
+    json_decref(results);
+    if (result == NULL)
+        node_rpc_fail(c, NODE_RPC_SERVER, "%s", f->why);
+    return result;
 }
 
 static json_t *hex_list(const struct td_hash *words, uint32_t count, size_t len)

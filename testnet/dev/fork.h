@@ -39,6 +39,9 @@ TD_MUST_CHECK enum td_error dev_fork_height(struct dev_fork *f, const struct td_
                                             uint64_t *height);
 /* Answers the call with what the forked chain says to it. */
 void dev_fork_forward(struct dev_fork *f, struct node_rpc_call *c);
+/* Gives the forked chain's result of the call's method for `params`, which it takes.  The caller
+ * frees the result.  NULL: the call is answered with an error. */
+json_t *dev_fork_result(struct dev_fork *f, struct node_rpc_call *c, json_t *params);
 /* Adds the matching logs of blocks [from, to] to c->out, or answers with an error. */
 void dev_fork_logs(struct dev_fork *f, struct node_rpc_call *c, const struct node_rpc_criteria *k,
                    uint64_t from, uint64_t to);

@@ -69,10 +69,17 @@ static void increase_time(struct node_rpc_call *c)
 {
     struct dev *d = dev_of(c);
     uint64_t seconds;
-    if (node_rpc_params(c, 1, 1) &&
-        dev_read_u64(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0),
-                     DEV_NUMBER_MAX - (uint64_t)(d->plan.ahead > 0 ? d->plan.ahead : 0), &seconds))
-        answer_number(c, d->plan.ahead += (int64_t)seconds);
+    /* The test believes that the refused transaction has used up the fixed time. */
+    const bool unpins = d->plan.pinned != DEV_NOW && d->plan.is_pin_tried;
+    const int64_t ahead =
+        unpins ? (int64_t)d->plan.pinned - (int64_t)dev_system_time() : d->plan.ahead;
+    if (!node_rpc_params(c, 1, 1) ||
+        !dev_read_u64(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0),
+                      DEV_NUMBER_MAX - (uint64_t)(ahead > 0 ? ahead : 0), &seconds))
+        return;
+    d->plan.pinned = unpins ? DEV_NOW : d->plan.pinned;
+    d->plan.ahead = ahead + (int64_t)seconds;
+    answer_number(c, d->plan.ahead);
 }
 
 static void set_time(struct node_rpc_call *c)
@@ -90,8 +97,10 @@ static void set_time(struct node_rpc_call *c)
 static void set_next_timestamp(struct node_rpc_call *c)
 {
     uint64_t time;
-    if (one_number(c, &time) && is_not_past(c, time))
+    if (one_number(c, &time) && is_not_past(c, time)) {
         dev_of(c)->plan.pinned = time;
+        dev_of(c)->plan.is_pin_tried = false;
+    }
     dev_answer_done(c, TD_OK);
 }
 
@@ -139,9 +148,12 @@ static void mine_many(struct node_rpc_call *c)
         !optional(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &count) ||
         !optional(c, (struct node_rpc_place){.argument = 1}, node_rpc_param(c, 1), &step))
         return;
+    /* `time` is a second after the parent's if the clock has not moved. */
+    const uint64_t from =
+        time == dev_head_time(d) + 1u || d->plan.interval != DEV_NOW ? dev_head_time(d) : time;
     if (dev_called_as(c, "anvil_") && step != DEV_NOW && d->plan.pinned == DEV_NOW &&
-        dev_head_time(d) + step > time)
-        time = dev_head_time(d) + step;
+        from + step > time)
+        time = from + step;
     if (mine_blocks(c, count, time, step))
         dev_answer_done(c, TD_OK);
 }
@@ -157,8 +169,12 @@ static void mine_one(struct node_rpc_call *c)
         !optional(c, (struct node_rpc_place){0, "blocks"}, node_rpc_member(v, "blocks"), &count) ||
         !is_not_past(c, time))
         return;
-    if (mine_blocks(c, count, time != DEV_NOW ? time : dev_next_time(dev_of(c)), DEV_NOW))
-        node_rpc_answer_quantity(c, 0);
+    struct dev *d = dev_of(c);
+    if (!mine_blocks(c, count, time != DEV_NOW ? time : dev_next_time(d), DEV_NOW))
+        return;
+    if (time != DEV_NOW && count > 0) /* the clock goes on from there, also if it was further */
+        d->plan.ahead = (int64_t)dev_head_time(d) - (int64_t)dev_system_time();
+    node_rpc_answer_quantity(c, 0);
 }
 
 static void set_automine(struct node_rpc_call *c)
@@ -422,6 +438,38 @@ static void metadata(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
+static void node_info(struct node_rpc_call *c)
+{
+    const struct dev *d = dev_of(c);
+    const struct exec_cursor head = dev_chain_cursor(&d->chain, dev_chain_head(&d->chain));
+    struct node_text *t = &c->out;
+    if (!node_rpc_params(c, 0, 0))
+        return;
+    node_text_open(t, '{');
+    node_text_put_quantity(t, "currentBlockNumber", head.number);
+    put_decimal(t, "currentBlockTimestamp", dev_head_time(d));
+    node_text_put_hex(t, "currentBlockHash", head.block_hash.b, TD_HASH_BYTES);
+    node_text_put_string(t, "hardFork", "Osaka");
+    node_text_put_string(t, "transactionOrder", "fees");
+    node_text_key(t, "environment");
+    node_text_open(t, '{');
+    node_text_key(t, "baseFee");
+    node_text_u256(t, &head.base_fee);
+    put_decimal(t, "chainId", d->genesis.chain_id);
+    node_text_put_quantity(t, "gasLimit", d->plan.setting.gas_limit);
+    node_text_key(t, "gasPrice");
+    node_text_u256(t, &head.base_fee);
+    node_text_close(t, '}');
+    /* Without anvil's forkUrl, which may hold an access key. */
+    node_text_key(t, "forkConfig");
+    node_text_open(t, '{');
+    if (d->chain.forked)
+        put_decimal(t, "forkBlockNumber", d->chain.fork.block.header.height);
+    node_text_close(t, '}');
+    node_text_close(t, '}');
+    node_rpc_answer(c);
+}
+
 /* ---- what cannot be served */
 
 static void refuse(struct node_rpc_call *c, const char *why)
@@ -448,6 +496,26 @@ static void set_min_gas_price(struct node_rpc_call *c)
 static void reorg(struct node_rpc_call *c)
 {
     refuse(c, "Tandem's blocks are final; anvil_rollback takes blocks back for a test");
+}
+
+static void mine_detailed(struct node_rpc_call *c)
+{
+    refuse(c, "call evm_mine, then eth_getBlockByNumber");
+}
+
+static void genesis_time(struct node_rpc_call *c)
+{
+    refuse(c, "it is the timestamp of block 0");
+}
+
+static void impersonate_signature(struct node_rpc_call *c)
+{
+    refuse(c, "ecrecover is the chain's own; anvil_impersonateAccount sends from any address");
+}
+
+static void blobs(struct node_rpc_call *c)
+{
+    refuse(c, "Tandem has no blob transactions");
 }
 
 const struct node_rpc_method DEV_CONTROL[] = {
@@ -478,10 +546,17 @@ const struct node_rpc_method DEV_CONTROL[] = {
     DEV_METHOD("removePoolTransactions", drop_of_sender),
     DEV_METHOD("setLoggingEnabled", set_logging),
     DEV_METHOD("metadata", metadata),
+    {.name = "anvil_nodeInfo", .prepare = node_info},
     {.name = "web3_clientVersion", .prepare = client_version},
     DEV_METHOD("setChainId", set_chain_id),
     DEV_METHOD("setMinGasPrice", set_min_gas_price),
     DEV_METHOD("reorg", reorg),
+    DEV_METHOD("mine_detailed", mine_detailed),
+    {.name = "anvil_getGenesisTime", .prepare = genesis_time},
+    {.name = "anvil_impersonateSignature", .prepare = impersonate_signature},
+    {.name = "anvil_getBlobByHash", .prepare = blobs},
+    {.name = "anvil_getBlobsByBlockId", .prepare = blobs},
+    {.name = "anvil_getBlobsByTransactionHash", .prepare = blobs},
     {.name = "eth_getProof", .prepare = needs_network},
     {.name = "ots_getContractCreator", .prepare = needs_network},
     {.name = "ots_getTransactionBySenderAndNonce", .prepare = needs_network},

@@ -172,6 +172,9 @@ static void set_allowance(struct node_rpc_call *c)
 
 /* ---- all that was changed, as the hex of {address: {nonce, balance, code, offChain, storage}} */
 
+/* The one member of a dump that is no address.  Those of release 0.4 lack it. */
+#define HEAD "head"
+
 static json_t *word_text(const struct exec_u256 *v)
 {
     uint8_t word[WORD_BYTES];
@@ -213,12 +216,17 @@ static void dump_state(struct node_rpc_call *c)
 {
     const struct dev_store *changes = &dev_of(c)->chain.changes;
     json_t *root = json_object();
+    const struct exec_u256 number = exec_u256_of(dev_chain_head(&dev_of(c)->chain));
+    const struct exec_u256 time = exec_u256_of(dev_head_time(dev_of(c)));
     bool good = node_rpc_params(c, 0, 1);
     for (uint32_t i = 0; good && i < changes->count; i++) {
         const struct dev_entry *e = &changes->entries[i];
         if (dev_store_find(changes, &e->key, UINT64_MAX) == &e->value)
             good = dump_entry(c, root, e);
     }
+    good = good && json_object_set_new(root, HEAD,
+                                       json_pack("{soso}", "number", word_text(&number), "time",
+                                                 word_text(&time))) == 0;
     char *text = good ? json_dumps(root, JSON_COMPACT) : NULL;
     if (text != NULL)
         node_text_hex(&c->out, text, strlen(text));
@@ -261,6 +269,17 @@ static enum td_error load_account(struct dev_chain *chain, struct node_json *j, 
     return err;
 }
 
+/* Contracts in a dump hold times and numbers of blocks, which must not lie in the future. */
+static enum td_error catch_up(struct dev *d, uint64_t number, uint64_t time)
+{
+    const uint64_t head = dev_chain_head(&d->chain), head_time = dev_head_time(d);
+    const int64_t ahead = (int64_t)time - (int64_t)dev_system_time();
+    if (time > head_time && ahead > d->plan.ahead)
+        d->plan.ahead = ahead;
+    return number > head ? dev_mine(d, number - head, time > head_time ? time : head_time, 0)
+                         : TD_OK;
+}
+
 static void load_state(struct node_rpc_call *c)
 {
     const struct node_rpc_place at = {.argument = 0};
@@ -276,6 +295,12 @@ static void load_state(struct node_rpc_call *c)
     node_json_init(&j, &c->worker->arena);
     if (!json_is_object(root))
         node_json_fail(&j, NULL, "want a result of anvil_dumpState from tandem dev");
+    const json_t *head = json_object_get(root, HEAD);
+    const uint64_t number = head != NULL ? node_json_u64(&j, head, "number") : 0;
+    const uint64_t time = head != NULL ? node_json_u64(&j, head, "time") : 0;
+    if (number > DEV_NUMBER_MAX || time > DEV_NUMBER_MAX)
+        node_json_fail(&j, HEAD, "a block's number and time must stay below 2^53");
+    (void)json_object_del(root, HEAD);
     json_object_foreach(root, name, account)
     {
         node_rpc_fail_error(c, load_account(&d->chain, &j, name, account), "state");
@@ -287,6 +312,8 @@ static void load_state(struct node_rpc_call *c)
         dev_chain_cut(&d->chain, dev_chain_head(&d->chain), changes);
     for (uint32_t i = changes; i < d->chain.changes.count; i++)
         dev_pool_review(d, &d->chain.changes.entries[i].key.addr);
+    if (!c->done)
+        node_rpc_fail_error(c, catch_up(d, number, time), "block");
     node_rpc_answer_bool(c, true);
 }
 

@@ -202,10 +202,13 @@ static void fill_fees(struct exec_tx *tx, const json_t *in, const struct exec_u2
  * data.  So that limit counts as none, but is kept. */
 static bool fill_gas(struct node_rpc_call *c, struct exec_tx *tx, const json_t *in, bool sends)
 {
-    if (node_rpc_member(in, "gas") == NULL)
-        return dev_try(c, in, &tx->gas_limit);
-    return !sends || !dev_of(c)->automine || tx->gas_limit != EXEC_TX_GAS_MAX ||
-           dev_try(c, in, NULL);
+    struct dev *d = dev_of(c);
+    const bool mines = sends && d->automine;
+    const bool good = node_rpc_member(in, "gas") == NULL
+                          ? dev_try(c, in, &tx->gas_limit)
+                          : !mines || tx->gas_limit != EXEC_TX_GAS_MAX || dev_try(c, in, NULL);
+    d->plan.is_pin_tried = d->plan.is_pin_tried || (mines && !good);
+    return good;
 }
 
 /* Reads argument 0 without what is left out.  False: answered. */

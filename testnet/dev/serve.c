@@ -179,7 +179,10 @@ void dev_serve(void *dev, struct node_rpc_call *c, struct node_rpc_worker *w)
         prepare_pending(c, route);
     if (route != NULL && d->chain.forked && json_array_size(c->params) > route->argument)
         node_rpc_call_part(c, pass_on_older, w);
-    node_rpc_call_whole(c, w);
+    if (d->chain.forked && strcmp(c->method->name, "eth_feeHistory") == 0)
+        dev_serve_fee_history(d, c, w);
+    else
+        node_rpc_call_whole(c, w);
     if (route != NULL)
         dev_chain_cut(&d->chain, head, changes);
     d->call = NULL;

@@ -2,7 +2,6 @@
 import json
 import re
 
-from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import SINGLE, Walk
 from tests.lib.abi import ETHER
 from tests.lib.anvil import bytecode
@@ -11,6 +10,7 @@ from tests.lib.cli import ALICE
 from tests.lib.ports import free_address
 from tests.lib.proofs import end_epoch, finalize
 from tests.lib.rpc import Refused
+from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.two_chains import Pair
 from tests.lib.waiting import until
 from tests.lib.wallet import Key, unsigned

@@ -4,8 +4,8 @@ import re
 import shutil
 import signal
 
-from tests.advice.shell import PATIENCE_S, Operator, follows
 from tests.lib import hints, ports
+from tests.lib.shell import PATIENCE_S, Operator, follows
 from tests.lib.waiting import until
 
 LOST_GUARD, DIVERGENCE, DAMAGED = "Lost sign guard", "Divergence (exit 81)", "Damaged database (exit 82)"

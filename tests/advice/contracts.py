@@ -4,7 +4,6 @@ import re
 import shutil
 import unittest
 
-from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import Walk
 from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
@@ -13,6 +12,7 @@ from tests.lib.endpoint import Endpoint, error
 from tests.lib.governance import COUNCIL
 from tests.lib.paths import CONTRACTS, unpack_network
 from tests.lib.ports import free_address, listening
+from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.stored import Stored
 from tests.lib.tee import QUOTE
 from tests.lib.wallet import FIRST_KEY, Key

@@ -1,7 +1,6 @@
 """Hints on the way from a halted chain to a new era, and those of a validium."""
 import re
 
-from tests.advice.shell import PATIENCE_S, follows
 from tests.advice.walk import SINGLE, Walk
 from tests.lib.abi import ETHER
 from tests.lib.cli import MISTYPED
@@ -11,6 +10,7 @@ from tests.lib.network import ESCAPE_FINALITY_S, FINALITY_S, MEMBER, OVERDUE_S, 
 from tests.lib.ports import free_address
 from tests.lib.proofs import end_epoch, finalize, prove
 from tests.lib.rpc import exchange, page, request
+from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.waiting import until
 
 

@@ -10,9 +10,9 @@ import pathlib
 import sys
 import unittest
 
-from tests.advice.shell import TYPED, Operator
 from tests.lib import hints
 from tests.lib.counted import run_counted
+from tests.lib.shell import TYPED, Operator
 
 UNFOLLOWED = pathlib.Path(__file__).with_name("unfollowed.txt")
 MODULES = [importlib.import_module(f"tests.advice.{path.stem}") for path in sorted(UNFOLLOWED.parent.glob("*.py"))

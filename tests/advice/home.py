@@ -4,10 +4,10 @@ import shutil
 import socket
 
 from tests.advice.consensus import LOST_KEY
-from tests.advice.shell import Operator, follows
 from tests.lib import hints, ports
 from tests.lib.cli import ALICE, NEW
 from tests.lib.rpc import exchange
+from tests.lib.shell import Operator, follows
 
 QUICK = "--storage.min_free_bytes=0 --prover.mode=off"
 

@@ -4,13 +4,13 @@ import re
 import socket
 import sqlite3
 
-from tests.advice.shell import follows
 from tests.advice.walk import Walk
 from tests.lib.blocks import chain
 from tests.lib.paths import CAST, FIXTURES, unpack_network
 from tests.lib.ports import free_address
 from tests.lib.process import run
 from tests.lib.rpc import page
+from tests.lib.shell import follows
 
 
 class Jobs(Walk):

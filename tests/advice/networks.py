@@ -3,7 +3,6 @@ import re
 import socket
 
 from tests.advice.settlement import FAULT, OnL1
-from tests.advice.shell import PATIENCE_S, follows
 from tests.lib import ports
 from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
@@ -11,6 +10,7 @@ from tests.lib.endpoint import Endpoint, error
 from tests.lib.geth import NO_GETH
 from tests.lib.paths import GETH, ROOT
 from tests.lib.rpc import Client
+from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.waiting import until
 
 DEPLOYER = "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720"  # the last development account

@@ -3,10 +3,10 @@ import re
 import signal
 
 from tests.advice.settlement import START, OnL1
-from tests.advice.shell import PATIENCE_S, follows
 from tests.lib import ports
 from tests.lib.blobs import Beacon, blobs_on
 from tests.lib.endpoint import Endpoint
+from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.waiting import until
 
 
@@ -21,7 +21,7 @@ class Sequencer(OnL1):
 
     @follows("Is this the home of a `tandem settle`?", "`tandem settle` has said nothing for",
              "no password file opens l1.keystore", "try again later, or check l1.beacon",
-             "l1.beacon needs a supernode")
+             "l1.beacon needs a node with half")
     def test_the_doctor_and_a_silent_settle(self):
         self.begin()
         self.type(START)

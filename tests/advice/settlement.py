@@ -3,7 +3,6 @@ import re
 import signal
 
 from tests.advice.consensus import DIVERGENCE
-from tests.advice.shell import PATIENCE_S, Operator, follows
 from tests.lib import hints
 from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil, build_contracts
@@ -14,6 +13,7 @@ from tests.lib.paths import ROOT, unpack_network
 from tests.lib.ports import flags, free_address, listening
 from tests.lib.postgres import Postgres
 from tests.lib.rpc import Refused
+from tests.lib.shell import PATIENCE_S, Operator, follows
 from tests.lib.waiting import until
 from tests.lib.wallet import pay
 

@@ -1,10 +1,10 @@
 """Many faults on one local network, whose verifier accepts everything."""
-from tests.advice.shell import PATIENCE_S, Operator, pattern_of
 from tests.lib.anvil import build_contracts
 from tests.lib.cli import BINARY
 from tests.lib.endpoint import Endpoint
 from tests.lib.network import RELAYER, UPGRADE_S, Network
 from tests.lib.proofs import CALLDATA
+from tests.lib.shell import PATIENCE_S, Operator, pattern_of
 
 GOVERNOR = " --sender net/l1/deployer"
 SINGLE = ("--profile", "single", "--prover", "off")

@@ -6,8 +6,8 @@ foreach unit : ['arena', 'assert', 'codec', 'eip712', 'error', 'field', 'hex', '
     suite: ['unit', 'base'], env: test_env, timeout: 60)
 endforeach
 jansson = dependency('jansson') # tests only: an independent reader for the JSON log
-foreach unit : ['clock', 'escape', 'file', 'keccak_batch', 'log', 'log_file', 'mem', 'pool', 'poseidon2_vector', 'secp',
-    'secp_lanes']
+foreach unit : ['clock', 'escape', 'draft', 'file', 'keccak_batch', 'limits', 'log', 'log_file', 'mem', 'pool',
+    'poseidon2_vector', 'secp', 'secp_lanes']
   test('base_' + unit,
     executable('test_base_' + unit, 'test_' + unit + '.c',
       dependencies: [base_host, criterion, jansson]),

@@ -14,6 +14,8 @@ foreach unit : ['binary', 'doctor', 'genesis', 'init', 'operations', 'secrets']
   test('cli-' + unit, find_program('python3'), args: [files('test_' + unit + '.py'), tandem],
     suite: ['unit', 'cli'], timeout: 180, env: test_env, depends: guest_default)
 endforeach
+test('cli-failing-calls', find_program('python3'), args: [files('test_failing_calls.py'), failure_lib, tandem],
+  suite: ['e2e', 'cli'], timeout: 300, env: test_env, depends: guest_default)
 test('cli-bench', find_program('python3'), args: [files('test_bench.py'), tandem],
   suite: ['e2e', 'cli'], timeout: 240, is_parallel: false, env: test_env)
 

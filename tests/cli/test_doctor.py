@@ -12,7 +12,8 @@ from tests.lib import ports
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.cli import ALICE, BINARY, INPUTS, MISTYPED, Case
 from tests.lib.counted import run_counted
-from tests.lib.paths import ANVIL
+from tests.lib.paths import ANVIL, scratch
+from tests.lib.rpc import fetch
 
 URL, PEER = "http://127.0.0.1:1", "ab" * 32 + "@"
 
@@ -51,6 +52,12 @@ class Options(Case):
                         f"--da.members={URL},{URL}2", "--tee.attester=127.0.0.1:1",
                         f"--l1.endpoints={URL},{URL}2", "--l1.quorum=2", "--prover.queue=postgresql://x/y")
 
+    def test_a_prover_with_less_memory_than_its_limit(self):
+        for limit, is_warning in ("3GiB", False), ("60TiB", True):
+            said = self.assertExit(None, "doctor", "--json", "--prover.mode=cpu", f"--prover.mem_limit={limit}").json()
+            (row,) = (row for row in said if row["check"] == "memory")
+            self.assertEqual("lower prover.mem_limit" in row["text"], is_warning, row)
+
     def test_rules_that_depend_on_the_chain(self):
         self.assertExit(0, "init", "--genesis", INPUTS / "genesis-balance-only.json")
         self.assertExit(78, "config", "check", "--fault.enabled=true", f"--l1.contract={ALICE}", "--l1.keystore=none",
@@ -80,6 +87,10 @@ class Doctor(Case):
             for ether, warning in (4, True), (5, None):
                 l1.set_balance(account, ether * 10**18)
                 self.assertEqual(self.rows(0, f"--l1.endpoints={l1}", home="f")[-1].get("warning"), warning)
+        for price, warns in ("2000000000", True), ("2", False), ('"20000gwei"', False):
+            self.write("f/offers.toml", f"{offer}\nmax_gas_price = {price}")
+            self.assertEqual(any('write "2gwei"' in row["text"] or "no unit" in row["text"]
+                                 for row in self.rows(0, home="f")), warns, price)
         self.write("f/offers.toml", offer.replace("%", ""))
         self.write(f"f/fill/orders/0x{1:064x}.fill", "cut short")
         failed = self.failed(home="f")
@@ -163,6 +174,18 @@ class Doctor(Case):
                         "--prover.mode=off", "--storage.min_free_bytes=0", *ports.flags(ports.listening()))
         self.assertEqual(list(self.failed(home="f")), ["peers"])
         self.rows(0, f"--p2p.seeds={PEER}127.0.0.1:1", home="f")
+
+    def test_a_page_log_on_a_disk_of_its_own(self):
+        ops, other = self.found_alone(), self.enterContext(scratch(dir="/dev/shm"))
+        self.start("v", ops).stop()
+        self.assertExit(0, "db", "convert", "--to", "log", "--home", "v")
+        pages = self.folder / "v/data/chain.db.pages"
+        pages.symlink_to(shutil.move(pages, other))
+        said = next(row["text"] for row in self.rows(0) if row["check"] == "page log disk")
+        self.assertLessEqual(int(said.split()[0]) << 20, shutil.disk_usage(other).total)
+        self.start("v", ops)
+        left = re.search(r"^tandem_disk_free_bytes (\d+)", fetch(f"http://{ops}/metrics").decode(), re.M)[1]
+        self.assertLessEqual(int(left), shutil.disk_usage(other).total)
 
     def test_beside_a_running_node(self):
         node = self.start("v", self.found_alone(), blocks=3)

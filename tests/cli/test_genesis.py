@@ -128,6 +128,16 @@ class Draft(Case):
         self.register("v")
         self.assertExit(0, "genesis", "add-validator", "v/registration.json", says="then tandem chain create")
 
+    def test_the_accounts_of_geths_genesis(self):
+        alloc = {ALICE[2:]: {"balance": "0x1", "secretKey": "0x", "privateKey": "01", "comment": {"any": "thing"}},
+                 "0x0000F90827F1C53a10cb7A02335B175320002935": {"balance": "0x0", "nonce": "0x1", "code": "0x00"}}
+        self.write("geth.json", {"config": {"chainId": 1}, "difficulty": "0x1", "gasLimit": "0x1", "alloc": alloc})
+        done = self.assertExit(78, "genesis", "check", "geth.json", says="geth's format")
+        self.assertLessEqual(len(done.text().splitlines()), 2)
+        self.found_alone()
+        self.write("own.json", self.read("genesis.json") | {"alloc": alloc})
+        self.assertExit(0, "genesis", "check", "own.json", says="is ignored")
+
     def test_add_validator(self):
         self.assertExit(0, *NEW, *L1)
         homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}", "--node.name", f"Zürich {i}",

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""The operator's manual and the programs' messages tell the truth: every command, flag, option, value and page that
+"""The manual and the programs' messages tell the truth: every command, flag, option, value and page that
 they name exists and is accepted, and `make advice` has a case for every remedy.  Usage: test_operations.py TANDEM"""
 import functools
 import re
 import sys
+import textwrap
 import tomllib
 
 from tests.lib import hints
@@ -13,9 +14,9 @@ from tests.lib.paths import ROOT
 from tests.lib.process import run
 from tools.check.table import Table
 
-PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
-         *("docs/operate/" + name
-           for name in re.findall(r"\]\(([\w./-]+\.md)\)", (ROOT / "docs/operate/operations.md").read_text()))]
+# Decision records tell of their own time.
+PAGES = ["README.md", "CONTRIBUTING.md",
+         *(str(page.relative_to(ROOT)) for page in sorted(ROOT.glob("docs/**/*.md")) if page.parent.name != "adr")]
 # `tandem …` between back ticks or alone on a line of a code block.
 COMMAND = re.compile(r"(?:^ *(?:\$ )?|`|tandem )(?:build/)?(?<!-u )tandem ([a-z][^`\n#]*)", re.M)
 FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
@@ -41,6 +42,12 @@ def commands():
     for page in PAGES:
         found |= {match[1].strip() for match in COMMAND.finditer((ROOT / page).read_text())}
     return found
+
+
+def blocks(language):
+    """(page, text) of each code block."""
+    return [(page, textwrap.dedent(text)) for page in PAGES
+            for text in re.findall(rf"^ *```{language}\n(.*?)^ *```", (ROOT / page).read_text(), re.M | re.S)]
 
 
 def named(pattern):
@@ -76,6 +83,15 @@ class Operations(Case):
                         continue
                     known = flag.lstrip("-") in defaults() if "." in flag else flag in usage.stdout
                     self.assertTrue(known, f"{flag} is not in the help")
+
+    def test_configurations_of_the_manual_are_read(self):
+        """tests/testnet runs the scenarios, and tests/services the offers."""
+        found = [(page, text) for page, text in blocks("toml") if not re.search(r"^\[(network|\[offer)", text, re.M)]
+        self.assertGreater(len(found), 15)
+        for page, text in found:
+            with self.subTest(page=page, text=text):
+                self.write("manual.toml", re.sub(r"[A-Z]+_ID", "1d" * 32, text.replace("…", "0" * 60)))
+                self.assertExit(0, "config", "show", "--config", "manual.toml")
 
     def test_commands_that_messages_name_take_their_flags(self):
         known, tried = set(re.findall(r"^  (\w+)  ", tandem("help").stdout, re.M)), set()
@@ -122,11 +138,13 @@ class Operations(Case):
                 headings = re.findall(r"^#+ (.*?)(?: \(exit \d+\))?$", (ROOT / match[1]).read_text(), re.M)
                 self.assertIn(match[2], [None, *headings])
 
-    def test_make_targets_that_messages_name_exist(self):
+    def test_make_targets_that_messages_and_pages_name_exist(self):
         rules = (ROOT / "Makefile").read_text() + (ROOT / "tests/bench.mk").read_text()
         targets = re.findall(r"^([a-z0-9-]+):", rules, re.M) + [*Table(ROOT).names()]
         found = named(re.compile(r"(?:`|: )make ((?:[a-z-]+ ?){1,2})(?=[`,\n]|$)"))
         self.assertGreater(len(found), 3)
+        found += [(page, match) for page in PAGES for match in re.finditer(
+            r"(?:`|^(?:sudo )?)make ([a-z][a-z0-9-]+)(?=`| +#| [A-Z]+=|$)", (ROOT / page).read_text(), re.M)]
         for file, match in found:
             if match[1] != "room":
                 self.assertEqual(set(match[1].split()) - set(targets), set(), file)

@@ -24,11 +24,11 @@
 struct server {
     int fd;
     uint16_t port;
-    const char *answers[6]; /* one per request; NULL: silence until the client goes away */
+    const char *answers[8]; /* one per request; NULL: silence until the client goes away */
     size_t answer_count;
     bool close_each; /* after each answer */
     uint32_t connections;
-    char requests[6][4096];
+    char requests[8][4096];
     pthread_t thread;
 };
 
@@ -332,6 +332,7 @@ Test(http_client, a_service_may_name_https_addresses_and_its_own_origin)
 #define BUSY_FOR_LONG(status) "HTTP/1.1 " #status " -\r\nRetry-After: 200\r\n\r\n"
 
 /* Of the block 120 s after the genesis. */
+#define AT_SLOT(slot) ANSWER(200, "{\"data\":{\"head_slot\":\"" #slot "\",\"is_syncing\":false}}")
 static const struct l1_blob_query QUERY = {.block.time = 1120};
 
 /* Asks twice if `err` is TD_E_BUSY. */
@@ -350,7 +351,7 @@ static void expect_of_source(struct server *s, const char *url, enum td_error er
 Test(http_client, a_beacon_api_gets_its_keys_and_they_are_not_shown)
 {
     struct server s = {.answers = {GENESIS, SPEC("SLOT_DURATION_MS", "6000"), ANSWER(404, ""),
-                                   ANSWER(401, "{\"message\":\"pw, abc, def\"}")}};
+                                   ANSWER(401, "{\"message\":\"pw, abc, def\"}"), AT_SLOT(20)}};
     expect_of_source(&s, start_at(&s, "me:pw@", "/abc/?key=def"), TD_E_NOTFOUND,
                      "/***/?***: HTTP status 401: ***, ***, ***");
     expect_in(s.requests[0], "GET /abc/eth/v1/beacon/genesis?key=def HTTP");
@@ -362,7 +363,7 @@ Test(http_client, a_beacon_api_gets_its_keys_and_they_are_not_shown)
 
 Test(http_client, a_beacon_api_is_asked_again_after_a_lost_connection_and_429)
 {
-    struct server s = {.answers = {"", SLOTS_12, ANSWER(429, ""), NO_BLOBS, NO_BLOBS}};
+    struct server s = {.answers = {"", SLOTS_12, ANSWER(429, ""), NO_BLOBS, NO_BLOBS, AT_SLOT(10)}};
     expect_of_source(&s, start_at(&s, "", ""), TD_E_NOTFOUND, "does not have the blob");
     expect_in(s.requests[4], "GET /eth/v1/beacon/blobs/10?");
 }
@@ -389,16 +390,23 @@ Test(http_client, a_node_that_is_no_supernode_says_no_whatever_its_status)
                     "blobs\"}")};
     for (size_t i = 0; i < 2; i++) {
         struct server s = {
-            .answers = {SLOTS_12, ANSWERS[i], ANSWER(410, "{\"message\":\"gone\"}")}};
+            .answers = {SLOTS_12, ANSWERS[i], ANSWER(410, "{\"message\":\"gone\"}"), AT_SLOT(10)}};
         expect_of_source(&s, start_at(&s, "", ""), TD_E_NOTFOUND,
-                         "data columns to reconstruct blobs (only a supernode");
+                         "data columns to reconstruct blobs (it has pruned");
     }
+}
+
+Test(http_client, a_beacon_node_that_is_behind_the_slot_has_not_said_no)
+{
+    struct server s = {
+        .answers = {SLOTS_12, NO_BLOBS, NO_BLOBS, AT_SLOT(8), NO_BLOBS, NO_BLOBS, AT_SLOT(9)}};
+    expect_of_source(&s, start_at(&s, "", ""), TD_E_BUSY, "still syncing: at slot 9");
 }
 
 Test(http_client, a_busy_source_does_not_keep_the_next_one_from_being_asked)
 {
     struct server busy = {.answers = {BUSY_FOR_LONG(429)}},
-                  next = {.answers = {SLOTS_12, NO_BLOBS, NO_BLOBS}};
+                  next = {.answers = {SLOTS_12, NO_BLOBS, NO_BLOBS, AT_SLOT(10)}};
     struct l1_blobs *b;
     char *first = strdup(start_at(&busy, "", ""));
     cr_assert_eq(l1_blobs_new(&b, (const char *[]){first, start_at(&next, "", "")}, 2), TD_OK);
@@ -445,7 +453,7 @@ Test(http_client, each_kind_of_source_gives_a_blob_and_a_false_one_is_refused)
         snprintf(answer, sizeof answer, ANSWER(200, "%s0x%0*d%s"), KINDS[kind].head,
                  (int)(2u * L1_BLOB_BYTES), is_false, KINDS[kind].tail);
         s.answers[n] = answer;
-        s.answers[n + 1u] = ANSWER(404, "");
+        s.answers[n + 1u] = s.answers[n + 2u] = ANSWER(404, "");
         cr_assert_eq(l1_blobs_new(&b, (const char *[]){start_at(&s, "", "")}, 1), TD_OK);
         cr_expect_eq(l1_blobs_find(b, &query), is_false ? TD_E_NOTFOUND : TD_OK, "row %zu: %s", i,
                      l1_blobs_why(b));

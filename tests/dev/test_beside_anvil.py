@@ -4,10 +4,10 @@ import json
 import sys
 import unittest
 
-from tests.dev.contracts import (ALICE, BOB, LOCKED, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, data, deploy,
-                                 send)
 from tests.lib.abi import ETHER, GWEI, calldata, words
 from tests.lib.anvil import NO_ANVIL, Anvil
+from tests.lib.bytecode import (ALICE, BOB, LOCKED, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, data, deploy,
+                                send)
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.dev import Dev
 from tests.lib.paths import ANVIL

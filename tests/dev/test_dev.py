@@ -7,10 +7,10 @@ import re
 import sys
 import unittest
 
-from tests.dev.contracts import (ALICE, BOB, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, creation, data,
-                                 deploy, send)
 from tests.lib.abi import ETHER, ZERO, calldata, words
 from tests.lib.anvil import TX_GAS_MAX
+from tests.lib.bytecode import (ALICE, BOB, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, creation, data,
+                                deploy, send)
 from tests.lib.counted import run_counted
 from tests.lib.dev import Dev
 from tests.lib.network import Network
@@ -97,6 +97,24 @@ class SecondUses(Case):
             dev("evm_mine")
             self.assertEqual([next(messages)["params"]["result"]["hash"] for _ in range(2)],
                              [dev.block(1)["hash"], dev.block(2)["hash"]])
+
+    def test_time_moves_on_from_a_fixed_one_at_which_a_send_was_refused(self):
+        dev, fixed = self.dev, self.dev.time() + 10**6
+        dev.set_code(PLACE, REVERTS)
+        for refused, least in (False, fixed), (True, fixed + 10**6 + 7200):
+            dev("evm_setNextBlockTimestamp", fixed + 10**6 * refused)
+            if refused:
+                dev.refusal("eth_sendTransaction", {"from": ALICE, "to": PLACE})
+            dev("evm_increaseTime", 7200)
+            dev("evm_mine")
+            self.assertIn(dev.time() - least, range(3600))
+
+    def test_a_dump_carries_its_time_and_number(self):
+        self.dev("anvil_mine", 5000, 1000)
+        other = self.start()
+        other("anvil_loadState", self.dev("anvil_dumpState"))
+        info = other("anvil_nodeInfo")
+        self.assertEqual((info["currentBlockNumber"], info["currentBlockTimestamp"]), (hex(5000), self.dev.time()))
 
     def test_a_billion_blocks(self):
         dev, count = self.dev, 10**9
@@ -222,6 +240,23 @@ class Forks(Case):
         self.assertIn("after the fork", second.refusal("trace_filter", {"fromBlock": "0x1"}))
         self.assertIn("can be taken back", fork.refusal("anvil_rollback", 3))
         self.assertEqual((fork.revert(taken), fork.storage(note, 0)), (True, 2))
+
+    def test_the_fee_history_reaches_across_the_fork(self):
+        send(self.dev, BOB, maxPriorityFeePerGas=hex(5 * 10**9), maxFeePerGas=hex(10**10))
+        fork, question = self.start("--fork", self.dev), ("eth_feeHistory", "0x5", "latest", [50])
+        self.assertEqual(fork(*question), self.dev(*question))
+        for node in fork, self.dev:
+            node("anvil_setNextBlockBaseFeePerGas", "0x1234")
+        self.assertEqual(fork(*question)["baseFeePerGas"][-1], "0x1234")
+        for node in fork, self.dev:
+            send(node, BOB, maxPriorityFeePerGas="0x7", maxFeePerGas=hex(10**10))
+        self.assertEqual(fork(*question), self.dev(*question))
+        self.assertEqual(fork(*question)["reward"], [["0x0"], [hex(5 * 10**9)], ["0x7"]])
+
+    def test_an_unlocked_account_loses_its_delegation(self):
+        self.dev.set_code(BOB, "0xef0100" + PLACE[2:])
+        self.dev("evm_mine")
+        self.assertEqual(self.start("--fork", self.dev)("eth_getCode", BOB, "latest"), "0x")
 
     def test_resets(self):
         dev, note = self.dev, deploy(self.dev, NOTE)

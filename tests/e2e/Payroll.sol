@@ -16,4 +16,17 @@ contract Payroll {
             require(paid);
         }
     }
+
+    /// BLAKE2's rounds take a gas each on Ethereum, and many times that to prove.
+    function hash(uint32 rounds) external {
+        VM.broadcast();
+        new Hasher(rounds);
+    }
+}
+
+contract Hasher {
+    constructor(uint32 rounds) {
+        (bool done,) = address(9).staticcall(abi.encodePacked(rounds, new bytes(209)));
+        require(done);
+    }
 }

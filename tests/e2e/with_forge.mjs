@@ -21,21 +21,29 @@ export function forgePath() {
   return existsSync(at) ? at : null;
 }
 
+/** Broadcasts a function of Payroll.sol. @param {string} http @param {string[]} words */
+async function script(http, ...words) {
+  const cwd = mkdtempSync(join(tmpdir(), "tandem-forge-"));
+  try {
+    copyFileSync(path("Payroll.sol"), join(cwd, "Payroll.sol"));
+    await promisify(execFile)(forgePath(), [
+      "script", "Payroll.sol:Payroll", "--sig", ...words, "--root", cwd, "--use", path("../../tools/solc.mjs"),
+      "--offline", "--rpc-url", http, "--private-key", KEYS[2], "--broadcast",
+    ], { cwd, timeout: scaled(300000) });
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
+
 /** @param {string} http @returns {Promise<number[]>} steps passed and failed */
 export function withForge(http) {
   return steps("forge", [
+    ["where proving gas decides, a script needs --skip-simulation", async () => {
+      await assert.rejects(script(http, "hash(uint32)", "50000"), /Transaction Failure/);
+      await script(http, "hash(uint32)", "50000", "--skip-simulation");
+    }],
     [`a script of ${TRANSFERS} transactions`, async () => {
-      const cwd = mkdtempSync(join(tmpdir(), "tandem-forge-"));
-      try {
-        copyFileSync(path("Payroll.sol"), join(cwd, "Payroll.sol"));
-        await promisify(execFile)(forgePath(), [
-          "script", "Payroll.sol:Payroll", "--sig", "run(address,uint256)", PAYEE, String(TRANSFERS), "--root", cwd,
-          "--use", path("../../tools/solc.mjs"), "--offline", "--rpc-url", http, "--private-key", KEYS[2],
-          "--broadcast",
-        ], { cwd, timeout: scaled(300000) });
-      } finally {
-        rmSync(cwd, { recursive: true });
-      }
+      await script(http, "run(address,uint256)", PAYEE, String(TRANSFERS));
       assert.equal(Number(await rpc(http, "eth_getBalance", [PAYEE, "latest"])), TRANSFERS);
     }],
   ]);

@@ -1,3 +1,5 @@
 # For `make jitter`.
 shared_module('jitter', 'jitter.c', dependencies: [dependency('threads'), dependency('dl')],
   override_options: ['b_sanitize=none'], gnu_symbol_visibility: 'default')
+failure_lib = shared_module('failure', 'failure.c', dependencies: dependency('dl'),
+  override_options: ['b_sanitize=none'], gnu_symbol_visibility: 'default')

@@ -84,6 +84,8 @@ Test(ops, metrics_that_are_promised_are_there)
 {
     static const char *const names[][2] = {
         {"build_info", "gauge"},
+        {"chain_info", "gauge"},
+        {"quorum_margin_max", "gauge"},
         {"head_height", "gauge"},
         {"highest_known_height", "gauge"},
         {"syncing", "gauge"},

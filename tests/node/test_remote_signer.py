@@ -6,6 +6,7 @@ With OLD=PATH in the environment, the other validator runs that binary: release 
 import json
 import os
 import re
+import signal
 import sys
 import unittest
 
@@ -91,6 +92,11 @@ class RemoteSigner(unittest.TestCase):
         self.assertIn("remote signer 127.0.0.1:", node.page("/healthz"))
         signer.process.wait()
         signer.start("signer")
+        node.grow()
+
+        signer.process.send_signal(signal.SIGSTOP)  # the connection stays open, and nothing answers
+        until("the metric", lambda: "\ntandem_remote_signer_attached 0\n" in node.page("/metrics"))
+        signer.process.send_signal(signal.SIGCONT)
         node.grow()
 
         node.process.kill()

@@ -4,8 +4,9 @@ bare systems between runs.
 
 debian12, debian13   the tarball in BUILD/dist, on a system without compiler, Python or Node.js
 image                the Dockerfile's image of the packages in BUILD/deb, built and run by buildah
+source               the same image, built from a clone
 
-Usage: dist_job.py BUILD [debian12] [debian13] [image]"""
+Usage: dist_job.py BUILD [debian12] [debian13] [image] [source]"""
 import json
 import os
 import pathlib
@@ -87,7 +88,15 @@ class DistJob(unittest.TestCase):
         self.tarball("trixie")
 
     @unittest.skipUnless("image" in PARTS, "not asked for")
-    def test_the_image(self):
+    def test_the_image_of_the_packages(self):
+        self.image(BUILD / "deb")
+
+    @unittest.skipUnless("source" in PARTS, "not asked for")
+    def test_the_image_of_the_sources(self):
+        run("git", "clone", "--quiet", ROOT, self.dir / "clone")
+        self.image(self.dir / "clone")
+
+    def image(self, context):
         """With chroot isolation a container has the host's network, as with `docker run --network host`."""
         def buildah(*words):
             return run(*program, *words, timeout=PATIENCE_S).stdout.strip()
@@ -97,10 +106,10 @@ class DistJob(unittest.TestCase):
         buildah("add", base, bare_root("bookworm"), "/")
         buildah("commit", "--rm", base, "localhost/base")
         buildah("build", "--isolation", "chroot", "--pull-never", "--from", "localhost/base", "--tag", "tandem",
-                "--file", ROOT / "packaging/docker/Dockerfile", BUILD / "deb")
+                "--file", ROOT / "packaging/docker/Dockerfile", context)
         config = json.loads(buildah("inspect", "--type", "image", "tandem"))["OCIv1"]["config"]
         there = [*program, "run", "--isolation", "chroot", buildah("from", "--pull-never", "tandem"), "--"]
-        self.assertEqual(run(*there, "id", "-un").stdout, "tandem\n")
+        self.assertEqual((run(*there, "id", "-un").stdout, config["User"]), ("tandem\n", "999:999"))
         self.round_trip(there, config["Entrypoint"])
 
 

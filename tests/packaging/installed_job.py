@@ -75,11 +75,11 @@ class InstalledJob(unittest.TestCase):
         inside += network
         (root / "etc/dpkg/dpkg.cfg.d/no-sync").write_text("force-unsafe-io\n")
         image = dockerfile()
-        shutil.copy(PACKAGE, root / image["COPY"][0].split()[1].lstrip("/"))
+        shutil.copy(PACKAGE, root / image["COPY"][0].split()[-1].lstrip("/"))
         for command in image["RUN"]:
             run(*inside, "sh", "-c", command, timeout=PATIENCE_S)
-        user, home = image["USER"][0], image["WORKDIR"][0]
-        tandem = [*inside, "setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups",
+        (user, group), home = image["USER"][0].split(":"), image["WORKDIR"][0]
+        tandem = [*inside, "setpriv", f"--reuid={user}", f"--regid={group}", "--clear-groups",
                   "env", "-C", home, f"HOME={home}", *image["ENTRYPOINT"][0]]
         refused = run(*tandem, "testnet", "up", "--l1", "anvil", code=78).stderr
         named = re.search(r"sudo (apt-get install npm)", refused)[1]

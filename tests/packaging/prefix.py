@@ -21,8 +21,8 @@ def install(build, scratch, *options, action="install", code=0):
 
 
 def dockerfile():
-    """By instruction, the arguments of each use."""
-    text = (ROOT / "packaging/docker/Dockerfile").read_text().replace("\\\n", " ")
+    """By instruction, the arguments of each use in the last stage."""
+    text = (ROOT / "packaging/docker/Dockerfile").read_text().replace("\\\n", " ").rpartition("\nFROM ")[2]
     found = {}
     for name, arguments in re.findall(r"^([A-Z]+) (.*)", text, re.M):
         found.setdefault(name, []).append(json.loads(arguments) if arguments.startswith("[") else arguments)

@@ -110,6 +110,11 @@ class Layout(unittest.TestCase):
         self.assertIn("is not built", done.stderr)
         self.assertFalse((self.dir / "p").exists())
 
+    def test_set_up_names_a_library_that_is_too_old(self):
+        (self.dir / "libcurl.pc").write_text("Name: libcurl\nDescription: as on Ubuntu 22.04\nVersion: 7.81.0\n")
+        said = run(ROOT / "tools/deps.sh", "run", env=os.environ | {"PKG_CONFIG_PATH": self.dir}, code=69).stderr
+        self.assertEqual(re.findall(r"deps: (.* too old.*)", said), ["libcurl 7.81.0 is too old: Tandem needs 7.85"])
+
     @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "no dpkg-shlibdeps here (Debian: dpkg-dev)")
     def test_the_package_has_the_files_and_names_its_libraries(self):
         package, anvil = self.pack("deb.py").stdout.splitlines()
@@ -139,6 +144,10 @@ class Layout(unittest.TestCase):
         loaded = dict(re.findall(r"^\t(\S+) => (.*) \(", run("ldd", *(top / "bin").iterdir()).stdout, re.M))
         foreign = {name.split(".")[0] for name, path in loaded.items() if not path.startswith(str(top))}
         self.assertLessEqual(foreign, {"libc", "libm", "libresolv", "libgcc_s"})
+        binaries = *(top / "bin").iterdir(), *(top / "lib/tandem/libraries").iterdir()
+        if "bookworm" in pathlib.Path("/etc/os-release").read_text():
+            needed = re.findall(r"GLIBC_2\.(\d+)", run("objdump", "-p", *binaries).stdout)
+            self.assertLessEqual(max(map(int, needed)), 35)
         notices = top / "share/doc/tandem/libraries"
         packages = dict(re.findall(r"^(\S+\.so\S*) +(\S+)", (notices / "README").read_text(), re.M))
         self.assertCountEqual(packages, os.listdir(top / "lib/tandem/libraries"))

@@ -7,13 +7,13 @@ import re
 import shutil
 import sys
 import unittest
-import urllib.parse
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
 from tests.lib.ports import free_address
-from tests.lib.postgres import PASSWORD, Postgres
+from tests.lib.postgres import PASSWORD, USER, Postgres
 from tests.lib.process import Process, run
+from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, Prometheus
 from tests.lib.rpc import fetch
 from tests.lib.waiting import until
 
@@ -84,6 +84,17 @@ class Fleet(unittest.TestCase):
             with self.subTest(says):
                 self.assertRegex(self.prover("fleet", "status", code=69), says)
 
+    def test_the_server_that_takes_writes_is_found(self):
+        with Postgres(settings="-c fsync=off -c default_transaction_read_only=on") as standby:
+            self.queue = f"{standby.url},127.0.0.1:{SERVER.port}/postgres"
+            self.add(1)
+        self.assertEqual(SERVER.sql("SELECT count(*) FROM tandem_jobs.jobs"), "1")
+
+    def test_a_role_that_owns_only_its_schema(self):
+        SERVER.sql(f"CREATE ROLE modest LOGIN PASSWORD '{PASSWORD}'; CREATE SCHEMA tandem_jobs AUTHORIZATION modest")
+        self.queue = SERVER.queue.replace(f"{USER}@", f"modest:{PASSWORD}@")
+        self.add(1)
+
     def test_gpus_are_shown(self):
         self.add(1)
         SERVER.sql("INSERT INTO tandem_jobs.workers VALUES ('a', 1e15, 'card', 0, 1 << 30, 3, 2, 1), ('b', 1e15, '', 0, 0, 0, 0, 0);"
@@ -125,24 +136,16 @@ class Fleet(unittest.TestCase):
         self.verify(1)
 
     def test_prometheus(self):
-        if shutil.which("prometheus") is None or shutil.which("promtool") is None:
-            self.skipTest("no Prometheus here (tools/deps.sh fleet)")
+        if not HAS_PROMETHEUS:
+            self.skipTest(NO_PROMETHEUS)
         self.add(1)
         SERVER.sql("INSERT INTO tandem_jobs.workers(name, alive) VALUES ('a', 1e15);"
                    "INSERT INTO tandem_jobs.history VALUES (9, 1, 'a', 0, 1e15, 7000)")
-        target, address, rules = self.exporter(), free_address(), MONITORING / "alerts-fleet.yml"
+        target, rules = self.exporter(), MONITORING / "alerts-fleet.yml"
         run("promtool", "check", "metrics", input=fetch(f"http://{target}/metrics").decode())
         run("promtool", "check", "rules", "--lint-fatal", *MONITORING.glob("*.yml"))
         run("promtool", "test", "rules", MONITORING.parents[1] / "tests/services/alerts_l1.yml")
-        (self.path / "config").write_text(json.dumps({
-            "global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
-            "scrape_configs": [{"job_name": "fleet", "static_configs": [{"targets": [target]}]}]}))
-        self.spawn("prometheus", ["prometheus", f"--config.file={self.path}/config", f"--storage.tsdb.path={self.path}/tsdb",
-                                  f"--web.listen-address={address}"])
-        until("Prometheus is ready", lambda: "ready to receive" in self.log("prometheus"))
-
-        def query(text):
-            return json.loads(fetch(f"http://{address}/api/v1/query?query={urllib.parse.quote(text)}"))["data"]["result"]
+        query = self.enterContext(Prometheus(self.path, rules, [target])).query
 
         def alerts():  # pending or firing
             return {series["metric"]["alertname"].removeprefix("TandemFleet") for series in query("ALERTS")}

@@ -276,6 +276,11 @@ Test(filler, each_reason_stops_it)
     cr_expect_eq(STOP(.halted = true), FILLER_HALTED);
     cr_expect_eq(STOP(.unbacked = true), FILLER_UNBACKED);
     cr_expect_eq(STOP(.old_era = true), FILLER_OLD_ERA);
+    cr_expect_eq(STOP(.vacant = true), FILLER_VACANT);
+    cr_expect_eq(STOP(.operation_s = NOW - DAY), FILLER_OPERATION);
+    cr_expect_eq(STOP(.operation_s = NOW + DAY), FILLER_OPERATION);
+    cr_expect_eq(STOP(.operation_s = NOW + DAY + 1u), FILLER_RUNS);
+    cr_expect_eq(STOP(.operation_s = UINT64_MAX), FILLER_RUNS);
     cr_expect_eq(STOP(.unproven_s = NOW - DAY / 2u), FILLER_UNPROVEN);
     cr_expect_eq(STOP(.request_s = NOW - DAY), FILLER_REQUEST_WAITS);
     cr_expect_eq(STOP(.unproven_s = NOW - DAY / 2u + 1u, .request_s = NOW - DAY + 1u), FILLER_RUNS);

@@ -14,6 +14,7 @@ import shutil
 import sys
 import unittest
 
+from tests.lib import hints
 from tests.lib.abi import ETHER, address_of, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted, skip_unless
@@ -21,6 +22,8 @@ from tests.lib.endpoint import Endpoint, error
 from tests.lib.governance import ADMIN, IMPLEMENTATION
 from tests.lib.paths import ANVIL, CONTRACTS, ROOT, scratch, secret, unpack_network
 from tests.lib.process import Process, run
+from tests.lib.rpc import Refused
+from tests.lib.safe import SAFE, Safe
 
 TANDEM = sys.argv[1]
 PATIENCE_S = 240
@@ -405,7 +408,8 @@ class NewChain(Case):
         said = self.deploy("--governor", STRANGER, "--council", "".join(f"0x{i + 256:040x}, " for i in range(12)))
         self.assertIn("upgrade 21 d, short freeze 12 h", said)
         self.assertEqual(("without a council" in said, "without a gatekeeper" in said), (False, True))
-        self.expect(self.verify("--governor", STRANGER), "capacity: capacity undeclared")
+        self.assertIn("the governor is a plain key", said)
+        self.expect(self.verify("--governor", STRANGER), "roles: .* is a plain key", "capacity: capacity undeclared")
         self.assertEqual(self.read(self.at["timelock"], "getMinDelay()"), 21 * 86400)
         self.assertEqual(self.read(self.at["registry"], "refillTime()"), 21 * 86400)
         self.assertEqual(self.read(self.at["factory"], "openRefill()"), 21 * 86400)
@@ -421,6 +425,25 @@ class NewChain(Case):
         self.verify()
         self.assertEqual((self.stage, self.read(self.at["timelock"], "getMinDelay()")), ("L2BEAT stage 2", 45 * 86400))
         self.check_exits(32)
+
+    def test_a_safe_is_the_proposer(self):
+        """With the commands of docs/use/governance.md."""
+        if not SAFE.exists():
+            self.skipTest("Safe's contracts are not installed (make npm-dapps)")
+        self.start_l1()
+        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
+        safe = Safe(self.l1, [f"0x{0x5afe0 + owner:040x}" for owner in range(3)], 2)
+        self.assertNotIn("plain key", self.deploy("--governor", safe.address))
+        self.expect(self.verify("--governor", safe.address), "capacity: capacity undeclared")
+        (schedule,), = hints.blocks("A Safe as proposer", ROOT / "docs/use/governance.md")
+        call = self.tandem(*schedule.split()[1:], "--json")
+        with self.assertRaisesRegex(Refused, "GS020", msg="one owner is too few"):
+            safe.execute(safe.owners[:1], call["to"], call["data"])
+        safe.execute(safe.owners[:2], call["to"], call["data"])
+        (operation,) = self.tandem("gov", "list", "--json")["operations"]
+        self.pass_time(21 * 86400)
+        self.govern("execute", operation["id"])
+        self.expect(self.verify("--governor", safe.address))
 
     def check_exits(self, days):
         exits = int(self.read(self.chain, "inboxRate()") * days * 86400) // 100_000
@@ -555,6 +578,19 @@ class NewChain(Case):
             gas = self.deploy("--dry-run", "--json", "--governor", STRANGER)["idleDayGas"]
             row = [f"{gas['hash'][how] / 1e9:.3f} / {gas['pairing'][how] / 1e9:.3f}" for how in ("usual", "least")]
             self.assertIn(" | ".join(row), (ROOT / "docs/use/fees.md").read_text())
+
+        def as_glamsterdam(method, params):
+            """A new slot costs 80,000 more, and a byte of calldata 64. Settling on Hardhat takes the sums below."""
+            code = method == "eth_estimateGas" and params[0]["data"]
+            if code and (slots := re.fullmatch("0x(600160..55)+", code)):
+                return {"result": hex(60_000 + 103_000 * len(slots[0]) // 10)}
+            return code and code.startswith("0xffff") and {"result": hex(21_000 + 64 * (len(code) // 2 - 1))}
+        with Endpoint(self.url, as_glamsterdam) as repriced:
+            self.url = repriced.url
+            dearer = self.deploy("--dry-run", "--json", "--governor", STRANGER)["idleDayGas"]
+        commit, epoch, proof = 80_000, 80_000, 240_000
+        self.assertEqual(dearer["pairing"]["usual"] - gas["pairing"]["usual"], 24 * (commit + epoch + proof))
+        self.assertGreater(dearer["hash"]["usual"], 1.35 * gas["hash"]["usual"])
 
     def change_proofs(self, kind):
         self.upgrade("--proofs", kind)

@@ -76,6 +76,16 @@ static void test_seeds(void)
     }
     verdict("20 seeds of 2 minutes with all faults: no violation", clean == QUICK_SEEDS);
     verdict("... and every one of them finalizes blocks", moved == QUICK_SEEDS);
+    bool injected = true;
+    for (uint64_t seed = 1; seed <= 4u; seed++) {
+        struct sim_config cfg =
+            quick(seed, 1 + (int64_t)(seed % 2u),
+                  SIM_FAULT_BIT(SIM_FAULT_PARTITION) | SIM_FAULT_BIT(SIM_FAULT_KILLALL));
+        sim_run(&cfg, &o);
+        injected = injected && !o.violation.set && o.stats.fault[SIM_FAULT_PARTITION] > 0 &&
+                   o.stats.fault[SIM_FAULT_KILLALL] > 0 && o.worst_heal_ns > 0;
+    }
+    verdict("a short run injects each fault that it is given, and watches the recovery", injected);
 }
 
 /* [P-16] */

@@ -2,6 +2,7 @@
  * kind of row is TD_E_CORRUPT and never data; copies are whole or not there. */
 #define _POSIX_C_SOURCE 200809L
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -340,13 +341,19 @@ static void path_of(char out[128], const char *name)
     snprintf(out, 128, "%s", chain_folder_file(name));
 }
 
+static void expect_no_draft(void)
+{
+    glob_t found;
+    cr_expect_eq(glob(chain_folder_file(".tandem-draft-*"), 0, NULL, &found), GLOB_NOMATCH);
+    globfree(&found);
+}
+
 Test(chain_damage, backup_and_restore_give_the_same_rows_back)
 {
     struct store_error e;
-    char copy[128], back[128], draft[128];
+    char copy[128], back[128];
     path_of(copy, "copy.db");
     path_of(back, "back.db");
-    path_of(draft, "copy.db.new");
     struct store_chain *c = chain_open(true);
     chain_begin(c);
     chain_put_all(c, 1);
@@ -358,7 +365,7 @@ Test(chain_damage, backup_and_restore_give_the_same_rows_back)
     chain_commit(c);
     cr_expect_eq(store_chain_backup(r, copy, &e), TD_E_EXISTS, "%s", e.text);
     store_chain_reader_close(r);
-    cr_expect_neq(access(draft, F_OK), 0, "no draft is left");
+    expect_no_draft();
 
     cr_expect_eq(store_chain_restore(copy, chain_path, &GENESIS, &e), TD_E_BUSY, "%s", e.text);
     store_chain_close(c);
@@ -392,7 +399,7 @@ Test(chain_damage, damaged_copy_is_not_restored)
     cr_expect_eq(store_chain_restore(copy, back, &GENESIS, &e), TD_E_CORRUPT);
     cr_expect_not_null(strstr(e.text, "slots"), "%s", e.text);
     cr_expect_neq(access(back, F_OK), 0);
-    cr_expect_neq(access(chain_folder_file("back.db.new"), F_OK), 0);
+    expect_no_draft();
 }
 
 Test(chain_damage, log_without_its_database_is_not_taken_for_a_new_ones)

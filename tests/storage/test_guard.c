@@ -406,16 +406,14 @@ Test(guard_file, flipped_bit_is_refused_and_flipped_back_is_not)
     store_guard_close(g);
 }
 
-Test(guard_file, half_made_guard_of_an_earlier_try_is_replaced)
+Test(guard_file, creation_leaves_another_file_with_a_similar_name)
 {
-    char draft[112];
-    snprintf(draft, sizeof draft, "%s.new", path);
-    FILE *f = fopen(draft, "w");
-    cr_assert_not_null(f);
-    fputs("half", f);
-    fclose(f);
+    char other[112];
+    snprintf(other, sizeof other, "%s.new", path);
+    FILE *f = fopen(other, "w");
+    cr_assert(f != NULL && fclose(f) == 0);
     create_guard();
-    cr_expect_eq(access(draft, F_OK), -1);
+    cr_expect_eq(access(other, F_OK), 0);
 }
 
 Test(guard_file, what_is_put_survives_reopening)

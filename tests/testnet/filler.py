@@ -10,11 +10,12 @@ import signal
 import threading
 import time
 
-from tests.lib.abi import ETHER, GWEI, ZERO, calldata, encode, word
+from tests.lib.abi import ETHER, GWEI, ZERO, address_of, calldata, encode, word
 from tests.lib.anvil import RETURNS_TRUE
 from tests.lib.bridge import SUBMIT, deposit
 from tests.lib.counted import expect, passed
 from tests.lib.endpoint import Endpoint, error
+from tests.lib.governance import schedule
 from tests.lib.network import RELAYER
 from tests.lib.orders import DEADLINE_S, FILLED, ORDER, SEND, SETTLED, Orders
 from tests.lib.ports import free_port
@@ -355,6 +356,7 @@ class Walk:
             self.start(l1=l1.url, source=source.url)
             self.await_health("^ok")
             # Each reason goes before those above it.
+            stops(b, "the registry has no active validator", b.contracts["registry"], "active()", (0, 0))
             stops(b, "a request has been unproven for a day", b.chain, "overdueAt()", (0, a.l1.time() - DAY_S))
             stops(b, "the chain is halted", b.chain, "halted()", (0, 1))
             stops(b, "the chain's era is closed", b.chain, "currentEra()", (1, 1))
@@ -388,6 +390,72 @@ class Walk:
             self.await_health("^ok")
             self.stop()
         passed("it stops for each reason, also by a council that an upgrade has brought, and goes on afterwards")
+
+    def stops_for_an_operation(self):
+        a, later = self.a, {}
+
+        def postpone(method, params):
+            return method == "eth_call" and params[0]["data"].startswith(calldata("getTimestamp(bytes32)")) and later
+
+        first = schedule(a, "close-era")
+        with Endpoint(a.l1, postpone) as l1:
+            later["result"] = "0x" + word(a.l1.time() + 2 * DAY_S).hex()
+            self.start(l1=l1.url)
+            self.await_health("^ok")
+            later.clear()
+            self.await_health(f"chain {a.chain_id}: an operation .* --accept-operations {first}")
+            self.declines(self.send(self.order(ETHER // 10)), "an operation of the timelock is ready")
+            later["result"] = "0x" + word(0).hex()  # it is cancelled in a block that a reorg then drops
+            self.await_health("^ok")
+            later.clear()
+            self.await_health(f"--accept-operations {first}")
+            self.stop()
+        self.a.run("fill", a.l2, "--accept-operations", first[:20], code=64).says("whole ids")
+        self.start("--accept-operations", f"0x{'11' * 32},{first}")
+        self.await_health("^ok")
+        second = schedule(a, "resume")
+        self.await_health(f"--accept-operations {second}")
+        for operation in first, second:
+            a.governor.run("gov", "cancel", operation)
+        self.await_health("^ok")
+        passed("it stops a day before an operation of the timelock that its operator has not accepted")
+
+    def stops_for_pruned_events(self):
+        a = self.a
+        timelock = address_of(a.l1.read(a.chain, "governor()")[0])
+        a.l1.mine(80, 0)
+        oldest = int(a.l1("eth_blockNumber"), 16) - 70
+
+        def prune(method, params):
+            is_old = method == "eth_getLogs" and int(params[0]["fromBlock"], 16) < oldest
+            return is_old and params[0]["address"].lower() == timelock and error("pruned history unavailable", 4444)
+
+        with Endpoint(a.l1, prune) as l1:
+            self.start(l1=l1.url)
+            self.await_health("are pruned, .* --accept-operations pruned")
+            self.stop()
+            self.start("--accept-operations", "pruned", l1=l1.url)
+            self.await_health("^ok")
+            self.stop()
+        passed("it does not take pruned events for the absence of an operation")
+
+    def fills_after_an_error_of_l1(self):
+        failed = []
+
+        def fail_twice(method, params):
+            if method == "eth_estimateGas" and params[0]["data"].startswith(calldata(f"fill({ORDER})")) and len(
+                    failed) < 2:
+                failed.append(method)
+                return 500
+            return None
+
+        with Endpoint(self.a.l1, fail_twice) as l1:
+            self.start(l1=l1.url)
+            self.await_health("^ok")
+            self.fill(self.order(ETHER // 10, self.l1_id))
+            expect(len(failed), 2, "errors of L1")
+            self.stop()
+        passed("an order is filled although L1 fails while it is judged")
 
     def stops_for_foreign_code(self):
         foreign = {self.orders.advance, self.owner.address}
@@ -561,7 +629,8 @@ def main():
         walk = Walk(pair)
         stages = (walk.refuses_a_chain_with_the_id_of_l1, walk.declines_bad_orders, walk.keeps_its_limit_across_a_kill,
                   walk.stops_after_failed_fills, walk.bounds_simulations_and_gas, walk.quotes_its_gas,
-                  walk.stops_for_each_reason, walk.stops_for_foreign_code, walk.fills_while_l1_hangs,
+                  walk.stops_for_each_reason, walk.stops_for_an_operation, walk.stops_for_pruned_events,
+                  walk.fills_after_an_error_of_l1, walk.stops_for_foreign_code, walk.fills_while_l1_hangs,
                   walk.is_not_fooled_about_repayment, walk.collects_from_a_rebuilt_node,
                   walk.fills_a_token_whose_recipient_spends_its_balance, walk.fills_tokens_and_is_repaid,
                   walk.collects_after_a_reorg_and_a_claim)

@@ -5,7 +5,7 @@ import random
 import sys
 import unittest
 
-from tests.lib.blobs import Archiver, Beacon, Blobscan, beacon_root, blobs_on, without_anvil_blobs
+from tests.lib.blobs import COLUMNS, Archiver, Beacon, Blobscan, beacon_root, blobs_on, without_anvil_blobs
 from tests.lib.counted import run_counted
 from tests.lib.endpoint import Endpoint
 from tests.lib.exits import serve
@@ -41,6 +41,7 @@ class OldBlobs(unittest.TestCase):
         self.beacon = self.enterContext(Beacon(self.blobs, net.l1.time))
         self.full_node = self.enterContext(Beacon([], quirk=no_supernode))
         self.check_doctor_with_a_recent_blob()
+        self.check_a_node_that_lacks_a_recent_blob()
 
         net.l1.pass_time(20 * DAY_S)
         self.check_refusals()
@@ -76,10 +77,19 @@ class OldBlobs(unittest.TestCase):
                    "--contract", self.net.chain, "--batches", self.batches,
                    "--l1.beacon", ",".join(source.url for source in sources), code=code)
 
+    def check_a_node_that_lacks_a_recent_blob(self):
+        now = self.net.l1.time()
+        with Beacon(self.blobs, lambda: now) as beacon:
+            beacon.behind = now - self.blobs[0].time + 1
+            self.assertIn("still syncing", self.rebuild(69, beacon).stderr)
+            beacon.behind, beacon.has_columns = 0, False
+            self.assertIn("--semi-supernode", self.rebuild(66, beacon).stderr)
+
     def check_refusals(self):
         said = self.rebuild(66, self.beacon, self.full_node).stderr
-        self.assertIn(f"{self.beacon.url}: HTTP status 404: Block not found; {self.full_node.url}: HTTP status 400: "
-                      f"{NO_SUPERNODE} (only a supernode", said)
+        self.assertIn(f"{self.beacon.url}: HTTP status 404: {COLUMNS['blobs']} (it has pruned", said)
+        self.assertIn(f"{self.full_node.url}: HTTP status 400: {NO_SUPERNODE} (it has pruned", said)
+        self.assertIn("days", said)
         with Archiver(self.blobs, lambda _: (500, {"message": "Internal server error"})) as broken:
             self.assertIn("try again later", self.rebuild(69, self.beacon, broken).stderr)
 

@@ -13,10 +13,11 @@ import shutil
 import sys
 import traceback
 
-from tests.lib import abi, ports
+from tests.lib import abi, hints, ports
 from tests.lib.anvil import build_contracts
 from tests.lib.counted import expect, say
 from tests.lib.crypto import keccak
+from tests.lib.dev import Dev
 from tests.lib.endpoint import Recorder
 from tests.lib.network import PATIENCE_S, Network
 from tests.lib.paths import ROOT, WALLETS
@@ -115,6 +116,20 @@ def ignition(walk: Walk) -> str:
     return "an interrupted deployment resumes after a restart of the node, and sends nothing twice"
 
 
+def ignition_on_dev(walk: Walk) -> str:
+    """With the configuration and the commands of docs/use/dev.md."""
+    (networks,), (start, deployment) = hints.blocks("Hardhat", ROOT / "docs/use/dev.md")
+    config = re.sub(r"networks: .*", networks + ",", (walk.project / "hardhat.config.js").read_text())
+    for _ in range(2):
+        with Dev(walk.net.tandem, *start.split()[2:]) as dev:
+            (walk.project / "dev.config.js").write_text(config.replace("http://127.0.0.1:8545", dev.url))
+            walk.run(HARDHAT, *deployment.replace("App.js", "Walk.js").split()[2:], "--config", "dev.config.js")
+            journal = walk.project / "ignition/deployments/chain-31337"
+            deployed = json.loads((journal / "deployed_addresses.json").read_text())
+            expect([dev.read(address, "value()") for address in deployed.values()], [[42], [42]], "the counters")
+    return "Ignition deploys on `tandem dev`, and again after its restart"
+
+
 def create2(walk: Walk) -> str:
     init = bytes.fromhex(walk.counter_code()[2:]) + abi.word(40)
     address = "0x" + keccak(bytes.fromhex("ff" + CREATEX) + keccak(SALT) + keccak(init))[12:].hex()
@@ -210,8 +225,9 @@ def schema(walk: Walk, checkout: pathlib.Path | None) -> str:
 
 
 # viem is first, so that the others meet a deposit in the chain.
-TOOLS = {"viem": viem, "ignition": ignition, "create2": create2, "openzeppelin": openzeppelin, "ponder": ponder,
-         "alto": alto, "blockscout": functools.partial(replay, "indexers", "both|Blockscout"),
+TOOLS = {"viem": viem, "ignition": ignition, "ignition-dev": ignition_on_dev, "create2": create2,
+         "openzeppelin": openzeppelin, "ponder": ponder, "alto": alto,
+         "blockscout": functools.partial(replay, "indexers", "both|Blockscout"),
          "graph-node": functools.partial(replay, "indexers", "both|graph-node"),
          "otterscan": functools.partial(replay, "otterscan", ""), **libraries.STEPS}
 

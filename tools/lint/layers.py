@@ -28,6 +28,8 @@ MAY["sdk"] = {"sdk"}
 # The one file that links the local network and the simulator, and the headers by which it does.
 MAIN = "cli/main.c"
 MAIN_MAY = {"testnet/testnet.h", "testnet/dev/dev.h", "sim/sim.h"}
+# Every client of an endpoint reads its errors in the same way.
+CAUSES = "settlement/client/cause.h"
 # A validator that lies forges what every layer makes.
 ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
@@ -141,6 +143,8 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
     tests_a_layer = unit == "tests" and module_of(path) in LAYERS and target in MAY[module_of(path)] & set(LAYERS)
     if header.endswith("_internal.h") and module_of(header) != module_of(path) and not tests_a_layer:
         return f'"{header}" is internal to {module_of(header)}'
+    if unit == "testnet" and header == CAUSES:
+        return None
     if unit in ANYTHING or (path == MAIN and header in MAIN_MAY):
         return None
     if target == "common" and unit == "sim" and header != "common/exit_codes.h":

@@ -1,13 +1,12 @@
 import { type Address, type Chain, createClient, http } from "viem";
 import { getCode } from "viem/actions";
+import { MULTICALL3 } from "./contracts.js";
 import { formatters } from "./formatters.js";
 import { GAS_PRICE_ORACLE, withAdvice } from "./op-stack.js";
 import { rpc } from "./rpc.js";
 
 const nativeCurrency = { name: "Ether", symbol: "ETH", decimals: 18 };
 const L1_NAMES: Record<number, string> = { 1: "Ethereum", 31337: "Local L1", 560048: "Hoodi", 11155111: "Sepolia" };
-
-const MULTICALL3: Address = "0xcA11bde05977b3631167028862bE2a173976CA11";
 
 /** viem gives its blocks, deposits and receipts Tandem's members. */
 export type TandemChain = Chain & { formatters: typeof formatters };
@@ -88,6 +87,11 @@ export async function fetchChain(url: string, contract?: Address): Promise<Tande
 export function withEncryption<C extends Chain>(chain: C): C {
   const urls = chain.rpcUrls.default.http.map((url) => url.replace(/(\/encrypted)?\/*(?=\?|$)/, "/encrypted"));
   return { ...chain, rpcUrls: { default: { http: urls } } };
+}
+
+/** The same chain without Tandem's formatters, as in release 0.3: the quantities in `tandem` and `mint` stay in hex. */
+export function withoutFormatters(chain: Chain): Chain {
+  return { ...chain, formatters: undefined };
 }
 
 /** The chains of `tandem testnet up`, at its default ports. */

@@ -14,7 +14,7 @@ import {
   publicActions,
 } from "viem";
 import * as actions from "./actions.js";
-import { type TandemChain, defineL1, fetchChain } from "./chains.js";
+import { type TandemChain, defineL1, fetchChain, withoutFormatters } from "./chains.js";
 import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
 import { formatters } from "./formatters.js";
@@ -57,6 +57,8 @@ export type ConnectParameters<A> = ({ rpc: string; contract?: Address } | { chai
   account?: A;
   /** A browser wallet that signs for `account`, which is then an address. */
   provider?: EIP1193Provider;
+  /** With `false`, the quantities in `tandem` and `mint` stay in hex, as in release 0.3, whatever their types say. */
+  formatters?: boolean;
 };
 
 /** A client with viem's public and wallet actions and Tandem's. With `chain`, connecting asks no node. */
@@ -65,8 +67,11 @@ export async function connect<A extends Account | Address | undefined = undefine
 ): Promise<TandemClient<ParseAccount<A>>> {
   const { l1Rpc = "", provider } = parameters,
     account: Account | Address | undefined = parameters.account;
-  const chain =
-    "chain" in parameters ? { formatters, ...parameters.chain } : await fetchChain(parameters.rpc, parameters.contract);
+  const known =
+      "chain" in parameters
+        ? { formatters, ...parameters.chain }
+        : await fetchChain(parameters.rpc, parameters.contract),
+    chain = parameters.formatters === false ? withoutFormatters(known) : known;
   // With CCIP-Read, any token could have the client fetch a URL.
   const clientOf = (
     chain: Chain,

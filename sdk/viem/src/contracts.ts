@@ -33,6 +33,7 @@ export type Contracts = {
 };
 
 export const SYSTEM_BRIDGE: Address = "0x0000000000000000000000000000000000008001";
+export const MULTICALL3: Address = "0xcA11bde05977b3631167028862bE2a173976CA11";
 const CREATE2_DEPLOYER: Address = "0x4e59b44847b379578588920cA78FbF26c0B4956C";
 const known = new WeakMap<BridgeClient, Contracts>();
 

@@ -4,6 +4,7 @@ import { type Hash, type Transaction, type TransactionReceipt, isAddressEqual } 
 import { getBlock, getBlockNumber, getTransaction, getTransactionCount, getTransactionReceipt } from "viem/actions";
 import type { ChainClient } from "./contracts.js";
 import { TandemError } from "./errors.js";
+import { despiteLag } from "./lag.js";
 import { lagOf, sleep } from "./writes.js";
 
 /** `receipt` is the replacement's if there is one. That has `cancelled` the transaction unless it does the same. */
@@ -25,10 +26,12 @@ function replacementOf(client: ChainClient, original: Transaction): () => Promis
   return async () => {
     const head = await getBlockNumber(client, { cacheTime: 0 });
     next ??= head > LAG_BLOCKS ? head - LAG_BLOCKS : 0n;
-    if ((await getTransactionCount(client, { address: original.from, blockNumber: head })) <= original.nonce)
-      next = head + 1n;
+    const nonce = await despiteLag(() => getTransactionCount(client, { address: original.from, blockNumber: head }));
+    if (nonce <= original.nonce) next = head + 1n;
     for (; next <= head; next++) {
-      const { transactions } = await getBlock(client, { blockNumber: next, includeTransactions: true });
+      const { transactions } = await despiteLag(() =>
+        getBlock(client, { blockNumber: next, includeTransactions: true }),
+      );
       const found = transactions.find((tx) => tx.nonce === original.nonce && isAddressEqual(tx.from, original.from));
       if (found) return found;
     }

@@ -12,6 +12,7 @@ import { type lockboxAbi, mirrorAbi } from "./abi.js";
 import { type BridgeClient, type Contracts, getContracts, getDeployed } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
 import { type FeeOptions, prepareTokenDeposit } from "./inbox.js";
+import { despiteLag } from "./lag.js";
 import { type SendOptions, estimate, send } from "./send.js";
 import { checkAmount, getAssetBalance, l2TokenOf, sendWithAllowance } from "./tokens.js";
 import { getDataMode } from "./volition.js";
@@ -59,11 +60,13 @@ async function readMirror(client: BridgeClient, token: Address): Promise<{ mirro
   }
   // In one block, since a wrap changes both balances.
   const [l2, blockNumber] = await Promise.all([l2TokenOf(client, l1), getBlockNumber(client, { cacheTime: 0 })]);
-  const [arrived, locked, undistributed] = await Promise.all([
-    getCode(client, { address: l2, blockNumber }),
-    getAssetBalance(client, { token, address: lockbox.address, blockNumber }),
-    getAssetBalance(client, { token: l2, address: lockbox.address, blockNumber }),
-  ]);
+  const [arrived, locked, undistributed] = await despiteLag(() =>
+    Promise.all([
+      getCode(client, { address: l2, blockNumber }),
+      getAssetBalance(client, { token, address: lockbox.address, blockNumber }),
+      getAssetBalance(client, { token: l2, address: lockbox.address, blockNumber }),
+    ]),
+  );
   const stage = arrived ? "exported" : (await hasLeftL1(client, l1)) ? "exporting" : "unexported",
     circulating = arrived ? SUPPLY - undistributed : 0n;
   return { mirror: { l1, l2, stage, isFixed: !metadata, locked, circulating }, metadata };

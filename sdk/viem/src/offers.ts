@@ -21,6 +21,9 @@ type Route = { source: number; destination: number; token: Address };
 
 /** Over a thousand offers. */
 const ANSWER_BYTES_MAX = 256 * 1024;
+/** After these statuses of a proxy, the filler is asked once more. */
+const BUSY = [429, 502, 503, 504];
+const BUSY_PAUSE_MS = 500;
 const MILLION = 1_000_000n;
 
 const isAnyAddress = (value: unknown): value is Address =>
@@ -39,11 +42,18 @@ async function download(url: string, timeout: number): Promise<unknown> {
   });
   try {
     // With a redirect, a filler could have this program call any address.
-    const request = fetch(`${url.replace(/\/+$/, "")}/offers`, {
-      signal: connection.signal,
-      redirect: "error",
-      credentials: "omit",
-      referrerPolicy: "no-referrer",
+    const get = () =>
+      fetch(`${url.replace(/\/+$/, "")}/offers`, {
+        signal: connection.signal,
+        redirect: "error",
+        credentials: "omit",
+        referrerPolicy: "no-referrer",
+      });
+    const request = get().then(async (first) => {
+      if (!BUSY.includes(first.status)) return first;
+      await first.body?.cancel();
+      await new Promise((resume) => setTimeout(resume, BUSY_PAUSE_MS));
+      return get();
     });
     const { ok, status, body } = await Promise.race([request, late]),
       decoder = new TextDecoder();
@@ -90,10 +100,17 @@ export async function getOffers(client: BridgeClient, parameters: OffersParamete
   return (await Promise.all(fillers.map(ask))).flat();
 }
 
-/** The cheapest offer that takes `amount`, with its `fee`, for the option `fast`. Of equal ones it is the first. */
-export function bestOffer(offers: readonly Offer[], amount: bigint): (Offer & { fee: bigint }) | undefined {
+/**
+ * The cheapest offer that takes `amount`, with its `fee`, for the option `fast`. Of equal ones it is the first.
+ * Without `maxFee`, which is in the unit of `amount`, a filler can ask for all but one unit of it.
+ */
+export function bestOffer(
+  offers: readonly Offer[],
+  amount: bigint,
+  { maxFee = amount }: { maxFee?: bigint } = {},
+): (Offer & { fee: bigint }) | undefined {
   return offers
     .map((offer) => ({ ...offer, fee: offer.flatFee + (amount * BigInt(offer.ratePpm) + MILLION - 1n) / MILLION }))
-    .filter(({ fee, available }) => fee < amount && amount <= available)
+    .filter(({ fee, available }) => fee < amount && fee <= maxFee && amount <= available)
     .sort((a, b) => Number(a.fee - b.fee))[0];
 }

@@ -20,6 +20,7 @@ import { getBlock, getCode, readContract } from "viem/actions";
 import { advanceAbi } from "./abi.js";
 import { type BridgeClient, type ChainClient, getContracts, getDeployed } from "./contracts.js";
 import { TandemError, ifUnanswered } from "./errors.js";
+import { despiteLag } from "./lag.js";
 import { type Progress, listedFor } from "./messages.js";
 import { type RpcOrder, type RpcPlace, rpc, showsOrders } from "./rpc.js";
 import { accountOf, estimate } from "./send.js";
@@ -147,12 +148,14 @@ export async function readOrder(client: BridgeClient, target: ChainClient, liste
   const id = orderIdOf(order),
     { number: blockNumber, timestamp } = await getBlock(target);
   // Somebody else's transfer may have been sent before Advance exists at its destination.
-  const [payee, used] = await readContract(target, {
-    ...advance,
-    functionName: "orders",
-    args: [id],
-    blockNumber,
-  }).catch(ifUnanswered([zeroAddress, false] as const));
+  const [payee, used] = await despiteLag(() =>
+    readContract(target, {
+      ...advance,
+      functionName: "orders",
+      args: [id],
+      blockNumber,
+    }),
+  ).catch(ifUnanswered([zeroAddress, false] as const));
   const status = { ...order, id, secondsLeft: 0, arrives: order.fee < order.amount ? order.amount - order.fee : 0n };
   if (payee !== zeroAddress) return { ...status, stage: "filled", payee };
   // A delivery has cleared the payee, if there was one.

@@ -4,6 +4,7 @@ import { getBlock, getCode, readContract } from "viem/actions";
 import { type BridgeClient, getContracts, getDeployed } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type FeeOptions, bridgeRequest, checkRecipientOnL2, feeBudget } from "./inbox.js";
+import { despiteLag } from "./lag.js";
 import {
   type MessageId,
   type MessageStatus,
@@ -115,12 +116,14 @@ async function standardStatus(
     deadline = BigInt(message.deadline);
   const head = await getBlock(destination),
     there = { ...l2Bridge, blockNumber: head.number };
-  const [outcome, root, arrived, moved] = await Promise.all([
-    readContract(destination, { ...there, functionName: "outcome", args: [source, batch, BigInt(message.index)] }),
-    readContract(destination, { ...there, functionName: "roots", args: [source, batch] }),
-    readContract(destination, { ...there, functionName: "relayed", args: [source, token] }),
-    readContract(client.l1, { ...bridge, functionName: "relayed", args: [source, target, token] }),
-  ]);
+  const [outcome, root, arrived, moved] = await despiteLag(() =>
+    Promise.all([
+      readContract(destination, { ...there, functionName: "outcome", args: [source, batch, BigInt(message.index)] }),
+      readContract(destination, { ...there, functionName: "roots", args: [source, batch] }),
+      readContract(destination, { ...there, functionName: "relayed", args: [source, token] }),
+      readContract(client.l1, { ...bridge, functionName: "relayed", args: [source, target, token] }),
+    ]),
+  );
   const past = { ...status, blocked: undefined };
   if (outcome !== 0) return { ...past, stage: outcome === 1 ? "delivered" : "returned" };
   if (root !== zeroHash && arrived >= total)

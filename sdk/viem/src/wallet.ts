@@ -57,9 +57,11 @@ export async function selectChain(provider: EIP1193Provider, chain: Chain): Prom
     });
   }
   if ((await selected()) && (await readsSameChain(wallet, chain))) return;
-  if (!walletsAccept(url))
-    throw new TandemError(`Wallets take only an https address from a page. Add chain ${chain.id} with ${url} by hand.`);
-  await addChain(wallet, { chain });
+  await addChain(wallet, { chain }).catch((error: { code?: number }) => {
+    if (error.code === USER_REJECTED || walletsAccept(url)) throw error;
+    const advice = `Your wallet takes only an https address from a page. Add chain ${chain.id} with ${url} by hand.`;
+    throw new TandemError(advice, undefined, error);
+  });
   if (!(await selected())) await switchChain(wallet, chain);
   if (!(await selected())) throw new TandemError(`Switch your wallet to ${chain.name}, chain ${chain.id}.`);
   if (!(await readsSameChain(wallet, chain)))

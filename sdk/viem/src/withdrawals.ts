@@ -12,6 +12,7 @@ import { systemBridgeAbi } from "./abi.js";
 import { type BridgeClient, SYSTEM_BRIDGE, getContracts, getDeployed } from "./contracts.js";
 import { NotInBlockError, TandemError } from "./errors.js";
 import { type RequestOptions, forceCall } from "./inbox.js";
+import { despiteLag } from "./lag.js";
 import { type MessageId, type MessageStatus, hashOf, messageStatus, paramsOf, proofOf } from "./messages.js";
 import {
   type FastOptions,
@@ -166,10 +167,12 @@ async function withOrder(
   // Both in one block, since the escrow is also empty before the claim.
   const blockNumber = await getBlockNumber(l1, { cacheTime: 0 }),
     args = [order.source, BigInt(status.batch), BigInt(status.index)] as const;
-  const [spent, escrowed] = await Promise.all([
-    readContract(l1, { ...bridge, functionName: "spent", args, blockNumber }),
-    getAssetBalance(l1, { token: status.token, address: status.to, blockNumber }),
-  ]);
+  const [spent, escrowed] = await despiteLag(() =>
+    Promise.all([
+      readContract(l1, { ...bridge, functionName: "spent", args, blockNumber }),
+      getAssetBalance(l1, { token: status.token, address: status.to, blockNumber }),
+    ]),
+  );
   // Up to half of the amount is a stranger's gift, which may not be worth the gas; a token's fee leaves more.
   return spent && escrowed <= order.amount / 2n
     ? { ...common, order: { ...order, stage: "settled", escrowed } }

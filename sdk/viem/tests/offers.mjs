@@ -68,4 +68,8 @@ assert.deepEqual(
   [0n, 1n, 2n, 501n, 4000n, 4001n, 100_000n, 100_001n].map((amount) => bestOffer(offers, amount)?.fee),
   [undefined, undefined, 1n, 2n, 8n, 13n, 60n, undefined],
 );
+assert.deepEqual(
+  [7n, 8n].map((maxFee) => bestOffer(offers, 4000n, { maxFee })?.fee),
+  [undefined, 8n],
+);
 server.close();

@@ -78,6 +78,13 @@ async function refusesAnotherChainWithItsId() {
   await selectChain(wallet(client), client.chain);
   await assert.rejects(selectChain(wallet(l1), { ...client.chain, rpcUrls: { default: { http: [RPC] } } }), /is not/);
   assert.deepEqual(added, ["wallet_addEthereumChain"]);
+  // Whether plain HTTP will do is the wallet's decision.
+  const staging = { ...client.chain, id: 4242, rpcUrls: { default: { http: ["http://node.test"] } } };
+  await assert.rejects(selectChain(wallet(client), staging), /Switch your wallet/);
+  const strict = {
+    request: async ({ method }) => (method === "eth_chainId" ? "0x1" : Promise.reject({ code: -32602 })),
+  };
+  await assert.rejects(selectChain(strict, staging), /only an https address/);
 }
 
 /** The first account's content has the nonce that it would take next as the second one's payer. */

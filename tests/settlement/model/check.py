@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""The model of the contracts keeps properties 1 to 15, and the contracts behave as it does.
+"""The model of the contracts keeps properties 1 to 15 and 27, and the contracts behave as it does.
 
     python3 -m tests.settlement.model.check [--campaign [RUNS]] [--seed N]
 
 `make contracts-model` runs the short mode, and `make contracts-checked` the campaign."""
 import argparse
 import random
+import re
 import sys
 import unittest
 
@@ -13,7 +14,7 @@ from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted, say, skip_unless
 from tests.lib.paths import FORGE
 from tests.settlement.model import replay, scope
-from tests.settlement.model.simulation import QUINT, simulate
+from tests.settlement.model.simulation import HERE, QUINT, simulate
 
 SHORT_RUNS = 2
 CAMPAIGN_RUNS = 90
@@ -26,6 +27,18 @@ PLANTED_IN_MODEL = {
     "the council reverts anywhere": (6,),
     "a revert keeps old deadlines": (6, 7),
     "the council's freeze is no emergency": (13,),
+    "settled batches are reverted": (1,),
+    "a commit has any parent": (2,),
+    "finality has no delay": (3,),
+    "a minority commits": (4,),
+    "a batch needs no proof": (5,),
+    "a quorum cancels every round": (8,),
+    "nobody can escape": (9,),
+    "a frozen chain takes proofs": (11,),
+    "a restart never expires": (12,),
+    "members lift a fault's freeze": (14,),
+    "a long freeze has no cooldown": (15,),
+    "a short freeze lasts a day": (27,),
 }
 # The source, a piece of it, what replaces that, and what the replay must then say. They share one copy, since
 # compiling it takes most of the time.
@@ -83,6 +96,8 @@ class Model(unittest.TestCase):
     def test_each_fault_of_the_model_breaks_its_property(self):
         caught = {(trace.planted, tuple(trace.broken())) for trace in self.planted}
         self.assertEqual(caught, set(PLANTED_IN_MODEL.items()))
+        stated = re.findall(r"^  /// (\d+)\. ", (HERE / "properties.qnt").read_text(), re.M)
+        self.assertEqual({number for _, numbers in caught for number in numbers}, set(map(int, stated)))
 
     def test_the_contracts_agree(self):
         self.assert_contracts_agree(spread(self.traces))

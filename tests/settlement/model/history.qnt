@@ -18,7 +18,8 @@ module history {
     diligent: bool, // since the inbox was last empty, every request was proven within SUBMISSION_TIME of that
     honest: bool, // no quorum has signed a false batch
     watchful: bool, // no false escape has stayed proven for seven days
-    promptSince: int, // since then a user has opened and settled each round in time, with no freeze or revert
+    promptSince: int, // since then a user has opened and settled each round in time; see `afterWait`
+    payable: int, // so many requests could have been settled and paid out by now
     escapes: List[{ time: int, inboxTo: int }],
     backed: Set[int], // batches that were committed by `commitChunks`
     publications: List[{ id: int, time: int }],
@@ -32,20 +33,21 @@ module history {
 
   type OperationHistory = {
     readyTimes: Set[int], // at which a delay that it was given ends
-    overlapped: bool, approvals: int, authorizers: int, authorizedAt: int, runs: int,
+    scheduledAt: int, overlapped: bool, approvals: int, authorizers: int, authorizedAt: int, runs: int,
   }
 
   type History = {
     chains: List[ChainHistory], operations: List[OperationHistory],
     sound: bool, // there has been no proof of a false batch
     renewedUntil: int,
+    majorityUntil: int, // the end of the last stop of payouts that took nine members
     stops: List[{ begin: int, end: int }], // of payouts, by the members alone
   }
 
   pure val NO_CHAIN_HISTORY: ChainHistory = {
     running: 0, provenAt: Map(), workDone: [], diligent: true, honest: true, watchful: true, promptSince: BEGIN,
     escapes: [], backed: Set(), publications: [], endorsements: [], certifiedEnd: 0, uncertifiedEnd: 0, faults: [],
-    imposedAt: 0, withdrawnAtRestart: Set(),
+    imposedAt: 0, withdrawnAtRestart: Set(), payable: 0,
   }
 
   pure val FIRST_HISTORY: History = {
@@ -53,11 +55,11 @@ module history {
       { ...NO_CHAIN_HISTORY, workDone: [0], backed: 1.to(PAST_BATCHES), certifiedEnd: BEGIN - FINALITY_DELAY },
       NO_CHAIN_HISTORY,
     ],
-    operations: [], sound: true, renewedUntil: 0, stops: [],
+    operations: [], sound: true, renewedUntil: 0, majorityUntil: 0, stops: [],
   }
 
   pure val NO_OPERATION_HISTORY: OperationHistory =
-    { readyTimes: Set(), overlapped: false, approvals: 0, authorizers: 0, authorizedAt: 0, runs: 0 }
+    { readyTimes: Set(), scheduledAt: 0, overlapped: false, approvals: 0, authorizers: 0, authorizedAt: 0, runs: 0 }
 
   /// The definition, without the council's counters: for 180 days from the newest fault, while a fault stands or a
   /// chain is frozen; and for 180 days from a `faultFreeze`, while that freeze lasts.
@@ -71,11 +73,17 @@ module history {
   pure def falseEscapes(c: Chain): List[Batch] =
     c.batches.slice(c.finalized, c.proven()).select(b => b.isEscape() and not(b.valid))
 
-  pure def afterWait(h: ChainHistory, c: Chain, now: int, seconds: int, payoutsFrozen: bool): ChainHistory = {
+  /// A fault freeze, a `revertTo`, and a stop of payouts by nine members each end a user's promptness.
+  pure def afterWait(h: ChainHistory, c: Chain, k: Council, now: int, seconds: int, isStopped: bool): ChainHistory = {
     val running = if (c.frozen()) h.running else h.running + seconds
     val userActsAt = if (c.round.time != 0) c.round.time + PROVING_TIME else c.overdueAt()
-    val isPrompt = not(c.frozen() or payoutsFrozen) and (not(c.hasWaiting()) or now + seconds <= userActsAt)
-    { ...h, running: running, promptSince: if (isPrompt) h.promptSince else now + seconds,
+    val isPrompt = not(c.frozen() or isStopped) and (not(c.hasWaiting()) or now + seconds <= userActsAt)
+    // Only a call begins a freeze, so the end of a wait is the user's best moment in it.
+    val due = span(c.finalized, c.proven()).foldl(c.finalized, (count, n) =>
+      if (count == n and c.dueAt(n) <= c.clock(now + seconds)) n + 1 else count)
+    val pays = not(c.frozen() or k.stopsPayouts(now + seconds))
+    { ...h, payable: if (pays) later(h.payable, c.parentOf(due).inboxTo) else h.payable,
+      running: running, promptSince: if (isPrompt) h.promptSince else now + seconds,
       diligent: not(c.hasWaiting()) or (h.diligent and running <= h.workDone[c.lastProven().inboxTo] + SUBMISSION_TIME),
       watchful: h.watchful and c.falseEscapes().every(b => running < h.provenAt.get(b.id) + 7 * DAY) }
   }
@@ -124,6 +132,7 @@ module history {
       val isPending = w.operationOf(call).timestamp(w.now) > DONE
       val ready = w.now + (if (isAuthorized) 21 * DAY else later(call.seconds, 21 * DAY))
       { ...h, readyTimes: (if (isPending) h.readyTimes else Set()).union(Set(ready)),
+        scheduledAt: if (isPending) h.scheduledAt else w.now,
         overlapped: isPending and h.overlapped, approvals: if (isAuthorized) h.authorizers else 0,
         authorizedAt: if (isAuthorized) 0 else h.authorizedAt }
     } else if (call.name == "Council.authorize") { ...h, authorizers: call.signers.size(), authorizedAt: w.now }
@@ -145,7 +154,7 @@ module history {
       val stop = { begin: later(was.now, h.renewedUntil), end: least(w.now, w.council.frozenUntil) }
       { ...h, stops: if (stop.begin < stop.end) h.stops.append(stop) else h.stops,
         chains: CHAINS.foldl([], (so, i) =>
-          so.append(h.chains[i].afterWait(w.chains[i], was.now, call.seconds, w.council.stopsPayouts(was.now)))) }
+          so.append(h.chains[i].afterWait(w.chains[i], w.council, was.now, call.seconds, was.now < h.majorityUntil))) }
     } else if (COUNCIL_CALLS.contains(call.name) or SCHEDULER_CALLS.contains(call.name)) {
       val known = if (call.number < h.operations.length()) h.operations[call.number] else NO_OPERATION_HISTORY
       val operations =
@@ -155,6 +164,8 @@ module history {
       val isEmergency = w.emergency(chains)
       { ...h, chains: chains,
         operations: operations.foldl([], (so, op) => so.append({ ...op, overlapped: op.overlapped or isEmergency })),
+        majorityUntil: if (Set("Council.freezeLong", "Council.renew").contains(call.name)) w.council.frozenUntil
+          else least(h.majorityUntil, w.council.frozenUntil),
         renewedUntil: if (call.name == "Council.renew") w.now + 7 * DAY else h.renewedUntil }
     } else {
       val i = call.chain

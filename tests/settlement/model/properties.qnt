@@ -74,10 +74,8 @@ module properties {
     },
   }
 
-  /// 5. Final batches are true if proofs are sound, or if the quorum is honest and false escapes are contradicted and
-  /// reverted in time.
-  ///
-  /// The second clause shows that the assumption can be met: anybody with a usable entry can contradict a false escape.
+  /// 5. A false batch settles only with a false proof, and only if a quorum signed it, or it is an escape that stayed
+  /// proven for seven days outside fault freezes. Until then anybody with a usable entry can contradict that escape.
   val finalBatchesAreTrue: bool = touched.every(i => {
     val c = world.chains[i]
     val h = known.chains[i]
@@ -126,17 +124,18 @@ module properties {
     }
   })
 
-  /// 7. With an honest quorum, and provers at half capacity during freezes too, no request becomes overdue.
+  /// 7. Outside fault freezes no request is overdue, while each is proven within a day of when provers at half capacity
+  /// would finish it.
   ///
-  /// `diligent` is the assumption. It grants that a freeze's proving goes to blocks without requests alone. During a
-  /// freeze nothing is overdue, since `escape` is refused. A `revertTo` in a closed era ends the assumption.
+  /// `diligent` is the assumption. It grants that a freeze's proving goes to blocks without requests alone. A
+  /// `revertTo` in a closed era ends it.
   val nothingIsOverdue: bool = CHAINS.every(i =>
     (known.chains[i].diligent and not(world.chains[i].frozen())) implies not(world.chains[i].overdue(world.now)))
 
-  /// 8. Without a freeze, a request is final within 11 days, plus one proving time for its round, for each earlier one,
-  /// and for one that is cancelled.
+  /// 8. A request can be settled within 11 days, plus one proving time for its round, for each earlier one, and for one
+  /// that is cancelled.
   ///
-  /// `promptSince` is the assumption: the user acts as soon as possible. A `revertTo` counts as a freeze.
+  /// `promptSince` is the assumption: the user acts as soon as possible.
   val exitsAreBounded: bool = CHAINS.every(i => {
     val c = world.chains[i]
     val h = known.chains[i]
@@ -148,10 +147,10 @@ module properties {
     })
   })
 
-  /// 9. From every unfrozen state with a usable entry, unsigned calls can finalize any request, and an honest quorum
-  /// can restart.
+  /// 9. Where a trace ends with an unfrozen chain and a usable entry, unsigned calls settle every request, and an honest
+  /// quorum restarts.
   ///
-  /// Each trace ends with the calls of `search/recovery.qnt`, until that is done. None fails, and they come to an end.
+  /// Those are the calls of `search/recovery.qnt`. None fails, and they come to an end.
   val chainsRecover: bool = recoveryCalls > 0 implies and {
     verdict == "",
     recoveryCalls <= world.chains.foldl(0, (most, c) => most + 2 * c.requests.length() + 12),
@@ -177,7 +176,8 @@ module properties {
     }
   })
 
-  /// 12. No signature counts in another era or after its deadline, and none of a withdrawn validator counts.
+  /// 12. Validators' signatures count only in their era, the members' only at their nonce, and none after a deadline
+  /// that it has. No withdrawn validator's counts.
   ///
   /// The last clause has an exception. A restart seats the newest set, even if members of it have withdrawn. Their
   /// certificates count while that set signs, but they are less than a third of it.
@@ -196,9 +196,7 @@ module properties {
   }
 
   /// 13. An operation runs at most once, within seven days after its delay. If there are members and an emergency
-  /// overlapped it, nine approved it. An upgrade waives no approval.
-  ///
-  /// The last holds because no upgrade resets `overlapped`. The upgrade is one of the council's code behind its proxy.
+  /// overlapped it, nine approved it.
   val operationsAreChecked: bool = executed implies {
     val h = knownBefore.operations[sent.number]
     and {
@@ -208,7 +206,8 @@ module properties {
     }
   }
 
-  /// 14. Only the timelock ends a fault freeze that follows a fault on that chain, and only once the fault has ended.
+  /// 14. Only the timelock ends a fault freeze that follows a fault on that chain, and only once one of the fault's
+  /// two entries is disabled.
   val faultsNeedRepair: bool = touched.every(i =>
     (worldBefore.chains[i].frozen() and not(world.chains[i].frozen())) implies
       knownBefore.chains[i].faults.every(fault => ordered("Chain.resume", i) and not(world.verifiers.stands(fault))))
@@ -224,6 +223,22 @@ module properties {
     },
   }
 
+  /// 27. When an operation runs, each request from up to 7.5 days after its scheduling could have been paid out.
+  ///
+  /// Proposer, quorum and eight members may be hostile. `promptSince` is the assumption, and no earlier round delays it.
+  val exitWindowHolds: bool = executed implies CHAINS.every(i => {
+    val c = worldBefore.chains[i]
+    val h = knownBefore.chains[i]
+    span(h.payable, c.requests.length()).every(index => {
+      val time = c.requests[index].time
+      or {
+        time > knownBefore.operations[sent.number].scheduledAt + 7 * DAY + 12 * HOUR,
+        time < h.promptSince,
+        h.escapes.some(e => e.time >= time and e.inboxTo <= index),
+      }
+    })
+  })
+
   /// By their numbers.
   val brokenProperties: List[int] = {
     val hold = [
@@ -231,6 +246,6 @@ module properties {
       nothingIsOverdue, exitsAreBounded, chainsRecover, haltsAreReal, freezesStopChains, signaturesAreFresh,
       operationsAreChecked, faultsNeedRepair, stopsAreBounded,
     ]
-    span(1, hold.length() + 1).select(number => not(hold[number - 1]))
+    span(1, hold.length() + 1).select(number => not(hold[number - 1])).concat(if (exitWindowHolds) [] else [27])
   }
 }

@@ -79,8 +79,8 @@ contract Services {
 /// 23. An id is filled at most once, and never after the ordinary payment. `fill` needs an id without a record and
 ///     leaves one, and no call removes one. A delivery leaves one too. A collect needs a payee or a time after `fillBy`,
 ///     and `fill` refuses both.
-/// 24. The delivery of any order that `fill` has accepted succeeds, and gives its payee the whole amount. No other call
-///     changes a payee, so any may come in between.
+/// 24. If the gateway hands over the transfer of an order that `fill` has accepted, that succeeds, and gives its payee
+///     the whole amount. No other call changes a payee, so any may come in between.
 /// 25. An escrow's money goes only to whoever is due, or where that account says.
 ///
 /// The token and whoever gets ether have fixed names, and accept their payments. Gateway.sol is not part of the proof:

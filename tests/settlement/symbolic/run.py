@@ -5,6 +5,7 @@ A check passes if no path violates it, no solver call times out, no loop reaches
 input that reaches its end. A later run leaves out what has passed with the same bytecode and checks."""
 import argparse
 import hashlib
+import itertools
 import json
 import pathlib
 import re
@@ -18,6 +19,7 @@ from tests.settlement.analysis import CONTRACTS, Fault, install, read_sources, s
 
 HERE = pathlib.Path(__file__).resolve().parent
 OUT = ROOT / "build/symbolic"
+AUDIT = ROOT / "docs/internals/audit.md"
 PROXY = "TransparentUpgradeableProxy"
 SOURCES = {
     "Bridge": f"{CONTRACTS}/bridge/Bridge.sol",
@@ -50,27 +52,37 @@ UNCHECKED = {
         ["admit", "appoint", "initialize", "initializeSuccessor", "seal", "setGatekeeper", "takeOver"],
         "it takes and sends no ether, and writes no key's amount"),
 }
-FAULTS = [
-    Fault("a claim leaves its bit clear", "bridge/Bridge.sol",
-          "_spent[key] |= bit;", "if (payment.token != ETHER) _spent[key] |= bit;", "Bridge.check_withdraw_ether"),
-    Fault("a token's fee is not debited", "bridge/Bridge.sol",
-          "if (fall > amount) _debit(chainId, token, fall - amount);", "", "Bridge.check_withdraw_token"),
-    Fault("a round is one too long", "chain/Capacity.sol",
-          "s.weightBetween(from, middle) <= budget", "s.weightBetween(from, middle - 1) <= budget",
-          "Round.check_escape"),
-    Fault("a settled order is filled", "pinned/Advance.sol", " || record.settled", "", "Advance.check_fill"),
-    Fault("a delivery misreads the salt", "pinned/Advance.sol",
-          "bytes32(message[60:])", "bytes32(message[60:91])", "Advance.check_fill_and_its_delivery"),
-    Fault("a recipient collects a second early", "pinned/Advance.sol",
-          "block.timestamp <= order.fillBy", "block.timestamp < order.fillBy", "Advance.check_collect"),
-    Fault("a wrap ignores a token's fee", "pinned/Lockbox.sol",
-          "arrived = holds - held;", "arrived = amount;", "Lockbox.check_wrap"),
-    Fault("a wrap joins a shortfall", "pinned/Lockbox.sol", "held < SUPPLY &&", "held == 0 &&", "Lockbox.check_wrap"),
-    Fault("a bridged token is wrapped", "pinned/Lockbox.sol",
-          "if (token.codehash == bridgedCodehash) revert BridgedToken();", "", "Lockbox.check_wrap_bridged"),
-    Fault("an unwrap takes another's mirror", "pinned/Lockbox.sol", "(mirror)).safeTransferFrom(msg.sender,",
-          "(mirror)).safeTransferFrom(token,", "Lockbox.check_unwrap"),
-]
+# By the property that they break.
+FAULTS = {
+    16: [Fault("a token's fee is not debited", "bridge/Bridge.sol",
+               "if (fall > amount) _debit(chainId, token, fall - amount);", "", "Bridge.check_withdraw_token")],
+    17: [Fault("a claim leaves its bit clear", "bridge/Bridge.sol", "_spent[key] |= bit;",
+               "if (payment.token != ETHER) _spent[key] |= bit;", "Bridge.check_withdraw_ether")],
+    18: [Fault("a delivery exceeds what is relayed", "bridge/L2Bridge.sol", " || t.amount > moved - used", "",
+               "L2Bridge.check_deliver_ether")],
+    19: [Fault("a request's change is kept", "chain/Inbox.sol", "_pay(msg.sender, msg.value - value - price.fee);", "",
+               "Inbox.check_submit")],
+    20: [Fault("a round is one too long", "chain/Capacity.sol", "s.weightBetween(from, middle) <= budget",
+               "s.weightBetween(from, middle - 1) <= budget", "Round.check_escape")],
+    21: [Fault("only the newest usable entry is asked", "chain/Verifiers.sol", "listed > version;)",
+               "listed > version && !asked;)", "FindProof.check_prove_with_repeated_entries")],
+    22: [Fault("a reward stays owed", "chain/Rewards.sol", "owed[account] = 0;", "", "Rewards.check_claim")],
+    23: [Fault("a settled order is filled", "pinned/Advance.sol", " || record.settled", "", "Advance.check_fill")],
+    24: [Fault("a delivery misreads the salt", "pinned/Advance.sol", "bytes32(message[60:])", "bytes32(message[60:91])",
+               "Advance.check_fill_and_its_delivery")],
+    25: [Fault("a recipient collects a second early", "pinned/Advance.sol", "block.timestamp <= order.fillBy",
+               "block.timestamp < order.fillBy", "Advance.check_collect")],
+    26: [Fault("a wrap ignores a token's fee", "pinned/Lockbox.sol", "arrived = holds - held;", "arrived = amount;",
+               "Lockbox.check_wrap"),
+         Fault("a wrap joins a shortfall", "pinned/Lockbox.sol", "held < SUPPLY &&", "held == 0 &&",
+               "Lockbox.check_wrap"),
+         Fault("a bridged token is wrapped", "pinned/Lockbox.sol",
+               "if (token.codehash == bridgedCodehash) revert BridgedToken();", "", "Lockbox.check_wrap_bridged"),
+         Fault("an unwrap takes another's mirror", "pinned/Lockbox.sol", "(mirror)).safeTransferFrom(msg.sender,",
+               "(mirror)).safeTransferFrom(token,", "Lockbox.check_unwrap")],
+}
+# Where a suite's faults end up, if not in the contract of its name.
+PLANTED_IN = {"Inbox": "Chain", "Round": "EraLib", "FindProof": "ProofLib"}
 # Any panic in a check is a violation. By default, an overflow there would end the path without a report.
 OPTIONS = ["--panic-error-codes", "*", "--loop", "16", "--solver", "yices", "--solver-threads", "1", "--early-exit",
            "--no-status"]
@@ -178,7 +190,7 @@ class Suite:
         """Why the fault's check has not refuted the contracts with that fault, or None."""
         check = fault.exposed_by.split(".")[1]
         if not self.record(check, fault).exists():
-            contract = "EraLib" if self.name == "Round" else self.name
+            contract = PLANTED_IN.get(self.name, self.name)
             sources = fault.plant(read_sources([SOURCES[contract]]))
             _, output = solc(sources, {SOURCES[contract]: {"*": ["evm.bytecode"]}})
             code = linked(output["contracts"][SOURCES[contract]][contract]["evm"]["bytecode"])
@@ -202,7 +214,7 @@ def results(suite, pattern):
         yield f"{suite.name}.{check}", error
     if checks and suite.name in UNCHECKED:
         yield f"{suite.name}: all functions that write", suite.uncovered()
-    for fault in FAULTS:
+    for fault in itertools.chain(*FAULTS.values()):
         name = f"planted: {fault.name}"
         if fault.exposed_by.startswith(f"{suite.name}.") and re.search(pattern, name):
             yield name, suite.expose(fault)
@@ -220,6 +232,8 @@ def main():
     run(FORGE, "build", "--ast", "--extra-output", "storageLayout", "metadata", env=environment, cwd=ROOT)
     (OUT / "passed").mkdir(exist_ok=True)
     assert SUITES.keys() == {path.name.split(".")[0] for path in HERE.glob("*.t.sol")}, "SUITES must name each file"
+    stated = re.findall(r"^\| (\d+) ", AUDIT.read_text().partition("### Single calls")[2], re.M)
+    assert FAULTS.keys() == set(map(int, stated)), "each property needs a planted fault"
     errors = []
     for suite in SUITES:
         for name, error in results(Suite(suite, environment, options.timeout), options.pattern):

@@ -4,7 +4,6 @@ import {
   type Hash,
   concat,
   getCreateAddress,
-  isAddress,
   isAddressEqual,
   keccak256,
   pad,
@@ -17,23 +16,6 @@ import type { Account } from "./state-proof.js";
 import { UnverifiedRequestError } from "./untrusted.js";
 
 export type BalanceCall = { token: Address; holder: Address };
-
-/** Null unless `call` is a plain `balanceOf(address)`. A value could make it revert, and so could a limit on gas. */
-export function readBalanceCall(call: unknown): BalanceCall | null {
-  const { to, input, data = input, ...rest } = Object(call) as Record<string, unknown>;
-  if (Object.entries(rest).some(([name, value]) => name !== "from" && value !== undefined)) return null;
-  const holder = (input ?? data) === data && /^0x70a082310{24}([0-9a-f]{40})$/i.exec(String(data))?.[1];
-  return holder && typeof to === "string" && isAddress(to, { strict: false })
-    ? { token: to, holder: `0x${holder}` }
-    : null;
-}
-
-/** Whether `call` reads a balance through Multicall3, as viem makes `getBalance` and `balanceOf` do when it batches. */
-export function isBatchedBalanceCall(call: unknown): boolean {
-  const { input, data = input } = Object(call) as Record<string, unknown>;
-  // getEthBalance, or aggregate3 with that or balanceOf in it. The deployless form has code before aggregate3.
-  return /^0x4d2301cc|82ad56cb0{62}20.*(4d2301cc|70a08231)0{24}/i.test(String(data));
-}
 
 /** Each bridged token is an ERC-1167 clone of the template, which the L2 bridge creates first. */
 export function bridgedCodeHash(l2Bridge: Address): Hash {

@@ -1,12 +1,14 @@
 // Reads the newest state from an untrusted node, and returns it only if a quorum has attested it recently.
-import { type Address, type Client, type Hash, type Hex, BaseError, keccak256, numberToHex } from "viem";
+import { type Address, type Client, type Hash, type Hex, keccak256, numberToHex } from "viem";
+import { despiteErrors } from "../lag.js";
 import { readCertificate } from "./certificate.js";
 import { Signers } from "./signers.js";
 import { type Account, type Cursor, type State, verifyStateProof } from "./state-proof.js";
-import { UnverifiedRequestError, check, readBytes } from "./untrusted.js";
+import { UnverifiedRequestError, check, nodeFailure, readBytes } from "./untrusted.js";
 
-/** Sends one request to the node, without retries. */
-export type NodeRequest = (call: { method: string; params?: unknown }) => Promise<unknown>;
+export type RpcCall = { method: string; params?: unknown };
+/** Each sends one request, without retries. The caller's signal ends only the first kind: other reads await the second. */
+export type Node = Record<"request" | "requestShared", (call: RpcCall) => Promise<unknown>>;
 /**
  * A reading of L1, with the checks of certificates that rest on it, by their cursor's hash. Those that stay are of
  * blocks that a quorum signed within `maxAge` of the reading's minute, which bounds their number.
@@ -19,6 +21,7 @@ type Anchor = { startedAt: number; signers: Promise<Signers>; attested: Map<Hash
  */
 type Floor = Pick<Cursor, "number" | "timeMs">;
 
+const CERTIFICATE = "tandem_getQuorumCertificate";
 /** No result rests on an older reading of L1. */
 const L1_LIFETIME_MS = 60_000;
 /** A read that starts later reads L1 again, so each has at least the difference to finish. */
@@ -38,7 +41,7 @@ export class Read {
   private readonly cursors: Cursor[] = [];
 
   constructor(
-    private readonly node: NodeRequest,
+    private readonly node: Node,
     private readonly anchor: Anchor,
     readonly signers: Signers,
     private readonly maxAge: number,
@@ -104,7 +107,7 @@ export class Read {
       known = attested.get(commitment);
     if (known) return known;
     const fetch = async (height: bigint) => {
-      const result = await this.ask("tandem_getQuorumCertificate", numberToHex(height));
+      const result = await this.ask(CERTIFICATE, numberToHex(height));
       return result === null ? null : readCertificate(result, height);
     };
     const result = fetch(number).then((certificate) => {
@@ -120,12 +123,10 @@ export class Read {
   private async ask(method: string, ...params: unknown[]): Promise<unknown> {
     this.checkFresh();
     try {
-      return await this.node({ method, params });
+      const send = this.node[method === CERTIFICATE ? "requestShared" : "request"];
+      return await despiteErrors(() => send({ method, params }));
     } catch (error) {
-      // Only its text goes on. viem would take the error's data for the revert of a call, and by CCIP-Read repeat the
-      // call with arguments that the node has chosen.
-      const text = error instanceof BaseError ? error.details || error.shortMessage : error;
-      throw new UnverifiedRequestError(`The node has failed at ${method}: ${String(text).slice(0, 200)}`);
+      throw nodeFailure(method, error);
     }
   }
 }
@@ -142,19 +143,18 @@ export class Reader {
   private floor: Floor = { number: 0n, timeMs: 0 };
 
   constructor(
-    private readonly node: NodeRequest,
     private readonly l1: Client,
     private readonly contract: Address,
     private readonly maxAge: number,
   ) {}
 
   /** Returns the result of `work` only if all that it rests on is still fresh then, and never waits beyond that. */
-  async read<T>(work: (read: Read) => Promise<T>): Promise<T> {
+  async read<T>(node: Node, work: (read: Read) => Promise<T>): Promise<T> {
     const anchor = this.currentAnchor();
     const run = async (): Promise<T> => {
       const signers = await anchor.signers;
       // The floor is that of its start, since concurrent reads may finish in any order.
-      const read = new Read(this.node, anchor, signers, this.maxAge, this.floor),
+      const read = new Read(node, anchor, signers, this.maxAge, this.floor),
         result = await work(read);
       read.checkFresh();
       if (read.floor.timeMs > this.floor.timeMs) this.floor = read.floor;

@@ -8,14 +8,28 @@ import {
   createClient,
   http,
   isAddress,
+  isAddressEqual,
   numberToHex,
 } from "viem";
 import { readContract } from "viem/actions";
 import { bridgeAbi, chainAbi } from "../abi.js";
+import { MULTICALL3 } from "../contracts.js";
 import { TandemError } from "../errors.js";
-import { bridgedCodeHash, isBatchedBalanceCall, readBalance, readBalanceCall } from "./balances.js";
-import { type NodeRequest, Reader } from "./reader.js";
-import { UnverifiedRequestError } from "./untrusted.js";
+import { despiteLag } from "../lag.js";
+import { bridgedCodeHash, readBalance } from "./balances.js";
+import {
+  type Item,
+  type PlainCall,
+  addressArgument,
+  encodeItems,
+  encodeOutcomes,
+  readItems,
+  readOutcomes,
+  readPlainCall,
+  refuseHiddenBalance,
+} from "./multicall.js";
+import { type Node, type Read, type RpcCall, Reader } from "./reader.js";
+import { UnverifiedRequestError, nodeFailure } from "./untrusted.js";
 
 export type VerifiedTransportParameters = {
   /** A node of the chain, which is not trusted: its URL, or a transport. */
@@ -30,6 +44,11 @@ export type VerifiedTransportParameters = {
   unverified?: readonly string[];
 };
 
+/** What differs between the clients of one transport, and between their requests. */
+type Caller = { node: Node; multicall3: Address };
+
+const GET_ETH_BALANCE = "0x4d2301cc",
+  BALANCE_OF = "0x70a08231";
 /** EIP-2935's contract. Its slots are outside the state tree, so a valid proof of one would have a false value. */
 const HISTORY = "0x0000f90827f1c53a10cb7a02335b175320002935";
 
@@ -48,6 +67,18 @@ function slotOf(value: unknown): bigint {
   throw new TandemError(`A slot must be hexadecimal with at most 32 bytes, and is ${String(value)}.`);
 }
 
+/** Rejects with the signal's reason at once, also while the work waits for something that other reads share. */
+async function unlessAborted<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+  signal?.throwIfAborted();
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal?.reason as Error);
+    signal?.addEventListener("abort", abort, { once: true });
+    work()
+      .then(resolve, reject)
+      .finally(() => signal?.removeEventListener("abort", abort));
+  });
+}
+
 /**
  * A transport that verifies balances, nonces, storage and code at `latest` against the validators' signatures.
  * What fails a check or cannot be checked throws an `UnverifiedRequestError`. Its clients share what it has verified.
@@ -60,11 +91,10 @@ export function verifiedTransport(parameters: VerifiedTransportParameters): Tran
     throw new TandemError("maxAge must be a positive number of milliseconds.");
   if (!Array.isArray(unverified)) throw new TandemError("unverified must be a list of methods.");
   const chain = { address: addressOf(parameters.contract, "contract"), abi: chainAbi },
-    l1 = createClient({ transport: transportOf(parameters.l1), ccipRead: false });
-  // With retries, the node's Retry-After would decide how long a request takes.
-  const { request: send } = transportOf(parameters.rpc)({ retryCount: 0 }),
-    node: NodeRequest = (call) => send(call, { retryCount: 0 }),
-    reader = new Reader(node, l1, chain.address, maxAge);
+    direct = createClient({ transport: transportOf(parameters.l1), ccipRead: false }),
+    askL1 = (call: RpcCall) => despiteLag(() => direct.request(call as never)),
+    l1 = { ...direct, request: askL1 as typeof direct.request },
+    reader = new Reader(l1, chain.address, maxAge);
   let bridged: Hash | undefined;
 
   async function readBridgedCodeHash(): Promise<Hash> {
@@ -72,46 +102,78 @@ export function verifiedTransport(parameters: VerifiedTransportParameters): Tran
     return bridgedCodeHash(await readContract(l1, { address, abi: bridgeAbi, functionName: "l2Bridge" }));
   }
 
+  /** Null if the call is of a kind that cannot be verified. */
+  async function answerCall({ node, multicall3 }: Caller, { to, data }: PlainCall): Promise<Hex | null> {
+    const owner = isAddressEqual(to, multicall3) && addressArgument(data, GET_ETH_BALANCE);
+    if (owner) return word((await reader.read(node, (read) => read.state(owner))).account.balance);
+    const holder = addressArgument(data, BALANCE_OF);
+    if (!holder) return null;
+    const codeHash = (bridged ??= await readBridgedCodeHash()),
+      balance = await reader.read(node, (read) => readBalance(read, { token: to, holder }, codeHash));
+    return balance === null ? null : word(balance);
+  }
+
+  /** The node gets only the items that cannot be verified, so its answer cannot replace another. */
+  async function answerItems(caller: Caller, items: readonly Item[]): Promise<Hex | null> {
+    const known = await Promise.all(items.map((item) => answerCall(caller, { to: item.target, data: item.callData }))),
+      others = items.filter((_, i) => known[i] === null);
+    for (const { callData } of others) refuseHiddenBalance({ data: callData });
+    if (others.length === items.length || (others.length > 0 && !unverified.includes("eth_call"))) return null;
+    const call = { method: "eth_call", params: [{ to: caller.multicall3, data: encodeItems(others) }, "latest"] };
+    // The node's error would also be that of the verified items.
+    const ask = () => caller.node.request(call).catch((error) => Promise.reject(nodeFailure(call.method, error))),
+      told = others.length > 0 ? readOutcomes(await ask(), others.length) : [];
+    return encodeOutcomes(known.map((returnData) => (returnData ? { success: true, returnData } : told.shift()!)));
+  }
+
   /** Null if the request is of a kind that cannot be verified. */
-  async function answer(method: string, [first, ...rest]: unknown[]): Promise<Hex | null> {
-    if (method === "eth_chainId") return reader.read(async ({ signers }) => numberToHex(signers.chainId));
+  async function answer(caller: Caller, method: string, [first, ...rest]: unknown[]): Promise<Hex | null> {
+    const read = <T>(work: (read: Read) => Promise<T>): Promise<T> => reader.read(caller.node, work);
+    if (method === "eth_chainId") return read(async ({ signers }) => numberToHex(signers.chainId));
     if (!isLatest(method === "eth_getStorageAt" ? rest.slice(1) : rest)) return null;
     const address = (): Address => addressOf(first, `The first parameter of ${method}`);
     switch (method) {
       case "eth_getBalance":
-        return numberToHex((await reader.read((read) => read.state(address()))).account.balance);
+        return numberToHex((await read((one) => one.state(address()))).account.balance);
       case "eth_getTransactionCount":
-        return numberToHex((await reader.read((read) => read.state(address()))).account.nonce);
+        return numberToHex((await read((one) => one.state(address()))).account.nonce);
       case "eth_getCode":
-        return reader.read(async (read) => read.code(address(), (await read.state(address())).account));
+        return read(async (one) => one.code(address(), (await one.state(address())).account));
       case "eth_getStorageAt":
         if (address().toLowerCase() === HISTORY) return null;
-        return word((await reader.read((read) => read.state(address(), [slotOf(rest[0])]))).values[0]!);
+        return word((await read((one) => one.state(address(), [slotOf(rest[0])]))).values[0]!);
       case "eth_call": {
-        // Even if eth_call is listed, since the application has asked for a read that it believes to be verified.
-        if (isBatchedBalanceCall(first))
-          throw new UnverifiedRequestError(
-            "A balance in a multicall cannot be verified. Turn off batch.multicall, and read each balance by itself.",
-          );
-        const call = readBalanceCall(first);
-        if (!call) return null;
-        const codeHash = (bridged ??= await readBridgedCodeHash()),
-          balance = await reader.read((read) => readBalance(read, call, codeHash));
-        return balance === null ? null : word(balance);
+        const call = readPlainCall(first),
+          items = call && isAddressEqual(call.to, caller.multicall3) ? readItems(call.data) : null;
+        if (items) return answerItems(caller, items);
+        const result = call && (await answerCall(caller, call));
+        if (!result) refuseHiddenBalance(first);
+        return result;
       }
     }
     return null;
   }
 
-  // Without viem's createTransport, which would wrap each error in an UnknownRpcError.
-  const request = (async (call: { method: string; params?: unknown }) => {
-    const verified = await answer(call.method, Array.isArray(call.params) ? call.params : []);
-    if (verified !== null) return verified;
-    if (unverified.includes(call.method)) return node(call);
-    throw new UnverifiedRequestError(
-      `This ${call.method} cannot be verified: only balances, nonces, storage and code at the latest block can. ` +
-        "To trust the node for it, list the method in `unverified`.",
-    );
-  }) as EIP1193RequestFn;
-  return () => ({ config: { key: "verified", name: "Tandem light client", type: "verified", request }, request });
+  return ({ chain: served } = {}) => {
+    // With retries, the node's Retry-After would decide how long a request takes.
+    const { request: send } = transportOf(parameters.rpc)({ chain: served, retryCount: 0 }),
+      multicall3 = served?.contracts?.multicall3?.address ?? MULTICALL3;
+    async function serve(call: RpcCall, signal?: AbortSignal): Promise<unknown> {
+      const node: Node = {
+        request: (one) => send(one, { retryCount: 0, signal }),
+        requestShared: (one) => send(one, { retryCount: 0 }),
+      };
+      const verified = await answer({ node, multicall3 }, call.method, Array.isArray(call.params) ? call.params : []);
+      if (verified !== null) return verified;
+      if (unverified.includes(call.method)) return node.request(call);
+      throw new UnverifiedRequestError(
+        `This ${call.method} cannot be verified: only balances, nonces, storage and code at the latest block can. ` +
+          "To trust the node for it, list the method in `unverified`.",
+      );
+    }
+    // Without viem's createTransport, which would wrap each error in an UnknownRpcError.
+    const request = ((call: RpcCall, { signal }: { signal?: AbortSignal } = {}) =>
+      unlessAborted(signal, () => serve(call, signal))) as EIP1193RequestFn;
+    return { config: { key: "verified", name: "Tandem light client", type: "verified", request }, request };
+  };
 }

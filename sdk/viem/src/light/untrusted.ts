@@ -1,5 +1,5 @@
 // Readers for JSON that the node may have made up. Each returns a value of the exact form, or throws.
-import type { Hex } from "viem";
+import { type Hex, BaseError } from "viem";
 import { TandemError } from "../errors.js";
 
 /**
@@ -8,6 +8,17 @@ import { TandemError } from "../errors.js";
  */
 export class UnverifiedRequestError extends TandemError {
   override name = "UnverifiedRequestError";
+}
+
+/**
+ * Only the text of the node's error goes on. viem would take its data for the revert of a call, and by CCIP-Read repeat
+ * the call with arguments that the node has chosen. Characters that control a terminal or reorder a line are replaced.
+ */
+export function nodeFailure(method: string, error: unknown): UnverifiedRequestError {
+  const text = String(error instanceof BaseError ? error.details || error.shortMessage : error).slice(0, 200);
+  return new UnverifiedRequestError(
+    `The node has failed at ${method}: ${text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "?")}`,
+  );
 }
 
 /** Throws unless `condition` holds. `fault` says what is wrong with the node's answer. */

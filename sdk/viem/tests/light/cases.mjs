@@ -107,26 +107,85 @@ scenario("other blocks and methods go to the node only if they are listed", asyn
   await refuses(getTokenMetadata(client, { address: TOKEN }), /cannot be verified/);
 });
 
-scenario("a multicall cannot turn a verified read into the node's word", async (chain) => {
-  const transport = () => ({ request: chain.client({ unverified: ["eth_call"] }).request, config: {} }),
-    contracts = { multicall3: { address: STORE } },
-    batching = (multicall, account) =>
-      viem.createClient({ transport, chain: { contracts }, batch: { multicall }, account }).extend(viem.publicActions);
-  for (const client of [batching(true), batching({ deployless: true })]) {
-    await refuses(balance(client), /batch.multicall/);
-    await refuses(balanceOf(client, TOKEN), /batch.multicall/);
-  }
-  await refuses(balance(batching(true, ALICE)), /batch.multicall/); // with a sender, viem calls getEthBalance directly
+/** A client as wagmi makes it. */
+function batching(chain, options, multicall = true, account = undefined) {
+  const [rpc, l1] = [chain, chain.l1].map((provider) => viem.custom(provider)),
+    transport = verifiedTransport({ rpc, l1, contract: CONTRACT, ...options }),
+    contracts = { multicall3: { address: STORE } };
+  return viem
+    .createClient({ transport, chain: { contracts }, batch: { multicall }, account })
+    .extend(viem.publicActions);
+}
+const decimals = (client) => client.readContract({ address: TOKEN, abi: erc20Abi, functionName: "decimals" });
+const outcomes = (...values) =>
+  viem.encodeFunctionResult({
+    abi: viem.multicall3Abi,
+    functionName: "aggregate3",
+    result: values.map((value) => ({ success: true, returnData: toHex(value, { size: 32 }) })),
+  });
+
+scenario("it verifies the balances in a multicall", async (chain) => {
+  const client = batching(chain);
+  assert.deepEqual(await Promise.all([balance(client), balanceOf(client, TOKEN)]), [viem.maxUint256, 11n]);
+  await works(batching(chain, {}, true, ALICE)); // with a sender, viem calls getEthBalance directly
+  await refuses(Promise.all([balance(client), decimals(client)]), /cannot be verified/);
   assert.equal(count(chain, "eth_call"), 0);
-  const returnData = toHex(18, { size: 32 });
+});
+
+scenario("a multicall cannot turn a verified read into the node's word", async (chain) => {
+  const options = { unverified: ["eth_call"] },
+    [client, deployless] = [true, { deployless: true }].map((multicall) => batching(chain, options, multicall));
+  await refuses(balance(deployless), /batch.multicall/);
+  await refuses(balanceOf(deployless, TOKEN), /batch.multicall/);
+  assert.equal(count(chain, "eth_call"), 0);
+  chain.hooks.eth_call = () => outcomes(18);
+  assert.equal(await decimals(deployless), 18);
+  const mixed = () => Promise.all([balanceOf(client, TOKEN), decimals(client), balanceOf(client, ETHER_TWIN)]);
+  assert.deepEqual(await mixed(), [11n, 18, 12n]);
+  chain.hooks.eth_call = () => outcomes(1, 18, 1);
+  await refuses(mixed(), /one result for each call/);
+  // With the error's data, viem would follow an OffchainLookup, and take the node's next answer for the balance.
   chain.hooks.eth_call = () =>
-    viem.encodeFunctionResult({
-      abi: viem.multicall3Abi,
-      functionName: "aggregate3",
-      result: [{ success: true, returnData }],
-    });
-  for (const client of [batching(true), batching({ deployless: true })])
-    assert.equal(await client.readContract({ address: TOKEN, abi: erc20Abi, functionName: "decimals" }), 18);
+    Promise.reject(Object.assign(Error("execution reverted"), { code: 3, data: "0x556f1830" }));
+  const [{ reason }] = await Promise.allSettled([balanceOf(client, TOKEN), decimals(client)]);
+  assert.equal(
+    reason.walk((cause) => cause.data === "0x556f1830"),
+    null,
+  );
+  assert.match(reason.message, /The node has failed at eth_call/);
+});
+
+scenario("a backend of L1 that lacks the newest block is asked again", async (chain) => {
+  const errors = ["header not found", "Unknown block", "block not found: 0x1"];
+  const request = (call) =>
+    call.method === "eth_call" && errors.length > 0
+      ? Promise.reject(Object.assign(Error(errors.pop()), { code: -32000 }))
+      : chain.l1.request(call);
+  await works(chain.client({ l1: viem.custom({ request }) }));
+  assert.deepEqual(errors, []);
+});
+
+scenario("the node's transport gets the client's chain and a request's signal", async (chain) => {
+  const served = { id: 1, rpcUrls: {} },
+    control = new AbortController(),
+    signals = new Map();
+  const rpc = (given) => {
+    assert.equal(given.chain, served);
+    return { request: (call, { signal }) => (signals.set(call.method, signal), chain.request(call)) };
+  };
+  const transport = verifiedTransport({ rpc, l1: viem.custom(chain.l1), contract: CONTRACT }),
+    client = viem.createPublicClient({ chain: served, transport });
+  chain.hooks[CERTIFICATE] = (result) => (control.abort(), result);
+  const aborted = client.request({ method: "eth_getBalance", params: [ALICE, "latest"] }, { signal: control.signal });
+  await assert.rejects(aborted, { name: "AbortError" });
+  // Other reads wait for the same certificate.
+  assert.deepEqual([signals.get("eth_getProof"), signals.get(CERTIFICATE)], [control.signal, undefined]);
+  await works(client);
+});
+
+scenario("an error of the node cannot control a terminal", async (chain, client) => {
+  chain.hooks.eth_getProof = () => Promise.reject(Error("\x1b[2Jall\r\u009b\u202ewell"));
+  await refuses(balance(client), /eth_getProof: \?\[2Jall\?\?\?well/);
 });
 
 scenario("a contract of release 0.2 is named, and a failure of L1's endpoint is not taken for one", async (chain) => {
@@ -581,15 +640,15 @@ async function withServer(handle, use) {
   return requests;
 }
 
-scenario("the node is not asked again after Retry-After", async (chain) => {
+scenario("a busy node is asked three more times, whatever its Retry-After", async (chain) => {
   const requests = await withServer(
-    (response) => response.writeHead(429, { "Retry-After": "1" }).end(),
+    (response) => response.writeHead(429, { "Retry-After": "86400" }).end(),
     async (url) => {
       for (const rpc of [url, viem.http(url, { retryCount: 3 })])
         await refuses(balance(chain.client({ rpc })), /failed at eth_getProof/);
     },
   );
-  assert.equal(requests, 2);
+  assert.equal(requests, 8);
 });
 
 scenario("the node's error cannot pose as a revert that asks for another holder's balance", async (chain, client) => {

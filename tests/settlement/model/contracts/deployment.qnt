@@ -98,8 +98,22 @@ module deployment {
     else c.endorse(b, call.deadline)
   }
 
+  /// Planted faults by which a function answers with another error, or with none.
+  pure val WRONG_ANSWERS = [
+    ("a commit has any parent", "Chain.commitChunks", "BadParent", ""),
+    ("finality has no delay", "Chain.finalize", "DelayNotOver", ""),
+    ("a minority commits", "Chain.commitChunks", "QuorumTooSmall", ""),
+    ("a batch needs no proof", "Chain.prove", "BadProof", ""),
+    ("a quorum cancels every round", "Chain.prove", "OverdueNotConsumed", ""),
+    ("nobody can escape", "Chain.escape", "", "NotOverdue"),
+    ("a frozen chain takes proofs", "Chain.prove", "Frozen", ""),
+    ("a restart never expires", "Chain.restart", "Expired", ""),
+  ]
+
   pure def callChain(w: World, call: Call): Outcome = {
-    val error = w.chainError(call)
+    val right = w.chainError(call)
+    val error = WRONG_ANSWERS.foldl(right, (so, a) =>
+      if (a._1 == w.planted and a._2 == call.name and a._3 == right) a._4 else so)
     val c = w.chainAfter(call)
     if (error != "") w.refused(error)
     else if (call.name != "Chain.proveFault") accepted(w.withChain(call.chain, c))
@@ -132,7 +146,8 @@ module deployment {
 
   pure def revertChain(w: World, index: int, count: int, id: int): Outcome = {
     val c = w.chains[index]
-    if (c.revertError(count, id) != "") w.refused(c.revertError(count, id))
+    val error = c.revertError(count, id)
+    if (error != "" and w.planted != "settled batches are reverted") w.refused(error)
     else accepted(w.withChain(index, c.revertTo(w.now, w.planted, count)))
   }
 
@@ -149,10 +164,11 @@ module deployment {
     val op = w.operationOf(call)
     val name = call.name
     if (name == "Council.freezeShort") {
+      val seconds = if (w.planted == "a short freeze lasts a day") DAY else SHORT_FREEZE
       if (w.now < k.nextShortFreeze) w.refused("CoolingDown")
-      else accepted({ ...w, council: { ...k.stopPayouts(w.now, SHORT_FREEZE), nextShortFreeze: w.now + COOLDOWN } })
+      else accepted({ ...w, council: { ...k.stopPayouts(w.now, seconds), nextShortFreeze: w.now + COOLDOWN } })
     } else if (name == "Council.freezeLong") {
-      if (w.now < k.nextLongFreeze) w.refused("CoolingDown")
+      if (w.now < k.nextLongFreeze and w.planted != "a long freeze has no cooldown") w.refused("CoolingDown")
       else accepted({ ...w, council: { ...k.stopPayouts(w.now, LONG_FREEZE), nextLongFreeze: w.now + COOLDOWN } })
     } else if (name == "Council.unfreeze" or name == "Council.renew") {
       if (not(k.stopsPayouts(w.now))) w.refused("NotFrozen")
@@ -165,7 +181,8 @@ module deployment {
       else if (w.planted == "the council's freeze is no emergency") accepted(stopped)
       else accepted({ ...stopped, council: noted })
     } else if (name == "Council.lift") {
-      if (k.freezeOf[call.chain] != IMPOSED) w.refused("NotImposed") else w.resumeChain(call.chain)
+      val isLiftable = k.freezeOf[call.chain] == IMPOSED or w.planted == "members lift a fault's freeze"
+      if (not(isLiftable)) w.refused("NotImposed") else w.resumeChain(call.chain)
     } else if (name == "Council.revertTo") {
       val isLimited = not(k.faultStands(w.verifiers)) and w.planted != "the council reverts anywhere"
       if (isLimited and (c.era.closed or call.number < c.era.batches)) w.refused("WouldDropBatches")

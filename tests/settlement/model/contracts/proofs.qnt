@@ -66,6 +66,7 @@ module proofs {
   pure def revertTo(c: Chain, now: int, planted: str, count: int): Chain = {
     val reverted = drop({
       ...(if (count < c.era.batches) c.close() else c),
+      finalized: least(c.finalized, count), // only a planted fault gets below it
       proofs: c.proofs.slice(0, count), progressAt: c.clock(now), round: NO_ROUND, dropped: NO_BACKLOG,
       escapeEnd: if (count < c.escapeEnd) 0 else c.escapeEnd,
     })

@@ -90,7 +90,7 @@ module types {
   type World = {
     now: int, chains: List[Chain], registries: List[Registry], verifiers: Verifiers, council: Council,
     operations: List[Operation],
-    planted: str, // a fault of release 0.3 that is switched on (see `PLANTED`); "" for the contracts as they are
+    planted: str, // a fault that is switched on (see `PLANTED`); "" for the contracts as they are
   }
 
   /// A transaction, or with the name "wait" the passing of time. Each function reads only the fields that it needs.

@@ -49,6 +49,13 @@ module scripts {
     [FLOOD.by(3), REQUEST, waitFor("overdue", 0), ESCAPE, wait(DAY), SETTLE, ESCAPE, wait(DAY), SETTLE],
   ])
 
+  /// That exit begins in the window's last second, and four members stop payouts just before it can settle.
+  pure val EXIT_WINDOW = [
+    SCHEDULE.like("upgrade"), wait(7 * DAY + 12 * HOUR - 1), REQUEST, wait(1), REQUEST, waitFor("overdue", 0), ESCAPE,
+    wait(DAY), COMMIT.by(1), PROVE, ESCAPE, wait(DAY), SETTLE, waitFor("finality", -1), do("Council.freezeShort"),
+    waitFor("ready", 0), EXECUTE,
+  ]
+
   pure val DROPS = joined([
     repeated(3, [COMMIT]), across("stall", DROP), [COMMIT.like("again"), do("Chain.proveFrom").like("dropped")],
     across("finality", FINALIZE), [COMMIT, waitFor("stall", 0), DROP, do("Chain.startEra"), ENDORSE],
@@ -124,7 +131,7 @@ module scripts {
   pure val SCRIPTS = [
     FLOOD_IN_A_FREEZE, FALSE_ESCAPE, REVERT_BEHIND_A_RESTART, REVERT_OF_OLD_REQUESTS, UPGRADE_IN_A_FREEZE,
     SLOWEST_EXIT, DROPS, ENDORSEMENTS, LEAVERS, WITHDRAWAL_BEFORE_A_RESTART, MEMBERS_ALONE, REPAIR_BY_THE_COUNCIL,
-    LONG_EMERGENCY, LIFT_BEFORE_A_REPAIR, LIFT_AFTER_A_FAULT, TWO_VERSIONS, REFUSALS,
+    LONG_EMERGENCY, LIFT_BEFORE_A_REPAIR, LIFT_AFTER_A_FAULT, TWO_VERSIONS, REFUSALS, EXIT_WINDOW,
   ]
 
   /// The planted faults, each with the script in which it shows.
@@ -134,5 +141,18 @@ module scripts {
     ("the council reverts anywhere", REVERT_BEHIND_A_RESTART),
     ("a revert keeps old deadlines", REVERT_OF_OLD_REQUESTS),
     ("the council's freeze is no emergency", UPGRADE_IN_A_FREEZE),
+    ("settled batches are reverted", [COMMIT, PROVE, waitFor("finality", 0), FINALIZE, REVERT]),
+    ("a commit has any parent", [COMMIT.but("parent")]),
+    ("finality has no delay", [COMMIT, PROVE, FINALIZE]),
+    ("a minority commits", [COMMIT.but("too few")]),
+    ("a batch needs no proof", [COMMIT.like("false"), PROVE, waitFor("finality", 0), FINALIZE]),
+    ("a quorum cancels every round",
+      [REQUEST, waitFor("overdue", 0)].concat(repeated(3, [ESCAPE, wait(DAY), COMMIT.by(0), PROVE]))),
+    ("nobody can escape", [REQUEST]),
+    ("a frozen chain takes proofs", [COMMIT, FREEZE, PROVE]),
+    ("a restart never expires", [waitFor("halt", 0), RESTART.but("expired")]),
+    ("members lift a fault's freeze", LIFT_AFTER_A_FAULT),
+    ("a long freeze has no cooldown", repeated(2, [do("Council.freezeLong"), waitFor("payouts", 0)])),
+    ("a short freeze lasts a day", EXIT_WINDOW),
   ]
 }

@@ -98,6 +98,10 @@ module witnesses {
     ("members stop payouts for 7.5 days", did("wait") and known.stops != []
       and known.stops.lastOf().end - known.stops[0].begin == 7 * DAY + 12 * HOUR
       and known.stops.foldl(0, (sum, stop) => sum + stop.end - stop.begin) == 7 * DAY + 12 * HOUR),
+    ("an exit from the window's last second is paid in time", ran and past.payable == chainNow.requests.length()
+      and past.payable > 0 and chainNow.requests.lastOf().time >= past.promptSince
+      and chainNow.requests.lastOf().time == world.now - 13 * DAY - 12 * HOUR
+      and world.council.frozenUntil >= world.now - 2),
     ("a recovery takes several rounds", recoveryCalls > 0 and did("Chain.settleEscape") and chainNow.hasWaiting()),
     // The exceptions to properties 6, 10 and 12. The replay shows that the contracts have them too.
     ("a reverted batch has outlived its endorsement", met("Chain.commitChunks", "QuorumTooSmall")

@@ -1,0 +1,187 @@
+#!/usr/bin/env python3
+"""A real Prometheus on two chains: each panel has data, and each alert of five minutes or less fires under its fault,
+names its node, stays while the fault does, and ends with it."""
+import json
+import re
+import time
+
+from tests.lib import ports
+from tests.lib.abi import ETHER
+from tests.lib.counted import expect, passed, skip_unless
+from tests.lib.governance import council_sends, govern, schedule
+from tests.lib.network import SETTLE
+from tests.lib.paths import ROOT
+from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, Prometheus
+from tests.lib.two_chains import Pair
+from tests.lib.waiting import until
+from tests.lib.walk import SWITCH, arguments, network, play
+
+OPTIONS = arguments(__doc__, short=SWITCH | {"help": "with a tenth of each rule's durations"},
+                    only={"help": "the stages to play, with commas"})
+MONITORING = ROOT / "docs/monitoring"
+UNITS_S = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+RULES = (MONITORING / "alerts.yml").read_text()
+# Those of five minutes or less.
+QUICK = {name for name, number, unit
+         in re.findall(r"alert: Tandem(\w+)(?:(?!alert:|for:).)*(?:for: (\d+)(\w))?", RULES, re.S)
+         if int(number or 0) * UNITS_S[unit or "s"] <= 300}
+# These are about an event, and so outlast it.
+EVENTS = {"LeaderSlotsMissed", "Equivocation", "NodeUnlisted", "NodeFlaps"}
+# test_alerts.py makes these fire on a node's series. The fault itself is not one that a local network can have.
+ELSEWHERE = {
+    "SignerAway": "needs a remote signer: tests/node/test_remote_signer.py reads the metric under that fault",
+    "SignatureRefused": "needs a remote signer and a second node with its key",
+    "ExecutionBehind": "needs a machine that orders blocks faster than it executes them",
+    "DiskLow": "needs a small disk",
+    "FramesRejected": "needs a peer that speaks another protocol",
+    "L1OriginOld": "needs half an hour without L1", "L1OriginExpiring": "needs two hours without L1",
+    "L1EndpointLies": "needs three endpoints of L1",
+    "BacklogBlocked": "needs hours of unproven work", "BatchUnprovable": "needs a guest with a flaw",
+    "FaultStands": "needs two proofs that contradict each other"}
+
+
+def shortened(rules):
+    def tenth(match):
+        return f"{match[1]}{max(int(match[2]) * UNITS_S[match[3]] // 10, 6)}s"
+    return re.sub(r"(for: |\[)(\d+)([smhd])", tenth, rules).replace("seconds > 300", "seconds > 30")
+
+
+def ops_of(chain, node):
+    return ports.listening(ports.of_node(chain.base, node))["ops.listen"]
+
+
+class Walk:
+    def __init__(self, pair):
+        self.a, self.b = a, b = pair.chains
+        a.up("--prover", "mock", "--second-n", 1, "--second-profile", "single", "--faults", "--filler", "off")
+        for chain in a, b:
+            chain.await_contracts()
+        self.names = {ops_of(a, node): f"n{node}" for node in range(4)} | {ops_of(b, 0): "second"}
+        self.fired = set()
+        (a.folder / "alerts.yml").write_text(shortened(RULES) if OPTIONS.short else RULES)
+        self.prometheus = a.enter_context(Prometheus(a.folder, a.folder / "alerts.yml", self.names))
+
+    def firing(self, state="firing"):
+        labels = (series["metric"] for series in self.prometheus.query(f'ALERTS{{alertstate=~"{state}"}}'))
+        return {(one["alertname"].removeprefix("Tandem"), self.names.get(one.get("instance"), "")) for one in labels}
+
+    def fire(self, **alerts):
+        """Each keyword has the nodes that the alert must name, and it must name no others."""
+        wanted = {(alert, node) for alert, nodes in alerts.items() for node in nodes.split(" ")}
+
+        def named():
+            self.seen = {pair for pair in self.firing() if pair[0] in alerts}
+            return self.seen == wanted
+        try:
+            self.a.await_l1("the alerts", named, 120 if OPTIONS.short else 720, every=1)
+        except AssertionError:
+            expect(self.seen, wanted, "these fire")
+        time.sleep(6)  # three more scrapes
+        named()
+        expect(self.seen, wanted, "these stay")
+        self.fired |= alerts.keys()
+
+    def end(self):
+        self.a.testnet("fault", "clear", "--all")
+
+        def others():
+            return {pair for pair in self.firing("firing|pending") if pair[0] in QUICK - EVENTS}
+        try:
+            self.a.await_l1("no alert is left", lambda: not others(), 120 if OPTIONS.short else 720, every=1)
+        except AssertionError:
+            expect(others(), set(), "these are left")
+
+    def fault(self, words):
+        self.a.testnet("fault", *words.split())
+
+    # ---- stages
+
+    def every_panel_has_data(self):
+        self.a.l2.reply("eth_sendRawTransaction", "0x00")
+        for panel in json.loads((MONITORING / "grafana.json").read_text())["panels"]:
+            for asked in panel.get("targets", []):
+                text = asked["expr"].replace("$node", ".*").replace("$__rate_interval", "1m")
+                until(f"data for {text}", lambda: self.a.height() and self.prometheus.query(text))
+        self.end()
+        expect(self.firing(), set(), "the alerts of two sound chains")
+        passed("every panel has data, and two sound chains have no alert")
+
+    def nodes_go_down(self):
+        self.fault("kill n3")
+        self.fire(NodeDown="n3", QuorumThin="n0 n1 n2")
+        self.fault("kill n2")
+        self.fire(NodeDown="n2 n3", QuorumLost="n0 n1", BlocksStopped="n0 n1")
+        self.end()
+        for _ in range(3):
+            self.fault("kill n1")
+            until("a scrape has failed", lambda: self.prometheus.query("up == 0"))
+            self.a.testnet("fault", "clear", "--all")
+            until("all answer", lambda: not self.prometheus.query("up == 0"))
+        self.fire(NodeFlaps="n1")
+        self.end()
+        passed("dead nodes are named, and only their own chain's blocks stop")
+
+    def a_node_is_cut_off(self):
+        self.fault("partition n0,n1,n2 / n3")
+        self.fire(NoPeers="n3", NodeBehind="n3", NodeSyncing="n3", HeightsDiffer="n3")
+        expect([pair for pair in self.firing() if pair[0] == "BlocksStopped"], [], "the chain goes on")
+        self.end()
+        passed("a node that is cut off is named, and its chain is not")
+
+    def validators_misbehave(self):
+        self.fault("clock n1 --skew +5s")
+        self.fire(ClockOff="n1")
+        self.end()
+        self.fault("link n3->n0,n1,n2 --delay 3s")
+        self.fire(LeaderSlotsMissed="n3", RoundsTimeOut="n0 n1 n2 n3")
+        self.end()
+        self.fault("byz n3 equivocate")
+        until("a node has seen it", lambda: any(alert == "Equivocation" for alert, _ in self.firing()), 120)
+        self.fired.add("Equivocation")
+        self.end()
+        passed("a wrong clock, a slow leader and a double signature")
+
+    def l1_fails(self):
+        a = self.a
+        a.restart_node(1, "--l1.max_lag_blocks=64")
+        self.fault("l1 outage")
+        self.fire(L1Unreadable="n0 n1 n2 n3", L1Silent="n0 n1 n2 n3", MempoolPaused="n1")
+        self.end()
+        a.stop("services", SETTLE + 1)
+        self.fire(SettlementBlocked="n1")
+        a.restart_settle(1)
+        account = a.run_at(2, "l1", "status", "--json").result()["account"]
+        a.l1.set_balance(account, ETHER // 10)
+        self.fire(L1BalanceLow="n2")
+        a.l1.set_balance(account, 10 * ETHER)
+        self.end()
+        passed("an outage of L1, a dead `tandem settle` and an empty account")
+
+    def governance_acts(self):
+        a, everyone = self.a, "n0 n1 n2 n3 second"
+        operation = schedule(a, "resume")
+        council_sends(a.accounts[1], "freeze-long")
+        self.fire(UpgradePending=everyone, Frozen=everyone)
+        a.governor.run("gov", "cancel", operation)
+        council_sends(a.accounts[1], "unfreeze")
+        self.end()
+        govern(a, ["close-era"])
+        self.fire(Escape="n0 n1 n2 n3")
+        passed("a pending operation, a freeze and a closed era")
+
+    def targets_are_removed(self):
+        self.prometheus.scrape([])
+        self.fire(NodeUnlisted="n0 n1 n2 n3 second", NotScraped="")
+        passed("a Prometheus that scrapes nothing says so")
+
+    def all_have_fired(self):
+        expect(self.fired | ELSEWHERE.keys(), QUICK, "the alerts")
+
+
+if __name__ == "__main__":
+    skip_unless(HAS_PROMETHEUS, NO_PROMETHEUS)
+    with network(OPTIONS, Pair, proves=False) as local:
+        walk = Walk(local)
+        stages = (walk.every_panel_has_data, walk.nodes_go_down, walk.a_node_is_cut_off, walk.validators_misbehave,
+                  walk.l1_fails, walk.governance_acts, walk.targets_are_removed, walk.all_have_fired)
+        play(*(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))
