@@ -80,10 +80,10 @@ static int send_evidence(struct validator_command *v, struct store_chain_reader 
     struct td_writer w;
     snprintf(what, sizeof what, "evidence %" PRIu64, number);
     td_arena_init(&arena, room, sizeof room);
-    if (store_chain_cert(db, NODE_CERT_EVIDENCE, number, &arena, &message) != TD_OK ||
-        message.len == 0)
-        return VALIDATOR_FAIL(v, NODE_EXIT_CORRUPT, "%s cannot be read\nOther nodes have it, too",
-                              what);
+    const enum td_error err = store_chain_cert(db, NODE_CERT_EVIDENCE, number, &arena, &message);
+    if (err != TD_OK || message.len == 0)
+        return VALIDATOR_FAIL(v, err == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CORRUPT,
+                              "%s cannot be read\nOther nodes have it, too", what);
     td_writer_init(&w, data, sizeof data);
     abi_registry_slash(&w, td_bytes_of(message.ptr + 1, message.len - 1u)); /* behind its kind */
     int code = send_to(v, &v->stakes.registry, what, &w);

@@ -39,8 +39,8 @@ static int set_from_content(struct node_cli *cli, FILE *err, const struct creden
     size_t len;
     char *text = (char *)td_file_read(path, NODE_PATH_BYTES, &len);
     if (text == NULL)
-        return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "credential %s: %s", path,
-                             strerror(errno));
+        return node_cli_fail(cli, err, td_errno_may_pass(errno) ? NODE_EXIT_IO : NODE_EXIT_CONFIG,
+                             "credential %s: %s", path, strerror(errno));
     struct td_bytes line = td_bytes_of(text, len);
     const char *encoding = td_text_begin(&line);
     line = td_text_trim(td_bytes_of(line.ptr, strcspn((const char *)line.ptr, "\r\n")));

@@ -182,13 +182,8 @@ int node_home_keys(const struct node_cli *cli, FILE *err, struct node_key_file *
     node_cli_home_path(folder, cli, "keys");
     DIR *d = opendir(folder);
     int cause = d != NULL || errno == ENOENT || errno == ENOTDIR ? 0 : errno;
-    while (d != NULL && count < cap) {
-        errno = 0;
-        const struct dirent *e = readdir(d);
-        if (e == NULL) {
-            cause = errno;
-            break;
-        }
+    for (const struct dirent *e;
+         d != NULL && count < cap && (e = td_folder_next(d, &cause)) != NULL;) {
         size_t len = strlen(e->d_name);
         if (len <= 5 || len - 5 > NODE_KEY_NAME_MAX || strcmp(e->d_name + len - 5, ".json") != 0)
             continue;

@@ -60,10 +60,10 @@ bool store_files_move(const struct store_files *f, const char *path)
     if (!store_files_locate(&m.to, path) || td_folder_make(m.to.folder, NULL) != 0)
         return false;
     m.to.id = f->id;
-    store_files_each(f, move_file, &m);
+    const int cause = store_files_each(f, move_file, &m);
     (void)rmdir(f->folder); /* unless it has files of another database */
-    errno = m.error;
-    return m.error == 0;
+    errno = cause != 0 ? cause : m.error;
+    return errno == 0;
 }
 
 enum td_error store_chain_estimate_txs(struct store_chain_reader *r, uint64_t *out, uint64_t most)

@@ -120,22 +120,27 @@ static struct store_files_entry entry_of(const char *name)
     return strcmp(again, name) == 0 ? e : (struct store_files_entry){.name = name};
 }
 
-void store_files_each(const struct store_files *f,
-                      void (*each)(void *ctx, const struct store_files_entry *e), void *ctx)
+int store_files_each(const struct store_files *f,
+                     void (*each)(void *ctx, const struct store_files_entry *e), void *ctx)
 {
     DIR *folder = opendir(f->folder);
+    int cause = 0, skipped = 0;
     if (folder == NULL)
-        return;
-    for (const struct dirent *d; (d = readdir(folder)) != NULL;) {
+        return errno == ENOENT || errno == ENOTDIR ? 0 : errno;
+    for (const struct dirent *d; (d = td_folder_next(folder, &cause)) != NULL;) {
         struct stat st;
-        if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0 ||
-            fstatat(dirfd(folder), d->d_name, &st, 0) != 0)
+        if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
             continue;
+        if (fstatat(dirfd(folder), d->d_name, &st, 0) != 0) {
+            skipped = errno == ENOENT ? skipped : errno;
+            continue;
+        }
         struct store_files_entry e = entry_of(d->d_name);
         e.bytes = (uint64_t)st.st_size;
         each(ctx, &e);
     }
     (void)closedir(folder);
+    return cause != 0 ? cause : skipped;
 }
 
 /* ---- deleting */
@@ -173,8 +178,8 @@ void store_files_remove_unlisted(const struct store_files *f, const struct store
 bool store_files_remove(const struct store_files *f)
 {
     struct removal r = {.files = f};
-    store_files_each(f, remove_one, &r);
+    const int cause = store_files_each(f, remove_one, &r);
     (void)rmdir(f->folder);
-    errno = r.error;
-    return r.error == 0;
+    errno = cause != 0 ? cause : r.error;
+    return errno == 0;
 }

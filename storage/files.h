@@ -111,9 +111,9 @@ struct store_files_entry {
     uint64_t number, bytes;
 };
 /* Calls `each` for everything in the folder, whatever its identifier.  A missing folder is empty.
- */
-void store_files_each(const struct store_files *f,
-                      void (*each)(void *ctx, const struct store_files_entry *e), void *ctx);
+ * Returns 0, or the errno of a call that may have hidden an entry. */
+int store_files_each(const struct store_files *f,
+                     void (*each)(void *ctx, const struct store_files_entry *e), void *ctx);
 /* Deletes the files that have the identifier, and the folder if that empties it.  No database may
  * list them any more.  False, with errno: a file stays. */
 bool store_files_remove(const struct store_files *f);

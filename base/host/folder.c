@@ -79,6 +79,14 @@ int td_folder_make(const char *path, bool *made)
     return 0;
 }
 
+const struct dirent *td_folder_next(DIR *folder, int *cause)
+{
+    errno = 0;
+    const struct dirent *entry = readdir(folder);
+    *cause = entry == NULL ? errno : 0;
+    return entry;
+}
+
 bool td_program_path(char *out, size_t cap, const char *name)
 {
     ssize_t len = readlink("/proc/self/exe", out, cap);

@@ -1,6 +1,7 @@
 /* Folders: a new name is on disk only when its folder is. */
 #pragma once
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -14,6 +15,10 @@ int td_folder_make(const char *path, bool *made);
 /* Removes a file, or a folder with all that is in it, and follows no symbolic link.  Returns 0, or
  * -1 with errno at the first entry that stays. */
 int td_folder_remove(const char *path);
+
+/* Returns the next entry, as readdir does, or NULL.  Sets *cause to errno after an error, and else
+ * to 0, so that an error is not taken for the end of the folder. */
+const struct dirent *td_folder_next(DIR *folder, int *cause);
 
 /* The running program's path; with a name, that of the file so named in its folder.  False, and
  * "", when it has none or `cap` (>= 1) is too small. */

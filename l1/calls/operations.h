@@ -23,8 +23,12 @@ struct node_l1_operations {
     } ended[NODE_L1_UPGRADES_MAX];
 
     struct node_l1_timelock timelock;
-    bool role_granted;   /* since `timelock` was read */
-    bool begun;          /* the members below are set */
+    bool role_granted;  /* since `timelock` was read */
+    bool begun;         /* the members below are set */
+    uint64_t begun_at;  /* L1's head then */
+    uint64_t kept_from; /* the endpoints have shown an event of this block, or it is a recent one */
+    bool deployment_seen;
+    bool reaches_back;   /* node_l1_operations_reach has said so */
     struct l1_scan past; /* of the timelock, before the first reading */
     uint64_t recent;     /* its events from this block on are read next time */
 };
@@ -34,3 +38,9 @@ struct node_l1_operations {
  * on. */
 bool node_l1_operations_update(struct node_l1_operations *r, const struct node_l1_at *at,
                                const struct td_addr *chain, uint32_t pages);
+
+/* Returns whether the events are read back to the timelock's deployment, or for `seconds`, which is
+ * the same in each call.  An endpoint may leave out pruned events without an error, so the latter
+ * needs an event of the timelock or the chain that is as old. */
+bool node_l1_operations_reach(struct node_l1_operations *r, const struct node_l1_at *at,
+                              const struct td_addr *chain, uint64_t seconds);

@@ -132,9 +132,11 @@ int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint
         struct node_key_file key;
         node_home_key_look(&key, keystore);
         if (!key.readable && !key.unnamed)
-            return node_cli_fail(
-                cli, err, key.status == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_KEY_ACCESS,
-                "%s: %s", keystore, key.error.text);
+            return node_cli_fail(cli, err,
+                                 key.status == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT
+                                 : key.status == TD_E_IO     ? NODE_EXIT_IO
+                                                             : NODE_EXIT_KEY_ACCESS,
+                                 "%s: %s", keystore, key.error.text);
     }
     return file != NULL ? open_named_key(cli, err, file, own ? password : NULL, secret)
                         : node_home_key_open(cli, err, keystore, own ? password : NULL, secret);

@@ -191,10 +191,15 @@ static struct shell_block *block_stored(struct node_shell *s, uint64_t height)
         return NULL;
     struct shell_block *b = err == TD_OK ? shell_block_add(s, &stored.hash, &stored.header) : NULL;
     if (b == NULL) {
-        shell_stop(
-            s, err == TD_OK ? NODE_EXIT_INTERNAL : NODE_EXIT_CORRUPT, NODE_T_HEADER_GONE,
-            "a final block cannot be read back",
-            "unless memory is short, see docs/operate/troubleshooting.md, \"Damaged database\"");
+        const bool may_pass = err == TD_E_IO || err == TD_E_NOMEM || err == TD_E_BUSY;
+        shell_stop(s,
+                   err == TD_OK ? NODE_EXIT_INTERNAL
+                   : may_pass   ? NODE_EXIT_IO
+                                : NODE_EXIT_CORRUPT,
+                   NODE_T_HEADER_GONE, "a final block cannot be read back",
+                   may_pass ? "start the node again; if this repeats, check the disk"
+                            : "unless memory is short, see docs/operate/troubleshooting.md, "
+                              "\"Damaged database\"");
         return NULL;
     }
     b->final = true;

@@ -245,7 +245,7 @@ static enum filler_verdict store_and_send(struct filler_worker *w, const struct 
     reach_fail_point(w->f);
     if (filler_send(w, FILLER_FILL, name, call))
         return FILLER_ACCEPTED;
-    if (!w->at->up)
+    if (!layer_knows_account(w->at))
         return FILLER_STOPPED;
     snprintf(detail, LAYER_TEXT_BYTES, "it could not be signed%s%.300s",
              w->at->txmgr.error[0] != '\0' ? ": " : "", w->at->txmgr.error);

@@ -13,6 +13,7 @@
 #include "base/core/hex.h"
 #include "base/host/checksum.h"
 #include "base/host/file.h"
+#include "base/host/folder.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
 
@@ -96,13 +97,14 @@ int filler_store_each(const struct filler_store *s, const struct node_cli *cli, 
                                   const struct td_addr *account),
                       void *ctx)
 {
-    int code = NODE_EXIT_OK;
+    int code = NODE_EXIT_OK, cause = 0;
     DIR *dir = opendir(s->folder);
     if (dir == NULL)
         return errno == ENOENT
                    ? code
                    : node_cli_fail(cli, err, NODE_EXIT_IO, "%s: %s", s->folder, strerror(errno));
-    for (const struct dirent *e; code == NODE_EXIT_OK && (e = readdir(dir)) != NULL;) {
+    for (const struct dirent *e;
+         code == NODE_EXIT_OK && (e = td_folder_next(dir, &cause)) != NULL;) {
         char path[PATH_BYTES];
         struct filler_fill fill;
         struct td_addr account;
@@ -128,7 +130,8 @@ int filler_store_each(const struct filler_store *s, const struct node_cli *cli, 
         free(bytes);
     }
     closedir(dir);
-    return code;
+    return cause == 0 ? code
+                      : node_cli_fail(cli, err, NODE_EXIT_IO, "%s: %s", s->folder, strerror(cause));
 }
 
 /* ---- changes */

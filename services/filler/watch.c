@@ -123,15 +123,6 @@ static bool is_accepted(const struct filler *f, const struct td_hash *id)
     return false;
 }
 
-/* Returns whether the events are read so far back that an older operation has expired, unless its
- * proposer chose a longer delay than any stage requires. */
-static bool reaches_back(const struct node_l1_operations *r, const struct node_l1_at *at)
-{
-    struct l1_head first;
-    return r->past.from == r->past.end || (l1_rpc_block(at->rpc, r->past.end, &first) == TD_OK &&
-                                           first.time + HISTORY_S <= at->head.time);
-}
-
 static bool read_events(struct filler *f, struct filler_worker *w)
 {
     const struct node_l1_at at = {f->base.l1.rpc, f->base.l1.head};
@@ -144,7 +135,9 @@ static bool read_events(struct filler *f, struct filler_worker *w)
         return layer_fail(&w->probe,
                           "%s: its timelock's new events are not read; last error: %.200s", unread,
                           l1_rpc_why(at.rpc));
-    if ((r->pruned && f->accepts_pruned) || reaches_back(r, &at))
+    /* An older operation has expired, unless its proposer chose a longer delay than any stage's. */
+    if ((r->pruned && f->accepts_pruned) ||
+        node_l1_operations_reach(r, &at, &w->probe.contract, HISTORY_S))
         return true;
     if (!r->pruned)
         return layer_fail(&w->probe,

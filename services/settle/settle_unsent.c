@@ -19,6 +19,7 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "base/host/file.h"
+#include "base/host/folder.h"
 #include "common/exit_codes.h"
 #include "services/settle/settle_internal.h"
 #include "services/worker/proof_cut.h"
@@ -112,11 +113,12 @@ int settle_unsent_open(struct settle *s)
 {
     char folder[NODE_PATH_BYTES], path[NODE_PATH_BYTES];
     bool listed = true;
+    int cause = 0;
     settle_path(folder, s, FOLDER);
     DIR *dir = mkdir(folder, 0777) == 0 || errno == EEXIST ? opendir(folder) : NULL;
     if (dir == NULL)
         return prover_fail(&s->c, NODE_EXIT_CANT_CREATE, "%s: %s", folder, strerror(errno));
-    for (const struct dirent *e; listed && (e = readdir(dir)) != NULL;) {
+    for (const struct dirent *e; listed && (e = td_folder_next(dir, &cause)) != NULL;) {
         struct settle_unsent_proof p;
         struct td_bytes proof;
         if (strchr(e->d_name, '.') != NULL) /* also a draft, which the next write replaces */
@@ -132,6 +134,8 @@ int settle_unsent_open(struct settle *s)
         free(file);
     }
     closedir(dir);
+    if (cause != 0)
+        return prover_fail(&s->c, NODE_EXIT_IO, "%s: %s", folder, strerror(cause));
     return listed ? NODE_EXIT_OK : prover_fail(&s->c, NODE_EXIT_INTERNAL, "out of memory");
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "base/host/folder.h"
 #include "settlement/client/freshness.h"
 #include "settlement/client/inclusion.h"
 
@@ -91,11 +92,9 @@ static enum td_error search_folder(const struct search *s, enum match *best, cha
     uint64_t newest = 0;
     enum td_error err = TD_OK;
     DIR *dir = opendir(folder);
-    if (dir == NULL) {
-        snprintf(error->text, sizeof error->text, "%.150s: %s", folder, strerror(errno));
-        return TD_E_IO;
-    }
-    for (const struct dirent *e; err == TD_OK && (e = readdir(dir)) != NULL;) {
+    int cause = dir == NULL ? errno : 0;
+    for (const struct dirent *e;
+         dir != NULL && err == TD_OK && (e = td_folder_next(dir, &cause)) != NULL;) {
         char candidate[4096 + sizeof e->d_name];
         struct store_outbox_summary file;
         const char *id = id_in(e->d_name, s->account, suffix);
@@ -113,8 +112,12 @@ static enum td_error search_folder(const struct search *s, enum match *best, cha
             snprintf(path, cap, "%s", candidate);
         }
     }
-    closedir(dir);
-    return err;
+    if (dir != NULL)
+        closedir(dir);
+    if (cause == 0)
+        return err;
+    snprintf(error->text, sizeof error->text, "%.150s: %s", folder, strerror(cause));
+    return TD_E_IO;
 }
 
 static enum td_error unanswered(struct l1_rpc *rpc, struct store_error *error)

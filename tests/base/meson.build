@@ -51,8 +51,8 @@ test('base_freestanding', python, args: [files('check_freestanding.py'),
 if get_option('b_sanitize') == 'none'
   test('base_pool_tsan',
     executable('test_base_pool_tsan', 'test_pool_tsan.c', '../../base/host/pool.c', '../../base/host/scheduling.c',
-      '../../base/core/assert.c', include_directories: root, dependencies: dependency('threads'),
-      c_args: ['-fsanitize=thread', '-g'], link_args: '-fsanitize=thread'),
+      '../../base/host/limits.c', '../../base/core/assert.c', include_directories: root,
+      dependencies: dependency('threads'), c_args: ['-fsanitize=thread', '-g'], link_args: '-fsanitize=thread'),
     suite: ['unit', 'base'], timeout: 60, env: {'TSAN_OPTIONS': 'halt_on_error=1'})
 endif
 

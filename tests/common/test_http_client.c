@@ -189,7 +189,8 @@ Test(http_client, nobody_there)
 static const char *start_at(struct server *s, const char *userinfo, const char *rest)
 {
     static char url[128];
-    while (s->answer_count < 6 && s->answers[s->answer_count] != NULL)
+    while (s->answer_count < sizeof s->answers / sizeof s->answers[0] &&
+           s->answers[s->answer_count] != NULL)
         s->answer_count++;
     s->close_each = true;
     start(s);

@@ -96,6 +96,14 @@ DIR *opendir(const char *path)
     return fd < 0 ? NULL : fdopendir(fd);
 }
 
+struct dirent *readdir(DIR *folder)
+{
+    struct dirent *(*real)(DIR *);
+    void *symbol = dlsym(RTLD_NEXT, "readdir64");
+    memcpy(&real, &symbol, sizeof symbol);
+    return fails_on("readdir", dirfd(folder)) ? NULL : real(folder);
+}
+
 int stat(const char *restrict path, struct stat *restrict out)
 {
     return fails("stat", path) ? -1 : fstatat(AT_FDCWD, path, out, 0);

@@ -248,7 +248,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 41);
+    cr_assert_eq(x.count, 43);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }

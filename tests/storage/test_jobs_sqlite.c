@@ -75,14 +75,13 @@ Test(storage_jobs_sqlite, files_of_others_and_damage)
 
 enum { WRITE_LOCK, CHECKPOINT_LOCK }; /* their offsets in SQLite's WAL index */
 
-static sqlite3_io_methods watching;
-static const sqlite3_io_methods *watched;
+static sqlite3_io_methods watching, watched;
 static bool write_locked;
 static unsigned checkpoints, unguarded;
 
 static int watch_lock(sqlite3_file *file, int offset, int count, int flags)
 {
-    const int rc = watched->xShmLock(file, offset, count, flags);
+    const int rc = watched.xShmLock(file, offset, count, flags);
     const bool taken = (flags & SQLITE_SHM_LOCK) != 0;
     if (rc == SQLITE_OK && offset == WRITE_LOCK)
         write_locked = taken;
@@ -98,8 +97,7 @@ static int watch_connection(sqlite3 *db, char **error, const void *api)
     sqlite3_file *file;
     (void)error, (void)api;
     cr_assert_eq(sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file), SQLITE_OK);
-    watched = file->pMethods;
-    watching = *watched;
+    watching = watched = *file->pMethods;
     watching.xShmLock = watch_lock;
     file->pMethods = &watching;
     return SQLITE_OK;

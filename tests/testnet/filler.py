@@ -410,6 +410,22 @@ class Walk:
             later.clear()
             self.await_health(f"--accept-operations {first}")
             self.stop()
+        a.l1.mine(80, 0)
+        cancelled = {"in": a.l1.height()}  # before the filler's start, and again in a block that is then dropped
+
+        def cancel(method, params):
+            if method != "eth_call" or not params[0]["data"].startswith(calldata("getTimestamp(bytes32)")):
+                return None
+            at = params[1]
+            number = a.l1("eth_getBlockByHash", at["blockHash"], False)["number"] if isinstance(at, dict) else at
+            return int(number, 16) >= cancelled["in"] and {"result": "0x" + word(0).hex()}
+
+        with Endpoint(a.l1, cancel) as l1:
+            self.start(l1=l1.url)
+            self.await_health("^ok")
+            cancelled["in"] = 2**64
+            self.await_health(f"--accept-operations {first}")
+            self.stop()
         self.a.run("fill", a.l2, "--accept-operations", first[:20], code=64).says("whole ids")
         self.start("--accept-operations", f"0x{'11' * 32},{first}")
         self.await_health("^ok")
@@ -426,17 +442,24 @@ class Walk:
         a.l1.mine(80, 0)
         oldest = int(a.l1("eth_blockNumber"), 16) - 70
 
-        def prune(method, params):
-            is_old = method == "eth_getLogs" and int(params[0]["fromBlock"], 16) < oldest
-            return is_old and params[0]["address"].lower() == timelock and error("pruned history unavailable", 4444)
+        def refuse(params):
+            return error("pruned history unavailable", 4444)
 
-        with Endpoint(a.l1, prune) as l1:
-            self.start(l1=l1.url)
-            self.await_health("are pruned, .* --accept-operations pruned")
-            self.stop()
-            self.start("--accept-operations", "pruned", l1=l1.url)
-            self.await_health("^ok")
-            self.stop()
+        def leave_out(params):
+            return {"result": [log for log in a.l1("eth_getLogs", *params) if int(log["blockNumber"], 16) >= oldest]}
+
+        for answer in refuse, leave_out:
+            def prune(method, params, answer=answer):
+                is_old = method == "eth_getLogs" and int(params[0]["fromBlock"], 16) < oldest
+                return is_old and params[0]["address"].lower() == timelock and answer(params)
+
+            with Endpoint(a.l1, prune) as l1:
+                self.start(l1=l1.url)
+                self.await_health("are pruned, .* --accept-operations pruned")
+                self.stop()
+                self.start("--accept-operations", "pruned", l1=l1.url)
+                self.await_health("^ok")
+                self.stop()
         passed("it does not take pruned events for the absence of an operation")
 
     def fills_after_an_error_of_l1(self):

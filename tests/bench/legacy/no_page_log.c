@@ -8,9 +8,10 @@ bool store_files_locate(struct store_files *out, const char *path)
     return true;
 }
 
-void store_files_each(const struct store_files *f,
-                      void (*each)(void *ctx, const struct store_files_entry *e), void *ctx)
+int store_files_each(const struct store_files *f,
+                     void (*each)(void *ctx, const struct store_files_entry *e), void *ctx)
 {
+    return 0;
 }
 
 enum td_error store_chain_files(struct store_chain_reader *r, struct store_files *out)
