@@ -22,22 +22,8 @@ stop() {
 }
 trap stop EXIT
 
-# `up` ends with 69 when another process holds one of its ports; then others are tried.
-up() {
-    local port=$((10000 + RANDOM % 8000)) status
-    for _ in 1 2 3 4 5 6 7 8; do
-        status=0
-        "$tandem" testnet up --l1 off -n 4 --base-port "$port" --fresh --detach >"$folder/up" 2>&1 || status=$?
-        [ "$status" -ne 69 ] && break
-        port=$((port + 100))
-    done
-    if [ "$status" -ne 0 ]; then
-        cat "$folder/up"
-        return "$status"
-    fi
-    base=$port
-}
-up || { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+"$tandem" testnet up --l1 off -n 4 --base-port 0 --detach || { echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+base=$(node -p 'require(process.argv[1]).basePort' "$TANDEM_TESTNET/testnet.json")
 
 status=0
 node "$root/tests/e2e/run.mjs" --http "http://127.0.0.1:$base" \
