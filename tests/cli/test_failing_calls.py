@@ -17,7 +17,7 @@ from tests.lib.waiting import until
 
 LIBRARY = os.path.abspath(sys.argv.pop())
 EXIT_IO = 74
-VERDICT = re.compile(r"Lost |damage|corrupt|[Mm]ove it|Remove it|tandem init|guard new|backup there")
+VERDICT = re.compile(r"Lost |(?<!no )damage|corrupt|[Mm]ove it|Remove it|tandem init|guard new|backup there")
 
 
 class FailingCalls(Case):
