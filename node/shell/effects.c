@@ -158,19 +158,6 @@ static void send_proposal(struct node_shell *s, uint32_t peer, const struct bft_
         shell_send(s, peer, &full);
 }
 
-static bool has_committed(const struct shell_peer *p, const struct bft_qc *qc)
-{
-    return qc->round > 0 && qc->epoch == p->committed.epoch && qc->round == p->committed.round &&
-           td_hash_eq(&qc->hash, &p->committed.hash);
-}
-
-/* A commit vote or a timeout shows that its sender has processed that QC. */
-static bool has_processed(const struct shell_peer *p, const struct bft_qc *qc)
-{
-    return qc != NULL && (has_committed(p, qc) || (qc->round > 0 && qc->epoch == p->lock.epoch &&
-                                                   qc->round == p->lock.round));
-}
-
 /* A peer that has the lock and is in the round needs only the signature.  [P-5.2] */
 static void send_timeout(struct node_shell *s, const struct bft_msg *m)
 {
@@ -180,39 +167,23 @@ static void send_timeout(struct node_shell *s, const struct bft_msg *m)
 #endif
     const struct bft_timeout_msg *t = &m->u.timeout;
     struct p2p_body *full = encode_body(m);
-    struct p2p_body *brief = encode_body(&(struct bft_msg){.kind = m->kind, .u.timeout.t = t->t});
-    const struct bft_qc *lock = t->lock_qc != NULL              ? t->lock_qc
-                                : t->entry.kind == BFT_ENTRY_TC ? &t->entry.tc->high_qc
-                                                                : t->entry.qc;
-    const struct bft_slot slot = {t->t.epoch, t->t.round};
+    const struct bft_msg shortened = bft_wire_timeout_shorten(t);
+    struct p2p_body *brief = encode_body(&shortened);
     node_fault_reached(NODE_FAULT_BEFORE_SEND);
     for (uint32_t i = 0; full != NULL && brief != NULL && i < BFT_PEERS_MAX; i++) {
         const struct shell_peer *p = &s->peers[i];
-        if (!p->up)
-            continue;
-        const bool has_lock =
-            lock != NULL && lock->round == t->t.lock_round && has_committed(p, lock);
-        const bool has_entered =
-            bft_slot_cmp(p->slot, slot) >= 0 || t->t.lock_round + 1u == slot.round;
-        p2p_send(s->net, i, class_of(m->kind), key_of(m), has_lock && has_entered ? brief : full);
+        if (p->up)
+            p2p_send(s->net, i, class_of(m->kind), key_of(m),
+                     bft_wire_timeout_may_shorten(&p->wire, t) ? brief : full);
     }
     p2p_body_drop(full);
     p2p_body_drop(brief);
 }
 
-/* Certificates are nearly all of a Status in a large set.  An entry certificate that is a QC is the
- * lock once more.  [P-11.2] */
 static void send_status(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
 {
-    const struct shell_peer *p = &s->peers[peer];
     struct bft_msg brief = *m;
-    struct bft_status *status = &brief.u.status;
-    const bool is_lock = status->entry.kind == BFT_ENTRY_QC && status->high_qc != NULL &&
-                         status->entry.qc->round == status->high_qc->round;
-    if (is_lock || bft_slot_cmp(p->slot, (struct bft_slot){status->epoch, status->round}) >= 0)
-        status->entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
-    if (has_processed(p, status->high_qc))
-        status->high_qc = NULL;
+    bft_wire_status_shorten(&s->peers[peer].wire, &brief.u.status);
     shell_send(s, peer, &brief);
 }
 

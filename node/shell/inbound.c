@@ -202,21 +202,15 @@ static void payloads_of_blocks(struct node_shell *s, const struct bft_blocks *b)
 static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
 {
     struct shell_peer *p = &s->peers[peer];
+    bft_wire_peer_note(&p->wire, m);
     if (m->kind == BFT_MSG_STATUS) {
         p->final_height = m->u.status.final_height;
         p->has_status = true;
         p->status_ns = shell_mono(s);
-        p->slot = (struct bft_slot){m->u.status.epoch, m->u.status.round};
         shell_fetch_status(s, peer);
     }
     if (m->kind == BFT_MSG_VOTE)
         p->last_vote_round = m->u.vote.round;
-    if (m->kind == BFT_MSG_COMMIT)
-        p->committed = m->u.commit;
-    if (m->kind == BFT_MSG_TIMEOUT) {
-        p->slot = (struct bft_slot){m->u.timeout.t.epoch, m->u.timeout.t.round};
-        p->lock = (struct bft_slot){m->u.timeout.t.epoch, m->u.timeout.t.lock_round};
-    }
 }
 
 /* Sync must not fill the memory with what the disk and execution have yet to do. */

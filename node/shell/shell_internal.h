@@ -7,6 +7,7 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "consensus/sigcache.h"
+#include "consensus/wire.h"
 #include "node/shell/catchup.h"
 #include "node/shell/clock.h"
 #include "node/shell/shell.h"
@@ -170,8 +171,7 @@ struct shell_peer {
     uint32_t tx_count;           /* transactions of it at the tx thread */
     size_t tx_bytes;
     uint64_t last_vote_round;
-    struct bft_commit committed;      /* the last commit vote that came from it */
-    struct bft_slot slot, lock;       /* as its last Status or timeout has shown them */
+    struct bft_wire_peer wire;
     struct shell_inbound *surplus[2]; /* its newest vote and commit vote, unverified; or NULL */
 };
 

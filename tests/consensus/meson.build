@@ -6,7 +6,8 @@ consensus_test = declare_dependency(link_with: consensus_fixture,
   dependencies: [consensus, criterion],
   compile_args: ['-DTD_GOLDEN_DIR="' + meson.current_source_dir() / 'golden"'])
 
-foreach unit : ['types', 'validators', 'header', 'digest', 'message', 'sigcache', 'leader', 'guard', 'backlog', 'opening']
+foreach unit : ['types', 'validators', 'header', 'digest', 'message', 'sigcache', 'leader', 'guard', 'backlog', 'opening',
+    'wire']
   test('consensus_' + unit,
     executable('test_consensus_' + unit, 'test_' + unit + '.c', dependencies: consensus_test),
     suite: ['unit', 'consensus'], env: test_env, timeout: 180)

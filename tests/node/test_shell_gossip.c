@@ -244,17 +244,17 @@ Test(shell_status, only_certificates_that_the_peer_does_not_need_are_left_out, .
 {
     const uint32_t peer = run_until_a_vote_is_late();
     struct shell_peer *p = &bed.node[0].shell->peers[peer];
-    SHELL_BED_UNTIL(&bed, 60, p->up && p->committed.round > 0 && p->has_status);
+    SHELL_BED_UNTIL(&bed, 60, p->up && p->wire.committed.round > 0 && p->has_status);
     static const struct td_sig sigs[3];
-    struct bft_qc qc = {.epoch = p->committed.epoch,
-                        .round = p->committed.round,
-                        .hash = p->committed.hash,
+    struct bft_qc qc = {.epoch = p->wire.committed.epoch,
+                        .round = p->wire.committed.round,
+                        .hash = p->wire.committed.hash,
                         .signers = {{7}},
                         .sig_count = 3,
                         .sigs = sigs};
     struct bft_status status = {
         .round = UINT32_MAX, .high_qc = &qc, .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}};
-    p->lock = (struct bft_slot){0, 0};
+    p->wire.lock = (struct bft_slot){0, 0};
     const uint64_t brief = status_bytes(peer, &status);
     cr_expect_lt(brief, sizeof sigs);
     qc.hash.b[0] ^= 1u;
@@ -266,32 +266,32 @@ Test(shell_status, only_certificates_that_the_peer_does_not_need_are_left_out, .
     qc.epoch--;
     qc.round++;
     cr_expect_eq(status_bytes(peer, &status), full);
-    p->lock = (struct bft_slot){qc.epoch, qc.round};
+    p->wire.lock = (struct bft_slot){qc.epoch, qc.round};
     cr_expect_eq(status_bytes(peer, &status), brief);
 
     static struct bft_tc_entry entries[3];
     const struct bft_tc tc = {
         .round = 1, .signers = {{7}}, .entry_count = 3, .entries = entries, .high_qc = qc};
     status.entry = (struct bft_entry){.kind = BFT_ENTRY_TC, .tc = &tc};
-    status.epoch = p->slot.epoch;
-    status.round = p->slot.round;
+    status.epoch = p->wire.slot.epoch;
+    status.round = p->wire.slot.round;
     cr_assert_gt(status.round, 0);
     cr_expect_eq(status_bytes(peer, &status), brief);
     status.round++;
     cr_expect_gt(status_bytes(peer, &status), full);
 
-    qc.round = p->committed.round;
+    qc.round = p->wire.committed.round;
     struct bft_msg m = {
         .kind = BFT_MSG_TIMEOUT,
         .u.timeout = {.t = {.epoch = qc.epoch, .round = qc.round + 1u, .lock_round = qc.round},
                       .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}}};
-    p->slot = (struct bft_slot){qc.epoch, qc.round};
+    p->wire.slot = (struct bft_slot){qc.epoch, qc.round};
     cr_expect_lt(bytes_for(peer, BFT_NO_PEER, &m), sizeof sigs, "the QC has led it there");
     m.u.timeout.t.round++;
     m.u.timeout.lock_qc = &qc;
     m.u.timeout.entry = status.entry;
     cr_expect_gt(bytes_for(peer, BFT_NO_PEER, &m), 3u * sizeof sigs, "it may lack the TC");
-    p->slot.round = m.u.timeout.t.round;
+    p->wire.slot.round = m.u.timeout.t.round;
     cr_expect_lt(bytes_for(peer, BFT_NO_PEER, &m), sizeof sigs);
     qc.hash.b[0] ^= 1u;
     cr_expect_gt(bytes_for(peer, BFT_NO_PEER, &m), 3u * sizeof sigs, "another lock");
