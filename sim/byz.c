@@ -241,7 +241,8 @@ static bool invent_origin(struct sim_world *w, struct sim_node *n, const struct 
 static bool change_version(struct sim_world *w, struct sim_node *n, const struct bft_msg *m)
 {
     struct bft_msg other = *m;
-    bft_header_set_version(&other.u.proposal.header, 1u + (uint32_t)below(w, 3));
+    const uint32_t highest = sim_genesis_version(&w->cfg) + 2u;
+    bft_header_set_version(&other.u.proposal.header, 1u + (uint32_t)below(w, highest));
     reseal(w, n, &other.u.proposal);
     sim_fault_count(w, SIM_FAULT_GARBAGE);
     sim_net_send(w, n, BFT_NO_PEER, &other);

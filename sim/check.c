@@ -290,7 +290,8 @@ static const char *version_broken(struct sim_world *w, const struct sim_node *n,
 {
     if (bft_header_version(h) == bft_header_version(p))
         return NULL;
-    if (bft_header_version(p) != 1 || bft_header_version(h) != 2 || h->filler)
+    const uint32_t first = sim_genesis_version(&w->cfg);
+    if (bft_header_version(p) != first || bft_header_version(h) != first + 1u || h->filler)
         return "a header that changes the version as none may";
     if (h->height > 1 && !sim_block_find(&w->chain, &h->prev_hash)->header.end_batch)
         return "an activation in the middle of a batch";

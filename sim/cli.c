@@ -25,7 +25,8 @@ static void usage(FILE *out, const char *program)
         "  --minutes M          virtual minutes (default 10)\n"
         "  --faults LIST        none, all (default), or names from the list below, by comma\n"
         "  --block-interval MS  milliseconds between blocks (default 1000; 0 = at once)\n"
-        "  --ready K            K validators become ready for protocol version 2 (default 0)\n"
+        "  --protocol V         protocol version at genesis (default %u; with --ready, 1)\n"
+        "  --ready K            K validators become ready for the next version (default 0)\n"
         "  --real-signatures    secp256k1 instead of unforgeable tokens\n"
         "  --trace              print every event\n"
         "  --json               results as JSON\n\n"
@@ -38,7 +39,7 @@ static void usage(FILE *out, const char *program)
         "  --overload DAYS      lying leaders, a flooded inbox and slow provers, a block in 30 s\n"
         "  --help               this text\n\n"
         "Faults:\n",
-        program, NODES_MAX);
+        program, NODES_MAX, BFT_VERSION_KNOWN);
     for (uint32_t f = 0; f < SIM_FAULTS; f++)
         fprintf(out, "  %-12s %s\n", sim_fault_name((enum sim_fault)f),
                 sim_fault_text((enum sim_fault)f));
@@ -109,6 +110,9 @@ static bool take_value(struct sim_options *o, const char *name, const char *valu
         else
             *bad = value == NULL || !td_duration_parse(&o->cfg.interval_ns, value) ||
                    o->cfg.interval_ns > 60 * SIM_SEC || o->cfg.interval_ns % SIM_MS != 0;
+    } else if (strcmp(name, "--protocol") == 0) {
+        *bad = !number(value, BFT_VERSION_KNOWN, 10, &v) || v == 0;
+        o->cfg.version = (uint32_t)v;
     } else if (strcmp(name, "--ready") == 0) {
         *bad = !number(value, SIM_NODES_MAX, 10, &v);
         o->cfg.ready = (uint32_t)v;
@@ -249,6 +253,8 @@ int sim_main(int argc, char **argv)
         return code;
     if (o.dead >= o.cfg.nodes)
         return complain(&o, "--dead must leave somebody alive", NULL);
+    if (o.cfg.ready > 0 && o.cfg.version == BFT_VERSION_KNOWN)
+        return complain(&o, "--ready needs a --protocol below the newest", NULL);
     if (o.cfg.interval_ns < 0)
         o.cfg.interval_ns = o.mode == SIM_MODE_BACKLOG ? SIM_OVERLOAD_INTERVAL_NS : SIM_SEC;
     if (o.mode == SIM_MODE_BACKLOG && o.cfg.duration_ns / OVERLOAD_BLOCKS_MAX > o.cfg.interval_ns)

@@ -148,7 +148,8 @@ void sim_node_boot(struct sim_world *w, struct sim_node *n)
     sim_node_step(w, n, &ev);
     if (sim_ready_height(w, n) != UINT64_MAX) {
         ev.kind = BFT_EV_READY;
-        ev.u.ready = (struct bft_readiness){.version = 2, .from_height = sim_ready_height(w, n)};
+        ev.u.ready = (struct bft_readiness){.version = sim_genesis_version(&w->cfg) + 1u,
+                                            .from_height = sim_ready_height(w, n)};
         sim_node_step(w, n, &ev);
     }
     uint64_t spread_ms = w->cfg.quiet ? 1 : 20;

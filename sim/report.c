@@ -161,6 +161,13 @@ void sim_report_json(const struct sim_outcome *o, FILE *out)
     fprintf(out, "}\n");
 }
 
+void sim_report_command(const struct sim_config *cfg, const char *program, FILE *out)
+{
+    fprintf(out, "%s --seed %" PRIu64 " --nodes %u --minutes %" PRId64 " --protocol %u --ready %u",
+            program, cfg->seed, cfg->nodes, cfg->duration_ns / (60 * SIM_SEC),
+            sim_genesis_version(cfg), cfg->ready);
+}
+
 void sim_report_violation(const struct sim_outcome *o, const char *program, FILE *out)
 {
     const struct sim_violation *v = &o->violation;
@@ -169,8 +176,7 @@ void sim_report_violation(const struct sim_outcome *o, const char *program, FILE
     fprintf(out, "  %s\n", v->text);
     fprintf(out, "Last %u events:\n", SIM_TRACE_SHOWN);
     sim_trace_print(&o->trace, out, SIM_TRACE_SHOWN);
-    fprintf(out,
-            "Again: %s --seed %" PRIu64 " --nodes %u --minutes %" PRId64 " --ready %u --trace\n",
-            program, o->cfg.seed, o->cfg.nodes, (int64_t)(o->cfg.duration_ns / (60 * SIM_SEC)),
-            o->cfg.ready);
+    fprintf(out, "Again: ");
+    sim_report_command(&o->cfg, program, out);
+    fprintf(out, " --trace\n");
 }

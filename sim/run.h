@@ -74,6 +74,8 @@ uint64_t sim_host_ns(void);
 
 void sim_report_text(const struct sim_outcome *o, FILE *out);
 void sim_report_json(const struct sim_outcome *o, FILE *out);
+/* Prints the command that repeats a run, without a line break. */
+void sim_report_command(const struct sim_config *cfg, const char *program, FILE *out);
 /* Seed, virtual time, property, and the last trace entries. */
 void sim_report_violation(const struct sim_outcome *o, const char *program, FILE *out);
 

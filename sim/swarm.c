@@ -212,10 +212,12 @@ static void report_text(const struct sim_options *o, const struct tally *t, doub
     printf("  verdict     %s\n", t->failed == 0 ? "ok" : "VIOLATION");
     for (uint64_t i = 0; i < t->failed && i < FAILURES_SHOWN; i++) {
         const struct record *r = &t->failure[i];
-        printf("seed %" PRIu64 ": %s at %.3f s: %s\n  %s --seed %" PRIu64
-               " --nodes %u --minutes %.0f --ready %u\n",
-               r->seed, r->property, (double)r->at_ns / 1e9, r->text, o->program, r->seed,
-               o->cfg.nodes, (double)o->cfg.duration_ns / 60e9, o->cfg.ready);
+        struct sim_config cfg = o->cfg;
+        cfg.seed = r->seed;
+        printf("seed %" PRIu64 ": %s at %.3f s: %s\n  ", r->seed, r->property,
+               (double)r->at_ns / 1e9, r->text);
+        sim_report_command(&cfg, o->program, stdout);
+        printf("\n");
     }
 }
 

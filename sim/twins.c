@@ -78,7 +78,7 @@ static bool may_pass(struct sim_world *w, uint32_t from, uint32_t to, const stru
     return (s->side[round] >> from & 1u) == (s->side[round] >> to & 1u);
 }
 
-static struct sim_config config(uint32_t twins, uint64_t nonce)
+static struct sim_config config(const struct sim_options *o, uint32_t twins, uint64_t nonce)
 {
     return (struct sim_config){.seed = 1,
                                .nodes = 4,
@@ -86,6 +86,7 @@ static struct sim_config config(uint32_t twins, uint64_t nonce)
                                .delta_ns = DELTA_NS,
                                .quiet = true,
                                .twins = twins,
+                               .version = o->cfg.version,
                                .nonce = nonce};
 }
 
@@ -116,10 +117,10 @@ static void genesis_of(const struct sim_world *w, uint64_t nonce, struct td_hash
 }
 
 /* The genesis variant for each sequence of leaders. */
-static void find_leaders(uint64_t nonce_of[SEQUENCES])
+static void find_leaders(const struct sim_options *o, uint64_t nonce_of[SEQUENCES])
 {
     static struct bft_leaders table;
-    struct sim_config cfg = config(1, 0);
+    struct sim_config cfg = config(o, 1, 0);
     struct sim_world *w = sim_world_new(&cfg);
     struct bft_bitmap none = {{0}};
     bool have[SEQUENCES] = {false};
@@ -150,7 +151,8 @@ static bool settled(const struct sim_world *w)
     return true;
 }
 
-static void run_scenario(uint64_t index, const uint64_t nonce_of[SEQUENCES], struct progress *p)
+static void run_scenario(const struct sim_options *o, uint64_t index,
+                         const uint64_t nonce_of[SEQUENCES], struct progress *p)
 {
     struct splits s = {.for_ever = false};
     uint32_t sequence = 0;
@@ -161,7 +163,7 @@ static void run_scenario(uint64_t index, const uint64_t nonce_of[SEQUENCES], str
         sequence = sequence * 4 + digit / 16;
         s.side[r] = (digit % 16) << 1; /* replica 0 is on side 0 */
     }
-    struct sim_config cfg = config(1, nonce_of[sequence]);
+    struct sim_config cfg = config(o, 1, nonce_of[sequence]);
     struct sim_world *w = build(&cfg, &s);
     while (!w->violation.set && !settled(w) && w->now_ns < LIMIT_NS)
         sim_world_run(w, w->now_ns + SLICE_NS);
@@ -184,11 +186,11 @@ static void run_scenario(uint64_t index, const uint64_t nonce_of[SEQUENCES], str
 }
 
 /* f + 1 of 4 keys doubled must be able to fork, and the checker must see it. */
-static bool self_check(void)
+static bool self_check(const struct sim_options *o)
 {
     /* Replicas 0, 1, 2 on one side; 3, 4 (twin of 0) and 5 (twin of 1) on the other. */
     struct splits s = {.side = {0, 1u << 3 | 1u << 4 | 1u << 5}, .for_ever = true};
-    struct sim_config cfg = config(2, 0);
+    struct sim_config cfg = config(o, 2, 0);
     struct sim_world *w = build(&cfg, &s);
     sim_world_run(w, FORK_LIMIT_NS);
     bool forked = w->violation.set && strcmp(w->violation.property, "agreement") == 0;
@@ -206,7 +208,7 @@ static void child_run(const struct sim_options *o, uint32_t job, uint64_t count,
     memset(&p, 0, sizeof p);
     for (uint64_t i = job; i < count && !p.failed; i += o->jobs) {
         uint64_t state = o->cfg.seed * UINT64_C(0x9E3779B97F4A7C15) + i;
-        run_scenario(o->all ? i : td_splitmix64(&state) % SCENARIOS, nonce_of, &p);
+        run_scenario(o, o->all ? i : td_splitmix64(&state) % SCENARIOS, nonce_of, &p);
         if (p.done % REPORT_EVERY == 0 && write(fd, &p, sizeof p) != (ssize_t)sizeof p)
             _exit(NODE_EXIT_IO);
     }
@@ -284,9 +286,9 @@ int sim_twins(const struct sim_options *options)
     uint64_t start = sim_host_ns();
     o.jobs = o.jobs < JOBS_MAX ? o.jobs : JOBS_MAX;
 
-    if (!self_check())
+    if (!self_check(&o))
         return NODE_EXIT_CHECK_FAILED;
-    find_leaders(nonce_of);
+    find_leaders(&o, nonce_of);
     fflush(stdout);
     for (uint32_t j = 0; j < o.jobs; j++) {
         int ends[2];

@@ -226,6 +226,7 @@ static void make_genesis(struct sim_world *w, struct td_rng *rng)
     c->has_l1 = w->cfg.with_l1 ||
                 ((w->cfg.faults & SIM_FAULT_BIT(SIM_FAULT_L1)) != 0 && td_rng_below(rng, 2) == 0);
     c->genesis.ts_ms = SIM_WALL_START_MS - w->cfg.nonce;
+    bft_header_set_version(&c->genesis, sim_genesis_version(&w->cfg));
     if (c->has_l1) {
         sim_l1_origin(&w->chain, SIM_L1_START, &c->genesis.origin);
         c->schedule_count = 1;

@@ -18,6 +18,7 @@
 #include <stdio.h>
 
 #include "base/core/rng.h"
+#include "base/core/versions.h"
 #include "consensus/replica.h"
 #include "sim/chain.h"
 #include "sim/check.h"
@@ -50,13 +51,23 @@ struct sim_config {
     uint64_t faults; /* mask of enum sim_fault */
     bool real_signatures;
     bool trace;
-    bool quiet;     /* nobody faulty, no schedule: driven by the caller (twins, WAN) */
-    bool with_l1;   /* whatever `faults` says */
-    uint32_t twins; /* so many validators have two replicas, whatever `faults` says */
-    uint32_t ready; /* the first so many validators become ready for protocol version 2 */
-    uint64_t nonce; /* varies the genesis, and with it the leaders */
+    bool quiet;       /* nobody faulty, no schedule: driven by the caller (twins, WAN) */
+    bool with_l1;     /* whatever `faults` says */
+    uint32_t twins;   /* so many validators have two replicas, whatever `faults` says */
+    uint32_t version; /* of the protocol at genesis; 0 = see sim_genesis_version */
+    uint32_t ready;   /* the first so many validators become ready for the version after that */
+    uint64_t nonce;   /* varies the genesis, and with it the leaders */
     enum sim_envelope_mode envelopes;
 };
+
+/* Returns the protocol version of the genesis block.  The default is the newest, or the first if
+ * validators become ready for a raise. */
+static inline uint32_t sim_genesis_version(const struct sim_config *cfg)
+{
+    if (cfg->version != 0)
+        return cfg->version;
+    return cfg->ready > 0 ? TD_PROTOCOL_FIRST : BFT_VERSION_KNOWN;
+}
 
 /* One direction of a connection. */
 struct sim_link {
@@ -295,7 +306,7 @@ static inline uint64_t sim_wall_ms(const struct sim_world *w, const struct sim_n
 {
     return SIM_WALL_START_MS + (uint64_t)(w->now_ns / SIM_MS + n->wall_offset_ms);
 }
-/* Height from which a node is ready for protocol version 2, each at another; UINT64_MAX: never. */
+/* Height from which a node is ready for the next version, each at another; UINT64_MAX: never. */
 static inline uint64_t sim_ready_height(const struct sim_world *w, const struct sim_node *n)
 {
     return n->key < w->cfg.ready ? 10u + 3u * n->key : UINT64_MAX;

@@ -88,7 +88,6 @@ static void test_seeds(void)
     verdict("a short run injects each fault that it is given, and watches the recovery", injected);
 }
 
-/* [P-16] */
 /* Above 64 members a TC goes to the next leader alone, and a long delta stretches repetitions. */
 static void test_large_set(void)
 {
@@ -110,6 +109,22 @@ static void test_large_set(void)
     verdict("a large set under all faults", !o.violation.set && o.blocks > 0);
 }
 
+static void test_genesis_version(void)
+{
+    static struct sim_outcome o;
+    struct sim_config cfg = quick(1, 1, 0);
+    sim_run(&cfg, &o);
+    verdict("a run has the newest protocol version by default",
+            !o.violation.set && o.blocks > 0 && o.version == BFT_VERSION_KNOWN);
+    cfg = quick(1, 4, SIM_FAULT_BIT(SIM_FAULT_GARBAGE) | SIM_FAULT_BIT(SIM_FAULT_CRASH));
+    cfg.version = BFT_VERSION_KNOWN - 1u;
+    cfg.ready = SIM_NODES_MAX;
+    sim_run(&cfg, &o);
+    verdict("ready validators raise the version before the newest",
+            !o.violation.set && o.stats.raises > 0 && o.version == BFT_VERSION_KNOWN);
+}
+
+/* [P-16] */
 static void test_versions(void)
 {
     static const struct {
@@ -181,6 +196,8 @@ static void test_cli(void)
         {"a number that is none is a usage error", 64, {"--nodes", "seven"}},
         {"more validators than the protocol has are refused", 64, {"--nodes", "257"}},
         {"an unknown fault is a usage error", 64, {"--faults", "loss,rain"}},
+        {"an unknown protocol version is refused", 64, {"--protocol", "16"}},
+        {"nobody can be ready beyond the newest version", 64, {"--protocol", "3", "--ready", "1"}},
         {"the release binary refuses --planted", 64, {"--planted"}},
         {"a missing table is named", 66, {"--wan", "/nonexistent.csv", "--nodes", "6"}},
         {"--replay of one minute is identical", 0, {"--replay", "--minutes", "1"}},
@@ -190,7 +207,7 @@ static void test_cli(void)
          {"--swarm", "4", "-j", "2", "--minutes", "1"}},
         {"a voter fetches the payload of a parent that is many rounds old",
          0,
-         {"--seed", "180", "--minutes", "30"}},
+         {"--seed", "180", "--minutes", "30", "--protocol", "1"}},
         {"a sample of twins, and f + 1 twins fork", 0, {"--twins", "--sample", "300", "-j", "2"}},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++)
@@ -268,7 +285,7 @@ static void plant_version(struct sim_world *w)
 {
     const struct sim_final *f = &w->chain.final[w->chain.final_height];
     struct bft_header h = {.height = w->chain.final_height + 1u, .prev_hash = f->block->hash};
-    bft_header_set_version(&h, 3);
+    bft_header_set_version(&h, BFT_VERSION_KNOWN + 2u);
     w->node[2].disk.live.final_height = w->chain.final_height;
     sim_check_final(w, &w->node[2], &h, &(struct td_hash){{9}}, &f->state);
 }
@@ -378,7 +395,7 @@ static void plant_unready_vote(struct sim_world *w)
 {
     struct sim_block *b = NULL;
     struct bft_signed m = vote_for_changed(w, &w->node[1], w->chain.final[1].block, &b);
-    bft_header_set_version(&b->header, 2);
+    bft_header_set_version(&b->header, BFT_VERSION_KNOWN + 1u);
     sim_check_made(w, &w->node[1], &m, 0);
 }
 
@@ -513,7 +530,7 @@ static void test_checker(void)
         {"two final blocks at a height", "agreement", "two final blocks", plant_agreement, 0},
         {"another chain state at a height", "agreement", "another chain state", plant_state, 0},
         {"a height skipped", "finality order", "right after height", plant_order, 0},
-        {"a final block that skips a version", "version", "has version 3", plant_version, 0},
+        {"a final block that skips a version", "version", "after version", plant_version, 0},
         {"a vote for a raise without readiness", "vote rule", "not ready", plant_unready_vote, 0},
         {"two votes in a round", "signatures", "votes a second time", plant_double_vote, 0},
         {"two votes sent for a round", "signatures", "two different votes", plant_two_sent, 0},
@@ -603,6 +620,7 @@ int main(void)
     envelopes();
     test_checker();
     test_cli();
+    test_genesis_version();
     test_versions();
     test_replay();
     test_real_signatures();
