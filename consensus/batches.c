@@ -8,8 +8,6 @@
 
 #include "base/core/memory.h"
 
-#define OFFERING_MEMBERS 32u /* of a large set, at least about */
-#define CHOSEN_TOLD 4u       /* if all are faulty or behind, repetitions bring the certificate */
 #define FOLLOWERS_IN_TURN (BFT_OUT_MAX / 4u)
 
 /* The set that signs batches of `epoch`: this one's, or the one before's until its last batch is
@@ -152,20 +150,33 @@ static bool is_follower(const struct bft_peer *p)
     return p->up && p->signer == BFT_NO_SIGNER;
 }
 
+/* About the least number of chosen members: 32 with the node's threshold. */
+static uint32_t offering_members(const struct bft_replica *r)
+{
+    return (bft_large_set(r) + 1u) / 2u;
+}
+
+/* How many of them get a certificate that was formed here: four with the node's threshold.  If all
+ * are faulty or behind, repetitions bring the certificate. */
+static uint32_t chosen_told(const struct bft_replica *r)
+{
+    return (offering_members(r) + 7u) / 8u;
+}
+
 /* [P-9.7] In a large set only some members offer a batch's certificate to the others, chosen by its
  * hash. */
 static bool is_chosen(const struct bft_replica *r, const struct bft_batch_round *s, uint16_t signer)
 {
     const uint32_t members = r->set_cur->count;
-    return members > BFT_LARGE_SET && signer != BFT_NO_SIGNER &&
-           (signer + s->batch_hash.b[0]) % (members / OFFERING_MEMBERS) == 0;
+    return bft_in_large_set(r) && signer != BFT_NO_SIGNER &&
+           (signer + s->batch_hash.b[0]) % (members / offering_members(r)) == 0;
 }
 
 /* A member with more followers than a step can send to in turn leaves nothing to the chosen. */
 static bool leaves_to_chosen(const struct bft_replica *r, const struct bft_batch_round *s)
 {
     uint32_t followers = 0;
-    if (r->set_cur->count <= BFT_LARGE_SET || !bft_active(r) || is_chosen(r, s, r->self))
+    if (!bft_in_large_set(r) || !bft_active(r) || is_chosen(r, s, r->self))
         return false;
     for (uint32_t i = 0; i < r->peer_high; i++)
         followers += is_follower(&r->peer[i]);
@@ -207,9 +218,10 @@ static void certified(struct bft_replica *r, struct bft_batch_round *s, bool for
     if (!r->cfg.has_l1)
         return;
     if (leaves_to_chosen(r, s)) {
+        r->batch_certs_to_chosen++;
         memset(s->answered, 0xff, sizeof s->answered); /* until the next resend */
         /* No other member may have been early enough for all attestations. */
-        send_narrowly(r, s, copy, formed ? CHOSEN_TOLD : 0);
+        send_narrowly(r, s, copy, formed ? chosen_told(r) : 0);
     } else if (formed || (bft_active(r) && is_chosen(r, s, r->self))) {
         (void)send_cert(r, BFT_NO_PEER, copy);
     } else {

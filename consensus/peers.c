@@ -124,8 +124,10 @@ static uint32_t own_list(const struct bft_replica *r, uint16_t signer, struct bf
 
 int64_t bft_stretched_ns(const struct bft_replica *r, int64_t ns)
 {
-    const int64_t factor = r->cfg.delta_ns / STRETCH_DELTA_NS;
-    return r->set_cur->count > BFT_LARGE_SET && factor > 1 ? factor * ns : ns;
+    const int64_t unit_ns =
+        r->cfg.stretch_delta_ns > 0 ? r->cfg.stretch_delta_ns : STRETCH_DELTA_NS;
+    const int64_t factor = r->cfg.delta_ns / unit_ns;
+    return bft_in_large_set(r) && factor > 1 ? factor * ns : ns;
 }
 
 int64_t bft_status_interval_ns(const struct bft_replica *r)

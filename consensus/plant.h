@@ -40,7 +40,11 @@
     X(BFT_PLANT_PLAINTEXTS_UNCHECKED, "a leader's plaintexts are not compared before voting")      \
     X(BFT_PLANT_EMPTY_UNJUDGED, "an empty block gets a vote although envelopes are due")           \
     X(BFT_PLANT_LAPSE_EARLY, "envelopes lapse after 16 rounds")                                    \
-    X(BFT_PLANT_NO_EMPTY_LAPSE, "envelopes do not lapse while blocks must be empty")
+    X(BFT_PLANT_NO_EMPTY_LAPSE, "envelopes do not lapse while blocks must be empty")               \
+    X(BFT_PLANT_SHORT_WITHOUT_LOCK, "a short timeout goes to a peer that lacks the lock")          \
+    X(BFT_PLANT_SHORT_WITHOUT_ENTRY, "a short timeout goes to a peer in an earlier round")         \
+    X(BFT_PLANT_STATUS_OLD_LOCK, "Status lacks its QC for a peer with an older lock")              \
+    X(BFT_PLANT_STRIP_CURRENT_TC, "the TC that ends the current round is stripped")
 
 #define BFT_PLANT_ENUM(id, text) id,
 enum bft_plant { BFT_PLANT_NONE, BFT_PLANT_LIST(BFT_PLANT_ENUM) BFT_PLANT_COUNT };

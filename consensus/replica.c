@@ -709,6 +709,8 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out)
         .tree_nodes = r->tree.used,
         .rounds_entered_qc = r->rounds_entered_qc,
         .rounds_entered_tc = r->rounds_entered_tc,
+        .tcs_to_leader = r->tcs_to_leader,
+        .batch_certs_to_chosen = r->batch_certs_to_chosen,
     };
     memcpy(out->verdicts, r->verdicts, sizeof out->verdicts);
 }

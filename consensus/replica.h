@@ -35,6 +35,9 @@
 #include "consensus/message.h"
 #include "consensus/verify.h"
 
+/* Above this many members, a node repeats and forwards less.  [P-5.4, P-9.4, P-9.7] */
+#define BFT_LARGE_SET 64u
+
 /* Genesis parameters every node shares (bound by the genesis hash) and this node's place. */
 struct bft_config {
     struct bft_domain domain;
@@ -61,6 +64,10 @@ struct bft_config {
     int64_t block_interval_ns; /* 0 = propose at once */
     int64_t delta_ns;          /* Δ, 250 ms by default */
     struct td_addr self;       /* this node's validator address; zero = follower */
+    /* A node leaves these two zero.  The simulator lowers them, so that a small, fast network runs
+     * the rules of a large, slow one. */
+    uint32_t large_set;       /* replaces BFT_LARGE_SET */
+    int64_t stretch_delta_ns; /* replaces the 500 ms of [P-9.4] */
 };
 
 /* Whether a vote for this block waits for EV_PAYLOAD_READY. */
@@ -358,6 +365,7 @@ struct bft_view {
     uint32_t tree_nodes;                            /* headers held */
     uint64_t verdicts[BFT_VERDICT_COUNT];
     uint64_t rounds_entered_qc, rounds_entered_tc; /* since init */
+    uint64_t tcs_to_leader, batch_certs_to_chosen; /* since init, in large sets  [P-5.4, P-9.7] */
 };
 void bft_view_get(const struct bft_replica *r, struct bft_view *out);
 
@@ -371,9 +379,6 @@ bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_
 /* Removes from `m`, which need not be verified, each QC and TC that would change nothing here, so
  * that nobody checks their signatures.  Returns false if `m` is nothing else.  [P-13.5] */
 bool bft_strip_processed(const struct bft_replica *r, struct bft_msg *m);
-
-/* Above this many members, a node repeats and forwards less.  [P-5.4, P-9.4] */
-#define BFT_LARGE_SET 64u
 
 /* Returns the nanoseconds between two regular Status messages to a peer.  [P-11.2] */
 int64_t bft_status_interval_ns(const struct bft_replica *r);

@@ -369,7 +369,20 @@ struct bft_replica {
     uint64_t alarm_height[BFT_ALARMS]; /* by alarm: final height + 1 when last raised */
     uint64_t verdicts[BFT_VERDICT_COUNT];
     uint64_t rounds_entered_qc, rounds_entered_tc;
+    uint64_t tcs_to_leader, batch_certs_to_chosen;
 };
+
+/* Returns the number of members above which a set is large. */
+static inline uint32_t bft_large_set(const struct bft_replica *r)
+{
+    return r->cfg.large_set != 0 ? r->cfg.large_set : BFT_LARGE_SET;
+}
+
+/* Returns whether the current set is large. */
+static inline bool bft_in_large_set(const struct bft_replica *r)
+{
+    return r->set_cur->count > bft_large_set(r);
+}
 
 /* replica.c */
 struct bft_effect *bft_fx(struct bft_replica *r, enum bft_effect_kind kind);

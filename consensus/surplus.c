@@ -64,7 +64,8 @@ static bool holds_qc(const struct bft_replica *r, const struct bft_qc *qc)
 
 static bool has_passed_tc(const struct bft_replica *r, const struct bft_tc *tc)
 {
-    return tc->epoch == r->epoch && tc->round < r->round &&
+    const uint64_t end = r->round + (BFT_PLANT(BFT_PLANT_STRIP_CURRENT_TC) ? 1u : 0u);
+    return tc->epoch == r->epoch && tc->round < end &&
            (tc->high_qc.round == 0 || holds_qc(r, &tc->high_qc));
 }
 

@@ -107,10 +107,11 @@ static void send_tc(struct bft_replica *r, uint32_t peer, const struct bft_tc *t
 static void announce_tc(struct bft_replica *r)
 {
     const struct bft_tc *copy = bft_export_tc(r, &r->entry_tc.tc);
-    if (r->set_cur->count <= BFT_LARGE_SET) {
+    if (!bft_in_large_set(r)) {
         send_tc(r, BFT_NO_PEER, copy);
         return;
     }
+    r->tcs_to_leader++;
     const uint16_t leader = bft_leaders_at(&r->leaders, r->round);
     for (uint32_t peer = 0, sent = 0; peer < r->peer_high && sent < 2u; peer++)
         if (r->peer[peer].up && r->peer[peer].signer == leader) {

@@ -1,5 +1,7 @@
 #include "consensus/wire.h"
 
+#include "consensus/plant.h"
+
 void bft_wire_peer_note(struct bft_wire_peer *p, const struct bft_msg *m)
 {
     if (m->kind == BFT_MSG_STATUS)
@@ -21,6 +23,8 @@ static bool has_committed(const struct bft_wire_peer *p, const struct bft_qc *qc
 /* A commit vote or a timeout shows that its sender has processed that QC. */
 static bool has_processed(const struct bft_wire_peer *p, const struct bft_qc *qc)
 {
+    if (BFT_PLANT(BFT_PLANT_STATUS_OLD_LOCK) && qc->epoch == p->lock.epoch && p->lock.round > 0)
+        return true;
     return has_committed(p, qc) ||
            (qc->round > 0 && qc->epoch == p->lock.epoch && qc->round == p->lock.round);
 }
@@ -42,8 +46,10 @@ static const struct bft_qc *lock_of(const struct bft_timeout_msg *t)
 bool bft_wire_timeout_may_shorten(const struct bft_wire_peer *p, const struct bft_timeout_msg *t)
 {
     const struct bft_qc *lock = lock_of(t);
-    if (lock == NULL || !has_committed(p, lock))
+    if (lock == NULL || (!has_committed(p, lock) && !BFT_PLANT(BFT_PLANT_SHORT_WITHOUT_LOCK)))
         return false;
+    if (BFT_PLANT(BFT_PLANT_SHORT_WITHOUT_ENTRY))
+        return true;
     /* The QC of the round before has itself led the peer into this one. */
     return lock->round + 1u == t->t.round || has_reached(p, t->t.epoch, t->t.round);
 }

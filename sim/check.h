@@ -8,6 +8,7 @@
  *   certificates every certificate seen has a quorum of signatures that were really made
  *   evidence     never against an honest signer
  *   refusal      an honest node's message is never judged bad
+ *   omission     a certificate that is left out or stripped is not one the receiver needs (wire.h)
  *   bounds       region untouched outside, headers <= bound, effects <= bound
  *   version      final blocks keep it, or raise it by one after a batch end
  *   halt         no honest node stops for good

@@ -27,6 +27,8 @@ static void usage(FILE *out, const char *program)
         "  --block-interval MS  milliseconds between blocks (default 1000; 0 = at once)\n"
         "  --protocol V         protocol version at genesis (default %u; with --ready, 1)\n"
         "  --ready K            K validators become ready for the next version (default 0)\n"
+        "  --large-set N        rules for large sets apply above N validators, 1 to %u (default);\n"
+        "                       without it, --swarm draws a low N for half of its seeds\n"
         "  --real-signatures    secp256k1 instead of unforgeable tokens\n"
         "  --trace              print every event\n"
         "  --json               results as JSON\n\n"
@@ -39,7 +41,7 @@ static void usage(FILE *out, const char *program)
         "  --overload DAYS      lying leaders, a flooded inbox and slow provers, a block in 30 s\n"
         "  --help               this text\n\n"
         "Faults:\n",
-        program, NODES_MAX, BFT_VERSION_KNOWN);
+        program, NODES_MAX, BFT_VERSION_KNOWN, BFT_LARGE_SET);
     for (uint32_t f = 0; f < SIM_FAULTS; f++)
         fprintf(out, "  %-12s %s\n", sim_fault_name((enum sim_fault)f),
                 sim_fault_text((enum sim_fault)f));
@@ -116,6 +118,9 @@ static bool take_value(struct sim_options *o, const char *name, const char *valu
     } else if (strcmp(name, "--ready") == 0) {
         *bad = !number(value, SIM_NODES_MAX, 10, &v);
         o->cfg.ready = (uint32_t)v;
+    } else if (strcmp(name, "--large-set") == 0) {
+        *bad = !number(value, BFT_LARGE_SET, 10, &v) || v == 0;
+        o->cfg.large_set = (uint32_t)v;
     } else if (strcmp(name, "--swarm") == 0) {
         *bad = !number(value, 100000000, 10, &o->count) || o->count == 0;
         o->mode = SIM_MODE_SWARM;

@@ -107,15 +107,20 @@ void sim_net_deliver(struct sim_world *w, struct sim_node *n, uint32_t from, str
                                                       .word = f->hash});
     if (!sim_honest(w, n->id) && sim_byz_receive(w, n, m))
         return;
-    enum bft_verdict v = sim_net_verify(w, n, f, &m);
+    struct bft_msg stripped;
+    const struct bft_msg *left = sim_wire_strip(w, n, &stripped, m);
+    const bool is_whole = left == m;
+    enum bft_verdict v = left != NULL ? sim_net_verify(w, n, f, &left) : BFT_DUPLICATE;
     if (v != BFT_OK) {
         refused(w, n, from, m->kind, v);
         return;
     }
+    m = left;
     if (!f->audited && sim_honest(w, n->id)) {
-        f->audited = true;
+        f->audited = is_whole; /* the next receiver may keep what this one has stripped */
         sim_check_frame(w, n, f, m);
     }
+    sim_wire_note(w, n, from, f, m);
     if (m->kind == BFT_MSG_BLOCKS)
         payloads_of_blocks(w, n, &m->u.blocks);
     if (sim_store_serve(w, n, from, m))

@@ -25,6 +25,7 @@ static struct sim_frame *frame_get(struct sim_pool *p)
     p->live++;
     f->refs = 1;
     f->len = 0;
+    f->incarnation = 0;
     f->decoded = f->malformed = f->audited = false;
     f->verify_count = 0;
     f->next = NULL;

@@ -17,8 +17,9 @@
 
 struct sim_frame {
     uint32_t refs;
-    uint32_t from;  /* node that made it */
-    uint8_t *bytes; /* owned; [cap] */
+    uint32_t from;        /* node that made it */
+    uint32_t incarnation; /* of that node, if sim_net_send made it; else 0 */
+    uint8_t *bytes;       /* owned; [cap] */
     size_t len, cap;
     void *arena_mem; /* owned; [arena_cap] */
     size_t arena_cap;

@@ -172,6 +172,32 @@ static void overhear(struct sim_world *w, struct sim_frame *f, enum bft_msg_kind
     *slot = sim_frame_ref(f);
 }
 
+static struct sim_frame *frame_of(struct sim_world *w, const struct sim_node *n,
+                                  const struct bft_msg *m)
+{
+    struct sim_frame *f = sim_frame_new(&w->pool, n->id, m);
+    f->incarnation = n->incarnation;
+    return f;
+}
+
+/* Like the node, it shortens a timeout only if that goes to everyone. */
+static void broadcast(struct sim_world *w, struct sim_node *n, const struct bft_msg *m,
+                      struct sim_frame *full)
+{
+    struct sim_frame *brief = NULL;
+    if (m->kind == BFT_MSG_TIMEOUT) {
+        const struct bft_msg shortened = bft_wire_timeout_shorten(&m->u.timeout);
+        brief = frame_of(w, n, &shortened);
+    }
+    for (uint32_t to = 0; to < w->node_count; to++) {
+        if (to == n->id || (w->may_pass != NULL && !w->may_pass(w, n->id, to, m)))
+            continue;
+        const bool is_short = brief != NULL && sim_wire_timeout_is_short(w, n, to, &m->u.timeout);
+        sim_net_frame(w, n->id, to, is_short ? brief : full);
+    }
+    sim_frame_drop(&w->pool, brief);
+}
+
 void sim_net_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const struct bft_msg *m)
 {
     struct bft_msg copy;
@@ -180,20 +206,20 @@ void sim_net_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const 
         if (copy.u.proposal.tx_hashes == NULL)
             sim_net_note_proposal(w, n, &copy.u.proposal);
         m = &copy;
+    } else if (m->kind == BFT_MSG_STATUS && peer < w->node_count) {
+        copy = *m;
+        sim_wire_status_shorten(w, n, peer, &copy.u.status);
+        m = &copy;
     }
     note_signatures(w, n, m);
     if (muted(n, m->kind))
         return;
-    struct sim_frame *f = sim_frame_new(&w->pool, n->id, m);
+    struct sim_frame *f = frame_of(w, n, m);
     overhear(w, f, m->kind);
-    if (peer != BFT_NO_PEER) {
-        if (peer < w->node_count && (w->may_pass == NULL || w->may_pass(w, n->id, peer, m)))
-            sim_net_frame(w, n->id, peer, f);
-    } else {
-        for (uint32_t to = 0; to < w->node_count; to++)
-            if (to != n->id && (w->may_pass == NULL || w->may_pass(w, n->id, to, m)))
-                sim_net_frame(w, n->id, to, f);
-    }
+    if (peer == BFT_NO_PEER)
+        broadcast(w, n, m, f);
+    else if (peer < w->node_count && (w->may_pass == NULL || w->may_pass(w, n->id, peer, m)))
+        sim_net_frame(w, n->id, peer, f);
     sim_frame_drop(&w->pool, f);
 }
 
@@ -254,7 +280,7 @@ static enum bft_verdict judge(struct sim_world *w, const struct bft_sets *sets, 
 enum bft_verdict sim_net_verify(struct sim_world *w, struct sim_node *n, struct sim_frame *f,
                                 const struct bft_msg **m)
 {
-    static struct bft_msg copy; /* Status: judged, and cut down, per receiver */
+    static struct bft_msg copy; /* a Status or a stripped timeout is judged per receiver */
     struct bft_sets sets;
     bft_sets_get(n->replica, &sets);
     if ((*m)->kind == BFT_MSG_STATUS) {
@@ -266,6 +292,10 @@ enum bft_verdict sim_net_verify(struct sim_world *w, struct sim_node *n, struct 
             copy.u.status.high_qc = NULL;
             copy.u.status.entry = (struct bft_entry){.kind = BFT_ENTRY_NONE};
         }
+        return judge(w, &sets, &copy);
+    }
+    if (*m != &f->msg) {
+        copy = **m;
         return judge(w, &sets, &copy);
     }
     uint64_t key = sets_key(&sets);

@@ -31,8 +31,10 @@ static enum bft_verdict step_once(struct sim_world *w, struct sim_node *n, struc
                                        .b = n->view.epoch,
                                        .c = n->view.round});
     sim_effects_do(w, n);
-    if (sim_honest(w, n->id))
+    if (sim_honest(w, n->id)) {
+        sim_wire_count_step(w, n, &before);
         sim_check_step(w, n, &before);
+    }
     return v;
 }
 
@@ -195,6 +197,7 @@ static void peer_up(struct sim_world *w, struct sim_node *n, uint32_t peer)
     if (l->up)
         sim_node_step(w, n, &down); /* the old connection is known dead only now */
     l->up = true;
+    sim_wire_reset(w, n, peer);
     n->opener.send_ns = 0;
     trace(w, n, (struct sim_trace_entry){.kind = SIM_TR_PEER, .a = 1, .peer = peer});
     struct bft_event ev = {.kind = BFT_EV_PEER_UP, .peer = peer, .u.peer_addr = w->node[peer].addr};

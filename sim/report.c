@@ -113,6 +113,8 @@ void sim_report_text(const struct sim_outcome *o, FILE *out)
     fprintf(out, "  blocks      %" PRIu64 " final, protocol version %u\n", o->blocks, o->version);
     fprintf(out, "  envelopes   %" PRIu64 " opened, %" PRIu64 " lapses\n", o->stats.opened,
             o->stats.lapses);
+    fprintf(out, "  large set   above %u members\n", sim_large_set(&o->cfg));
+    sim_rules_print_text(o->stats.rule, out);
     fprintf(out, "  byzantine   ");
     print_byzantine(o, out);
     fprintf(out, "\n  faults      ");
@@ -147,7 +149,9 @@ void sim_report_json(const struct sim_outcome *o, FILE *out)
         if (o->stats.fault[f] > 0)
             fprintf(out, "%s\"%s\":%" PRIu64, shown++ > 0 ? "," : "",
                     sim_fault_name((enum sim_fault)f), o->stats.fault[f]);
-    fprintf(out, "},\"untested\":[");
+    fprintf(out, "},\"protocol_version\":%u,\"large_set\":%u,", o->version, sim_large_set(&o->cfg));
+    sim_rules_print_json(o->stats.rule, out);
+    fprintf(out, ",\"untested\":[");
     (void)print_untested(o, out, "", ",", "\"");
     fprintf(out,
             "],\"slowest_recovery_seconds\":%.3f,\"state_hash\":\"%016" PRIx64
@@ -163,9 +167,11 @@ void sim_report_json(const struct sim_outcome *o, FILE *out)
 
 void sim_report_command(const struct sim_config *cfg, const char *program, FILE *out)
 {
-    fprintf(out, "%s --seed %" PRIu64 " --nodes %u --minutes %" PRId64 " --protocol %u --ready %u",
+    fprintf(out,
+            "%s --seed %" PRIu64 " --nodes %u --minutes %" PRId64
+            " --protocol %u --ready %u --large-set %u",
             program, cfg->seed, cfg->nodes, cfg->duration_ns / (60 * SIM_SEC),
-            sim_genesis_version(cfg), cfg->ready);
+            sim_genesis_version(cfg), cfg->ready, sim_large_set(cfg));
 }
 
 void sim_report_violation(const struct sim_outcome *o, const char *program, FILE *out)

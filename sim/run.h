@@ -54,6 +54,10 @@ void sim_run(const struct sim_config *cfg, struct sim_outcome *out);
 /* Ten minutes of a timely network, with the adversary of that mode. */
 struct sim_config sim_config_hostile(struct sim_config cfg, enum sim_envelope_mode mode);
 
+/* Returns the configuration with which a swarm runs `seed`.  Unless `cfg` has a threshold for large
+ * sets, half of all seeds draw one below the number of validators. */
+struct sim_config sim_config_in_swarm(struct sim_config cfg, uint64_t seed);
+
 #define SIM_DAY (86400 * SIM_SEC)
 #define SIM_OVERLOAD_INTERVAL_NS (30 * SIM_SEC)
 

@@ -19,13 +19,16 @@
 #define JOBS_MAX 256u
 #define PROGRESS_NS UINT64_C(2000000000)
 #define FAILURES_SHOWN 20u
+#define LARGE_SET_SALT UINT64_C(0x6c61726765) /* apart from the random streams of the run */
 
 /* One seed's outcome on the pipe; below PIPE_BUF, so it arrives whole. */
 struct record {
     bool starts; /* announces the seed: if the child dies, this one killed it */
     bool failed;
+    bool lowered; /* the threshold for large sets */
     uint64_t seed;
     uint64_t events, messages, blocks;
+    uint64_t rule[SIM_RULES];
     int64_t virtual_ns, at_ns;
     uint64_t state_hash;
     char property[32];
@@ -40,11 +43,23 @@ struct child {
 };
 
 struct tally {
-    uint64_t done, failed, events, messages, blocks;
+    uint64_t done, failed, lowered, events, messages, blocks;
+    uint64_t rule[SIM_RULES];
     int64_t virtual_ns;
     uint64_t hash; /* over all state hashes, whatever the order */
     struct record failure[FAILURES_SHOWN];
 };
+
+struct sim_config sim_config_in_swarm(struct sim_config cfg, uint64_t seed)
+{
+    uint64_t state = seed ^ LARGE_SET_SALT;
+    cfg.seed = seed;
+    if (cfg.large_set == 0 && cfg.nodes > 1 && td_splitmix64(&state) % 2u == 0) {
+        const uint32_t end = cfg.nodes < BFT_LARGE_SET ? cfg.nodes : BFT_LARGE_SET;
+        cfg.large_set = 1u + (uint32_t)(td_splitmix64(&state) % (end - 1u));
+    }
+    return cfg;
+}
 
 static void put(int fd, const struct record *r)
 {
@@ -57,8 +72,7 @@ static void child_run(const struct sim_options *o, uint32_t first, int fd)
 {
     static struct sim_outcome out;
     for (uint64_t i = first; i < o->count; i += o->jobs) {
-        struct sim_config cfg = o->cfg;
-        cfg.seed += i;
+        const struct sim_config cfg = sim_config_in_swarm(o->cfg, o->cfg.seed + i);
         struct record r;
         memset(&r, 0, sizeof r);
         r.starts = true;
@@ -70,6 +84,8 @@ static void child_run(const struct sim_options *o, uint32_t first, int fd)
         r.events = out.stats.events;
         r.messages = out.stats.delivered;
         r.blocks = out.blocks;
+        r.lowered = sim_large_set(&cfg) < BFT_LARGE_SET;
+        memcpy(r.rule, out.stats.rule, sizeof r.rule);
         r.virtual_ns = out.virtual_ns;
         r.at_ns = out.violation.at_ns;
         r.state_hash = out.state_hash;
@@ -144,6 +160,9 @@ static void take(struct tally *t, struct child *c)
     t->events += r.events;
     t->messages += r.messages;
     t->blocks += r.blocks;
+    t->lowered += r.lowered;
+    for (uint32_t i = 0; i < SIM_RULES; i++)
+        t->rule[i] += r.rule[i];
     t->virtual_ns += r.virtual_ns;
     t->hash ^= r.state_hash;
     if (r.failed)
@@ -206,14 +225,15 @@ static void report_text(const struct sim_options *o, const struct tally *t, doub
            o->jobs);
     printf("  events      %" PRIu64 " (%" PRIu64 " messages), %" PRIu64 " blocks final\n",
            t->events, t->messages, t->blocks);
+    printf("  large set   %" PRIu64 " seeds with a lowered threshold\n", t->lowered);
+    sim_rules_print_text(t->rule, stdout);
     printf("  speed       %.1f s, %.2f seeds/s, %.0f x real time per process\n", s,
            (double)t->done / s, (double)t->virtual_ns / 1e9 / s / o->jobs);
     printf("  hash        %016" PRIx64 "\n", t->hash);
     printf("  verdict     %s\n", t->failed == 0 ? "ok" : "VIOLATION");
     for (uint64_t i = 0; i < t->failed && i < FAILURES_SHOWN; i++) {
         const struct record *r = &t->failure[i];
-        struct sim_config cfg = o->cfg;
-        cfg.seed = r->seed;
+        const struct sim_config cfg = sim_config_in_swarm(o->cfg, r->seed);
         printf("seed %" PRIu64 ": %s at %.3f s: %s\n  ", r->seed, r->property,
                (double)r->at_ns / 1e9, r->text);
         sim_report_command(&cfg, o->program, stdout);
@@ -227,14 +247,20 @@ static void report_json(const struct sim_options *o, const struct tally *t, doub
            ",\"nodes\":%u,\"virtual_seconds_each\":%.0f,\"processes\":%u,\"events\":%" PRIu64
            ",\"messages\":%" PRIu64 ",\"blocks\":%" PRIu64
            ",\"wall_seconds\":%.2f,\"seeds_per_second\":%.3f,\"times_real_time_per_process\":%.1f,"
-           "\"hash\":\"%016" PRIx64 "\",\"violations\":[",
+           "\"hash\":\"%016" PRIx64 "\",\"lowered_seeds\":%" PRIu64 ",",
            t->done, o->cfg.seed, o->cfg.nodes, (double)o->cfg.duration_ns / 1e9, o->jobs, t->events,
            t->messages, t->blocks, s, (double)t->done / s,
-           (double)t->virtual_ns / 1e9 / s / o->jobs, t->hash);
-    for (uint64_t i = 0; i < t->failed && i < FAILURES_SHOWN; i++)
-        printf("%s{\"seed\":%" PRIu64 ",\"property\":\"%s\",\"at_seconds\":%.6f,\"text\":\"%s\"}",
-               i > 0 ? "," : "", t->failure[i].seed, t->failure[i].property,
-               (double)t->failure[i].at_ns / 1e9, t->failure[i].text);
+           (double)t->virtual_ns / 1e9 / s / o->jobs, t->hash, t->lowered);
+    sim_rules_print_json(t->rule, stdout);
+    printf(",\"violations\":[");
+    for (uint64_t i = 0; i < t->failed && i < FAILURES_SHOWN; i++) {
+        const struct record *r = &t->failure[i];
+        const struct sim_config cfg = sim_config_in_swarm(o->cfg, r->seed);
+        printf("%s{\"seed\":%" PRIu64
+               ",\"large_set\":%u,\"property\":\"%s\",\"at_seconds\":%.6f,\"text\":\"%s\"}",
+               i > 0 ? "," : "", r->seed, sim_large_set(&cfg), r->property, (double)r->at_ns / 1e9,
+               r->text);
+    }
     printf("]}\n");
 }
 

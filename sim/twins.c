@@ -87,6 +87,7 @@ static struct sim_config config(const struct sim_options *o, uint32_t twins, uin
                                .quiet = true,
                                .twins = twins,
                                .version = o->cfg.version,
+                               .large_set = o->cfg.large_set,
                                .nonce = nonce};
 }
 

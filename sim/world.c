@@ -10,6 +10,7 @@
 #define EPOCH_LONG 100000u
 #define STAKE_LOW 100u
 #define STAKE_HIGH 300u
+#define LOWERED_STRETCH 2 /* the factor of [P-9.4] under a lowered threshold */
 
 static void *zeroed(size_t count, size_t size)
 {
@@ -246,6 +247,10 @@ static void make_genesis(struct sim_world *w, struct td_rng *rng)
     c->batch_bytes_max = 8000;
     c->block_interval_ns = w->cfg.interval_ns;
     c->delta_ns = w->cfg.delta_ns;
+    if (sim_large_set(&w->cfg) < BFT_LARGE_SET) {
+        c->large_set = w->cfg.large_set;
+        c->stretch_delta_ns = c->delta_ns / LOWERED_STRETCH;
+    }
     struct sim_block *genesis = sim_block_add(&w->chain, &c->genesis, &c->genesis_hash);
     genesis->has_cert = true;
     struct td_hash zero = {{0}};

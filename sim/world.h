@@ -28,6 +28,7 @@
 #include "sim/queue.h"
 #include "sim/token.h"
 #include "sim/trace.h"
+#include "sim/wire.h"
 
 #define SIM_MS INT64_C(1000000)
 #define SIM_SEC INT64_C(1000000000)
@@ -51,12 +52,13 @@ struct sim_config {
     uint64_t faults; /* mask of enum sim_fault */
     bool real_signatures;
     bool trace;
-    bool quiet;       /* nobody faulty, no schedule: driven by the caller (twins, WAN) */
-    bool with_l1;     /* whatever `faults` says */
-    uint32_t twins;   /* so many validators have two replicas, whatever `faults` says */
-    uint32_t version; /* of the protocol at genesis; 0 = see sim_genesis_version */
-    uint32_t ready;   /* the first so many validators become ready for the version after that */
-    uint64_t nonce;   /* varies the genesis, and with it the leaders */
+    bool quiet;         /* nobody faulty, no schedule: driven by the caller (twins, WAN) */
+    bool with_l1;       /* whatever `faults` says */
+    uint32_t twins;     /* so many validators have two replicas, whatever `faults` says */
+    uint32_t version;   /* of the protocol at genesis; 0 = see sim_genesis_version */
+    uint32_t ready;     /* the first so many validators become ready for the version after that */
+    uint32_t large_set; /* members above which a set is large; 0 = BFT_LARGE_SET */
+    uint64_t nonce;     /* varies the genesis, and with it the leaders */
     enum sim_envelope_mode envelopes;
 };
 
@@ -69,6 +71,12 @@ static inline uint32_t sim_genesis_version(const struct sim_config *cfg)
     return cfg->ready > 0 ? TD_PROTOCOL_FIRST : BFT_VERSION_KNOWN;
 }
 
+/* Returns the number of members above which a set is large. */
+static inline uint32_t sim_large_set(const struct sim_config *cfg)
+{
+    return cfg->large_set != 0 ? cfg->large_set : BFT_LARGE_SET;
+}
+
 /* One direction of a connection. */
 struct sim_link {
     int64_t base_ns;
@@ -79,8 +87,10 @@ struct sim_link {
     uint32_t loss_ppm;
     uint32_t dup_ppm;
     uint32_t reorder_ppm;
-    bool cut; /* nothing passes */
-    bool up;  /* the sender's side holds a connection */
+    bool cut;                   /* nothing passes */
+    bool up;                    /* the sender's side holds a connection */
+    uint32_t peer_incarnation;  /* of the receiver, when that connection was made */
+    struct bft_wire_peer shown; /* by the receiver, on that connection */
 };
 
 /* Each is synced for itself: a crash may leave a guard that is ahead of the chain. */
@@ -195,6 +205,7 @@ struct sim_stats {
     uint64_t restarts;
     uint64_t fault[SIM_FAULTS];
     uint64_t refused[BFT_VERDICT_COUNT]; /* by verdict, at honest nodes */
+    uint64_t rule[SIM_RULES];            /* times applied, by honest nodes */
     uint64_t effects_max;
     uint64_t evidence;
     uint64_t opened, lapses; /* final: plaintexts, blocks */

@@ -109,6 +109,71 @@ static void test_large_set(void)
     verdict("a large set under all faults", !o.violation.set && o.blocks > 0);
 }
 
+/* Whether the report that `print` writes has `words`. */
+static bool reports(void (*print)(const struct sim_outcome *, FILE *), const struct sim_outcome *o,
+                    const char *words)
+{
+    char text[4096] = {0};
+    FILE *f = fmemopen(text, sizeof text - 1u, "w");
+    if (f == NULL)
+        return false;
+    print(o, f);
+    fclose(f);
+    return strstr(text, words) != NULL;
+}
+
+static void print_command(const struct sim_outcome *o, FILE *out)
+{
+    sim_report_command(&o->cfg, "tandem sim", out);
+}
+
+/* [P-5.2, P-5.4, P-9.4, P-9.7, P-11.2, P-13.5] */
+static void test_rules(void)
+{
+    static struct sim_outcome o;
+    struct sim_config cfg = quick(1, 5, SIM_FAULT_ALL);
+    cfg.with_l1 = true;
+    cfg.large_set = cfg.nodes;
+    sim_run(&cfg, &o);
+    bool ok = !o.violation.set;
+    for (uint32_t i = 0; i < SIM_RULES; i++)
+        ok = ok && (o.stats.rule[i] > 0) == (i < SIM_RULE_TC_TO_LEADER);
+    verdict("a set at the threshold shortens and strips, and is not large", ok);
+
+    cfg.large_set = 3;
+    sim_run(&cfg, &o);
+    ok = !o.violation.set && o.blocks > 40;
+    for (uint32_t i = 0; i < SIM_RULES; i++)
+        ok = ok && o.stats.rule[i] > 0;
+    verdict("seven validators above a lowered threshold apply every rule", ok);
+
+    o.stats.rule[SIM_RULE_TC_TO_LEADER] = 1234;
+    verdict("both reports count the rules",
+            reports(sim_report_text, &o, " 1234 TCs sent only to the next leader\n") &&
+                reports(sim_report_json, &o, ",\"tcs_to_leader\":1234,"));
+    verdict("the command that repeats a run names its threshold",
+            reports(print_command, &o, " --large-set 3"));
+}
+
+static void test_swarm_thresholds(void)
+{
+    struct sim_config open = quick(1, 1, 0), fixed = open, sole = open;
+    uint32_t drawn[BFT_LARGE_SET + 1u] = {0};
+    bool ok = true;
+    fixed.large_set = BFT_LARGE_SET;
+    sole.nodes = 1;
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        const struct sim_config cfg = sim_config_in_swarm(open, seed);
+        drawn[sim_large_set(&cfg)]++;
+        ok = ok && cfg.seed == seed && sim_config_in_swarm(sole, seed).large_set == 0 &&
+             sim_config_in_swarm(fixed, seed).large_set == BFT_LARGE_SET;
+    }
+    for (uint32_t i = 1; i < BFT_LARGE_SET; i++)
+        ok = ok && (drawn[i] > 0) == (i < open.nodes);
+    verdict("a swarm lowers the threshold for about half of its seeds, unless it is given one",
+            ok && drawn[BFT_LARGE_SET] > 70 && drawn[BFT_LARGE_SET] < 130);
+}
+
 static void test_genesis_version(void)
 {
     static struct sim_outcome o;
@@ -198,6 +263,10 @@ static void test_cli(void)
         {"an unknown fault is a usage error", 64, {"--faults", "loss,rain"}},
         {"an unknown protocol version is refused", 64, {"--protocol", "16"}},
         {"nobody can be ready beyond the newest version", 64, {"--protocol", "3", "--ready", "1"}},
+        {"the threshold for large sets cannot be raised", 64, {"--large-set", "65"}},
+        {"twins run above a lowered threshold",
+         0,
+         {"--twins", "--sample", "100", "--large-set", "3"}},
         {"the release binary refuses --planted", 64, {"--planted"}},
         {"a missing table is named", 66, {"--wan", "/nonexistent.csv", "--nodes", "6"}},
         {"--replay of one minute is identical", 0, {"--replay", "--minutes", "1"}},
@@ -205,9 +274,6 @@ static void test_cli(void)
         {"a swarm of four seeds on two processes",
          0,
          {"--swarm", "4", "-j", "2", "--minutes", "1"}},
-        {"a voter fetches the payload of a parent that is many rounds old",
-         0,
-         {"--seed", "180", "--minutes", "30", "--protocol", "1"}},
         {"a sample of twins, and f + 1 twins fork", 0, {"--twins", "--sample", "300", "-j", "2"}},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++)
@@ -500,6 +566,28 @@ static void plant_straggler(struct sim_world *w)
     sim_world_run(w, w->now_ns + 50 * SIM_SEC);
 }
 
+/* Node 1 believes that node 2 has this round's QC, or is in the next round, and sends it Status. */
+static void plant_omission(struct sim_world *w, bool of_qc)
+{
+    const struct bft_qc qc = {.round = w->node[2].view.round};
+    const struct bft_slot lock = bft_qc_slot(&qc), next = {0, qc.round + 1u};
+    struct bft_status s = {.round = next.round,
+                           .high_qc = of_qc ? &qc : NULL,
+                           .entry = {.kind = BFT_ENTRY_QC, .qc = &qc}};
+    sim_link_at(w, 1, 2)->shown = (struct bft_wire_peer){.slot = next, .lock = lock};
+    sim_wire_status_shorten(w, &w->node[1], 2, &s);
+}
+
+static void plant_omitted_qc(struct sim_world *w)
+{
+    plant_omission(w, true);
+}
+
+static void plant_omitted_entry(struct sim_world *w)
+{
+    plant_omission(w, false);
+}
+
 static void plant_one(struct sim_world *w, uint32_t which)
 {
     if (which < 8)
@@ -554,6 +642,9 @@ static void test_checker(void)
         {"a two-chain with a gap", "certificates", "two-chain", plant_two_chain, 0},
         {"evidence against an honest signer", "evidence", "honest signer", plant_evidence, 0},
         {"an honest message judged bad", "refusal", "bad-signature", NULL, 10},
+        {"a QC left out for a peer without it", "omission", "the QC of", plant_omitted_qc, 0},
+        {"an entry left out for a peer that is behind", "omission", "the entry into",
+         plant_omitted_entry, 0},
         {"an honest node that stops", "halt", "stops for good", NULL, 11},
         {"an acknowledged block lost", "durability", "comes back", NULL, 12},
         {"a write behind the region", "bounds", "behind its region", plant_canary, 0},
@@ -589,6 +680,31 @@ static void test_overload(void)
             !r.violation.set && r.backlog_s > 6u * 3600 && r.timeouts > 0);
 }
 
+/* A vote waits for the parent's payload, which shows whether envelopes are due. */
+static void test_old_parent(void)
+{
+    struct sim_world *w = running(0);
+    struct sim_node *n = &w->node[1];
+    const struct sim_payload *missing = sim_payload_new(&w->chain, &w->net_rng, 2, 1);
+    const struct td_hash parent_hash = {{1}}, child_hash = {{2}};
+    const struct bft_header old = {.round = 1,
+                                   .height = w->chain.final_height + 1u,
+                                   .tx_count = 1,
+                                   .payload_root = missing->root};
+    const struct bft_header current = {
+        .round = n->view.round, .height = old.height + 1u, .prev_hash = parent_hash};
+    const struct sim_block *parent = sim_block_add(&w->chain, &old, &parent_hash);
+    (void)w->may_vote(w, n, sim_block_add(&w->chain, &current, &child_hash));
+    sim_envelopes_poll(w, n);
+    sim_fetch_payloads(w, n);
+    bool asks = false;
+    for (uint32_t i = 0; i < n->waiting_count; i++)
+        asks = asks || n->waiting[i] == parent;
+    verdict("a voter fetches the payload of a parent that is many rounds old",
+            asks && n->view.round > old.round + 8u);
+    sim_world_free(w);
+}
+
 static void envelopes(void)
 {
     static struct sim_outcome out;
@@ -618,6 +734,7 @@ static void envelopes(void)
 int main(void)
 {
     envelopes();
+    test_old_parent();
     test_checker();
     test_cli();
     test_genesis_version();
@@ -627,6 +744,8 @@ int main(void)
     test_wan();
     test_overload();
     test_large_set();
+    test_rules();
+    test_swarm_thresholds();
     test_seeds();
     printf("%u passed, %u failed, %u skipped\n", passed, failed, skipped);
     return failed == 0 ? 0 : 1;
