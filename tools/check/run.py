@@ -37,7 +37,8 @@ class RowRun:
 def named_files(texts: Iterable[str]) -> set[str]:
     """Returns all that may be a file's path in these commands, or a Python module's."""
     words = {word for text in texts for word in (text, *re.findall(r"[\w./-]+", text))}
-    return {path for word in words if word for path in (os.path.relpath(word), word.replace(".", "/") + ".py")}
+    return {path for word in words if word
+            for path in (os.path.relpath(word), *(word.replace(".", "/") + end for end in (".py", "/__main__.py")))}
 
 
 class Run:
