@@ -12,7 +12,7 @@ from tests.lib.committee import volition
 from tests.lib.counted import check, expect, passed
 from tests.lib.endpoint import Server
 from tests.lib.light import bundle, check_light_client, script
-from tests.lib.network import ALL_SETTLE, EPOCH, NODES
+from tests.lib.network import ALL_SETTLE, EPOCH, NODES, settle_service
 from tests.lib.paths import ROOT
 from tests.lib.process import Process, run
 from tests.lib.validators import validator
@@ -69,7 +69,7 @@ class Validators:
         """Without `tandem settle`, L1 opens no further epoch."""
         net = self.net
         net.await_l1("an epoch in which a set can be sealed", lambda: net.status()["epochs"] > 1)
-        for service in ALL_SETTLE:
+        for service in (*ALL_SETTLE, settle_service(JOINER)):
             net.stop("services", service)
         self.client = watcher(net, self.payer, JOINER)
         validator(net, JOINER, "join", "--stake", ETHER, "--at-once")
