@@ -80,6 +80,8 @@ static void wait_a_little(void)
 
 /* ---- make */
 
+#define BATCH_TRIES 3u
+
 struct waiting {
     uint64_t height, since_ns;
 };
@@ -141,9 +143,16 @@ static int make(struct context *c, FILE *out)
         store_chain_reader_close(r);
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", c->file, strerror(cause));
     }
-    err = begin(c, r, draft.path, &m);
-    if (err == TD_OK)
-        err = finish(c, r, m);
+    /* A node that was catching up may never get a batch's certificate, but gets the next one's. */
+    for (uint32_t tries = 0; tries == 0 || (tries < BATCH_TRIES && err == TD_E_RANGE && m != NULL);
+         tries++) {
+        node_snapshot_making_free(m);
+        (void)unlink(draft.path);
+        err = begin(c, r, draft.path, &m);
+        if (err == TD_OK)
+            err = finish(c, r, m);
+    }
+    const bool has_begun = m != NULL;
     uint64_t height = m == NULL ? 0 : node_snapshot_making_height(m);
     node_snapshot_making_free(m);
     store_chain_reader_close(r);
@@ -158,10 +167,12 @@ static int make(struct context *c, FILE *out)
         return NODE_EXIT_OK;
     }
     if (err == TD_E_RANGE || err == TD_E_NOTFOUND)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
-                             "no batch ends: there are no new blocks\n"
-                             "Start the node of this home, and try again once `tandem status` says "
-                             "ready.");
+        return node_cli_fail(
+            &c->cli, c->err, NODE_EXIT_CHECK_FAILED,
+            "%s\nStart the node of this home, and try again once `tandem status` says "
+            "ready.",
+            has_begun ? "the certificates of a batch did not come"
+                      : "no batch ends: there are no new blocks");
     const bool sets = err == TD_E_UNSUPPORTED || err == TD_E_LIMIT;
     return node_cli_fail(&c->cli, c->err, sets ? NODE_EXIT_CHECK_FAILED : code_of(err), "%s: %s",
                          c->file, node_snapshot_making_why(err));

@@ -67,9 +67,14 @@ class Examples(Reader):
         self.follow("operate/filler.md#Start")
         self.serves(self.daemons[-2], "http://127.0.0.1:9710/healthz")
 
+        def register():
+            self.enter("mkdir registrations; cp .tandem/registration.json registrations")
+            for home in "abc":
+                self.enter(f"tandem init --validator --genesis genesis.json --l1 $L1 --home {home} --node.name {home}; "
+                           f"cp {home}/registration.json registrations/{home}.json")
         self.env |= {"FEE_VAULT": BOB, "FACTORY": self.net.contracts["factory"], "RELAYER": ALICE}
         self.follow("use/chains.md#Create a chain", {"genesis new": "genesis new --profile development"}, {
-            "add-validator": lambda: self.enter("mkdir registrations; cp .tandem/registration.json registrations"),
+            "add-validator": register,
             "chain create": lambda: self.net.l1.set_balance(self.read("genesis.json")["l1"]["deployer"], 99 * ETHER)})
 
     def test_governance(self):
@@ -111,7 +116,7 @@ class Examples(Reader):
         self.env |= {f"TANDEM_{name.replace('.', '_').upper()}": value for name, value in ports.listening().items()}
         self.env |= {"TANDEM_L1_ENDPOINTS": self.net.l1, "TANDEM_PROVER_MODE": "off"}
         follower = self.follow("operate/follow.md#Follow a chain")
-        follower.until("blocks", lambda: self.status().get("latest", 0) > 5)
+        follower.until("blocks", lambda: self.status().get("latest", 0) >= self.net.height())
         self.enter("tandem init --genesis genesis.json --node.role follower --home NEW")
         self.follow("operate/follow.md#Start from a snapshot")
         self.assertIn("batch", self.follow("operate/rebuild.md#Rebuild a node from L1", {
