@@ -84,7 +84,7 @@ class Beacon(Source):
     has_columns, behind = True, 0
 
     def __init__(self, blobs, now=None, **options):
-        self.now = now or (lambda: max((blob.time for blob in blobs), default=1))
+        self.now = now or (lambda: max((blob.time for blob in self.blobs), default=1))
         super().__init__(blobs, **options)
 
     def answer(self, path, query):
