@@ -6,11 +6,12 @@ import re
 import time
 
 from tests.lib import ports
-from tests.lib.abi import ETHER
+from tests.lib.abi import ETHER, calldata
 from tests.lib.counted import expect, passed, skip_unless
-from tests.lib.governance import council_sends, govern, schedule
+from tests.lib.governance import as_timelock, council_sends, govern, schedule
 from tests.lib.network import SETTLE
 from tests.lib.paths import ROOT
+from tests.lib.process import Process
 from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, Prometheus
 from tests.lib.two_chains import Pair
 from tests.lib.waiting import until
@@ -26,18 +27,16 @@ QUICK = {name for name, number, unit
          in re.findall(r"alert: Tandem(\w+)(?:(?!alert:|for:).)*(?:for: (\d+)(\w))?", RULES, re.S)
          if int(number or 0) * UNITS_S[unit or "s"] <= 300}
 # These are about an event, and so outlast it.
-EVENTS = {"LeaderSlotsMissed", "Equivocation", "NodeUnlisted", "NodeFlaps"}
+EVENTS = {"LeaderSlotsMissed", "Equivocation", "NodeUnlisted", "NodeFlaps", "L1EndpointLies"}
 # test_alerts.py makes these fire on a node's series. The fault itself is not one that a local network can have.
 ELSEWHERE = {
-    "SignerAway": "needs a remote signer: tests/node/test_remote_signer.py reads the metric under that fault",
-    "SignatureRefused": "needs a remote signer and a second node with its key",
+    "SignatureRefused": "needs a node whose copy of its remote signer's guard is wrong",
     "ExecutionBehind": "needs a machine that orders blocks faster than it executes them",
-    "DiskLow": "needs a small disk",
     "FramesRejected": "needs a peer that speaks another protocol",
-    "L1OriginOld": "needs half an hour without L1", "L1OriginExpiring": "needs two hours without L1",
-    "L1EndpointLies": "needs three endpoints of L1",
-    "BacklogBlocked": "needs hours of unproven work", "BatchUnprovable": "needs a guest with a flaw",
-    "FaultStands": "needs two proofs that contradict each other"}
+    "BacklogBlocked": "needs hours of unproven work", "BatchUnprovable": "needs a guest with a flaw"}
+# With a copy of the database on a small disk, which only this process sees.
+ON_SMALL_DISK = ('mount -t tmpfs -o size=3g small "$0" && cp -a "$1"/. "$0" && mount --bind "$0" "$1" '
+                 '&& shift && exec "$@"')
 
 
 def shortened(rules):
@@ -53,7 +52,8 @@ def ops_of(chain, node):
 class Walk:
     def __init__(self, pair):
         self.a, self.b = a, b = pair.chains
-        a.up("--prover", "mock", "--second-n", 1, "--second-profile", "single", "--faults", "--filler", "off")
+        a.up("--prover", "mock", "--second-n", 1, "--second-profile", "single", "--faults", "--filler", "off",
+             "--signers", "n2")
         for chain in a, b:
             chain.await_contracts()
         self.names = {ops_of(a, node): f"n{node}" for node in range(4)} | {ops_of(b, 0): "second"}
@@ -157,6 +157,46 @@ class Walk:
         self.end()
         passed("an outage of L1, a dead `tandem settle` and an empty account")
 
+    def machines_fail(self):
+        a = self.a
+        self.fault("kill signer2")
+        self.fire(SignerAway="n2")
+        self.end()
+        a.stop("processes", 1)
+        (a.folder / "small").mkdir()
+        with Process("unshare", "--map-root-user", "--mount", "sh", "-c", ON_SMALL_DISK, a.folder / "small",
+                     a.home(1) / "data", a.tandem, "start", "--home", a.home(1)) as node:
+            self.fire(DiskLow="n1")
+            node.stop()
+        a.restart_node(1)
+        self.end()
+        passed("a dead signer and a small disk")
+
+    def l1_misleads(self):
+        a = self.a
+        endpoints = (f"http://127.0.0.1:{a.base + 10 * node + 8}" for node in (3, 0, 2))
+        a.restart_node(1, "--l1.endpoints=" + ",".join(endpoints))
+        self.fault("l1 lag 20 n3")
+        self.fire(L1EndpointLies="n1")
+        self.end()
+        self.fault("l1 stall-finality")
+        for minutes, alert in (35, "L1OriginOld"), (125, "L1OriginExpiring"):  # time passes on every node
+            time.sleep(5)
+            for node in range(4):
+                a.fault(a.home(node), "clock", minutes * 60_000)
+            self.fire(**{alert: "n0 n1 n2 n3"})
+        self.end()
+        passed("an endpoint that is outvoted, and an L1 that does not finalize")
+
+    def a_verifier_is_flawed(self):
+        a, entry = self.a, self.a.read("council", "entryOf(uint64)", 3)
+        a.l1.send(self.b.chain, a.contracts["council"],
+                  calldata("recordFault(uint64,uint64,uint64)", self.b.chain_id, entry, entry))
+        self.fire(FaultStands="n0 n1 n2 n3 second")
+        as_timelock(a, "verifierHub", "disable(uint64)", entry)
+        a.await_l1("its end", lambda: not any(alert == "FaultStands" for alert, _ in self.firing()), every=1)
+        passed("a fault of the verifier")
+
     def governance_acts(self):
         a, everyone = self.a, "n0 n1 n2 n3 second"
         operation = schedule(a, "resume")
@@ -183,5 +223,6 @@ if __name__ == "__main__":
     with network(OPTIONS, Pair, proves=False) as local:
         walk = Walk(local)
         stages = (walk.every_panel_has_data, walk.nodes_go_down, walk.a_node_is_cut_off, walk.validators_misbehave,
-                  walk.l1_fails, walk.governance_acts, walk.targets_are_removed, walk.all_have_fired)
+                  walk.l1_fails, walk.machines_fail, walk.l1_misleads, walk.governance_acts, walk.a_verifier_is_flawed,
+                  walk.targets_are_removed, walk.all_have_fired)
         play(*(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))
