@@ -125,7 +125,7 @@ foreach name, image : {'tandem-guest.elf': guest_used, 'tandem-guest-0.2.elf': g
     build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 endforeach
 # `make testnet` builds these alone.
-programs = [tandem, tandem_js] + guest_default
+programs = [tandem, tandem_js] + guest_default + sim_preloaded
 alias_target('network', programs)
 programs += tandem_byz
 alias_target('programs', programs)

@@ -25,7 +25,7 @@ nav:
   - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/fast.md,
           use/own-tokens.md, use/ordering.md, use/encrypted.md, use/volition.md,
           use/programs.md, use/dev.md, use/tools.md, use/portal.md, use/typescript.md, use/light-client.md,
-          use/other-rollups.md, use/libraries.md, use/exchanges.md]
+          use/other-rollups.md, use/libraries.md, use/exchanges.md, use/simulator.md]
   - Operate:
       - operate/operations.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,
@@ -59,5 +59,5 @@ nav:
                         internals/aggregation.md,
                         internals/wrap.md, internals/checked.md, internals/settlement.md, internals/transfers.md,
                         internals/audit.md]
-      - Development: [CONTRIBUTING.md, internals/testing.md, internals/style.md]
+      - Development: [CONTRIBUTING.md, internals/testing.md, internals/simulator.md, internals/style.md]
   - Decisions: adr/

@@ -38,16 +38,13 @@ typedef int (*run_fn)(FILE *out, FILE *err, int argc, char **argv);
 
 static int run_version(FILE *out, FILE *err, int argc, char **argv);
 
-enum group { START, USE, OPERATE, SERVE, GOVERN, DEVELOP, ABOUT };
+enum group { START, TEST, USE, OPERATE, SERVE, GOVERN, DEVELOP, ABOUT };
 
 static const char *const GROUPS[] = {
-    [START] = "Get started",
-    [USE] = "Use a chain",
-    [OPERATE] = "Operate a node",
-    [SERVE] = "Run a service",
-    [GOVERN] = "Launch and govern a chain",
-    [DEVELOP] = "Develop Tandem",
-    [ABOUT] = "About this program",
+    [START] = "Get started",      [TEST] = "Test networks",
+    [USE] = "Use a chain",        [OPERATE] = "Operate a node",
+    [SERVE] = "Run a service",    [GOVERN] = "Launch and govern a chain",
+    [DEVELOP] = "Develop Tandem", [ABOUT] = "About this program",
 };
 
 /* In the order of the help, whose lines fit 80 columns.  A command without a function is the
@@ -58,12 +55,13 @@ static const struct {
     const char *summary;
     run_fn run;
 } COMMANDS[] = {
-    {START, "testnet", "run a local network with an L1 and funded accounts", NULL},
-    {START, "dev", "run a chain for tests, with snapshots, time travel and forks", NULL},
     {START, "init", "create a home folder with options, keys and genesis", node_init_run},
     {START, "start", "run the node of a home folder", node_start_run},
     {START, "status", "show the state of a running node", node_status_run},
     {START, "doctor", "check keys, machine, ports, L1 and a running node", node_doctor_run},
+    {TEST, "testnet", "run a local network with an L1, inject faults, and play scenarios", NULL},
+    {TEST, "sim", "replay a whole rollup, or its consensus, under faults from a seed", NULL},
+    {TEST, "dev", "run a chain for tests, with snapshots, time travel and forks", NULL},
     {USE, "bridge", "deposit, withdraw, claim, refund and transfer assets", node_bridge_cli_run},
     {USE, "force", "send a transaction through L1, past the validators", node_force_run},
     {USE, "volition", "move money off chain, where it is cheaper to spend, and back",
@@ -102,7 +100,6 @@ static const struct {
     {DEVELOP, "exec", "run blocks or Ethereum state tests from JSON on the executor",
      node_exec_run},
     {DEVELOP, "guest", "run a guest image in the proof machine's emulator", node_guest_run},
-    {DEVELOP, "sim", "run the consensus core in a simulated, faulty network", NULL},
     {DEVELOP, "bench", "measure the throughput and latency of ordering", node_bench_run},
     {ABOUT, "version", "print the version and commit", run_version},
     {ABOUT, "help", "list the commands", NULL},

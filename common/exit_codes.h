@@ -20,4 +20,6 @@ enum node_exit {
     NODE_EXIT_CORRUPT = 82,     /* a database fails its checksums */
     NODE_EXIT_RUNNING = 83,     /* another process holds the home folder */
     NODE_EXIT_PROVER = 84,      /* the prover cannot be used */
+    NODE_EXIT_UNSIMULATED = 85, /* a program did what the simulator cannot simulate */
+    NODE_EXIT_HUNG = 86,        /* a simulation spins, waits for good, or has reached its limit */
 };

@@ -12,6 +12,7 @@
  *     predeploys  share/tandem              BUILD
  *     portal      share/tandem              BUILD
  *     sdk         share/tandem/sdk          sdk
+ *     simulator   lib/tandem                BUILD/sim
  */
 #pragma once
 
@@ -30,6 +31,7 @@ enum node_asset {
     NODE_ASSET_RELEASED,   /* a folder of contracts for each earlier release */
     NODE_ASSET_COMMITTED,  /* settlement/compiled, fresh or not: home/artifacts.h */
     NODE_ASSET_ANVIL,      /* the program itself; not in every installation */
+    NODE_ASSET_SIMULATOR,  /* the library that `tandem sim run` preloads */
 };
 
 /* Whether the program runs from a prefix and not from a build folder. */

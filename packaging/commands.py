@@ -42,7 +42,8 @@ def subcommands(path: str, text: str) -> list[str]:
         else:
             found += [choice[0] for choice in choices if choice]
     if "COMMAND" in found or "KIND" in found:
-        for row in re.findall(r"^  (?!tandem )([a-z][\w|-]*) ", text, re.M):
+        table = text.partition(f"\nusage: {path} [OPTION]")[0]  # the rest is about PATH without a command
+        for row in re.findall(r"^  (?!tandem )([a-z][\w|-]*) ", table, re.M):
             found += row.split("|")
     return [word for word in dict.fromkeys(found) if WORD.fullmatch(word)]
 
@@ -85,7 +86,8 @@ class Reader:
             self.commands[path] = Command(below, accepted, True)
         else:
             below = [word for word in below if self.read([*words, word], answer.stdout)]
-            self.commands[path] = Command(below, sorted(flags & {"--help"} if below else flags), False)
+            runs_alone = not below or f"usage: {path} [OPTION]" in text
+            self.commands[path] = Command(below, sorted(flags if runs_alone else flags & {"--help"}), False)
         return True
 
 

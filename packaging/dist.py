@@ -117,6 +117,8 @@ def write(archive: pathlib.Path, top: str, content: dict[str, layout.File], seco
 def make(build: pathlib.Path, target: Target, manual: pathlib.Path, anvil: pathlib.Path, folder: pathlib.Path,
          needs_kernels: bool) -> pathlib.Path:
     content = layout.files(build, PREFIX, manual) | layout.anvil(anvil)
+    if target.machine != "x86_64":
+        content.pop(f"lib/tandem/{layout.SIMULATOR}", None)
     has_kernels = FATBIN in layout.built(target.programs / "tandem").content
     if needs_kernels and not has_kernels:
         raise layout.Missing(f"{build}/tandem has no CUDA kernels; `make dist CUDA=disabled` does without them")

@@ -15,6 +15,7 @@ HERE = ROOT / "packaging"
 PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 # For trying the prover out; built only where there is a cross compiler.
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
+SIMULATOR = "libtandem-sim.so"  # built only for x86-64
 RELEASED = ROOT / "settlement/released"
 ANVIL = "@foundry-rs/anvil"
 MACHINE = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine)
@@ -139,7 +140,7 @@ def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, F
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
         "lib/tandem": {**{name: built(build / name) for name in ("tandem-guest.elf", "tandem-guest-0.2.elf")},
-                       **copies(build / "executor/guest", *SAMPLE_IMAGES)},
+                       **copies(build / "executor/guest", *SAMPLE_IMAGES), **copies(build / "sim", SIMULATOR)},
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},

@@ -10,6 +10,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/folder.h"
 #include "common/exit_codes.h"
 #include "l1/deploy/factory.h"
 #include "testnet/accounts.h"
@@ -251,10 +252,14 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
     return testnet_launch(t, TESTNET_SECOND, &w, 0, bound);
 }
 
-static int start_relayer(struct testnet *t, bool bound)
+int testnet_relayer_start(struct testnet *t, bool bound)
 {
-    char l1[TESTNET_URL_BYTES];
+    char l1[TESTNET_URL_BYTES], home[NODE_PATH_BYTES];
     struct testnet_words w = {.count = 0};
+    /* The simulator knows a machine by a home that is there at the start. */
+    (void)snprintf(home, sizeof home, "%.4050s/l1/relay", t->dir);
+    if (td_folder_make(home, NULL) != 0)
+        return -1;
     testnet_l1_url(l1, t);
     add_text(&w, "tandem", "relay");
     testnet_words_add(&w, "http://127.0.0.1:%" PRIu32, t->base_port);
@@ -262,7 +267,7 @@ static int start_relayer(struct testnet *t, bool bound)
     add_text(&w, "--l1", l1);
     testnet_words_add(&w, TESTNET_RESUBMIT_FLAG);
     testnet_words_add(&w, "--sender=%s/l1/relayer", t->dir);
-    testnet_words_add(&w, "--home=%s/l1/relay", t->dir);
+    testnet_words_add(&w, "--home=%s", home);
     testnet_words_add(&w, "--listen=127.0.0.1:%" PRIu32, t->base_port + RELAYER_PORT);
     return testnet_launch(t, TESTNET_RELAYER, &w, RELAYER_NICE, bound);
 }
@@ -295,7 +300,7 @@ int testnet_chains_start(struct testnet *t, const struct node_cli *cli, FILE *er
         return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start the second chain: %s",
                              strerror(errno));
     if (await_second(t))
-        return start_relayer(t, bound) == 0
+        return testnet_relayer_start(t, bound) == 0
                    ? NODE_EXIT_OK
                    : node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start the relayer: %s",
                                    strerror(errno));

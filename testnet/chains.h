@@ -48,6 +48,8 @@ void testnet_contracts(struct node_l1_addresses *out, const struct testnet *t);
  * for blocks.  Nothing with one chain.  An exit code. */
 int testnet_chains_start(struct testnet *t, const struct node_cli *cli, FILE *err,
                          const struct testnet_chain_options *o, bool bound);
+/* Starts the relayer alone.  Returns 0, or -1 with errno. */
+int testnet_relayer_start(struct testnet *t, bool bound);
 void testnet_chains_print(FILE *out, const struct testnet *t);
 
 /* For the second chain, in place of the deployment.  0, or -1 with errno. */

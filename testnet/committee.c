@@ -92,20 +92,25 @@ static int make_home(const struct testnet *t, const char *home, uint32_t member)
     return good ? write_config(t, path, member) : -1;
 }
 
-int testnet_committee_start(struct testnet *t, bool bound)
+int testnet_member_start(struct testnet *t, uint32_t member, bool bound)
 {
     char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
     char key[NODE_PATH_BYTES];
     char *argv[] = {"tandem", "da", "serve", "--home", home, "--key", key, NULL};
     const struct testnet_program p = {
         .path = program, .argv = argv, .log = log, .bound = bound, .nice = NICE};
-    for (uint32_t i = 0; testnet_has_committee(t) && i < TESTNET_MEMBERS; i++) {
-        (void)snprintf(home, sizeof home, "%.4050s/l1/da%u", t->dir, (unsigned)i);
-        (void)snprintf(key, sizeof key, "%.4070s/key", home);
-        testnet_service_log(log, t, TESTNET_MEMBER + i);
-        if (testnet_own_program(program, "") != 0 || make_home(t, home, i) != 0 ||
-            testnet_run_program(&t->services[TESTNET_MEMBER + i], &p) != 0)
+    (void)snprintf(home, sizeof home, "%.4050s/l1/da%u", t->dir, (unsigned)member);
+    (void)snprintf(key, sizeof key, "%.4070s/key", home);
+    testnet_service_log(log, t, TESTNET_MEMBER + member);
+    return testnet_own_program(program, "") == 0 && make_home(t, home, member) == 0
+               ? testnet_run_program(&t->services[TESTNET_MEMBER + member], &p)
+               : -1;
+}
+
+int testnet_committee_start(struct testnet *t, bool bound)
+{
+    for (uint32_t i = 0; testnet_has_committee(t) && i < TESTNET_MEMBERS; i++)
+        if (testnet_member_start(t, i, bound) != 0)
             return -1;
-    }
     return 0;
 }

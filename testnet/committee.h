@@ -17,3 +17,5 @@ int testnet_committee_choose(struct testnet *t, const struct node_cli *cli, FILE
 void testnet_committee_print(FILE *f, const struct testnet *t);
 /* Nothing for a rollup.  0, or -1 with errno. */
 int testnet_committee_start(struct testnet *t, bool bound);
+/* Starts one member, with the same result. */
+int testnet_member_start(struct testnet *t, uint32_t member, bool bound);

@@ -17,8 +17,8 @@
 _Static_assert(TESTNET_FIRST_NODES <= 64, "a set of nodes is a mask of 64 bits");
 
 static const char *const NAMES[TESTNET_FAULT_KINDS] = {
-    "kill", "stop", "pause",     "partition", "link",  "clock",    "disk",
-    "byz",  "l1",   "submitter", "prover",    "forge", "validator"};
+    "kill",  "stop", "pause", "partition", "link",      "clock",  "disk",  "byz",
+    "power", "io",   "busy",  "l1",        "submitter", "prover", "forge", "validator"};
 
 const char *testnet_fault_name(enum testnet_fault_kind kind)
 {
@@ -55,6 +55,22 @@ static bool mask(uint64_t *out, const json_t *object, const char *key)
     return json_is_array(list);
 }
 
+/* A file of release 0.4 has none of these members. */
+static bool read_machine_part(struct testnet_fault *f, const json_t *v)
+{
+    const char *service = "", *call = "", *file = "";
+    int nth = 0, span_ms = 0;
+    if (json_unpack((json_t *)v, "{s?s,s?s,s?s,s?i,s?i}", "service", &service, "call", &call,
+                    "file", &file, "nth", &nth, "spanMs", &span_ms) != 0 ||
+        nth < 0 || span_ms < 0)
+        return false;
+    snprintf(f->service, sizeof f->service, "%s", service);
+    snprintf(f->trigger.file, sizeof f->trigger.file, "%s", file);
+    f->trigger.nth = (uint32_t)nth;
+    f->span_ms = (uint32_t)span_ms;
+    return testnet_call_parse(&f->trigger.site, call);
+}
+
 static bool read_fault(struct testnet_fault *f, const json_t *v)
 {
     int64_t id, delay, jitter, loss, rate, flap, amount = 0;
@@ -82,7 +98,7 @@ static bool read_fault(struct testnet_fault *f, const json_t *v)
                                     .rate_bps = (uint64_t)rate,
                                     .flap_ms = (uint32_t)flap};
     memcpy(f->word, word, strlen(word) + 1u);
-    return true;
+    return read_machine_part(f, v);
 }
 
 static bool read_faults(struct testnet_faults *out, const json_t *root)
@@ -145,6 +161,12 @@ int testnet_faults_save(const struct testnet_faults *list, const char *dir)
                 NAMES[x->kind]);
         print_mask(f, "a", x->a);
         print_mask(f, "b", x->b);
+        if (testnet_is_machine_fault(x) || x->service[0] != '\0')
+            fprintf(f,
+                    ",\"service\":\"%s\",\"call\":\"%s\",\"file\":\"%s\",\"nth\":%" PRIu32
+                    ",\"spanMs\":%" PRIu32,
+                    x->service, testnet_call_name(x->trigger.site), x->trigger.file, x->trigger.nth,
+                    x->span_ms);
         fprintf(f,
                 ",\"oneWay\":%s,\"delayMs\":%" PRIu32 ",\"jitterMs\":%" PRIu32
                 ",\"lossPpm\":%" PRIu32 ",\"rateBps\":%" PRIu64 ",\"flapMs\":%" PRIu32
@@ -231,7 +253,7 @@ static void print_link(FILE *out, const struct testnet_link *l)
 
 void testnet_fault_print(const struct testnet_fault *f, FILE *out)
 {
-    fprintf(out, "%s ", NAMES[f->kind]);
+    fprintf(out, "%s %s", NAMES[f->kind], f->service);
     if (f->kind < TESTNET_FAULT_L1)
         print_nodes(out, f->a);
     switch (f->kind) {
@@ -265,6 +287,14 @@ void testnet_fault_print(const struct testnet_fault *f, FILE *out)
     case TESTNET_FAULT_DISK:
     case TESTNET_FAULT_BYZ:
         fprintf(out, " %s", f->word);
+        break;
+    case TESTNET_FAULT_POWER:
+    case TESTNET_FAULT_IO:
+        fprintf(out, "%s%s", f->word[0] != '\0' ? " " : "", f->word);
+        testnet_trigger_print(&f->trigger, out);
+        break;
+    case TESTNET_FAULT_BUSY:
+        fprintf(out, " up to %" PRIu32 " ms", f->span_ms);
         break;
     case TESTNET_FAULT_STOP:
     case TESTNET_FAULT_PAUSE:
@@ -346,6 +376,11 @@ bool testnet_disk_word(const char *text)
         if (strcmp(text, words[i]) == 0)
             return true;
     return false;
+}
+
+bool testnet_io_word(const char *text)
+{
+    return strcmp(text, "error") == 0 || strcmp(text, "full") == 0 || strcmp(text, "no-sync") == 0;
 }
 
 bool testnet_byz_word(const char *text)

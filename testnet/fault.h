@@ -4,6 +4,7 @@
  *     tandem testnet fault … ──▶ faults.json ──inotify──▶ `tandem testnet links` (testnet/links.h)
  *            │                                             delays, holds and cuts what it carries
  *            ├──▶ signals to processes                     kill stop pause
+ *            ├──▶ the simulator                            power io busy
  *            ├──▶ another program in their place           byz
  *            └──▶ DIR/nK/fault/{clock,disk,point}          read by the node (common/fault/fault.h)
  *
@@ -11,7 +12,8 @@
  * 2. Sets of nodes are bit masks, so they can name only the first TESTNET_FIRST_NODES. */
 #pragma once
 
-#include "testnet/network.h"
+#include "sim/kernel/control.h"
+#include "testnet/services.h"
 
 /* A partition of every pair of a network of eight. */
 #define TESTNET_FAULTS_MAX 64u
@@ -29,6 +31,10 @@ enum testnet_fault_kind {
     TESTNET_FAULT_CLOCK,     /* nodes a: wall clock + skew_ms */
     TESTNET_FAULT_DISK,      /* nodes a: `word` as in storage/fault.h, or flip-guard */
     TESTNET_FAULT_BYZ,       /* nodes a run as `tandem-byz`, which lies as `word` says */
+    /* Of the machines of nodes a, in the simulator (sim/kernel/control.h). */
+    TESTNET_FAULT_POWER, /* is cut, at once or at the `trigger` */
+    TESTNET_FAULT_IO,    /* calls on the disk fail as `word` says, from the `trigger` on */
+    TESTNET_FAULT_BUSY,  /* calls stall for up to `span_ms` */
     /* Of what runs beside the nodes: `word` and `amount` as in TESTNET_SERVICE_FAULTS;
      * nodes a, or all when that is empty. */
     TESTNET_FAULT_L1,
@@ -37,7 +43,7 @@ enum testnet_fault_kind {
     TESTNET_FAULT_FORGE,
     TESTNET_FAULT_VALIDATOR,
 };
-#define TESTNET_FAULT_KINDS 13u
+#define TESTNET_FAULT_KINDS 16u
 #define TESTNET_AMOUNT_MAX 10000u
 
 #define TESTNET_SERVICE_FAULTS                                                                     \
@@ -81,7 +87,21 @@ struct testnet_fault {
     int64_t skew_ms;
     uint32_t amount;
     char word[TESTNET_FAULT_WORD]; /* "": none */
+    /* For kill, stop, pause and the faults of machines: its name, in the place of nodes a. */
+    char service[TESTNET_SERVICE_NAME_BYTES];
+    struct simk_trigger trigger;
+    uint32_t span_ms; /* as in struct simk_fault */
 };
+
+static inline bool testnet_is_machine_fault(const struct testnet_fault *f)
+{
+    return f->kind >= TESTNET_FAULT_POWER && f->kind <= TESTNET_FAULT_BUSY;
+}
+
+static inline bool testnet_fault_takes_service(const struct testnet_fault *f)
+{
+    return f->kind <= TESTNET_FAULT_PAUSE || testnet_is_machine_fault(f);
+}
 
 struct testnet_faults {
     uint32_t next, count;
@@ -135,6 +155,39 @@ bool testnet_disk_word(const char *text);
 bool testnet_byz_word(const char *text);
 /* "reorg 3", "crash": word and amount of a fault of f->kind, TESTNET_FAULT_L1 or later. */
 bool testnet_service_fault_parse(struct testnet_fault *f, const char *text);
+
+#define TESTNET_SERVICE_WORDS "settleK, signerK, daK, prover, fill or relay"
+#define TESTNET_IO_WORDS "error full no-sync"
+bool testnet_io_word(const char *text);
+#define TESTNET_CALL_WORDS "any open read write sync rename unlink"
+/* The default of `span_ms`. */
+#define TESTNET_STALL_MS 500u
+#define TESTNET_STRIKE_MS 5000u
+
+/* ---- fault_machine.c */
+
+/* Returns one of TESTNET_CALL_WORDS, or "" for SIMK_AT_ONCE; and the way back. */
+const char *testnet_call_name(enum simk_site site);
+bool testnet_call_parse(enum simk_site *out, const char *text);
+/* Fills f->trigger for its kind and word from what is given; NULL and 0 are not.  Returns NULL, or
+ * what was expected instead. */
+const char *testnet_trigger_read(struct testnet_fault *f, const char *call, const char *file,
+                                 uint32_t nth);
+/* Prints " at sync 3 of guard.db" or a part of that. */
+void testnet_trigger_print(const struct simk_trigger *t, FILE *out);
+/* Returns whether a fault hits that daemon of testnet/daemons.h. */
+bool testnet_fault_covers(const struct testnet_fault *f, const struct testnet *t, uint32_t daemon);
+/* Returns whether one of the faults forbids starting that daemon. */
+bool testnet_faults_hold(const struct testnet_faults *list, const struct testnet *t,
+                         uint32_t daemon);
+/* Makes a request of the simulator for the machine of one daemon.  Returns 0, or -1 with errno:
+ * ENOENT if the fault does not name that daemon. */
+int testnet_machine_request(struct simk_fault *out, enum simk_request request,
+                            const struct testnet_fault *f, const struct testnet *t,
+                            uint32_t daemon);
+/* Begins or ends the fault on all its machines, and returns an exit code. */
+int testnet_machine_fault(const struct testnet *t, const struct testnet_fault *f, bool begins,
+                          const struct node_cli *cli, FILE *err);
 
 /* ---- doing it */
 

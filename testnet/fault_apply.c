@@ -12,8 +12,10 @@
 #include "base/host/file.h"
 #include "common/exit_codes.h"
 #include "common/fault/fault.h"
+#include "testnet/daemons.h"
 #include "testnet/fault.h"
 #include "testnet/process.h"
+#include "testnet/restart.h"
 
 static int load(struct testnet_faults *f, const struct testnet *t, const struct node_cli *cli,
                 FILE *err)
@@ -74,63 +76,80 @@ static int all_run(const struct testnet *t, uint64_t set, const struct node_cli 
     return NODE_EXIT_OK;
 }
 
-static void signal_all(const struct testnet *t, uint64_t set, int number)
+static struct testnet_fault of_nodes(uint64_t set)
 {
-    for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (testnet_nodes_have(set, i) && testnet_alive(&t->nodes[i]))
-            kill(t->nodes[i].pid, number);
+    return (struct testnet_fault){.kind = TESTNET_FAULT_STOP, .a = set};
 }
 
-static void stop_all(const struct testnet *t, uint64_t set)
+static void signal_all(const struct testnet *t, const struct testnet_fault *f, int number)
+{
+    for (uint32_t i = 0; i < TESTNET_DAEMONS; i++)
+        if (testnet_fault_covers(f, t, i) && testnet_alive(testnet_daemon(t, i)))
+            kill(testnet_daemon(t, i)->pid, number);
+}
+
+static void stop_all(const struct testnet *t, const struct testnet_fault *f)
 {
     struct testnet_process list[TESTNET_NODES_MAX] = {{0}};
     uint32_t count = 0;
-    for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (testnet_nodes_have(set, i))
-            list[count++] = t->nodes[i];
-    testnet_stop(list, count, TESTNET_GRACE_MS);
+    for (uint32_t i = 0; i < TESTNET_DAEMONS; i++)
+        if (testnet_fault_covers(f, t, i))
+            list[count++] = *testnet_daemon(t, i);
+    signal_all(t, f, SIGCONT); /* as systemd does, for one that is paused */
+    testnet_stop(list, count, simk_is_inside() ? TESTNET_STOP_MS : TESTNET_GRACE_MS);
 }
 
-/* byz NULL: as honest nodes. */
-static int start_as(struct testnet *t, uint64_t set, const char *byz, const struct node_cli *cli,
-                    FILE *err, bool bound)
+/* What a fault is carried out or undone with. */
+struct doing {
+    struct testnet *t;
+    struct testnet_faults others; /* that are active when it is undone */
+    const struct node_cli *cli;
+    FILE *err;
+    bool bound;
+};
+
+/* Starts what the fault covers, unless it runs or another keeps it down.  byz NULL: honestly. */
+static int start_as(const struct doing *d, const struct testnet_fault *f, const char *byz)
 {
-    for (uint32_t i = 0; i < testnet_count(t); i++) {
-        if (!testnet_nodes_have(set, i) || testnet_alive(&t->nodes[i]))
+    struct testnet *t = d->t;
+    char name[TESTNET_SERVICE_NAME_BYTES];
+    for (uint32_t i = 0; i < TESTNET_DAEMONS; i++) {
+        if (!testnet_fault_covers(f, t, i) || testnet_alive(testnet_daemon(t, i)) ||
+            testnet_faults_hold(&d->others, t, i))
             continue;
-        if ((byz == NULL ? testnet_spawn(t, i, bound) : testnet_spawn_byz(t, i, byz, bound)) != 0)
-            return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start n%" PRIu32 ": %s", i,
+        testnet_daemon_name(name, i);
+        if ((byz == NULL ? testnet_daemon_start(t, i, d->bound)
+                         : testnet_spawn_byz(t, i, byz, d->bound)) != 0)
+            return node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "cannot start %s: %s", name,
                                  strerror(errno));
     }
     return testnet_save(t) == 0 ? NODE_EXIT_OK
-                                : node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
+                                : node_cli_fail(d->cli, d->err, NODE_EXIT_CANT_CREATE,
                                                 "%s/testnet.json: %s", t->dir, strerror(errno));
 }
 
-static int start_all(struct testnet *t, uint64_t set, const struct node_cli *cli, FILE *err,
-                     bool bound)
+static int start_all(const struct doing *d, const struct testnet_fault *f)
 {
-    return start_as(t, set, NULL, cli, err, bound);
+    return start_as(d, f, NULL);
 }
 
 /* Files of a node that runs are its own: it restarts on what it finds. */
-static int flip_guards(struct testnet *t, uint64_t set, const struct node_cli *cli, FILE *err,
-                       bool bound)
+static int flip_guards(const struct doing *d, const struct testnet_fault *f)
 {
     char path[NODE_PATH_BYTES];
-    stop_all(t, set);
-    for (uint32_t i = 0; i < testnet_count(t); i++) {
-        testnet_path(path, t, i, "guard.db");
-        if (testnet_nodes_have(set, i) && !node_fault_guard_flip(path))
-            return node_cli_fail(cli, err, NODE_EXIT_IO, "%s: cannot be damaged", path);
+    stop_all(d->t, f);
+    for (uint32_t i = 0; i < testnet_count(d->t); i++) {
+        testnet_path(path, d->t, i, "guard.db");
+        if (testnet_nodes_have(f->a, i) && !node_fault_guard_flip(path))
+            return node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: cannot be damaged", path);
     }
-    return start_all(t, set, cli, err, bound);
+    return start_all(d, f);
 }
 
 /* ---- begin */
 
 static int needs(const struct testnet *t, const struct testnet_fault *f, const struct node_cli *cli,
-                 FILE *err)
+                 FILE *err, bool bound)
 {
     bool links = f->kind == TESTNET_FAULT_PARTITION || f->kind == TESTNET_FAULT_LINK;
     bool files = f->kind == TESTNET_FAULT_CLOCK || f->kind == TESTNET_FAULT_DISK ||
@@ -152,35 +171,48 @@ static int needs(const struct testnet *t, const struct testnet_fault *f, const s
             cli, err, NODE_EXIT_NO_INPUT,
             "no `tandem-byz` beside this program\n`make programs` builds it, and `make "
             "install` installs both");
-    return links ? NODE_EXIT_OK : all_run(t, f->a, cli, err);
+    if (testnet_is_machine_fault(f) && !simk_is_inside())
+        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                             "%s needs the simulator\nRun the network and this command in one: "
+                             "tandem sim run -- SCRIPT",
+                             testnet_fault_name(f->kind));
+    /* In a scenario faults overlap, and one may find a node that another has taken away. */
+    return links || bound || testnet_is_machine_fault(f) ? NODE_EXIT_OK
+                                                         : all_run(t, f->a, cli, err);
 }
 
-static int act(struct testnet *t, const struct testnet_fault *f, const struct node_cli *cli,
-               FILE *err, bool bound)
+static int act(const struct doing *d, const struct testnet_fault *f)
 {
+    struct testnet *t = d->t;
+    const struct node_cli *cli = d->cli;
+    FILE *err = d->err;
     char text[32];
     switch (f->kind) {
     case TESTNET_FAULT_KILL:
         if (f->word[0] != '\0')
             return tell_all(t, f->a, "point", f->word, cli, err);
-        signal_all(t, f->a, SIGKILL);
+        signal_all(t, f, SIGKILL);
         break;
     case TESTNET_FAULT_STOP:
-        stop_all(t, f->a);
+        stop_all(t, f);
         break;
     case TESTNET_FAULT_PAUSE:
-        signal_all(t, f->a, SIGSTOP);
+        signal_all(t, f, SIGSTOP);
         break;
     case TESTNET_FAULT_CLOCK:
         snprintf(text, sizeof text, "%" PRId64, f->skew_ms);
         return tell_all(t, f->a, "clock", text, cli, err);
     case TESTNET_FAULT_DISK:
         if (strcmp(f->word, "flip-guard") == 0)
-            return flip_guards(t, f->a, cli, err, bound);
+            return flip_guards(d, f);
         return tell_all(t, f->a, "disk", f->word, cli, err);
     case TESTNET_FAULT_BYZ:
-        stop_all(t, f->a);
-        return start_as(t, f->a, f->word, cli, err, bound);
+        stop_all(t, f);
+        return start_as(d, f, f->word);
+    case TESTNET_FAULT_POWER:
+    case TESTNET_FAULT_IO:
+    case TESTNET_FAULT_BUSY:
+        return testnet_machine_fault(t, f, true, cli, err);
     case TESTNET_FAULT_PARTITION:
     case TESTNET_FAULT_LINK:
         break; /* the file is all */
@@ -189,7 +221,7 @@ static int act(struct testnet *t, const struct testnet_fault *f, const struct no
     case TESTNET_FAULT_PROVER:
     case TESTNET_FAULT_FORGE:
     case TESTNET_FAULT_VALIDATOR:
-        return testnet_service_fault_begin(t, f, cli, err, bound);
+        return testnet_service_fault_begin(t, f, cli, err, d->bound);
     }
     return NODE_EXIT_OK;
 }
@@ -200,51 +232,58 @@ int testnet_fault_begin(struct testnet *t, struct testnet_fault *fault, const st
     struct testnet_faults list;
     int code = load(&list, t, cli, err);
     if (code == NODE_EXIT_OK)
-        code = needs(t, fault, cli, err);
+        code = needs(t, fault, cli, err, bound);
     if (code == NODE_EXIT_OK && !testnet_faults_add(&list, fault))
         code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "%u faults are active, and there is no room for more\nClear some: "
                              "tandem testnet fault clear ID --dir %s",
                              TESTNET_FAULTS_MAX, t->dir);
     if (code == NODE_EXIT_OK)
-        code = act(t, fault, cli, err, bound);
+        code = act(&(struct doing){.t = t, .cli = cli, .err = err, .bound = bound}, fault);
     return code == NODE_EXIT_OK ? save(&list, t, cli, err) : code;
 }
 
 /* ---- end */
 
-static int undo(struct testnet *t, const struct testnet_fault *f, const struct node_cli *cli,
-                FILE *err, bool bound)
+static int undo(const struct doing *d, const struct testnet_fault *f)
 {
+    struct testnet *t = d->t;
+    const struct node_cli *cli = d->cli;
+    FILE *err = d->err;
     int code = NODE_EXIT_OK;
     switch (f->kind) {
     case TESTNET_FAULT_KILL:
         code = tell_all(t, f->word[0] != '\0' ? f->a : 0, "point", NULL, cli, err);
-        return code == NODE_EXIT_OK ? start_all(t, f->a, cli, err, bound) : code;
+        return code == NODE_EXIT_OK ? start_all(d, f) : code;
     case TESTNET_FAULT_STOP:
-        return start_all(t, f->a, cli, err, bound);
+    case TESTNET_FAULT_SUBMITTER:
+        return start_all(d, f);
     case TESTNET_FAULT_PAUSE:
-        signal_all(t, f->a, SIGCONT);
+        signal_all(t, f, SIGCONT);
         break;
     case TESTNET_FAULT_CLOCK:
         return tell_all(t, f->a, "clock", NULL, cli, err);
     case TESTNET_FAULT_DISK:
         if (strcmp(f->word, "flip-guard") == 0) /* the same bit back */
-            return flip_guards(t, f->a, cli, err, bound);
+            return flip_guards(d, f);
         code = tell_all(t, f->a, "disk", NULL, cli, err);
-        return code == NODE_EXIT_OK ? start_all(t, f->a, cli, err, bound) : code;
+        return code == NODE_EXIT_OK ? start_all(d, f) : code;
     case TESTNET_FAULT_BYZ:
-        stop_all(t, f->a);
-        return start_all(t, f->a, cli, err, bound);
+        stop_all(t, f);
+        return start_all(d, f);
+    case TESTNET_FAULT_POWER:
+    case TESTNET_FAULT_IO:
+    case TESTNET_FAULT_BUSY:
+        code = testnet_machine_fault(t, f, false, cli, err);
+        return code == NODE_EXIT_OK && f->kind != TESTNET_FAULT_BUSY ? start_all(d, f) : code;
     case TESTNET_FAULT_PARTITION:
     case TESTNET_FAULT_LINK:
         break;
     case TESTNET_FAULT_L1:
-    case TESTNET_FAULT_SUBMITTER:
     case TESTNET_FAULT_PROVER:
     case TESTNET_FAULT_FORGE:
     case TESTNET_FAULT_VALIDATOR:
-        return testnet_service_fault_end(t, f, cli, err, bound);
+        return testnet_service_fault_end(t, f, cli, err, d->bound);
     }
     return code;
 }
@@ -259,7 +298,7 @@ int testnet_fault_end(struct testnet *t, uint32_t id, const struct node_cli *cli
             continue;
         const struct testnet_fault f = list.list[i];
         testnet_faults_drop(&list, i);
-        code = undo(t, &f, cli, err, bound);
+        code = undo(&(struct doing){t, list, cli, err, bound}, &f);
         return code == NODE_EXIT_OK ? save(&list, t, cli, err) : code;
     }
     if (code == NODE_EXIT_OK)
@@ -279,8 +318,9 @@ int testnet_fault_restart(struct testnet *t, uint64_t set, const struct node_cli
     /* A node that is asked for is no longer missing. */
     for (uint32_t i = list.count; i-- > 0;) {
         struct testnet_fault *f = &list.list[i];
-        if (f->kind != TESTNET_FAULT_KILL && f->kind != TESTNET_FAULT_STOP &&
-            f->kind != TESTNET_FAULT_PAUSE && f->kind != TESTNET_FAULT_BYZ)
+        if ((f->kind != TESTNET_FAULT_KILL && f->kind != TESTNET_FAULT_STOP &&
+             f->kind != TESTNET_FAULT_PAUSE && f->kind != TESTNET_FAULT_BYZ) ||
+            f->service[0] != '\0')
             continue;
         f->a &= ~set;
         if (f->a == 0)
@@ -289,8 +329,9 @@ int testnet_fault_restart(struct testnet *t, uint64_t set, const struct node_cli
     code = tell_all(t, set, "point", NULL, cli, err);
     if (code != NODE_EXIT_OK)
         return code;
-    signal_all(t, set, SIGCONT);
-    stop_all(t, set);
-    code = start_all(t, set, cli, err, false);
+    const struct testnet_fault nodes = of_nodes(set);
+    signal_all(t, &nodes, SIGCONT);
+    stop_all(t, &nodes);
+    code = start_all(&(struct doing){t, list, cli, err, false}, &nodes);
     return code == NODE_EXIT_OK ? save(&list, t, cli, err) : code;
 }

@@ -9,6 +9,7 @@
 #include "common/fault/fault.h"
 #include "testnet/abuse.h"
 #include "testnet/commands.h"
+#include "testnet/daemons.h"
 #include "testnet/fault.h"
 
 static const char USAGE[] =
@@ -29,10 +30,15 @@ static const char USAGE[] =
     "                                  bad-root bad-qc amnesia reorder front-run no-shares,\n"
     "                                  or twin: two nodes, one "
     "key\n"
+    "  power n1                        in the simulator: its machine loses what is not synced\n"
+    "  io n1 error|full|no-sync        one call on its disk fails; space ends; syncs do nothing\n"
+    "       … --call sync --file guard.db --nth 3   where these two strike; else the seed decides\n"
+    "  busy n1 --delay 500ms           in the simulator: its calls stall at random\n"
     "  rpc flood|slowloris|oversize n0 --for 10s\n" TESTNET_SERVICE_FAULTS
     "  clear ID|--all                  undo; a node that was taken away starts again\n"
     "  list [--json]\n\n"
-    "All but kill, stop, pause, byz and rpc need a network that was started with `up --faults`.\n"
+    "kill, stop, pause, power, io and busy also take a service: " TESTNET_SERVICE_WORDS ".\n"
+    "All but these six, byz and rpc need a network that was started with `up --faults`.\n"
     "Links carry encrypted streams, so bytes are never dropped: a lost segment stalls its "
     "direction "
     "as\nTCP would, and a partition holds what is sent until it ends.";
@@ -41,7 +47,8 @@ struct fault_command {
     struct node_cli cli;
     struct testnet net;
     FILE *out, *err;
-    const char *dir, *delay, *jitter, *loss, *rate, *flap, *skew, *point, *lasting;
+    const char *dir, *delay, *jitter, *loss, *rate, *flap, *skew, *point, *lasting, *call, *file,
+        *nth;
     bool one_way, all;
 };
 
@@ -111,10 +118,39 @@ static int parse_partition(struct fault_command *c, struct testnet_fault *f)
     return parse_link(c, &f->link);
 }
 
+static int parse_machine_fault(struct fault_command *c, struct testnet_fault *f)
+{
+    uint64_t nth = 0;
+    if (f->kind == TESTNET_FAULT_IO &&
+        (c->cli.word_count != 3 || !testnet_io_word(c->cli.words[2])))
+        return wrong(c, "io: expected one behind the node of " TESTNET_IO_WORDS);
+    if (f->kind == TESTNET_FAULT_IO)
+        snprintf(f->word, sizeof f->word, "%s", c->cli.words[2]);
+    if (c->nth != NULL && !node_cli_number(&nth, c->nth, 1, INT32_MAX))
+        return wrong(c, "--nth: expected a number from 1");
+    const char *expected = testnet_trigger_read(f, c->call, c->file, (uint32_t)nth);
+    if (expected != NULL)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "expected %s", expected);
+    struct testnet_link link = {.delay_ms = TESTNET_STALL_MS};
+    const int code = parse_link(c, &link);
+    f->span_ms = f->kind == TESTNET_FAULT_BUSY ? link.delay_ms : TESTNET_STRIKE_MS;
+    return code;
+}
+
+static bool parse_service(const struct fault_command *c, struct testnet_fault *f, const char *name)
+{
+    char home[NODE_PATH_BYTES];
+    const uint32_t service = testnet_service_find(&c->net, name);
+    snprintf(f->service, sizeof f->service, "%s", name);
+    return testnet_fault_takes_service(f) && c->point == NULL && service < TESTNET_SERVICES_MAX &&
+           testnet_daemon_home(home, &c->net, testnet_service_daemon(service));
+}
+
 static int parse_node_fault(struct fault_command *c, struct testnet_fault *f)
 {
     const struct node_cli *cli = &c->cli;
-    if (cli->word_count < 2 || !nodes(c, &f->a, cli->words[1]))
+    if (cli->word_count < 2 ||
+        !(nodes(c, &f->a, cli->words[1]) || parse_service(c, f, cli->words[1])))
         return node_cli_fail(cli, c->err, NODE_EXIT_USAGE,
                              "%s: expected nodes, n0 to n%" PRIu32 ", parted by commas",
                              cli->words[0], testnet_count(&c->net) - 1u);
@@ -138,7 +174,7 @@ static int parse_node_fault(struct fault_command *c, struct testnet_fault *f)
             return wrong(c, "byz: expected one behind the node of " TESTNET_BYZ_WORDS);
         snprintf(f->word, sizeof f->word, "%s", cli->words[2]);
     }
-    return NODE_EXIT_OK;
+    return testnet_is_machine_fault(f) ? parse_machine_fault(c, f) : NODE_EXIT_OK;
 }
 
 /* WORD [AMOUNT] [NODES] */
@@ -277,7 +313,8 @@ int testnet_fault(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--rate", .value = &c->rate},     {.name = "--flap", .value = &c->flap},
         {.name = "--skew", .value = &c->skew},     {.name = "--at-failpoint", .value = &c->point},
         {.name = "--for", .value = &c->lasting},   {.name = "--oneway", .seen = &c->one_way},
-        {.name = "--all", .seen = &c->all},
+        {.name = "--all", .seen = &c->all},        {.name = "--call", .value = &c->call},
+        {.name = "--file", .value = &c->file},     {.name = "--nth", .value = &c->nth},
     };
     const struct node_cli_spec spec = {.command = "testnet fault",
                                        .usage = USAGE,

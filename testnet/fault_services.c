@@ -179,9 +179,5 @@ int testnet_service_fault_end(struct testnet *t, const struct testnet_fault *f,
         kill_service(t, TESTNET_HUNG);
     else if (f->kind == TESTNET_FAULT_PROVER)
         failed = replace_prover(t, TESTNET_PROVER_HONEST, bound);
-    for (uint32_t i = 0; f->kind == TESTNET_FAULT_SUBMITTER && i < testnet_count(t); i++)
-        if (failed == 0 && testnet_fault_hits(f, i) &&
-            !testnet_alive(&t->services[testnet_settle_service(i)]))
-            failed = testnet_settle_start(t, i, bound);
     return saved(t, failed, cli, err);
 }

@@ -99,6 +99,18 @@ static int check_replaceable(const struct testnet *t, const struct node_cli *cli
     return NODE_EXIT_OK;
 }
 
+int testnet_may_clear(const struct testnet *t, const struct node_cli *cli, FILE *err)
+{
+    char part[NODE_PATH_BYTES];
+    return has_part(t->dir, part) ? check_replaceable(t, cli, err, part) : NODE_EXIT_OK;
+}
+
+int testnet_clear(const struct testnet *t, const struct node_cli *cli, FILE *err)
+{
+    const int code = node_home_folder(cli, err, t->dir, NULL);
+    return code == NODE_EXIT_OK ? testnet_remove(t, cli, err) : code;
+}
+
 /* Keys that a refused genesis left behind would make the next try fail. */
 static int make_or_leave_nothing(struct testnet *t, const struct node_cli *cli, FILE *err)
 {

@@ -15,3 +15,9 @@ int testnet_remove(const struct testnet *t, const struct node_cli *cli, FILE *er
  * refused.  Returns an exit code; after an error, which `err` describes, the folder has what it had
  * before. */
 int testnet_create(struct testnet *t, const struct node_cli *cli, FILE *err, bool replace);
+
+/* Returns NODE_EXIT_OK if t->dir has no network or a stopped one, and else complains as
+ * testnet_create does. */
+int testnet_may_clear(const struct testnet *t, const struct node_cli *cli, FILE *err);
+/* After that, creates the folder or removes its network.  Returns an exit code. */
+int testnet_clear(const struct testnet *t, const struct node_cli *cli, FILE *err);

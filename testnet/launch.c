@@ -29,6 +29,12 @@ void testnet_words_add(struct testnet_words *w, const char *format, ...)
     TD_ASSERT(w->count < TESTNET_WORDS_MAX && (w->argv[w->count++] = strdup(text)) != NULL);
 }
 
+void testnet_words_free(struct testnet_words *w)
+{
+    for (size_t i = 0; i < w->count; i++)
+        free(w->argv[i]);
+}
+
 int testnet_launch(struct testnet *t, uint32_t service, struct testnet_words *w, int nice,
                    bool bound)
 {
@@ -38,8 +44,7 @@ int testnet_launch(struct testnet *t, uint32_t service, struct testnet_words *w,
         .path = program, .argv = w->argv, .log = log, .bound = bound, .nice = nice};
     const int failed = testnet_own_program(program, "") != 0 ||
                        testnet_run_program(&t->services[service], &p) != 0;
-    for (size_t i = 0; i < w->count; i++)
-        free(w->argv[i]);
+    testnet_words_free(w);
     return -failed;
 }
 

@@ -17,6 +17,8 @@ struct testnet_words {
 /* Appends one word. */
 __attribute__((format(printf, 2, 3))) void testnet_words_add(struct testnet_words *w,
                                                              const char *format, ...);
+/* Frees the words. */
+void testnet_words_free(struct testnet_words *w);
 /* Runs this program with the words as a service, and frees them.  Returns 0, or -1 with errno. */
 int testnet_launch(struct testnet *t, uint32_t service, struct testnet_words *w, int nice,
                    bool bound);

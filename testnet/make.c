@@ -21,6 +21,7 @@
 #include "testnet/genesis.h"
 #include "testnet/links.h"
 #include "testnet/services.h"
+#include "testnet/signers.h"
 
 /* So that a development network goes on where a laptop's disk is nearly full. */
 #define MIN_FREE_BYTES (256u << 20)
@@ -40,6 +41,14 @@ static struct node_cli *home_of(const struct testnet *t, const struct node_cli *
     testnet_path(home->home, t, node, NULL);
     node_config_init(&home->config);
     home->loaded = true;
+    return home;
+}
+
+static struct node_cli *signer_home_of(const struct testnet *t, const struct node_cli *cli,
+                                       uint32_t node)
+{
+    struct node_cli *home = home_of(t, cli, node);
+    testnet_path(home->home, t, node, TESTNET_SIGNER_HOME);
     return home;
 }
 
@@ -160,6 +169,28 @@ static int read_genesis(const struct testnet *t, const struct node_cli *cli, FIL
     return code;
 }
 
+static int make_signer(const struct testnet *t, const struct node_cli *cli, FILE *err,
+                       const struct td_addr *validator, const struct td_hash *genesis,
+                       uint32_t node)
+{
+    struct node_cli *home = signer_home_of(t, cli, node);
+    struct store_error why;
+    char path[NODE_PATH_BYTES];
+    bool made;
+    node_cli_home_path(path, home, "keys");
+    int code = node_home_folder(home, err, path, NULL);
+    if (code == NODE_EXIT_OK)
+        code = node_home_transport_new(home, err, &made);
+    if (code == NODE_EXIT_OK && testnet_signer_furnish(t, node) != 0)
+        code =
+            node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", home->home, strerror(errno));
+    node_cli_home_path(path, home, "guard.db");
+    if (code == NODE_EXIT_OK && node_home_guard_new(path, validator, genesis, &why) != TD_OK)
+        code = node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
+    home_free(home);
+    return code;
+}
+
 static int make_guards(const struct testnet *t, const struct node_cli *cli, FILE *err,
                        const struct node_genesis_validator *validators)
 {
@@ -173,6 +204,8 @@ static int make_guards(const struct testnet *t, const struct node_cli *cli, FILE
         testnet_path(path, t, i, "guard.db");
         if (node_home_guard_new(path, &validators[i].member.addr, &g->genesis_hash, &why) != TD_OK)
             code = node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
+        if (code == NODE_EXIT_OK && testnet_has_signer(t, i))
+            code = make_signer(t, cli, err, &validators[i].member.addr, &g->genesis_hash, i);
     }
     node_genesis_free(g);
     free(g);
@@ -220,7 +253,7 @@ static bool gets_fee_cap(const char *path)
 }
 
 static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65], uint32_t node,
-                         bool fee_cap)
+                         const char *signer_id, bool fee_cap)
 {
     char url[TESTNET_URL_BYTES];
     fprintf(f,
@@ -271,6 +304,9 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "\n[fault]\nenabled = true\n");
     if (node < testnet_keyed(t))
         fprintf(f, "\n[signer]\npassword_file = \"password\"\n");
+    if (testnet_has_signer(t, node))
+        fprintf(f, "remote = \"%s@127.0.0.1:%u\"\n", signer_id,
+                (unsigned)testnet_signer_port(t, node));
     if (t->has_l1) {
         testnet_l1_url(url, t);
         if (testnet_has_gateway(t))
@@ -291,16 +327,37 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "keystore = \"l1/key.json\"\n");
 }
 
+/* Frees the home. */
+static int read_transport_id(char out[65], struct node_cli *home, FILE *err)
+{
+    uint8_t secret[32], public[32];
+    const int code = node_home_transport(home, err, secret);
+    home_free(home);
+    node_transport_public(public, secret);
+    td_secret_wipe(secret, sizeof secret);
+    TD_ASSERT(td_hex_encode(out, 65, TD_HEX_BARE, public, sizeof public) == TD_OK);
+    return code;
+}
+
 static int write_config(const struct testnet *t, const struct node_cli *cli, FILE *err,
                         const char (*ids)[65], uint32_t node)
 {
-    char path[NODE_PATH_BYTES];
+    char path[NODE_PATH_BYTES], signer_id[65] = "";
+    if (testnet_has_signer(t, node)) {
+        const int code = read_transport_id(signer_id, signer_home_of(t, cli, node), err);
+        if (code != NODE_EXIT_OK)
+            return code;
+        if (testnet_signer_configure(t, node, ids[node]) != 0)
+            return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
+                                 "%s/n%" PRIu32 "/" TESTNET_SIGNER_HOME ": %s", t->dir, node,
+                                 strerror(errno));
+    }
     testnet_path(path, t, node, "tandem.toml");
     const bool fee_cap = gets_fee_cap(path);
     FILE *f = fopen(path, "we");
     bool good = f != NULL;
     if (good) {
-        print_config(f, t, ids, node, fee_cap);
+        print_config(f, t, ids, node, signer_id, fee_cap);
         good = !ferror(f);
     }
     if (f != NULL && fclose(f) != 0)
@@ -328,17 +385,9 @@ int testnet_read_genesis(struct testnet *t, const struct node_cli *cli, FILE *er
 int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     char ids[TESTNET_NODES_MAX][65];
-    uint8_t secret[32], public[32];
     int code = testnet_read_genesis(t, cli, err);
-    for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {
-        struct node_cli *home = home_of(t, cli, i);
-        code = node_home_transport(home, err, secret);
-        home_free(home);
-        node_transport_public(public, secret);
-        td_secret_wipe(secret, sizeof secret);
-        TD_ASSERT(td_hex_encode(ids[i], sizeof ids[i], TD_HEX_BARE, public, sizeof public) ==
-                  TD_OK);
-    }
+    for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++)
+        code = read_transport_id(ids[i], home_of(t, cli, i), err);
     for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++)
         code = write_config(t, cli, err, (const char(*)[65])ids, i);
     return code;

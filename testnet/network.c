@@ -209,6 +209,21 @@ static bool read_services(struct testnet *t, const json_t *root)
     return true;
 }
 
+/* Each node has an entry, which is null if it signs by itself. */
+static bool read_signers(struct testnet *t, const json_t *root)
+{
+    const json_t *list = json_object_get(root, "signers");
+    t->signers = 0;
+    for (uint32_t i = 0; i < json_array_size(list) && i < TESTNET_FIRST_NODES; i++) {
+        if (json_is_null(json_array_get(list, i)))
+            continue;
+        t->signers |= UINT64_C(1) << i;
+        if (!process(&t->services[TESTNET_SIGNER + i], json_array_get(list, i)))
+            return false;
+    }
+    return true;
+}
+
 /* A folder of an earlier release has none of these. */
 static bool read_choices(struct testnet *t, const json_t *root)
 {
@@ -268,7 +283,7 @@ static bool read_state(struct testnet *t, const json_t *root)
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (!process(&t->nodes[i], json_array_get(nodes, i)))
             return false;
-    return read_services(t, root) && read_choices(t, root);
+    return read_services(t, root) && read_signers(t, root) && read_choices(t, root);
 }
 
 enum td_error testnet_load(struct testnet *t)
@@ -343,6 +358,18 @@ static void put_choices(FILE *f, const struct testnet *t)
         fputs(",\"l1Off\":true", f);
 }
 
+static void put_signers(FILE *f, const struct testnet *t)
+{
+    for (uint32_t i = 0; i < TESTNET_FIRST_NODES && t->signers >> i != 0; i++) {
+        fputs(i == 0 ? ",\n \"signers\":[" : ",", f);
+        if ((t->signers >> i & 1u) != 0)
+            put_processes(f, &t->services[TESTNET_SIGNER + i], 1);
+        else
+            fputs("null", f);
+    }
+    fputs(t->signers != 0 ? "]" : "", f);
+}
+
 int testnet_save(const struct testnet *t)
 {
     char path[NODE_PATH_BYTES];
@@ -371,6 +398,7 @@ int testnet_save(const struct testnet *t)
                                       : TESTNET_RELAYER + 1u);
     }
     fputc(']', f);
+    put_signers(f, t);
     put_choices(f, t);
     if (t->raises)
         fputs(",\"raises\":true", f);

@@ -3,6 +3,8 @@
  *     DIR/testnet.json        nodes, ports, processes, contracts
  *     DIR/nK/                 a node's home folder: tandem.toml genesis.json keys/ guard.db data/
  *     DIR/nK/log              what it writes to its standard streams
+ *     DIR/nK/program          if it is there: a link to the `tandem` that the node is run with
+ *     DIR/nK/flags            likewise: further flags for it, one a line
  *     DIR/l1/                 its L1, and logs of what runs beside the nodes (testnet/services.h)
  *     DIR/faults.json         what is done to it (testnet/fault.h)
  *     DIR/links.log           the link proxy's standard streams
@@ -34,6 +36,9 @@
 
 #define TESTNET_URL_BYTES 256u
 
+#define TESTNET_PROGRAM_LINK "program"
+#define TESTNET_FLAGS_FILE "flags"
+
 /* The development nodes that can be a network's own L1. */
 #define TESTNET_ANVIL "anvil"
 #define TESTNET_HARDHAT "hardhat"
@@ -60,7 +65,9 @@ enum testnet_service {
 #define TESTNET_FILLER (TESTNET_RELAYER + 1u) /* testnet/filler.h */
 /* These numbers are places in testnet.json, so the daemons of later nodes come last. */
 #define TESTNET_LATER_SETTLE (TESTNET_FILLER + 1u)
-#define TESTNET_SERVICES_MAX (TESTNET_LATER_SETTLE + TESTNET_NODES_MAX - TESTNET_FIRST_NODES)
+/* Node 0's remote signer (testnet/signers.h). */
+#define TESTNET_SIGNER (TESTNET_LATER_SETTLE + TESTNET_NODES_MAX - TESTNET_FIRST_NODES)
+#define TESTNET_SERVICES_MAX (TESTNET_SIGNER + TESTNET_FIRST_NODES)
 
 /* The service that is this node's `tandem settle`. */
 static inline uint32_t testnet_settle_service(uint32_t node)
@@ -79,7 +86,8 @@ struct testnet {
     uint32_t validators, followers; /* nodes 0 .. validators - 1 sign */
     bool backs; /* the deployment that this process started pays the backing in */
     uint8_t stakes[TESTNET_NODES_MAX]; /* by validator, in a new genesis; 0 means 1 */
-    uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
+    uint32_t spares;  /* between the two: with keys and an account on L1, not in the genesis */
+    uint64_t signers; /* a bit for each node whose key is on a remote signer */
     uint32_t base_port;
     bool free_ports;   /* they were picked, and are picked again when they are in use */
     uint32_t accounts; /* development accounts that are funded; 0 means TESTNET_DEV_ACCOUNTS */

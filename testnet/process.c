@@ -81,20 +81,52 @@ int testnet_run_program(struct testnet_process *out, const struct testnet_progra
     return 0;
 }
 
-static int spawn(struct testnet *t, uint32_t node, const char *program, const char *word,
-                 bool bound)
+int testnet_node_command(char program[NODE_PATH_BYTES], struct testnet_words *w,
+                         const struct testnet *t, uint32_t node, const char *command)
 {
-    char home[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    testnet_path(home, t, node, NULL);
+    char path[NODE_PATH_BYTES];
+    testnet_path(path, t, node, NULL);
+    testnet_words_add(w, "tandem");
+    testnet_words_add(w, "%s", command);
+    testnet_words_add(w, "--home");
+    testnet_words_add(w, "%s", path);
+    testnet_path(path, t, node, TESTNET_FLAGS_FILE);
+    FILE *flags = fopen(path, "re");
+    if (flags == NULL && errno != ENOENT)
+        return -1;
+    while (flags != NULL && w->count < TESTNET_WORDS_MAX && fgets(path, sizeof path, flags) != NULL)
+        testnet_words_add(w, "%.*s", (int)strcspn(path, "\n"), path);
+    if (flags != NULL)
+        fclose(flags);
+    testnet_path(path, t, node, TESTNET_PROGRAM_LINK);
+    const ssize_t len = readlink(path, program, NODE_PATH_BYTES - 1u);
+    if (len < 0)
+        return errno == ENOENT ? testnet_own_program(program, "") : -1;
+    program[len] = '\0';
+    return 0;
+}
+
+/* `word` is "start", or what `tandem-byz` is to do. */
+static int spawn(struct testnet *t, uint32_t node, const char *word, bool lies, bool bound)
+{
+    char program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
+    struct testnet_words w = {.count = 0};
     testnet_path(log, t, node, "log");
-    char *const argv[] = {(char *)strrchr(program, '/') + 1, (char *)word, (char *)"--home", home,
-                          NULL};
     const struct testnet_program p = {.path = program,
-                                      .argv = argv,
+                                      .argv = w.argv,
                                       .log = log,
                                       .bound = bound,
                                       .nice = testnet_is_large(t) ? TESTNET_NICE_MAX : 0};
-    return testnet_run_program(&t->nodes[node], &p);
+    int result = testnet_node_command(program, &w, t, node, word);
+    if (result == 0 && lies) {
+        free(w.argv[0]);
+        w.argv[0] = strdup("tandem-byz");
+        result = w.argv[0] != NULL ? testnet_own_program(program, "-byz") : -1;
+    }
+    if (result == 0)
+        result = testnet_run_program(&t->nodes[node], &p);
+    testnet_words_free(&w);
+    return result;
 }
 
 int testnet_own_program(char out[NODE_PATH_BYTES], const char *suffix)
@@ -107,14 +139,12 @@ int testnet_own_program(char out[NODE_PATH_BYTES], const char *suffix)
 
 int testnet_spawn(struct testnet *t, uint32_t node, bool bound)
 {
-    char program[NODE_PATH_BYTES];
-    return testnet_own_program(program, "") == 0 ? spawn(t, node, program, "start", bound) : -1;
+    return spawn(t, node, "start", false, bound);
 }
 
 int testnet_spawn_byz(struct testnet *t, uint32_t node, const char *kind, bool bound)
 {
-    char program[NODE_PATH_BYTES];
-    return testnet_own_program(program, "-byz") == 0 ? spawn(t, node, program, kind, bound) : -1;
+    return spawn(t, node, kind, true, bound);
 }
 
 bool testnet_has_byz(void)

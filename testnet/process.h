@@ -1,7 +1,7 @@
 /* The nodes as processes: start, stop, and what one left in its log. */
 #pragma once
 
-#include "testnet/network.h"
+#include "testnet/launch.h"
 
 /* A node gets SIGTERM and this long to finish before SIGKILL. */
 #define TESTNET_GRACE_MS 5000u
@@ -21,6 +21,11 @@ struct testnet_program {
 int testnet_run_program(struct testnet_process *out, const struct testnet_program *p);
 /* This program, with a suffix to its name.  0, or -1 with errno. */
 int testnet_own_program(char out[NODE_PATH_BYTES], const char *suffix);
+
+/* Fills the program and the words of `tandem COMMAND --home DIR/nK`, as DIR/nK/program and
+ * DIR/nK/flags change them.  Returns 0, or -1 with errno; the caller frees `w` either way. */
+int testnet_node_command(char program[NODE_PATH_BYTES], struct testnet_words *w,
+                         const struct testnet *t, uint32_t node, const char *command);
 
 /* Start `tandem start --home DIR/nK` in a process group of its own, its output appended to
  * DIR/nK/log, its environment without TANDEM_ variables, and fill t->nodes[node].  `bound`: it ends

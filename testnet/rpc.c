@@ -62,12 +62,28 @@ bool testnet_rpc_view(const char *url, const struct td_addr *contract, struct l1
     return read;
 }
 
+bool testnet_wei(struct td_wei *out, const json_t *v)
+{
+    const char *text = json_string_value(v);
+    return text != NULL && td_quantity_parse(out, text, strlen(text)) == TD_OK;
+}
+
+bool testnet_rpc_balance(struct td_wei *out, struct node_http_client *c,
+                         const struct td_addr *account, const char *block)
+{
+    char address[TD_ADDR_TEXT_BYTES], params[sizeof address + 32u];
+    td_addr_print(address, account);
+    (void)snprintf(params, sizeof params, "[\"%s\",\"%.20s\"]", address, block);
+    json_t *answer = testnet_rpc_call(c, "eth_getBalance", params);
+    const bool good = testnet_wei(out, answer);
+    json_decref(answer);
+    return good;
+}
+
 bool testnet_quantity(uint64_t *out, const json_t *v)
 {
     struct td_wei wei;
-    const char *text = json_string_value(v);
-    if (text == NULL || td_quantity_parse(&wei, text, strlen(text)) != TD_OK ||
-        !td_wei_is_u64(&wei))
+    if (!testnet_wei(&wei, v) || !td_wei_is_u64(&wei))
         return false;
     *out = wei.limb[0];
     return true;

@@ -40,3 +40,8 @@ bool testnet_rpc_view(const char *url, const struct td_addr *contract, struct l1
 
 /* "0x1f" of at most 64 bits. */
 bool testnet_quantity(uint64_t *out, const json_t *v);
+/* Reads a quantity of at most 256 bits, and returns false for anything else. */
+bool testnet_wei(struct td_wei *out, const json_t *v);
+/* Asks for a balance at a block, which is a tag or a quantity.  Returns false with c->why. */
+bool testnet_rpc_balance(struct td_wei *out, struct node_http_client *c,
+                         const struct td_addr *account, const char *block);

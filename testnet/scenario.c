@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "base/host/list.h"
+#include "common/config/options.h"
+#include "common/config/suggest.h"
 #include "common/fault/fault.h"
+#include "node/ops/metric_names.h"
 #include "testnet/abuse.h"
 #include "testnet/accounts.h"
 
@@ -14,6 +17,19 @@
 #define COMMAND_TIMES_MAX 1000000
 /* Commands take turns at the accounts between the load's and the last, which deploys on L1. */
 #define COMMAND_ACCOUNTS (TESTNET_DEV_ACCOUNTS - 1u - SCENARIO_LOAD_ACCOUNTS)
+
+#define LIMIT_MS 900000
+#define PAY_EVERY_MS 1000
+#define MOVE_EVERY_MS 8000
+
+#define OPTION(key, flag, member, is_path) {key, flag, is_path},
+const struct scenario_option_key scenario_option_keys[] = {SCENARIO_OPTION_LIST(OPTION)};
+
+#define METRIC(name, type) {"tandem_" #name, #type},
+static const struct {
+    const char *name, *type;
+} NODE_METRIC_LIST[] = {NODE_METRICS(METRIC) NODE_OPTIONAL_METRICS(METRIC)};
+#define NODE_METRIC_COUNT (sizeof NODE_METRIC_LIST / sizeof NODE_METRIC_LIST[0])
 
 static const char *const OPS[] = {"==", "!=", "<", "<=", ">", ">="};
 
@@ -153,6 +169,35 @@ static bool flag(struct parse *p, const struct node_toml_table *t, const char *k
     return e != NULL && e->value.boolean;
 }
 
+static void copy_text(struct parse *p, const struct node_toml_table *t, const char *key, char *out,
+                      size_t room)
+{
+    const char *v = text(p, t, key);
+    if (v != NULL && (v[0] == '\0' || (size_t)snprintf(out, room, "%s", v) >= room))
+        bad(p, t, key, "a text that is neither empty nor this long");
+}
+
+/* Of a key that is true, false, or a word of `tandem testnet up`, which is copied. */
+static bool flag_or_word(struct parse *p, const struct node_toml_table *t, const char *key,
+                         char *out, size_t room)
+{
+    const struct node_toml_entry *e = node_toml_find(p->toml, t->name, t->index, key);
+    if (e == NULL || e->value.type != NODE_TOML_STRING)
+        return flag(p, t, key);
+    copy_text(p, t, key, out, room);
+    return strcmp(out, "off") != 0;
+}
+
+static struct scenario_gate gate_of(struct parse *p, const struct node_toml_table *t)
+{
+    const struct scenario_gate gate = {(uint64_t)number(p, t, "after_block", 0, 1, INT32_MAX),
+                                       (uint64_t)number(p, t, "after_batch", 0, 1, INT32_MAX)};
+    if (gate.batch != 0 && !p->s->l1)
+        bad(p, t, "after_batch", "l1 = true in [network]");
+    p->s->is_open_ended |= scenario_is_gated(&gate);
+    return gate;
+}
+
 static uint32_t node_count(const struct scenario *s)
 {
     return s->nodes + s->spares + s->followers;
@@ -163,20 +208,46 @@ static uint32_t node_count(const struct scenario *s)
 static void network_l1(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario *s = p->s;
-    s->l1 = flag(p, t, "l1");
-    s->prover = flag(p, t, "prover");
+    const bool proves = flag_or_word(p, t, "prover", s->prover_mode, sizeof s->prover_mode);
+    if (!proves)
+        (void)snprintf(s->prover_mode, sizeof s->prover_mode, "off");
+    else if (s->prover_mode[0] != '\0' && !listed("mock cpu cuda ", s->prover_mode))
+        bad(p, t, "prover", "true, false, \"mock\", \"cpu\" or \"cuda\"");
+    s->l1 = has(p, t, "l1") ? flag_or_word(p, t, "l1", s->l1_node, sizeof s->l1_node)
+                            : strcmp(s->prover_mode, TESTNET_MOCK) == 0;
+    s->is_open_ended = s->l1;
     s->deposits = flag(p, t, "deposits");
     s->spares = (uint32_t)number(p, t, "spares", 0, 0, SCENARIO_NODES_MAX);
     s->epoch = (uint32_t)number(p, t, "epoch", 0, TD_EPOCH_BLOCKS_MIN, 100000);
     s->batch = (uint32_t)number(p, t, "batch", 0, 30, 300);
     s->max_lag = (uint32_t)number(p, t, "max_lag", 0, 1, 100000);
-    s->end_ms = time_of(p, t, "limit", s->l1 ? 900000 : 0, SCENARIO_MS_MAX);
+    s->end_ms = time_of(p, t, "limit", 0, SCENARIO_MS_MAX);
     const char *profile = text(p, t, "l1_profile");
     if (profile != NULL && !testnet_profile_find(&s->l1_profile, profile))
         bad(p, t, "l1_profile", TESTNET_PROFILE_NAMES);
     if (!s->l1 &&
-        (profile != NULL || s->prover || s->deposits || s->spares + s->batch + s->max_lag > 0))
+        (profile != NULL || proves || s->deposits || s->spares + s->batch + s->max_lag > 0))
         bad(p, t, "l1", "true, for what else is asked for");
+}
+
+/* `tandem testnet up` judges their values. */
+static void options_of(struct parse *p, const struct node_toml_table *t)
+{
+    for (size_t i = 0; i < SCENARIO_OPTIONS; i++) {
+        const char *key = scenario_option_keys[i].key;
+        const struct node_toml_entry *e = node_toml_find(p->toml, t->name, t->index, key);
+        struct scenario_option *o = &p->s->options[i];
+        if (e == NULL)
+            continue;
+        o->line = e->value.line;
+        o->column = e->value.column;
+        if (e->value.type == NODE_TOML_INTEGER)
+            (void)snprintf(o->text, sizeof o->text, "%" PRId64, e->value.integer);
+        else if (e->value.type == NODE_TOML_BOOLEAN)
+            (void)snprintf(o->text, sizeof o->text, "%s", e->value.boolean ? "on" : "off");
+        else
+            copy_text(p, t, key, o->text, sizeof o->text);
+    }
 }
 
 static void network(struct parse *p, const struct node_toml_table *t)
@@ -184,7 +255,12 @@ static void network(struct parse *p, const struct node_toml_table *t)
     struct scenario *s = p->s;
     known(p, t, SCENARIO_NETWORK_KEYS);
     network_l1(p, t);
-    s->nodes = (uint32_t)number(p, t, "nodes", 4, 1, SCENARIO_NODES_MAX);
+    options_of(p, t);
+    const char *profile = text(p, t, "profile");
+    const bool is_single = profile != NULL && strcmp(profile, "single") == 0;
+    s->restarts = flag(p, t, "restart");
+    s->has_interval = has(p, t, "interval") || !(is_single || has(p, t, "genesis"));
+    s->nodes = (uint32_t)number(p, t, "nodes", is_single ? 1 : 4, 1, SCENARIO_NODES_MAX);
     s->followers = (uint32_t)number(p, t, "followers", 0, 0, SCENARIO_NODES_MAX);
     s->load = (uint32_t)number(p, t, "load", 0, 0, 10000);
     s->interval_ms = time_of(p, t, "interval", 500, 60000);
@@ -199,6 +275,75 @@ static void set_of(struct parse *p, const struct node_toml_table *t, const char 
     const char *v = text(p, t, key);
     if (v == NULL || !testnet_nodes_parse(out, v, node_count(p->s)))
         bad(p, t, key, "nodes like \"n0,n2\"");
+}
+
+static void add_option(struct parse *p, const struct node_toml_value *v,
+                       char flags[SCENARIO_FLAGS_BYTES])
+{
+    char name[NODE_TOML_NAME_MAX + 1u];
+    struct node_config config;
+    struct node_config_error why = {"expected a text like \"storage.prune=64\""};
+    const char *equals =
+        v->type == NODE_TOML_STRING && strchr(v->text, '\n') == NULL ? strchr(v->text, '=') : NULL;
+    const size_t len = strlen(flags);
+    node_config_init(&config);
+    if (equals != NULL)
+        (void)snprintf(name, sizeof name, "%.*s", (int)(equals - v->text), v->text);
+    if (equals == NULL || node_config_flag(&config, &why, name, equals + 1) != TD_OK)
+        refuse(p, v->line, v->column, "options: %.140s", why.text);
+    else if ((size_t)snprintf(flags + len, SCENARIO_FLAGS_BYTES - len, "--%s\n", v->text) >=
+             SCENARIO_FLAGS_BYTES - len)
+        refuse(p, v->line, v->column, "options: more than %u bytes for one node",
+               SCENARIO_FLAGS_BYTES);
+    node_config_reset(&config);
+}
+
+static void node_settings(struct parse *p, const struct node_toml_table *t)
+{
+    const struct node_toml_entry *options = entry(p, t, "options", NODE_TOML_ARRAY);
+    uint64_t set = UINT64_MAX;
+    known(p, t, SCENARIO_NODE_KEYS);
+    if (has(p, t, "nodes"))
+        set_of(p, t, "nodes", &set);
+    for (uint32_t i = 0; i < node_count(p->s) && !p->failed; i++) {
+        struct scenario_settings *own = &p->s->settings[i];
+        if (!testnet_nodes_have(set, i))
+            continue;
+        own->line = has(p, t, "program") ? t->line : own->line;
+        copy_text(p, t, "program", own->program, sizeof own->program);
+        for (uint32_t k = 0; options != NULL && k < options->value.item_count; k++)
+            add_option(p, &options->value.items[k], own->flags);
+    }
+}
+
+static void user(struct parse *p, const struct node_toml_table *t)
+{
+    static const char *const DOES[SCENARIO_ACTIVITIES] = {
+        "pay", "pay-encrypted", "deposit", "withdraw", "withdraw-fast", "transfer", "volition"};
+    struct scenario *s = p->s;
+    struct scenario_user u = {.nodes = (UINT64_C(1) << node_count(s)) - 1u, .line = t->line};
+    const char *does = text(p, t, "does");
+    known(p, t, SCENARIO_USER_KEYS);
+    while (u.does < SCENARIO_ACTIVITIES && (does == NULL || strcmp(does, DOES[u.does]) != 0))
+        u.does++;
+    if (u.does == SCENARIO_ACTIVITIES)
+        bad(p, t, "does",
+            "pay, pay-encrypted, deposit, withdraw, withdraw-fast, transfer or volition");
+    u.at_ms = time_of(p, t, "at", 0, SCENARIO_MS_MAX);
+    u.for_ms = time_of(p, t, "for", 0, SCENARIO_MS_MAX);
+    u.every_ms =
+        time_of(p, t, "every", u.does <= SCENARIO_PAYS_ENCRYPTED ? PAY_EVERY_MS : MOVE_EVERY_MS,
+                SCENARIO_MS_MAX);
+    if (u.for_ms == 0 || u.every_ms == 0)
+        bad(p, t, u.for_ms == 0 ? "for" : "every", "a time of 1 ms or more");
+    if (has(p, t, "nodes"))
+        set_of(p, t, "nodes", &u.nodes);
+    if (s->user_count == SCENARIO_USERS_MAX)
+        refuse(p, t->line, 1, "more than %u users", SCENARIO_USERS_MAX);
+    if (p->failed)
+        return;
+    s->end_ms = u.at_ms + u.for_ms > s->end_ms ? u.at_ms + u.for_ms : s->end_ms;
+    s->users[s->user_count++] = u;
 }
 
 static void link_of(struct parse *p, const struct node_toml_table *t, struct testnet_link *l)
@@ -239,6 +384,24 @@ static void words_of(struct parse *p, const struct node_toml_table *t, struct te
         bad(p, t, "skew", "a time like \"+30s\" or \"-1h\"");
 }
 
+static void machine_of(struct parse *p, const struct node_toml_table *t, struct scenario_fault *f)
+{
+    struct testnet_fault *one = &f->fault;
+    const char *io = text(p, t, "io");
+    if (one->kind == TESTNET_FAULT_IO && (io == NULL || !testnet_io_word(io)))
+        bad(p, t, "io", TESTNET_IO_WORDS);
+    else if (one->kind == TESTNET_FAULT_IO)
+        snprintf(one->word, sizeof one->word, "%s", io);
+    const char *expected = testnet_trigger_read(one, text(p, t, "call"), text(p, t, "file"),
+                                                (uint32_t)number(p, t, "nth", 0, 1, INT32_MAX));
+    if (expected != NULL)
+        refuse(p, t->line, 1, "expected %s", expected);
+    if (one->kind == TESTNET_FAULT_BUSY)
+        one->span_ms = has(p, t, "delay") ? one->link.delay_ms : TESTNET_STALL_MS;
+    else if (testnet_is_machine_fault(one))
+        one->span_ms = f->for_ms > 0 ? (uint32_t)f->for_ms : TESTNET_STRIKE_MS;
+}
+
 static bool kind_of(enum testnet_fault_kind *out, const char *word)
 {
     for (uint32_t k = 0; k < TESTNET_FAULT_KINDS; k++) {
@@ -257,7 +420,13 @@ static void nodes_of(struct parse *p, const struct node_toml_table *t, struct sc
     f->leader = nodes != NULL && strcmp(nodes, "leader") == 0;
     f->random = nodes != NULL && strcmp(nodes, "random") == 0;
     f->to_rest = two && to != NULL && strcmp(to, "rest") == 0;
-    if (!f->leader && !f->random && (nodes != NULL || f->fault.kind < TESTNET_FAULT_L1))
+    copy_text(p, t, "service", f->fault.service, sizeof f->fault.service);
+    if (has(p, t, "service") && (nodes != NULL || has(p, t, "point") || f->rpc[0] != '\0' ||
+                                 f->upgrades || !testnet_fault_takes_service(&f->fault)))
+        bad(p, t, "service",
+            "kill, stop, pause, power, io or busy beside it, without nodes or point");
+    if (!f->leader && !f->random && !has(p, t, "service") &&
+        (nodes != NULL || f->fault.kind < TESTNET_FAULT_L1))
         set_of(p, t, "nodes", &f->fault.a);
     if (two && !f->to_rest)
         set_of(p, t, "to", &f->fault.b);
@@ -342,17 +511,28 @@ static void fault(struct parse *p, const struct node_toml_table *t)
             bad(p, t, "rpc", "flood, slowloris or oversize, and a \"for\"");
         else
             snprintf(f.rpc, sizeof f.rpc, "%s", rpc);
+    } else if (kind != NULL && strcmp(kind, "upgrade") == 0) {
+        f.upgrades = true;
+        copy_text(p, t, "program", f.program, sizeof f.program);
     } else if (kind == NULL || !kind_of(&f.fault.kind, kind)) {
         bad(p, t, "kind",
-            "kill stop pause partition link clock disk byz rpc l1 submitter prover forge or "
+            "kill stop pause partition link clock disk byz power io busy rpc upgrade l1 submitter "
+            "prover forge or "
             "validator");
     }
+    if (has(p, t, "program") && !f.upgrades)
+        bad(p, t, "program", "kind = \"upgrade\" beside it");
+    f.gate = gate_of(p, t);
+    if (scenario_is_gated(&f.gate) && has(p, t, "times"))
+        bad(p, t, "times", "no after_block or after_batch beside it");
     if (!p->failed)
         nodes_of(p, t, &f);
     if (!p->failed)
         link_of(p, t, &f.fault.link);
     if (!p->failed)
         words_of(p, t, &f.fault);
+    if (!p->failed)
+        machine_of(p, t, &f);
     if (!p->failed)
         put_faults(p, t, &f);
 }
@@ -369,7 +549,8 @@ static uint32_t command_named(const struct scenario *s, const char *name)
 static void schedule_of(struct parse *p, const struct node_toml_table *t,
                         struct scenario_command *c)
 {
-    static const char *const timed[] = {"for", "times", "every", "background"};
+    static const char *const timed[] = {"for",        "times",       "every",
+                                        "background", "after_block", "after_batch"};
     const char *at = text(p, t, "at");
     c->phase = at != NULL && strcmp(at, "setup") == 0 ? SCENARIO_SETUP
                : at != NULL && strcmp(at, "end") == 0 ? SCENARIO_END
@@ -380,6 +561,7 @@ static void schedule_of(struct parse *p, const struct node_toml_table *t,
     for (size_t i = 0; i < sizeof timed / sizeof timed[0]; i++)
         if (c->phase != SCENARIO_TIMELINE && has(p, t, timed[i]))
             bad(p, t, timed[i], "a time in \"at\"; a command at \"setup\" or \"end\" runs once");
+    c->gate = gate_of(p, t);
     c->background = flag(p, t, "background");
     c->for_ms = time_of(p, t, "for", 0, SCENARIO_MS_MAX);
     c->every_ms = time_of(p, t, "every", 0, SCENARIO_MS_MAX);
@@ -441,11 +623,39 @@ bool scenario_metric_of_command(const char *metric)
     return listed(SCENARIO_COMMAND_METRICS, metric);
 }
 
+static const char *node_metric_name(size_t index)
+{
+    return NODE_METRIC_LIST[index].name;
+}
+
+static bool is_node_metric(const char *metric)
+{
+    for (size_t i = 0; i < NODE_METRIC_COUNT; i++) {
+        const size_t len = strlen(node_metric_name(i));
+        if (strncmp(metric, node_metric_name(i), len) == 0 &&
+            (strcmp(NODE_METRIC_LIST[i].type, "histogram") == 0
+                 ? listed("_bucket _count _sum ", metric + len)
+                 : metric[len] == '\0'))
+            return true;
+    }
+    return false;
+}
+
 static bool metric_known(const char *metric)
 {
-    if (strncmp(metric, "tandem_", 7) == 0)
-        return strspn(metric, "abcdefghijklmnopqrstuvwxyz_0123456789") == strlen(metric);
-    return listed(SCENARIO_METRICS, metric) || scenario_metric_of_command(metric);
+    return is_node_metric(metric) || listed(SCENARIO_METRICS, metric) ||
+           scenario_metric_of_command(metric);
+}
+
+static void refuse_node_metric(struct parse *p, const struct node_toml_table *t, const char *metric)
+{
+    char expected[128] = "a name on a node's /metrics";
+    const size_t near = node_suggest(metric, node_metric_name, NODE_METRIC_COUNT);
+    if (near < NODE_METRIC_COUNT)
+        snprintf(expected, sizeof expected, "a name on a node's /metrics, such as %s%s",
+                 node_metric_name(near),
+                 strcmp(NODE_METRIC_LIST[near].type, "histogram") == 0 ? "_count" : "");
+    bad(p, t, "metric", expected);
 }
 
 /* What only metrics of a command have. */
@@ -487,8 +697,11 @@ static void expect(struct parse *p, const struct node_toml_table *t)
     struct scenario_expect e = {.line = t->line};
     const char *metric = text(p, t, "metric"), *op = text(p, t, "op");
     known(p, t, SCENARIO_EXPECT_KEYS);
-    if (metric == NULL || strlen(metric) >= sizeof e.metric ||
-        !(metric_known(metric) || (s->l1 && scenario_metric_of_l1(metric))))
+    e.gate = gate_of(p, t);
+    if (metric != NULL && strncmp(metric, "tandem_", 7) == 0 && !is_node_metric(metric))
+        refuse_node_metric(p, t, metric);
+    else if (metric == NULL || strlen(metric) >= sizeof e.metric ||
+             !(metric_known(metric) || (s->l1 && scenario_metric_of_l1(metric))))
         bad(p, t, "metric", SCENARIO_METRICS "command_…, tandem_…, or with l1 = true l1_…");
     else
         snprintf(e.metric, sizeof e.metric, "%s", metric);
@@ -529,8 +742,9 @@ static void tables(struct parse *p)
         const struct node_toml_table *t = &p->toml->tables[i];
         if (strcmp(t->name, "network") == 0 && !t->repeated)
             net = t;
-        else if (!t->repeated || !listed("fault command expect ", t->name))
-            refuse(p, t->line, 1, "expected [network], [[fault]], [[command]] or [[expect]]");
+        else if (!t->repeated || !listed("node fault command user expect ", t->name))
+            refuse(p, t->line, 1,
+                   "expected [network], [[node]], [[fault]], [[command]], [[user]] or [[expect]]");
     }
     if (net == NULL)
         refuse(p, 1, 1, "no [network]");
@@ -545,9 +759,15 @@ static void tables(struct parse *p)
             fault(p, t);
         else if (strcmp(t->name, "expect") == 0)
             expect(p, t);
+        else if (strcmp(t->name, "node") == 0)
+            node_settings(p, t);
+        else if (strcmp(t->name, "user") == 0)
+            user(p, t);
     }
-    if (!p->failed && p->s->expect_count + p->s->command_count == 0)
-        refuse(p, 1, 1, "no [[expect]] or [[command]]: nothing could fail");
+    if (!p->failed && p->s->is_open_ended && !has(p, net, "limit") && p->s->end_ms < LIMIT_MS)
+        p->s->end_ms = LIMIT_MS;
+    if (!p->failed && p->s->expect_count + p->s->command_count + p->s->user_count == 0)
+        refuse(p, 1, 1, "no [[expect]], [[command]] or [[user]]: nothing could fail");
 }
 
 enum td_error scenario_parse(struct scenario *out, struct node_toml_error *error,

@@ -15,11 +15,17 @@
 struct compared {
     struct td_hash hash, state;
     bool block, cert;
+    bool pruned;    /* the node says that it no longer has the block */
     bool cert_fits; /* it certifies that block and that state */
 };
 
-__attribute__((format(printf, 4, 5))) static void result(struct scenario_check *c, const char *name,
-                                                         bool good, const char *format, ...)
+struct scenario_check *scenario_add_check(struct scenario_run *r)
+{
+    TD_ASSERT(r->check_count < SCENARIO_CHECKS);
+    return &r->checks[r->check_count++];
+}
+
+bool scenario_result(struct scenario_check *c, const char *name, bool good, const char *format, ...)
 {
     va_list args;
     c->name = name;
@@ -27,6 +33,7 @@ __attribute__((format(printf, 4, 5))) static void result(struct scenario_check *
     va_start(args, format);
     vsnprintf(c->text, sizeof c->text, format, args);
     va_end(args);
+    return good;
 }
 
 /* ---- all nodes' chains */
@@ -67,6 +74,9 @@ static bool fetch(struct scenario_run *r, uint32_t node, uint64_t from, uint32_t
         struct td_hash hash, state;
         out[i].block = hash_member(&out[i].hash, block, "hash") &&
                        hash_member(&out[i].state, block, "stateRoot");
+        const char *refusal = json_string_value(
+            json_object_get(json_object_get(answers[2u * i], "error"), "message"));
+        out[i].pruned = refusal != NULL && strstr(refusal, "pruned") != NULL;
         out[i].cert =
             hash_member(&hash, cert, "blockHash") && hash_member(&state, cert, "stateCommitment");
         out[i].cert_fits =
@@ -110,6 +120,10 @@ static void compare_range(struct scenario_run *r, struct comparison *c, uint64_t
         fetch_surely(r, node, from, count, other);
         for (uint32_t i = 0; i < count; i++) {
             uint64_t h = from + i;
+            if (one[i].pruned)
+                one[i] = other[i];
+            if (other[i].pruned)
+                continue;
             if (!one[i].block || !other[i].block)
                 count_once(&c->missing, h);
             else if (!td_hash_eq(&one[i].hash, &other[i].hash))
@@ -122,6 +136,8 @@ static void compare_range(struct scenario_run *r, struct comparison *c, uint64_t
         }
     }
     for (uint32_t i = 0; i < count; i++) {
+        if (one[i].pruned)
+            continue;
         c->blocks++;
         if (!td_hash_is_zero(&r->seen[from + i]) &&
             (!one[i].block || !td_hash_eq(&r->seen[from + i], &one[i].hash)))
@@ -150,45 +166,88 @@ static void names(char out[64], uint64_t set)
 
 static void check_evidence(struct scenario_run *r, struct scenario_check *c)
 {
-    uint64_t honest, liars;
+    uint64_t honest, liars, slots;
     char who[64];
     scenario_evidence(r, &honest, &liars);
     names(who, r->liars);
+    if (!scenario_signed_once(r, c, &slots))
+        return;
     if (honest > 0 || r->liars == 0)
-        result(c, "no double vote", honest == 0, "%" PRIu64 " proofs of one", honest);
+        scenario_result(c, "no double vote", honest == 0,
+                        "%" PRIu64 " proofs of one; %" PRIu64 " signed messages compared", honest,
+                        slots);
     else
-        result(c, "no double vote", true, "of honest nodes; %" PRIu64 " proofs against %s", liars,
-               who);
+        scenario_result(c, "no double vote", true, "of honest nodes; %" PRIu64 " proofs against %s",
+                        liars, who);
 }
 
 static void check_l1(struct scenario_run *r)
 {
     const struct scenario_l1 *l = &r->l1;
     struct scenario_check *c = &r->checks[r->check_count];
-    uint32_t waiting = 0;
     if (l->bad_state[0] != '\0')
-        result(c++, "state on L1", false, "%s", l->bad_state);
+        scenario_result(c++, "state on L1", false, "%s", l->bad_state);
     else
-        result(c++, "state on L1", l->status.proven == 0 || l->compared > 0,
-               "%" PRIu64 " batches committed, %" PRIu64 " proven, %" PRIu64 " settled; equal to "
-               "a node's %" PRIu64 " times",
-               l->status.committed, l->status.proven, l->status.finalized, l->compared);
-    result(c++, "tags", l->bad_tag[0] == '\0', "%s",
-           l->bad_tag[0] == '\0' ? "never back, never ahead of L1" : l->bad_tag);
-    result(c++, "services", l->bad_service[0] == '\0', "%s",
-           l->bad_service[0] == '\0' ? "none ended by itself" : l->bad_service);
-    while (waiting < r->s.fault_count && r->faults[waiting].state != SCENARIO_WAITS &&
-           !r->faults[waiting].cut_short)
-        waiting++;
-    if (waiting < r->s.fault_count && r->faults[waiting].cut_short)
-        result(c++, "faults", false, "line %" PRIu32 " did not reach its end on L1",
-               r->s.faults[waiting].line);
-    else if (waiting < r->s.fault_count)
-        result(c++, "faults", false, "line %" PRIu32 " still waits for %s",
-               r->s.faults[waiting].line, scenario_event_name(r->s.faults[waiting].on));
-    else
-        result(c++, "faults", true, "all %" PRIu32 " happened", waiting);
+        scenario_result(c++, "state on L1", l->status.proven == 0 || l->compared > 0,
+                        "%" PRIu64 " batches committed, %" PRIu64 " proven, %" PRIu64
+                        " settled; equal to "
+                        "a node's %" PRIu64 " times",
+                        l->status.committed, l->status.proven, l->status.finalized, l->compared);
+    scenario_result(c++, "tags", l->bad_tag[0] == '\0', "%s",
+                    l->bad_tag[0] == '\0' ? "never back, never ahead of L1" : l->bad_tag);
     r->check_count = (uint32_t)(c - r->checks);
+}
+
+/* A fault that names a file is meant to strike there. */
+static bool has_missed(const struct scenario_run *r, uint32_t i)
+{
+    return r->s.faults[i].fault.trigger.file[0] != '\0' && r->faults[i].struck == 0;
+}
+
+static void check_faults(const struct scenario_run *r, struct scenario_check *c)
+{
+    uint32_t i = 0, idle = 0;
+    for (; i < r->s.fault_count && r->faults[i].state != SCENARIO_WAITS &&
+           !r->faults[i].cut_short && !has_missed(r, i);
+         i++)
+        idle += r->s.faults[i].fault.trigger.site != SIMK_AT_ONCE && r->faults[i].struck == 0;
+    const struct scenario_fault *f = &r->s.faults[i];
+    if (i == r->s.fault_count && idle > 0)
+        scenario_result(c, "faults", true,
+                        "%" PRIu32 " happened, and %" PRIu32 " met no call to strike", i - idle,
+                        idle);
+    else if (i == r->s.fault_count)
+        scenario_result(c, "faults", true, "all %" PRIu32 " happened", i);
+    else if (r->faults[i].cut_short)
+        scenario_result(c, "faults", false, "line %" PRIu32 " did not reach its end on L1",
+                        f->line);
+    else if (r->faults[i].state == SCENARIO_WAITS)
+        scenario_result(c, "faults", false, "line %" PRIu32 " still waits for %s", f->line,
+                        scenario_is_open(r, &f->gate) ? scenario_event_name(f->on)
+                                                      : "its block or batch");
+    else
+        scenario_result(c, "faults", false, "line %" PRIu32 " met no such call on %s", f->line,
+                        f->fault.trigger.file);
+}
+
+static void check_ends(struct scenario_run *r, struct scenario_check *processes)
+{
+    const struct scenario_daemons *d = &r->daemons;
+    scenario_try_forbidden(r);
+    if (simk_is_inside()) /* in real time a busy prover would hold the end up */
+        scenario_stop_daemons(r);
+    if (d->bad_node[0] == '\0' && d->late > 0)
+        scenario_result(processes, "processes", false,
+                        "%" PRIu32 " did not end within %u s of SIGTERM", d->late,
+                        TESTNET_STOP_MS / 1000u);
+    else
+        scenario_result(processes, "processes", d->bad_node[0] == '\0', "%s",
+                        d->bad_node[0] == '\0' ? "none ended by itself" : d->bad_node);
+    if (r->s.l1 || r->net.signers != 0)
+        scenario_result(scenario_add_check(r), "services", d->bad_service[0] == '\0', "%s",
+                        d->bad_service[0] == '\0' ? "none ended by itself" : d->bad_service);
+    if (d->bad_code[0] != '\0')
+        scenario_result(scenario_add_check(r), "exit codes", false, "%s", d->bad_code);
 }
 
 static void check_commands(const struct scenario_run *r, struct scenario_check *c)
@@ -197,24 +256,24 @@ static void check_commands(const struct scenario_run *r, struct scenario_check *
         const struct scenario_command_state *st = &r->commands[i];
         if (st->failures == 0 || r->s.commands[i].may_fail)
             continue;
-        result(c, "commands", false,
-               "%s failed in %" PRIu32 " of %" PRIu32 " runs, first with exit code %d",
-               r->s.commands[i].name, st->failures, st->runs, st->exit_code);
+        scenario_result(c, "commands", false,
+                        "%s failed in %" PRIu32 " of %" PRIu32 " runs, first with exit code %d",
+                        r->s.commands[i].name, st->failures, st->runs, st->exit_code);
         return;
     }
-    result(c, "commands", true, "no failure without an expectation");
+    scenario_result(c, "commands", true, "no failure without an expectation");
 }
 
 void scenario_check(struct scenario_run *r)
 {
     struct comparison c = {0};
     uint64_t least = UINT64_MAX;
-    uint32_t alone = UINT32_MAX;
-    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
+    r->check_count = 6;
+    if (r->s.user_count > 0) /* first, since the chain goes on meanwhile */
+        scenario_check_users(r);
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++)
         if (scenario_honest(r, i) && r->nodes[i].height < least)
             least = r->nodes[i].height;
-        alone = r->nodes[i].alone && alone == UINT32_MAX ? i : alone;
-    }
     if (least == UINT64_MAX)
         least = 0; /* none is honest: nothing is shown */
     if (least >= SCENARIO_HEIGHTS_MAX)
@@ -225,26 +284,28 @@ void scenario_check(struct scenario_run *r)
     uint64_t first = c.other_block != 0 ? c.other_block : c.missing;
     if (r->contradiction != 0)
         first = r->contradiction;
-    result(&r->checks[0], "one chain", first == 0 && c.blocks > 0,
-           first == 0 ? "%" PRIu64 " blocks on all nodes" : "differs or is missing at %" PRIu64,
-           first == 0 ? c.blocks : first);
-    result(&r->checks[1], "state roots", c.other_state == 0,
-           c.other_state == 0 ? "equal" : "differ at %" PRIu64, c.other_state);
-    result(&r->checks[2], "certificates", c.other_cert == 0 && c.certs > 0,
-           c.other_cert == 0 ? "%" PRIu64 " fit their blocks" : "wrong at %" PRIu64,
-           c.other_cert == 0 ? c.certs : c.other_cert);
+    scenario_result(&r->checks[0], "one chain", first == 0 && c.blocks > 0,
+                    first == 0 ? "%" PRIu64 " blocks on all nodes"
+                               : "differs or is missing at %" PRIu64,
+                    first == 0 ? c.blocks : first);
+    scenario_result(&r->checks[1], "state roots", c.other_state == 0,
+                    c.other_state == 0 ? "equal" : "differ at %" PRIu64, c.other_state);
+    scenario_result(&r->checks[2], "certificates", c.other_cert == 0 && c.certs > 0,
+                    c.other_cert == 0 ? "%" PRIu64 " fit their blocks" : "wrong at %" PRIu64,
+                    c.other_cert == 0 ? c.certs : c.other_cert);
     check_evidence(r, &r->checks[3]);
-    result(&r->checks[4], "processes", alone == UINT32_MAX,
-           alone == UINT32_MAX ? "none ended by itself"
-                               : "n%" PRIu32 " ended by itself, exit code %" PRId64,
-           alone, alone == UINT32_MAX ? 0 : r->nodes[alone].exit_code);
-    result(&r->checks[5], "blocks lost", lost == 0 && r->recovered, "%" PRIu64 "%s", lost,
-           r->recovered ? "" : "; not all nodes came to the head again");
-    r->check_count = 6;
+    scenario_result(&r->checks[5], "blocks lost", lost == 0 && r->recovered, "%" PRIu64 "%s", lost,
+                    r->recovered ? "" : "; not all nodes came to the head again");
     if (r->s.l1)
         check_l1(r);
+    for (uint32_t i = 0; i < r->check_count; i++)
+        if (!r->checks[i].good && &r->checks[i] != &r->checks[4])
+            simk_mark_failure(0);
+    check_ends(r, &r->checks[4]);
+    if (r->s.is_open_ended || (simk_is_inside() && r->s.fault_count > 0))
+        check_faults(r, scenario_add_check(r));
     if (r->s.command_count > 0)
-        check_commands(r, &r->checks[r->check_count++]);
+        check_commands(r, scenario_add_check(r));
 }
 
 /* ---- the table */
@@ -253,7 +314,7 @@ bool scenario_report(const struct scenario_run *r)
 {
     uint32_t failed = 0;
     fprintf(r->out, "\n%s · %" PRIu32 " nodes · %" PRId64 " ms a block\n", r->file,
-            testnet_count(&r->net), r->s.interval_ms);
+            testnet_count(&r->net), (int64_t)r->net.interval_ms);
     for (uint32_t i = 0; i < r->check_count; i++) {
         fprintf(r->out, "  %s %-15s %s\n", r->checks[i].good ? "✓" : "✗", r->checks[i].name,
                 r->checks[i].text);

@@ -120,12 +120,11 @@ static pid_t spawn(const struct scenario_run *r, const struct scenario_command *
                    uint32_t run)
 {
     struct told t = {0};
-    char file[NODE_PATH_BYTES], *path = search_path();
+    char *path = search_path();
     tell_network(&t, &r->net, c->node);
     tell_accounts(&t, c->account);
     (void)snprintf(t.seed, sizeof t.seed, "%" PRIu64, r->seed);
     (void)snprintf(t.run, sizeof t.run, "%" PRIu32, run);
-    (void)snprintf(file, sizeof file, "%s", r->file);
     /* Without an L1 its variables are removed, as the user's own may name a real one. */
     const struct scenario_variable variables[] = {
         {"RPC_URL", t.rpc},
@@ -148,7 +147,7 @@ static pid_t spawn(const struct scenario_run *r, const struct scenario_command *
     };
     const pid_t keeper = scenario_keeper_start(
         &(struct scenario_script){.text = c->run,
-                                  .folder = dirname(file),
+                                  .folder = r->folder,
                                   .log = log,
                                   .variables = variables,
                                   .variable_count = sizeof variables / sizeof variables[0]});
@@ -181,6 +180,8 @@ static void start_run(struct scenario_run *r, uint32_t i)
     char log[NODE_PATH_BYTES];
     st->started_ms = scenario_now_ms(r);
     st->stop = SCENARIO_NOT_STOPPED;
+    if (st->started == 0)
+        st->begun_ms = scenario_is_gated(&c->gate) ? st->started_ms : c->at_ms;
     if (++st->started == 1)
         (void)fprintf(r->out, "%6.1f s  command %s\n", seconds(r), c->name);
     log_path(log, r, c);
@@ -220,13 +221,21 @@ static void watch_run(struct scenario_run *r, uint32_t i, bool closed)
 
 /* ---- the schedule */
 
+static void give_up(struct scenario_run *r, uint32_t i)
+{
+    (void)fprintf(r->out, "%6.1f s  command %s: its block or batch has not come\n", seconds(r),
+                  r->s.commands[i].name);
+    r->commands[i].over = true;
+    count_run(r, i, SCENARIO_EXIT_NOT_RUN);
+}
+
 static void advance(struct scenario_run *r, uint32_t i)
 {
     const struct scenario_command *c = &r->s.commands[i];
     struct scenario_command_state *st = &r->commands[i];
     const int64_t now = scenario_now_ms(r);
     const bool closed = st->started > 0 && ((c->background && r->timeline_over) ||
-                                            (c->for_ms > 0 && now >= c->at_ms + c->for_ms));
+                                            (c->for_ms > 0 && now >= st->begun_ms + c->for_ms));
     if (st->keeper > 0)
         watch_run(r, i, closed);
     if (st->keeper > 0 || st->over)
@@ -237,8 +246,12 @@ static void advance(struct scenario_run *r, uint32_t i)
                       "%6.1f s  command %s is over: %" PRIu32 " passed, %" PRIu32 " failed%s\n",
                       seconds(r), c->name, st->runs - st->failures, st->failures,
                       st->stop == SCENARIO_CLOSED ? ", 1 stopped" : "");
-    else if (now >= (st->started == 0 ? c->at_ms : st->started_ms + c->every_ms))
+    else if (st->started == 0 ? now >= c->at_ms && scenario_is_open(r, &c->gate)
+                              : now >= st->started_ms + c->every_ms)
         start_run(r, i);
+    else if (st->started == 0 && scenario_is_gated(&c->gate) && now >= r->s.end_ms &&
+             now >= c->at_ms)
+        give_up(r, i);
 }
 
 bool scenario_commands_step(struct scenario_run *r, enum scenario_phase phase)

@@ -167,18 +167,6 @@ static void check_tags(struct scenario_run *r)
     }
 }
 
-static void check_services(struct scenario_run *r)
-{
-    char name[TESTNET_SERVICE_NAME_BYTES];
-    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++) {
-        if (i == TESTNET_DEPLOY || r->net.services[i].pid == 0 ||
-            testnet_alive(&r->net.services[i]))
-            continue;
-        testnet_service_name(name, i);
-        NOTE(r->l1.bad_service, "%s ended by itself", name);
-    }
-}
-
 /* ---- events */
 
 /* False: no block has it. */
@@ -240,6 +228,17 @@ static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_r
     r->l1.gas_percent = percent > r->l1.gas_percent ? percent : r->l1.gas_percent;
 }
 
+/* The pieces of a proof go to a verifier that both chains share, so they count for the first. */
+static bool is_for_second_chain(const struct scenario_run *r, const json_t *tx,
+                                enum node_l1_call call)
+{
+    char own[TD_ADDR_TEXT_BYTES];
+    const char *to = json_string_value(json_object_get(tx, "to"));
+    td_addr_print(own, &r->l1.contract);
+    return r->net.two_chains && call != NODE_L1_HEADER && call != NODE_L1_PART &&
+           call != NODE_L1_FINISH && (to == NULL || strcasecmp(to, own) != 0);
+}
+
 static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t block,
                              uint64_t gwei)
 {
@@ -254,7 +253,7 @@ static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t 
             ? node_l1_call_of(selector)
             : NODE_L1_CALLS;
     note_gas(r, tx, &receipt, call);
-    if (call == NODE_L1_CALLS)
+    if (call == NODE_L1_CALLS || is_for_second_chain(r, tx, call))
         return;
     r->l1.reverted += !receipt.success;
     if (!receipt.success)
@@ -339,7 +338,6 @@ void scenario_l1_look(struct scenario_run *r)
         l->set > set)
         l->events[SCENARIO_NEW_SET].fresh = true;
     check_tags(r);
-    check_services(r);
     if (r->s.deposits && l->scanned % DEPOSIT_BLOCKS == 0)
         deposit(l);
 }

@@ -3,8 +3,8 @@
 #include "testnet/scenario_run.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -16,25 +16,19 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/assets.h"
-#include "home/home.h"
-#include "home/ports.h"
 #include "testnet/abuse.h"
 #include "testnet/accounts.h"
 #include "testnet/commands.h"
 #include "testnet/folder.h"
-#include "testnet/links.h"
-#include "testnet/make.h"
-#include "testnet/ports.h"
 #include "testnet/process.h"
-#include "testnet/services.h"
 
 #define STEP_MS 100
 #define START_MS 60000
 #define LOAD_TRANSFERS_MAX 9000000 /* `testnet load` records ten million at most */
-#define DEPLOY_MS 900000           /* compiling the contracts takes a minute on an idle machine */
 
 /* ---- waiting */
 
@@ -52,41 +46,7 @@ static int catch_signals(struct scenario_run *r)
                : node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "signals: %s", strerror(errno));
 }
 
-/* Whether a fault that is active, or was when the node got to its end, explains it. */
-static bool explained(const struct scenario_run *r, uint32_t node)
-{
-    for (uint32_t i = 0; i < r->s.fault_count; i++) {
-        const struct testnet_fault *f = &r->s.faults[i].fault;
-        bool deadly = r->s.faults[i].rpc[0] == '\0' &&
-                      (f->kind == TESTNET_FAULT_KILL || f->kind == TESTNET_FAULT_STOP ||
-                       f->kind == TESTNET_FAULT_BYZ ||
-                       (f->kind == TESTNET_FAULT_DISK &&
-                        (strcmp(f->word, "eio") == 0 || strcmp(f->word, "torn") == 0 ||
-                         strcmp(f->word, "flip-guard") == 0)));
-        if (deadly && r->faults[i].state != SCENARIO_WAITS && (r->faults[i].set >> node & 1u) != 0)
-            return true;
-    }
-    return false;
-}
-
-static void reap(struct scenario_run *r)
-{
-    int status;
-    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
-        struct scenario_node *n = &r->nodes[i];
-        pid_t pid = r->net.nodes[i].pid;
-        if (pid <= 0 || waitpid(pid, &status, WNOHANG) != pid)
-            continue;
-        int64_t code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-        n->alone |= !explained(r, i);
-        if (n->exit_code < 0)
-            n->exit_code = code;
-        fprintf(r->out, "%6.1f s  n%" PRIu32 " ended: %" PRId64 "\n",
-                (double)scenario_now_ms(r) / 1000.0, i, code);
-    }
-}
-
-static void wait_step(struct scenario_run *r)
+void scenario_wait_step(struct scenario_run *r)
 {
     struct pollfd p = {.fd = r->signals, .events = POLLIN};
     struct signalfd_siginfo info;
@@ -95,18 +55,15 @@ static void wait_step(struct scenario_run *r)
     while (read(r->signals, &info, sizeof info) == (ssize_t)sizeof info)
         if (info.ssi_signo != (uint32_t)SIGCHLD)
             r->stop = true;
-    reap(r);
+    scenario_reap(r);
+    scenario_restart(r);
 }
 
 /* ---- faults */
 
-/* A child that does `kind`, or transfers if it is NULL, until it is killed. */
-static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int64_t ms)
+/* As fork, for a child that ends with this process. */
+static pid_t fork_helper(void)
 {
-    char tps[24], seconds[24], accounts[24];
-    char *argv[] = {
-        (char *)"load",      (char *)"--dir", r->net.dir,           (char *)"--tps", tps,
-        (char *)"--seconds", seconds,         (char *)"--accounts", accounts,        NULL};
     fflush(NULL);
     pid_t parent = getpid(), pid = fork();
     if (pid != 0)
@@ -116,6 +73,19 @@ static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
         _exit(126);
+    return 0;
+}
+
+/* A child that does `kind`, or transfers if it is NULL, until it is killed. */
+static pid_t helper(struct scenario_run *r, uint32_t node, const char *kind, int64_t ms)
+{
+    char tps[24], seconds[24], accounts[24];
+    char *argv[] = {
+        (char *)"load",      (char *)"--dir", r->net.dir,           (char *)"--tps", tps,
+        (char *)"--seconds", seconds,         (char *)"--accounts", accounts,        NULL};
+    const pid_t pid = fork_helper();
+    if (pid != 0)
+        return pid;
     if (kind != NULL) {
         struct testnet_abuse_result told;
         testnet_abuse(&told, &r->net, node, kind, (uint64_t)ms);
@@ -182,6 +152,53 @@ static void choose_nodes(struct scenario_run *r, const struct scenario_fault *f,
     one->b &= ~one->a;
 }
 
+/* It is over at once, and is not undone. */
+static int upgrade(struct scenario_run *r, uint32_t i)
+{
+    const struct scenario_fault *f = &r->s.faults[i];
+    char program[NODE_PATH_BYTES];
+    scenario_path(program, r, f->program);
+    scenario_reap(r);
+    for (uint32_t node = 0; node < testnet_count(&r->net); node++) {
+        if (!testnet_nodes_have(r->faults[i].set, node))
+            continue;
+        fprintf(r->out, "%6.1f s  upgrade n%" PRIu32 " to %s\n",
+                (double)scenario_now_ms(r) / 1000.0, node,
+                f->program[0] != '\0' ? f->program : "this program");
+        if (testnet_upgrade(&r->net, node, f->program[0] != '\0' ? program : NULL, true) != 0)
+            return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot upgrade n%" PRIu32 ": %s",
+                                 node, strerror(errno));
+    }
+    r->faults[i].state = SCENARIO_OVER;
+    r->over++;
+    return NODE_EXIT_OK;
+}
+
+/* Says where the simulator has let a fault strike, as the keys that would strike there again. */
+static void tell_strikes(struct scenario_run *r, uint32_t i)
+{
+    struct scenario_fault_state *st = &r->faults[i];
+    struct testnet_fault one = r->s.faults[i].fault;
+    struct simk_fault told;
+    one.a = st->set;
+    one.id = st->id;
+    for (uint32_t daemon = 0, bit = 0; one.trigger.site != SIMK_AT_ONCE && daemon < TESTNET_DAEMONS;
+         daemon++) {
+        if (testnet_machine_request(&told, SIMK_READ, &one, &r->net, daemon) != 0)
+            continue;
+        const uint64_t mark = UINT64_C(1) << bit++;
+        if (!told.has_struck || (st->struck & mark) != 0)
+            continue;
+        st->struck |= mark;
+        if (told.struck.nth != 0)
+            fprintf(r->out,
+                    "%6.1f s  line %" PRIu32
+                    " strikes `%s`: call = \"%s\", file = \"%s\", nth = %" PRIu32 "\n",
+                    (double)scenario_now_ms(r) / 1000.0, r->s.faults[i].line, told.process,
+                    testnet_call_name(told.struck.site), told.struck.file, told.struck.nth);
+    }
+}
+
 static int begin_fault(struct scenario_run *r, uint32_t i)
 {
     const struct scenario_fault *f = &r->s.faults[i];
@@ -190,10 +207,12 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
     if (f->waits && !scenario_l1_due(r, f, &one))
         return NODE_EXIT_OK;
     choose_nodes(r, f, &one);
-    st->begun_ms = f->waits ? scenario_now_ms(r) : f->at_ms;
+    st->begun_ms = f->waits || scenario_is_gated(&f->gate) ? scenario_now_ms(r) : f->at_ms;
     st->begun_block = r->l1.at.head.number;
     st->begun_calls = r->l1.calls[f->until];
     st->set = one.a;
+    if (f->upgrades)
+        return upgrade(r, i);
     st->state = SCENARIO_ACTIVE;
     r->active++;
     r->recovering = false;
@@ -229,8 +248,9 @@ static int end_fault(struct scenario_run *r, uint32_t i)
     struct scenario_fault_state *st = &r->faults[i];
     int code = NODE_EXIT_OK;
     st->state = SCENARIO_OVER;
+    st->over_ms = scenario_now_ms(r);
     r->over++;
-    reap(r); /* before another process takes the place */
+    scenario_reap(r); /* before another process takes the place */
     if (st->child > 0)
         end_helper(&st->child);
     else
@@ -262,12 +282,14 @@ static int faults(struct scenario_run *r, bool all)
         const bool ends = f->for_ms > 0 || f->waits || f->l1_blocks > 0 || f->lasts_until;
         if (r->faults[i].state != SCENARIO_ACTIVE)
             continue;
+        tell_strikes(r, i);
         r->faults[i].cut_short = !scenario_l1_lasted(r, i);
         if (all || (ends && !r->faults[i].cut_short && now >= r->faults[i].begun_ms + f->for_ms))
             code = end_fault(r, i);
     }
     for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK && !all; i++)
         if (r->faults[i].state == SCENARIO_WAITS && now >= r->s.faults[i].at_ms &&
+            scenario_is_open(r, &r->s.faults[i].gate) &&
             !(r->s.faults[i].waits && one_of_events_lasts(r)))
             code = begin_fault(r, i);
     return code;
@@ -275,7 +297,18 @@ static int faults(struct scenario_run *r, bool all)
 
 /* ---- the network */
 
-static int read_file(struct scenario_run *r)
+/* In the simulator the file is a copy, and the current folder is the original's. */
+static void find_folder(struct scenario_run *r)
+{
+    char copy[NODE_PATH_BYTES];
+    (void)snprintf(copy, sizeof copy, "%s", r->file);
+    if (realpath(strcmp(r->file, SIMV_INPUT) == 0 ? "." : dirname(copy), r->folder) == NULL ||
+        strncmp(r->folder, "/proc/", 6) == 0) /* a pipe */
+        (void)snprintf(r->folder, sizeof r->folder, "/");
+}
+
+/* The caller frees *out. */
+static int read_file(struct scenario_run *r, uint8_t **out, size_t *out_len)
 {
     struct node_toml_error why;
     size_t len;
@@ -292,114 +325,9 @@ static int read_file(struct scenario_run *r)
                              "%s:%" PRIu32 ":%" PRIu32 ": %s\nWhat a scenario may say: "
                              "docs/reference/scenarios.md",
                              r->file, why.line, why.column, why.text);
-    free(text);
-    return code;
-}
-
-static bool ports_free(const struct testnet *t)
-{
-    for (uint32_t i = 0; i < testnet_count(t); i++)
-        if (!node_port_free("127.0.0.1", testnet_http_port(t, i)) ||
-            !node_port_free("127.0.0.1", testnet_ws_port(t, i)) ||
-            !node_port_free("127.0.0.1", testnet_ops_port(t, i)) ||
-            !node_port_free("127.0.0.1", testnet_p2p_port(t, i)) ||
-            (t->has_l1 && !node_port_free("127.0.0.1", testnet_gateway_port(t, i))))
-            return false;
-    return !t->has_l1 || (node_port_free("127.0.0.1", testnet_l1_port(t)) &&
-                          node_port_free("127.0.0.1", testnet_l1_control_port(t)));
-}
-
-static int choose_ports(struct scenario_run *r)
-{
-    uint64_t base;
-    /* Reserved, since they look free to another scenario while this one's nodes are down.  Each
-     * node has ten, and L1 has one of the second ten. */
-    if (r->base == NULL)
-        return testnet_ports_pick(&r->net, &r->cli, r->out, r->err,
-                                  10u * (testnet_count(&r->net) + 1u));
-    if (!node_cli_number(&base, r->base, 1, TESTNET_BASE_PORT_MAX))
-        return node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE, "--base-port: 1 to %u",
-                             TESTNET_BASE_PORT_MAX);
-    r->net.base_port = (uint32_t)base;
-    if (ports_free(&r->net))
-        return NODE_EXIT_OK;
-    return node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
-                         "ports from %" PRIu32 " are in use\nChoose others: --base-port",
-                         r->net.base_port);
-}
-
-static int make_network(struct scenario_run *r)
-{
-    const char *tmp = getenv("TMPDIR");
-    r->net.validators = r->s.nodes;
-    r->net.followers = r->s.followers;
-    r->net.interval_ms = (uint64_t)r->s.interval_ms;
-    r->net.faults = true;
-    r->net.spares = r->s.spares;
-    r->net.epoch_length = r->s.epoch;
-    r->net.batch_blocks = r->s.batch;
-    r->net.lag_blocks = r->s.max_lag;
-    r->net.l1_profile = r->s.l1_profile;
-    const char *node = r->l1_node != NULL ? r->l1_node : testnet_profile(r->s.l1_profile)->node;
-    int code = testnet_services_choose(&r->net, &r->cli, r->out, r->err,
-                                       !r->s.l1       ? "off"
-                                       : node != NULL ? node
-                                                      : TESTNET_ANVIL,
-                                       r->s.prover ? NULL : "off", false);
-    if (code == NODE_EXIT_OK)
-        code = choose_ports(r);
-    if (code == NODE_EXIT_OK && r->dir != NULL) {
-        code = testnet_dir(r->net.dir, &r->cli, r->err, r->dir);
-    } else if (code == NODE_EXIT_OK) {
-        char made[256];
-        snprintf(made, sizeof made, "%s/tandem-run.XXXXXX",
-                 tmp != NULL && strlen(tmp) < 200 ? tmp : P_tmpdir);
-        code = mkdtemp(made) != NULL /* absolute, for commands in another folder */
-                   ? testnet_dir(r->net.dir, &r->cli, r->err, made)
-                   : node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", made,
-                                   strerror(errno));
-    }
-    r->net.raises = true;
-    return code == NODE_EXIT_OK ? testnet_create(&r->net, &r->cli, r->err, true) : code;
-}
-
-/* The contracts come before the first block, so that a scenario meets the same chain every time. */
-static int start_l1(struct scenario_run *r)
-{
-    int status = -1;
-    if (testnet_save(&r->net) != 0 || testnet_l1_start(&r->net, true) != 0 ||
-        testnet_services_start(&r->net, true) != 0)
-        return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO,
-                             "cannot start L1 and what serves it: %s", strerror(errno));
-    fputs("  the contracts are being put on L1\n", r->out);
-    fflush(r->out);
-    r->begin_ns = td_clock_mono_ns(&r->clock);
-    while (!r->stop && scenario_now_ms(r) < DEPLOY_MS &&
-           waitpid(r->net.services[TESTNET_DEPLOY].pid, &status, WNOHANG) == 0) {
-        scenario_l1_skip_finality(r);
-        wait_step(r);
-    }
-    if (status != 0)
-        return r->stop ? 128 + SIGINT
-                       : node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
-                                       "the contracts did not get there\nWhy: %s/l1/deploy.log",
-                                       r->net.dir);
-    return NODE_EXIT_OK;
-}
-
-static int start(struct scenario_run *r)
-{
-    int code = testnet_links_start(&r->net, &r->cli, r->err, true, r->seed);
-    testnet_process_of(&r->net.supervisor, getpid());
-    if (code == NODE_EXIT_OK && r->s.l1)
-        code = start_l1(r);
-    for (uint32_t i = 0; i < testnet_count(&r->net) && code == NODE_EXIT_OK; i++)
-        if (testnet_spawn(&r->net, i, true) != 0)
-            code = node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot start n%" PRIu32 ": %s", i,
-                                 strerror(errno));
-    if (code == NODE_EXIT_OK && testnet_save(&r->net) != 0)
-        code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s/testnet.json: %s",
-                             r->net.dir, strerror(errno));
+    *out = text;
+    *out_len = len;
+    find_folder(r);
     return code;
 }
 
@@ -419,7 +347,7 @@ static bool wait_height(struct scenario_run *r, uint64_t height, int64_t ms)
     while (!r->stop && least_height(r) < height) {
         if (scenario_now_ms(r) >= end)
             return false;
-        wait_step(r);
+        scenario_wait_step(r);
         scenario_look(r);
     }
     return !r->stop;
@@ -430,12 +358,19 @@ static bool wait_height(struct scenario_run *r, uint64_t height, int64_t ms)
 /* L1 and proofs take their own time: such a scenario ends when nothing is left to wait for. */
 static bool goes_on(const struct scenario_run *r)
 {
-    if (!r->s.l1 || r->over < r->s.fault_count)
-        return scenario_now_ms(r) < r->s.end_ms;
-    for (uint32_t i = 0; i < r->s.expect_count; i++)
-        if (!r->expects[i].done &&
-            (r->s.expects[i].within_ms >= 0 || r->s.expects[i].during_ms >= 0))
+    const int64_t now = scenario_now_ms(r);
+    if (!r->s.is_open_ended || r->over < r->s.fault_count)
+        return now < r->s.end_ms;
+    for (uint32_t i = 0; i < r->s.user_count; i++)
+        if (now < r->s.users[i].at_ms + r->s.users[i].for_ms)
             return true;
+    for (uint32_t i = 0; i < r->s.expect_count; i++) {
+        const struct scenario_expect *e = &r->s.expects[i];
+        if (!scenario_is_open(r, &e->gate)
+                ? now < r->s.end_ms
+                : !r->expects[i].done && (e->within_ms >= 0 || e->during_ms >= 0))
+            return true;
+    }
     return false;
 }
 
@@ -443,7 +378,7 @@ static bool goes_on(const struct scenario_run *r)
 static bool run_commands(struct scenario_run *r, enum scenario_phase phase)
 {
     while (!r->stop && scenario_commands_step(r, phase)) {
-        wait_step(r);
+        scenario_wait_step(r);
         scenario_look(r);
     }
     return !r->stop;
@@ -457,6 +392,21 @@ static int64_t load_ms(const struct scenario *s)
     return s->command_count > 0 && most > s->end_ms ? most : s->end_ms;
 }
 
+static int start_users(struct scenario_run *r)
+{
+    if (r->s.user_count > 0)
+        scenario_money_begin(r);
+    for (uint32_t i = 0; i < r->s.user_count; i++) {
+        r->users[i].pid = fork_helper();
+        if (r->users[i].pid == 0)
+            _exit(scenario_user_live(r, i));
+        if (r->users[i].pid < 0)
+            return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot start a user: %s",
+                                 strerror(errno));
+    }
+    return NODE_EXIT_OK;
+}
+
 static int play(struct scenario_run *r)
 {
     int code = NODE_EXIT_OK;
@@ -464,6 +414,11 @@ static int play(struct scenario_run *r)
     if (!wait_height(r, 2, START_MS))
         return node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
                              "the network makes no blocks\nTheir logs: %s/nK/log", r->net.dir);
+    code = scenario_network_complete(r);
+    if (code != NODE_EXIT_OK)
+        return code;
+    r->highest_ns = td_clock_mono_ns(&r->clock); /* nobody looked meanwhile */
+    scenario_look(r);
     scenario_identify(r);
     if (!run_commands(r, SCENARIO_SETUP))
         return 128 + SIGINT;
@@ -477,6 +432,7 @@ static int play(struct scenario_run *r)
     r->stall_ns = 0;
     if (r->s.load > 0)
         r->load = helper(r, 0, NULL, load_ms(&r->s));
+    code = start_users(r);
     while (!r->stop && code == NODE_EXIT_OK &&
            (scenario_commands_step(r, SCENARIO_TIMELINE) || goes_on(r))) {
         if (r->s.l1)
@@ -484,7 +440,7 @@ static int play(struct scenario_run *r)
         code = faults(r, false);
         scenario_look(r);
         scenario_expect(r, false);
-        wait_step(r);
+        scenario_wait_step(r);
     }
     if (code == NODE_EXIT_OK)
         code = faults(r, true);
@@ -495,6 +451,8 @@ static int play(struct scenario_run *r)
     r->timeline_over = true;
     if (!run_commands(r, SCENARIO_TIMELINE))
         return 128 + SIGINT;
+    r->healed_height = r->highest;
+    scenario_try_forbidden(r);
     r->recovered = wait_height(r, r->highest + 2u, r->s.settle_ms);
     if (!r->recovered && r->healed_ns != 0)
         r->recovery_ns = td_clock_mono_ns(&r->clock) - r->healed_ns;
@@ -502,7 +460,7 @@ static int play(struct scenario_run *r)
         return 128 + SIGINT;
     scenario_expect(r, true);
     scenario_check(r);
-    return NODE_EXIT_OK;
+    return r->stop ? 128 + SIGINT : NODE_EXIT_OK;
 }
 
 static void clean_up(struct scenario_run *r, bool good)
@@ -510,6 +468,8 @@ static void clean_up(struct scenario_run *r, bool good)
     for (uint32_t i = 0; i < r->s.fault_count; i++)
         end_helper(&r->faults[i].child);
     end_helper(&r->load);
+    for (uint32_t i = 0; i < r->s.user_count; i++)
+        end_helper(&r->users[i].pid);
     scenario_commands_free(r);
     testnet_stop_nodes(&r->net);
     while (waitpid(-1, NULL, WNOHANG) > 0)
@@ -520,20 +480,22 @@ static void clean_up(struct scenario_run *r, bool good)
     memset(r->net.services, 0, sizeof r->net.services);
     if (!good || r->keep || r->dir != NULL) {
         (void)testnet_save(&r->net);
-        fprintf(r->out, "its folders and logs: %s\n", r->net.dir);
+        if (strcmp(r->file, SIMV_INPUT) != 0) /* else the command outside says where they go */
+            fprintf(r->out, "its folders and logs: %s\n", r->net.dir);
     } else if (testnet_remove(&r->net, &r->cli, r->err) == NODE_EXIT_OK) {
+        char users[NODE_PATH_BYTES];
+        (void)snprintf(users, sizeof users, "%.4000s/users", r->net.dir);
+        (void)td_folder_remove(users);
         (void)rmdir(r->net.dir); /* it stays if it has the commands' output */
     }
 }
 
-static int run(struct scenario_run *r)
+static int run_here(struct scenario_run *r)
 {
     bool good = false;
-    int code = read_file(r);
+    int code = catch_signals(r);
     if (code == NODE_EXIT_OK)
-        code = catch_signals(r);
-    if (code == NODE_EXIT_OK)
-        code = make_network(r);
+        code = scenario_network_make(r);
     if (code != NODE_EXIT_OK)
         return code;
     scenario_watch_init(r);
@@ -541,11 +503,13 @@ static int run(struct scenario_run *r)
     if (code == NODE_EXIT_OK)
         code = scenario_commands_init(r);
     if (code == NODE_EXIT_OK)
-        code = start(r);
+        code = scenario_network_start(r);
     if (code == NODE_EXIT_OK)
         code = play(r);
     if (code == NODE_EXIT_OK) {
         good = scenario_report(r);
+        if (!good) /* unless an earlier moment is marked */
+            simk_mark_failure(0);
         if (r->junit != NULL && scenario_junit(r, r->junit) != 0)
             code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CANT_CREATE, "%s: %s", r->junit,
                                  strerror(errno));
@@ -557,25 +521,46 @@ static int run(struct scenario_run *r)
     return code == NODE_EXIT_OK && !good ? NODE_EXIT_CHECK_FAILED : code;
 }
 
+static int run(struct scenario_run *r, bool is_virtual)
+{
+    uint8_t *text;
+    size_t len;
+    const char *flag = testnet_virtual_flag_given(&r->virtual);
+    if (flag != NULL && !is_virtual)
+        return node_cli_fail(&r->cli, r->err, NODE_EXIT_USAGE, "%s needs --virtual", flag);
+    int code = read_file(r, &text, &len);
+    if (code == NODE_EXIT_OK)
+        code = scenario_network_choose(r, is_virtual || simk_is_inside());
+    if (code == NODE_EXIT_OK)
+        code = is_virtual ? scenario_simulate(r, td_bytes_of(text, len)) : run_here(r);
+    scenario_network_free(r);
+    free(text);
+    return code;
+}
+
 int testnet_run(FILE *out, FILE *err, int argc, char **argv)
 {
     struct scenario_run *r = calloc(1, sizeof *r);
+    bool is_virtual = false;
     TD_ASSERT(r != NULL);
     const struct node_cli_flag flags[] = {
         {.name = "--seed", .value = &r->seed_text}, {.name = "--junit", .value = &r->junit},
         {.name = "--dir", .value = &r->dir},        {.name = "--base-port", .value = &r->base},
         {.name = "--keep", .seen = &r->keep},       {.name = "--l1", .value = &r->l1_node},
+        {.name = "--virtual", .seen = &is_virtual}, TESTNET_VIRTUAL_FLAGS(&r->virtual),
     };
     const struct node_cli_spec spec = {
         .command = "testnet run",
-        .usage =
-            "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
-            "[--base-port P] [--keep]\n"
-            "                          [--l1 anvil|geth]\n\n"
-            "Makes a network, does to it what the scenario says, and checks what must come of "
-            "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
-            "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.\n"
-            "It may run your own commands as its load; docs/reference/scenarios.md has the format.",
+        .usage = "usage: tandem testnet run FILE [--seed N] [--junit OUT] [--dir DIR] "
+                 "[--base-port P] [--keep]\n"
+                 "                          [--l1 anvil|geth] [--virtual [OPTION]…]\n\n"
+                 "Makes a network, does to it what the scenario says, and checks what must come of "
+                 "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
+                 "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.\n"
+                 "It may run your own commands as its load; docs/reference/scenarios.md has the "
+                 "format.\n\n"
+                 "  --virtual           in the simulator: faster than real time, and the same in "
+                 "each run of a seed\n" TESTNET_VIRTUAL_USAGE,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
         .words_min = 1,
@@ -589,7 +574,8 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
     int code = node_cli_parse(&r->cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !r->cli.help && r->seed_text != NULL &&
         !node_cli_number(&r->seed, r->seed_text, 0, INT64_MAX))
-        code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE, "--seed: a whole number");
+        code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE,
+                             "--seed: a whole number from 0 to 2^63 - 1");
     if (code == NODE_EXIT_OK && !r->cli.help && r->l1_node != NULL &&
         strcmp(r->l1_node, TESTNET_ANVIL) != 0 && strcmp(r->l1_node, TESTNET_GETH) != 0)
         code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE, "--l1: anvil or geth");
@@ -598,7 +584,7 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
     r->file = node_asset_resolve(own, NODE_ASSET_SCENARIO,
                                  r->cli.word_count > 0 ? r->cli.words[0] : "", ".toml");
     if (code == NODE_EXIT_OK && !r->cli.help)
-        code = run(r);
+        code = run(r, is_virtual);
     if (r->signals >= 0)
         close(r->signals);
     free(r);

@@ -1,6 +1,10 @@
 /* Inside of `tandem testnet run`.
  *
- *     scenario_run.c    the command, the network, the timeline
+ *     scenario_run.c    the command, and the timeline
+ *     scenario_network.c   choosing, making and starting the network
+ *     scenario_daemons.c   the ends of nodes and services
+ *     scenario_user.c   a user's process, whom scenario_money.c and scenario_balances.c check
+ *     scenario_signatures.c  what the nodes have signed
  *     scenario_watch.c  what the nodes say meanwhile
  *     scenario_l1.c     what L1 says, and which faults that begins
  *     scenario_endpoint.c  what each node's endpoint of L1 and its /healthz say
@@ -9,20 +13,25 @@
 #pragma once
 
 #include "base/host/clock.h"
+#include "testnet/restart.h"
 #include "testnet/rpc.h"
 #include "testnet/scenario.h"
+#include "testnet/virtual/virtual.h"
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 11u
+#define SCENARIO_CHECKS 17u
+/* A file in a user's home, and a line of its ledger; see scenario_user.c. */
+#define SCENARIO_HEALED "/healed"
+#define SCENARIO_SERVED "served\n"
 
 struct scenario_node {
     struct node_http_client rpc, ops;
-    char address[48];          /* of the validator, as /status says it; "" for a follower */
-    uint64_t height;           /* newest that it told */
-    bool answers;              /* it did when last asked */
-    bool ended, paused, alone; /* alone: it ended and no fault told it to */
-    int64_t exit_code;         /* -1: has not ended yet */
+    char address[48]; /* of the validator, as /status says it; "" for a follower */
+    uint64_t height;  /* newest that it told */
+    bool answers;     /* it did when last asked */
+    bool paused;
+    int64_t exit_code; /* -1: has not ended yet */
 };
 
 struct scenario_fault_state {
@@ -30,15 +39,17 @@ struct scenario_fault_state {
     uint32_t id;
     pid_t child; /* abuse of RPC */
     uint64_t set;
-    int64_t begun_ms;
+    int64_t begun_ms, over_ms;
     uint64_t begun_block, begun_calls; /* L1's head then, and its count of the calls `until` */
-    bool cut_short;                    /* the scenario's limit came before its end on L1 */
+    uint64_t struck; /* a bit for each of its machines, in their order, where that has been said */
+    bool cut_short;  /* the scenario's limit came before its end on L1 */
 };
 
 struct scenario_command_state {
     pid_t keeper; /* of the present run; 0: none */
     /* Why the newest run was stopped.  One whose time was over neither passed nor failed. */
     enum { SCENARIO_NOT_STOPPED, SCENARIO_TIMED_OUT, SCENARIO_CLOSED } stop;
+    int64_t begun_ms;                 /* of the first run, or its `at` */
     int64_t started_ms;               /* of the newest run */
     uint32_t started, runs, failures; /* runs: those that passed or failed */
     int exit_code;                    /* of the first failure, else 0; -1 before any run's end */
@@ -82,10 +93,35 @@ struct scenario_l1 {
     uint64_t proven_block; /* the highest that L1 ever accepted */
     uint64_t compared;     /* states that it accepted, with the nodes' */
     uint64_t tags[SCENARIO_NODES_MAX][2];
-    char bad_state[120], bad_tag[120], bad_service[120]; /* the first of each; empty: none */
+    char bad_state[120], bad_tag[120]; /* the first of each; empty: none */
+};
+
+struct scenario_daemons {
+    pid_t watched[TESTNET_DAEMONS], reaped[TESTNET_DAEMONS];
+    struct testnet_restarts restarts;
+    char bad_node[120], bad_service[120], bad_code[120]; /* the first of each; empty: none */
+    uint32_t forbidden;  /* the first that has ended with a code that forbids a restart, */
+    int forbidding_code; /* and that; 0: none has */
+    bool has_tried_forbidden;
+    uint32_t late; /* those that SIGTERM did not end in time */
+};
+
+struct scenario_user_state {
+    pid_t pid; /* 0: it has ended, with this status of waitpid */
+    int status;
+    uint64_t sent, arrived; /* its moves, by the traces of L2 and by the recipients' balances */
 };
 
 struct scenario_run {
+    struct scenario_up *up; /* owned */
+    struct scenario_daemons daemons;
+    bool stops_daemons;
+    struct scenario_user_state users[SCENARIO_USERS_MAX];
+    bool knows_held, orders_have_expired;
+    struct td_wei held;           /* by the bridge, before the users began */
+    uint64_t healed_height;       /* the highest block when the timeline ended */
+    char folder[NODE_PATH_BYTES]; /* absolute: the file's, from which its paths count */
+    struct testnet_virtual_flags virtual;
     struct scenario_l1 l1;
     struct node_cli cli;
     FILE *out, *err;
@@ -126,8 +162,73 @@ static inline bool scenario_honest(const struct scenario_run *r, uint32_t node)
     return (r->liars >> node & 1u) == 0;
 }
 
+/* Returns the first honest node, or 0 if there is none. */
+static inline uint32_t scenario_first_honest(const struct scenario_run *r)
+{
+    const uint32_t node = (uint32_t)__builtin_ctzll(~r->liars);
+    return node < testnet_count(&r->net) ? node : 0;
+}
+
+static inline bool scenario_is_open(const struct scenario_run *r, const struct scenario_gate *gate)
+{
+    return r->highest >= gate->block && r->l1.status.committed >= gate->batch;
+}
+
 /* Since the beginning. */
 int64_t scenario_now_ms(const struct scenario_run *r);
+/* Waits a tenth of a second or for a signal, and sees to the daemons that have ended. */
+void scenario_wait_step(struct scenario_run *r);
+
+/* ---- scenario_network.c.  Those that return int return an exit code. */
+/* Writes the path that the file means by `written`. */
+void scenario_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, const char *written);
+/* Fills r->net, and refuses steps that this network cannot have.  It makes nothing.  The caller
+ * calls scenario_network_free whatever the result. */
+int scenario_network_choose(struct scenario_run *r, bool is_virtual);
+void scenario_network_free(struct scenario_run *r);
+/* Makes a new folder for r->net. */
+int scenario_temporary_folder(struct scenario_run *r);
+int scenario_network_make(struct scenario_run *r);
+/* Starts L1, the nodes and what they need. */
+int scenario_network_start(struct scenario_run *r);
+/* Once there are blocks: starts a second chain and the filler, and waits until all can be used. */
+int scenario_network_complete(struct scenario_run *r);
+
+/* ---- virtual/scenario.c */
+/* Runs the scenario, whose file has this text, in the simulator.  Returns an exit code. */
+int scenario_simulate(struct scenario_run *r, struct td_bytes text);
+
+/* ---- scenario_daemons.c */
+/* Says which have ended, and notes those that no fault explains. */
+void scenario_reap(struct scenario_run *r);
+/* Starts those whose restart is due. */
+void scenario_restart(struct scenario_run *r);
+/* Starts the daemon whose exit code has forbidden that, to see whether the code was true. */
+void scenario_try_forbidden(struct scenario_run *r);
+/* Sends all of them SIGTERM, and waits as long as their units would. */
+void scenario_stop_daemons(struct scenario_run *r);
+
+/* ---- scenario_user.c */
+/* Returns what [network] must say for this user, or NULL if the network fits. */
+const char *scenario_user_lacks(const struct scenario_user *u, const struct testnet *t);
+/* Writes the path of the user's home, followed by `name`. */
+void scenario_user_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, uint32_t user,
+                        const char *name);
+/* Returns the account of that user. */
+struct td_addr scenario_user_address(uint32_t index);
+/* Is that user, in a child process, until it has all its money.  Returns an exit code. */
+int scenario_user_live(const struct scenario_run *r, uint32_t index);
+
+/* ---- scenario_money.c, scenario_balances.c and scenario_signatures.c */
+/* Notes what the bridge holds before the users begin. */
+void scenario_money_begin(struct scenario_run *r);
+/* Waits for the users and their money, and adds the checks of liveness, money, receipts and
+ * balances. */
+void scenario_check_users(struct scenario_run *r);
+void scenario_check_balances(struct scenario_run *r, struct scenario_check *c);
+/* Returns false, and fills `c`, if a node has sent two signed messages for one slot.  *count is the
+ * number of slots that were examined. */
+bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c, uint64_t *count);
 
 /* ---- scenario_watch.c */
 void scenario_watch_init(struct scenario_run *r);
@@ -186,6 +287,11 @@ int scenario_commands_setup_result(const struct scenario_run *r);
 int64_t scenario_command_metric(const struct scenario_run *r, const struct scenario_expect *e);
 
 /* ---- scenario_check.c */
+/* Returns the next free line of the table. */
+struct scenario_check *scenario_add_check(struct scenario_run *r);
+/* Fills that line, and returns `good`. */
+__attribute__((format(printf, 4, 5))) bool
+scenario_result(struct scenario_check *c, const char *name, bool good, const char *format, ...);
 void scenario_check(struct scenario_run *r);
 /* Print the table; whether all is well. */
 bool scenario_report(const struct scenario_run *r);

@@ -313,7 +313,7 @@ static void begin(struct scenario_run *r, const struct scenario_expect *e,
                   struct scenario_expect_state *st)
 {
     st->begun = true;
-    st->at_ms = e->healed ? scenario_now_ms(r) : e->at_ms;
+    st->at_ms = e->healed || scenario_is_gated(&e->gate) ? scenario_now_ms(r) : e->at_ms;
     if (scenario_metric_of_l1(e->metric)) {
         st->before[0] = e->gain ? scenario_l1_metric(r, e) : 0;
         return;
@@ -374,12 +374,15 @@ void scenario_expect(struct scenario_run *r, bool end)
     for (uint32_t i = 0; i < r->s.expect_count; i++) {
         const struct scenario_expect *e = &r->s.expects[i];
         struct scenario_expect_state *st = &r->expects[i];
-        bool early = e->healed ? r->over < r->s.fault_count : now < e->at_ms;
+        bool early = (e->healed ? r->over < r->s.fault_count : now < e->at_ms) ||
+                     (!st->begun && !scenario_is_open(r, &e->gate));
         if (st->done || (early && !end))
             continue;
-        if (!st->begun)
+        if (!st->begun && scenario_is_open(r, &e->gate))
             begin(r, e, st);
-        st->done = settle(r, e, st, now, end);
+        st->done = !st->begun || settle(r, e, st, now, end);
+        if (st->done && !st->good)
+            simk_mark_failure(0);
         if (st->done)
             tell(r, e, st);
     }

@@ -23,6 +23,7 @@
 #include "testnet/committee.h"
 #include "testnet/l1_node.h"
 #include "testnet/process.h"
+#include "testnet/signers.h"
 
 #define ANVIL_CHAIN_ID 31337u
 /* The last one: people play with the first ones, and contracts' addresses hang on its nonces. */
@@ -46,6 +47,8 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
     static const char *const names[] = {"l1", "deploy", "prover", "gateway", "hung"};
     if (service < TESTNET_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "%s", names[service]);
+    else if (service >= TESTNET_SIGNER)
+        snprintf(out, TESTNET_SERVICE_NAME_BYTES, "signer%" PRIu32, service - TESTNET_SIGNER);
     else if (service >= TESTNET_LATER_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "settle%" PRIu32,
                  service - TESTNET_LATER_SETTLE + TESTNET_FIRST_NODES);
@@ -59,8 +62,12 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "settle%" PRIu32, service - TESTNET_SETTLE);
 }
 
-static bool has_service(const struct testnet *t, uint32_t service)
+bool testnet_has_service(const struct testnet *t, uint32_t service)
 {
+    if (service >= TESTNET_SIGNER)
+        return testnet_has_signer(t, service - TESTNET_SIGNER);
+    if (t->l1[0] == '\0')
+        return false;
     if (service < TESTNET_MEMBER || service >= TESTNET_LATER_SETTLE)
         return service <= testnet_settle_service(testnet_count(t) - 1u);
     if (service == TESTNET_FILLER)
@@ -71,9 +78,9 @@ static bool has_service(const struct testnet *t, uint32_t service)
 uint32_t testnet_service_find(const struct testnet *t, const char *name)
 {
     char known[TESTNET_SERVICE_NAME_BYTES];
-    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SERVICES_MAX; i++) {
+    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++) {
         testnet_service_name(known, i);
-        if (has_service(t, i) && strcmp(known, name) == 0)
+        if (testnet_has_service(t, i) && strcmp(known, name) == 0)
             return i;
     }
     return TESTNET_SERVICES_MAX;
@@ -90,7 +97,10 @@ void testnet_service_log(char out[NODE_PATH_BYTES], const struct testnet *t, uin
     char name[TESTNET_SERVICE_NAME_BYTES], file[TESTNET_SERVICE_NAME_BYTES + 4u];
     testnet_service_name(name, service);
     snprintf(file, sizeof file, "%s.log", name);
-    l1_path(out, t, file);
+    if (service >= TESTNET_SIGNER)
+        testnet_path(out, t, service - TESTNET_SIGNER, TESTNET_SIGNER_HOME "/log");
+    else
+        l1_path(out, t, file);
 }
 
 void testnet_l1_url(char out[TESTNET_URL_BYTES], const struct testnet *t)
@@ -323,12 +333,13 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
 
 int testnet_settle_start(struct testnet *t, uint32_t node, bool bound)
 {
-    char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES];
-    char *argv[] = {"tandem", "settle", "--home", home, NULL};
-    testnet_path(home, t, node, NULL);
-    return testnet_own_program(program, "") == 0
-               ? start(t, testnet_settle_service(node), program, argv, bound)
-               : -1;
+    char program[NODE_PATH_BYTES];
+    struct testnet_words w = {.count = 0};
+    const int result = testnet_node_command(program, &w, t, node, "settle") == 0
+                           ? start(t, testnet_settle_service(node), program, w.argv, bound)
+                           : -1;
+    testnet_words_free(&w);
+    return result;
 }
 
 int testnet_prover_start(struct testnet *t, enum testnet_prover how, bool bound)
@@ -373,9 +384,4 @@ int testnet_daemons_start(struct testnet *t, bool bound)
     return t->proves && !testnet_is_second(t)
                ? testnet_prover_start(t, TESTNET_PROVER_HONEST, bound)
                : 0;
-}
-
-int testnet_services_start(struct testnet *t, bool bound)
-{
-    return testnet_deploy_start(t, bound) == 0 ? testnet_daemons_start(t, bound) : -1;
 }

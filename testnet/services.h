@@ -26,8 +26,7 @@ int testnet_services_make(struct testnet *t, const struct node_cli *cli, FILE *e
 
 /* Before the nodes, and beside them.  0, or -1 with errno. */
 int testnet_l1_start(struct testnet *t, bool bound);
-int testnet_services_start(struct testnet *t, bool bound);
-/* The two halves of the latter: what deploys the contracts, and what runs on. */
+/* What deploys the contracts, and what runs on. */
 int testnet_deploy_start(struct testnet *t, bool bound);
 int testnet_daemons_start(struct testnet *t, bool bound);
 /* One of them again. */
@@ -41,5 +40,6 @@ void testnet_l1_url(char out[TESTNET_URL_BYTES], const struct testnet *t);
 #define TESTNET_SERVICE_NAME_BYTES 20u
 /* "l1", "settle2"; by name: TESTNET_SERVICES_MAX when there is none. */
 void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service);
+bool testnet_has_service(const struct testnet *t, uint32_t service);
 uint32_t testnet_service_find(const struct testnet *t, const char *name);
 void testnet_service_log(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t service);

@@ -5,8 +5,10 @@
 #include "common/exit_codes.h"
 #include "home/options.h"
 #include "testnet/commands.h"
+#include "testnet/virtual/hunt.h"
+#include "testnet/virtual/virtual.h"
 
-static const struct {
+static const struct command {
     const char *name;
     int (*run)(FILE *out, FILE *err, int argc, char **argv);
     const char *summary;
@@ -23,6 +25,50 @@ static const struct {
     {"gateway", testnet_gateway, "nodes' way to L1, with its limits and faults; `up` starts it"},
     {"filler", testnet_filler, "equip the chains, and fill fast transfers; `up` starts it"},
 };
+
+static const struct command SIM_COMMANDS[] = {
+    {"rollup", testnet_sim_rollup, "generate users and faults for a whole rollup, and check it"},
+    {"shrink", testnet_sim_shrink, "shorten a scenario that fails with `testnet run --virtual`"},
+    {"run", testnet_sim_run, "run a program of yours, and all that it starts, in virtual time"},
+    {"diff", testnet_sim_diff, "name the first call in which two traces differ"},
+};
+
+static int run_command(const struct command *command, int argc, char **argv)
+{
+    int code = command->run(stdout, stderr, argc - 1, argv + 1);
+    if (fflush(stdout) == 0 && !ferror(stdout))
+        return code;
+    fprintf(stderr, "tandem %s: cannot write to standard output\n", argv[0]);
+    return code == NODE_EXIT_OK ? NODE_EXIT_IO : code;
+}
+
+static const struct command *sim_command(const char *word)
+{
+    for (size_t i = 0; i < sizeof SIM_COMMANDS / sizeof SIM_COMMANDS[0]; i++)
+        if (strcmp(word, SIM_COMMANDS[i].name) == 0)
+            return &SIM_COMMANDS[i];
+    return NULL;
+}
+
+bool testnet_sim_has(const char *word)
+{
+    return sim_command(word) != NULL;
+}
+
+int testnet_sim_main(int argc, char **argv)
+{
+    return run_command(sim_command(argv[1]), argc, argv);
+}
+
+void testnet_sim_help(FILE *to)
+{
+    fputs("usage: tandem sim COMMAND [OPTION]…\n"
+          "Simulate the shipped programs as whole processes, so that a seed replays them.\n\n",
+          to);
+    for (size_t i = 0; i < sizeof SIM_COMMANDS / sizeof SIM_COMMANDS[0]; i++)
+        fprintf(to, "  %-7s %s\n", SIM_COMMANDS[i].name, SIM_COMMANDS[i].summary);
+    fputc('\n', to);
+}
 
 static void print_help(FILE *to)
 {
@@ -41,15 +87,9 @@ int testnet_main(int argc, char **argv)
         print_help(stdout);
         return NODE_EXIT_OK;
     }
-    for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++) {
-        if (strcmp(word, COMMANDS[i].name) != 0)
-            continue;
-        int code = COMMANDS[i].run(stdout, stderr, argc - 1, argv + 1);
-        if (fflush(stdout) == 0 && !ferror(stdout))
-            return code;
-        fprintf(stderr, "tandem testnet: cannot write to standard output\n");
-        return code == NODE_EXIT_OK ? NODE_EXIT_IO : code;
-    }
+    for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++)
+        if (strcmp(word, COMMANDS[i].name) == 0)
+            return run_command(&COMMANDS[i], argc, argv);
     if (word[0] == '\0') {
         print_help(stderr);
         return NODE_EXIT_USAGE;

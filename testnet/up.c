@@ -29,6 +29,7 @@
 #include "testnet/ports.h"
 #include "testnet/process.h"
 #include "testnet/services.h"
+#include "testnet/signers.h"
 #include "testnet/status.h"
 #include "testnet/up_internal.h"
 
@@ -99,6 +100,9 @@ static int spawn_all(struct up *u)
         if (code != NODE_EXIT_OK)
             return code;
     }
+    if (testnet_signers_start(&u->net, !u->detach) != 0)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "cannot start a signer: %s",
+                             strerror(errno));
     if (testnet_l1_start(&u->net, !u->detach) != 0)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "cannot start L1: %s", strerror(errno));
     if (deploys_first(&u->net) && testnet_deploy_start(&u->net, !u->detach) != 0)
@@ -232,6 +236,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--second-ordering", .value = &u->chains.ordering},
         {.name = "--behind", .value = &u->chains.behind},
         {.name = "--filler", .value = &u->filler},
+        {.name = "--signers", .value = &u->signers},
+        {.name = "--restart", .seen = &u->restart},
         {.name = "--follower", .value = &u->followers},
         {.name = "--spare", .value = &u->spares},
         {.name = "--stake", .value = &u->stake},
@@ -275,6 +281,9 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "                       large, or has --no-wait, --faults or an --l1-profile\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
+            "  --signers n0,n2      these keep their keys on a `tandem signer`; when the network "
+            "is made\n"
+            "  --restart            start a daemon again after a failure, as the systemd units do\n"
             "  --stake N            each founder's, in ether: 1, or with spares 9 together;\n"
             "                       they take the items of a list like 5,2,1 in turn\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1, 120 with "

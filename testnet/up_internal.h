@@ -12,6 +12,7 @@
 #include "testnet/chains.h"
 #include "testnet/genesis.h"
 #include "testnet/live.h"
+#include "testnet/restart.h"
 
 #define UP_RPC_TIMEOUT_MS 1000u
 
@@ -23,14 +24,16 @@ struct up {
     /* As typed; NULL where left out. */
     const char *dir, *nodes, *followers, *spares, *stake, *epoch, *base, *interval, *gas, *l1,
         *prover, *data, *memory, *profile, *chain_profile, *ordering, *protocol, *proofs, *chain_id,
-        *accounts, *filler;
+        *accounts, *filler, *signers;
     struct testnet_chain_options chains;
-    bool detach, fresh, faults;
+    bool detach, fresh, faults, restart;
     bool existing;    /* the folder has the network already */
     bool picks_ports; /* in this start */
     int signals;      /* signalfd */
     bool stop;        /* asked to */
     bool reaped[TESTNET_NODES_MAX], service_reaped[TESTNET_SERVICES_MAX];
+    bool reaps_nothing; /* a scenario waits with it, and sees to the processes itself */
+    struct testnet_restarts restarts;
     bool deploy_failed;
     uint32_t living;
     bool terminal;
@@ -47,6 +50,8 @@ int up_choose(struct up *u);
 int up_catch_signals(struct up *u);
 /* Waits for a signal, at most so long, and reports the processes that have ended. */
 void up_wait_signals(struct up *u, int timeout_ms);
+/* With --restart, starts the daemons that are due. */
+void up_restart(struct up *u);
 /* Takes over the processes that `tandem testnet fault` has started again. */
 void up_follow_faults(struct up *u);
 

@@ -57,8 +57,10 @@ static void show_live(struct up *u, struct testnet_live *l, uint32_t turn)
 
 int up_run_live(struct up *u, struct testnet_live *l)
 {
-    for (uint32_t turn = 0; !u->stop && (u->living > 0 || u->net.faults); turn++) {
+    for (uint32_t turn = 0; !u->stop && (u->living > 0 || u->net.faults || u->restarts.count > 0);
+         turn++) {
         up_follow_faults(u);
+        up_restart(u);
         show_live(u, l, turn);
         up_wait_signals(u, u->terminal ? TERMINAL_MS : LINE_MS);
     }

@@ -7,6 +7,7 @@
 #include "home/argument.h"
 #include "testnet/accounts.h"
 #include "testnet/committee.h"
+#include "testnet/fault.h"
 #include "testnet/filler.h"
 #include "testnet/folder.h"
 #include "testnet/make.h"
@@ -79,6 +80,14 @@ static int read_nodes(struct up *u)
                     TESTNET_BASE_PORT_MAX);
     u->picks_ports = t->free_ports = t->base_port == 0;
     t->faults = u->faults;
+    if (u->signers != NULL &&
+        (testnet_is_large(t) || !testnet_nodes_parse(&t->signers, u->signers, testnet_keyed(t))))
+        return FAIL(u, NODE_EXIT_USAGE,
+                    "--signers: validators or spares like n0,n2, of at most %u nodes",
+                    TESTNET_FIRST_NODES);
+    if (u->restart && u->detach)
+        return FAIL(u, NODE_EXIT_USAGE,
+                    "--restart needs this command to keep running: leave --detach out");
     if (u->profile != NULL && !testnet_profile_find(&t->l1_profile, u->profile))
         return FAIL(u, NODE_EXIT_USAGE, "--l1-profile: " TESTNET_PROFILE_NAMES);
     if (u->memory != NULL &&
@@ -185,6 +194,11 @@ static int compare(struct up *u, struct testnet *old)
                     "%s holds a network with another profile or ordering\n"
                     "Start anew: --fresh; or in another folder: --dir",
                     old->dir);
+    if (u->signers != NULL && old->signers != t->signers)
+        return FAIL(u, NODE_EXIT_CONFIG,
+                    "%s holds a network with other remote signers\n"
+                    "Start anew: --fresh; or in another folder: --dir",
+                    old->dir);
     if (u->protocol != NULL && old->raises != t->raises)
         return FAIL(u, NODE_EXIT_CONFIG,
                     "%s holds a network of another protocol version\n"
@@ -227,6 +241,7 @@ static void adopt(struct up *u, const struct testnet *old)
     t->validators = old->validators;
     t->followers = old->followers;
     t->spares = old->spares;
+    t->signers = old->signers;
     t->interval_ms = old->interval_ms;
     t->deployer = old->deployer;
     memcpy(t->l1, old->l1, sizeof old->l1);

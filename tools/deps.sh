@@ -69,6 +69,8 @@ xz-utils|has_command xz
 picolibc-riscv64-unknown-elf|[ -f /usr/lib/picolibc/riscv64-unknown-elf/include/picolibc.h ]'
 ALL=$DOCS$'\n'$DIST$'\n'$VENV'
 spin|has_command spin
+gdb|has_command gdb
+procps|has_command pgrep
 clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy

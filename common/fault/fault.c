@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,6 +19,7 @@
 
 #define SKEW_MS_MAX 86400000L /* a day */
 #define WORD_BYTES 48u        /* an address */
+#define NOTED_BYTES 4096u     /* a sole sequencer holds back one round's messages */
 #define FOLDER_BYTES 4096u
 
 /* One process is one node: threads that reach a point have nothing else in common. */
@@ -26,7 +28,9 @@ static struct {
     _Atomic int64_t skew_ms;
     struct td_addr censored;       /* zero: nobody; the loop's alone */
     char file[FOLDER_BYTES + 16u]; /* HOME/fault/point; written before any thread starts */
-} state;
+    int signed_list;               /* HOME/fault/signed, or -1 */
+    char noted[NOTED_BYTES];       /* its next lines */
+} state = {.signed_list = -1};
 
 struct node_fault {
     char folder[FOLDER_BYTES];
@@ -62,6 +66,26 @@ void node_fault_reached(enum node_fault_point point)
 bool node_fault_censors(const struct td_addr *sender)
 {
     return !td_addr_is_zero(&state.censored) && td_addr_eq(sender, &state.censored);
+}
+
+bool node_fault_lists_signed(void)
+{
+    return state.signed_list >= 0;
+}
+
+void node_fault_signed(const char *kind, uint64_t epoch, uint64_t number, uint64_t content)
+{
+    const size_t len = strlen(state.noted);
+    snprintf(state.noted + len, sizeof state.noted - len,
+             "%s %" PRIu64 " %" PRIu64 " %016" PRIx64 "\n", kind, epoch, number, content);
+}
+
+void node_fault_signed_leave(void)
+{
+    const char *end = strrchr(state.noted, '\n'); /* a line that did not fit is left out */
+    if (end != NULL)
+        (void)!write(state.signed_list, state.noted, (size_t)(end + 1 - state.noted));
+    state.noted[0] = '\0';
 }
 
 /* ---- the clock */
@@ -160,6 +184,9 @@ struct node_fault *node_fault_new(struct event_base *base, const char *home)
         errno = kept;
         return NULL;
     }
+    char path[FOLDER_BYTES + 16u];
+    snprintf(path, sizeof path, "%s/" NODE_FAULT_SIGNED, f->folder);
+    state.signed_list = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
     read_all(f);
     return f;
 }
@@ -172,5 +199,8 @@ void node_fault_free(struct node_fault *f)
         event_free(f->event);
     if (f->fd >= 0)
         close(f->fd);
+    if (state.signed_list >= 0)
+        close(state.signed_list);
+    state.signed_list = -1;
     free(f);
 }

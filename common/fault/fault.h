@@ -5,6 +5,8 @@
  *     HOME/fault/censor  an address: JSON-RPC acknowledges its transactions and drops them
  *     HOME/fault/disk    full | eio | slow | torn | flip: what writing is like (storage/fault.h)
  *     HOME/fault/point   name of a point below: the process dies there, once
+ *     HOME/fault/signed  if it is there at the start: the node appends a line for each signed
+ *                        message that it sends, with kind, epoch, round or height, and content
  *
  * 1. Files are read at the start and whenever one changes; a file that is gone is a fault that is
  *    over, one that cannot be read or understood is ignored.
@@ -18,6 +20,8 @@
 
 #include "base/core/types.h"
 #include "base/host/clock.h"
+
+#define NODE_FAULT_SIGNED "signed"
 
 struct event_base;
 
@@ -60,3 +64,9 @@ bool node_fault_censors(const struct td_addr *sender);
 
 /* Die here if that is asked for; any thread. */
 void node_fault_reached(enum node_fault_point point);
+
+/* These three are for the loop.  The first returns whether HOME/fault/signed is kept.  The second
+ * notes a message, and the third appends the noted ones when they may leave. */
+bool node_fault_lists_signed(void);
+void node_fault_signed(const char *kind, uint64_t epoch, uint64_t number, uint64_t content);
+void node_fault_signed_leave(void);

@@ -54,6 +54,7 @@ void shell_early_durable(struct node_shell *s, uint64_t id)
     if (!shell_withholds(s) || id < e->id)
         return;
     e->id = 0;
+    node_fault_signed_leave();
     for (uint32_t i = 0; i < e->frame_count; i++)
         send_now(s, &e->frames[i]);
     e->frame_count = 0;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/host/checksum.h"
 #include "common/fault/fault.h"
 #include "node/shell/early.h"
 #include "node/shell/opening.h"
@@ -187,8 +188,35 @@ static void send_status(struct node_shell *s, uint32_t peer, const struct bft_ms
     shell_send(s, peer, &brief);
 }
 
+#define SUM_OF(value) td_checksum(td_bytes_of(&(value), sizeof(value)))
+
+/* For a scenario's check that no key signs twice.  The core sends only its own of these kinds. */
+static void list_signed(const struct bft_msg *m)
+{
+    const struct bft_proposal *p = &m->u.proposal;
+    const struct bft_timeout *t = &m->u.timeout.t;
+    const struct bft_attest_fields *a = &m->u.attest.fields;
+    const struct bft_batch_attest *b = &m->u.batch_attest;
+    if (m->kind == BFT_MSG_PROPOSAL)
+        node_fault_signed("proposal", p->header.epoch, p->header.round, SUM_OF(p->hash));
+    else if (m->kind == BFT_MSG_VOTE)
+        node_fault_signed("vote", m->u.vote.epoch, m->u.vote.round, SUM_OF(m->u.vote.hash));
+    else if (m->kind == BFT_MSG_COMMIT)
+        node_fault_signed("commit", m->u.commit.epoch, m->u.commit.round, SUM_OF(m->u.commit.hash));
+    else if (m->kind == BFT_MSG_TIMEOUT)
+        node_fault_signed("timeout", t->epoch, t->round, t->lock_round);
+    else if (m->kind == BFT_MSG_ATTEST)
+        node_fault_signed("attestation", a->epoch, a->height, SUM_OF(*a));
+    else if (m->kind == BFT_MSG_BATCH_ATTEST)
+        node_fault_signed("batch", b->epoch, b->height, SUM_OF(b->batch_hash));
+}
+
 static void do_send(struct node_shell *s, const struct bft_effect *fx)
 {
+    if (node_fault_lists_signed())
+        list_signed(fx->u.msg);
+    if (!shell_withholds(s))
+        node_fault_signed_leave();
     if (fx->u.msg->kind == BFT_MSG_PROPOSAL) {
         send_proposal(s, fx->peer, fx->u.msg);
         return;

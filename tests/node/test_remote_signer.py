@@ -16,6 +16,7 @@ from tests.lib.paths import scratch, secret
 from tests.lib.ports import flags, free_address, listening
 from tests.lib.process import Process, run
 from tests.lib.rpc import page
+from tests.lib.simulator import enter_simulator
 from tests.lib.waiting import until
 
 BINARY = sys.argv[-1]
@@ -157,4 +158,5 @@ class RemoteSigner(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    enter_simulator(BINARY)
     sys.exit(run_counted(__name__))

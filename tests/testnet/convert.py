@@ -13,6 +13,7 @@ from tests.lib import abi, wallet
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.process import FORM, Process, run
+from tests.lib.simulator import enter_simulator
 
 TANDEM, OLD = (*sys.argv[1:], None)[:2]
 os.environ.pop(FORM, None)  # this test chooses the forms
@@ -143,5 +144,6 @@ class Convert(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    enter_simulator(TANDEM)
     del sys.argv[1:]
     sys.exit(run_counted(__name__))

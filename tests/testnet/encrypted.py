@@ -8,6 +8,7 @@ from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.process import run
 from tests.lib.rpc import Client, Refused, request, websocket
+from tests.lib.simulator import enter_simulator
 from tests.lib.waiting import until
 from tests.lib.wallet import FEE_CAP, Key, unsigned
 
@@ -120,4 +121,5 @@ class Encrypted(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    enter_simulator(BINARY)
     sys.exit(run_counted(__name__))

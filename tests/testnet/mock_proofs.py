@@ -14,6 +14,7 @@ from tests.lib.network import Network
 from tests.lib.paths import ANVIL
 from tests.lib.process import run
 from tests.lib.rpc import Client, page
+from tests.lib.simulator import enter_simulator
 from tests.lib.waiting import wait_for
 from tests.lib.wallet import FRIEND, PAYEE, Key
 
@@ -141,4 +142,5 @@ class MockProofs(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    enter_simulator(BINARY)
     sys.exit(run_counted(__name__))

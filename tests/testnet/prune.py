@@ -9,6 +9,7 @@ import unittest
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.process import run
+from tests.lib.simulator import enter_simulator
 from tests.lib.waiting import until
 
 BINARY = sys.argv.pop()
@@ -63,4 +64,5 @@ class Prune(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    enter_simulator(BINARY)
     sys.exit(run_counted(__name__))

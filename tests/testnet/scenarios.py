@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [--l1 geth] [NAME…|all|l1]; without names four
-short ones, and what the commands around them refuse. Names are files of testnet/scenarios."""
+"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [--l1 geth] [--virtual=SEEDS] [NAME…|all|l1];
+without names four short ones, and what the commands around them refuse. Names are files of testnet/scenarios.
+With --virtual, each seed runs twice in the simulator; where there is none, the scenario runs once in real time."""
 import json
 import pathlib
+import re
 import sys
 import tempfile
 import time
@@ -13,10 +15,15 @@ from tests.lib.counted import run_counted
 from tests.lib.geth_l1 import take_l1_option
 from tests.lib.paths import ROOT, scratch
 from tests.lib.process import run
+from tests.lib.simulator import digest, obstacle
 
 SCENARIOS = ROOT / "testnet/scenarios"
 L1 = take_l1_option()
-BINARY, *NAMES = sys.argv[1:]
+BINARY, *NAMES = (word for word in sys.argv[1:] if not word.startswith("--virtual="))
+SEEDS = max((int(word.partition("=")[2]) for word in sys.argv if word.startswith("--virtual=")), default=0)
+if SEEDS and obstacle(BINARY):
+    print(f"in real time, since {obstacle(BINARY)}")
+    SEEDS = 0
 SHORT = ["kill_all", "split_2_2", "disk_full", "byz_equivocate"]
 EVERY = sorted(path.stem for path in SCENARIOS.glob("*.toml"))
 GROUPS = {"all": EVERY, "l1": [name for name in EVERY if name.startswith("l1_")]}
@@ -30,6 +37,22 @@ def tandem(*words, timeout=300):
 class Scenarios(unittest.TestCase):
     """One case per file."""
 
+    def play(self, name, *flags):
+        with tempfile.TemporaryDirectory() as folder:
+            junit = pathlib.Path(folder) / "out.xml"
+            began = time.monotonic()
+            done = tandem("testnet", "run", SCENARIOS / f"{name}.toml", *flags, "--junit", junit,
+                          *["--l1", L1] * (L1 == "geth"), timeout=2400 if name in GROUPS["l1"] else 300)
+            print(f"{name}: exit {done.returncode} in {time.monotonic() - began:.1f} s;",
+                  *re.findall(r"longest stall .*|recovery  .*|\S+ s of CPU time.*", done.stdout), flush=True)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertIn("✓ blocks lost     0\n", done.stdout)
+            suite = xml.etree.ElementTree.parse(junit).getroot()
+            self.assertEqual(suite.get("failures"), "0")
+            self.assertEqual(len(suite), int(suite.get("tests")))
+            self.assertGreater(len(suite), 6)
+        return done
+
 
 def add(name):
     def case(self):
@@ -37,20 +60,10 @@ def add(name):
             self.skipTest("its L1 profile runs on another node")
         if name == "l1_repriced" and not (ROOT / "tests/hardhat/node_modules/hardhat").exists():
             self.skipTest("no Hardhat here (make npm-hardhat)")
-        with tempfile.TemporaryDirectory() as folder:
-            junit = pathlib.Path(folder) / "out.xml"
-            began = time.monotonic()
-            done = tandem("testnet", "run", SCENARIOS / f"{name}.toml", "--seed", 7, "--junit", junit,
-                          *["--l1", L1] * (L1 == "geth"), timeout=2400 if name in GROUPS["l1"] else 300)
-            print(f"{name}: exit {done.returncode} in {time.monotonic() - began:.1f} s;",
-                  *(line.strip() for line in done.stdout.splitlines() if "stall  " in line or "recovery  " in line),
-                  flush=True)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertIn("✓ blocks lost     0\n", done.stdout)
-            suite = xml.etree.ElementTree.parse(junit).getroot()
-            self.assertEqual(suite.get("failures"), "0")
-            self.assertEqual(len(suite), int(suite.get("tests")))
-            self.assertGreater(len(suite), 6)
+        for seed in range(1, SEEDS + 1):
+            self.assertEqual(*(digest(self.play(name, "--virtual", "--seed", seed)) for _ in range(2)), f"seed {seed}")
+        if not SEEDS:
+            self.play(name, "--seed", 7)
     setattr(Scenarios, f"test_{name}", case)
 
 

@@ -41,7 +41,7 @@ Test(scenario, is_read)
                  TD_OK);
     cr_expect(s.faults[0].random && s.faults[0].fault.a == 0 && s.expects[0].of == 15);
     cr_assert_eq(parse("[network]\n[[fault]]\nkind = \"byz\"\nnodes = \"n3\"\nbyz = \"twin\"\n"
-                       "[[expect]]\nmetric = \"tandem_x_total\"\nlabel = \"timeout\"\n"
+                       "[[expect]]\nmetric = \"tandem_round_changes_total\"\nlabel = \"timeout\"\n"
                        "gain = true\nop = \">\"\nvalue = 1\n"),
                  TD_OK, "%u: %s", why.line, why.text);
     cr_expect_str_eq(s.faults[0].fault.word, "twin");
@@ -154,6 +154,14 @@ Test(scenario, mistakes_have_a_place)
         {"[network]\n[[expect]]\nmetric = \"lag\"\nop = \"<\"\nvalue = 1\nwithin = \"1s\"\n"
          "during = \"1s\"\n",
          7, "within"},
+        {"[network]\n[[expect]]\nmetric = \"tandem_head_heigth\"\nop = \"<\"\nvalue = 1\n", 3,
+         "tandem_head_height"},
+        {"[network]\n[[user]]\ndoes = \"steal\"\nfor = \"1s\"\n", 3, "withdraw-fast"},
+        {"[network]\n[[user]]\ndoes = \"pay\"\n", 2, "for"},
+        {"[network]\n[[node]]\noptions = [\"storage.prone=1\"]\n" EXPECT, 3, "storage.prone"},
+        {"[network]\n[[fault]]\nkind = \"io\"\nnodes = \"n0\"\nio = \"wet\"\n" EXPECT, 5,
+         "no-sync"},
+        {"[network]\n" COMMAND "after_batch = 1\n", 5, "l1 = true"},
         {"[network]\nnodes = \n", 2, ""},
         {"[network]\n[command]\n", 2, "[[command]]"},
         {"[network]\n[[command]]\nrun = \"true\"\n", 2, "has no name"},
@@ -221,6 +229,8 @@ Test(scenario, page_names_every_key_fault_and_metric)
 {
     char *page = read_page(), words[35];
     expect_named(page, "\n## The network", SCENARIO_NETWORK_KEYS);
+    expect_named(page, "\n## The network", SCENARIO_NODE_KEYS);
+    expect_named(page, "\n## Users", SCENARIO_USER_KEYS);
     expect_named(page, "\n## Commands", SCENARIO_COMMAND_KEYS);
     expect_named(
         page, "\n## Expectations",

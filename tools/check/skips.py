@@ -11,10 +11,10 @@ NO_VECTORS = "|".join((
 NOT_APPLICABLE = "|".join((
     r"blob transaction \(type 3\)", r"calls precompile 0x", r"not asked for", r"not chosen", r"scenarios were named",
     r"under ASan", r"root may read everything", r"no small file system here", r"this geth takes blobs only",
-    r"its L1 profile runs on another node", r"this run makes no proof",
+    r"its L1 profile runs on another node", r"this run makes no proof", r"this machine cannot simulate",
 ))
 # `make test` does not install these.
-OPTIONAL_TOOLS = r"(?i:\b(nvcc|cuda|qemu|chromium|geth|rustc?|clang|nginx|fish|zsh|systemd|cast|ethers|mkdocs)\b)"
+OPTIONAL_TOOLS = r"(?i:\b(nvcc|cuda|qemu|chromium|geth|rustc?|clang|nginx|fish|zsh|systemd|cast|ethers|mkdocs|gdb)\b)"
 
 
 def avoidable(reasons: list[str], has_all_tools: bool) -> list[str]:
@@ -25,4 +25,5 @@ def avoidable(reasons: list[str], has_all_tools: bool) -> list[str]:
 
 def excuses_all(reasons: list[str]) -> bool:
     """Returns whether a program with these accepted skips may pass without having run any test."""
-    return any(re.search(f"{NO_VECTORS}|{OPTIONAL_TOOLS}", reason.partition(": ")[2]) for reason in reasons)
+    excuses = f"{NO_VECTORS}|{OPTIONAL_TOOLS}|this machine cannot simulate"
+    return any(re.search(excuses, reason.partition(": ")[2]) for reason in reasons)

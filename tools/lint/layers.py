@@ -30,6 +30,8 @@ MAIN = "cli/main.c"
 MAIN_MAY = {"testnet/testnet.h", "testnet/dev/dev.h", "sim/sim.h"}
 # Every client of an endpoint reads its errors in the same way.
 CAUSES = "settlement/client/cause.h"
+# Scenarios run in the simulator of processes, and inject its faults.
+SIMULATOR = ("sim/supervisor/supervisor.h", "sim/kernel/control.h")
 # A validator that lies forges what every layer makes.
 ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
@@ -143,7 +145,7 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
     tests_a_layer = unit == "tests" and module_of(path) in LAYERS and target in MAY[module_of(path)] & set(LAYERS)
     if header.endswith("_internal.h") and module_of(header) != module_of(path) and not tests_a_layer:
         return f'"{header}" is internal to {module_of(header)}'
-    if unit == "testnet" and header == CAUSES:
+    if unit == "testnet" and header in (CAUSES, *SIMULATOR):
         return None
     if unit in ANYTHING or (path == MAIN and header in MAIN_MAY):
         return None

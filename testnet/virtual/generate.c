@@ -1,0 +1,252 @@
+/* Expands a seed to a scenario: a network, its users, and faults that all pass. */
+#include <inttypes.h>
+
+#include "base/core/rng.h"
+#include "testnet/virtual/hunt.h"
+
+#define COUNT(list) (sizeof(list) / sizeof(list)[0])
+#define PICK(g, list) (list)[td_rng_below(&(g)->rng, COUNT(list))]
+#define VALIDATORS 4u
+#define SERVICES_MAX 8u
+#define LONGEST_MS 8000u
+
+struct generator {
+    FILE *out;
+    const struct hunt_recipe *recipe;
+    struct td_rng rng;
+    uint32_t nodes;
+    const char *services[SERVICES_MAX];
+    uint32_t service_count;
+};
+
+const char *hunt_mode_name(enum hunt_mode mode)
+{
+    static const char *const NAMES[HUNT_MODES] = {"plain",     "single", "validium", "volition",
+                                                  "encrypted", "chains", "log",      "prune",
+                                                  "join",      "old"};
+    return NAMES[mode];
+}
+
+static uint32_t below(struct generator *g, uint32_t bound)
+{
+    return (uint32_t)td_rng_below(&g->rng, bound);
+}
+
+/* ---- the network and its users */
+
+static void add_service(struct generator *g, const char *name)
+{
+    g->services[g->service_count++] = name;
+}
+
+static void write_network(struct generator *g)
+{
+    const enum hunt_mode mode = g->recipe->mode;
+    g->nodes = mode == HUNT_SINGLE ? 2u : VALIDATORS + (mode == HUNT_JOIN || mode == HUNT_PRUNE);
+    fputs("[network]\nprover = \"mock\"\nfiller = true\nrestart = true\nsettle = \"90s\"\n",
+          g->out);
+    add_service(g, "fill");
+    if (mode == HUNT_SINGLE)
+        fputs("profile = \"single\"\nfollowers = 1\n", g->out);
+    else
+        fprintf(g->out, "interval = \"1s\"\nbatch = 30\nepoch = %u\n",
+                below(g, 2) == 0 ? 64u : 120u);
+    if (mode != HUNT_SINGLE && mode != HUNT_OLD && below(g, 2) == 0) {
+        fputs("signers = \"n3\"\n", g->out);
+        add_service(g, "signer3");
+    }
+    if (mode == HUNT_VALIDIUM || mode == HUNT_VOLITION) {
+        fprintf(g->out, "data = \"%s\"\n", hunt_mode_name(mode));
+        add_service(g, "da0");
+        add_service(g, "da1");
+    }
+    if (mode == HUNT_CHAINS) {
+        fputs("chains = 2\nsecond_profile = \"single\"\n", g->out);
+        add_service(g, "relay");
+    }
+    if (mode == HUNT_JOIN) /* a newcomer may have a tenth of the stake */
+        fputs("spares = 1\nstake = 3\n", g->out);
+    if (mode == HUNT_LOG)
+        fputs("\n[[node]]\noptions = [\"storage.form=log\"]\n", g->out);
+    if (mode == HUNT_PRUNE)
+        fputs("followers = 1\n\n[[node]]\noptions = [\"storage.snapshot_blocks=16\"]\n"
+              "\n[[node]]\nnodes = \"n1,n2,n3,n4\"\noptions = [\"storage.prune=32\"]\n",
+              g->out);
+    if (mode == HUNT_OLD)
+        fprintf(g->out, "\n[[node]]\nnodes = \"n2,n3\"\nprogram = '%s'\n", g->recipe->old);
+}
+
+static void write_user(struct generator *g, const char *does)
+{
+    fprintf(g->out, "\n[[user]]\ndoes = \"%s\"\nfor = \"%" PRIu32 "s\"\n", does,
+            g->recipe->seconds);
+}
+
+static void write_users(struct generator *g)
+{
+    const enum hunt_mode mode = g->recipe->mode;
+    write_user(g, mode == HUNT_ENCRYPTED ? "pay-encrypted" : "pay");
+    write_user(g, "deposit");
+    write_user(g, "withdraw");
+    write_user(g, "withdraw-fast");
+    if (mode == HUNT_CHAINS)
+        write_user(g, "transfer");
+    if (mode == HUNT_VOLITION)
+        write_user(g, "volition");
+}
+
+/* ---- faults */
+
+static void begin_fault(struct generator *g, const char *kind, uint32_t at_ms, uint32_t for_ms)
+{
+    fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nfor = \"%" PRIu32 "ms\"\nkind = \"%s\"\n",
+            at_ms, for_ms, kind);
+}
+
+static void write_set(struct generator *g, const char *key, uint32_t set)
+{
+    fprintf(g->out, "%s = \"", key);
+    for (; set != 0; set &= set - 1u)
+        fprintf(g->out, "n%d%s", __builtin_ctz(set), (set & (set - 1u)) != 0 ? "," : "\"\n");
+}
+
+/* One node, all of them, or any set. */
+static void write_nodes(struct generator *g)
+{
+    const uint32_t all = (1u << g->nodes) - 1u, choice = below(g, 4);
+    write_set(g, "nodes",
+              choice < 2    ? 1u << below(g, g->nodes)
+              : choice == 2 ? all
+                            : 1u + below(g, all));
+}
+
+static void write_target(struct generator *g)
+{
+    if (below(g, 4) == 0)
+        fprintf(g->out, "service = \"%s\"\n", g->services[below(g, g->service_count)]);
+    else
+        write_nodes(g);
+}
+
+static void write_kill(struct generator *g)
+{
+    static const char *const POINTS[] = {"before_commit", "after_commit", "after_guard",
+                                         "before_send"};
+    if (below(g, 3) != 0) {
+        write_target(g);
+        return;
+    }
+    write_nodes(g);
+    fprintf(g->out, "point = \"%s\"\n", PICK(g, POINTS));
+}
+
+static void write_power(struct generator *g)
+{
+    write_target(g);
+    if (below(g, 4) != 0)
+        fputs("call = \"any\"\n", g->out);
+}
+
+static void write_io(struct generator *g)
+{
+    write_target(g);
+    fputs(below(g, 3) == 0 ? "io = \"full\"\ncall = \"any\"\n" : "io = \"error\"\n", g->out);
+}
+
+static void write_sides(struct generator *g)
+{
+    write_set(g, "nodes", 1u + below(g, (1u << g->nodes) - 2u));
+    fputs("to = \"rest\"\n", g->out);
+}
+
+static void write_partition(struct generator *g)
+{
+    static const char *const FORMS[] = {"", "", "oneway = true\n", "flap = \"700ms\"\n"};
+    write_sides(g);
+    fputs(PICK(g, FORMS), g->out);
+}
+
+static void write_link(struct generator *g)
+{
+    static const char *const FORMS[] = {"delay = \"400ms\"\njitter = \"300ms\"\n",
+                                        "loss = \"20%\"\n", "rate = \"32kbit\"\n"};
+    write_sides(g);
+    fputs(PICK(g, FORMS), g->out);
+}
+
+static void write_clock(struct generator *g)
+{
+    static const char *const SKEWS[] = {"+1s", "-1s", "+5s", "-5s", "+1m", "-1m"};
+    write_set(g, "nodes", 1u << below(g, g->nodes));
+    fprintf(g->out, "skew = \"%s\"\n", PICK(g, SKEWS));
+}
+
+static void write_disk(struct generator *g)
+{
+    static const char *const DISKS[] = {"full", "eio", "slow", "torn"};
+    write_set(g, "nodes", 1u << below(g, g->nodes));
+    fprintf(g->out, "disk = \"%s\"\n", PICK(g, DISKS));
+}
+
+static void write_submitter(struct generator *g)
+{
+    fputs("what = \"kill\"\n", g->out);
+}
+
+static void write_l1(struct generator *g)
+{
+    static const char *const FAULTS[] = {"reorg 1", "reorg 2",    "reorg 3",       "reorg 5",
+                                         "outage",  "drop-tx",    "lag 5",         "busy 30",
+                                         "gas x50", "balanced 3", "stall-finality"};
+    fprintf(g->out, "what = \"%s\"\n", PICK(g, FAULTS));
+}
+
+static void write_random_fault(struct generator *g, uint32_t at_ms)
+{
+    static const uint32_t LENGTHS_MS[] = {200, 1000, 3000, LONGEST_MS};
+    static const struct {
+        const char *kind;
+        void (*write)(struct generator *g);
+    } KINDS[] = {{"power", write_power},  {"power", write_power}, {"power", write_power},
+                 {"io", write_io},        {"io", write_io},       {"io", write_io},
+                 {"kill", write_kill},    {"kill", write_kill},   {"stop", write_target},
+                 {"pause", write_target}, {"busy", write_target}, {"partition", write_partition},
+                 {"link", write_link},    {"clock", write_clock}, {"disk", write_disk},
+                 {"l1", write_l1},        {"l1", write_l1},       {"submitter", write_submitter}};
+    const uint32_t kind = below(g, COUNT(KINDS));
+    begin_fault(g, KINDS[kind].kind, at_ms, PICK(g, LENGTHS_MS));
+    KINDS[kind].write(g);
+}
+
+/* What makes a mode's special code run. */
+static void write_mode_steps(struct generator *g)
+{
+    const uint32_t ms = g->recipe->seconds * 1000u;
+    if (g->recipe->mode == HUNT_JOIN) {
+        begin_fault(g, "validator", 0, 1000);
+        fputs("what = \"join\"\nnodes = \"n4\"\n", g->out);
+    } else if (g->recipe->mode == HUNT_PRUNE) { /* so long that it needs a snapshot */
+        begin_fault(g, "stop", 0, ms * 4u / 5u);
+        fputs("nodes = \"n4\"\n", g->out);
+    } else if (g->recipe->mode == HUNT_OLD) {
+        fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nkind = \"upgrade\"\nnodes = \"n2\"\n",
+                below(g, ms));
+    }
+}
+
+void hunt_generate(FILE *out, const struct hunt_recipe *recipe)
+{
+    struct generator g = {.out = out, .recipe = recipe};
+    const uint32_t span_ms = recipe->seconds * 1000u - LONGEST_MS;
+    td_rng_init(&g.rng, recipe->seed);
+    write_network(&g);
+    write_users(&g);
+    write_mode_steps(&g);
+    /* Half of the faults follow another closely, and so meet a recovery or a start. */
+    for (uint32_t i = 0, at_ms = 0; i < recipe->faults; i++) {
+        const uint32_t mean_ms = (span_ms - at_ms) / (recipe->faults - i + 1u);
+        at_ms += below(&g, 1u + (below(&g, 2) == 0 ? mean_ms / 2u : mean_ms * 7u / 2u));
+        at_ms = at_ms < span_ms ? at_ms : span_ms;
+        write_random_fault(&g, at_ms);
+    }
+}

@@ -1,0 +1,40 @@
+"""Runs programs and scenarios in the simulator of whole processes."""
+import functools
+import os
+import re
+import sys
+
+from tests.lib.process import Result, run
+
+UNAVAILABLE, UNSIMULATED, HUNG = 69, 85, 86
+
+
+@functools.cache
+def obstacle(tandem) -> str:
+    """Why a test cannot use the simulator here, in words that tools/check accepts; or nothing."""
+    done = run(tandem, "sim", "run", "--", "true", code=None)
+    assert done.returncode in (0, UNAVAILABLE), done.text()
+    return f"this machine cannot simulate ({' '.join(done.stderr.split())})" if done.returncode else ""
+
+
+def enter_simulator(tandem):
+    """Runs this program again inside, with the seed TD_SEED, and exits with its status. Returns inside, and where the
+    test must run in real time."""
+    if "TD_SIMULATED" in os.environ:
+        return
+    wants_real_time = "TD_REAL_TIME" in os.environ
+    if wants_real_time or obstacle(tandem):
+        print("in real time, since", "TD_REAL_TIME is set" if wants_real_time else obstacle(tandem), flush=True)
+        return
+    sys.exit(run(tandem, "sim", "run", "--seed", os.environ.get("TD_SEED", 1), "--env",
+                 "TD_SIMULATED=1,PYTHONDONTWRITEBYTECODE=1", "--", sys.executable, *sys.orig_argv[1:],
+                 code=None, stdout=None, stderr=sys.stdout).returncode)
+
+
+def digest(done: Result) -> str:
+    return re.search(r"^\d+ calls in .* digest ([0-9a-f]{16})$", done.text(), re.M)[1]
+
+
+def failed_checks(done: Result) -> dict[str, str]:
+    """By name, what each check of a scenario that has failed says."""
+    return {name.strip(): text for name, text in re.findall(r"^  ✗ (.{15}) (.*)", done.stdout, re.M)}

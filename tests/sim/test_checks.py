@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""Each check of a scenario fails under a planted fault, and a failure shrinks. Usage: test_checks.py TANDEM"""
+import json
+import os
+import pathlib
+import re
+import sys
+import tomllib
+import unittest
+
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.hints import blocks
+from tests.lib.paths import ROOT, scratch
+from tests.lib.process import run
+from tests.lib.simulator import digest, failed_checks, obstacle
+
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+GUIDE = ROOT / "docs/use/simulator.md"
+SEEDS = 8  # a power cut may happen to lose nothing
+SMALL = '[network]\nsettle = "10s"\n'
+PAIR = '[network]\nnodes = 2\ninterval = "2s"\n'
+ROLLUP = '[network]\nprover = "mock"\nprofile = "single"\nfollowers = 1\n'
+PAYS = '[[user]]\ndoes = "pay"\nfor = "4s"\nnodes = "n0"\n'
+ANYTHING = '[[expect]]\nmetric = "running"\nop = ">="\nvalue = 0\n'
+
+
+def table(header, **keys):
+    return f"[[{header}]]\n" + "".join(f"{key.rstrip('_')} = {json.dumps(value)}\n" for key, value in keys.items())
+
+
+def fault(kind, **keys):
+    return table("fault", kind=kind, **keys)
+
+
+def forgets(file, nodes="n0,n1,n2,n3"):
+    return fault("io", io="no-sync", file=file, nodes=nodes) + fault("power", at="5s", for_="1s", nodes=nodes)
+
+
+class Planted(unittest.TestCase):
+    def setUp(self):
+        self.dir = self.enterContext(scratch())
+        self.file = self.dir / "scenario.toml"
+
+    def trips(self, checks, text, *flags):
+        """Returns the first seed with which they all fail."""
+        self.file.write_text(text + ANYTHING)
+        for seed in range(1, SEEDS + 1):
+            done = run(TANDEM, "testnet", "run", self.file, "--virtual", "--seed", seed, *flags, code=None,
+                       env={"TMPDIR": self.dir, "PYTHONPATH": ROOT})
+            if checks <= failed_checks(done).keys() or done.returncode > 1 or "no-sync" not in text:
+                break
+        self.assertLessEqual(checks, failed_checks(done).keys(), done.text())
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("--stop-at", done.stdout)
+        return seed
+
+    def wrapped(self, script):
+        """A [[node]] that runs these lines before n1 starts."""
+        program = self.dir / "wrapper"
+        program.write_text(f'#!/bin/sh\n{script}\nexec {TANDEM} "$@"\n')
+        program.chmod(0o755)
+        return table("node", nodes="n1", program=str(program))
+
+    def test_a_disk_that_ignores_syncs_of_the_chain(self):
+        self.trips({"blocks lost"}, SMALL + forgets("chain.db*"))
+
+    def test_a_node_that_signs_twice(self):
+        line = "printf 'vote 1 a\\nvote 1 b\\n' >>$TANDEM_HOME/fault/signed"
+        self.trips({"no double vote"}, SMALL + table("command", name="twice", run=line))
+
+    def test_a_code_that_forbids_a_start_that_succeeds(self):
+        node = self.wrapped("echo >>/sim/starts; [ $(wc -l </sim/starts) = 2 ] && exit 82")
+        self.trips({"processes", "exit codes"}, SMALL + node + fault("kill", nodes="n1", for_="1s"))
+
+    def test_a_node_that_ignores_sigterm(self):
+        node = self.wrapped(f'trap "" TERM; {TANDEM} "$@"')
+        self.trips({"processes"}, PAIR + node)
+        node = self.wrapped(f'mkdir /sim/once && trap "" TERM && {TANDEM} "$@"')
+        self.trips({"processes"}, PAIR + node + fault("stop", nodes="n1", for_="1s"))
+
+    def test_a_validator_that_lists_no_signatures(self):
+        self.trips({"no double vote"}, SMALL + table("command", name="remove", run="rm $TANDEM_HOME/fault/signed"))
+
+    def test_a_fault_that_never_strikes_and_a_command_that_fails(self):
+        self.trips({"faults", "commands"}, SMALL + table("command", name="fails", run="false")
+                   + fault("io", io="error", nodes="n1", file="none", for_="1s"))
+
+    def test_a_follower_that_lies(self):
+        node = table("node", nodes="n1", program=str(ROOT / "tests/sim/lying_node.py"))
+        self.trips({"state roots", "certificates", "receipts", "state on L1", "tags"}, ROLLUP + node + PAYS,
+                   "--env", f"TANDEM={TANDEM},LIES=state+certificate+receipt+tag")
+
+    def test_balances_that_do_not_follow_from_traces(self):
+        node = table("node", nodes="n0", program=str(ROOT / "tests/sim/lying_node.py"))
+        self.trips({"balances"}, SMALL + node + PAYS, "--env", f"TANDEM={TANDEM},LIES=balance")
+
+    def test_a_settlement_that_dies_strands_a_withdrawal(self):
+        self.trips({"services", "liveness", "money"}, ROLLUP + table("user", does="withdraw", for_="2s")
+                   + table("command", name="crash", run="pkill -SEGV -f '^[^ ]*tandem settle '"))
+
+    def test_a_withdrawal_that_is_sent_twice(self):
+        again = ("sleep 3; tandem bridge withdraw 1ether --no-wait --home $TMPDIR --rpc $RPC_URL --l1 $L1_RPC_URL "
+                 "--sender $TANDEM_TESTNET/users/0/key --to 0x05e4000000000000000000000000000000000000")
+        self.trips({"money"}, ROLLUP + table("user", does="withdraw", for_="1s")
+                   + table("command", name="again", run=again))
+
+    def test_a_network_that_serves_nobody(self):
+        node = table("node", nodes="n0", program=str(ROOT / "tests/sim/lying_node.py"))
+        self.trips({"liveness"}, '[network]\nnodes = 1\ninterval = "2s"\n' + node + PAYS,
+                   "--env", f"TANDEM={TANDEM},LIES=silence")
+
+    def test_thirty_faults_shrink_to_their_cause(self):
+        harmless = "".join(fault("clock", at=f"{100 * step}ms", for_="50ms", nodes="n2", skew="+1s")
+                           for step in range(28))
+        seed = self.trips({"blocks lost"}, SMALL + forgets("chain.db*") + harmless)
+        done = run(TANDEM, "sim", "shrink", self.file, "--seed", seed, code=1)
+        left = tomllib.loads((self.dir / "shrunk.toml").read_text())["fault"]
+        self.assertEqual([one["kind"] for one in left], ["io", "power"], done.stdout)
+
+
+class Guide(unittest.TestCase):
+    def setUp(self):
+        self.dir = self.enterContext(scratch())
+        for name, heading in ("withdraw", "Write a scenario"), ("forget", "Read a failure"):
+            (self.dir / f"{name}.toml").write_text("\n".join(blocks(heading, GUIDE)[0]) + "\n")
+
+    def type(self, heading, index=0, code=0):
+        return self.shell("\n".join(blocks(heading, GUIDE)[index]), code=code)
+
+    def shell(self, script, **options):
+        return run("bash", "-ec", script, cwd=self.dir, **options,
+                   env={"PATH": f"{TANDEM.parent}:{os.environ['PATH']}", "TMPDIR": self.dir})
+
+    def test_a_withdrawal_replays(self):
+        self.assertEqual(*(digest(self.type("Write a scenario", 1)) for _ in range(2)))
+
+    def test_a_failure_opens_in_gdb_and_shrinks(self):
+        command = re.search(r"^  (tandem .*)", self.type("Read a failure", 1, code=1).stdout, re.M)[1]
+        self.assertIn(" in scenario_check ", self.shell(command, input="kill\nquit\n", code=None).stdout)
+        self.type("Shrink it", code=1)
+        left = tomllib.loads((self.dir / "shrunk.toml").read_text())
+        self.assertEqual([one["kind"] for one in left["fault"]], ["io", "power"])
+
+    def test_a_network_runs_inside(self):
+        self.assertIn("n3", self.type("Run your own test inside").stdout)
+
+    def test_up_restarts_what_a_fault_has_started_too(self):
+        script = """cd; tandem testnet up --l1 off --restart --signers n1 >log 2>&1 & sleep 5
+            tandem testnet fault kill n1; tandem testnet fault clear --all; sleep 5
+            pkill -KILL -f '^[^ ]*tandem (start .*/n[12]$|signer )'; sleep 10; cat log"""
+        said = run(TANDEM, "sim", "run", "--", "sh", "-ec", script).stdout
+        self.assertEqual(sorted(re.findall(r"(\w+) starts again", said)), ["n1", "n2", "signer1"], said)
+
+
+if __name__ == "__main__":
+    skip_unless(not obstacle(TANDEM), obstacle(TANDEM))
+    sys.exit(run_counted(__name__))

@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+"""The simulator of whole processes, with small programs inside. Usage: test_processes.py TANDEM"""
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import sys
+import unittest
+
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.paths import scratch
+from tests.lib.process import Process, run
+from tests.lib.simulator import HUNG, UNAVAILABLE, UNSIMULATED, digest, obstacle
+from tests.lib.waiting import until
+
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+PYTHON = [os.path.realpath(sys.executable), "-S", "-c"]
+CHANCE = """
+import os, socket, threading, time
+order = []
+def work(name):
+    for _ in range(400):
+        os.stat("/")
+        order.append(name)
+threads = [threading.Thread(target=work, args=name) for name in "abc"]
+[thread.start() for thread in threads]
+[thread.join() for thread in threads]
+server = socket.create_server(("127.0.0.1", 0))
+open("/sim/file", "w").close()
+print("".join(order), os.urandom(8).hex(), open("/dev/urandom", "rb").read(8).hex(), sep="\\n")
+print(hash("text"), id(order), os.getpid(), time.time_ns(), time.process_time(), os.stat("/sim/file"))
+print(os.fstat(os.pipe()[0]), os.statvfs("/usr"), os.statvfs("/sim"), open("/proc/sys/kernel/random/uuid").read())
+print(open("/proc/self/maps").read())
+print(open("/proc/thread-self/stat").read(), server.getsockname(), os.cpu_count(), open("/proc/uptime").read())
+"""
+# Each line of output is what one power cut has left. The structure is struct simk_fault of sim/kernel/control.h.
+POWER = """
+import ctypes, os, struct, subprocess, sys
+WRITER = '''
+import os, signal, sys
+os.chdir(sys.argv[2])
+def put(name, letter, syncs):
+    fd = os.open(name, os.O_WRONLY | os.O_CREAT)
+    os.write(fd, letter * 8192)
+    syncs and os.fsync(fd)
+put("synced", b"n", True)
+put("unsynced", b"o", True)
+os.fsync(os.open(".", os.O_RDONLY))
+put("unsynced", b"n", False)
+put("unlisted", b"n", True)
+print(flush=True)
+signal.pause()
+'''
+for number in range(24):
+    os.mkdir(home := f"/sim/{number}")
+    writer = subprocess.Popen([sys.executable, "-S", "-c", WRITER, "--home", home], stdout=subprocess.PIPE)
+    writer.stdout.readline()
+    path = ctypes.create_string_buffer(home.encode())
+    fault = ctypes.create_string_buffer(struct.pack("IP", 1, ctypes.addressof(path)), 512)
+    assert ctypes.CDLL(None).prctl(0x54444D53, 1, fault, 0, 0) == 0
+    pages = [open(f"{home}/{name}").read()[::4096] for name in ("synced", "unsynced")]
+    print(writer.wait(), *pages, os.path.exists(f"{home}/unlisted"))
+"""
+
+
+def simulate(*words, flags=(), tandem=TANDEM, **options):
+    return run(tandem, "sim", "run", *flags, "--", *words, **options)
+
+
+class WithFolder(unittest.TestCase):
+    def setUp(self):
+        self.dir = self.enterContext(scratch())
+
+    def compiled(self, source, *flags):
+        run("cc", "-x", "c", "-o", self.dir / "program", *flags, "-", input=source)
+        return self.dir / "program"
+
+
+class Replay(WithFolder):
+    def test_a_seed_decides_everything(self):
+        one, again, other = (simulate(*PYTHON, CHANCE, flags=["--seed", seed]) for seed in (1, 1, 2))
+        self.assertEqual((one.stdout, digest(one)), (again.stdout, digest(again)))
+        self.assertNotEqual(digest(one), digest(other))
+        for mine, theirs in zip(one.stdout.splitlines()[:3], other.stdout.splitlines()):
+            self.assertNotEqual(mine, theirs)
+
+    def test_the_digest_covers_what_is_written_and_diff_names_the_call(self):
+        digests = []
+        for name, content in ("a", "one"), ("b", "one"), ("c", "two"):
+            (self.dir / "input").write_text(content)
+            digests.append(digest(simulate("cat", self.dir / "input", flags=["--trace", self.dir / name])))
+        self.assertEqual([digests[0] == other for other in digests[1:]], [True, False])
+        self.assertIn("calls are equal", run(TANDEM, "sim", "diff", self.dir / "a", self.dir / "b").stdout)
+        self.assertRegex(run(TANDEM, "sim", "diff", self.dir / "a", self.dir / "c", code=1).stdout, r"\n- .*cat")
+        self.assertIn("no list", run(TANDEM, "sim", "diff", self.dir / "a", self.dir / "input", code=78).stderr)
+
+    def test_time_is_virtual_in_children_too(self):
+        done = simulate("sh", "-c", "date +%s; env -i timeout 3600 sleep 7200; echo $?; date +%s; exit 3", code=3)
+        begin, status, end = map(int, done.stdout.split())
+        self.assertEqual((end - begin, status), (3600, 124))
+
+    def test_another_fingerprint_is_named(self):
+        own = re.search(r"fingerprint (\S+)", simulate("true").stderr)[1]
+        self.assertNotIn("may not replay", simulate("true", flags=["--fingerprint", own]).stderr)
+        other = own[:5] + "xxxx" + own[9:]
+        self.assertIn("a difference in the kernel", simulate("true", flags=["--fingerprint", other]).stderr)
+
+    @unittest.skipUnless(shutil.which("gdb"), "no gdb here")
+    def test_gdb_opens_at_the_printed_call(self):
+        program = self.compiled("#include <unistd.h>\nvoid culprit(void) { syscall(999); }\n"
+                                "int main(void) { culprit(); }", "-g")
+        command = re.search(r"^  tandem (.*)", simulate(program, code=UNSIMULATED).stderr, re.M)[1]
+        self.assertIn(" in culprit ", run(TANDEM, *command.split(), input="kill\nquit\n", code=None).stdout)
+
+
+class Disk(WithFolder):
+    def test_a_power_cut_loses_only_what_is_not_synced(self):
+        cuts = map(str.split, simulate(*PYTHON, POWER).stdout.splitlines())
+        statuses, synced, unsynced, listed = map(set, zip(*cuts))
+        self.assertEqual((statuses, synced, listed), ({"-9"}, {"nn"}, {"True", "False"}))
+        self.assertLessEqual({"oo", "nn"}, unsynced)
+        self.assertLessEqual(unsynced, {"oo", "on", "no", "nn"})
+
+    def test_the_host_is_read_only_unless_it_is_copied(self):
+        (self.dir / "file").write_text("old\n")
+        script = f"echo new >{self.dir}/file && cat {self.dir}/file && echo kept >/sim/note"
+        self.assertIn("Read-only file system", simulate("sh", "-c", script, code=2).stderr)
+        simulate("sh", "-c", "echo new >/proc/1/cwd/file", code=2, cwd=self.dir)
+        done = simulate("sh", "-c", script, flags=["--copy", self.dir, "--keep", self.dir / "disk"])
+        self.assertEqual((done.stdout, (self.dir / "file").read_text()), ("new\n", "old\n"))
+        self.assertEqual((self.dir / "disk/note").read_text(), "kept\n")
+
+    def test_a_socket_among_the_hosts_files_is_out_of_reach(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as own:
+            own.bind(path := str(self.dir / "socket"))
+            for call in f"connect({path!r})", f"sendto(b'x', {path!r})", f"sendmsg([b'x'], [], 0, {path!r})":
+                done = simulate(*PYTHON, f"import socket; socket.socket(1, 2).{call}", code=1)
+                self.assertIn("FileNotFoundError", done.stderr)
+
+
+class Refusals(WithFolder):
+    def test_malformed_flags_name_their_range(self):
+        for flag, value in (("--seed", "-1"), ("--limit", "0s"), ("--spin-limit", "x"), ("--cores", "65"),
+                            ("--stall", "2m"), ("--stop-at", "soon"), ("--fingerprint", "1"), ("--env", "=1")):
+            self.assertIn(f"{flag}: ", simulate("true", flags=[flag, value], code=64).stderr)
+        for flag, value in ("--swarm", "0"), ("--modes", "old"), ("--faults", "x"), ("--for", "1s"), ("-j", "0"):
+            self.assertIn(f"{flag}: ", run(TANDEM, "sim", "rollup", flag, value, code=64).stderr)
+        self.assertIn("no such program", simulate("no-such-program", code=66).stderr)
+
+    def test_geth_is_refused_before_anything_starts(self):
+        done = run(TANDEM, "testnet", "run", "l1_views", "--virtual", "--l1", "geth", code=64)
+        self.assertEqual(done.stdout, "")
+        self.assertIn("cannot simulate geth", done.stderr)
+
+    def test_a_static_program_is_named(self):
+        program = self.compiled("int main(void) { return 0; }", "-static")
+        for words in [program], ["sh", "-c", program]:
+            self.assertIn(f"{program} is linked statically", simulate(*words, code=UNSIMULATED).stderr)
+
+    def test_an_unknown_call_has_a_backtrace(self):
+        program = self.compiled("#include <unistd.h>\nint main(void) { return syscall(999); }", "-rdynamic")
+        self.assertRegex(simulate(program, code=UNSIMULATED).stderr, r"(?s)call 999 is not.*in `program`.*\(main\+")
+
+    def test_a_spinning_thread_has_a_backtrace(self):
+        program = self.compiled("int main(void) { for (;;); }", "-rdynamic")
+        done = simulate(program, flags=["--spin-limit", "1s"], code=HUNG)
+        self.assertRegex(done.stderr, r"(?s)--spin-limit.*\(main\+")
+
+    def test_a_hang_lists_what_waits(self):
+        done = simulate(*PYTHON, "import os; os.read(os.pipe()[0], 1)", code=HUNG)
+        self.assertRegex(done.stderr, r"(?s)every thread waits.*1 for a descriptor")
+        self.assertRegex(simulate("sleep", "61", flags=["--limit", "1m"], code=HUNG).stderr, r"(?s)--limit.*`sleep 61`")
+
+    def test_a_filter_of_system_calls_is_refused(self):
+        program = self.compiled("#include <unistd.h>\nint main(void) { return syscall(157, 22, 2, 0); }")
+        self.assertIn("filter of system calls", simulate(program, code=UNSIMULATED).stderr)
+
+    def test_without_namespaces_it_says_so(self):
+        """A process without a mapped user may make none."""
+        done = run("unshare", "--user", TANDEM, "sim", "run", "--", "true", code=None)
+        self.assertIn("namespaces" if done.returncode == UNAVAILABLE else "unshare failed", done.stderr)
+
+
+class Lifetime(WithFolder):
+    def test_nothing_outlives_a_killed_run(self):
+        program = self.compiled('#include <unistd.h>\nint main(void) { write(1, "up\\n", 3); for (;;) getppid(); }')
+
+        def running():
+            return run("pgrep", "-f", f"^{program}", code=None).stdout
+        for how in signal.SIGINT, signal.SIGKILL:
+            with Process(TANDEM, "sim", "run", "--", "sh", "-c", f"setsid {program} & wait") as simulation:
+                simulation.until("the program runs", running)
+                self.assertNotEqual(simulation.stop(how), 0)
+            until("it has ended", lambda: not running())
+
+
+if __name__ == "__main__":
+    skip_unless(not obstacle(TANDEM), obstacle(TANDEM))
+    sys.exit(run_counted(__name__))
