@@ -70,7 +70,7 @@ class Operations(Case):
         told = commands()
         self.assertGreater(len(told), 30)
         for line in sorted(told):
-            words = line.split()
+            words = line.partition(" -- ")[0].split()  # the rest is another program's
             with self.subTest(line=line):
                 usage = None
                 if len(words) > 1 and re.fullmatch("[a-z][a-z-]*", words[1]):
