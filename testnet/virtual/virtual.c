@@ -20,8 +20,8 @@
 #include "testnet/launch.h"
 
 #define MS_NS INT64_C(1000000)
-#define LIMIT_S (3u * 3600u)
-#define LIMIT_S_MAX (366u * 86400u)
+#define LIMIT_S (UINT64_C(3) * 3600u)
+#define LIMIT_S_MAX (UINT64_C(366) * 86400u)
 #define SPIN_S 60u
 #define STALL_MS_MAX 60000u
 #define CORES 2u

@@ -1,4 +1,6 @@
 """A scenario refuses a metric that node/ops/metric_names.h lacks, so that list must be whole."""
+# tree.py has no annotations.
+# mypy: allow-untyped-calls
 import re
 
 from tree import Tree, line_of

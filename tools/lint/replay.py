@@ -1,5 +1,7 @@
 """The simulator sees only system calls. So the product takes no time or chance from the processor, and never waits
 for another thread without a call: that thread would not get its turn."""
+# tree.py has no annotations.
+# mypy: allow-untyped-calls
 import re
 
 from tree import Tree, line_of, without_comments
