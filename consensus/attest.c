@@ -117,7 +117,6 @@ enum bft_verdict bft_on_attest(struct bft_replica *r, const struct bft_attest *a
     }
     if (a->signer >= r->set_cur->count)
         return BFT_OUTSIDER;
-    r->silent[a->signer] = false;
     if (f->height <= r->attested_height) {
         bft_attest_answer(r, f->epoch, peer);
         return BFT_STALE;

@@ -119,7 +119,6 @@ static void enter(struct bft_replica *r)
     r->last_height += r->cfg.epoch_length;
     memset(r->produced, 0, r->n * sizeof r->produced[0]);
     memset(r->evidence_seen, 0, r->n);
-    memset(r->silent, 0, r->n * sizeof r->silent[0]);
     bft_leaders_init(&r->leaders, r->set_cur, &r->excluded, &r->seed);
     r->self = bft_set_find(r->set_cur, &r->cfg.self);
     bft_own_bind(r); /* zero, unless this node lost its chain but not its guard */

@@ -3,7 +3,7 @@ consensus_src = files(
   'types.c', 'validators.c', 'header.c', 'digest.c',
   'message.c', 'message_parts.c', 'verify.c', 'verdict.c', 'sigcache.c',
   'leader.c', 'guard.c', 'plant.c', 'surplus.c', 'wire.c',
-  'replica.c', 'certs.c', 'detach.c', 'tally.c', 'tree.c', 'rounds.c', 'timeouts.c', 'proposals.c',
+  'replica.c', 'certs.c', 'detach.c', 'tally.c', 'tree.c', 'rounds.c', 'heard.c', 'timeouts.c', 'proposals.c',
   'leading.c', 'finality.c', 'attest.c', 'batches.c', 'epochs.c', 'own.c', 'peers.c', 'sync.c', 'evidence.c',
   'versions.c', 'era.c', 'absence.c', 'backlog.c', 'sharing.c', 'opening.c',
 )

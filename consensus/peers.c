@@ -18,7 +18,8 @@ void bft_peers_rebind(struct bft_replica *r)
         r->peer[i].signer = bft_set_find(r->set_cur, &r->peer[i].addr);
     struct bft_seen *from = r->seen, *to = r->seen_spare;
     for (uint32_t i = 0; i < r->n; i++)
-        to[i] = (struct bft_seen){.addr = i < r->set_cur->count ? r->set_cur->v[i].addr : no_addr};
+        to[i] = (struct bft_seen){.addr = i < r->set_cur->count ? r->set_cur->v[i].addr : no_addr,
+                                  .heard.at_ns = r->now_ns};
     for (uint32_t i = 0; i < r->n; i++) {
         uint16_t now = bft_set_find(r->set_cur, &from[i].addr);
         if (now != BFT_NO_SIGNER)
@@ -179,6 +180,7 @@ void bft_on_peer_up(struct bft_replica *r, uint32_t peer, const struct td_addr *
         r->batch_round[i].answered[peer / 64u] &= ~(UINT64_C(1) << (peer % 64u));
     if (peer >= r->peer_high)
         r->peer_high = peer + 1u;
+    bft_heard_connections(r, signer);
     bft_status_send(r, peer);
     bft_own_resend(r, peer);
 }
@@ -186,7 +188,9 @@ void bft_on_peer_up(struct bft_replica *r, uint32_t peer, const struct td_addr *
 void bft_on_peer_down(struct bft_replica *r, uint32_t peer)
 {
     TD_ASSERT(peer < BFT_PEERS_MAX);
+    const uint16_t signer = r->peer[peer].signer;
     r->peer[peer] = (struct bft_peer){.signer = BFT_NO_SIGNER};
+    bft_heard_connections(r, signer);
     r->claims_changed = true;
     if (r->sync_from != 0 && r->sync_peer == peer)
         r->sync_at_ns = r->now_ns;

@@ -44,7 +44,9 @@
     X(BFT_PLANT_SHORT_WITHOUT_LOCK, "a short timeout goes to a peer that lacks the lock")          \
     X(BFT_PLANT_SHORT_WITHOUT_ENTRY, "a short timeout goes to a peer in an earlier round")         \
     X(BFT_PLANT_STATUS_OLD_LOCK, "Status lacks its QC for a peer with an older lock")              \
-    X(BFT_PLANT_STRIP_CURRENT_TC, "the TC that ends the current round is stripped")
+    X(BFT_PLANT_STRIP_CURRENT_TC, "the TC that ends the current round is stripped")                \
+    X(BFT_PLANT_SKIP_WHEN_CUT_OFF, "a leader is skipped however much stake is unheard")            \
+    X(BFT_PLANT_HEARD_BY_TIME_ONLY, "a member that spoke in the last three rounds is unheard")
 
 #define BFT_PLANT_ENUM(id, text) id,
 enum bft_plant { BFT_PLANT_NONE, BFT_PLANT_LIST(BFT_PLANT_ENUM) BFT_PLANT_COUNT };

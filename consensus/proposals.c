@@ -296,7 +296,6 @@ enum bft_verdict bft_on_proposal(struct bft_replica *r, const struct bft_proposa
         return BFT_OUTSIDER;
     if (h->proposer != bft_leaders_at(&r->leaders, h->round))
         return BFT_WRONG_LEADER;
-    r->silent[h->proposer] = false;
     if (p->qc.round == 0 && !td_hash_eq(&p->qc.hash, &r->genesis_qc.hash))
         return BFT_BAD_CERT; /* [P-8.4] an AttestCert, but not of `last` */
     if (!justified(p) || !carries_what_it_says(r, p))

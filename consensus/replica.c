@@ -131,7 +131,6 @@ static void carve_all(struct carve *c, struct bft_replica *r, uint32_t n)
     for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++)
         take_tally(c, &r->batch_round[i].tally, n);
     r->produced = take(c, n, sizeof r->produced[0]);
-    r->silent = take(c, n, sizeof r->silent[0]);
     r->far = take(c, n, sizeof r->far[0]);
     r->seen = take(c, n, sizeof r->seen[0]);
     r->seen_spare = take(c, n, sizeof r->seen_spare[0]);
@@ -196,7 +195,6 @@ static void init_sets(struct bft_replica *r, const struct bft_restore *restore)
     bft_leaders_init(&r->leaders, r->set_cur, &r->excluded, &r->seed);
     for (uint32_t i = 0; i < r->n; i++) {
         r->produced[i] = restore->produced != NULL ? restore->produced[i] : 0;
-        r->silent[i] = false;
         r->evidence_seen[i] = 0;
         r->far[i] = (struct bft_far){0};
         r->seen[i] = (struct bft_seen){0};
@@ -361,8 +359,8 @@ enum td_error bft_init(struct bft_replica **out, void *region, const struct bft_
 
 /* ---- dispatch */
 
-/* [P-10.6] An own-key message from outside must be one the guard knows. */
-static bool foreign_own(struct bft_replica *r, const struct bft_msg *m)
+/* Returns false for a message that no single member has signed with its slot. */
+static bool signed_part(struct bft_signed *out, const struct bft_msg *m)
 {
     struct bft_signed s;
     switch (m->kind) {
@@ -398,11 +396,15 @@ static bool foreign_own(struct bft_replica *r, const struct bft_msg *m)
     case BFT_MSG_TX:
         return false;
     }
-    struct bft_slot slot = bft_signed_slot(&s);
-    const struct bft_set *set = slot.epoch == r->epoch ? r->set_cur : NULL;
-    if (set == NULL || r->self == BFT_NO_SIGNER || bft_signed_signer(&s) != r->self)
-        return false;
-    return !bft_own_known(r, &s);
+    *out = s;
+    return true;
+}
+
+/* [P-10.6] An own-key message from outside must be one the guard knows. */
+static bool foreign_own(struct bft_replica *r, const struct bft_signed *s)
+{
+    return bft_signed_slot(s).epoch == r->epoch && r->self != BFT_NO_SIGNER &&
+           bft_signed_signer(s) == r->self && !bft_own_known(r, s);
 }
 
 static enum bft_verdict on_certificate(struct bft_replica *r, const struct bft_certificate *c)
@@ -435,8 +437,12 @@ static enum bft_verdict on_certificate(struct bft_replica *r, const struct bft_c
 
 static enum bft_verdict on_message(struct bft_replica *r, const struct bft_msg *m, uint32_t peer)
 {
-    if (foreign_own(r, m))
+    struct bft_signed part;
+    const bool is_signed = signed_part(&part, m);
+    if (is_signed && foreign_own(r, &part))
         return BFT_OK;
+    if (is_signed) /* first, since its certificates may enter a round that its signer leads */
+        bft_heard_message(r, &part);
     switch (m->kind) {
     case BFT_MSG_STATUS:
         return bft_on_status(r, &m->u.status, peer);
@@ -519,6 +525,7 @@ static enum bft_verdict dispatch(struct bft_replica *r, const struct bft_event *
     case BFT_EV_START:
         r->started_ms = r->wall_ms;
         r->attest_resend_ns = r->now_ns + TD_ATTEST_RESEND_MS * NS_PER_MS;
+        bft_heard_start(r);
         bft_next_set_try(r);
         bft_round_resume(r);
         want_lock(r);
@@ -709,6 +716,8 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out)
         .tree_nodes = r->tree.used,
         .rounds_entered_qc = r->rounds_entered_qc,
         .rounds_entered_tc = r->rounds_entered_tc,
+        .rounds_skipped = r->rounds_skipped,
+        .is_skipping = (r->skipped & 1u) != 0,
         .tcs_to_leader = r->tcs_to_leader,
         .batch_certs_to_chosen = r->batch_certs_to_chosen,
     };

@@ -365,6 +365,8 @@ struct bft_view {
     uint32_t tree_nodes;                            /* headers held */
     uint64_t verdicts[BFT_VERDICT_COUNT];
     uint64_t rounds_entered_qc, rounds_entered_tc; /* since init */
+    uint64_t rounds_skipped;                       /* since init  [P-3.8] */
+    bool is_skipping;                              /* the current round */
     uint64_t tcs_to_leader, batch_certs_to_chosen; /* since init, in large sets  [P-5.4, P-9.7] */
 };
 void bft_view_get(const struct bft_replica *r, struct bft_view *out);

@@ -118,9 +118,19 @@ struct bft_tree {
     uint32_t mark;
 };
 
+#define BFT_HEARD_ROUNDS 3u
+
+/* [P-3.7] */
+struct bft_heard {
+    int64_t at_ns; /* its newest message arrived, this node started, or it entered the set */
+    bool has_left; /* its last connection has closed since */
+    struct bft_slot newest[BFT_SIGNED_KINDS]; /* that have arrived, also stale ones */
+};
+
 /* Newest message of each kind a signer is known to have sent. */
 struct bft_seen {
     struct td_addr addr;
+    struct bft_heard heard;
     bool present[BFT_SIGNED_KINDS];
     struct bft_propose propose;
     struct bft_vote vote;
@@ -242,7 +252,9 @@ struct bft_replica {
     bool timed_out;     /* own timeout for `round` decided */
     bool timeout_ready; /* ... and durable: may be repeated */
     struct bft_timeout own_timeout;
-    bool *silent;           /* [n] last slot timed out, nothing signed has arrived since */
+    int64_t entered_ns[BFT_HEARD_ROUNDS]; /* of this round and those entered before it */
+    uint32_t skipped;                     /* bit k: round `round` - k was */
+    uint64_t rounds_skipped;
     struct bft_round *ring; /* [BFT_ROUND_RING] */
     struct bft_far *far;    /* [n] */
     uint32_t far_count;
@@ -441,6 +453,21 @@ void bft_arm_round(struct bft_replica *r);
 /* Start the timers of the round restored at init. */
 void bft_round_resume(struct bft_replica *r);
 void bft_far_replay(struct bft_replica *r);
+
+/* heard.c */
+/* Counts this node's start as hearing every member. */
+void bft_heard_start(struct bft_replica *r);
+/* Notes the arrival of a verified message, of this epoch or a neighbouring one. */
+void bft_heard_message(struct bft_replica *r, const struct bft_signed *m);
+/* Notes that a connection of this member, or of BFT_NO_SIGNER, has opened or closed. */
+void bft_heard_connections(struct bft_replica *r, uint16_t member);
+/* Returns whether the member stays heard although a message that arrives now is ignored. */
+bool bft_heard_lately(const struct bft_replica *r, uint16_t member, int64_t now_ns);
+/* Returns whether to skip the round that has just been entered from round `left`, which is 0 in a
+ * new epoch. */
+bool bft_skip_decide(struct bft_replica *r, uint64_t left);
+/* Returns the rounds since the lock by which the timer backs off. */
+uint64_t bft_failed_rounds(const struct bft_replica *r);
 
 /* timeouts.c */
 enum bft_verdict bft_on_timeout(struct bft_replica *r, const struct bft_timeout_msg *m,

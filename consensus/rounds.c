@@ -35,22 +35,15 @@ void bft_rounds_reset(struct bft_replica *r)
 }
 
 /* [P-3.4] Timer = (block interval only if entered by QC) + 4Δ + measured processing, backed off by
- * the rounds since the highest QC; a leader known to be silent gets 2Δ, never multiplied. */
+ * the rounds that have failed since the highest QC. */
 void bft_arm_round(struct bft_replica *r)
 {
     static const int64_t table[] = {1, 1, 2, 4};
-    uint16_t leader = bft_leaders_at(&r->leaders, r->round);
-    int64_t wait;
-    if (r->silent[leader] && leader != r->self) {
-        wait = 2 * r->cfg.delta_ns;
-    } else {
-        wait = 4 * r->cfg.delta_ns + r->processing_ns;
-        if (r->entry.kind == BFT_ENTRY_QC)
-            wait += r->cfg.block_interval_ns;
-        uint64_t failed = r->round - 1u - r->high_qc.qc.round;
-        wait *= table[failed < 3 ? failed : 3];
-    }
-    r->round_deadline_ns = r->now_ns + wait;
+    int64_t wait = 4 * r->cfg.delta_ns + r->processing_ns;
+    if (r->entry.kind == BFT_ENTRY_QC)
+        wait += r->cfg.block_interval_ns;
+    uint64_t failed = bft_failed_rounds(r);
+    r->round_deadline_ns = r->now_ns + wait * table[failed < 3 ? failed : 3];
 }
 
 /* [P-3.3] No earlier than one block interval after the parent's proposal first arrived; at once
@@ -86,18 +79,21 @@ void bft_enter_round(struct bft_replica *r, uint64_t round, const struct bft_qc 
     if (tc != NULL) {
         bft_tc_put(r, &r->entry_tc, tc);
         r->entry = (struct bft_entry){.kind = BFT_ENTRY_TC, .tc = &r->entry_tc.tc};
-        r->silent[bft_leaders_at(&r->leaders, tc->round)] = true;
         r->rounds_entered_tc++;
     } else {
         bft_qc_put(r, &r->entry_qc, qc);
         r->entry = (struct bft_entry){.kind = BFT_ENTRY_QC, .qc = &r->entry_qc.qc};
         r->rounds_entered_qc++;
     }
+    const uint64_t left = r->round;
     r->round = round;
     r->timed_out = r->timeout_ready = false;
     r->defer_at_ns = BFT_NEVER;
     schedule_proposal(r);
-    bft_arm_round(r);
+    if (bft_skip_decide(r, left))
+        r->round_deadline_ns = r->now_ns;
+    else
+        bft_arm_round(r);
     r->stepping_vote = r->stepping_far = true;
 }
 
@@ -221,7 +217,6 @@ enum bft_verdict bft_on_vote(struct bft_replica *r, const struct bft_vote *v)
         return at;
     if (v->signer >= r->set_cur->count)
         return BFT_OUTSIDER;
-    r->silent[v->signer] = false;
     uint32_t g;
     enum bft_tally_result res =
         bft_tally_add(&s->votes, r->set_cur, v->signer, &v->hash, v->height, &v->sig, &g);
@@ -269,7 +264,6 @@ enum bft_verdict bft_on_commit(struct bft_replica *r, const struct bft_commit *c
         return at;
     if (c->signer >= r->set_cur->count)
         return BFT_OUTSIDER;
-    r->silent[c->signer] = false;
     uint32_t g;
     enum bft_tally_result res =
         bft_tally_add(&s->commits, r->set_cur, c->signer, &c->hash, 0, &c->sig, &g);

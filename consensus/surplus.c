@@ -17,10 +17,11 @@ static bool may_conflict(const struct bft_replica *r, const struct bft_tally *ta
             seen->timeout.round >= round);
 }
 
-static bool is_other_member(const struct bft_replica *r, uint64_t epoch, uint16_t signer)
+static bool is_other_member(const struct bft_replica *r, uint64_t epoch, uint16_t signer,
+                            int64_t now_ns)
 {
     return epoch == r->epoch && signer < r->set_cur->count && signer != r->self &&
-           !r->silent[signer];
+           bft_heard_lately(r, signer, now_ns);
 }
 
 static const struct bft_round *round_of(const struct bft_replica *r, uint64_t round)
@@ -29,10 +30,10 @@ static const struct bft_round *round_of(const struct bft_replica *r, uint64_t ro
     return round > 0 && s->round == round ? s : NULL;
 }
 
-static bool surplus_vote(const struct bft_replica *r, const struct bft_vote *v)
+static bool surplus_vote(const struct bft_replica *r, const struct bft_vote *v, int64_t now_ns)
 {
     const struct bft_round *s = round_of(r, v->round);
-    if (s == NULL || !is_other_member(r, v->epoch, v->signer))
+    if (s == NULL || !is_other_member(r, v->epoch, v->signer, now_ns))
         return false;
     const struct bft_seen *seen = &r->seen[v->signer];
     return s->qc.used && td_hash_eq(&s->qc.qc.hash, &v->hash) && s->qc.qc.height == v->height &&
@@ -40,11 +41,11 @@ static bool surplus_vote(const struct bft_replica *r, const struct bft_vote *v)
            recent(r, seen->vote.epoch, seen->vote.round, v->round);
 }
 
-static bool surplus_commit(const struct bft_replica *r, const struct bft_commit *c)
+static bool surplus_commit(const struct bft_replica *r, const struct bft_commit *c, int64_t now_ns)
 {
     const struct bft_round *s = round_of(r, c->round);
     const struct bft_header *root = &r->tree.node[r->tree.root].header;
-    if (s == NULL || !is_other_member(r, c->epoch, c->signer))
+    if (s == NULL || !is_other_member(r, c->epoch, c->signer, now_ns))
         return false;
     const struct bft_seen *seen = &r->seen[c->signer];
     return root->epoch == r->epoch && root->round >= c->round && r->proof_kind != BFT_PROOF_NONE &&
@@ -94,11 +95,11 @@ bool bft_strip_processed(const struct bft_replica *r, struct bft_msg *m)
 bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_t now_ns)
 {
     if (m->kind == BFT_MSG_VOTE)
-        return surplus_vote(r, &m->u.vote);
+        return surplus_vote(r, &m->u.vote, now_ns);
     if (m->kind == BFT_MSG_COMMIT)
-        return surplus_commit(r, &m->u.commit);
+        return surplus_commit(r, &m->u.commit, now_ns);
     return m->kind == BFT_MSG_ATTEST &&
-           is_other_member(r, m->u.attest.fields.epoch, m->u.attest.signer) &&
+           is_other_member(r, m->u.attest.fields.epoch, m->u.attest.signer, now_ns) &&
            m->u.attest.fields.height <= r->attested_height &&
            now_ns - r->attested_at_ns < bft_stretched_ns(r, BFT_ATTEST_FRESH_NS);
 }

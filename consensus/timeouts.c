@@ -182,7 +182,6 @@ enum bft_verdict bft_timeout_count(struct bft_replica *r, const struct bft_timeo
     }
     if (t->signer >= r->set_cur->count)
         return BFT_OUTSIDER;
-    r->silent[t->signer] = false;
     struct bft_round *s = bft_round_get(r, t->round);
     if (s == NULL)
         return BFT_STALE;

@@ -75,6 +75,11 @@ static void say_timeout(struct sim_world *w, struct sim_node *n, uint32_t peer, 
     say(w, n, peer, &s);
 }
 
+void sim_byz_time_out(struct sim_world *w, struct sim_node *n)
+{
+    say_timeout(w, n, BFT_NO_PEER, n->view.epoch, n->view.round, 0);
+}
+
 /* Send to the victims, or to everyone else. */
 static void send_split(struct sim_world *w, struct sim_node *n, const struct bft_msg *m,
                        bool victims)

@@ -11,6 +11,7 @@
 
 #define NODES_MAX BFT_SIGNERS_MAX
 #define MINUTES_MAX 10080u
+#define DELTA_NS (250 * SIM_MS)
 #define DAYS_MAX 90u
 #define OVERLOAD_BLOCKS_MAX 300000 /* the checker keeps every block and certificate in memory */
 
@@ -38,6 +39,7 @@ static void usage(FILE *out, const char *program)
         "  --planted            find every planted bug (tandem-sim-planted only)\n"
         "  --twins              4 validators and a twin: 10000 scenarios, or --sample K, --all\n"
         "  --wan FILE           latencies over a table of regions; --dead D kills D of --nodes\n"
+        "  --delta MS           with --wan: the delay that timers expect (default 250)\n"
         "  --overload DAYS      lying leaders, a flooded inbox and slow provers, a block in 30 s\n"
         "  --help               this text\n\n"
         "Faults:\n",
@@ -112,6 +114,9 @@ static bool take_value(struct sim_options *o, const char *name, const char *valu
         else
             *bad = value == NULL || !td_duration_parse(&o->cfg.interval_ns, value) ||
                    o->cfg.interval_ns > 60 * SIM_SEC || o->cfg.interval_ns % SIM_MS != 0;
+    } else if (strcmp(name, "--delta") == 0) {
+        *bad = !number(value, 60000, 10, &v) || v == 0;
+        o->cfg.delta_ns = (int64_t)v * SIM_MS;
     } else if (strcmp(name, "--protocol") == 0) {
         *bad = !number(value, BFT_VERSION_KNOWN, 10, &v) || v == 0;
         o->cfg.version = (uint32_t)v;
@@ -247,7 +252,7 @@ int sim_main(int argc, char **argv)
         .cfg = {.seed = 1,
                 .nodes = 7,
                 .interval_ns = -1,
-                .delta_ns = 250 * SIM_MS,
+                .delta_ns = DELTA_NS,
                 .faults = SIM_FAULT_ALL},
         .jobs = 1,
         .program = PROGRAM,
@@ -258,6 +263,8 @@ int sim_main(int argc, char **argv)
         return code;
     if (o.dead >= o.cfg.nodes)
         return complain(&o, "--dead must leave somebody alive", NULL);
+    if (o.cfg.delta_ns != DELTA_NS && o.mode != SIM_MODE_WAN)
+        return complain(&o, "--delta needs --wan", NULL);
     if (o.cfg.ready > 0 && o.cfg.version == BFT_VERSION_KNOWN)
         return complain(&o, "--ready needs a --protocol below the newest", NULL);
     if (o.cfg.interval_ns < 0)

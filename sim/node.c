@@ -35,6 +35,9 @@ static enum bft_verdict step_once(struct sim_world *w, struct sim_node *n, struc
         sim_wire_count_step(w, n, &before);
         sim_check_step(w, n, &before);
     }
+    if (w->on_round != NULL && n->alive &&
+        (n->view.round != before.round || n->view.epoch != before.epoch))
+        w->on_round(w, n);
     return v;
 }
 

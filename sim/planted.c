@@ -96,6 +96,10 @@ static void search_run(const struct sim_options *o, uint32_t plant, uint64_t see
             _exit(NODE_EXIT_IO);
         if (plant == BFT_PLANT_BACKLOG_UNCHECKED)
             out.violation = run_overloaded(cfg);
+        else if (plant == BFT_PLANT_SKIP_WHEN_CUT_OFF)
+            out.violation = sim_run_skipping(cfg, SIM_SKIPPING_DEAF, &out.blocks);
+        else if (plant == BFT_PLANT_HEARD_BY_TIME_ONLY)
+            out.violation = sim_run_skipping(cfg, SIM_SKIPPING_SLOW, &out.blocks);
         else
             sim_run(&cfg, &out);
         if (!out.violation.set)

@@ -73,6 +73,16 @@ struct sim_overload {
 /* Of `cfg` it takes seed, nodes, duration and block interval. */
 void sim_run_overloaded(const struct sim_config *cfg, struct sim_overload *out);
 
+enum sim_skipping {
+    SIM_SKIPPING_SLOW,   /* rounds take longer than the window in which members are heard */
+    SIM_SKIPPING_HIDDEN, /* a third hide their blocks, and time out at once in others' rounds */
+    SIM_SKIPPING_DEAF,   /* one node learns of rounds only from Status */
+};
+/* Runs such a network in six regions, and returns the violation "skip" if a live honest member is
+ * skipped.  *blocks gets the final height. */
+struct sim_violation sim_run_skipping(struct sim_config cfg, enum sim_skipping kind,
+                                      uint64_t *blocks);
+
 /* A nanosecond counter of the host, for figures only: nothing in a run depends on it. */
 uint64_t sim_host_ns(void);
 

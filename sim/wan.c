@@ -55,6 +55,15 @@ static void on_final(struct sim_world *w, uint32_t node, uint64_t height)
     }
 }
 
+static void on_round(struct sim_world *w, struct sim_node *n)
+{
+    const struct wan *wan = w->hook;
+    const uint32_t leader = sim_key_of(w, n->view.epoch, n->view.leader);
+    if (n->view.is_skipping && !wan->dead[leader])
+        sim_violate(w, n->id, "skip", "round %" PRIu64 " of the live node %u is skipped",
+                    n->view.round, leader);
+}
+
 static int by_value(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
@@ -97,6 +106,7 @@ static struct sim_world *build(const struct sim_options *o, const struct sim_wan
     }
     w->hook = wan;
     w->on_final = on_final;
+    w->on_round = on_round;
     for (uint32_t i = 0; i < w->node_count; i++)
         if (!wan->dead[i])
             sim_push(w, SIM_IT_BOOT, i, (int64_t)td_rng_below(&rng, 50) * SIM_MS, 0);

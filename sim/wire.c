@@ -153,6 +153,7 @@ const struct bft_msg *sim_wire_strip(struct sim_world *w, struct sim_node *n, st
 void sim_wire_count_step(struct sim_world *w, const struct sim_node *n,
                          const struct bft_view *before)
 {
+    w->stats.rule[SIM_RULE_SKIPPED] += n->view.rounds_skipped - before->rounds_skipped;
     w->stats.rule[SIM_RULE_TC_TO_LEADER] += n->view.tcs_to_leader - before->tcs_to_leader;
     w->stats.rule[SIM_RULE_BATCH_TO_CHOSEN] +=
         n->view.batch_certs_to_chosen - before->batch_certs_to_chosen;

@@ -20,6 +20,7 @@
     X(STATUS_NO_ENTRY, "status_without_entry", "Status sent without the entry certificate")        \
     X(STRIPPED, "stripped", "timeouts and Status stripped on arrival")                             \
     X(DROPPED, "dropped", "Certificate messages dropped on arrival")                               \
+    X(SKIPPED, "skipped", "rounds of unheard leaders skipped")                                     \
     X(TC_TO_LEADER, "tcs_to_leader", "TCs sent only to the next leader")                           \
     X(BATCH_TO_CHOSEN, "batch_certs_to_chosen", "batch certificates left to the chosen members")   \
     X(STRETCHED, "stretched_status", "Status sent at a stretched interval")

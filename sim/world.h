@@ -272,6 +272,7 @@ struct sim_world {
     /* Hooks of the special modes; NULL in ordinary runs. */
     bool (*may_pass)(struct sim_world *w, uint32_t from, uint32_t to, const struct bft_msg *m);
     void (*on_proposal)(struct sim_world *w, uint32_t node, const struct sim_block *b);
+    void (*on_round)(struct sim_world *w, struct sim_node *n); /* that it has entered */
     void (*on_final)(struct sim_world *w, uint32_t node, uint64_t height);
     bool (*may_fill)(struct sim_world *w, struct sim_node *n, const struct bft_effect *make);
     bool (*may_vote)(struct sim_world *w, struct sim_node *n, const struct sim_block *b);
@@ -389,5 +390,7 @@ bool sim_byz_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const 
 bool sim_byz_receive(struct sim_world *w, struct sim_node *n, const struct bft_msg *m);
 /* Whether its replica must see no QC yet: a vote that its guard lacks would make it passive. */
 bool sim_byz_hides_certificates(const struct sim_node *n);
+/* Sends everybody a timeout for its current round, which its replica does not know of. */
+void sim_byz_time_out(struct sim_world *w, struct sim_node *n);
 void sim_byz_act(struct sim_world *w, struct sim_node *n);
 void sim_byz_sign(struct sim_world *w, struct sim_node *n, struct bft_signed *m);

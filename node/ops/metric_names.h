@@ -18,6 +18,7 @@
     X(upgrade_ready, gauge)                                                                        \
     X(round, gauge)                                                                                \
     X(round_changes_total, counter)                                                                \
+    X(rounds_skipped_total, counter)                                                               \
     X(commit_latency_seconds, histogram)                                                           \
     X(proposals_total, counter)                                                                    \
     X(votes_total, counter)                                                                        \

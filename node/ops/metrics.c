@@ -115,6 +115,8 @@ static void chain(struct node_ops_text *t, const struct node_ops_view *v)
     one(t, "round", "gauge", "Round of consensus within the epoch.", v->core.round);
     labelled(t, "round_changes_total", "counter", "reason", "Rounds entered, and by what.",
              &(struct node_ops_counts){rounds, 2});
+    one(t, "rounds_skipped_total", "counter",
+        "Rounds given up at once, since their leader was not heard.", v->core.rounds_skipped);
     histogram(t, "commit_latency_seconds", "From proposal to final.", v->commit_latency);
     labelled(t, "proposals_total", "counter", "result", "Proposals seen or made.", &v->proposals);
     labelled(t, "votes_total", "counter", "result", "Votes seen or cast.", &v->votes);

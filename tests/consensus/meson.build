@@ -32,7 +32,7 @@ test('consensus_reference', find_program('python3'),
 replica_fixture = static_library('replica_fixture', 'cluster.c', 'solo.c', dependencies: [consensus, criterion],
   build_by_default: false)
 foreach unit : ['votes', 'timeouts', 'proposals', 'leading', 'finality', 'attest', 'epochs', 'start', 'sync',
-    'evidence', 'bounds', 'review', 'review_single', 'surplus', 'versions', 'detach']
+    'evidence', 'bounds', 'review', 'review_single', 'surplus', 'versions', 'detach', 'skipping']
   test('consensus_replica_' + unit,
     executable('test_consensus_replica_' + unit, 'test_replica_' + unit + '.c', link_with: replica_fixture,
       dependencies: [consensus, criterion]),

@@ -36,7 +36,7 @@ static int64_t patience(void)
     return SO_MS(s.c.now_ns - from);
 }
 
-/* Everyone says something in the current round, so that nobody passes for silent. */
+/* Everyone says something in the current round, so that nobody is skipped. */
 static void all_speak(void)
 {
     for (uint32_t i = 1; i < 4; i++) {
@@ -130,26 +130,6 @@ Test(replica_timeouts, timer_includes_measured_processing)
         so_certify(&s, &p.h);
         cr_expect_eq(patience(), cases[i].want_ms, "case %zu", i);
     }
-}
-
-/* [P-3.4] Its last slot timed out and nothing it signed has come since: 2 delta, not multiplied. */
-Test(replica_timeouts, a_silent_leader_gets_two_delta)
-{
-    uint32_t quiet = cl_leader(&s.c, 1);
-    so_skip(&s);
-    while (cl_leader(&s.c, so_view(&s).round) != quiet)
-        so_skip(&s);
-    cr_expect_eq(patience(), 500);
-    /* One word from it, and its next slot counts in full again. */
-    uint64_t round = so_view(&s).round;
-    so_skip(&s);
-    while (cl_leader(&s.c, so_view(&s).round + 1u) != quiet)
-        so_skip(&s);
-    all_speak();
-    bool again = cl_leader(&s.c, so_view(&s).round) == quiet;
-    so_skip(&s);
-    cr_assert_gt(so_view(&s).round, round);
-    cr_expect_eq(patience(), again ? 500 : 4000);
 }
 
 Test(replica_timeouts, names_the_lock_and_ends_voting_in_the_round)

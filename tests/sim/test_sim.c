@@ -280,6 +280,24 @@ static void test_cli(void)
         verdict(CASES[i].name, run_cli(CASES[i].args) == CASES[i].want);
 }
 
+static void test_skipping(void)
+{
+    static const char *const NAMES[] = {"nobody is skipped in slow rounds",
+                                        "nobody is skipped while a third hide their blocks",
+                                        "a node that hears nobody skips nobody"};
+    const struct sim_config cfg = {.seed = 1,
+                                   .nodes = 13,
+                                   .duration_ns = 90 * SIM_SEC,
+                                   .interval_ns = SIM_SEC,
+                                   .delta_ns = 250 * SIM_MS};
+    for (uint32_t kind = 0; kind < sizeof NAMES / sizeof NAMES[0]; kind++) {
+        uint64_t blocks;
+        const struct sim_violation v = sim_run_skipping(cfg, (enum sim_skipping)kind, &blocks);
+        printf("    %u blocks %s\n", (unsigned)blocks, v.text);
+        verdict(NAMES[kind], !v.set && blocks > 20);
+    }
+}
+
 static void test_wan(void)
 {
     const char *const file = TD_VECTORS_DIR "/wan_six_regions.csv";
@@ -741,6 +759,7 @@ int main(void)
     test_versions();
     test_replay();
     test_real_signatures();
+    test_skipping();
     test_wan();
     test_overload();
     test_large_set();
