@@ -11,10 +11,21 @@ static int64_t window_ns(const struct bft_replica *r)
 
 void bft_heard_start(struct bft_replica *r)
 {
+    r->signed_ns = r->now_ns;
     for (uint32_t i = 0; i < r->set_cur->count; i++)
         r->seen[i].heard.at_ns = r->now_ns;
     for (uint32_t i = 0; i < BFT_HEARD_ROUNDS; i++)
         r->entered_ns[i] = r->now_ns;
+}
+
+/* A node that has just started knows no member's newest message, so any old one would be news. */
+static bool is_recent(const struct bft_replica *r, enum bft_signed_kind kind, struct bft_slot slot)
+{
+    if (kind == BFT_SIGNED_ATTEST)
+        return slot.round >= r->attested_height ||
+               r->attested_height - slot.round <= BFT_ROUNDS_BACK;
+    const uint64_t round = slot.epoch < r->epoch ? 0 : slot.round;
+    return slot.epoch > r->epoch || round >= r->round || r->round - round <= BFT_ROUNDS_BACK;
 }
 
 void bft_heard_message(struct bft_replica *r, const struct bft_signed *m)
@@ -24,7 +35,7 @@ void bft_heard_message(struct bft_replica *r, const struct bft_signed *m)
     bft_sets_get(r, &sets);
     const struct bft_set *set = bft_sets_find(&sets, slot.epoch);
     uint16_t member = bft_signed_signer(m);
-    if (set == NULL || member >= set->count)
+    if (set == NULL || member >= set->count || !is_recent(r, m->kind, slot))
         return;
     if (set != r->set_cur)
         member = bft_set_find(r->set_cur, &set->v[member].addr);
@@ -51,7 +62,13 @@ void bft_heard_connections(struct bft_replica *r, uint16_t member)
 bool bft_heard_lately(const struct bft_replica *r, uint16_t member, int64_t now_ns)
 {
     const struct bft_heard *heard = &r->seen[member].heard;
-    return !heard->has_left && now_ns - heard->at_ns <= window_ns(r) / 2;
+    return !heard->has_left && now_ns - heard->at_ns <= window_ns(r) / 2 &&
+           heard->at_ns >= r->entered_ns[1];
+}
+
+bool bft_self_is_quiet(const struct bft_replica *r)
+{
+    return r->now_ns - r->signed_ns > window_ns(r) / 2;
 }
 
 static bool is_heard(const struct bft_replica *r, uint32_t member)

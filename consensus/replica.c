@@ -632,6 +632,8 @@ static void set_timer(struct bft_replica *r, bool fired)
     for (uint32_t i = 0; i < r->peer_high; i++)
         if (r->peer[i].up)
             at = sooner(at, r->peer[i].status_at_ns);
+    if (at <= r->now_ns && !fired && r->timer_ns <= r->now_ns + NS_PER_MS)
+        return; /* or a stream of events would put the tick off for ever */
     if (at <= r->now_ns)
         at = r->now_ns + NS_PER_MS; /* more than one step's share of work: next millisecond */
     if (at == r->timer_ns && !fired)

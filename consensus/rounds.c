@@ -104,8 +104,8 @@ static void try_commit_vote(struct bft_replica *r, const struct bft_qc *qc)
     bool may = qc->round > r->last_timeout || BFT_PLANT(BFT_PLANT_COMMIT_AFTER_TIMEOUT);
     if (!bft_active(r) || !may || qc->round <= r->last_commit || !bft_own_room(r))
         return;
-    if (root->epoch == r->epoch && qc->round <= root->round)
-        return; /* final already: nobody needs this commit vote */
+    if (root->epoch == r->epoch && qc->round <= root->round && !bft_self_is_quiet(r))
+        return; /* final already: this commit vote would only be a sign of life */
     r->last_commit = qc->round;
     struct bft_signed m = {.kind = BFT_SIGNED_COMMIT};
     m.u.commit.epoch = r->epoch;

@@ -171,3 +171,63 @@ Test(skipping, no_vote_is_surplus_after_half_the_window)
     cr_expect_not(bft_is_surplus(s.c.node[0].replica, &m,
                                  s.c.now_ns + (WINDOW_MS / 2 + 1) * INT64_C(1000000)));
 }
+
+/* Else a slow round could end the window, while the votes of the last three lie uncounted. */
+Test(skipping, no_vote_is_surplus_after_two_rounds)
+{
+    struct bft_msg m;
+    so_blocks(&s, 2);
+    const uint64_t round = so_view(&s).round;
+    so_attest_msg(&s, &m, ABSENT, 1);
+    cr_expect(bft_is_surplus(s.c.node[0].replica, &m, s.c.now_ns));
+    while (so_view(&s).round < round + 2u)
+        next_round(NODES_1_AND_2, 1);
+    cr_expect_not(bft_is_surplus(s.c.node[0].replica, &m, s.c.now_ns));
+}
+
+Test(skipping, messages_do_not_put_a_skip_off)
+{
+    approach(0, 0, 0);
+    connection(BFT_EV_PEER_DOWN, ABSENT, ABSENT);
+    cr_assert(skips_next(NODES_1_AND_2, 1));
+    const int64_t due_ns = s.c.node[0].timer_ns;
+    s.c.now_ns += 500000;
+    give_vote(1, 1);
+    cr_expect_eq(s.c.node[0].timer_ns, due_ns);
+}
+
+Test(skipping, old_votes_are_no_news_to_a_node_that_has_not_seen_them)
+{
+    connection(BFT_EV_PEER_DOWN, ABSENT, ABSENT);
+    while (so_view(&s).round < 10 || cl_leader(&s.c, so_view(&s).round + 1u) != ABSENT)
+        next_round(NODES_1_AND_2, 1);
+    give_vote(ABSENT, 1);
+    cr_expect(skips_next(NODES_1_AND_2, 1));
+}
+
+/* The payload is withheld, and the commit certificate comes before the QC. */
+static bool commits_what_is_final(int64_t quiet_ms)
+{
+    so_block(&s);
+    while (cl_leader(&s.c, so_view(&s).round) == 0)
+        so_block(&s);
+    struct so_prop p = so_child(&s, so_view(&s).round);
+    p.h.tx_count = 1;
+    p.h.payload_bytes = 100;
+    p.h.payload_root.b[0] = 1;
+    s.c.node[0].no_payload = s.c.node[0].no_exec = true;
+    cr_assert_eq(so_propose(&s, &p), BFT_OK);
+    s.c.now_ns += quiet_ms * 1000000;
+    so_commits(&s, &p.h, SO_OTHERS);
+    cr_assert_eq(so_view(&s).final_height, p.h.height);
+    so_certify(&s, &p.h);
+    return so_view(&s).last_commit == p.h.round;
+}
+
+Test(skipping, a_node_that_had_nothing_to_sign_gives_a_sign_of_life)
+{
+    cr_expect_not(commits_what_is_final(1));
+    teardown();
+    setup();
+    cr_expect(commits_what_is_final(WINDOW_MS / 2 + 1));
+}
