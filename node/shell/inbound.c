@@ -5,6 +5,7 @@
 #include "node/shell/opening.h"
 #include "node/shell/prune.h"
 #include "node/shell/relaying.h"
+#include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
 
 #include <malloc.h>
@@ -718,6 +719,7 @@ void shell_frame(void *ctx, uint32_t peer, uint8_t *body, size_t len)
         free(body);
         return;
     }
+    shell_remote_frame(s, peer);
     if (body[0] == BFT_MSG_TX || body[0] == NODE_BUNDLE_KIND) {
         shell_tx_frame(s, peer, body, len);
         return;

@@ -5,9 +5,11 @@
 
 #include "chain/batch/archive.h"
 #include "node/shell/sole.h"
+#include "node/shell/yield.h"
 #include "node/signer/history.h"
 
 #define WARN_EVERY_NS INT64_C(60000000000)
+#define YIELD_LOOK_US 200000
 #define CERTIFICATES 2u /* lock, entry */
 
 static const char BEHIND[] = "its sign guard is older than this node's copy";
@@ -28,6 +30,8 @@ struct shell_remote {
     struct node_blob *inherited[CERTIFICATES]; /* the signer's, until the core is in their epoch */
     uint64_t inherited_epoch;
     struct event *inherit;
+    struct shell_yield yield;
+    struct event *yield_timer;
     _Alignas(16) uint8_t arena[BFT_DECODE_ARENA_BYTES];
 };
 
@@ -215,6 +219,7 @@ static void on_attached(void *ctx, const struct node_signer_answer *answer)
         keep_inheritance(r, answer);
         inherit(r);
         r->attached = true;
+        shell_yield_attached(&r->yield, shell_mono(s));
         r->trouble = NULL;
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "remote signer attached",
                TD_LOG_STR("host", s->o.remote->signer.host), TD_LOG_ADDR("validator", &s->self));
@@ -268,7 +273,7 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
         stand_by(r);
     else if (r->behind)
         report(r, BEHIND);
-    else if (!r->attached && !r->attaching)
+    else if (!r->attached && !r->attaching && shell_mono(s) >= r->yield.barred_until_ns)
         r->attaching = node_signer_client_ask(r->client, &probe, on_probed, r) &&
                        node_signer_client_ask(r->client, &request, on_attached, r);
 }
@@ -297,6 +302,33 @@ void shell_remote_stepped(struct node_shell *s)
         node_signer_client_drop(r->client, "a message of this key came from elsewhere");
     if (inheritance_due(r))
         event_active(r->inherit, EV_TIMEOUT, 0);
+}
+
+/* ---- yielding  [P-10.11] */
+
+void shell_remote_frame(struct node_shell *s, uint32_t peer)
+{
+    struct bft_sets sets;
+    if (s->remote == NULL || !s->o.remote->yields || !s->remote->attached)
+        return;
+    bft_sets_get(s->replica, &sets);
+    shell_yield_frame(&s->remote->yield, sets.cur, bft_set_find(sets.cur, &s->self),
+                      bft_set_find(sets.cur, &s->peers[peer].addr), shell_mono(s));
+}
+
+/* A node that has found the signer's guard too old is not attached, so it keeps its place. */
+static void on_yield_timer(evutil_socket_t fd, short what, void *arg)
+{
+    struct shell_remote *r = arg;
+    const struct node_shell *s = r->s;
+    struct bft_sets sets;
+    (void)fd;
+    (void)what;
+    bft_sets_get(s->replica, &sets);
+    if (r->attached &&
+        shell_yield_decide(&r->yield, sets.cur, bft_set_find(sets.cur, &s->self),
+                           s->view.final_height, bft_status_interval_ns(s->replica), shell_mono(s)))
+        node_signer_client_drop(r->client, "it has no quorum of peers, and yields to a standby");
 }
 
 /* ---- signing */
@@ -474,7 +506,10 @@ bool shell_remote_start(struct node_shell *s)
                                              .ctx = r,
                                              .identified = on_identified,
                                              .lost = on_lost});
-    return r->inherit != NULL && r->client != NULL;
+    r->yield_timer = event_new(s->o.base, -1, EV_PERSIST, on_yield_timer, r);
+    return r->inherit != NULL && r->client != NULL && r->yield_timer != NULL &&
+           (!s->o.remote->yields ||
+            event_add(r->yield_timer, &(struct timeval){.tv_usec = YIELD_LOOK_US}) == 0);
 }
 
 void shell_remote_free(struct node_shell *s)
@@ -486,6 +521,8 @@ void shell_remote_free(struct node_shell *s)
     drop_held(r);
     if (r->inherit != NULL)
         event_free(r->inherit);
+    if (r->yield_timer != NULL)
+        event_free(r->yield_timer);
     for (uint32_t i = 0; i < CERTIFICATES; i++) {
         node_blob_drop(r->sent[i]);
         node_blob_drop(r->inherited[i]);

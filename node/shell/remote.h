@@ -28,6 +28,8 @@ void shell_remote_free(struct node_shell *s);
 void shell_remote_sign(struct node_shell *s, const struct bft_effect *fx);
 /* s->written has grown: send what waited for that. */
 void shell_remote_release(struct node_shell *s);
+/* Notes that a frame has come from this peer. */
+void shell_remote_frame(struct node_shell *s, uint32_t peer);
 /* After every step of the core. */
 void shell_remote_stepped(struct node_shell *s);
 /* Have the shards of an own proposal signed; as node_signer_client_ask. */

@@ -19,6 +19,7 @@ bool node_signer_is_remote(const struct node_cli *cli)
 static int remote_get(const struct node_cli *cli, FILE *err, struct node_signer_remote *out)
 {
     node_cli_home_path(out->address_path, cli, "validator.address");
+    out->yields = node_config_boolean(&cli->config, NODE_OPT_SIGNER_YIELD);
     if (p2p_peer_parse(&out->signer, node_config_text(&cli->config, NODE_OPT_SIGNER_REMOTE)))
         return NODE_EXIT_OK;
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG,

@@ -12,6 +12,7 @@
 struct node_signer_remote {
     struct p2p_static_peer signer;
     char address_path[NODE_PATH_BYTES];
+    bool yields; /* signer.yield */
 };
 
 /* Whether signer.remote is set. */

@@ -17,9 +17,9 @@ def obstacle(tandem) -> str:
     return f"this machine cannot simulate ({' '.join(done.stderr.split())})" if done.returncode else ""
 
 
-def enter_simulator(tandem):
-    """Runs this program again inside, with the seed TD_SEED, and exits with its status. Returns inside, and where the
-    test must run in real time."""
+def enter_simulator(tandem, *variables):
+    """Runs this program again inside, with the seed TD_SEED and these variables of the environment, and exits with its
+    status. Returns inside, and where the test must run in real time."""
     if "TD_SIMULATED" in os.environ:
         return
     wants_real_time = "TD_REAL_TIME" in os.environ
@@ -27,8 +27,8 @@ def enter_simulator(tandem):
         print("in real time, since", "TD_REAL_TIME is set" if wants_real_time else obstacle(tandem), flush=True)
         return
     sys.exit(run(tandem, "sim", "run", "--seed", os.environ.get("TD_SEED", 1), "--env",
-                 "TD_SIMULATED=1,PYTHONDONTWRITEBYTECODE=1", "--", sys.executable, *sys.orig_argv[1:],
-                 code=None, stdout=None, stderr=sys.stdout).returncode)
+                 ",".join(("TD_SIMULATED=1", "PYTHONDONTWRITEBYTECODE=1", *variables)), "--limit", "1d",
+                 "--", sys.executable, *sys.orig_argv[1:], code=None, stdout=None, stderr=sys.stdout).returncode)
 
 
 def digest(done: Result) -> str:

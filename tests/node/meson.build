@@ -14,6 +14,7 @@ foreach name, row : {
   'mempool_arrival': [[], [node_mempool], 'unit', 30],
   'mempool_model': [['mempool_model.c'], [node_mempool], 'unit', 120],
   'index': [[], [node_index], 'unit', 60],
+  'yield': [[], [node_shell], 'unit', 30],
   'lookup': [['lookup_bed.c', '../storage/chain_folder.c'], [node_index], 'unit', 240],
   'rpc_lookup': [[], [rpc_fixtures], 'unit', 60],
   'rpc_ots': [[], [rpc_fixtures], 'unit', 60],

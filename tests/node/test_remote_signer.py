@@ -2,12 +2,18 @@
 """`tandem signer` and a node without a key, as processes and as their operator sees them. The chain has two validators,
 so every block needs the remote key. Usage: test_remote_signer.py TANDEM
 
-With OLD=PATH in the environment, the other validator runs that binary: release 0.1 (tools/old_release.sh)."""
+With OLD=PATH in the environment, the other validator runs that binary: release 0.1 (tools/old_release.sh).
+YIELDS=N repeats the loss of all peers so often."""
+import contextlib
 import json
 import os
+import random
 import re
 import signal
+import socket
 import sys
+import threading
+import time
 import unittest
 
 from tests.lib.counted import run_counted
@@ -20,6 +26,7 @@ from tests.lib.simulator import enter_simulator
 from tests.lib.waiting import until
 
 BINARY = sys.argv[-1]
+YIELDS = int(os.environ.get("YIELDS", 2))
 
 SECOND = {"address": "0x2B5AD5c4795c026514f8317c7a215E218DcCD6cF", "stake": 1,
           "key": "0x02c6047f9441ed7d6d3045406e95c07cd85c778e4b8cef3ca7abac09b95c709ee5"}
@@ -66,6 +73,31 @@ class Home:
     def grow(self):
         goal = self.head() + 3
         until(f"block {goal} at {self.path.name}", lambda: self.head() >= goal)
+
+
+class Line:
+    """Forwards TCP connections to `target`. While it `is_cut`, it keeps them open and passes nothing."""
+
+    def __init__(self, target):
+        self.listener, self.target, self.is_cut = socket.create_server(("127.0.0.1", 0)), target.split(":"), False
+        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        while True:
+            with contextlib.suppress(ConnectionError):
+                ends = self.listener.accept()[0], socket.create_connection(self.target)
+                for pair in ends, ends[::-1]:
+                    threading.Thread(target=self.copy, args=pair, daemon=True).start()
+
+    def copy(self, source, sink):
+        with contextlib.suppress(OSError), source:
+            while data := source.recv(65536):
+                while self.is_cut:
+                    time.sleep(0.2)
+                sink.sendall(data)
+        with contextlib.suppress(OSError):
+            sink.shutdown(socket.SHUT_RDWR)
 
 
 class RemoteSigner(unittest.TestCase):
@@ -117,6 +149,39 @@ class RemoteSigner(unittest.TestCase):
         signer.stop()
         self.assertIsNotNone(json.loads(signer.run(0, "guard", "show", "--json"))["vote"])
 
+    def test_a_node_without_peers_yields_to_its_standby(self):
+        (self.folder / "g.json").write_text(json.dumps(TWO | {"blockIntervalMs": 1000}))
+        signer, other = Home(self, "signer2", key=1), Home(self, "other", key=2)
+        nodes = [Home(self, "first"), Home(self, "second")]
+        signer.options |= {"signer.listen": free_address(), "signer.nodes": ",".join(node.id for node in nodes)}
+        lines = [Line(other.options["p2p.listen"]) for _ in nodes]
+        for node, line in zip(nodes, lines):
+            node.options |= {"signer.remote": f"{signer.id}@{signer.options['signer.listen']}", "signer.yield": "true",
+                             "p2p.peers": f"{other.id}@{line.address}"}
+        signer.start("signer")
+        for node in other, *nodes:
+            node.options["p2p.external_address"] = free_address()  # nobody listens, so only the lines connect them
+            node.start()
+        other.grow()
+        time.sleep(12 if "TD_SIMULATED" in os.environ else 0)
+        self.assertNotIn("yields", nodes[0].log() + nodes[1].log())
+        waits = []
+        for _ in range(YIELDS):
+            head = other.head()
+            until("both follow", lambda: min(node.head() for node in nodes) >= head)
+            signing = ["\ntandem_remote_signer_attached 1\n" in node.page("/metrics") for node in nodes].index(True)
+            yields = nodes[signing].log().count("yields to a standby")
+            time.sleep(random.random())
+            lines[signing].is_cut, began = True, time.monotonic()
+            goal = other.head() + 2
+            until("the standby signs", lambda: other.head() >= goal, every=0.2)
+            waits.append(time.monotonic() - began)
+            lines[signing].is_cut = False
+            self.assertEqual(nodes[signing].log().count("yields to a standby"), yields + 1)
+            other.grow()
+        self.assertIn("\ntandem_equivocations_seen_total 0\n", other.page("/metrics"))
+        print(f"in {YIELDS} losses of all peers, the second block came after at most {max(waits):.1f} s")
+
     def test_commands_on_a_home_without_the_key(self):
         signer, node = self.signer, self.node
         self.assertIn("`tandem signer` runs there", node.run(69, "validator", "info"))
@@ -158,5 +223,5 @@ class RemoteSigner(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    enter_simulator(BINARY)
+    enter_simulator(BINARY, "OLD", "YIELDS")
     sys.exit(run_counted(__name__))
