@@ -79,6 +79,11 @@ int node_home_options(const struct node_cli *cli, FILE *err)
                              "p2p.external_address = \"%.140s\" is no address that peers can dial\n"
                              "Name this node's public address, or leave it empty if it has none",
                              external);
+    if (node_config_count(c, NODE_OPT_P2P_RELAYS) > P2P_RELAYS_MAX)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "p2p.relays has more than %u addresses\n"
+                             "List only the proxies that connect to this node",
+                             P2P_RELAYS_MAX);
     if (node_config_text(c, NODE_OPT_SIGNER_REMOTE)[0] != '\0' &&
         strcmp(node_config_text(c, NODE_OPT_NODE_ROLE), "validator") != 0)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,

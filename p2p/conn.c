@@ -12,6 +12,7 @@
 
 #include "base/core/assert.h"
 #include "p2p/net_internal.h"
+#include "p2p/proxy.h"
 
 /* What one peer may send.  A second's worth is several times what an honest node sends: consensus
  * below 1 MiB of votes and one proposal, blocks as fast as a link of 500 Mbit, transactions more
@@ -41,7 +42,7 @@ struct p2p_conn *p2p_conn_new(struct p2p_net *net, struct p2p_dial *dial)
     c->dial = dial;
     c->outgoing = dial != NULL;
     c->is_static = dial != NULL && dial->is_static;
-    c->state = dial != NULL ? P2P_LOOKUP : P2P_SHAKE;
+    c->state = dial != NULL ? P2P_LOOKUP : P2P_ACCEPTED;
     c->deadline_ns = now_ns + (uint64_t)net->options.handshake_ns;
     c->last_in_ns = c->last_out_ns = now_ns;
     for (int k = 0; k < P2P_CLASSES; k++)
@@ -54,8 +55,6 @@ struct p2p_conn *p2p_conn_new(struct p2p_net *net, struct p2p_dial *dial)
     net->conns_due_ns = 0;
     if (dial != NULL)
         dial->conn = c;
-    else
-        net->stranger_count++;
     return c;
 }
 
@@ -114,7 +113,7 @@ void p2p_conn_free(struct p2p_conn *c)
         c->net->conns = c->next;
     if (c->next != NULL)
         c->next->prev = c->prev;
-    if (!c->outgoing && c->state < P2P_UP)
+    if (p2p_conn_is_stranger(c))
         c->net->stranger_count--;
     if (c->fd >= 0)
         close(c->fd);
@@ -196,6 +195,8 @@ void p2p_conn_start(struct p2p_conn *c)
 {
     struct p2p_net *net = c->net;
     c->state = P2P_SHAKE;
+    if (!c->outgoing)
+        net->stranger_count++;
     p2p_handshake_init(&c->shake, c->outgoing ? P2P_NOISE_INITIATOR : P2P_NOISE_RESPONDER,
                        net->options.static_secret, td_bytes_of(net->prologue, P2P_PROLOGUE_BYTES));
     if (!shake_write(c) || event_add(&c->read, NULL) != 0)
@@ -599,15 +600,36 @@ static void unit(struct p2p_conn *c, const uint8_t *bytes, size_t len)
         frame_unit(c, bytes, len);
 }
 
+/* Ends a connection whose handshake begins with a PROXY header.  `bytes` are all that it has sent
+ * so far: a health check's header is shorter than the first message. */
+static bool refuse_header(struct p2p_conn *c, struct td_bytes bytes)
+{
+    if (c->state != P2P_SHAKE || c->shake.done > 0 || !p2p_proxy_has_signature(bytes))
+        return false;
+    if (c->relay == NULL) /* else it is a client's own, and the hint would be wrong */
+        p2p_warn(c->net, P2P_T_RELAY_UNLISTED,
+                 "a PROXY header came from an address that is no relay",
+                 "add that address to p2p.relays only if it is your own proxy", c->info.host,
+                 c->info.port, "not listed");
+    p2p_conn_doom(c, "a PROXY header that is not a relay's");
+    return true;
+}
+
 void p2p_conn_receive(struct p2p_conn *c, const uint8_t *bytes, size_t len)
 {
     c->last_in_ns = p2p_now(c->net);
     c->info.bytes_in += len;
     c->net->stats.bytes_in += len;
+    if (c->state == P2P_ACCEPTED) {
+        const size_t used = p2p_relay_receive(c, bytes, len);
+        bytes += used;
+        len -= used;
+    }
     while (len > 0 && !c->doomed) {
         size_t need = want(c);
         if (c->in_len == 0 && len >= need) {
-            unit(c, bytes, need);
+            if (!refuse_header(c, td_bytes_of(bytes, need)))
+                unit(c, bytes, need);
             bytes += need;
             len -= need;
             continue;
@@ -621,7 +643,7 @@ void p2p_conn_receive(struct p2p_conn *c, const uint8_t *bytes, size_t len)
         c->in_len += n;
         bytes += n;
         len -= n;
-        if (c->in_len < need)
+        if (refuse_header(c, td_bytes_of(c->in, c->in_len)) || c->in_len < need)
             return;
         c->in_len = 0;
         unit(c, c->in, need);
@@ -648,7 +670,9 @@ void p2p_conn_tick(struct p2p_conn *c, uint64_t now_ns)
     if (c->state < P2P_UP || c->tx_budget < P2P_TX_SEND_RATE)
         c->net->conns_due_ns = 0;
     if (c->state < P2P_UP) {
-        if (now_ns >= c->deadline_ns && c->lookup == NULL) /* the resolver has its own limit */
+        if (now_ns >= c->deadline_ns && c->state == P2P_ACCEPTED)
+            p2p_relay_refuse(c, "it did not come in time");
+        else if (now_ns >= c->deadline_ns && c->lookup == NULL) /* the resolver has its own limit */
             p2p_conn_doom(c, "handshake took too long");
         return;
     }

@@ -128,14 +128,21 @@ static void connect_to(struct p2p_conn *c, const struct p2p_address *address)
         return;
     }
     p2p_ip_of(&c->ip, to);
-    c->dial->ip = c->ip;
-    c->dial->has_ip = true;
     if (!p2p_conn_attach(c, fd, P2P_CONNECT)) {
         p2p_conn_doom(c, "no event");
         return;
     }
     if (connect(fd, to, address->len) != 0 && errno != EINPROGRESS)
         p2p_conn_doom(c, "could not connect");
+}
+
+/* A peer behind several relays may dial from any of their addresses, so each has its places. */
+static void keep_addresses(void *ctx, const struct p2p_address *all, uint32_t count)
+{
+    const struct p2p_conn *c = ctx;
+    c->dial->ip_count = count;
+    for (uint32_t i = 0; i < count; i++)
+        p2p_ip_of(&c->dial->ips[i], (const struct sockaddr *)&all[i].storage);
 }
 
 static void on_name(void *ctx, const struct p2p_address *found)
@@ -163,7 +170,8 @@ static void look_up(struct p2p_conn *c, const struct p2p_dial *d)
                                                             .port = d->port,
                                                             .attempt = d->attempts,
                                                             .ctx = c,
-                                                            .done = on_name});
+                                                            .done = on_name,
+                                                            .resolved = keep_addresses});
     if (c->lookup == NULL)
         p2p_conn_doom(c, "names cannot be looked up");
 }
@@ -180,10 +188,12 @@ static void dial(struct p2p_net *net, struct p2p_dial *d, uint64_t now_ns)
     memcpy(c->info.host, d->host, sizeof c->info.host);
     c->info.port = d->port;
     struct p2p_address address;
-    if (p2p_address_parse(&address, d->host, d->port))
+    if (p2p_address_parse(&address, d->host, d->port)) {
+        keep_addresses(c, &address, 1);
         connect_to(c, &address);
-    else
+    } else {
         look_up(c, d);
+    }
 }
 
 /* If it is only too early, the tick at the right time is asked for. */

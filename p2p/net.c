@@ -16,7 +16,6 @@
 #include "p2p/net_internal.h"
 
 #define MINUTE_NS (60u * P2P_SECOND_NS)
-#define ACCEPT_TURN 32 /* then connections that exist have their turn */
 #define WARN_EVERY_NS (10u * P2P_SECOND_NS)
 
 static const struct p2p_timing TIMING = {
@@ -107,8 +106,12 @@ struct p2p_conn *p2p_net_find(const struct p2p_net *net, const uint8_t key[32])
 static uint32_t static_peers_at(const struct p2p_net *net, const struct p2p_ip *ip)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < net->fixed_count; i++)
-        count += net->fixed[i].has_ip && memcmp(&net->fixed[i].ip, ip, sizeof *ip) == 0;
+    for (const struct p2p_dial *d = net->fixed; d < net->fixed + net->fixed_count; d++) {
+        bool there = false;
+        for (uint32_t i = 0; i < d->ip_count; i++)
+            there = there || memcmp(&d->ips[i], ip, sizeof *ip) == 0;
+        count += there;
+    }
     return count;
 }
 
@@ -126,8 +129,7 @@ static bool ip_in_pace(struct p2p_net *net, const struct p2p_ip *ip)
     return p2p_bucket_take(&net->pace[at % P2P_PACE_MAX], &rate, 1, p2p_now(net));
 }
 
-/* Whether somebody at this address may begin a handshake now. */
-static bool ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
+bool p2p_ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
 {
     uint32_t busy = 0;
     const uint32_t listed = static_peers_at(net, ip);
@@ -143,7 +145,7 @@ static bool ip_welcome(struct p2p_net *net, const struct p2p_ip *ip)
         return false;
     }
     for (const struct p2p_conn *c = net->conns; c != NULL; c = c->next)
-        busy += !c->outgoing && c->state < P2P_UP && memcmp(&c->ip, ip, sizeof *ip) == 0;
+        busy += p2p_conn_is_stranger(c) && memcmp(&c->ip, ip, sizeof *ip) == 0;
     /* Many static peers may share an address, and each needs a place. */
     bool welcome = (busy < net->options.per_ip || busy < listed) && (known || ip_in_pace(net, ip));
     if (!welcome)
@@ -157,26 +159,30 @@ static void accepted(struct p2p_net *net, int fd, const struct sockaddr *from, s
     char port[8];
     p2p_ip_of(&ip, from);
     net->stats.accepted++;
-    struct p2p_conn *c = ip_welcome(net, &ip) ? p2p_conn_new(net, NULL) : NULL;
+    const struct p2p_address *relay = p2p_relay_find(net, from);
+    struct p2p_conn *c = relay != NULL || p2p_ip_welcome(net, &ip) ? p2p_conn_new(net, NULL) : NULL;
     if (c == NULL) {
         close(fd);
         return;
     }
     c->ip = ip;
+    c->relay = relay;
     if (getnameinfo(from, len, c->info.host, sizeof c->info.host, port, sizeof port,
                     NI_NUMERICHOST | NI_NUMERICSERV) == 0)
         c->info.port = (uint16_t)strtoul(port, NULL, 10);
-    if (p2p_conn_attach(c, fd, P2P_SHAKE))
-        p2p_conn_start(c);
-    else
+    if (!p2p_conn_attach(c, fd, P2P_ACCEPTED))
         p2p_conn_doom(c, "no event");
+    else if (relay != NULL)
+        p2p_relay_await(c);
+    else
+        p2p_conn_start(c);
 }
 
 static void on_accept(evutil_socket_t fd, short what, void *arg)
 {
     struct p2p_net *net = arg;
     (void)what;
-    for (int i = 0; i < ACCEPT_TURN; i++) {
+    for (uint32_t i = 0; i < P2P_ACCEPT_TURN; i++) {
         struct sockaddr_storage from;
         socklen_t len = sizeof from;
         int got = accept4(fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);

@@ -26,7 +26,10 @@
  *    owner: an unspecified one never, a loopback one only between nodes that met over loopback.
  * 10. A name is resolved anew for every attempt, off the loop (p2p/resolve.h).
  * 11. At max_peers, static peers and, on a validator, one connection of each other validator
- *     (that with its newest record) displace the rest, and then exceed it, up to P2P_PEERS_MAX. */
+ *     (that with its newest record) displace the rest, and then exceed it, up to P2P_PEERS_MAX.
+ * 12. A connection from a relay begins with a PROXY protocol header (p2p/proxy.h), and no other
+ *     does.  The client that it names takes the relay's place in every limit and ban, and never
+ *     counts as loopback. */
 #pragma once
 
 #include <event2/event.h>
@@ -41,6 +44,7 @@
 
 #define P2P_PEERS_MAX 512u /* = the core's BFT_PEERS_MAX; the node asserts it */
 #define P2P_NO_PEER UINT32_MAX
+#define P2P_RELAYS_MAX 16u
 #define P2P_CONTROL_FIRST 0xf0u
 /* The host in the record of a node that cannot be dialled.  A record needs one, and release 0.1
  * would dial 0.0.0.0; this name never resolves (RFC 6761). */
@@ -78,6 +82,8 @@ struct p2p_net_options {
     uint32_t peer_count;
     const struct p2p_static_peer *seeds; /* copied */
     uint32_t seed_count;
+    struct p2p_address relays[P2P_RELAYS_MAX]; /* see 12; their ports are ignored */
+    uint32_t relay_count;
     const char *book_path; /* of the address book (book.c), copied; NULL: none is kept */
     p2p_resolver resolver; /* NULL: the system's */
     /* Largest body of a kind, 0: no such kind. */

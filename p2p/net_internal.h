@@ -5,6 +5,7 @@
  *     dial.c ── who to connect to, when              ├─ hello.c ── codec of Hello
  *     score.c ── penalties and bans                  └─ exchange.c ── ping, pong, peers
  *     book.c ── learnt addresses on disk
+ *     relay.c ── connections from relays, until their header (proxy.c) has come
  *
  * 1. A connection is closed in two steps: p2p_conn_doom stops it at once and is safe anywhere;
  *    p2p_net_reap, from the loop, says `down` and frees it.  So no callback runs inside a call that
@@ -30,6 +31,12 @@
 /* Handshakes in flight that others began, over all addresses: with 5 s each, 25 a second that say
  * nothing.  About 2 KiB each.  Static peers' addresses have places beside these. */
 #define P2P_STRANGERS_MAX 128u
+
+/* So many connections of one relay may wait for their header, with 1 KiB each.  The loop reads
+ * between two turns of accepting, so one whose header has come is never the oldest of that many. */
+#define P2P_ACCEPT_TURN 32u /* then connections that exist have their turn */
+#define P2P_RELAY_WAITING_MAX (2u * P2P_ACCEPT_TURN)
+
 #define P2P_LEARNT_MAX P2P_PEERS_MAX /* validators (256) and as many that were some */
 #define P2P_LEARNT_DIALS_MAX 8u      /* connecting at once */
 #define P2P_LEARNT_FAILURES_MAX 16u  /* then not passed on: six minutes of trying */
@@ -167,8 +174,8 @@ struct p2p_dial {
     uint8_t refused[32];      /* the other key that answered last as another validator */
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
-    bool has_ip;
-    struct p2p_ip ip;       /* where it was reached last */
+    struct p2p_ip ips[P2P_RESOLVED_MAX]; /* all that its host stood for when it was dialled last */
+    uint32_t ip_count;
     uint32_t failures;      /* since a connection lasted */
     uint32_t failed_shakes; /* in a row */
     uint32_t attempts;      /* that failed, ever: the next takes another address of a name */
@@ -185,7 +192,7 @@ struct p2p_learnt {
     struct p2p_dial dial;
 };
 
-enum p2p_state { P2P_LOOKUP, P2P_CONNECT, P2P_SHAKE, P2P_HELLO, P2P_UP };
+enum p2p_state { P2P_LOOKUP, P2P_CONNECT, P2P_ACCEPTED, P2P_SHAKE, P2P_HELLO, P2P_UP };
 
 struct p2p_conn {
     struct p2p_net *net;
@@ -200,10 +207,11 @@ struct p2p_conn {
     bool outgoing, is_static, doomed, is_dirty, has_events, write_armed;
     bool quiet;    /* ends for no fault of the peer: neither counted nor backed off */
     uint32_t peer; /* its number; P2P_NO_PEER before UP */
-    struct p2p_ip ip;
-    struct p2p_peer_info info; /* score as of score_ns */
-    struct p2p_record record;  /* of its Hello, once that is verified; zero before */
-    struct td_addr introduced; /* the validator that this node's Hello named */
+    const struct p2p_address *relay; /* of the options, if it came through one */
+    struct p2p_ip ip;                /* behind a relay, the client's */
+    struct p2p_peer_info info;       /* score as of score_ns */
+    struct p2p_record record;        /* of its Hello, once that is verified; zero before */
+    struct td_addr introduced;       /* the validator that this node's Hello named */
     uint64_t score_ns, deadline_ns, last_in_ns, last_out_ns, ping_sent_ns, ping_nonce;
     uint64_t exchange_due_ns, exchange_got_ns; /* got 0: never */
 
@@ -304,6 +312,8 @@ enum p2p_code {
     P2P_T_SEED = 2011,
     P2P_T_BOOK_DAMAGED = 2012,
     P2P_T_BOOK_WRITE = 2013,
+    P2P_T_RELAY_HEADER = 2014,
+    P2P_T_RELAY_UNLISTED = 2015,
 };
 
 /* One line per code and ten seconds.  `where` and `why` may hold a peer's bytes. */
@@ -327,10 +337,30 @@ void p2p_net_reap(struct p2p_net *net);
 struct p2p_conn *p2p_net_find(const struct p2p_net *net, const uint8_t key[32]);
 void p2p_ip_of(struct p2p_ip *ip, const struct sockaddr *from);
 bool p2p_ip_is_loopback(const struct p2p_ip *ip);
+/* Returns whether somebody at this address may begin a handshake now, and counts the attempt. */
+bool p2p_ip_welcome(struct p2p_net *net, const struct p2p_ip *ip);
 bool p2p_is_static(const struct p2p_net *net, const uint8_t key[32]);
 void p2p_conn_penalize(struct p2p_conn *c, int32_t points, const char *why);
 
+/* ---- relay.c */
+
+/* Returns the relay of the options that has this address, or NULL. */
+const struct p2p_address *p2p_relay_find(const struct p2p_net *net, const struct sockaddr *from);
+/* Begins to wait for the header of a connection that was just accepted from c->relay. */
+void p2p_relay_await(struct p2p_conn *c);
+/* Takes bytes of the header, and returns how many.  With the last, the handshake begins or the
+ * connection ends. */
+size_t p2p_relay_receive(struct p2p_conn *c, const uint8_t *bytes, size_t len);
+/* Ends a connection that has no valid header, with a warning. */
+void p2p_relay_refuse(struct p2p_conn *c, const char *why);
+
 /* ---- conn.c */
+
+/* Returns whether it has one of the places that stranger_count counts. */
+static inline bool p2p_conn_is_stranger(const struct p2p_conn *c)
+{
+    return !c->outgoing && (c->state == P2P_SHAKE || c->state == P2P_HELLO);
+}
 
 /* A connection that exists but has no socket yet; NULL without memory. */
 struct p2p_conn *p2p_conn_new(struct p2p_net *net, struct p2p_dial *dial);

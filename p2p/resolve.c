@@ -164,6 +164,8 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
     const struct p2p_address found = l->found[count == 0 ? 0 : o.attempt % count];
     (void)fd;
     (void)what;
+    if (o.resolved != NULL && count > 0)
+        o.resolved(o.ctx, l->found, count);
     p2p_lookup_cancel(l);
     o.done(o.ctx, count == 0 ? NULL : &found);
 }

@@ -38,6 +38,8 @@ struct p2p_lookup_options {
     void *ctx;
     /* Called once from the loop; the lookup is freed by then.  `found` NULL: no usable address. */
     void (*done)(void *ctx, const struct p2p_address *found);
+    /* Unless it is NULL, this is called before `done` with all addresses, if there are any. */
+    void (*resolved)(void *ctx, const struct p2p_address *all, uint32_t count);
 };
 
 struct p2p_lookup;

@@ -1,4 +1,5 @@
 #define _POSIX_C_SOURCE 200809L
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -126,6 +127,17 @@ static const char *peer_fault(char *text)
     return socket_fault(text + 65);
 }
 
+static const char *ip_fault(const char *text)
+{
+    static const uint8_t zero[16], mapped_zero[16] = {[10] = 0xff, [11] = 0xff};
+    uint8_t ip[16] = {0};
+    if (inet_pton(AF_INET, text, ip) != 1 && inet_pton(AF_INET6, text, ip) != 1)
+        return "write no name, port, brackets or prefix length";
+    if (memcmp(ip, zero, sizeof ip) == 0 || memcmp(ip, mapped_zero, sizeof ip) == 0)
+        return "no connection comes from this one, so name each machine's own";
+    return NULL;
+}
+
 static bool integer(const char *text, int64_t *out)
 {
     size_t sign = text[0] == '-';
@@ -182,6 +194,7 @@ static const char *const FORMS[] = {
     [NODE_OPTION_PEER] = "a peer \"id@host:port\", id being 64 hex digits",
     [NODE_OPTION_ID] = "a transport id of 64 hex digits",
     [NODE_OPTION_HOST] = "a host name without scheme or port, \"*.example.org\" or \"*\"",
+    [NODE_OPTION_IP] = "an IP address like \"10.0.0.2\" or \"fd00::2\"",
     [NODE_OPTION_LABEL] = "\"0xADDRESS=NAME\"",
     [NODE_OPTION_ADDRESS] = "an address of 0x and 40 hex digits",
     [NODE_OPTION_COLOR] = "a color like \"#0a7d55\" or \"#0a5\"",
@@ -223,6 +236,7 @@ void node_option_expected(char *out, size_t size, const struct node_option_info 
     case NODE_OPTION_PEER:
     case NODE_OPTION_ID:
     case NODE_OPTION_HOST:
+    case NODE_OPTION_IP:
     case NODE_OPTION_LABEL:
     case NODE_OPTION_ADDRESS:
     case NODE_OPTION_COLOR:
@@ -305,6 +319,9 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
         break;
     case NODE_OPTION_HOST:
         good = is_host_pattern(text);
+        break;
+    case NODE_OPTION_IP:
+        fault = ip_fault(text);
         break;
     case NODE_OPTION_LABEL:
         fault = label_fault(text);

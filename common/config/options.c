@@ -53,6 +53,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "peers that are always kept; `tandem init` prints the id"),
     OPTION(P2P_SEEDS, "p2p", "seeds", PEER, true, "", NULL, 0, 0,
            "nodes that are asked for the validators' addresses"),
+    OPTION(P2P_RELAYS, "p2p", "relays", IP, true, "", NULL, 0, 0,
+           "up to 16 TCP proxies in front of p2p.listen; connections from them must begin with a "
+           "PROXY protocol header of version 2"),
     INTEGER(P2P_MAX_PEERS, "p2p", "max_peers", "192", 1, 4096,
             "connections at once, at most 512; configured peers and a validator's fellow "
             "validators get one even beyond it"),

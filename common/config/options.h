@@ -35,6 +35,7 @@ enum node_option {
     NODE_OPT_P2P_EXTERNAL_ADDRESS,
     NODE_OPT_P2P_PEERS,
     NODE_OPT_P2P_SEEDS,
+    NODE_OPT_P2P_RELAYS,
     NODE_OPT_P2P_MAX_PEERS,
     NODE_OPT_P2P_HANDSHAKE_TIMEOUT,
     NODE_OPT_MEMPOOL_MAX_TXS,
@@ -155,6 +156,7 @@ enum node_option_kind {
     NODE_OPTION_PEER,     /* "id@host:port"; as SOCKET, it may be empty where that is the default */
     NODE_OPTION_ID,       /* a transport id: 64 hex digits */
     NODE_OPTION_HOST,     /* a host name without a port, "*.suffix" or "*" */
+    NODE_OPTION_IP,       /* an IPv4 or IPv6 address, without brackets or a port */
     NODE_OPTION_LABEL,    /* "0xADDRESS=NAME": 42 characters, "=", and at least one more */
     NODE_OPTION_ADDRESS,  /* of an account: "0x" and 40 hex digits */
     NODE_OPTION_COLOR,    /* "#rgb" or "#rrggbb", or empty */

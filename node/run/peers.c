@@ -121,6 +121,9 @@ int run_peers_fill(struct p2p_net_options *net, struct run_peers *room,
     if (!read_list(c, NODE_OPT_P2P_PEERS, self, room->peers, &net->peer_count, err) ||
         !read_list(c, NODE_OPT_P2P_SEEDS, self, room->seeds, &net->seed_count, err))
         return NODE_EXIT_CONFIG;
+    for (uint32_t i = 0; i < node_config_count(c, NODE_OPT_P2P_RELAYS) && i < P2P_RELAYS_MAX; i++)
+        net->relay_count += p2p_address_parse(&net->relays[net->relay_count],
+                                              node_config_item(c, NODE_OPT_P2P_RELAYS, i)->text, 0);
     add_hints(o->genesis, self, room->peers, &net->peer_count);
     if (p2p_socket_parse(node_config_text(c, NODE_OPT_P2P_LISTEN), net->listen_host,
                          &net->listen_port) &&

@@ -272,12 +272,22 @@ void send_bytes(uint32_t from, uint32_t peer, enum p2p_class class, uint64_t key
 
 void rogue_connect(struct rogue *r, uint32_t to)
 {
+    rogue_connect_from(r, to, NULL);
+}
+
+void rogue_connect_from(struct rogue *r, uint32_t to, const char *source)
+{
+    struct p2p_address from;
     struct sockaddr_in at = {.sin_family = AF_INET,
                              .sin_port = htons(p2p_net_port(nodes[to].net)),
                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     memset(r, 0, sizeof *r);
     r->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     cr_assert_geq(r->fd, 0);
+    if (source != NULL) {
+        cr_assert(p2p_address_parse(&from, source, 0));
+        cr_assert_eq(bind(r->fd, (struct sockaddr *)&from.storage, from.len), 0);
+    }
     cr_assert_eq(connect(r->fd, (struct sockaddr *)&at, sizeof at), 0);
 }
 

@@ -78,6 +78,8 @@ struct rogue {
 };
 
 void rogue_connect(struct rogue *r, uint32_t to);
+/* `source` is an address of 127.0.0.0/8, or NULL for the system's choice. */
+void rogue_connect_from(struct rogue *r, uint32_t to, const char *source);
 void rogue_send(struct rogue *r, const void *bytes, size_t len);
 /* Whether `len` bytes came; false: the node closed the connection. */
 bool rogue_read(struct rogue *r, uint8_t *bytes, size_t len);

@@ -226,7 +226,7 @@ Test(rogue, silent_strangers_leave_room_for_static_peers)
     node_stop(0);
     node_knows(0, 5, true, 9); /* nobody listens there: it has to come by itself */
     node_start(0);
-    UNTIL(nodes[0].net->fixed[0].has_ip && nodes[0].net->conns == NULL);
+    UNTIL(nodes[0].net->fixed[0].ip_count == 1 && nodes[0].net->conns == NULL);
     for (uint32_t i = 0; i <= P2P_STRANGERS_MAX; i++) {
         silent[i] = connect_from((uint8_t)(1u + i / 32u));
         nets_turn(1);
@@ -248,7 +248,7 @@ Test(rogue, static_peers_that_share_an_address_have_a_handshake_each)
     for (uint32_t i = 5; i < 8; i++)
         node_knows(0, i, true, 9);
     node_start(0);
-    UNTIL(nodes[0].net->fixed[0].has_ip && nodes[0].net->conns == NULL);
+    UNTIL(nodes[0].net->fixed[0].ip_count == 1 && nodes[0].net->conns == NULL);
     for (int i = 0; i < 4; i++)
         rogue_connect(&r[i], 0);
     rogue_closed(&r[3]);
