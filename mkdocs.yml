@@ -50,7 +50,7 @@ nav:
       - internals/architecture.md
       - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-snapshots.md,
                     internals/protocol-versions.md, internals/protocol-eras.md, internals/protocol-envelopes.md,
-                    internals/envelopes.md, model/README.md]
+                    internals/protocol-skipping.md, internals/envelopes.md, model/README.md]
       - Execution: [internals/executor.md, internals/state.md, internals/lookup.md,
                     internals/data.md, internals/programs.md,
                     internals/volition.md, internals/version-1.md]

@@ -11,7 +11,6 @@ static int64_t window_ns(const struct bft_replica *r)
 
 void bft_heard_start(struct bft_replica *r)
 {
-    r->signed_ns = r->now_ns;
     for (uint32_t i = 0; i < r->set_cur->count; i++)
         r->seen[i].heard.at_ns = r->now_ns;
     for (uint32_t i = 0; i < BFT_HEARD_ROUNDS; i++)
@@ -64,11 +63,6 @@ bool bft_heard_lately(const struct bft_replica *r, uint16_t member, int64_t now_
     const struct bft_heard *heard = &r->seen[member].heard;
     return !heard->has_left && now_ns - heard->at_ns <= window_ns(r) / 2 &&
            heard->at_ns >= r->entered_ns[1];
-}
-
-bool bft_self_is_quiet(const struct bft_replica *r)
-{
-    return r->now_ns - r->signed_ns > window_ns(r) / 2;
 }
 
 static bool is_heard(const struct bft_replica *r, uint32_t member)

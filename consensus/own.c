@@ -100,8 +100,6 @@ void bft_own_sign(struct bft_replica *r, const struct bft_signed *m, uint64_t pa
     if (v != BFT_GUARD_OK && v != BFT_GUARD_SAME && !open)
         return; /* bound by what was signed before a restart; the guard would stop the node */
     TD_ASSERT(r->own_count < BFT_OWN_MAX);
-    if (v == BFT_GUARD_OK && m->kind != BFT_SIGNED_BATCH)
-        r->signed_ns = r->now_ns;
     struct bft_own *o = own_at(r, r->own_count++);
     *o = (struct bft_own){.parent_round = parent_round, .msg = copy};
     if (v == BFT_GUARD_SAME) {

@@ -255,7 +255,6 @@ struct bft_replica {
     int64_t entered_ns[BFT_HEARD_ROUNDS]; /* of this round and those entered before it */
     uint32_t skipped;                     /* bit k: round `round` - k was */
     uint64_t rounds_skipped;
-    int64_t signed_ns;      /* when this node last decided to give a sign of life */
     struct bft_round *ring; /* [BFT_ROUND_RING] */
     struct bft_far *far;    /* [n] */
     uint32_t far_count;
@@ -464,8 +463,6 @@ void bft_heard_message(struct bft_replica *r, const struct bft_signed *m);
 void bft_heard_connections(struct bft_replica *r, uint16_t member);
 /* Returns whether the member stays heard although a message that arrives now is ignored. */
 bool bft_heard_lately(const struct bft_replica *r, uint16_t member, int64_t now_ns);
-/* Returns whether the others may soon cease to hear this node. */
-bool bft_self_is_quiet(const struct bft_replica *r);
 /* Returns whether to skip the round that has just been entered from round `left`, which is 0 in a
  * new epoch. */
 bool bft_skip_decide(struct bft_replica *r, uint64_t left);

@@ -97,15 +97,12 @@ void bft_enter_round(struct bft_replica *r, uint64_t round, const struct bft_qc 
     r->stepping_vote = r->stepping_far = true;
 }
 
-/* [P-4.4] */
+/* [P-4.4] Also for a block that is final already, as a sign of life. */
 static void try_commit_vote(struct bft_replica *r, const struct bft_qc *qc)
 {
-    const struct bft_header *root = &r->tree.node[r->tree.root].header;
     bool may = qc->round > r->last_timeout || BFT_PLANT(BFT_PLANT_COMMIT_AFTER_TIMEOUT);
     if (!bft_active(r) || !may || qc->round <= r->last_commit || !bft_own_room(r))
         return;
-    if (root->epoch == r->epoch && qc->round <= root->round && !bft_self_is_quiet(r))
-        return; /* final already: this commit vote would only be a sign of life */
     r->last_commit = qc->round;
     struct bft_signed m = {.kind = BFT_SIGNED_COMMIT};
     m.u.commit.epoch = r->epoch;

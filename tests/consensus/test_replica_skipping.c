@@ -206,7 +206,7 @@ Test(skipping, old_votes_are_no_news_to_a_node_that_has_not_seen_them)
 }
 
 /* The payload is withheld, and the commit certificate comes before the QC. */
-static bool commits_what_is_final(int64_t quiet_ms)
+Test(skipping, a_node_that_could_not_vote_gives_a_sign_of_life)
 {
     so_block(&s);
     while (cl_leader(&s.c, so_view(&s).round) == 0)
@@ -217,17 +217,8 @@ static bool commits_what_is_final(int64_t quiet_ms)
     p.h.payload_root.b[0] = 1;
     s.c.node[0].no_payload = s.c.node[0].no_exec = true;
     cr_assert_eq(so_propose(&s, &p), BFT_OK);
-    s.c.now_ns += quiet_ms * 1000000;
     so_commits(&s, &p.h, SO_OTHERS);
     cr_assert_eq(so_view(&s).final_height, p.h.height);
     so_certify(&s, &p.h);
-    return so_view(&s).last_commit == p.h.round;
-}
-
-Test(skipping, a_node_that_had_nothing_to_sign_gives_a_sign_of_life)
-{
-    cr_expect_not(commits_what_is_final(1));
-    teardown();
-    setup();
-    cr_expect(commits_what_is_final(WINDOW_MS / 2 + 1));
+    cr_expect_eq(so_view(&s).last_commit, p.h.round);
 }

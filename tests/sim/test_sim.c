@@ -181,7 +181,7 @@ static void test_genesis_version(void)
     sim_run(&cfg, &o);
     verdict("a run has the newest protocol version by default",
             !o.violation.set && o.blocks > 0 && o.version == BFT_VERSION_KNOWN);
-    cfg = quick(1, 4, SIM_FAULT_BIT(SIM_FAULT_GARBAGE) | SIM_FAULT_BIT(SIM_FAULT_CRASH));
+    cfg = quick(2, 4, SIM_FAULT_BIT(SIM_FAULT_GARBAGE) | SIM_FAULT_BIT(SIM_FAULT_CRASH));
     cfg.version = BFT_VERSION_KNOWN - 1u;
     cfg.ready = SIM_NODES_MAX;
     sim_run(&cfg, &o);
@@ -293,7 +293,8 @@ static void test_skipping(void)
     for (uint32_t kind = 0; kind < sizeof NAMES / sizeof NAMES[0]; kind++) {
         uint64_t blocks;
         const struct sim_violation v = sim_run_skipping(cfg, (enum sim_skipping)kind, &blocks);
-        printf("    %u blocks %s\n", (unsigned)blocks, v.text);
+        if (v.set)
+            printf("    %s\n", v.text);
         verdict(NAMES[kind], !v.set && blocks > 20);
     }
 }

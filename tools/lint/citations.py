@@ -7,7 +7,7 @@ TITLE = "cited protocol sections exist, each defined once"
 
 SPECS = ("docs/internals/protocol.md", "docs/internals/protocol-messages.md", "docs/internals/protocol-eras.md",
          "docs/internals/protocol-versions.md", "docs/internals/protocol-envelopes.md",
-         "docs/internals/protocol-snapshots.md")
+         "docs/internals/protocol-snapshots.md", "docs/internals/protocol-skipping.md")
 CITATION = re.compile(r"\[(P-[^\]\n]*)\]")
 PLACE = re.compile(r"P-(\d+(?:\.\d+)?)$")
 DEFINITION = re.compile(r"^(?:#+[ ]|[-*][ ]|\|[ ]?)?[ ]*\**\[P-(\d+\.\d+)\]", re.M)
