@@ -12,15 +12,23 @@ void shell_yield_attached(struct shell_yield *y, int64_t now_ns)
     y->quorum_ns = now_ns;
 }
 
+/* A node without peers may be in an epoch before its own, and must yield then too. */
+static uint64_t stake_of(const struct bft_set *set, uint16_t self)
+{
+    return self != BFT_NO_SIGNER ? set->v[self].stake : 0;
+}
+
 void shell_yield_frame(struct shell_yield *y, const struct bft_set *set, uint16_t self,
                        uint16_t member, int64_t now_ns)
 {
-    if (self == BFT_NO_SIGNER || member == BFT_NO_SIGNER || member == self ||
-        bft_bitmap_has(&y->spoke, member))
+    if (set->epoch != y->epoch) /* which only a quorum can have ended */
+        shell_yield_attached(y, now_ns);
+    y->epoch = set->epoch;
+    if (member == BFT_NO_SIGNER || member == self || bft_bitmap_has(&y->spoke, member))
         return;
     bft_bitmap_add(&y->spoke, member);
     y->weight += set->v[member].stake;
-    if (y->weight + set->v[self].stake >= set->quorum)
+    if (y->weight + stake_of(set, self) >= set->quorum)
         shell_yield_attached(y, now_ns);
 }
 
@@ -30,7 +38,7 @@ bool shell_yield_decide(struct shell_yield *y, const struct bft_set *set, uint16
     if (final_height != y->final_height)
         y->doublings = 0;
     y->final_height = final_height;
-    if (self == BFT_NO_SIGNER || set->v[self].stake >= set->quorum) /* it needs nobody */
+    if (stake_of(set, self) >= set->quorum) /* it needs nobody */
         shell_yield_attached(y, now_ns);
     const int64_t waited_ns = now_ns - y->quorum_ns;
     if (waited_ns < PATIENCE_NS << y->doublings || waited_ns < 2 * status_interval_ns)

@@ -10,7 +10,7 @@ struct shell_yield {
     uint64_t weight;         /* theirs */
     int64_t quorum_ns;       /* it attached, or last completed a quorum of such members */
     int64_t barred_until_ns;
-    uint64_t final_height;
+    uint64_t epoch, final_height;
     uint32_t doublings;
 };
 

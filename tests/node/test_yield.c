@@ -44,3 +44,19 @@ Test(yield, needs_frames_from_a_quorum_of_different_members)
     set.v[0].stake = set.quorum;
     cr_expect_eq(patience(0, 3, 1), NEVER, "it is a quorum");
 }
+
+Test(yield, also_in_an_epoch_before_its_own)
+{
+    cr_expect(shell_yield_decide(&y, &set, BFT_NO_SIGNER, 0, SECOND, 10 * SECOND));
+}
+
+Test(yield, counts_anew_when_the_stakes_change)
+{
+    shell_yield_frame(&y, &set, 0, 1, 0);
+    set.epoch++;
+    set.v[1].stake = 10;
+    set.quorum = 9;
+    for (uint16_t member = 1; member < 4; member++)
+        shell_yield_frame(&y, &set, 0, member, 9 * SECOND);
+    cr_expect_not(shell_yield_decide(&y, &set, 0, 0, SECOND, 10 * SECOND));
+}
