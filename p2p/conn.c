@@ -254,7 +254,9 @@ static bool key_welcome(struct p2p_conn *c)
     if (unexpected && !may_vouch(c))
         return refuse_unexpected(c);
     c->is_static = (c->is_static && !unexpected) || p2p_is_static(net, key);
-    if (p2p_marks_banned(net->marks, key, p2p_now(net))) {
+    /* A static peer's address is let in despite a ban, but only for that peer's sake. */
+    if (p2p_marks_banned(net->marks, key, p2p_now(net)) ||
+        (!c->outgoing && !c->is_static && p2p_marks_banned_ip(net->marks, &c->ip, p2p_now(net)))) {
         c->quiet = true;
         net->stats.banned++;
         p2p_conn_doom(c, "banned");

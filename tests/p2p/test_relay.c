@@ -274,3 +274,28 @@ Test(relay, a_static_peer_has_places_at_every_address_of_its_name)
     for (uint32_t i = 0; i < P2P_STRANGERS_MAX; i++)
         rogue_end(&silent[i]);
 }
+
+Test(relay, a_static_peers_address_lifts_a_ban_only_for_that_peer)
+{
+    struct rogue r;
+    node_stop(0);
+    node_knows(0, 6, true, nodes[0].options.listen_port);
+    strcpy(nodes[0].peers[0].host, "relays.example");
+    nodes[0].options.resolver = two_relays;
+    node_start(0);
+    nodes[0].net->ban_loopback = true;
+    UNTIL(nodes[0].net->fixed[0].attempts == 1);
+    rogue_connect_from(&r, 0, "127.0.0.9");
+    cr_assert(comes_up(&r, 5));
+    p2p_penalize(nodes[0].net, nodes[0].last_up, P2P_SCORE_FULL, "test");
+    rogue_closed(&r);
+
+    const uint64_t refused = nodes[0].net->stats.banned;
+    rogue_connect_from(&r, 0, "127.0.0.9");
+    (void)rogue_shake(&r, 7, &CHAIN);
+    UNTIL(nodes[0].net->stats.banned == refused + 1u);
+    rogue_end(&r);
+    rogue_connect_from(&r, 0, "127.0.0.9");
+    cr_expect(comes_up(&r, 6));
+    rogue_end(&r);
+}
