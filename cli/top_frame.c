@@ -180,6 +180,30 @@ static void modes(struct frame *f, const json_t *s)
         line(f, PLAIN, "rollup: data on L1  TEE factor %s", tee);
 }
 
+/* A follower has no duty, and an older node does not say. */
+static void duty(struct frame *f, const json_t *d)
+{
+    const char *state = text(d, "state");
+    char age[24];
+    if (strcmp(state, "signing") == 0)
+        line(f, GREEN, "signing, last vote %s ago", span(age, number(d, "last_vote_age_ms")));
+    else if (strcmp(state, "not_signing") == 0)
+        line(f, RED, "NOT signing: %.200s", text(d, "reason"));
+    else if (strcmp(state, "standby") == 0)
+        line(f, GREEN, "%s", "standby: the signer serves another node");
+    else if (strcmp(state, "not_in_set") == 0)
+        line(f, YELLOW, "%s", "NOT signing: this key is not in the validator set");
+    if (!f->report || !yes(d, "in_set"))
+        return;
+    line(f, PLAIN,
+         "  stake %" PRIu64 " of %" PRIu64 "; since the start %" PRIu64 " blocks proposed, %" PRIu64
+         " turns missed",
+         number(d, "stake"), number(d, "total_stake"), number(d, "blocks_proposed"),
+         number(d, "missed_slots"));
+    line(f, yes(d, "chain_needs_node") ? YELLOW : PLAIN, "  the chain %s without this node",
+         yes(d, "chain_needs_node") ? "stops" : "goes on");
+}
+
 static void head(struct frame *f, const json_t *s)
 {
     const json_t *pool = json_object_get(s, "mempool"), *part;
@@ -204,6 +228,7 @@ static void head(struct frame *f, const json_t *s)
     json_array_foreach(json_object_get(s, "affected"), i, part)
         line(f, paint_of(text(part, "health")), "  %-10.20s %.200s", text(part, "component"),
              text(part, "reason"));
+    duty(f, json_object_get(s, "duty"));
     line(f, PLAIN, "%s", "");
     line(f, PLAIN,
          "latest %-9" PRIu64 " safe %-9" PRIu64 " finalized %-9" PRIu64 " newest %s ago%s",

@@ -100,8 +100,25 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: rounds end by timeout"
           description: Leaders are slow or gone, or links are worse than delta_ms allows.
+      - alert: TandemNotSigning
+        # Other rules cover a missing signer, and a node that gets no blocks.
+        expr: >-
+          tandem_duty{state="not_signing"} == 1
+          unless on (instance) (tandem_remote_signer_attached == 0 or tandem_head_age_seconds > 15)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a validator's key and does not vote"
+          description: "`tandem status` says why."
+      - alert: TandemNotInSet
+        expr: tandem_duty{state="not_in_set"} == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: its key is not in the validator set"
+          description: It has left, was evicted or slashed, or still waits to join. See `tandem validator info`.
       - alert: TandemLeaderSlotsMissed
-        expr: increase(tandem_missed_leader_slots_total[10m]) > 2
+        expr: increase(tandem_missed_leader_slots_total[10m]) > 2 unless on (instance) tandem_duty{state="standby"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} missed {{ $value }} of its turns to propose"
@@ -126,12 +143,12 @@ groups:
   - name: tandem-machine
     rules:
       - alert: TandemSignerAway
-        expr: tandem_remote_signer_attached == 0
+        expr: tandem_remote_signer_attached == 0 unless on (instance) tandem_duty{state="standby"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is without its remote signer and signs nothing"
-          description: Its /healthz says why. Leave a standby node out of this rule.
+          description: Its /healthz says why.
       - alert: TandemDiskLow
         expr: tandem_disk_free_bytes < 4294967296
         for: 1m

@@ -140,7 +140,7 @@ void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out)
         out->needed = (uint32_t)(v->quorum_stake / each + (v->quorum_stake % each > 0 ? 1u : 0u));
 }
 
-static uint64_t stopped_after(const struct node_ops_view *v)
+uint64_t node_ops_stopped_after(const struct node_ops_view *v)
 {
     uint64_t limit = v->block_interval_ns > UINT64_MAX / STOPPED_INTERVALS
                          ? UINT64_MAX
@@ -221,7 +221,7 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
     else if (v->start_error != NULL)
         (void)snprintf(out, NODE_REASON_BYTES, "the sequencer does not sign: %.150s",
                        v->start_error);
-    else if (v->head_age_ns < stopped_after(v))
+    else if (v->head_age_ns < node_ops_stopped_after(v))
         return false;
     else if (too_few(v, few)) /* a node that is cut off takes all others for absent */
         (void)snprintf(out, NODE_REASON_BYTES, "%.150s%s", few,
@@ -254,7 +254,7 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
 static void consensus(const struct node_ops_view *v, struct node_component_health *h)
 {
     char cause[NODE_REASON_BYTES];
-    uint64_t limit = stopped_after(v);
+    uint64_t limit = node_ops_stopped_after(v);
     if (v->core.mode == BFT_MODE_HALTED)
         say(h, NODE_NOT_READY, "halted: %s", halt_text(v->core.halt));
     else if (v->start_error != NULL)

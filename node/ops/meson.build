@@ -12,6 +12,6 @@ dashboard_c = custom_target('dashboard', input: dashboard_page, output: 'dashboa
   command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
 node_ops_deps = [base_host, consensus, executor]
 node_ops_lib = static_library('node_ops',
-  'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', dashboard_c,
+  'duty.c', 'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', dashboard_c,
   include_directories: root, dependencies: node_ops_deps, c_args: command_args)
 node_ops = declare_dependency(link_with: node_ops_lib, dependencies: node_ops_deps)

@@ -19,6 +19,10 @@
     X(round, gauge)                                                                                \
     X(round_changes_total, counter)                                                                \
     X(rounds_skipped_total, counter)                                                               \
+    X(duty, gauge)                                                                                 \
+    X(duty_stake, gauge)                                                                           \
+    X(duty_chain_needs_node, gauge)                                                                \
+    X(duty_last_vote_age_seconds, gauge)                                                           \
     X(commit_latency_seconds, histogram)                                                           \
     X(proposals_total, counter)                                                                    \
     X(votes_total, counter)                                                                        \

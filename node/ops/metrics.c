@@ -9,6 +9,11 @@ static void head(struct node_ops_text *t, const char *name, const char *type, co
     node_ops_print(t, "# HELP tandem_%s %s\n# TYPE tandem_%s %s\n", name, help, name, type);
 }
 
+void node_ops_family(struct node_ops_text *t, const char *name, const char *type, const char *help)
+{
+    head(t, name, type, help);
+}
+
 static void one(struct node_ops_text *t, const char *name, const char *type, const char *help,
                 uint64_t value)
 {
@@ -435,6 +440,7 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     head(t, "chain_info", "gauge", "Always 1; the label says which chain the node serves.");
     node_ops_print(t, "tandem_chain_info{chain_id=\"%" PRIu64 "\"} 1\n", v->chain_id);
     chain(t, v);
+    node_ops_duty_metrics(t, v);
     network(t, v);
     envelopes(t, &v->envelopes);
     transactions(t, v);

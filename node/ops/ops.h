@@ -240,6 +240,9 @@ struct node_ops_view {
     const char *signer_error;  /* why this validator does not sign; NULL: it does, or is none */
     const char *start_error;   /* why a sole sequencer does not sign yet; NULL: none */
     bool remote_signer, signer_attached;
+    bool is_standby;        /* that signer serves another node */
+    bool has_voted;         /* since the start, */
+    uint64_t vote_age_ns;   /* last so long ago */
     uint64_t signer_losses; /* attachments to the remote signer that ended */
     bool disk_known, clock_known;
     uint64_t disk_free_bytes, disk_min_bytes, db_bytes;

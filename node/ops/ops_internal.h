@@ -21,6 +21,14 @@ struct node_ops_online {
 };
 void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out);
 
+/* Returns the nanoseconds without a block after which blocks count as stopped. */
+uint64_t node_ops_stopped_after(const struct node_ops_view *v);
+/* Begins a family of metrics; `name` is without the prefix. */
+void node_ops_family(struct node_ops_text *t, const char *name, const char *type, const char *help);
+/* Appends the member "duty" with a comma before it. */
+void node_ops_duty_status(struct node_ops_text *t, const struct node_ops_view *v);
+void node_ops_duty_metrics(struct node_ops_text *t, const struct node_ops_view *v);
+
 const char *node_ops_mode(enum bft_mode mode);
 
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v);

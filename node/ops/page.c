@@ -43,7 +43,9 @@ static int healthz(struct node_ops_text *t, const struct node_ops_view *v)
         node_ops_json_string(t, c[i].health == NODE_READY ? NULL : c[i].reason);
         node_ops_append(t, "}", 1);
     }
-    node_ops_print(t, "}}\n");
+    node_ops_append(t, "}", 1);
+    node_ops_duty_status(t, v);
+    node_ops_print(t, "}\n");
     return worst < NODE_NOT_READY ? 200 : 503;
 }
 

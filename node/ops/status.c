@@ -283,6 +283,7 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
     string(t, "cause", stopped ? cause : NULL);
     protocol(t, v);
     health(t, v);
+    node_ops_duty_status(t, v);
     validators(t, v);
     peers(t, v);
     blocks(t, v);

@@ -439,11 +439,24 @@ static void do_fetch(struct node_shell *s, const struct bft_effect *fx)
     shell_send(s, peer, &m);
 }
 
+/* A node that refuses everybody else's blocks still votes for its own, so those count only for one
+ * that leads most rounds. */
+static void note_vote(struct node_shell *s, const struct bft_vote *vote)
+{
+    struct bft_sets sets;
+    bft_sets_get(s->replica, &sets);
+    s->stats.votes_cast++;
+    if (bft_leader_of(s->replica, vote->epoch, vote->round) != vote->signer ||
+        sets.cur->v[vote->signer].stake >= sets.cur->weak)
+        s->stats.voted_ns = shell_mono(s);
+}
+
 static void do_effect(struct node_shell *s, const struct bft_effect *fx)
 {
     switch (fx->kind) {
     case BFT_FX_SIGN:
-        s->stats.votes_cast += fx->u.sign.msg.kind == BFT_SIGNED_VOTE ? 1u : 0u;
+        if (fx->u.sign.msg.kind == BFT_SIGNED_VOTE)
+            note_vote(s, &fx->u.sign.msg.u.vote);
         if (s->remote != NULL)
             shell_remote_sign(s, fx);
         else

@@ -100,6 +100,7 @@ void shell_remote_status(const struct node_shell *s, struct node_shell_status *o
         return;
     out->remote_signer = true;
     out->signer_error = s->remote->attached ? NULL : s->remote->error;
+    out->is_standby = s->remote->trouble == node_signer_refusal_text(NODE_SIGNER_IN_USE);
     out->signer_losses = s->remote->losses;
 }
 

@@ -151,7 +151,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 43);
+    cr_assert_eq(x.count, 48);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }
@@ -592,6 +592,47 @@ Test(ops, a_full_backlog_shows_on_every_page)
     expect_on("/metrics", 200, "\ntandem_backlog_blocked 1\n");
     fixture.view.backlog.known = false;
     expect_on("/status", 200, "\"backlog\":null");
+}
+
+static void expect_duty(const char *state, const char *reason)
+{
+    char wanted[160];
+    (void)snprintf(wanted, sizeof wanted, "\"duty\":{\"state\":\"%s\",\"reason\":%s", state,
+                   reason);
+    expect_on("/status", 200, wanted);
+    (void)page("/healthz");
+    cr_expect_not_null(strstr(text.data, wanted), "%s", text.data);
+    (void)snprintf(wanted, sizeof wanted, "\ntandem_duty{state=\"%s\"} 1\n", state);
+    expect_on("/metrics", 200, wanted);
+}
+
+Test(ops, the_duty_is_told_apart_from_readiness)
+{
+    struct node_ops_view *v = &fixture.view;
+    v->has_voted = true;
+    v->vote_age_ns = 9999 * MS;
+    expect_duty("signing", "null");
+    expect_on("/status", 200, "\"chain_needs_node\":false,\"last_vote_age_ms\":9999");
+    v->vote_age_ns += MS;
+    expect_duty("not_signing", "\"blocks come without its votes");
+    expect_on("/readyz", 200, "ready");
+    v->quorum_stake = UINT32_MAX;
+    expect_on("/metrics", 200, "\ntandem_duty_chain_needs_node 1\n");
+    setup();
+    v->signer_error = "the signer is away";
+    expect_duty("not_signing", "\"the signer is away");
+    v->is_standby = true;
+    expect_duty("standby", "null");
+    expect_on("/readyz", 503, "signer");
+    setup();
+    for (uint32_t i = 0; i < v->validator_count; i++)
+        fixture.validators[i].self = false;
+    expect_duty("not_in_set", "null");
+    expect_on("/readyz", 200, "ready");
+    v->sync = NODE_SYNC_BEHIND;
+    expect_duty("not_signing", "\"this node is catching up");
+    v->role = "follower";
+    expect_duty("follower", "null");
 }
 
 Test(ops, a_node_that_cannot_read_l1_says_so_on_every_page)

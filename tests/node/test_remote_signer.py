@@ -70,6 +70,9 @@ class Home:
     def head(self):
         return json.loads(self.page("/status") or '{"latest": 0}')["latest"]
 
+    def duty(self):
+        return json.loads(self.page("/status"))["duty"]["state"]
+
     def grow(self):
         goal = self.head() + 3
         until(f"block {goal} at {self.path.name}", lambda: self.head() >= goal)
@@ -169,7 +172,8 @@ class RemoteSigner(unittest.TestCase):
         for _ in range(YIELDS):
             head = other.head()
             until("both follow", lambda: min(node.head() for node in nodes) >= head)
-            signing = ["\ntandem_remote_signer_attached 1\n" in node.page("/metrics") for node in nodes].index(True)
+            until("one signs, and one stands by", lambda: sorted(map(Home.duty, nodes)) == ["signing", "standby"])
+            signing = [node.duty() for node in nodes].index("signing")
             yields = nodes[signing].log().count("yields to a standby")
             time.sleep(random.random())
             lines[signing].is_cut, began = True, time.monotonic()

@@ -135,6 +135,9 @@ class Walk:
         self.fault("link n3->n0,n1,n2 --delay 3s")
         self.fire(LeaderSlotsMissed="n3", RoundsTimeOut="n0 n1 n2 n3")
         self.end()
+        self.fault("clock n2 --skew -1m")  # it takes every proposal for one from the future
+        self.fire(NotSigning="n2")
+        self.end()
         self.fault("byz n3 equivocate")
         until("a node has seen it", lambda: any(alert == "Equivocation" for alert, _ in self.firing()), 120)
         self.fired.add("Equivocation")

@@ -43,6 +43,8 @@ FAULTS = {
     "HeightsDiffer": {"head_height": held(10**6, 0)},
     "RoundsTimeOut": {'round_changes_total{reason="timeout"}': rising(20)},
     "LeaderSlotsMissed": {"missed_leader_slots_total": rising(1)},
+    "NotSigning": {'duty{state="not_signing"}': ON},
+    "NotInSet": {'duty{state="not_in_set"}': ON},
     "Equivocation": {"equivocations_seen_total": rising(1)},
     "SignatureRefused": {'sign_refused_total{reason="conflict"}': rising(1)},
     "CommitsSlow": slow("commit_latency_seconds"),
@@ -165,6 +167,12 @@ class Monitoring(unittest.TestCase):
                         "promql_expr_test": [firing(alert, BEGIN - 5), firing(alert, END - 5, "n0"),
                                              firing(alert, LAST)]}
                        for alert in FAULTS])
+
+    def test_a_standby_fires_no_alert(self):
+        standby = [at("n0", "tandem_duty", 'state="standby"', f"1x{LAST}")]
+        self.promtool([{"interval": "1m", "promql_expr_test": [firing(alert, END - 5)],
+                        "input_series": standby + [one for one in self.inputs(alert) if "duty" not in one["series"]]}
+                       for alert in ("SignerAway", "LeaderSlotsMissed")])
 
     def test_a_node_is_down_until_it_answers_and_nothing_scraped_is_no_good_news(self):
         days = 3 * 24 * 12  # in steps of five minutes

@@ -7,7 +7,8 @@ from tree import Tree, line_of
 
 TITLE = "every metric of a node is listed"
 
-LIST, SOURCES = "node/ops/metric_names.h", ("node/ops/metrics.c", "node/ops/standing.c")
+LIST = "node/ops/metric_names.h"
+SOURCES = ("node/ops/duty.c", "node/ops/metrics.c", "node/ops/standing.c")
 # A call that writes a family: its output, then its name, then its type or help.
 FAMILY = re.compile(r'\(\s*t,\s*"([a-z0-9_]+)",\s*"')
 
