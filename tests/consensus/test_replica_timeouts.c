@@ -30,7 +30,8 @@ static int64_t patience(void)
     uint32_t before = timeouts();
     while (timeouts() == before) {
         cr_assert_leq(s.c.node[0].timer_ns - from, INT64_C(60000000000));
-        s.c.now_ns = s.c.node[0].timer_ns;
+        if (s.c.node[0].timer_ns > s.c.now_ns) /* else a case has jumped past it */
+            s.c.now_ns = s.c.node[0].timer_ns;
         cl_tick(&s.c, 0);
     }
     return SO_MS(s.c.now_ns - from);
