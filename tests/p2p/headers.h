@@ -6,7 +6,7 @@
 
 #include "p2p/proxy.h"
 
-#define HEADER_ROOM (2u * P2P_PROXY_BYTES_MAX)
+#define HEADER_ROOM ((size_t)2 * P2P_PROXY_BYTES_MAX)
 #define HEADER_PORT 0x1234u
 
 /* Returns the length.  Without a `client` the command is LOCAL.  One TLV of type NOOP takes
