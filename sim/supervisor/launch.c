@@ -120,7 +120,8 @@ static int fix_conditions(void)
     CPU_SET(choose_processor(), &one);
     (void)sched_setaffinity(0, sizeof one, &one);
     /* A woken thread then does not displace its waker, which is about to sleep. */
-    (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+    if (sched_getscheduler(0) != SCHED_IDLE)
+        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
     (void)getrlimit(RLIMIT_NOFILE, &files);
     (void)getrlimit(RLIMIT_STACK, &stack);
     files.rlim_cur = files.rlim_max =
