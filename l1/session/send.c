@@ -77,7 +77,7 @@ bool session_begin(struct l1_session *s, const char *format, ...)
                             "another process is running the same command\nWait until it has ended");
     uint8_t *kept = td_file_read(s->journal, RUN_LETTERS, &len);
     if (kept == NULL && errno != EFBIG)
-        return session_fail(s, NODE_EXIT_IO, "%s: %s", s->journal, strerror(errno));
+        return session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", s->journal, strerror(errno));
     const bool good = kept != NULL && strspn((const char *)kept, "0123456789abcdef") == RUN_LETTERS;
     if (good)
         memcpy(s->run, kept, RUN_LETTERS);
