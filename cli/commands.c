@@ -38,10 +38,10 @@ typedef int (*run_fn)(FILE *out, FILE *err, int argc, char **argv);
 
 static int run_version(FILE *out, FILE *err, int argc, char **argv);
 
-enum group { START, TEST, USE, OPERATE, SERVE, GOVERN, DEVELOP, ABOUT };
+enum group { TEST, START, USE, OPERATE, SERVE, GOVERN, DEVELOP, ABOUT };
 
 static const char *const GROUPS[] = {
-    [START] = "Get started",      [TEST] = "Test networks",
+    [START] = "Start a node",     [TEST] = "Test networks",
     [USE] = "Use a chain",        [OPERATE] = "Operate a node",
     [SERVE] = "Run a service",    [GOVERN] = "Launch and govern a chain",
     [DEVELOP] = "Develop Tandem", [ABOUT] = "About this program",
@@ -55,13 +55,13 @@ static const struct {
     const char *summary;
     run_fn run;
 } COMMANDS[] = {
+    {TEST, "testnet", "run a local network with an L1, inject faults, and play scenarios", NULL},
+    {TEST, "dev", "run a chain for tests, with snapshots, time travel and forks", NULL},
+    {TEST, "sim", "replay a whole rollup, or its consensus, under faults from a seed", NULL},
     {START, "init", "create a home folder with options, keys and genesis", node_init_run},
     {START, "start", "run the node of a home folder", node_start_run},
     {START, "status", "show the state of a running node", node_status_run},
     {START, "doctor", "check keys, machine, ports, L1 and a running node", node_doctor_run},
-    {TEST, "testnet", "run a local network with an L1, inject faults, and play scenarios", NULL},
-    {TEST, "sim", "replay a whole rollup, or its consensus, under faults from a seed", NULL},
-    {TEST, "dev", "run a chain for tests, with snapshots, time travel and forks", NULL},
     {USE, "bridge", "deposit, withdraw, claim, refund and transfer assets", node_bridge_cli_run},
     {USE, "force", "send a transaction through L1, past the validators", node_force_run},
     {USE, "volition", "move money off chain, where it is cheaper to spend, and back",

@@ -80,7 +80,7 @@ class Completions(unittest.TestCase):
     def test_help_fits_a_terminal_and_begins_with_a_users_commands(self):
         lines = run(TANDEM, "--help").stdout.splitlines()
         self.assertEqual([line for line in lines if len(line) > 80], [])
-        self.assertEqual(self.tree.commands["tandem"].words[:4], ["testnet", "dev", "init", "start"])
+        self.assertEqual(self.tree.commands["tandem"].words[:5], ["testnet", "dev", "sim", "init", "start"])
 
     def test_reference_and_manual_page_have_every_command(self):
         manual = reference.manual(TANDEM, self.tree)

@@ -178,7 +178,7 @@ class Walk:
     def l1_misleads(self):
         a = self.a
         endpoints = (f"http://127.0.0.1:{a.base + 10 * node + 8}" for node in (3, 0, 2))
-        a.restart_node(1, "--l1.endpoints=" + ",".join(endpoints))
+        a.restart_settle(1, "--l1.endpoints=" + ",".join(endpoints))
         self.fault("l1 lag 20 n3")
         self.fire(L1EndpointLies="n1")
         self.end()
