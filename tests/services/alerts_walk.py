@@ -182,14 +182,18 @@ class Walk:
         self.fault("l1 lag 20 n3")
         self.fire(L1EndpointLies="n1")
         self.end()
+        passed("an endpoint that is outvoted")
+
+    def l1_does_not_finalize(self):
+        """It is not undone, since the chain's time cannot go back."""
+        a = self.a
         self.fault("l1 stall-finality")
         for minutes, alert in (35, "L1OriginOld"), (125, "L1OriginExpiring"):  # time passes on every node
             time.sleep(5)
             for node in range(4):
                 a.fault(a.home(node), "clock", minutes * 60_000)
             self.fire(**{alert: "n0 n1 n2 n3"})
-        self.end()
-        passed("an endpoint that is outvoted, and an L1 that does not finalize")
+        passed("an L1 that does not finalize")
 
     def a_verifier_is_flawed(self):
         a, entry = self.a, self.a.read("council", "entryOf(uint64)", 3)
@@ -227,5 +231,5 @@ if __name__ == "__main__":
         walk = Walk(local)
         stages = (walk.every_panel_has_data, walk.nodes_go_down, walk.a_node_is_cut_off, walk.validators_misbehave,
                   walk.l1_fails, walk.machines_fail, walk.l1_misleads, walk.governance_acts, walk.a_verifier_is_flawed,
-                  walk.targets_are_removed, walk.all_have_fired)
+                  walk.l1_does_not_finalize, walk.targets_are_removed, walk.all_have_fired)
         play(*(stage for stage in stages if not OPTIONS.only or stage.__name__ in OPTIONS.only.split(",")))
