@@ -44,6 +44,7 @@ static void note_size(uint32_t inode, uint64_t bytes)
 {
     struct simk_inode *file = &simk->inodes[inode];
     file->modified_ns = SIMK_WALL_NS + simk->now_ns;
+    simk_pages_reclaim(inode, (uint32_t)((bytes + SIMK_PAGE_BYTES - 1u) / SIMK_PAGE_BYTES));
     if (bytes == 0)
         simk_file_synced(inode);
     else if (bytes < file->synced_bytes)
@@ -105,14 +106,19 @@ long simk_call_open(struct simk_call *c)
 
 /* ---- writing */
 
-static void save_page(int fd, uint32_t inode, uint32_t index)
+static uint32_t new_page(uint32_t inode, uint32_t index)
 {
-    const uint64_t offset = (uint64_t)index * SIMK_PAGE_BYTES;
     const uint32_t page = simk_page_add(inode, index);
     if (page == 0)
         simk_stop(SIMK_UNSUPPORTED, "more than %u pages are overwritten and not synced",
                   SIMK_PAGES_MAX);
-    uint8_t *bytes = simk->page_bytes[page];
+    return page;
+}
+
+static void save_page(int fd, uint32_t inode, uint32_t index)
+{
+    const uint64_t offset = (uint64_t)index * SIMK_PAGE_BYTES;
+    uint8_t *bytes = simk->page_bytes[new_page(inode, index)];
     long len = SYS(pread64, fd, bytes, SIMK_PAGE_BYTES, offset);
     if (len == -EBADF) { /* it is open only for writing */
         char path[32];
@@ -145,9 +151,13 @@ void simk_before_write(int fd, int64_t offset, uint64_t len)
             (SYS(fcntl, fd, F_GETFL) & O_APPEND) != 0 ? about.st_size : SYS(lseek, fd, 0, SEEK_CUR);
     /* Pages behind the synced end were zero, and need no copy. */
     for (uint64_t at = (uint64_t)offset / SIMK_PAGE_BYTES * SIMK_PAGE_BYTES;
-         at < (uint64_t)offset + len && at < file->synced_bytes; at += SIMK_PAGE_BYTES)
-        if (simk_page_find(inode, (uint32_t)(at / SIMK_PAGE_BYTES)) == 0)
+         at < (uint64_t)offset + len && at < file->synced_bytes; at += SIMK_PAGE_BYTES) {
+        const uint32_t page = simk_page_find(inode, (uint32_t)(at / SIMK_PAGE_BYTES));
+        if (page == 0)
             save_page(fd, inode, (uint32_t)(at / SIMK_PAGE_BYTES));
+        else
+            simk->pages[page].is_abandoned = false;
+    }
 }
 
 long simk_call_resize(struct simk_call *c)
@@ -175,6 +185,27 @@ static void take_sync_time(struct simk_call *c)
     simk_wait(c, SIMK_STALLS, simk->now_ns + usual_ns / 2u + draw % usual_ns);
 }
 
+/* Linux marks the pages of a failed sync as clean, so that no later sync writes them. */
+static void abandon_pages(int fd, uint32_t inode)
+{
+    struct simk_inode *file = &simk->inodes[inode];
+    struct stat about = {0};
+    if (file->machine == 0)
+        return;
+    SYS(fstat, fd, &about);
+    for (uint32_t index = 0; (uint64_t)index * SIMK_PAGE_BYTES < (uint64_t)about.st_size; index++) {
+        uint32_t page = simk_page_find(inode, index);
+        if (page == 0 && (uint64_t)index * SIMK_PAGE_BYTES >= file->synced_bytes) {
+            page = new_page(inode, index);
+            memset(simk->page_bytes[page], 0, SIMK_PAGE_BYTES);
+        }
+        if (page != 0)
+            simk->pages[page].is_abandoned = true;
+    }
+    file->failed_on = file->machine;
+    simk_file_synced(inode);
+}
+
 /* Others run while the disk works.  What they write to the file meanwhile is synced too. */
 long simk_call_sync_file(struct simk_call *c)
 {
@@ -184,6 +215,8 @@ long simk_call_sync_file(struct simk_call *c)
         return simk_call_quiet(c);
     take_sync_time(c);
     const long failed = d.is_fragile ? simk_fault_at(c, SIMK_AT_SYNC, pattern, false) : 0;
+    if (failed != 0)
+        abandon_pages((int)c->a[0].n, d.inode);
     if (failed != 0 || d.inode == 0 || simk_ignores_sync(pattern))
         return failed;
     simk_file_synced(d.inode);

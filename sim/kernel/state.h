@@ -101,6 +101,7 @@ struct simk_inode {
     bool is_known;        /* the members below are set */
     uint16_t kept;        /* its links in SIMK_KEPT */
     uint32_t machine;     /* that has written it since its last sync; 0: it is synced */
+    uint32_t failed_on;   /* the machine on which a sync of it has failed; 0: none */
     uint32_t pages;       /* the first of its saved pages; 0: none */
     uint64_t modified_ns; /* by the wall clock */
     uint64_t dirty_ns, synced_bytes;
@@ -111,6 +112,8 @@ struct simk_inode {
 struct simk_page {
     uint32_t inode, index;
     uint32_t next_of_inode, next_of_bucket;
+    /* Its sync has failed.  Linux then shows the new content, but writes it only if it changes. */
+    bool is_abandoned;
 };
 
 struct simk_entry {

@@ -41,18 +41,30 @@ uint32_t simk_page_add(uint32_t inode, uint32_t index)
 void simk_file_synced(uint32_t inode)
 {
     struct simk_inode *file = &simk->inodes[inode];
-    while (file->pages != 0) {
-        const uint32_t page = file->pages;
+    for (uint32_t *next = &file->pages; *next != 0;) {
+        const uint32_t page = *next;
         struct simk_page *saved = &simk->pages[page];
+        if (saved->is_abandoned) {
+            next = &saved->next_of_inode;
+            continue;
+        }
         uint32_t *link = bucket_of(inode, saved->index);
         while (*link != page)
             link = &simk->pages[*link].next_of_bucket;
         *link = saved->next_of_bucket;
-        file->pages = saved->next_of_inode;
+        *next = saved->next_of_inode;
         saved->next_of_inode = simk->free_page;
         simk->free_page = page;
     }
     file->machine = 0;
+}
+
+void simk_pages_reclaim(uint32_t inode, uint32_t first)
+{
+    for (uint32_t page = simk->inodes[inode].pages; page != 0;
+         page = simk->pages[page].next_of_inode)
+        if (simk->pages[page].index >= first)
+            simk->pages[page].is_abandoned = false;
 }
 
 void simk_kept_path(char out[SIMK_FILE_BYTES], const char *disk, uint64_t number)

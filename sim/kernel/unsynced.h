@@ -8,8 +8,10 @@
 uint32_t simk_page_find(uint32_t inode, uint32_t index);
 /* Returns a new saved page for the caller to fill, or 0 if there is no room. */
 uint32_t simk_page_add(uint32_t inode, uint32_t index);
-/* Takes the file's present content for durable. */
+/* Takes the file's present content for durable, except for its abandoned pages. */
 void simk_file_synced(uint32_t inode);
+/* Lets the next sync cover the abandoned pages from this index on. */
+void simk_pages_reclaim(uint32_t inode, uint32_t first);
 
 /* Takes the change at this index for durable, and removes it from the list.  `disk` is the path at
  * which the caller sees the disk. */

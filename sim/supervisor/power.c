@@ -51,6 +51,22 @@ static void lose_pages(const char *path, uint32_t inode, uint64_t bytes)
     close(fd);
 }
 
+static void lose_abandoned_pages(const char *path, uint32_t inode)
+{
+    struct stat about;
+    const int fd = open(path, O_WRONLY | O_CLOEXEC);
+    TD_ASSERT(fd >= 0 && fstat(fd, &about) == 0);
+    for (uint32_t page = simk->inodes[inode].pages; page != 0;
+         page = simk->pages[page].next_of_inode)
+        if (simk->pages[page].is_abandoned)
+            (void)!pwrite(fd, simk->page_bytes[page], SIMK_PAGE_BYTES,
+                          (off_t)simk->pages[page].index * SIMK_PAGE_BYTES);
+    (void)!ftruncate(fd, about.st_size);
+    close(fd);
+    simk_pages_reclaim(inode, 0);
+    simk->inodes[inode].failed_on = 0;
+}
+
 static void open_folder(const char *path, uint32_t inode)
 {
     for (uint32_t i = 0; i < simk->change_count; i++) {
@@ -70,10 +86,12 @@ static int visit(const char *path, const struct stat *about, int type, struct FT
     (void)where;
     if (type == FTW_D)
         open_folder(path, inode);
-    if (type != FTW_F || file->machine != cut.machine)
+    if (type != FTW_F || (file->machine != cut.machine && file->failed_on != cut.machine))
         return 0;
-    if (simk->now_ns - file->dirty_ns <= SIMK_WRITEBACK_NS)
+    if (file->machine == cut.machine && simk->now_ns - file->dirty_ns <= SIMK_WRITEBACK_NS)
         lose_pages(path, inode, (uint64_t)about->st_size);
+    if (file->failed_on == cut.machine)
+        lose_abandoned_pages(path, inode);
     simk_file_synced(inode);
     return 0;
 }

@@ -9,6 +9,14 @@
 #define VALIDATORS 4u
 #define SERVICES_MAX 8u
 #define LONGEST_MS 8000u
+#define SHORT_EPOCH 64u
+#define START_CALLS 64u /* about so many opens, and as many reads, make a start */
+#define NO_SERVICE UINT32_MAX
+
+struct target {
+    uint32_t nodes;   /* a bit for each */
+    uint32_t service; /* or NO_SERVICE */
+};
 
 struct generator {
     FILE *out;
@@ -17,6 +25,9 @@ struct generator {
     uint32_t nodes;
     const char *services[SERVICES_MAX];
     uint32_t service_count;
+    uint32_t epoch;       /* its blocks; 0: no run reaches its end */
+    struct target target; /* of the latest fault that had one */
+    bool keeps_target;    /* for the fault that is being written */
 };
 
 const char *hunt_mode_name(enum hunt_mode mode)
@@ -46,11 +57,15 @@ static void write_network(struct generator *g)
     fputs("[network]\nprover = \"mock\"\nfiller = true\nrestart = true\nsettle = \"90s\"\n",
           g->out);
     add_service(g, "fill");
-    if (mode == HUNT_SINGLE)
-        fputs("profile = \"single\"\nfollowers = 1\n", g->out);
-    else
-        fprintf(g->out, "interval = \"1s\"\nbatch = 30\nepoch = %u\n",
-                below(g, 2) == 0 ? 64u : 120u);
+    g->epoch = below(g, 4) != 0 ? SHORT_EPOCH : 0;
+    if (g->epoch != 0)
+        fprintf(g->out, "epoch = %" PRIu32 "\n", g->epoch);
+    fputs(mode == HUNT_SINGLE ? "profile = \"single\"\nfollowers = 1\n"
+                              : "interval = \"1s\"\nbatch = 30\n",
+          g->out);
+    /* No quorum forms without n0, so nobody covers up what it loses. */
+    if (mode != HUNT_SINGLE && mode != HUNT_JOIN && below(g, 3) == 0)
+        fputs("stake = \"2,1,1,1\"\n", g->out);
     if (mode != HUNT_SINGLE && mode != HUNT_OLD && below(g, 2) == 0) {
         fputs("signers = \"n3\"\n", g->out);
         add_service(g, "signer3");
@@ -114,16 +129,27 @@ static void write_set(struct generator *g, const char *key, uint32_t set)
 static void write_nodes(struct generator *g)
 {
     const uint32_t all = (1u << g->nodes) - 1u, choice = below(g, 4);
-    write_set(g, "nodes",
-              choice < 2    ? 1u << below(g, g->nodes)
-              : choice == 2 ? all
-                            : 1u + below(g, all));
+    if (!g->keeps_target || g->target.service != NO_SERVICE)
+        g->target = (struct target){choice < 2    ? 1u << below(g, g->nodes)
+                                    : choice == 2 ? all
+                                                  : 1u + below(g, all),
+                                    NO_SERVICE};
+    write_set(g, "nodes", g->target.nodes);
+}
+
+static void write_one_node(struct generator *g)
+{
+    if (!g->keeps_target || g->target.service != NO_SERVICE)
+        g->target = (struct target){1u << below(g, g->nodes), NO_SERVICE};
+    write_set(g, "nodes", 1u << __builtin_ctz(g->target.nodes));
 }
 
 static void write_target(struct generator *g)
 {
-    if (below(g, 4) == 0)
-        fprintf(g->out, "service = \"%s\"\n", g->services[below(g, g->service_count)]);
+    if (!g->keeps_target)
+        g->target.service = below(g, 4) == 0 ? below(g, g->service_count) : NO_SERVICE;
+    if (g->target.service != NO_SERVICE)
+        fprintf(g->out, "service = \"%s\"\n", g->services[g->target.service]);
     else
         write_nodes(g);
 }
@@ -149,8 +175,18 @@ static void write_power(struct generator *g)
 
 static void write_io(struct generator *g)
 {
+    static const char *const FORMS[] = {"io = \"full\"\n",
+                                        "io = \"full\"\ncall = \"any\"\n",
+                                        "io = \"error\"\n",
+                                        "io = \"error\"\ncall = \"sync\"\n",
+                                        "io = \"error\"\ncall = \"open\"\n",
+                                        "io = \"error\"\ncall = \"read\"\n"};
+    const uint32_t form = below(g, COUNT(FORMS));
     write_target(g);
-    fputs(below(g, 3) == 0 ? "io = \"full\"\ncall = \"any\"\n" : "io = \"error\"\n", g->out);
+    fputs(FORMS[form], g->out);
+    /* Left to the seed, it would strike one of the first calls of a start, and never the last. */
+    if (g->keeps_target && form >= 4)
+        fprintf(g->out, "nth = %" PRIu32 "\n", 1u + below(g, START_CALLS));
 }
 
 static void write_sides(struct generator *g)
@@ -176,15 +212,15 @@ static void write_link(struct generator *g)
 
 static void write_clock(struct generator *g)
 {
-    static const char *const SKEWS[] = {"+1s", "-1s", "+5s", "-5s", "+1m", "-1m"};
-    write_set(g, "nodes", 1u << below(g, g->nodes));
+    static const char *const SKEWS[] = {"+1s", "-1s", "+5s", "-5s", "+1m", "-1m", "-1h"};
+    write_one_node(g);
     fprintf(g->out, "skew = \"%s\"\n", PICK(g, SKEWS));
 }
 
 static void write_disk(struct generator *g)
 {
     static const char *const DISKS[] = {"full", "eio", "slow", "torn"};
-    write_set(g, "nodes", 1u << below(g, g->nodes));
+    write_one_node(g);
     fprintf(g->out, "disk = \"%s\"\n", PICK(g, DISKS));
 }
 
@@ -195,27 +231,84 @@ static void write_submitter(struct generator *g)
 
 static void write_l1(struct generator *g)
 {
-    static const char *const FAULTS[] = {"reorg 1", "reorg 2",    "reorg 3",       "reorg 5",
-                                         "outage",  "drop-tx",    "lag 5",         "busy 30",
-                                         "gas x50", "balanced 3", "stall-finality"};
+    static const char *const FAULTS[] = {"reorg 1", "reorg 2",    "reorg 3",        "reorg 5",
+                                         "outage",  "drop-tx",    "lag 5",          "busy 30",
+                                         "gas x50", "balanced 3", "stall-finality", "mine 40"};
     fprintf(g->out, "what = \"%s\"\n", PICK(g, FAULTS));
 }
 
-static void write_random_fault(struct generator *g, uint32_t at_ms)
+struct kind {
+    const char *name;
+    void (*write)(struct generator *g);
+};
+
+static const struct kind CRASHES[] = {{"power", write_power}, {"kill", write_kill}};
+/* What a start can meet. */
+static const struct kind SEQUELS[] = {{"io", write_io},       {"io", write_io},
+                                      {"io", write_io},       {"power", write_power},
+                                      {"clock", write_clock}, {"busy", write_target}};
+static const struct kind KINDS[] = {
+    {"power", write_power},  {"power", write_power}, {"power", write_power},
+    {"io", write_io},        {"io", write_io},       {"io", write_io},
+    {"kill", write_kill},    {"kill", write_kill},   {"stop", write_target},
+    {"pause", write_target}, {"busy", write_target}, {"partition", write_partition},
+    {"link", write_link},    {"clock", write_clock}, {"disk", write_disk},
+    {"l1", write_l1},        {"l1", write_l1},       {"submitter", write_submitter}};
+static const uint32_t LENGTHS_MS[] = {200, 1000, 3000, LONGEST_MS};
+
+static void write_fault(struct generator *g, struct kind kind, uint32_t at_ms, uint32_t for_ms)
 {
-    static const uint32_t LENGTHS_MS[] = {200, 1000, 3000, LONGEST_MS};
-    static const struct {
-        const char *kind;
-        void (*write)(struct generator *g);
-    } KINDS[] = {{"power", write_power},  {"power", write_power}, {"power", write_power},
-                 {"io", write_io},        {"io", write_io},       {"io", write_io},
-                 {"kill", write_kill},    {"kill", write_kill},   {"stop", write_target},
-                 {"pause", write_target}, {"busy", write_target}, {"partition", write_partition},
-                 {"link", write_link},    {"clock", write_clock}, {"disk", write_disk},
-                 {"l1", write_l1},        {"l1", write_l1},       {"submitter", write_submitter}};
-    const uint32_t kind = below(g, COUNT(KINDS));
-    begin_fault(g, KINDS[kind].kind, at_ms, PICK(g, LENGTHS_MS));
-    KINDS[kind].write(g);
+    begin_fault(g, kind.name, at_ms, for_ms);
+    kind.write(g);
+    g->keeps_target = false;
+}
+
+/* A crash, and a fault that waits for the same machines when they start again. */
+static void write_pair(struct generator *g, uint32_t at_ms, uint32_t room_ms)
+{
+    const uint32_t down_ms =
+        below(g, 4) == 0 ? 1000u + below(g, room_ms + 1u) : PICK(g, LENGTHS_MS);
+    const struct kind sequel = PICK(g, SEQUELS);
+    write_fault(g, below(g, 2) == 0 ? PICK(g, CRASHES) : (struct kind){"stop", write_target}, at_ms,
+                down_ms);
+    g->keeps_target = true;
+    write_fault(g, sequel, at_ms + down_ms - 150u, LONGEST_MS);
+}
+
+/* A failed sync, and a power cut once the machines run again. */
+static void write_lost_sync(struct generator *g, uint32_t at_ms)
+{
+    begin_fault(g, "io", at_ms, 3000);
+    write_target(g);
+    fputs("io = \"error\"\ncall = \"sync\"\n", g->out);
+    g->keeps_target = true;
+    write_fault(g, CRASHES[0], at_ms + 3000u + below(g, LONGEST_MS), PICK(g, LENGTHS_MS));
+}
+
+/* Writes one fault or two, and returns how many.  They may last for `room_ms` beyond the usual. */
+static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_t room_ms,
+                                    uint32_t most)
+{
+    const uint32_t choice = most >= 2 ? below(g, 16) : 16;
+    if (choice < 5) {
+        write_pair(g, at_ms, room_ms);
+        return 2;
+    }
+    if (choice < 7) {
+        write_lost_sync(g, at_ms);
+        return 2;
+    }
+    const struct kind kind = PICK(g, KINDS);
+    write_fault(g, kind, at_ms, PICK(g, LENGTHS_MS));
+    return 1;
+}
+
+/* A crash among an epoch's last blocks, where certificates hand the chain over. */
+static void write_epoch_fault(struct generator *g)
+{
+    const struct kind kind = PICK(g, CRASHES);
+    write_fault(g, kind, 0, 3000);
+    fprintf(g->out, "after_block = %" PRIu32 "\n", g->epoch - 1u - below(g, 2));
 }
 
 /* What makes a mode's special code run. */
@@ -236,17 +329,22 @@ static void write_mode_steps(struct generator *g)
 
 void hunt_generate(FILE *out, const struct hunt_recipe *recipe)
 {
-    struct generator g = {.out = out, .recipe = recipe};
+    struct generator g = {.out = out, .recipe = recipe, .target.service = NO_SERVICE};
     const uint32_t span_ms = recipe->seconds * 1000u - LONGEST_MS;
     td_rng_init(&g.rng, recipe->seed);
     write_network(&g);
     write_users(&g);
     write_mode_steps(&g);
+    uint32_t written = 0;
+    if (g.epoch != 0 && recipe->faults > 0 && recipe->seconds > g.epoch) {
+        write_epoch_fault(&g);
+        written++;
+    }
     /* Half of the faults follow another closely, and so meet a recovery or a start. */
-    for (uint32_t i = 0, at_ms = 0; i < recipe->faults; i++) {
-        const uint32_t mean_ms = (span_ms - at_ms) / (recipe->faults - i + 1u);
+    for (uint32_t at_ms = 0; written < recipe->faults;) {
+        const uint32_t mean_ms = (span_ms - at_ms) / (recipe->faults - written + 1u);
         at_ms += below(&g, 1u + (below(&g, 2) == 0 ? mean_ms / 2u : mean_ms * 7u / 2u));
         at_ms = at_ms < span_ms ? at_ms : span_ms;
-        write_random_fault(&g, at_ms);
+        written += write_random_faults(&g, at_ms, span_ms - at_ms, recipe->faults - written);
     }
 }

@@ -64,6 +64,38 @@ for number in range(24):
     print(writer.wait(), *pages, os.path.exists(f"{home}/unlisted"))
 """
 
+# The sync of three changed pages fails. One of them is written again, and the next sync succeeds.
+FAILED_SYNC = """
+import ctypes, os, struct, subprocess, sys
+WRITER = '''
+import os, sys
+fd = os.open("/sim/m/file", os.O_RDWR | os.O_CREAT)
+os.write(fd, b"o" * 8192)
+os.sync()
+print(flush=True)
+input()
+os.pwrite(fd, b"n" * 12288, 0)
+try:
+    os.fsync(fd)
+except OSError:
+    os.pwrite(fd, b"n", 4096)
+    os.fsync(fd)
+print(os.pread(fd, 12288, 0)[::4096], flush=True)
+'''
+def begin(number, *kind_and_site):
+    fields = struct.pack("IPII64sI", number, ctypes.addressof(path), *kind_and_site, b"", 1)
+    fault = ctypes.create_string_buffer(fields, 512)
+    assert ctypes.CDLL(None).prctl(0x54444D53, 1, fault, 0, 0) == 0
+os.mkdir("/sim/m")
+path = ctypes.create_string_buffer(b"/sim/m")
+writer = subprocess.Popen([sys.executable, "-S", "-c", WRITER, "--home", "/sim/m"], stdin=-1, stdout=-1, text=True)
+writer.stdout.readline()
+begin(1, 1, 5)
+print(writer.communicate("go")[0].strip())
+begin(2, 0, 0)
+print(open("/sim/m/file", "rb").read()[::4096])
+"""
+
 
 def simulate(*words, flags=(), tandem=TANDEM, **options):
     return run(tandem, "sim", "run", *flags, "--", *words, **options)
@@ -116,6 +148,9 @@ class Replay(WithFolder):
 
 
 class Disk(WithFolder):
+    def test_pages_of_a_failed_sync_are_written_only_if_they_change_again(self):
+        self.assertEqual(simulate(*PYTHON, FAILED_SYNC).stdout.split(), ["b'nnn'", r"b'on\x00'"])
+
     def test_a_power_cut_loses_only_what_is_not_synced(self):
         cuts = map(str.split, simulate(*PYTHON, POWER).stdout.splitlines())
         statuses, synced, unsynced, listed = map(set, zip(*cuts))
