@@ -17,14 +17,17 @@ void bft_heard_start(struct bft_replica *r)
         r->entered_ns[i] = r->now_ns;
 }
 
-/* A node that has just started knows no member's newest message, so any old one would be news. */
+/* A node that has just started knows no member's newest message, so any old one would be news.
+ * Where rounds are short, a distant member's messages are many rounds old when they arrive. */
 static bool is_recent(const struct bft_replica *r, enum bft_signed_kind kind, struct bft_slot slot)
 {
+    uint64_t back = BFT_ROUNDS_BACK;
+    for (uint32_t i = 0; i < 2; i++)
+        back = r->window_rounds[i] > back ? r->window_rounds[i] : back;
     if (kind == BFT_SIGNED_ATTEST)
-        return slot.round >= r->attested_height ||
-               r->attested_height - slot.round <= BFT_ROUNDS_BACK;
+        return slot.round >= r->attested_height || r->attested_height - slot.round <= back;
     const uint64_t round = slot.epoch < r->epoch ? 0 : slot.round;
-    return slot.epoch > r->epoch || round >= r->round || r->round - round <= BFT_ROUNDS_BACK;
+    return slot.epoch > r->epoch || round >= r->round || r->round - round <= back;
 }
 
 void bft_heard_message(struct bft_replica *r, const struct bft_signed *m)
@@ -99,6 +102,12 @@ bool bft_skip_decide(struct bft_replica *r, uint64_t left)
     for (uint32_t i = BFT_HEARD_ROUNDS - 1u; i > 0; i--)
         r->entered_ns[i] = r->entered_ns[i - 1u];
     r->entered_ns[0] = r->now_ns;
+    if (r->now_ns - r->window_began_ns >= window_ns(r)) {
+        r->window_began_ns = r->now_ns;
+        r->window_rounds[1] = r->window_rounds[0];
+        r->window_rounds[0] = 0;
+    }
+    r->window_rounds[0]++;
     return is_skipped;
 }
 

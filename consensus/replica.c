@@ -726,6 +726,13 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out)
     memcpy(out->verdicts, r->verdicts, sizeof out->verdicts);
 }
 
+void bft_leaders_basis(const struct bft_replica *r, struct td_hash *seed,
+                       struct bft_bitmap *excluded)
+{
+    *seed = r->seed;
+    *excluded = r->excluded;
+}
+
 uint16_t bft_leader_of(const struct bft_replica *r, uint64_t epoch, uint64_t round)
 {
     return epoch == r->epoch ? bft_leaders_at(&r->leaders, round) : BFT_NO_SIGNER;

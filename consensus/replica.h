@@ -371,6 +371,10 @@ struct bft_view {
 };
 void bft_view_get(const struct bft_replica *r, struct bft_view *out);
 
+/* Fills what the current epoch's table of leaders follows from, beside its set.  [P-3.5] */
+void bft_leaders_basis(const struct bft_replica *r, struct td_hash *seed,
+                       struct bft_bitmap *excluded);
+
 /* Who leads a round of the current epoch; BFT_NO_SIGNER for any other. */
 uint16_t bft_leader_of(const struct bft_replica *r, uint64_t epoch, uint64_t round);
 

@@ -253,6 +253,8 @@ struct bft_replica {
     bool timeout_ready; /* ... and durable: may be repeated */
     struct bft_timeout own_timeout;
     int64_t entered_ns[BFT_HEARD_ROUNDS]; /* of this round and those entered before it */
+    int64_t window_began_ns;              /* of the window in which rounds are being counted */
+    uint64_t window_rounds[2];            /* entered in that window, and in the one before */
     uint32_t skipped;                     /* bit k: round `round` - k was */
     uint64_t rounds_skipped;
     struct bft_round *ring; /* [BFT_ROUND_RING] */

@@ -200,9 +200,18 @@ Test(skipping, old_votes_are_no_news_to_a_node_that_has_not_seen_them)
 {
     connection(BFT_EV_PEER_DOWN, ABSENT, ABSENT);
     while (so_view(&s).round < 10 || cl_leader(&s.c, so_view(&s).round + 1u) != ABSENT)
-        next_round(NODES_1_AND_2, 1);
+        next_round(NODES_1_AND_2, WINDOW_MS / 4);
     give_vote(ABSENT, 1);
     cr_expect(skips_next(NODES_1_AND_2, 1));
+}
+
+Test(skipping, a_distant_members_votes_count_where_rounds_are_short)
+{
+    s.c.now_ns += 2 * (int64_t)WINDOW_MS * 1000000;
+    while (so_view(&s).round < 12 || cl_leader(&s.c, so_view(&s).round + 1u) != ABSENT)
+        next_round(NODES_1_AND_2, 10);
+    give_vote(ABSENT, 2);
+    cr_expect_not(skips_next(NODES_1_AND_2, 1));
 }
 
 /* The payload is withheld, and the commit certificate comes before the QC. */
