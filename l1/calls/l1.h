@@ -125,6 +125,7 @@ struct node_l1_progress {
     /* These never fall.  The last block that is proven in L1's latest block, the same in its
      * finalized block, and the last one that the contract has finalized there. */
     uint64_t safe_block, final_block, settled_block;
+    bool is_unsaved; /* a write has failed, so a restart would lower them after all */
 };
 
 /* So many entries beyond those consumed are read before reading waits for the chain. */

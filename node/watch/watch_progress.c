@@ -32,7 +32,7 @@ void watch_progress_init(struct node_l1_watch *w)
     (void)snprintf(p->path, sizeof p->path, "%.4000s/progress", w->config.folder);
     (void)snprintf(path, sizeof path, "%.4000s/" NODE_SETTLING_FILE, w->config.folder);
     if (node_mark_read(p->path, &w->config.contract, n, NUMBERS))
-        p->is = (struct node_l1_progress){true, n[0], n[1], n[2], n[3], n[4], n[5], n[6]};
+        p->is = (struct node_l1_progress){true, n[0], n[1], n[2], n[3], n[4], n[5], n[6], false};
     else if (node_settling_read(&s, path) == TD_OK) /* where releases up to 0.3 kept it */
         p->is = (struct node_l1_progress){.known = true,
                                           .committed = s.batches.committed,
@@ -152,8 +152,8 @@ void watch_progress_step(struct node_l1_watch *w)
     flatten(before, &p->is);
     flatten(after, &now);
     /* Before users see it.  The inbox's position reports a folder that cannot be written. */
-    if (now.known != p->is.known || memcmp(before, after, sizeof after) != 0)
-        (void)node_mark_write(p->path, &w->config.contract, after, NUMBERS);
+    if (now.is_unsaved || now.known != p->is.known || memcmp(before, after, sizeof after) != 0)
+        now.is_unsaved = !node_mark_write(p->path, &w->config.contract, after, NUMBERS);
     pthread_mutex_lock(&w->mutex);
     p->is = now;
     pthread_mutex_unlock(&w->mutex);
