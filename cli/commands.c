@@ -71,7 +71,7 @@ static const struct {
     {USE, "program", "start, pack and try a native program in C or Rust", node_program_run},
     {OPERATE, "config", "check and show the options, or print their defaults", node_config_run},
     {OPERATE, "keys", "create, list, import and export keys", node_keys_run},
-    {OPERATE, "validator", "join or leave the validator set; slash, evict, restart",
+    {OPERATE, "validator", "list, join or leave the validator set; report turns and earnings",
      node_validator_run},
     {OPERATE, "rewards", "show and claim the fees that provers and validators earn",
      node_governance_cli_run},

@@ -7,7 +7,6 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/host/secret.h"
 #include "chain/envelope/enclose.h"
 #include "common/exit_codes.h"
 #include "common/json/json.h"
@@ -182,7 +181,6 @@ static bool read_plaintext(struct encrypting *e, size_t *len)
 
 static int run(struct encrypting *e, FILE *out, const struct td_secp *secp)
 {
-    uint8_t secret[NODE_SECRET_BYTES];
     size_t len;
     uint64_t last_height = 0;
     if (e->sender == NULL || e->url == NULL)
@@ -194,13 +192,10 @@ static int run(struct encrypting *e, FILE *out, const struct td_secp *secp)
         return node_cli_fail(
             &e->cli, e->err, NODE_EXIT_USAGE,
             "the transaction must be less than 8 KiB in hex, as `cast mktx` prints it");
-    int code = node_l1_secret(&e->cli, e->err, e->sender, secret);
+    int code = node_l1_secret(&e->cli, e->err, e->sender, &e->key);
     if (code != NODE_EXIT_OK)
         return code;
-    const bool valid = td_secp_key_init(secp, &e->key, secret) == TD_OK &&
-                       node_key_address(&e->payer, NULL, secret);
-    TD_ASSERT(valid); /* opening it has checked that */
-    td_secret_wipe(secret, sizeof secret);
+    e->payer = node_key_account(&e->key);
     td_arena_init(&e->arena, e->room, sizeof e->room);
     code = ask_node(e);
     if (last_height != 0)

@@ -8,6 +8,7 @@
 
 #define COMMON                                                                                     \
     "  --sender FILE    keystore or hex key of the account; else [l1] keystore\n"                  \
+    "  " L1_UNSIGNED_USAGE "  write the calls of that account, such as a Safe, and send none\n"    \
     "  --l1 URL         a node of L1; else those of the home\n"                                    \
     "  --contract ADDR  the chain on L1; else the home's, or that of the L2 node at --rpc URL\n\n" \
     "An interrupted command continues when it is run again.  Exit: 0 done; 1 refused; 69 no "      \
@@ -29,7 +30,7 @@ static const char COUNCIL[] =
 
 static const char GOV[] =
     "usage: tandem gov list | tee | schedule OPERATION | repair ENTRY CHAIN… | execute ID | cancel "
-    "ID | new-registry [SEATS]\n\n"
+    "ID | new-registry [SEATS] | gatekeeper OPERATION\n\n"
     "  list      the timelock's pending operations and their calls\n"
     "  tee       whether the TEE factor is on, and the admissions that stand\n"
     "  schedule  resume, close-era, revert-to COUNT, set-version VERSION ENTRY,\n"
@@ -47,7 +48,9 @@ static const char GOV[] =
     "  execute   carry an operation out after its delay; for anybody\n"
     "  cancel    withdraw it; for a proposer\n"
     "  new-registry  create a successor of the registry; for anybody.  SEATS are\n"
-    "            VALIDATOR:WEIGHT with commas between; else the newest set\n\n"
+    "            VALIDATOR:WEIGHT with commas between; else the newest set\n"
+    "  gatekeeper  admit VALIDATOR, appoint VALIDATOR WEIGHT, evict VALIDATOR or set-gatekeeper\n"
+    "            ADDR, without a delay; for the registry's gatekeeper or owner\n\n"
     "  --admission ADDR new-registry: its gatekeeper; else the present one\n"
     "  --verifier ADDR  repair: the new verifier contract; else that of ENTRY\n"
     "  --after ID       repair, in place of ENTRY: resume more chains once that operation is done\n"
@@ -63,6 +66,7 @@ static const char REWARDS[] =
 
 /* Flags beyond the first COMMON_FLAGS are named in `flags`. */
 #define COMMON_FLAGS 4u
+#define COLD " --unsigned --from"
 static const struct {
     const char *name, *usage, *flags;
     size_t words_min, words_max;
@@ -71,16 +75,18 @@ static const struct {
     [NODE_GOV_COUNCIL_NEW] = {"council new", COUNCIL, "--out --valid-for", 1, 2},
     [NODE_GOV_COUNCIL_SIGN] = {"council sign", COUNCIL, "", 1, 1},
     [NODE_GOV_COUNCIL_COLLECT] = {"council collect", COUNCIL, "", 2, NODE_CLI_WORDS_MAX},
-    [NODE_GOV_COUNCIL_SEND] = {"council send", COUNCIL, "", 1, 1},
+    [NODE_GOV_COUNCIL_SEND] = {"council send", COUNCIL, COLD, 1, 1},
     [NODE_GOV_LIST] = {"gov list", GOV, "", 0, 0},
     [NODE_GOV_TEE] = {"gov tee", GOV, "", 0, 0},
-    [NODE_GOV_SCHEDULE] = {"gov schedule", GOV, "--print --value", 1, 3},
-    [NODE_GOV_REPAIR] = {"gov repair", GOV, "--print --verifier --after", 1, NODE_CLI_WORDS_MAX},
-    [NODE_GOV_NEW_REGISTRY] = {"gov new-registry", GOV, "--admission", 0, 1},
-    [NODE_GOV_EXECUTE] = {"gov execute", GOV, "--print --value", 1, 1},
-    [NODE_GOV_CANCEL] = {"gov cancel", GOV, "--print", 1, 1},
+    [NODE_GOV_SCHEDULE] = {"gov schedule", GOV, "--print --value" COLD, 1, 3},
+    [NODE_GOV_REPAIR] = {"gov repair", GOV, "--print --verifier --after" COLD, 1,
+                         NODE_CLI_WORDS_MAX},
+    [NODE_GOV_NEW_REGISTRY] = {"gov new-registry", GOV, "--admission" COLD, 0, 1},
+    [NODE_GOV_EXECUTE] = {"gov execute", GOV, "--print --value" COLD, 1, 1},
+    [NODE_GOV_CANCEL] = {"gov cancel", GOV, "--print" COLD, 1, 1},
+    [NODE_GOV_GATEKEEPER] = {"gov gatekeeper", GOV, COLD, 1, 3},
     [NODE_GOV_REWARDS_SHOW] = {"rewards show", REWARDS, "", 0, 1},
-    [NODE_GOV_REWARDS_CLAIM] = {"rewards claim", REWARDS, "--to --proofs", 0, 0},
+    [NODE_GOV_REWARDS_CLAIM] = {"rewards claim", REWARDS, "--to --proofs" COLD, 0, 0},
 };
 
 static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int argc, char **argv)
@@ -91,6 +97,8 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
                                     {"--rpc", NULL, &s->rpc},
                                     {"--sender", NULL, &s->sender},
                                     {"--contract", NULL, &s->contract},
+                                    {"--unsigned", NULL, &s->cold.file},
+                                    {"--from", NULL, &s->cold.from},
                                     {"--out", NULL, &o.out},
                                     {"--valid-for", NULL, &o.valid_for},
                                     {"--print", &o.print, NULL},
@@ -108,6 +116,9 @@ static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int arg
         if (strstr(COMMANDS[command].flags, flags[i].name) != NULL)
             flags[spec.flag_count++] = flags[i];
     int code = node_cli_parse(&cli, &spec, out, err, argc, argv);
+    if (code == NODE_EXIT_OK && o.print && s->cold.file != NULL)
+        code =
+            node_cli_fail(&cli, err, NODE_EXIT_USAGE, "--unsigned prints too; leave --print out");
     if (code == NODE_EXIT_OK && !cli.help)
         code = node_cli_load(&cli, err);
     if (code == NODE_EXIT_OK && !cli.help && command == NODE_GOV_REPAIR && o.after == NULL) {

@@ -7,9 +7,13 @@
 #include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "home/home.h"
 
 /* What the four commands ask for; each fills its own part. */
+#define IN_TOKEN                                                                                   \
+    "a key in a token stays there\nCopy it with the token's own tools; see docs/operate/tokens.md"
+
 struct flags {
     const char *password_file, *source_password_file;
     bool no_guard, new_guard, light, unsafe_raw;
@@ -154,7 +158,7 @@ static bool is_stdin(const char *path)
 
 static int import_key(const struct node_cli *cli, FILE *out, FILE *err, const struct flags *f)
 {
-    uint8_t secret[NODE_SECRET_BYTES] = {0};
+    struct td_secp_key key = {0};
     const char *opens =
         f->source_password_file != NULL ? f->source_password_file : f->password_file;
     int code = check_name(cli, err, cli->words[0]);
@@ -163,10 +167,12 @@ static int import_key(const struct node_cli *cli, FILE *out, FILE *err, const st
         code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "the key and a password cannot both come from standard input");
     if (code == NODE_EXIT_OK)
-        code = node_home_key_open(cli, err, cli->words[1], opens, secret);
+        code = node_token_is_uri(cli->words[1])
+                   ? node_cli_fail(cli, err, NODE_EXIT_KEY_ACCESS, IN_TOKEN)
+                   : node_home_key_open(cli, err, cli->words[1], opens, &key);
     if (code == NODE_EXIT_OK)
-        code = finish_key(cli, out, err, f, cli->words[0], secret, f->new_guard);
-    td_secret_wipe(secret, sizeof secret);
+        code = finish_key(cli, out, err, f, cli->words[0], key.secret, f->new_guard);
+    td_secp_key_reset(&key);
     if (code == NODE_EXIT_OK && !node_home_has_guard(cli))
         node_cli_warn(
             cli, err,
@@ -214,7 +220,7 @@ static int export_key(const struct node_cli *cli, FILE *out, FILE *err, const st
     struct node_password password;
     struct node_keystore_error why;
     char text[NODE_KEYSTORE_BYTES_MAX];
-    uint8_t secret[NODE_SECRET_BYTES] = {0};
+    struct td_secp_key key = {0};
     size_t len = 0;
     const char *name = cli->word_count > 0 ? cli->words[0] : NULL;
     char path[NODE_PATH_BYTES];
@@ -223,6 +229,8 @@ static int export_key(const struct node_cli *cli, FILE *out, FILE *err, const st
     int code = file.unnamed ? NODE_EXIT_OK : node_home_signer(cli, err, name, &file);
     if (code != NODE_EXIT_OK)
         return code;
+    if (node_token_is_uri(file.path))
+        return node_cli_fail(cli, err, NODE_EXIT_KEY_ACCESS, IN_TOKEN);
     if (!f->unsafe_raw) {
         if (node_keystore_read(text, &len, &why, file.path) != TD_OK)
             return node_cli_fail(cli, err, NODE_EXIT_IO, "%s: %s", file.path, why.text);
@@ -231,15 +239,16 @@ static int export_key(const struct node_cli *cli, FILE *out, FILE *err, const st
     }
     code = node_home_password(cli, err, f->password_file, false, &password);
     if (code == NODE_EXIT_OK)
-        code = node_home_unlock(cli, err, &file, &password, secret);
+        code = node_home_unlock(cli, err, &file, &password, &key);
     node_password_wipe(&password);
     if (code == NODE_EXIT_OK) {
         char hex[2u * NODE_SECRET_BYTES + 3u];
-        TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, secret, sizeof secret) == TD_OK);
+        TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, key.secret, sizeof key.secret) ==
+                  TD_OK);
         fprintf(out, "%s\n", hex);
         td_secret_wipe(hex, sizeof hex);
     }
-    td_secret_wipe(secret, sizeof secret);
+    td_secp_key_reset(&key);
     return code;
 }
 

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "base/host/secret.h"
 #include "cli/l1_internal.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
@@ -73,23 +72,6 @@ int l1_open_to_sign(struct l1_command *c)
                : code;
 }
 
-int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr *out)
-{
-    struct td_secp *secp = td_secp_new();
-    struct td_secp_key key;
-    struct td_secp_pub pub;
-    bool good = secp != NULL && td_secp_key_init(secp, &key, secret) == TD_OK;
-    if (good) {
-        td_secp_key_pub(secp, &pub, &key);
-        td_secp_pub_addr(secp, out, &pub);
-        td_secp_key_reset(&key);
-    }
-    td_secp_free(secp);
-    return good ? NODE_EXIT_OK
-                : node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_CONFIG,
-                                "not a secret key of secp256k1");
-}
-
 int l1_execute(struct l1_command *c, int code, int (*run)(struct l1_command *c))
 {
     struct node_cli *cli = &c->prover.cli;
@@ -109,12 +91,12 @@ int l1_execute(struct l1_command *c, int code, int (*run)(struct l1_command *c))
 int l1_account(struct l1_command *c)
 {
     char text[TD_ADDR_TEXT_BYTES];
-    uint8_t secret[32];
+    struct td_secp_key secret;
     struct td_addr account, made;
-    int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, secret);
+    int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, &secret);
     if (code == NODE_EXIT_OK)
-        code = l1_address_of(c, secret, &account);
-    td_secret_wipe(secret, sizeof secret);
+        account = node_key_account(&secret);
+    td_secp_key_reset(&secret);
     if (code != NODE_EXIT_OK)
         return code;
     td_addr_print(text, &account);
@@ -155,6 +137,8 @@ static const char OPTIONS[] =
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
+    "  " L1_UNSIGNED_USAGE "  upgrade: write the call of that proposer to FILE;\n"
+    "                    the sender still pays for what anybody may send\n"
     "  --proofs KIND     hash (the default); or pairing: a tenth of the gas, with a trusted "
     "set-up\n"
     "  --setup FILE      that set-up (prover.setup); verify needs it too\n"
@@ -237,6 +221,8 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--setup", .value = &c->prover.setup_name},
         {.name = "--dry-run", .seen = &c->dry_run},
         {.name = "--upgrade", .seen = &c->upgrade},
+        {.name = "--unsigned", .value = &c->cold.file},
+        {.name = "--from", .value = &c->cold.from},
     };
     snprintf(name, sizeof name, "l1 %s", COMMANDS[which].name);
     snprintf(usage, sizeof usage, "usage: tandem l1 %s %s\n      %s\n\n%s", COMMANDS[which].name,
@@ -255,7 +241,18 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         code = node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE,
                              "--capacity goes with upgrade only, and not with --inbox-rate\nA "
                              "deployment declares the genesis file's provingCapacity");
-    return l1_execute(c, code, COMMANDS[which].run);
+    if (code == NODE_EXIT_OK && c->cold.file != NULL && c->choices.back && c->sender == NULL)
+        code = node_cli_fail(
+            cli, c->prover.err, NODE_EXIT_USAGE,
+            "--back is paid by the sender, and not by --from\nName that account with --sender");
+    if (code == NODE_EXIT_OK && c->cold.file != NULL && COMMANDS[which].run != l1_upgrade)
+        code =
+            node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE, "--unsigned goes with upgrade only");
+    if (code == NODE_EXIT_OK && !cli->help) /* --sender pays for the new contracts */
+        code = l1_unsigned_open(&c->cold, cli, c->prover.err, NULL);
+    code = l1_execute(c, code, COMMANDS[which].run);
+    l1_unsigned_close(&c->cold);
+    return code;
 }
 
 int node_l1_run(FILE *out, FILE *err, int argc, char **argv)

@@ -9,10 +9,10 @@
 
 #include "base/core/hex.h"
 #include "base/core/versions.h"
-#include "base/host/secret.h"
 #include "cli/found/check.h"
 #include "cli/l1_internal.h"
 #include "common/exit_codes.h"
+#include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "l1/calls/timelock.h"
 #include "l1/deploy/factory.h"
@@ -21,7 +21,7 @@
 struct deploying {
     struct l1_command *c;
     struct node_l1_deployment on;
-    uint8_t secret[32];
+    struct td_secp_key secret;
     struct td_addr account;
     struct node_l1_plan_input in;
     struct node_l1_plan plan;
@@ -160,9 +160,9 @@ static int open_account(struct deploying *d)
     struct l1_command *c = d->c;
     struct td_addr chain;
     char text[TD_ADDR_TEXT_BYTES], made[TD_ADDR_TEXT_BYTES];
-    int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, d->secret);
+    int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, &d->secret);
     if (code == NODE_EXIT_OK)
-        code = l1_address_of(c, d->secret, &d->account);
+        d->account = node_key_account(&d->secret);
     if (code == NODE_EXIT_OK && c->by_factory) {
         td_addr_print(text, &c->genesis.deployer);
         if (!td_addr_eq(&d->account, &c->genesis.deployer))
@@ -274,7 +274,7 @@ static int deploy(struct deploying *d)
     if (d->c->dry_run)
         return node_l1_quote(&d->on, &d->in, &d->plan);
     node_l1_deploy_announce(&d->on, &d->in.choices);
-    code = node_l1_deploy_send(&d->on, &d->plan, d->secret);
+    code = node_l1_deploy_send(&d->on, &d->plan, &d->secret);
     if (code != NODE_EXIT_OK)
         return code;
     if (d->missing > 0)
@@ -298,7 +298,7 @@ int l1_deploy(struct l1_command *c)
         return NODE_EXIT_INTERNAL;
     d->c = c;
     int code = deploy(d);
-    td_secret_wipe(d->secret, sizeof d->secret);
+    td_secp_key_reset(&d->secret);
     node_l1_plan_free(&d->plan);
     node_l1_genesis_file_free(&d->file);
     l1_keys_free(&d->keys);

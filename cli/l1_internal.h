@@ -6,6 +6,7 @@
 #include "cli/verify/keys.h"
 #include "l1/deploy/plan.h"
 #include "l1/session/client.h"
+#include "l1/session/unsigned.h"
 
 struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
@@ -19,6 +20,7 @@ struct l1_command {
     struct node_genesis genesis;
     bool has_genesis;
     struct l1_rpc *rpc;
+    struct l1_unsigned cold;
 };
 
 /* Each returns an exit code. */
@@ -40,8 +42,6 @@ int l1_genesis(struct l1_command *c);
 int l1_open(struct l1_command *c);
 /* The same, and then node_l1_await_fresh. */
 int l1_open_to_sign(struct l1_command *c);
-/* The address of a secret key. */
-int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr *out);
 
 /* The folder of the compiled contracts.  With --source, or in a checkout whose committed artifacts
  * are stale, forge runs first, which takes minutes unless it has compiled these sources before. */

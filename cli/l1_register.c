@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 
 #include "base/core/hex.h"
-#include "base/host/secret.h"
 #include "base/host/text.h"
 #include "cli/l1_internal.h"
 #include "common/exit_codes.h"
@@ -24,26 +23,20 @@ int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_a
 {
     FILE *err = c->prover.err;
     struct node_key_file file;
-    struct node_password password;
     struct td_secp_key key;
-    uint8_t secret[NODE_SECRET_BYTES] = {0};
     struct td_hash digest;
     if (node_signer_is_remote(home))
         return node_signer_register(home, err, registry, &r->owner, &r->sig);
     node_l1_registration_digest(&digest, c->genesis.l1_chain_id, registry, &r->owner);
     int code = node_home_signer(home, err, NULL, &file);
     if (code == NODE_EXIT_OK)
-        code = node_home_password(home, err, NULL, false, &password);
+        code = node_home_signer_open(home, err, &file, &key);
     if (code != NODE_EXIT_OK)
         return code;
-    code = node_home_unlock(home, err, &file, &password, secret);
-    node_password_wipe(&password);
     struct td_secp *secp = td_secp_new();
-    if (code == NODE_EXIT_OK && (secp == NULL || td_secp_key_init(secp, &key, secret) != TD_OK ||
-                                 td_secp_sign(secp, &key, &digest, &r->sig) != TD_OK))
-        code = node_cli_fail(home, err, NODE_EXIT_INTERNAL, "%s: cannot sign", file.path);
-    td_secret_wipe(secret, sizeof secret);
-    td_secret_wipe(&key, sizeof key);
+    if (secp == NULL || td_secp_sign(secp, &key, &digest, &r->sig) != TD_OK)
+        code = node_cli_fail(home, err, NODE_EXIT_UNAVAILABLE, "%s", td_secp_sign_error(&key));
+    td_secp_key_reset(&key);
     td_secp_free(secp);
     return code;
 }

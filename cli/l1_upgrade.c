@@ -28,21 +28,22 @@ int l1_upgrade(struct l1_command *c)
     if (code == NODE_EXIT_OK)
         code = l1_keys_init_to_list(&keys, &c->prover.cli, c->prover.err);
     if (code == NODE_EXIT_OK)
-        code =
-            node_l1_upgrade(&(struct node_l1_upgrade){.cli = &c->prover.cli,
-                                                      .out = c->prover.out,
-                                                      .err = c->prover.err,
-                                                      .rpc = c->rpc,
-                                                      .genesis = &c->genesis,
-                                                      .keys = &keys.pinned,
-                                                      .choices = choices,
-                                                      .key = keys.encoded,
-                                                      .wrap_key = wrap_key,
-                                                      .sender = c->sender,
-                                                      .names_capacity = c->choices.capacity != NULL,
-                                                      .wait = c->wait,
-                                                      .find_contracts = find_contracts,
-                                                      .ctx = c});
+        code = node_l1_upgrade(
+            &(struct node_l1_upgrade){.cli = &c->prover.cli,
+                                      .out = c->prover.out,
+                                      .err = c->prover.err,
+                                      .rpc = c->rpc,
+                                      .genesis = &c->genesis,
+                                      .keys = &keys.pinned,
+                                      .choices = choices,
+                                      .key = keys.encoded,
+                                      .wrap_key = wrap_key,
+                                      .sender = c->sender,
+                                      .cold = c->cold.file != NULL ? &c->cold : NULL,
+                                      .names_capacity = c->choices.capacity != NULL,
+                                      .wait = c->wait,
+                                      .find_contracts = find_contracts,
+                                      .ctx = c});
     l1_keys_free(&keys);
     return code;
 }

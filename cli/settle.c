@@ -6,7 +6,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "home/log.h"
@@ -28,7 +27,7 @@ struct command {
     struct node_genesis genesis;
     struct td_log log;
     char archive[NODE_PATH_BYTES], database[NODE_PATH_BYTES];
-    uint8_t secret[32];
+    struct td_secp_key secret;
     struct node_settle_config config;
 };
 
@@ -50,8 +49,8 @@ static int read_keys(struct command *c, FILE *err)
         c->config.validator = file.addr;
     }
     c->config.cli = &c->cli;
-    c->config.secret = c->secret;
-    return node_l1_secret(&c->cli, err, NULL, c->secret);
+    c->config.secret = &c->secret;
+    return node_l1_secret(&c->cli, err, NULL, &c->secret);
 }
 
 static int serve(const struct node_settle_config *config)
@@ -95,7 +94,7 @@ static int run(struct command *c, FILE *err)
     if (code == NODE_EXIT_OK)
         code = serve(&c->config);
     l1_rpc_free(c->config.rpc);
-    td_secret_wipe(c->secret, sizeof c->secret);
+    td_secp_key_reset(&c->secret);
     node_genesis_free(&c->genesis);
     return code;
 }

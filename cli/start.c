@@ -14,6 +14,7 @@
 #include "cli/verify/keys.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "consensus/opening.h"
 #include "home/assets.h"
 #include "home/companion.h"
@@ -87,24 +88,20 @@ static int open_log(struct starting *s, FILE *err)
 static int open_key(struct starting *s, FILE *err)
 {
     struct node_key_file file;
-    struct node_password password;
-    uint8_t secret[NODE_SECRET_BYTES];
     if (strcmp(node_config_text(&s->cli.config, NODE_OPT_NODE_ROLE), "follower") == 0)
         return NODE_EXIT_OK;
     if (node_signer_is_remote(&s->cli)) {
         s->run.remote = &s->remote;
         return node_signer_start(&s->cli, err, &s->remote);
     }
+    if (node_token_is_uri(node_config_text(&s->cli.config, NODE_OPT_SIGNER_KEYSTORE)))
+        return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
+                             "signer.keystore names a token, which would block the node\nRun "
+                             "`tandem signer` with it, and set signer.remote here; see "
+                             "docs/operate/tokens.md");
     int code = node_home_signer(&s->cli, err, NULL, &file);
     if (code == NODE_EXIT_OK)
-        code = node_home_password(&s->cli, err, NULL, false, &password);
-    if (code != NODE_EXIT_OK)
-        return code;
-    code = node_home_unlock(&s->cli, err, &file, &password, secret);
-    node_password_wipe(&password);
-    if (code == NODE_EXIT_OK && td_secp_key_init(s->secp, &s->key, secret) != TD_OK)
-        code = node_cli_fail(&s->cli, err, NODE_EXIT_NO_INPUT, "%s holds no valid key", file.path);
-    td_secret_wipe(secret, sizeof secret);
+        code = node_home_signer_open(&s->cli, err, &file, &s->key);
     s->has_key = code == NODE_EXIT_OK;
     return code;
 }
@@ -135,17 +132,19 @@ static void open_envelope_key(struct starting *s)
 static int open_payer(struct starting *s, FILE *err)
 {
     char path[NODE_PATH_BYTES], password[NODE_PATH_BYTES];
-    uint8_t secret[NODE_SECRET_BYTES];
     if (node_config_text(&s->cli.config, NODE_OPT_RPC_ENVELOPE_PAYER)[0] == '\0')
         return NODE_EXIT_OK;
     const bool own =
         node_config_text(&s->cli.config, NODE_OPT_RPC_ENVELOPE_PASSWORD_FILE)[0] != '\0';
     node_cli_path(path, &s->cli, NODE_OPT_RPC_ENVELOPE_PAYER, "");
     node_cli_path(password, &s->cli, NODE_OPT_RPC_ENVELOPE_PASSWORD_FILE, "");
-    const int code = node_home_key_open(&s->cli, err, path, own ? password : NULL, secret);
-    if (code == NODE_EXIT_OK && td_secp_key_init(s->secp, &s->payer, secret) == TD_OK)
+    if (node_token_is_uri(path))
+        return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
+                             "rpc.envelope_payer names a token, which would block the node\nName a "
+                             "keystore");
+    const int code = node_home_key_open(&s->cli, err, path, own ? password : NULL, &s->payer);
+    if (code == NODE_EXIT_OK)
         s->run.payer = &s->payer;
-    td_secret_wipe(secret, sizeof secret);
     return code;
 }
 

@@ -151,6 +151,17 @@ static void print(const struct info *n, FILE *out)
     }
 }
 
+int validator_connect(struct validator_command *v)
+{
+    struct l1_command *c = &v->l1;
+    const struct node_cli *cli = &c->prover.cli;
+    const int code = node_home_genesis(cli, c->prover.err, &c->genesis);
+    c->has_genesis = code == NODE_EXIT_OK;
+    const bool is_named =
+        c->url != NULL || node_config_count(&cli->config, NODE_OPT_L1_ENDPOINTS) > 0;
+    return c->has_genesis && is_named ? node_l1_connect(cli, c->prover.err, c->url, &c->rpc) : code;
+}
+
 static int run_info(struct validator_command *v)
 {
     struct l1_command *c = &v->l1;
@@ -158,11 +169,7 @@ static int run_info(struct validator_command *v)
     struct info n = {.v = v};
     int code = node_signer_key(cli, c->prover.err, &v->key);
     if (code == NODE_EXIT_OK)
-        code = node_home_genesis(cli, c->prover.err, &c->genesis);
-    c->has_genesis = code == NODE_EXIT_OK;
-    if (code == NODE_EXIT_OK &&
-        (c->url != NULL || node_config_count(&cli->config, NODE_OPT_L1_ENDPOINTS) > 0))
-        code = node_l1_connect(cli, c->prover.err, c->url, &c->rpc);
+        code = validator_connect(v);
     if (code == NODE_EXIT_OK)
         code = node_ask_init(&n.ask, cli, c->prover.err);
     if (code != NODE_EXIT_OK)
@@ -180,9 +187,11 @@ static int run_info(struct validator_command *v)
 /* ---- dispatch */
 
 static const char USAGE[] =
-    "usage: tandem validator info [--json] | join --stake AMOUNT | exit | slash | evict | "
+    "usage: tandem validator info | list | report | join --stake AMOUNT | exit | slash | evict | "
     "endorse | restart\n\n"
     "  info    the validator key of this home: what the running node and L1 say of it\n"
+    "  list    the validator set, and who is joining or leaving it\n"
+    "  report [ADDRESS]  a member's turns, earnings and gas by day; else this home's\n"
     "  join    register it on L1, or raise its stake to AMOUNT (32ether, 1.5gwei, or wei)\n"
     "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
     "  slash   send the evidence of equivocation that this node holds to L1, and that against\n"
@@ -190,6 +199,7 @@ static const char USAGE[] =
     "  evict ADDRESS   sign that a member is absent; the running node passes that on\n"
     "  endorse         sign a halted chain's last blocks, so that L1 takes them before a restart\n"
     "  restart         sign a new era for a halted chain, after its last committed batch\n\n"
+    "  --days N        report: so many days (7)\n"
     "  --out FILE      evict, endorse, restart: also write the signature there\n"
     "  --yes           endorse, restart: do not ask\n"
     "  --discard       restart: drop the unproven batches; give it with --send too\n"
@@ -197,6 +207,7 @@ static const char USAGE[] =
     "  --send SIG…     evict, endorse, restart: send these signatures, or files of them, to L1\n"
     "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
+    "  " L1_UNSIGNED_USAGE "  join, exit: write the calls of that owner, and send none\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
     "  --at-once       join in one step, even if that turns encryption off for an epoch\n"
     "  --registry ADDR join: a successor that waits; exit: only the registry that was replaced\n"
@@ -207,15 +218,21 @@ static const char USAGE[] =
 static const struct {
     const char *name, *command;
     int (*run)(struct validator_command *v);
-    size_t first_flag, flag_count; /* of dispatch's */
+    const char *flags; /* beside --l1 */
+    size_t words_max;
 } COMMANDS[] = {
-    {"info", "validator info", run_info, 5, 1},
-    {"join", "validator join", validator_join, 5, 6},
-    {"exit", "validator exit", validator_exit, 5, 3},
-    {"slash", "validator slash", validator_slash, 5, 2},
-    {"evict", "validator evict", validator_evict, 3, 4},
-    {"endorse", "validator endorse", validator_endorse, 2, 5},
-    {"restart", "validator restart", validator_restart, 0, 7},
+    {"info", "validator info", run_info, "", 0},
+    {"list", "validator list", validator_list, "", 0},
+    {"report", "validator report", validator_report, "--days", 1},
+    {"join", "validator join", validator_join,
+     "--sender --registry --unsigned --from --stake --replace --at-once", 0},
+    {"exit", "validator exit", validator_exit, "--sender --registry --unsigned --from", 0},
+    {"slash", "validator slash", validator_slash, "--sender", 0},
+    {"evict", "validator evict", validator_evict, "--sender --send --out", NODE_CLI_WORDS_MAX},
+    {"endorse", "validator endorse", validator_endorse, "--sender --send --out --yes",
+     NODE_CLI_WORDS_MAX},
+    {"restart", "validator restart", validator_restart,
+     "--sender --send --out --yes --discard --force", NODE_CLI_WORDS_MAX},
 };
 
 static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
@@ -224,32 +241,48 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
     if (v == NULL)
         return NODE_EXIT_INTERNAL;
     struct node_cli *cli = &v->l1.prover.cli;
-    const struct node_cli_flag flags[] = {
+    struct node_cli_flag flags[] = {
+        {.name = "--l1", .value = &v->l1.url},
+        {.name = "--days", .value = &v->days},
         {.name = "--force", .seen = &v->force},
         {.name = "--discard", .seen = &v->discard},
         {.name = "--yes", .seen = &v->yes},
         {.name = "--send", .seen = &v->send},
         {.name = "--out", .value = &v->out_file},
-        {.name = "--l1", .value = &v->l1.url},
         {.name = "--sender", .value = &v->l1.sender},
         {.name = "--registry", .value = &v->l1.registry},
+        {.name = "--unsigned", .value = &v->l1.cold.file},
+        {.name = "--from", .value = &v->l1.cold.from},
         {.name = "--stake", .value = &v->stake},
         {.name = "--replace", .value = &v->replace},
         {.name = "--at-once", .seen = &v->at_once},
     };
-    const struct node_cli_spec spec = {.command = COMMANDS[which].command,
-                                       .usage = USAGE,
-                                       .flags = flags + COMMANDS[which].first_flag,
-                                       .flag_count = COMMANDS[which].flag_count,
-                                       .words_max =
-                                           COMMANDS[which].first_flag < 5 ? NODE_CLI_WORDS_MAX : 0};
+    struct node_cli_spec spec = {.command = COMMANDS[which].command,
+                                 .usage = USAGE,
+                                 .flags = flags,
+                                 .flag_count = 1,
+                                 .words_max = COMMANDS[which].words_max};
+    for (size_t i = 1; i < sizeof flags / sizeof flags[0]; i++) {
+        const char *at = strstr(COMMANDS[which].flags, flags[i].name);
+        /* --send is also the beginning of --sender, which comes first. */
+        if (at != NULL && at[strlen(flags[i].name)] > ' ')
+            at = strstr(at + 1, flags[i].name);
+        if (at != NULL)
+            flags[spec.flag_count++] = flags[i];
+    }
     v->l1.prover.out = out;
     v->l1.prover.err = err;
     int code = node_cli_parse(cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !cli->help)
         code = node_cli_load(cli, err);
+    v->l1.cold.has_more = true;
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = l1_unsigned_open(&v->l1.cold, cli, err, v->l1.sender);
     if (code == NODE_EXIT_OK && !cli->help)
         code = COMMANDS[which].run(v);
+    if (code == VALIDATOR_NOTED || (code == NODE_EXIT_OK && v->l1.cold.calls != NULL))
+        code = l1_unsigned_finish(&v->l1.cold, cli, err, v->l1.rpc, out, NULL);
+    l1_unsigned_close(&v->l1.cold);
     l1_txmgr_close(&v->txmgr);
     l1_rpc_free(v->l1.rpc);
     if (v->l1.has_genesis)

@@ -17,19 +17,25 @@
 
 struct validator_command {
     struct l1_command l1; /* options, streams, genesis, L1's nodes */
-    const char *stake, *replace, *out_file;
+    const char *stake, *replace, *out_file, *days;
     bool send, yes, discard, force, at_once;
     char refusal_text[L1_REVERT_TEXT_BYTES]; /* of the last refusal, with what to do */
     struct node_key_file key;
     struct node_stakes stakes;
-    struct node_stake own; /* of that key */
-    struct l1_txmgr txmgr;
+    struct node_stake own;  /* of that key */
+    struct td_addr account; /* that sends */
+    struct l1_txmgr txmgr;  /* closed if l1.cold is in use */
 };
+
+/* In place of an exit code: a call for a cold account is noted, and what follows depends on it. */
+#define VALIDATOR_NOTED (-2)
 
 #define VALIDATOR_FAIL(v, code, ...)                                                               \
     node_cli_fail(&(v)->l1.prover.cli, (v)->l1.prover.err, code, __VA_ARGS__)
 #define VALIDATOR_TEXT_BYTES 256u
 
+int validator_list(struct validator_command *v);
+int validator_report(struct validator_command *v);
 int validator_join(struct validator_command *v);
 int validator_exit(struct validator_command *v);
 int validator_slash(struct validator_command *v);
@@ -58,6 +64,8 @@ int validator_check(struct validator_command *v, enum td_error err);
 /* What comes next for v->own, for people. */
 void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEXT_BYTES]);
 
+/* Loads the genesis, and sets v->l1.rpc if an endpoint of L1 is named. */
+int validator_connect(struct validator_command *v);
 /* Genesis, L1's nodes and v->txmgr, with nothing left on its way. */
 int validator_open(struct validator_command *v);
 /* Send, and wait until it is confirmed.  *refusal: NULL when it is; else the name of the registry's

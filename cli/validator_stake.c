@@ -127,7 +127,8 @@ static int refused(struct validator_command *v, const char *name)
             why, sizeof why,
             "all places are taken\nName a validator with less stake than yours: --replace ADDRESS");
     else if (strcmp(name, "Unauthorized") == 0)
-        snprintf(why, sizeof why, "the stake belongs to %s\nName that account's key: --sender FILE",
+        snprintf(why, sizeof why,
+                 "the stake belongs to %s\nName that account: --sender FILE, or " L1_UNSIGNED_USAGE,
                  owner);
     else
         return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the registry refuses (%s)",
@@ -171,7 +172,8 @@ int validator_seal(struct validator_command *v)
         fputs("no validator is left: the last set signs on until the era is closed, which anybody "
               "may do after the unbonding delay\n",
               v->l1.prover.out);
-    if (err != TD_OK || !changed || members.count == 0)
+    /* That is not worth an owner's signature, since `tandem settle` seals too. */
+    if (err != TD_OK || !changed || members.count == 0 || v->l1.cold.file != NULL)
         return validator_check(v, err);
     td_writer_init(&w, data, sizeof data);
     abi_registry_seal(&w, members.list, members.count);
@@ -210,7 +212,7 @@ static int end(struct validator_command *v)
 static int send_register(struct validator_command *v, const char **refusal, struct td_wei stake,
                          const struct td_addr *weaker)
 {
-    struct node_l1_registration r = {.owner = *l1_sender_account(v->txmgr.sender)};
+    struct node_l1_registration r = {.owner = v->account};
     uint8_t data[4u + 6u * WORD];
     struct td_secp_signer who;
     struct td_hash digest;
@@ -237,10 +239,11 @@ static int send_register(struct validator_command *v, const char **refusal, stru
 int validator_check_funds(struct validator_command *v, const struct td_wei *value)
 {
     char shortfall[L1_SHORTFALL_BYTES];
-    const struct td_addr *account = l1_sender_account(v->txmgr.sender);
+    const struct td_addr *account = &v->account;
     struct td_wei balance;
     enum td_error err = l1_rpc_balance(v->l1.rpc, account, &v->stakes.at, &balance);
-    if (err != TD_OK || td_wei_cmp(&balance, value) > 0)
+    /* Whoever executes a Safe's transaction pays its gas. */
+    if (err != TD_OK || td_wei_cmp(&balance, value) >= (v->l1.cold.file != NULL ? 0 : 1))
         return validator_check(v, err);
     return VALIDATOR_FAIL(
         v, NODE_EXIT_CHECK_FAILED,
@@ -295,6 +298,11 @@ int validator_raise_stake(struct validator_command *v, const char **refusal, str
         more = td_wei_of_u64(0);
     if (active && td_wei_is_zero(&more))
         return NODE_EXIT_OK;
+    /* The registry takes a gift from anybody, but --from says whose the stake is meant to be. */
+    if (active && v->l1.cold.file != NULL && !td_addr_eq(&v->own.owner, &v->l1.cold.account)) {
+        *refusal = "Unauthorized";
+        return NODE_EXIT_OK;
+    }
     int code = validator_check_funds(v, &more);
     if (code == NODE_EXIT_OK)
         code = active ? send_own(v, refusal, &v->own.present.registry, "stake", abi_registry_stake,

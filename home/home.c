@@ -16,6 +16,7 @@
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "consensus/guard.h"
+#include "home/token.h"
 #include "p2p/net.h"
 
 #define TRANSPORT_TEXT_BYTES 64u
@@ -158,6 +159,10 @@ void node_home_key_look(struct node_key_file *out, const char *path)
     const char *base = strrchr(path, '/');
     memset(out, 0, sizeof *out);
     snprintf(out->path, sizeof out->path, "%s", path);
+    if (node_token_is_uri(path)) {
+        node_home_token_look(out, path);
+        return;
+    }
     base = base == NULL ? path : base + 1;
     size_t name = strlen(base);
     if (name > 5 && strcmp(base + name - 5, ".json") == 0)
@@ -209,9 +214,10 @@ int node_home_keys(const struct node_cli *cli, FILE *err, struct node_key_file *
                                "cannot read the folder %s: %s", folder, strerror(cause));
 }
 
-/* What to exit with when a key file is not as it must be. */
-static int key_problem(const struct node_cli *cli, FILE *err, const struct node_key_file *f)
+int node_home_key_fail(const struct node_cli *cli, FILE *err, const struct node_key_file *f)
 {
+    if (node_token_is_uri(f->path))
+        return node_home_token_fail(cli, err, f->path, f->status, f->error.text);
     if (f->status == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
                              "no key at %s\nCorrect the name, or put the key's backup there",
@@ -306,14 +312,16 @@ static int default_key(const struct node_cli *cli, FILE *err, struct node_key_fi
 static int identify(const struct node_cli *cli, FILE *err, struct node_key_file *file,
                     const char *password_file)
 {
-    uint8_t secret[NODE_SECRET_BYTES];
+    struct td_secp_key key;
     if (!file->unnamed)
-        return file->readable ? NODE_EXIT_OK : key_problem(cli, err, file);
-    int code = node_home_key_open(cli, err, file->path, password_file, secret);
-    file->readable = code == NODE_EXIT_OK && node_key_address(&file->addr, NULL, secret);
-    if (file->readable)
+        return file->readable ? NODE_EXIT_OK : node_home_key_fail(cli, err, file);
+    const int code = node_home_key_open(cli, err, file->path, password_file, &key);
+    file->readable = code == NODE_EXIT_OK;
+    if (file->readable) {
+        file->addr = node_key_account(&key);
         file->status = TD_OK;
-    td_secret_wipe(secret, sizeof secret);
+    }
+    td_secp_key_reset(&key);
     return code;
 }
 
@@ -350,13 +358,16 @@ int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file
 }
 
 int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
-                     const struct node_password *password, uint8_t secret[NODE_SECRET_BYTES])
+                     const struct node_password *password, struct td_secp_key *key)
 {
+    uint8_t *secret = key->secret;
     char text[NODE_KEYSTORE_BYTES_MAX];
     size_t len = 0;
     struct node_key_file now = *file;
     struct td_addr named;
-    memset(secret, 0, NODE_SECRET_BYTES);
+    td_secp_key_reset(key);
+    if (node_token_is_uri(file->path))
+        return node_home_token_open(cli, err, file->path, password, key);
     now.status = node_keystore_read(text, &len, &now.error, file->path);
     if (now.status == TD_OK)
         now.status = node_keystore_decode(secret, &named, &now.error, td_bytes_of(text, len),
@@ -367,7 +378,7 @@ int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_ke
             "%s: %s\nName the file whose first line opens it: --signer.password_file F", file->path,
             now.error.text);
     if (now.status != TD_OK)
-        return key_problem(cli, err, &now);
+        return node_home_key_fail(cli, err, &now);
     /* A file whose address is not its key's would have its guard looked up under the wrong name. */
     if (node_key_address(&named, NULL, secret) &&
         (td_addr_eq(&named, &file->addr) || (file->unnamed && !file->readable)))
@@ -377,6 +388,18 @@ int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_ke
                          "%s: the address it names is not its key's: the file is damaged\nMove it "
                          "away, and put the key's backup there",
                          file->path);
+}
+
+int node_home_signer_open(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
+                          struct td_secp_key *key)
+{
+    struct node_password password;
+    td_secp_key_reset(key);
+    int code = node_home_password(cli, err, NULL, false, &password);
+    if (code == NODE_EXIT_OK)
+        code = node_home_unlock(cli, err, file, &password, key);
+    node_password_wipe(&password);
+    return code;
 }
 
 /* ---- transport key */

@@ -27,6 +27,7 @@
 struct node_password {
     char text[NODE_PASSWORD_BYTES_MAX];
     size_t len;
+    bool is_stored; /* it was not typed, so the next start would get it again */
 };
 
 /* A key file as far as it is known without its password. */
@@ -84,9 +85,10 @@ int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file
 
 /* The key in the file at `path` ("-": standard input): 64 hex digits, or a keystore whose password
  * is node_home_password(password_file).  The key is valid for secp256k1 and matches the address
- * that the keystore names, if it names one.  secret is zero after a failure. */
+ * that the keystore names, if it names one.  For a `pkcs11:` URI the password is the token's PIN.
+ * *key is zero after a failure. */
 int node_home_key_open(const struct node_cli *cli, FILE *err, const char *path,
-                       const char *password_file, uint8_t secret[NODE_SECRET_BYTES]);
+                       const char *password_file, struct td_secp_key *key);
 
 /* What node_home_key_create is to write. */
 struct node_key_request {
@@ -106,7 +108,15 @@ int node_home_key_create(const struct node_cli *cli, FILE *err, const struct nod
 
 /* Open a key file.  The key is checked against the address that the file names. */
 int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
-                     const struct node_password *password, uint8_t secret[NODE_SECRET_BYTES]);
+                     const struct node_password *password, struct td_secp_key *key);
+
+/* Does the same with the password that node_home_password finds without a file. */
+int node_home_signer_open(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
+                          struct td_secp_key *key);
+
+/* Complains of a key that node_home_key_look has not found `readable`, and returns the exit code.
+ */
+int node_home_key_fail(const struct node_cli *cli, FILE *err, const struct node_key_file *file);
 
 /* From `file`, or [signer] password_file, or typed twice (`fresh`) or once; without either file and
  * terminal an error.  A file's first line counts, without byte order mark and line end.  Only a

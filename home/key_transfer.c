@@ -9,6 +9,7 @@
 #include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
+#include "home/token.h"
 
 int node_secret_exit(enum td_error e)
 {
@@ -44,9 +45,24 @@ static int decode(const struct node_cli *cli, FILE *err, const char *path,
                          "%s: %s", path, why.text);
 }
 
-int node_home_key_open(const struct node_cli *cli, FILE *err, const char *path,
-                       const char *password_file, uint8_t secret[NODE_SECRET_BYTES])
+static int open_token(const struct node_cli *cli, FILE *err, const char *uri, const char *pin_file,
+                      struct td_secp_key *key)
 {
+    struct node_password pin;
+    int code = node_home_password(cli, err, pin_file, false, &pin);
+    if (code == NODE_EXIT_OK)
+        code = node_home_token_open(cli, err, uri, &pin, key);
+    node_password_wipe(&pin);
+    return code;
+}
+
+int node_home_key_open(const struct node_cli *cli, FILE *err, const char *path,
+                       const char *password_file, struct td_secp_key *key)
+{
+    uint8_t *secret = key->secret;
+    td_secp_key_reset(key);
+    if (node_token_is_uri(path))
+        return open_token(cli, err, path, password_file, key);
     char text[NODE_KEYSTORE_BYTES_MAX];
     size_t len = 0;
     struct node_keystore_error why;

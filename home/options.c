@@ -16,6 +16,7 @@
 #include "common/codes.h"
 #include "common/config/suggest.h"
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "home/credentials.h"
 
 extern char **environ;
@@ -529,7 +530,7 @@ void node_cli_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, enum n
 {
     const char *text = node_config_text(&cli->config, option);
     const char *user = getenv("HOME");
-    if (text[0] == '/')
+    if (text[0] == '/' || node_token_is_uri(text))
         snprintf(out, NODE_PATH_BYTES, "%s", text);
     else if (strncmp(text, "~/", 2) == 0 && user != NULL && !node_legacy_has_tilde_folder(cli))
         join(out, user, text + 2);

@@ -1,6 +1,7 @@
 /* Passwords of keystores, from a file or the terminal.  Declared in home/home.h. */
 #define _POSIX_C_SOURCE 200809L
 #include <string.h>
+#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -55,6 +56,7 @@ static int password_file(const struct node_cli *cli, FILE *err, const char *path
                           : node_cli_fail(cli, err, node_secret_exit(e), "password file %s: %s",
                                           path, why.text);
     td_secret_wipe(text, sizeof text);
+    out->is_stored = true;
     return code;
 }
 

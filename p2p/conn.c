@@ -256,8 +256,8 @@ static bool key_welcome(struct p2p_conn *c)
     c->is_static = (c->is_static && !unexpected) || p2p_is_static(net, key);
     /* A static peer's address is let in despite a ban, but only for that peer's sake. */
     if (p2p_marks_banned(net->marks, key, p2p_now(net)) ||
-        (!c->outgoing && !c->is_static && p2p_marks_banned_ip(net->marks, &c->ip, p2p_now(net)))) {
-        c->quiet = true;
+        (p2p_shares_address_ban(c) && p2p_marks_banned_ip(net->marks, &c->ip, p2p_now(net)))) {
+        c->quiet = !c->outgoing; /* a dial must back off */
         net->stats.banned++;
         p2p_conn_doom(c, "banned");
         return false;

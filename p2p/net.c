@@ -381,6 +381,8 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
         net->timing.rtt_ns = net->timing.dead_ns / 2u * 3u;
     }
     net->clock = td_clock_system();
+    for (uint32_t i = 0; i < options->relay_count; i++)
+        net->relay_heard_ns[i] = p2p_now(net);
     net->listen_fd = -1;
     randombytes_buf(net->pace_salt, sizeof net->pace_salt);
     for (uint32_t i = 0; i < P2P_PACE_MAX; i++)
@@ -504,6 +506,40 @@ void p2p_flush(struct p2p_net *net)
     }
 }
 
+/* Loopback is every process of this machine, other nodes of a local network among them.  The
+ * address at which a member was dialled may be a relay that others share. */
+bool p2p_shares_address_ban(const struct p2p_conn *c)
+{
+    const struct p2p_net *net = c->net;
+    for (uint32_t i = 0; c->outgoing && i < P2P_LEARNT_MAX; i++)
+        if (c->dial == &net->learnt[i].dial && p2p_is_member(net, &net->learnt[i].record.validator))
+            return false;
+    return !c->is_static && (net->ban_loopback || !p2p_ip_is_loopback(&c->ip));
+}
+
+/* Takes the points from the connection's address, and bans that if none are left.  Returns the
+ * rest. */
+static int32_t penalize_address(struct p2p_conn *c, int32_t points, uint64_t now_ns)
+{
+    struct p2p_net *net = c->net;
+    /* A member is not banned for its neighbours' faults. */
+    if (c->info.score > 0 && p2p_is_member(net, &c->info.validator))
+        return c->info.score;
+    const int32_t score = p2p_marks_score_ip(net->marks, &c->ip, now_ns) - points;
+    if (score > 0 && c->info.score > 0) {
+        p2p_marks_keep_ip(net->marks, &c->ip, score, now_ns);
+        return score;
+    }
+    (void)p2p_marks_ban_ip(net->marks, &c->ip, now_ns, net->timing.ban_ns, net->timing.ban_max_ns);
+    /* Ids that were connected beforehand would outlast the ban.  A member has its stake to show. */
+    for (struct p2p_conn *other = net->conns; other != NULL; other = other->next)
+        if (other != c && (other->state == P2P_HELLO || other->state == P2P_UP) &&
+            memcmp(&other->ip, &c->ip, sizeof c->ip) == 0 && p2p_shares_address_ban(other) &&
+            !p2p_is_member(net, &other->info.validator))
+            p2p_conn_doom(other, "its address is banned");
+    return 0;
+}
+
 void p2p_conn_penalize(struct p2p_conn *c, int32_t points, const char *why)
 {
     struct p2p_net *net = c->net;
@@ -515,15 +551,12 @@ void p2p_conn_penalize(struct p2p_conn *c, int32_t points, const char *why)
     c->score_ns = now_ns;
     TD_LOG(net->options.log, TD_LOG_DEBUG, "p2p", "peer penalized", TD_LOG_U64("peer", c->peer),
            TD_LOG_I64("score", c->info.score), TD_LOG_STR("why", why));
-    if (c->info.score > 0)
+    if (p2p_shares_address_ban(c) ? penalize_address(c, points, now_ns) > 0 : c->info.score > 0)
         return;
     c->info.score = 0;
     uint64_t ban_ns = c->is_static ? t->static_ban_ns : t->ban_ns;
     ban_ns = p2p_marks_ban(net->marks, c->info.transport, now_ns, ban_ns,
                            c->is_static ? t->static_ban_ns : t->ban_max_ns);
-    /* Loopback is every process of this machine, other nodes of a local network among them. */
-    if (!c->is_static && (net->ban_loopback || !p2p_ip_is_loopback(&c->ip)))
-        (void)p2p_marks_ban_ip(net->marks, &c->ip, now_ns, t->ban_ns, t->ban_max_ns);
     char reason[96];
     snprintf(reason, sizeof reason, "%.60s; refused for %u s", why,
              (unsigned)(ban_ns / P2P_SECOND_NS));

@@ -147,13 +147,18 @@ void p2p_flush(struct p2p_net *net);
 
 /* The peer did something wrong: `points` off its score (100 to begin with, back by one a second);
  * at 0 it is disconnected and its address and key are refused for `ban` (10 min, doubling to a day
- * with every repetition).  Static peers are disconnected but never refused for more than 10 s. */
+ * with every repetition).  The peers of one address share a score.  Static peers are disconnected
+ * but never refused for more than 10 s. */
 void p2p_penalize(struct p2p_net *net, uint32_t peer, int32_t points, const char *why);
 void p2p_disconnect(struct p2p_net *net, uint32_t peer);
 
 uint32_t p2p_peer_count(const struct p2p_net *net);
 /* False: no such peer is up. */
 bool p2p_peer_info(const struct p2p_net *net, uint32_t peer, struct p2p_peer_info *out);
+
+/* Returns the nanoseconds since the last valid header from that relay of the options, or since the
+ * start.  It is 0 while a peer is connected through the relay. */
+uint64_t p2p_relay_silence_ns(const struct p2p_net *net, uint32_t index);
 
 struct p2p_net_stats {
     uint64_t accepted, dialled, refused_ip, refused_full, handshake_failed, hello_failed, banned;

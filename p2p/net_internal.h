@@ -139,6 +139,10 @@ int32_t p2p_score_now(int32_t score, uint64_t then_ns, uint64_t now_ns);
 /* What a peer begins with: full, or what its last connection left it. */
 int32_t p2p_marks_score(const struct p2p_marks *m, const uint8_t key[32], uint64_t now_ns);
 void p2p_marks_keep(struct p2p_marks *m, const uint8_t key[32], int32_t score, uint64_t now_ns);
+/* These two do the same for an address, whose score a new id must not restore. */
+int32_t p2p_marks_score_ip(const struct p2p_marks *m, const struct p2p_ip *ip, uint64_t now_ns);
+void p2p_marks_keep_ip(struct p2p_marks *m, const struct p2p_ip *ip, int32_t score,
+                       uint64_t now_ns);
 bool p2p_marks_banned(const struct p2p_marks *m, const uint8_t key[32], uint64_t now_ns);
 bool p2p_marks_banned_ip(const struct p2p_marks *m, const struct p2p_ip *ip, uint64_t now_ns);
 /* Refuse for first_ns, doubled with every ban before, at most max_ns.  Returns the time. */
@@ -255,6 +259,7 @@ struct p2p_net {
     bool ban_loopback; /* tests: one machine's processes share these addresses, so they are not */
     bool has_events, accept_paused;
     uint64_t accept_resume_ns;
+    uint64_t relay_heard_ns[P2P_RELAYS_MAX]; /* its last valid header, or the net's start */
     struct event accept, tick, flush, reap;
     struct p2p_conn *conns, *dirty;
     struct p2p_conn *peers[P2P_PEERS_MAX];
@@ -390,6 +395,9 @@ void p2p_conn_send_reset(struct p2p_conn *c);
 enum td_error p2p_dial_init(struct p2p_net *net, const struct p2p_net_options *options,
                             char why[160]);
 bool p2p_is_member(const struct p2p_net *net, const struct td_addr *validator);
+/* Returns whether the connection's penalties count against its address, and a ban of that hits it.
+ */
+bool p2p_shares_address_ban(const struct p2p_conn *c);
 /* Whether this node and `validator` are both members: votes travel directly between them. */
 bool p2p_is_fellow(const struct p2p_net *net, const struct td_addr *validator);
 void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns);

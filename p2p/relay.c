@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "p2p/net_internal.h"
 #include "p2p/proxy.h"
 
@@ -96,9 +97,19 @@ size_t p2p_relay_receive(struct p2p_conn *c, const uint8_t *bytes, size_t len)
         return len;
     }
     c->in_len = 0;
+    c->net->relay_heard_ns[c->relay - c->net->options.relays] = p2p_now(c->net);
     if (header.local) /* there is no client that a limit or a ban could apply to */
         p2p_conn_doom(c, "a relay's health check");
     else
         admit_client(c, &header);
     return header.len - had;
+}
+
+uint64_t p2p_relay_silence_ns(const struct p2p_net *net, uint32_t index)
+{
+    TD_ASSERT(index < net->options.relay_count);
+    for (const struct p2p_conn *c = net->conns; c != NULL; c = c->next)
+        if (c->relay == &net->options.relays[index] && c->state == P2P_UP)
+            return 0;
+    return p2p_now(net) - net->relay_heard_ns[index];
 }

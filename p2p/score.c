@@ -62,6 +62,19 @@ void p2p_marks_keep(struct p2p_marks *m, const uint8_t key[32], int32_t score, u
     k->score_ns = now_ns;
 }
 
+int32_t p2p_marks_score_ip(const struct p2p_marks *m, const struct p2p_ip *ip, uint64_t now_ns)
+{
+    const struct p2p_mark *k = find(m, ip->b, sizeof ip->b, true);
+    return k == NULL ? P2P_SCORE_FULL : p2p_score_now(k->score, k->score_ns, now_ns);
+}
+
+void p2p_marks_keep_ip(struct p2p_marks *m, const struct p2p_ip *ip, int32_t score, uint64_t now_ns)
+{
+    struct p2p_mark *k = take(m, ip->b, sizeof ip->b, true, now_ns);
+    k->score = score;
+    k->score_ns = now_ns;
+}
+
 bool p2p_marks_banned(const struct p2p_marks *m, const uint8_t key[32], uint64_t now_ns)
 {
     const struct p2p_mark *k = find(m, key, 32, false);

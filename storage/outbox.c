@@ -148,6 +148,10 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
                           "made by a newer version; use that one");
     if (rc == SQLITE_OK && version < (int64_t)STORE_OUTBOX_VERSION)
         rc = store_schema_migrate(o->db, MIGRATIONS, STORE_OUTBOX_VERSION);
+    /* This is no new version, so that an operator can still go back to a release without it. */
+    if (rc == SQLITE_OK)
+        rc = store_sql_run(o->db, "CREATE TABLE IF NOT EXISTS signatures(hash BLOB PRIMARY KEY,"
+                                  " signature BLOB NOT NULL) STRICT, WITHOUT ROWID");
     if (rc == SQLITE_OK)
         rc = check_owner(o, owner);
     if (rc == SQLITE_MISMATCH)
@@ -485,6 +489,26 @@ enum td_error store_outbox_open_intents(struct store_outbox *o, uint64_t above,
 
 /* ---- transactions */
 
+static int put_signature(struct store_outbox *o, const struct store_outbox_tx *tx)
+{
+    sqlite3_stmt *q;
+    int rc;
+    if (!prepare(o, &q, "INSERT OR REPLACE INTO signatures VALUES (?1, ?2)", &rc))
+        return rc;
+    sqlite3_bind_blob(q, 1, tx->hash.b, TD_HASH_BYTES, SQLITE_STATIC);
+    sqlite3_bind_blob(q, 2, tx->signature.b, TD_SIG_BYTES, SQLITE_STATIC);
+    return run_once(q);
+}
+
+static int drop_txs(struct store_outbox *o, uint64_t nonce)
+{
+    const int rc = change(o, "DELETE FROM txs WHERE nonce = ?1", nonce, 0);
+    return rc != SQLITE_OK
+               ? rc
+               : store_sql_run(o->db,
+                               "DELETE FROM signatures WHERE hash NOT IN (SELECT hash FROM txs)");
+}
+
 enum td_error store_outbox_put_tx(struct store_outbox *o, const struct store_outbox_tx *tx,
                                   struct store_error *error)
 {
@@ -501,7 +525,8 @@ enum td_error store_outbox_put_tx(struct store_outbox *o, const struct store_out
     sqlite3_bind_blob(q, 7, tx->hash.b, TD_HASH_BYTES, SQLITE_STATIC);
     bind_number(q, 8, tx->gas);
     bind_number(q, 9, tx->cancels);
-    return end(o, run_once(q), error);
+    rc = run_once(q);
+    return end(o, rc == SQLITE_OK ? put_signature(o, tx) : rc, error);
 }
 
 static int read_tx(sqlite3_stmt *q, struct store_outbox_tx *out)
@@ -517,6 +542,8 @@ static int read_tx(sqlite3_stmt *q, struct store_outbox_tx *out)
     if (sqlite3_column_bytes(q, 6) != (int)TD_HASH_BYTES)
         return SQLITE_CORRUPT;
     memcpy(out->hash.b, sqlite3_column_blob(q, 6), TD_HASH_BYTES);
+    if (sqlite3_column_bytes(q, 9) == (int)TD_SIG_BYTES)
+        memcpy(out->signature.b, sqlite3_column_blob(q, 9), TD_SIG_BYTES);
     return SQLITE_OK;
 }
 
@@ -528,7 +555,8 @@ enum td_error store_outbox_txs(struct store_outbox *o, uint64_t nonce, uint32_t 
     int rc;
     *count = 0;
     if (!prepare(o, &q,
-                 "SELECT nonce, variant, intent, cap, tip, blob, hash, gas, cancels FROM txs"
+                 "SELECT nonce, variant, intent, cap, tip, blob, hash, gas, cancels, signature"
+                 " FROM txs LEFT JOIN signatures USING (hash)"
                  " WHERE (nonce, variant) >= (?1, ?2) ORDER BY nonce, variant LIMIT ?3",
                  &rc))
         return store_sql_fail(error, o->path, o->db, rc);
@@ -546,8 +574,7 @@ enum td_error store_outbox_txs(struct store_outbox *o, uint64_t nonce, uint32_t 
 enum td_error store_outbox_free(struct store_outbox *o, uint64_t nonce, struct store_error *error)
 {
     enum td_error err = begin(o, error);
-    return err != TD_OK ? err
-                        : end(o, change(o, "DELETE FROM txs WHERE nonce = ?1", nonce, 0), error);
+    return err != TD_OK ? err : end(o, drop_txs(o, nonce), error);
 }
 
 static int put_end(struct store_outbox *o, const struct store_intent *in)
@@ -577,7 +604,7 @@ enum td_error store_outbox_finish(struct store_outbox *o, const struct store_int
     if (rc == SQLITE_OK)
         rc = change(o, "DELETE FROM contents WHERE id = ?1", in->id, 0);
     if (rc == SQLITE_OK && nonce != NULL)
-        rc = change(o, "DELETE FROM txs WHERE nonce = ?1", *nonce, 0);
+        rc = drop_txs(o, *nonce);
     if (rc == SQLITE_OK)
         rc = change(o,
                     "DELETE FROM intents WHERE outcome <> 0 AND id <= (SELECT id FROM intents"

@@ -3,6 +3,7 @@
  *
  *     intents   id, key, after, kind, outcome, where it ended    contents   of open ones
  *     txs       nonce, variant, intent, fees, gas, hash          of nonces that are not final
+ *     signatures  hash, signature                                of those; a token's do not repeat
  *     anchor    number, time, hash of one finalized block        tells L1s of one chain id apart
  *
  * 1. Every change is one transaction and on stable storage when the call returns TD_OK.
@@ -50,6 +51,7 @@ struct store_outbox_tx {
     bool cancels; /* an empty transfer in place of that content; with a blob fee, it has one blob of
                      zeros */
     struct td_hash hash;
+    struct td_sig signature; /* zero if an earlier release has signed it */
 };
 
 struct store_outbox_anchor {

@@ -105,7 +105,7 @@ static const char *mistake_about_second(const struct testnet_chain_options *o)
     enum node_ordering ordering;
     uint64_t nodes;
     if (o->profile != NULL && !node_profile_parse(&profile, o->profile))
-        return "--second-profile: single or none";
+        return "--second-profile: single, fast or none";
     if (o->ordering != NULL && !node_ordering_parse(&ordering, o->ordering))
         return "--second-ordering: tip or arrival";
     if (o->data != NULL && strcmp(o->data, "rollup") != 0 && strcmp(o->data, "validium") != 0)

@@ -275,6 +275,8 @@ static bool read_state(struct testnet *t, const json_t *root)
     t->validators = (uint32_t)validators;
     if (json_is_true(json_object_get(root, "single")))
         t->profile = NODE_PROFILE_SINGLE;
+    if (json_is_true(json_object_get(root, "fast")))
+        t->profile = NODE_PROFILE_FAST;
     if (json_is_true(json_object_get(root, "arrival")))
         t->ordering = NODE_ORDERING_ARRIVAL;
     t->followers = (uint32_t)followers;
@@ -410,8 +412,8 @@ int testnet_save(const struct testnet *t)
         fputs(",\"volition\":true", f);
     if (t->validium)
         fputs(",\"validium\":true", f);
-    if (t->profile == NODE_PROFILE_SINGLE)
-        fputs(",\"single\":true", f);
+    if (t->profile != NODE_PROFILE_NONE)
+        fprintf(f, ",\"%s\":true", node_profile_name(t->profile));
     if (t->ordering == NODE_ORDERING_ARRIVAL)
         fputs(",\"arrival\":true", f);
     if (!td_addr_is_zero(&t->deployer))

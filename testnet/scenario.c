@@ -258,8 +258,9 @@ static void network(struct parse *p, const struct node_toml_table *t)
     options_of(p, t);
     const char *profile = text(p, t, "profile");
     const bool is_single = profile != NULL && strcmp(profile, "single") == 0;
+    const bool is_fast = profile != NULL && strcmp(profile, "fast") == 0;
     s->restarts = flag(p, t, "restart");
-    s->has_interval = has(p, t, "interval") || !(is_single || has(p, t, "genesis"));
+    s->has_interval = has(p, t, "interval") || !(is_single || is_fast || has(p, t, "genesis"));
     s->nodes = (uint32_t)number(p, t, "nodes", is_single ? 1 : 4, 1, SCENARIO_NODES_MAX);
     s->followers = (uint32_t)number(p, t, "followers", 0, 0, SCENARIO_NODES_MAX);
     s->load = (uint32_t)number(p, t, "load", 0, 0, 10000);

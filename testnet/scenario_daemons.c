@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "common/exit_codes.h"
 #include "testnet/process.h"
@@ -28,6 +29,16 @@ static bool damages(const struct testnet_fault *f)
            (f->kind == TESTNET_FAULT_IO && is_word(f, "no-sync"));
 }
 
+/* Release 0.4 takes a guard that cannot be opened on a full disk for a missing one. */
+static bool is_old_mistake(const struct scenario_run *r, uint32_t daemon, int code)
+{
+    char link[NODE_PATH_BYTES];
+    return code == NODE_EXIT_NO_INPUT && daemon < SCENARIO_NODES_MAX &&
+           snprintf(link, sizeof link, "%s/n%" PRIu32 "/" TESTNET_PROGRAM_LINK, r->net.dir,
+                    daemon) < (int)sizeof link &&
+           access(link, F_OK) == 0;
+}
+
 static bool can_cause(const struct testnet_fault *f, int code)
 {
     const bool stops = f->kind == TESTNET_FAULT_STOP || f->kind == TESTNET_FAULT_BYZ ||
@@ -45,7 +56,10 @@ static bool can_cause(const struct testnet_fault *f, int code)
         return false;
     if (testnet_forbids_restart(code))
         return damages(f);
-    return damages(f) || is_torn || f->kind == TESTNET_FAULT_IO ||
+    /* Any other code would send the operator after a file that is not lost. */
+    if (f->kind == TESTNET_FAULT_IO && !damages(f))
+        return code == NODE_EXIT_IO || code == NODE_EXIT_CANT_CREATE;
+    return damages(f) || is_torn ||
            (f->kind == TESTNET_FAULT_DISK && (is_word(f, "eio") || is_word(f, "full")));
 }
 
@@ -61,7 +75,8 @@ static bool is_explained(const struct scenario_run *r, uint32_t daemon, int code
                              !damages(&f) &&
                              scenario_now_ms(r) > r->faults[i].over_ms + AFTERMATH_MS;
         if (r->faults[i].state != SCENARIO_WAITS && !is_past && r->s.faults[i].rpc[0] == '\0' &&
-            !r->s.faults[i].upgrades && can_cause(&f, code) &&
+            !r->s.faults[i].upgrades &&
+            can_cause(&f, is_old_mistake(r, daemon, code) ? NODE_EXIT_IO : code) &&
             testnet_fault_covers(&f, &r->net, daemon))
             return true;
     }

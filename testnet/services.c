@@ -235,17 +235,15 @@ int testnet_services_make(struct testnet *t, const struct node_cli *cli, FILE *e
     struct td_secp_key key;
     struct td_secp_pub pub;
     struct td_addr addr;
-    uint8_t secret[NODE_SECRET_BYTES];
     l1_path(path, t, "");
     path[strlen(path) - 1u] = '\0';
     int code = node_home_folder(cli, err, path, NULL);
     testnet_dev_key(secp, &key, &addr, DEPLOYER);
-    if (code == NODE_EXIT_OK && file != NULL) {
-        code = node_l1_secret(cli, err, file, secret);
-        if (code == NODE_EXIT_OK && td_secp_key_init(secp, &key, secret) != TD_OK)
-            code = node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s: no key of secp256k1", file);
-        td_secret_wipe(secret, sizeof secret);
-    }
+    if (code == NODE_EXIT_OK && file != NULL)
+        code = node_l1_secret(cli, err, file, &key);
+    if (code == NODE_EXIT_OK && key.token != NULL)
+        code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "a local network copies its deployer's key, so name a file");
     if (code != NODE_EXIT_OK)
         return code;
     td_secp_key_pub(secp, &pub, &key);

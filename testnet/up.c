@@ -272,6 +272,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --genesis FILE       take parameters and accounts from it, but not validators or "
             "L1\n"
             "  --profile single     one sequencer, with a block every 5 ms under load\n"
+            "  --profile fast       a block every 250 ms, in epochs and batches of the usual time\n"
             "  --ordering HOW       tip, or arrival: first come, first served\n"
             "  --chains 2           a second chain behind the same bridge, and a relayer; for it:\n"
             "                       --second-n, --second-profile, --second-data, "

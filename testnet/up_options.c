@@ -106,16 +106,20 @@ static int read_blocks(struct up *u)
     t->profile = file != NULL ? file->profile : NODE_PROFILE_NONE;
     t->ordering = file != NULL ? file->ordering : NODE_ORDERING_TIP;
     if (u->chain_profile != NULL && !node_profile_parse(&t->profile, u->chain_profile))
-        return FAIL(u, NODE_EXIT_USAGE, "--profile: single or none");
+        return FAIL(u, NODE_EXIT_USAGE, "--profile: single, fast or none");
     if (u->ordering != NULL && !node_ordering_parse(&t->ordering, u->ordering))
         return FAIL(u, NODE_EXIT_USAGE, "--ordering: tip or arrival");
     const bool single = t->profile == NODE_PROFILE_SINGLE;
+    const bool is_made_fast =
+        t->profile == NODE_PROFILE_FAST && (file == NULL || file->profile != t->profile);
     t->interval_ms = single         ? 0
+                     : is_made_fast ? NODE_FAST_INTERVAL_MS
                      : file != NULL ? file->block_interval_ms
                      : t->mock      ? TESTNET_MOCK_BLOCK_MS
                                     : TD_BLOCK_INTERVAL_MS_DEFAULT;
-    if (single && u->interval != NULL)
-        return FAIL(u, NODE_EXIT_USAGE, "--profile single has no --block-interval");
+    if ((single || is_made_fast) && u->interval != NULL)
+        return FAIL(u, NODE_EXIT_USAGE, "--profile %s has no --block-interval",
+                    node_profile_name(t->profile));
     if (u->interval != NULL && !node_cli_duration(&t->interval_ms, u->interval,
                                                   NODE_CLI_SECOND_NS / 1000, 0, INTERVAL_MS_MAX))
         return FAIL(u, NODE_EXIT_USAGE, "--block-interval: 0 to %u milliseconds", INTERVAL_MS_MAX);

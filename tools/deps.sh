@@ -37,6 +37,7 @@ pkg-config|has_command pkg-config
 libsecp256k1-dev|has_library libsecp256k1
 libsodium-dev|has_library libsodium
 libunistring-dev|has_header uninorm.h
+libp11-kit-dev|has_library p11-kit-1
 libjansson-dev|has_library jansson
 libssl-dev|has_library libcrypto
 libsqlite3-dev|has_library sqlite3
@@ -87,6 +88,8 @@ mypy|has_command mypy
 rust-clippy|has_command /usr/bin/clippy-driver
 rustc|has_command /usr/bin/rustc
 shellcheck|has_command shellcheck
+softhsm2|has_command softhsm2-util
+opensc|has_command pkcs11-tool
 systemd|has_command systemd-analyze
 qemu-user|has_command qemu-riscv32'
 

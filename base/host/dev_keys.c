@@ -20,6 +20,7 @@ void td_dev_key(const struct td_secp *ctx, struct td_secp_key *out, uint32_t ind
     struct td_secp_pub point;
     struct td_pubkey parent;
     TD_ASSERT(index <= INT32_MAX);
+    out->token = NULL;
     TD_ASSERT(td_hex_decode_fixed(out->secret, 32, TD_HEX_BARE, PARENT_KEY, 64) == TD_OK);
     TD_ASSERT(td_hex_decode_fixed(chain_code, 32, TD_HEX_BARE, CHAIN_CODE, 64) == TD_OK);
     td_secp_key_pub(ctx, &point, out);

@@ -88,7 +88,8 @@ void td_secp_free(struct td_secp *ctx)
 enum td_error td_secp_key_init(const struct td_secp *ctx, struct td_secp_key *key,
                                const uint8_t secret[32])
 {
-    memcpy(key->secret, secret, sizeof key->secret);
+    memmove(key->secret, secret, sizeof key->secret);
+    key->token = NULL;
     if (secp256k1_ec_seckey_verify(ctx->lib, key->secret) == 1)
         return TD_OK;
     td_secp_key_reset(key);
@@ -97,6 +98,7 @@ enum td_error td_secp_key_init(const struct td_secp *ctx, struct td_secp_key *ke
 
 void td_secp_key_new(const struct td_secp *ctx, struct td_secp_key *key)
 {
+    key->token = NULL;
     do { /* a second turn has probability 2^-128 */
         randombytes_buf(key->secret, sizeof key->secret);
     } while (secp256k1_ec_seckey_verify(ctx->lib, key->secret) != 1);
@@ -123,6 +125,10 @@ void td_secp_key_pub(const struct td_secp *ctx, struct td_secp_pub *out,
                      const struct td_secp_key *key)
 {
     secp256k1_pubkey pub;
+    if (key->token != NULL) {
+        *out = key->token->pub;
+        return;
+    }
     TD_ASSERT(secp256k1_ec_pubkey_create(ctx->lib, &pub, key->secret) == 1);
     pub_put(out, &pub);
 }
@@ -169,6 +175,30 @@ bool td_secp_pub_eq(const struct td_secp *ctx, const struct td_secp_pub *a,
 
 /* ---- signatures */
 
+/* A token gives either s and no parity, and is not trusted to have used the right key. */
+static enum td_error sign_in_token(const struct td_secp *ctx, struct td_secp_token *token,
+                                   const struct td_hash *digest, struct td_sig *sig)
+{
+    secp256k1_ecdsa_signature plain;
+    struct td_sig low;
+    const enum td_error err = token->sign(token, digest, low.b);
+    if (err != TD_OK)
+        return err;
+    if (secp256k1_ecdsa_signature_parse_compact(ctx->lib, &plain, low.b) != 1)
+        return TD_E_MALFORMED;
+    (void)secp256k1_ecdsa_signature_normalize(ctx->lib, &plain, &plain);
+    (void)secp256k1_ecdsa_signature_serialize_compact(ctx->lib, low.b, &plain);
+    if (td_secp_parity_fix(ctx, &token->pub, digest, &low) != TD_OK)
+        return TD_E_MALFORMED;
+    *sig = low;
+    return TD_OK;
+}
+
+const char *td_secp_sign_error(const struct td_secp_key *key)
+{
+    return key->token != NULL ? key->token->error : "the key cannot sign";
+}
+
 enum td_error td_secp_sign(const struct td_secp *ctx, const struct td_secp_key *key,
                            const struct td_hash *digest, struct td_sig *sig)
 {
@@ -177,6 +207,8 @@ enum td_error td_secp_sign(const struct td_secp *ctx, const struct td_secp_key *
     enum td_error err = TD_OK;
 
     *sig = (struct td_sig){{0}};
+    if (key->token != NULL)
+        return sign_in_token(ctx, key->token, digest, sig);
     if (secp256k1_ecdsa_sign_recoverable(ctx->lib, &raw, digest->b, key->secret,
                                          secp256k1_nonce_function_rfc6979, NULL) != 1)
         return TD_E_RANGE;

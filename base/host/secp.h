@@ -2,7 +2,8 @@
  *
  *     signature (64 bytes, ERC-2098):   r ............ | yParity << 255 | s
  *
- * 1. Signing is deterministic (RFC 6979 with SHA-256) and yields low s (s <= n/2).
+ * 1. Signing yields low s (s <= n/2).  Unless the key is in a token, it is deterministic (RFC 6979
+ *    with SHA-256).
  * 2. Exact verification: a signature is good for a key only if `ecrecover` on L1 would return that
  *    key's address.  So high s, r = 0, s = 0, r >= n are refused, and so is a wrong parity bit,
  *    which plain ECDSA verification never looks at: what L1 will recover must be judged as L1 does.
@@ -34,14 +35,24 @@ struct td_secp_table;
 
 enum td_secp_path { TD_SECP_LIBRARY, TD_SECP_AVX2, TD_SECP_AVX512, TD_SECP_IFMA, TD_SECP_PATHS };
 
-/* A secret scalar, 1 .. n - 1, big-endian. */
-struct td_secp_key {
-    uint8_t secret[32];
-};
-
 /* A parsed public key, ready for verification; content private to the library. */
 struct td_secp_pub {
     uint8_t opaque[64];
+};
+
+/* A device that holds a secret key. */
+struct td_secp_token {
+    struct td_secp_pub pub;
+    /* Writes r and s, big-endian, of which s may be high.  It may block for seconds. */
+    enum td_error (*sign)(struct td_secp_token *token, const struct td_hash *digest,
+                          uint8_t out[TD_SIG_BYTES]);
+    const char *error; /* why td_secp_sign has last failed */
+};
+
+/* A secret scalar, 1 .. n - 1, big-endian; or a token that holds one, and outlives this. */
+struct td_secp_key {
+    uint8_t secret[32];
+    struct td_secp_token *token;
 };
 
 /* One signature to check. */
@@ -117,9 +128,13 @@ bool td_secp_pub_eq(const struct td_secp *ctx, const struct td_secp_pub *a,
 
 /* Sign a digest; constant-time in the key.  TD_E_RANGE when the key is not valid (never after
  * td_secp_key_init), TD_E_UNSUPPORTED when the nonce point has no ERC-2098 form (2^-127): then
- * *sig is zero. */
+ * *sig is zero.  So it is after a token's own error, and after TD_E_MALFORMED if its signature is
+ * not that of its public key. */
 TD_MUST_CHECK enum td_error td_secp_sign(const struct td_secp *ctx, const struct td_secp_key *key,
                                          const struct td_hash *digest, struct td_sig *sig);
+
+/* Returns why td_secp_sign has just failed with this key, for people. */
+const char *td_secp_sign_error(const struct td_secp_key *key);
 
 /* Whether `sig` is the owner of `pub` signing `digest`, by invariant 2. */
 bool td_secp_verify(const struct td_secp *ctx, const struct td_secp_pub *pub,

@@ -44,6 +44,17 @@ static bool proving(struct node_settling *out, const json_t *from)
     return stage != NULL && json_is_integer(first) && json_is_integer(last);
 }
 
+void node_settling_spend(struct node_settling *s, uint64_t day, uint64_t gwei)
+{
+    if (s->spent_count == 0 || day > s->spent[s->spent_count - 1u].day) {
+        if (s->spent_count == NODE_SETTLING_DAYS)
+            memmove(s->spent, s->spent + 1, --s->spent_count * sizeof s->spent[0]);
+        s->spent[s->spent_count].day = day;
+        s->spent[s->spent_count++].gwei = 0;
+    }
+    s->spent[s->spent_count - 1u].gwei += gwei;
+}
+
 enum td_error node_settling_decode(struct node_settling *out, const json_t *root)
 {
     const json_t *blocks = json_object_get(root, "lastBlock");
@@ -66,6 +77,10 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     (void)number(&out->sure_block, blocks, "sure");
     (void)number(&out->time_ms, root, "timeMs");
     (void)number(&out->day_units, root, "dayUnits");
+    const json_t *spent = json_object_get(root, "spent"), *pair;
+    for (size_t i = 0; (pair = json_array_get(spent, i)) != NULL; i++)
+        node_settling_spend(out, (uint64_t)json_integer_value(json_array_get(pair, 0)),
+                            (uint64_t)json_integer_value(json_array_get(pair, 1)));
     bool good =
         counts(&out->batches, root) && counts(&out->last_block, blocks) &&
         proving(out, json_object_get(root, "proving")) &&

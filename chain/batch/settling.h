@@ -13,7 +13,7 @@
  *      "dataFallback":"why a validium's data goes to L1, or empty","dataFallbacks":0,   batches
  *      "wrapFallbacks":0,"budgetOverruns":0,"budgetUntil":0,
  *      "faultSince":0,"unprovable":"why the guest cannot prove a batch, or empty",
- *      "mockProofs":false,
+ *      "mockProofs":false,"spent":[[20822,1500000],…],          gwei for gas, by day since 1970
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -34,6 +34,9 @@
 #define NODE_SETTLING_SENDING "sending to L1"
 /* What people are told wherever `mock_proofs` holds. */
 #define NODE_MOCK_PROOFS_TEXT "mock proofs: L1 accepts every batch without a proof"
+
+/* Fees are kept for so many days. */
+#define NODE_SETTLING_DAYS 100u
 
 struct node_settled {
     uint64_t committed, proven, finalized, closed;
@@ -61,12 +64,19 @@ struct node_settling {
     uint64_t fault_since_s;  /* L1's time of the deployment's oldest fault that stands, or 0 */
     char unprovable[240];
     bool mock_proofs; /* L1's verifier is that of l1/calls/mock.h */
+    uint32_t spent_count;
+    struct {
+        uint64_t day, gwei;
+    } spent[NODE_SETTLING_DAYS]; /* the oldest first */
 };
 
 /* TD_E_NOTFOUND: it has not run there.  TD_E_MALFORMED. */
 TD_MUST_CHECK enum td_error node_settling_read(struct node_settling *out, const char *path);
 /* The same of a file that is parsed; NULL is allowed. */
 TD_MUST_CHECK enum td_error node_settling_decode(struct node_settling *out, const json_t *root);
+
+/* Adds fees to those of a day since 1970, which is the newest if it is not later than that. */
+void node_settling_spend(struct node_settling *s, uint64_t day, uint64_t gwei);
 
 /* "batch 1–2, execution, 3 of 8 segments, 42 %, 85 s left", without an end; only if s->proves. */
 void node_settling_print(const struct node_settling *s, FILE *out);

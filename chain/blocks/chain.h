@@ -53,6 +53,8 @@ enum node_cert {
     NODE_CERT_OPEN_PACK = 18, /* pack.h */
     NODE_CERT_OPEN_OFF_CHUNK = 19,
     NODE_CERT_CALLEES = 24, /* chain/state/callees.h */
+    NODE_CERT_LEADERS = 25, /* turns.h */
+    NODE_CERT_MISSED = 26,
 };
 
 struct node_chain;

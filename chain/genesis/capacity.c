@@ -30,10 +30,20 @@ static uint64_t for_empty_blocks(const struct node_genesis *g)
     return (EMPTY_SHARE * EMPTY_BLOCK_UNITS * 1000u + gap_ms - 1u) / gap_ms;
 }
 
+/* A block's target has a floor.  Chains without the profile were accepted below this. */
+static uint64_t for_least_target(const struct node_genesis *g)
+{
+    const uint64_t gap_ms = node_profile_busy_gap_ms(g);
+    return g->profile == NODE_PROFILE_FAST
+               ? (TARGET_SHARE * EXEC_NATIVE_TARGET_MIN * 1000u + gap_ms - 1u) / gap_ms
+               : 0;
+}
+
 uint64_t node_capacity_min(const struct node_genesis *g)
 {
-    const uint64_t inbox = for_inbox(g), empty = for_empty_blocks(g);
-    return inbox > empty ? inbox : empty;
+    const uint64_t inbox = for_inbox(g), empty = for_empty_blocks(g), target = for_least_target(g);
+    const uint64_t least = inbox > empty ? inbox : empty;
+    return least > target ? least : target;
 }
 
 uint64_t node_capacity_target(const struct node_genesis *g, uint64_t capacity)
@@ -69,6 +79,12 @@ void node_capacity_review(const struct node_genesis *g, struct node_genesis_repo
                             " ms needs a provingCapacity of %" PRIu64
                             "; choose a longer interval, or add provers",
                             node_profile_idle_gap_ms(g), for_empty_blocks(g));
+    if (capacity < for_least_target(g))
+        node_genesis_refuse(
+            report, TD_E_RANGE,
+            "provingCapacity: the profile fast would sell more than half of anything "
+            "below %" PRIu64 "; add provers, or take the profile production",
+            for_least_target(g));
     if (g->native_target > node_capacity_target(g, capacity))
         node_genesis_note(
             report, NODE_FINDING_WARNING,

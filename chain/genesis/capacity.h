@@ -13,8 +13,8 @@ struct node_genesis_report;
 /* The default of prover.max_lag_units. */
 #define NODE_LAG_UNITS_DEFAULT UINT64_C(432000000000)
 
-/* The least capacity that bears the chain's inbox and its empty blocks.  With an absurd price of
- * gas it exceeds NODE_CAPACITY_MAX. */
+/* The least capacity that bears the chain's inbox, its empty blocks and, with the profile `fast`,
+ * the least target.  With an absurd price of gas it exceeds NODE_CAPACITY_MAX. */
 uint64_t node_capacity_min(const struct node_genesis *g);
 
 /* The nativeTarget at which blocks take half of `capacity`, within the key's bounds. */

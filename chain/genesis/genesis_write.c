@@ -223,9 +223,9 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
         top(&e, "name");
         string(&e, g->name);
     }
-    if (!canonical && g->profile == NODE_PROFILE_SINGLE) {
+    if (!canonical && g->profile != NODE_PROFILE_NONE) {
         top(&e, "profile");
-        string(&e, "single");
+        string(&e, node_profile_name(g->profile));
     }
     if (!canonical && g->ordering == NODE_ORDERING_ARRIVAL) {
         top(&e, "ordering");

@@ -13,13 +13,23 @@
 /* Limits that count blocks are meant for one a second, and a sequencer makes up to this many. */
 #define SINGLE_BLOCKS_PER_SECOND 200
 
+#define FAST_BLOCKS_PER_SECOND (1000u / NODE_FAST_INTERVAL_MS)
+
+const char *node_profile_name(enum node_profile profile)
+{
+    static const char *const NAMES[NODE_PROFILES] = {"none", "single", "fast"};
+    return NAMES[profile];
+}
+
 bool node_profile_parse(enum node_profile *out, const char *name)
 {
-    const bool single = strcmp(name, "single") == 0;
-    if (!single && strcmp(name, "none") != 0)
-        return false;
-    *out = single ? NODE_PROFILE_SINGLE : NODE_PROFILE_NONE;
-    return true;
+    for (enum node_profile profile = NODE_PROFILE_NONE; profile < NODE_PROFILES; profile++) {
+        if (strcmp(name, node_profile_name(profile)) == 0) {
+            *out = profile;
+            return true;
+        }
+    }
+    return false;
 }
 
 bool node_ordering_parse(enum node_ordering *out, const char *name)
@@ -34,6 +44,14 @@ bool node_ordering_parse(enum node_ordering *out, const char *name)
 void node_profile_apply(struct node_genesis *g, enum node_profile profile)
 {
     g->profile = profile;
+    if (profile == NODE_PROFILE_FAST) { /* each time, and each target for a second, stays */
+        g->block_interval_ms = NODE_FAST_INTERVAL_MS;
+        g->epoch_length *= FAST_BLOCKS_PER_SECOND;
+        g->batch_blocks_min *= FAST_BLOCKS_PER_SECOND;
+        g->batch_blocks_max *= FAST_BLOCKS_PER_SECOND;
+        g->native_target /= FAST_BLOCKS_PER_SECOND;
+        g->data_target /= FAST_BLOCKS_PER_SECOND;
+    }
     if (profile != NODE_PROFILE_SINGLE)
         return;
     g->block_interval_ms = 0;
@@ -49,7 +67,8 @@ bool node_profile_set(struct node_genesis *g, struct node_genesis_report *report
         return false;
     if (profile ? !node_profile_parse(&g->profile, text) : !node_ordering_parse(&g->ordering, text))
         node_genesis_refuse(report, TD_E_MALFORMED, "%s: neither %s", key,
-                            profile ? "\"single\" nor \"none\"" : "\"tip\" nor \"arrival\"");
+                            profile ? "\"single\", \"fast\" nor \"none\""
+                                    : "\"tip\" nor \"arrival\"");
     return true;
 }
 
@@ -93,6 +112,22 @@ static void widen_gas_cap(struct node_config *c, const struct node_genesis *g)
     node_config_reset(&general);
 }
 
+uint32_t node_profile_scale(const struct node_genesis *g)
+{
+    if (g->profile == NODE_PROFILE_SINGLE && g->block_interval_ms == 0)
+        return SINGLE_BLOCKS_PER_SECOND;
+    return g->profile == NODE_PROFILE_FAST ? FAST_BLOCKS_PER_SECOND : 1u;
+}
+
+static void pace_sequencer(struct node_config *c, const struct node_config *general,
+                           const struct node_genesis *g)
+{
+    prefer(c, general, NODE_OPT_SEQUENCER_BLOCK_GAP, 1000 / SINGLE_BLOCKS_PER_SECOND, "ms");
+    prefer(c, general, NODE_OPT_MEMPOOL_IDLE_WAIT, SINGLE_DELTA_MS, "ms");
+    /* As much as a chain with one block a second could be made to prove. */
+    prefer(c, general, NODE_OPT_SEQUENCER_GAS_PER_SECOND, (int64_t)g->params.gas_limit, "");
+}
+
 void node_profile_configure(struct node_config *c, const struct node_genesis *g)
 {
     static const enum node_option IN_BLOCKS[] = {
@@ -102,16 +137,14 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
     if (strcmp(node_config_text(c, NODE_OPT_MEMPOOL_ORDERING), "auto") == 0)
         set(c, NODE_OPT_MEMPOOL_ORDERING, g->ordering == NODE_ORDERING_ARRIVAL ? "arrival" : "tip");
     widen_gas_cap(c, g);
-    if (g->profile != NODE_PROFILE_SINGLE || g->block_interval_ms != 0)
+    if (node_profile_scale(g) == 1)
         return;
     node_config_init(&general);
     for (size_t i = 0; i < sizeof IN_BLOCKS / sizeof IN_BLOCKS[0]; i++)
         prefer(c, &general, IN_BLOCKS[i],
-               SINGLE_BLOCKS_PER_SECOND * node_config_number(&general, IN_BLOCKS[i]), "");
-    prefer(c, &general, NODE_OPT_SEQUENCER_BLOCK_GAP, 1000 / SINGLE_BLOCKS_PER_SECOND, "ms");
-    prefer(c, &general, NODE_OPT_MEMPOOL_IDLE_WAIT, SINGLE_DELTA_MS, "ms");
-    /* As much as a chain with one block a second could be made to prove. */
-    prefer(c, &general, NODE_OPT_SEQUENCER_GAS_PER_SECOND, (int64_t)g->params.gas_limit, "");
+               node_profile_scale(g) * node_config_number(&general, IN_BLOCKS[i]), "");
+    if (g->profile == NODE_PROFILE_SINGLE)
+        pace_sequencer(c, &general, g);
     node_config_reset(&general);
 }
 

@@ -11,11 +11,16 @@ struct node_config;
 struct node_genesis;
 struct node_genesis_report;
 
-enum node_profile { NODE_PROFILE_NONE, NODE_PROFILE_SINGLE };
+/* The block interval of the profile `fast`. */
+#define NODE_FAST_INTERVAL_MS 250u
+
+enum node_profile { NODE_PROFILE_NONE, NODE_PROFILE_SINGLE, NODE_PROFILE_FAST, NODE_PROFILES };
 enum node_ordering { NODE_ORDERING_TIP, NODE_ORDERING_ARRIVAL };
 
 /* "none" or "single"; "tip" or "arrival".  False for any other name, and *out stays. */
 bool node_profile_parse(enum node_profile *out, const char *name);
+/* Returns the static name that node_profile_parse takes. */
+const char *node_profile_name(enum node_profile profile);
 bool node_ordering_parse(enum node_ordering *out, const char *name);
 
 /* Give a new chain the profile and its genesis parameters.  Explicit values come afterwards. */
@@ -33,3 +38,6 @@ void node_profile_configure(struct node_config *c, const struct node_genesis *g)
  * Without a block interval the first is a sequencer's gap. */
 uint64_t node_profile_busy_gap_ms(const struct node_genesis *g);
 uint64_t node_profile_idle_gap_ms(const struct node_genesis *g);
+
+/* Returns by how much the profile multiplies a number of blocks that is meant for one a second. */
+uint32_t node_profile_scale(const struct node_genesis *g);

@@ -97,7 +97,7 @@ static void say_key(struct doctor *d)
 static void check_password(struct doctor *d)
 {
     struct node_password password;
-    uint8_t secret[NODE_SECRET_BYTES];
+    struct td_secp_key key;
     const char *file = doctor_option(d, NODE_OPT_SIGNER_PASSWORD_FILE);
     if (file[0] == '\0') {
         doctor_say(d, "password", d->running ? DOCTOR_WARN : DOCTOR_FAIL,
@@ -107,8 +107,8 @@ static void check_password(struct doctor *d)
     }
     int code = node_home_password(&d->cli, d->err, NULL, false, &password);
     if (code == NODE_EXIT_OK && d->has_key)
-        code = node_home_unlock(&d->cli, d->err, &d->key, &password, secret);
-    td_secret_wipe(secret, sizeof secret);
+        code = node_home_unlock(&d->cli, d->err, &d->key, &password, &key);
+    td_secp_key_reset(&key);
     node_password_wipe(&password);
     if (doctor_result(d, "password", code))
         doctor_say(d, "password", DOCTOR_PASS, "%s%s", file, d->has_key ? " opens the key" : "");

@@ -4,7 +4,6 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/host/secret.h"
 #include "chain/genesis/capacity.h"
 #include "cli/doctor/doctor_internal.h"
 #include "cli/verify/probe.h"
@@ -22,7 +21,7 @@
 /* False: there is none, or it does not open. */
 static bool open_account(struct doctor *d, struct td_addr *account)
 {
-    uint8_t secret[NODE_SECRET_BYTES];
+    struct td_secp_key secret;
     if (doctor_option(d, NODE_OPT_L1_KEYSTORE)[0] == '\0') {
         if (d->validator && doctor_has_l1(d))
             doctor_say(d, "L1 account", DOCTOR_WARN,
@@ -37,9 +36,10 @@ static bool open_account(struct doctor *d, struct td_addr *account)
         return false;
     }
     const bool opened =
-        doctor_result(d, "L1 account", node_l1_secret(&d->cli, d->err, NULL, secret));
-    TD_ASSERT(!opened || node_key_address(account, NULL, secret));
-    td_secret_wipe(secret, sizeof secret);
+        doctor_result(d, "L1 account", node_l1_secret(&d->cli, d->err, NULL, &secret));
+    if (opened)
+        *account = node_key_account(&secret);
+    td_secp_key_reset(&secret);
     return opened;
 }
 

@@ -190,8 +190,14 @@ static void say_status(struct doctor *d, const json_t *status)
                    number_in(e, "opened"), number_in(e, "void"), number_in(e, "lapsed"));
     json_array_foreach(json_object_get(status, "affected"), i, item)
     {
+        const bool is_standby =
+            strcmp(text_in(item, "component"), "signer") == 0 &&
+            strcmp(text_in(json_object_get(status, "duty"), "state"), "standby") == 0;
+        const bool is_affected = strcmp(text_in(item, "health"), "affected") == 0;
         doctor_say(d, "health",
-                   strcmp(text_in(item, "health"), "affected") == 0 ? DOCTOR_WARN : DOCTOR_FAIL,
+                   is_standby    ? DOCTOR_PASS
+                   : is_affected ? DOCTOR_WARN
+                                 : DOCTOR_FAIL,
                    "%s: %s", text_in(item, "component"), text_in(item, "reason"));
     }
 }

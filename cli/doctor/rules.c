@@ -13,6 +13,7 @@
 #include "cli/found/settings.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "home/home.h"
 #include "home/ports.h"
 #include "l1/data/fetch.h"
@@ -266,7 +267,7 @@ static void check_named_files(struct rules *r)
     char path[NODE_PATH_BYTES];
     for (size_t i = 0; i < COUNT(FILES); i++) {
         node_cli_path(path, r->cli, FILES[i], "");
-        if (text_of(r, FILES[i])[0] != '\0' && access(path, R_OK) != 0)
+        if (text_of(r, FILES[i])[0] != '\0' && !node_token_is_uri(path) && access(path, R_OK) != 0)
             refuse(r, FILES[i], "%.300s: %s", path, strerror(errno));
     }
 }

@@ -10,7 +10,6 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
-#include "base/host/secret.h"
 #include "node/signer/home.h"
 
 #define DAY_S UINT64_C(86400)
@@ -77,20 +76,6 @@ int era_confirm(const struct era_session *s)
     return NODE_EXIT_OK;
 }
 
-static int unlock_here(struct era_session *s, const struct node_key_file *file)
-{
-    struct node_password password;
-    uint8_t secret[NODE_SECRET_BYTES] = {0};
-    int code = node_home_password(s->c->cli, s->c->err, NULL, false, &password);
-    if (code == NODE_EXIT_OK)
-        code = node_home_unlock(s->c->cli, s->c->err, file, &password, secret);
-    node_password_wipe(&password);
-    if (code == NODE_EXIT_OK && td_secp_key_init(s->secp, &s->key, secret) != TD_OK)
-        code = ERA_FAIL(s, NODE_EXIT_INTERNAL, "%s: cannot sign", file->path);
-    td_secret_wipe(secret, sizeof secret);
-    return code;
-}
-
 int era_unlock(struct era_session *s)
 {
     char signer[TD_ADDR_TEXT_BYTES];
@@ -105,13 +90,15 @@ int era_unlock(struct era_session *s)
                         "\n`tandem validator info` says what it waits for",
                         signer, s->newest.number);
     s->signer = file.addr;
-    return node_signer_is_remote(s->c->cli) ? NODE_EXIT_OK : unlock_here(s, &file);
+    return node_signer_is_remote(s->c->cli)
+               ? NODE_EXIT_OK
+               : node_home_signer_open(s->c->cli, s->c->err, &file, &s->key);
 }
 
 static int sign_once(struct era_session *s, const struct td_hash *digest, struct td_sig *out)
 {
     static const uint8_t NO_NODE[P2P_NOISE_KEY_BYTES];
-    struct store_error error = {.text = "the validator key cannot sign"};
+    struct store_error error;
     struct node_signer_answer answer = {.kind = NODE_SIGNER_SIGNATURE};
     if (node_signer_is_remote(s->c->cli))
         return node_signer_sign(s->c->cli, s->c->err, &s->request, out);
@@ -119,7 +106,9 @@ static int sign_once(struct era_session *s, const struct td_hash *digest, struct
         s->keeper != NULL ? node_keeper_decide(s->keeper, &answer, &s->request, NO_NODE, 0, &error)
                           : td_secp_sign(s->secp, &s->key, digest, &answer.signature);
     *out = answer.signature;
-    return err == TD_OK ? NODE_EXIT_OK : ERA_FAIL(s, NODE_EXIT_IO, "%s", error.text);
+    return err == TD_OK ? NODE_EXIT_OK
+                        : ERA_FAIL(s, NODE_EXIT_IO, "%s",
+                                   s->keeper != NULL ? error.text : td_secp_sign_error(&s->key));
 }
 
 static void append_hex(char word[WORD_BYTES], const uint8_t *bytes, size_t count)

@@ -190,6 +190,9 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
             g->chain_id, g->version, g->development ? ", for development" : "");
     if (g->profile == NODE_PROFILE_SINGLE)
         fputs("profile    single: one sequencer, whose key alone is the quorum\n", out);
+    if (g->profile == NODE_PROFILE_FAST)
+        fputs("profile    fast: the nodes' defaults that count blocks are four times as large\n",
+              out);
     if (g->ordering == NODE_ORDERING_ARRIVAL)
         fputs("ordering   arrival\n", out);
     if (g->proving_capacity > 0)

@@ -8,7 +8,6 @@
 #include "base/core/assert.h"
 #include "base/core/versions.h"
 #include "base/host/clock.h"
-#include "base/host/secret.h"
 #include "chain/genesis/capacity.h"
 #include "chain/genesis/reserved.h"
 #include "cli/found/draft_internal.h"
@@ -45,6 +44,7 @@ static const struct profile {
 } PROFILES[] = {
     {"production", false, 3600, 60, 600, 600000},
     {"single", false, 3600, 60, 600, 600000}, /* and node_profile_apply */
+    {"fast", false, 3600, 60, 600, 600000},   /* likewise */
     {"testnet", false, 600, 30, 300, 300000},
     {"development", true, 64, 16, 64, 120000},
 };
@@ -291,17 +291,17 @@ static int choose_deployer(struct founding *f)
 {
     const struct node_draft *d = f->d;
     const char *slash = strrchr(d->path, '/');
-    uint8_t secret[NODE_SECRET_BYTES];
+    struct td_secp_key secret;
     int code = NODE_EXIT_OK;
     snprintf(f->key_path, sizeof f->key_path, "%.*sdeployer.json",
              slash == NULL ? 0 : (int)(slash + 1 - d->path), d->path);
     if (d->deployer == NULL && d->sender == NULL && access(f->key_path, F_OK) != 0) {
         code = make_deployer(f);
     } else if (d->deployer == NULL) { /* opened now, so that it is known to open later */
-        code = node_l1_secret(d->cli, d->err, d->sender != NULL ? d->sender : f->key_path, secret);
+        code = node_l1_secret(d->cli, d->err, d->sender != NULL ? d->sender : f->key_path, &secret);
         if (code == NODE_EXIT_OK)
-            TD_ASSERT(node_key_address(&f->g.deployer, NULL, secret));
-        td_secret_wipe(secret, sizeof secret);
+            f->g.deployer = node_key_account(&secret);
+        td_secp_key_reset(&secret);
     }
     if (code == NODE_EXIT_OK && f->rpc != NULL && !td_addr_is_zero(&f->g.factory))
         code = follow_factory(f);
@@ -335,7 +335,7 @@ static int found(struct founding *f)
                              d->path);
     if (!apply_profile(f))
         return node_cli_fail(d->cli, d->err, NODE_EXIT_USAGE,
-                             "--profile is single, production, testnet or development, "
+                             "--profile is single, fast, production, testnet or development, "
                              "not \"%.40s\"",
                              d->profile);
     apply_arguments(f);

@@ -12,6 +12,7 @@
 #include "cli/found/init_internal.h"
 #include "cli/found/registration.h"
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "home/argument.h"
 #include "home/ports.h"
 
@@ -27,6 +28,11 @@ static bool is_remote(const struct node_init *n)
 static bool is_signer(const struct node_init *n)
 {
     return node_config_count(&n->cli->config, NODE_OPT_SIGNER_NODES) > 0;
+}
+
+static bool has_token(const struct node_init *n)
+{
+    return node_token_is_uri(node_init_option(n, NODE_OPT_SIGNER_KEYSTORE));
 }
 
 /* A node with a remote signer has only the L1 account to open. */
@@ -91,7 +97,7 @@ static int need_password(struct node_init *n)
     return code == NODE_EXIT_OK ? node_home_password(n->cli, n->err, path, fresh, password) : code;
 }
 
-static int unlock(struct node_init *n, uint8_t secret[NODE_SECRET_BYTES])
+static int unlock(struct node_init *n, struct td_secp_key *secret)
 {
     const int code = need_password(n);
     return code == NODE_EXIT_OK ? node_home_unlock(n->cli, n->err, &n->key, &n->password, secret)
@@ -152,15 +158,15 @@ static int plan_owner(struct node_init *n, const struct node_genesis *g)
 /* A mistyped password must not get into tandem.toml, nor encrypt an account that is then funded. */
 static int check_existing_key(struct node_init *n)
 {
-    uint8_t secret[NODE_SECRET_BYTES];
+    struct td_secp_key secret;
     if (is_remote(n) || !has_any_key(n))
         return NODE_EXIT_OK;
     if (!n->has_key)
         return node_home_signer(n->cli, n->err, NULL, &n->key); /* which says why not */
     const bool shared = node_init_option(n, NODE_OPT_L1_PASSWORD_FILE)[0] == '\0';
     const bool named = n->flags.password_file != NULL || n->chosen[NODE_OPT_SIGNER_PASSWORD_FILE];
-    const int code = named || (shared && lacks_l1_key(n)) ? unlock(n, secret) : NODE_EXIT_OK;
-    td_secret_wipe(secret, sizeof secret);
+    const int code = named || (shared && lacks_l1_key(n)) ? unlock(n, &secret) : NODE_EXIT_OK;
+    td_secp_key_reset(&secret);
     return code;
 }
 
@@ -183,8 +189,12 @@ int node_init_plan_keys(struct node_init *n)
                    : node_init_choose(n, "--validator", NODE_OPT_NODE_ROLE, "validator");
     if (code == NODE_EXIT_OK)
         code = plan_password(n);
-    /* A signer sends nothing to L1; it needs an account only to own the stake. */
-    if (code == NODE_EXIT_OK && l1 && !(is_signer(n) && n->flags.owner != NULL) &&
+    if (code == NODE_EXIT_OK && l1 && has_token(n) && wants_registration(n) &&
+        n->flags.owner == NULL && node_init_option(n, NODE_OPT_L1_KEYSTORE)[0] == '\0')
+        return NODE_INIT_FAIL(n, NODE_EXIT_USAGE, "name the owner of the stake: --owner ADDRESS");
+    /* A signer sends nothing to L1; it needs an account only to own the stake.  A token's PIN is
+     * too short to encrypt one. */
+    if (code == NODE_EXIT_OK && l1 && !(is_signer(n) && n->flags.owner != NULL) && !has_token(n) &&
         node_init_option(n, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         code = node_init_choose(n, "--validator", NODE_OPT_L1_KEYSTORE, L1_KEY_FILE);
     return code == NODE_EXIT_OK ? check_existing_key(n) : code;
@@ -294,17 +304,20 @@ static struct td_addr choose_owner(const struct node_init *n, const char *path)
 static int make_registration(struct node_init *n)
 {
     struct node_registration r = {.chain_id = 0};
-    uint8_t secret[NODE_SECRET_BYTES];
+    struct td_secp_key secret;
     char path[NODE_PATH_BYTES];
     node_cli_home_path(path, n->cli, "registration.json");
     r.validator.owner = choose_owner(n, path);
     int code = describe_node(n, &r.validator);
     if (code == NODE_EXIT_OK)
-        code = unlock(n, secret);
+        code = unlock(n, &secret);
     if (code != NODE_EXIT_OK)
         return code;
-    node_registration_sign(&r, &n->given->genesis, secret);
-    td_secret_wipe(secret, sizeof secret);
+    if (!node_registration_sign(&r, &n->given->genesis, &secret))
+        code = NODE_INIT_FAIL(n, NODE_EXIT_UNAVAILABLE, "%s", td_secp_sign_error(&secret));
+    td_secp_key_reset(&secret);
+    if (code != NODE_EXIT_OK)
+        return code;
     n->owner = r.validator.owner;
     const char *const files[] = {path, n->flags.registration};
     for (size_t i = 0; i < 2 && files[i] != NULL; i++) {

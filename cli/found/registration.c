@@ -66,16 +66,15 @@ static bool signed_by(const struct bft_validator *who, const struct td_hash *dig
     return good;
 }
 
-void node_registration_sign(struct node_registration *r, const struct node_genesis *g,
-                            const uint8_t secret[32])
+bool node_registration_sign(struct node_registration *r, const struct node_genesis *g,
+                            const struct td_secp_key *key)
 {
     struct node_genesis_validator *v = &r->validator;
     struct td_secp *secp = secp_new();
-    struct td_secp_key key;
     struct td_secp_pub pub;
     struct td_hash digest;
-    TD_ASSERT(td_secp_key_init(secp, &key, secret) == TD_OK);
-    td_secp_key_pub(secp, &pub, &key);
+    bool good = true;
+    td_secp_key_pub(secp, &pub, key);
     td_secp_pub_encode(secp, &v->member.key, &pub);
     td_secp_pub_addr(secp, &v->member.addr, &pub);
     r->chain_id = g->chain_id;
@@ -85,12 +84,12 @@ void node_registration_sign(struct node_registration *r, const struct node_genes
         v->owner = (struct td_addr){{0}};
     } else {
         consent_digest(&digest, g, &v->owner);
-        TD_ASSERT(td_secp_sign(secp, &key, &digest, &v->registration) == TD_OK);
+        good = good && td_secp_sign(secp, key, &digest, &v->registration) == TD_OK;
     }
     file_digest(&digest, r);
-    TD_ASSERT(td_secp_sign(secp, &key, &digest, &r->signature) == TD_OK);
-    td_secp_key_reset(&key);
+    good = good && td_secp_sign(secp, key, &digest, &r->signature) == TD_OK;
     td_secp_free(secp);
+    return good;
 }
 
 bool node_registration_consents(const struct node_genesis *g,

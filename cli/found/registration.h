@@ -15,6 +15,7 @@
 
 #include <stdio.h>
 
+#include "base/host/secp.h"
 #include "chain/genesis/genesis.h"
 
 #define NODE_REGISTRATION_WHY_BYTES 400u
@@ -27,9 +28,9 @@ struct node_registration {
 };
 
 /* Complete *r for the chain `g`.  The caller has filled the validator's transport, host, port, name
- * and owner.  A chain with an L1 must name its deployer.  `secret` is a valid key. */
-void node_registration_sign(struct node_registration *r, const struct node_genesis *g,
-                            const uint8_t secret[32]);
+ * and owner.  A chain with an L1 must name its deployer.  False: a token has failed. */
+bool node_registration_sign(struct node_registration *r, const struct node_genesis *g,
+                            const struct td_secp_key *key);
 
 /* Replace the file at `path`.  0, or -1 with errno. */
 int node_registration_write(const struct node_registration *r, const char *path);

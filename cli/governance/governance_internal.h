@@ -19,6 +19,7 @@ bool gov_council_send(struct l1_session *s);
 bool gov_list(struct l1_session *s);
 bool gov_tee(struct l1_session *s);
 bool gov_schedule(struct l1_session *s);
+bool gov_gatekeeper(struct l1_session *s);
 bool gov_repair(struct l1_session *s);
 bool gov_new_registry(struct l1_session *s);
 bool gov_execute(struct l1_session *s);

@@ -127,18 +127,16 @@ bool gov_proposal_add(struct l1_session *s, struct gov_proposal *p, struct gov_s
 bool gov_proposal_sign(struct l1_session *s, struct gov_proposal *p)
 {
     struct td_secp *secp = td_secp_new();
-    struct td_secp_key key;
     struct td_hash digest;
     struct td_sig sig = {{0}};
     struct gov_signature signature = {.len = sizeof sig.b};
     gov_proposal_digest(&digest, p);
-    const bool good = secp != NULL && td_secp_key_init(secp, &key, s->secret) == TD_OK &&
-                      td_secp_sign(secp, &key, &digest, &sig) == TD_OK;
-    td_secp_key_reset(&key);
+    TD_ASSERT(secp != NULL);
+    const bool good = td_secp_sign(secp, &s->secret, &digest, &sig) == TD_OK;
     td_secp_free(secp);
     memcpy(signature.bytes, sig.b, sizeof sig.b);
     return good ? gov_proposal_add(s, p, signature, "the own signature")
-                : session_fail(s, NODE_EXIT_INTERNAL, "cannot sign");
+                : session_fail(s, NODE_EXIT_UNAVAILABLE, "%s", td_secp_sign_error(&s->secret));
 }
 
 /* ---- the file */

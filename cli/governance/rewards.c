@@ -298,10 +298,19 @@ static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
     if (!session_begin(s, "rewards claim %s", address) || !session_started(s, &step, &started))
         return false;
     /* A proof that cannot be distributed fails the command, but must not hold back what is owed. */
-    const bool distributed = started || distribute(r, proofs);
+    const bool is_cold = s->cold.file != NULL; /* `tandem settle` distributes too */
+    const bool distributed = started || is_cold || distribute(r, proofs);
+    uint64_t next, waiting = 0;
+    if (is_cold && !read_undistributed(r, &next, &waiting))
+        return false;
+    if (waiting > 0)
+        node_cli_warn(s->cli, s->err,
+                      "the fees of %" PRIu64 " settled proofs are not distributed yet\n`tandem "
+                      "settle` does that, or `tandem rewards claim` with any account's key",
+                      waiting);
     if (!started && (!visit_shares(r, &shares, true) || !read_owed(r, &amount)))
         return false;
-    if (started || !td_wei_is_zero(&amount)) {
+    if (started || !td_wei_is_zero(&amount) || (is_cold && !td_wei_is_zero(&shares))) {
         td_writer_init(&w, s->calldata, sizeof s->calldata);
         abi_rewards_claim(&w, *to);
         step.call.data = td_bytes_of(s->calldata, w.len);

@@ -16,6 +16,7 @@ static const struct {
     [NODE_GOV_NEW_REGISTRY] = {gov_new_registry, true},
     [NODE_GOV_EXECUTE] = {gov_execute, true},
     [NODE_GOV_CANCEL] = {gov_cancel, true},
+    [NODE_GOV_GATEKEEPER] = {gov_gatekeeper, true},
     [NODE_GOV_REWARDS_SHOW] = {gov_rewards_show, false},
     [NODE_GOV_REWARDS_CLAIM] = {gov_rewards_claim, true},
 };

@@ -318,8 +318,8 @@ static bool read_call(struct l1_session *s, struct call *call)
                             cli->words[0]);
     if (cli->word_count != 1u + kind->count ||
         (gov_options(s)->value != NULL && kind->put != put_any))
-        return session_fail(s, NODE_EXIT_USAGE, "usage: tandem gov schedule %s%s", kind->name,
-                            kind->arguments);
+        return session_fail(s, NODE_EXIT_USAGE, "usage: tandem %s %s%s", cli->spec->command,
+                            kind->name, kind->arguments);
     if (gov_options(s)->value != NULL)
         s->code = node_cli_amount(cli, s->err, "--value", gov_options(s)->value, &call->value);
     call->target = s->chain;
@@ -498,4 +498,26 @@ bool gov_schedule(struct l1_session *s)
     return gov_keeps_versions(s, &(struct l1_call){.to = call.target, .data = data},
                               &op.predecessor) &&
            gov_schedule_operation(s, &op);
+}
+
+bool gov_gatekeeper(struct l1_session *s)
+{
+    const struct node_cli *cli = s->cli;
+    const char *name = cli->words[0];
+    struct call call = {.value = {{0}}};
+    struct session_step step = {.name = name};
+    if (strcmp(name, "admit") != 0 && strcmp(name, "appoint") != 0 && strcmp(name, "evict") != 0 &&
+        strcmp(name, "set-gatekeeper") != 0)
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "a gatekeeper can admit, appoint, evict and set-gatekeeper");
+    if (!read_call(s, &call))
+        return false;
+    step.call = (struct l1_call){.to = call.target, .data = td_bytes_of(call.data, call.w.len)};
+    if (!session_begin(s, "gov gatekeeper %s %s %s", name, cli->words[1],
+                       cli->word_count > 2 ? cli->words[2] : "") ||
+        !session_send(s, &step))
+        return false;
+    session_end(s);
+    session_put_hash(s->result, "l1Transaction", &step.tx);
+    return true;
 }

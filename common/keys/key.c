@@ -79,3 +79,15 @@ bool node_key_address(struct td_addr *addr, struct td_pubkey *pub,
     td_secp_free(secp);
     return good;
 }
+
+struct td_addr node_key_account(const struct td_secp_key *key)
+{
+    struct td_secp *secp = td_secp_new();
+    struct td_secp_pub point;
+    struct td_addr account;
+    TD_ASSERT(secp != NULL);
+    td_secp_key_pub(secp, &point, key);
+    td_secp_pub_addr(secp, &account, &point);
+    td_secp_free(secp);
+    return account;
+}

@@ -23,6 +23,7 @@
 
 #include "base/core/error.h"
 #include "base/core/types.h"
+#include "base/host/secp.h"
 
 #define NODE_SECRET_BYTES 32u
 #define NODE_KEYSTORE_BYTES_MAX 4096u /* written ones have about 500 */
@@ -68,6 +69,9 @@ TD_MUST_CHECK enum td_error node_key_hex_decode(uint8_t secret[NODE_SECRET_BYTES
 /* The address of `secret` and, unless NULL, its public key.  False: no key of secp256k1. */
 bool node_key_address(struct td_addr *addr, struct td_pubkey *pub,
                       const uint8_t secret[NODE_SECRET_BYTES]);
+
+/* Returns the address of a valid key, which may be in a token. */
+struct td_addr node_key_account(const struct td_secp_key *key);
 
 /* Encrypt into out[NODE_KEYSTORE_BYTES_MAX], NUL-terminated; fills *len.  Salt, iv and id are drawn
  * from the operating system.  log_n is 1 .. 20.  TD_E_NOMEM when scrypt's memory cannot be had. */

@@ -229,7 +229,7 @@ static int check_queued(struct deploying *d)
 }
 
 int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1_plan *plan,
-                        const uint8_t secret[32])
+                        const struct td_secp_key *secret)
 {
     struct deploying d = {.c = c, .plan = plan, .prefix = KEY_PREFIX};
     char chain[TD_ADDR_TEXT_BYTES];

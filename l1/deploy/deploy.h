@@ -36,4 +36,4 @@ void node_l1_deploy_announce(const struct node_l1_deployment *d,
 
 /* Returns once every step is final.  `secret` is that of the plan's account. */
 int node_l1_deploy_send(const struct node_l1_deployment *d, const struct node_l1_plan *plan,
-                        const uint8_t secret[32]);
+                        const struct td_secp_key *secret);

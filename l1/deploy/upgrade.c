@@ -14,6 +14,7 @@
 #include "l1/deploy/quote.h"
 #include "l1/deploy/upgrade_internal.h"
 #include "settlement/client/pace.h"
+#include "settlement/client/revert.h"
 
 #define LOOK_NS 500000000L
 /* Between looks at a timelock that has longer than FAR_S to go. */
@@ -178,6 +179,25 @@ static int advance(struct upgrading *u)
 
 /* ---- the result */
 
+static int write_unsigned(const struct upgrading *u)
+{
+    const struct node_l1_upgrade *c = u->c;
+    struct l1_call call = u->step.call;
+    uint8_t reason[L1_REVERT_BYTES];
+    char text[L1_REVERT_TEXT_BYTES];
+    bool refused = false;
+    call.to = u->timelock.scheduler;
+    const int code = call.data.len == 0 ? NODE_EXIT_OK
+                                        : l1_unsigned_add(c->cold, c->cli, c->err, c->rpc,
+                                                          "scheduling", &call, &refused, reason);
+    if (refused)
+        return node_cli_fail(c->cli, c->err, NODE_EXIT_CHECK_FAILED,
+                             "L1 would refuse this from %s: %s\nName a proposer with --from",
+                             c->cold->from, l1_revert_text(text, reason));
+    return code == NODE_EXIT_OK ? l1_unsigned_finish(c->cold, c->cli, c->err, c->rpc, NULL, NULL)
+                                : code;
+}
+
 static int report(const struct upgrading *u)
 {
     static const char *const NEXT[] = {
@@ -209,6 +229,9 @@ static int report(const struct upgrading *u)
                     unbacked);
         if (governor)
             fprintf(out, "  to        %s\n  calldata  %s\n", to, data);
+        if (governor && u->c->cold != NULL)
+            fprintf(out, "  value     0\n%s has it for Safe's transaction builder.\n",
+                    u->c->cold->file);
         if (governor || step->kind == STEP_TIMELOCK || step->kind == STEP_FINALITY)
             fputs("Run this command again afterwards.\n", out);
         return NODE_EXIT_OK;
@@ -244,6 +267,8 @@ int node_l1_upgrade(const struct node_l1_upgrade *config)
                    ? advance(u)
                    : node_cli_fail(config->cli, config->err, NODE_EXIT_INTERNAL,
                                    "no memory for the genesis file");
+    if (code == NODE_EXIT_OK && config->cold != NULL && u->step.kind != STEP_FAIL)
+        code = write_unsigned(u);
     if (code == NODE_EXIT_OK)
         code = report(u);
     l1_txmgr_close(&u->txmgr);

@@ -14,7 +14,7 @@
 #include "chain/genesis/genesis.h"
 #include "l1/deploy/governance.h"
 #include "l1/deploy/hub.h"
-#include "l1/session/client.h"
+#include "l1/session/unsigned.h"
 
 /* Pointers are borrowed. */
 struct node_l1_upgrade {
@@ -27,6 +27,7 @@ struct node_l1_upgrade {
     struct td_bytes key;              /* the verifying key, as prv_contract_encode has it */
     const struct plonk_key *wrap_key; /* if pairing proofs are chosen */
     const char *sender;               /* as `file` of node_l1_secret */
+    struct l1_unsigned *cold;         /* open, for the proposer's call; or NULL */
     bool names_capacity; /* choices.capacity is the operator's, not the genesis file's */
     bool wait;           /* also for the timelock and for finality */
     /* Fills the folder of the compiled contracts, if they are needed; an exit code. */

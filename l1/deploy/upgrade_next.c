@@ -57,7 +57,7 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
         return next_is_exit(u, code);
     enum td_error err =
         node_l1_view(&u->latest, &u->timelock.scheduler, abi_timelock_get_min_delay_u64(&delay_s));
-    if (err == TD_OK && u->txmgr.sender != NULL)
+    if (err == TD_OK && u->txmgr.sender != NULL && u->c->cold == NULL)
         err = node_l1_read_may_schedule(&u->latest, &u->timelock.scheduler,
                                         l1_sender_account(u->txmgr.sender), &may);
     if (err != TD_OK)

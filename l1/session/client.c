@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/exit_codes.h"
+#include "common/keys/token.h"
 #include "home/home.h"
 #include "l1/session/waiting.h"
 
@@ -86,9 +87,18 @@ enum l1_tag node_l1_final(const struct node_config *config)
     return TAGS[node_config_number(config, NODE_OPT_L1_CONFIRMATIONS)];
 }
 
+static int open_by_asking(const struct node_cli *cli, FILE *err, const char *file,
+                          struct td_secp_key *secret)
+{
+    struct node_cli asking = *cli; /* a view of it without a password file */
+    asking.config.values[NODE_OPT_SIGNER_PASSWORD_FILE].items =
+        &(struct node_option_item){.text = (char[]){""}};
+    return node_home_key_open(&asking, err, file, NULL, secret);
+}
+
 /* The password that the home configures is for its own keys, and may not be this keystore's. */
 static int open_named_key(const struct node_cli *cli, FILE *err, const char *file,
-                          const char *password, uint8_t secret[32])
+                          const char *password, struct td_secp_key *secret)
 {
     struct node_key_file key = {.readable = false};
     struct stat st;
@@ -98,6 +108,16 @@ static int open_named_key(const struct node_cli *cli, FILE *err, const char *fil
         node_config_text(&cli->config, NODE_OPT_SIGNER_PASSWORD_FILE)[0] != '\0';
     if (cli->sender_password != NULL)
         return node_home_key_open(cli, err, file, cli->sender_password, secret);
+    if (node_token_is_uri(file)) { /* each guess would use up one of the token's attempts */
+        char own[NODE_PATH_BYTES];
+        node_cli_path(own, cli, NODE_OPT_L1_KEYSTORE, "");
+        if (strcmp(file, own) == 0)
+            return node_home_key_open(cli, err, file, password, secret);
+        return isatty(STDIN_FILENO) == 1
+                   ? open_by_asking(cli, err, file, secret)
+                   : node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                                   "no PIN for the token\nName its file: --sender-password-file F");
+    }
     if (stat(file, &st) == 0 && S_ISREG(st.st_mode)) /* a pipe can be read only once */
         node_home_key_look(&key, file);
     const bool keystore = key.readable || key.unnamed;
@@ -109,18 +129,14 @@ static int open_named_key(const struct node_cli *cli, FILE *err, const char *fil
         fclose(quiet);
     else if (code != NODE_EXIT_OK && keystore)
         fputs("The password of a --sender keystore: --sender-password-file F\n", err);
-    if (code == NODE_EXIT_OK || quiet == NULL)
-        return code;
-    struct node_cli asking = *cli; /* a view of it without a password file */
-    asking.config.values[NODE_OPT_SIGNER_PASSWORD_FILE].items =
-        &(struct node_option_item){.text = (char[]){""}};
-    return node_home_key_open(&asking, err, file, NULL, secret);
+    return code == NODE_EXIT_OK || quiet == NULL ? code : open_by_asking(cli, err, file, secret);
 }
 
-int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint8_t secret[32])
+int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file,
+                   struct td_secp_key *secret)
 {
     char keystore[NODE_PATH_BYTES], password[NODE_PATH_BYTES];
-    memset(secret, 0, 32);
+    td_secp_key_reset(secret);
     if (file == NULL && node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "no account to pay for L1 is named\nSet l1.keystore to the keystore "
@@ -128,7 +144,8 @@ int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint
     const bool own = node_config_text(&cli->config, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
     node_cli_path(keystore, cli, NODE_OPT_L1_KEYSTORE, "");
     node_cli_path(password, cli, NODE_OPT_L1_PASSWORD_FILE, "");
-    if (file == NULL) { /* the option names a keystore, never a bare key */
+    if (file == NULL &&
+        !node_token_is_uri(keystore)) { /* the option names a keystore, never a bare key */
         struct node_key_file key;
         node_home_key_look(&key, keystore);
         if (!key.readable && !key.unnamed)

@@ -25,4 +25,5 @@ enum l1_tag node_l1_final(const struct node_config *config);
 
 /* The account's secret: 64 hex digits in `file`, or [l1] keystore when that is NULL.  Either is for
  * its owner's eyes only.  An exit code. */
-int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint8_t secret[32]);
+int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file,
+                   struct td_secp_key *secret);

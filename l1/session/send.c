@@ -13,6 +13,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
@@ -53,6 +54,8 @@ bool session_begin(struct l1_session *s, const char *format, ...)
     struct td_hash hash;
     size_t len;
     va_list args;
+    if (s->cold.file != NULL) /* only L1 knows what such an account has sent */
+        return true;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
@@ -138,7 +141,7 @@ static bool open_step(struct l1_session *s, struct l1_txmgr *m, char name[NAME_B
                                            .err = s->err,
                                            .rpc = step->on_l2 ? s->l2 : s->l1,
                                            .l2_chain_id = step->on_l2 ? s->chain_id : 0,
-                                           .secret = s->secret};
+                                           .secret = &s->secret};
     snprintf(name, NAME_BYTES, "%s %.40s", s->run, step->name);
     return succeeded(s, m, l1_txmgr_open(m, &config));
 }
@@ -148,6 +151,9 @@ bool session_started(struct l1_session *s, const struct session_step *step, bool
     char name[NAME_BYTES];
     struct l1_progress p;
     struct l1_txmgr m;
+    *started = false;
+    if (s->cold.file != NULL)
+        return true;
     if (!open_step(s, &m, name, step))
         return false;
     const enum td_error err = l1_sender_last_try(m.sender, name, &p);
@@ -166,6 +172,12 @@ bool session_try(struct l1_session *s, struct session_step *step)
     char name[NAME_BYTES], what[NAME_BYTES], tx[TD_HASH_TEXT_BYTES];
     struct l1_progress p = {.stage = L1_STAGE_WAITING};
     struct l1_txmgr m;
+    if (s->cold.file != NULL) {
+        TD_ASSERT(!step->on_l2);
+        s->code = l1_unsigned_add(&s->cold, s->cli, s->err, s->l1, step->name, &step->call,
+                                  &step->refused, step->reason);
+        return s->code == NODE_EXIT_OK && (step->refused || step->preparatory);
+    }
     step->call.needs_reserve = !step->on_l2; /* other users' requests may go first */
     snprintf(what, sizeof what, "the %s", step->name);
     const bool good =

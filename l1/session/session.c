@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/host/secret.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "home/home.h"
@@ -225,14 +224,18 @@ static bool connect_both(struct l1_session *s)
 
 bool session_load_key(struct l1_session *s)
 {
+    if (s->cold.file != NULL) {
+        s->account = s->cold.account;
+        return true;
+    }
     if (s->o->sender == NULL && node_config_text(&s->cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         return session_fail(s, NODE_EXIT_USAGE,
                             "no account is named\nAdd --sender FILE, a keystore or a hex key");
-    s->code = node_l1_secret(s->cli, s->err, s->o->sender, s->secret);
+    s->code = node_l1_secret(s->cli, s->err, s->o->sender, &s->secret);
     if (s->code != NODE_EXIT_OK)
         return false;
-    return node_key_address(&s->account, NULL, s->secret) ||
-           session_fail(s, NODE_EXIT_CONFIG, "not a secret key of secp256k1");
+    s->account = node_key_account(&s->secret);
+    return true;
 }
 
 /* By --contract, else by the home's genesis, else by the L2 node.  *l1_chain_id 0: not known. */
@@ -321,14 +324,20 @@ int session_run(bool (*run)(struct l1_session *s), bool with_key,
     s->out = out;
     s->err = err;
     s->result = json_object();
-    if (connect_both(s) && (!with_key || session_load_key(s)) && open_chain(s, with_key))
+    s->cold = options->cold;
+    s->code = l1_unsigned_open(&s->cold, cli, err, options->sender);
+    if (s->code == NODE_EXIT_OK && connect_both(s) && (!with_key || session_load_key(s)) &&
+        open_chain(s, with_key))
         (void)run(s);
+    if (s->code == NODE_EXIT_OK && s->cold.file != NULL)
+        s->code = l1_unsigned_finish(&s->cold, cli, err, s->l1, cli->json ? NULL : out, s->result);
+    l1_unsigned_close(&s->cold);
     if (cli->json && json_object_size(s->result) > 0) {
         (void)json_dumpf(s->result, out, JSON_COMPACT);
         fputc('\n', out);
     }
     const int code = s->code;
-    td_secret_wipe(s->secret, sizeof s->secret);
+    td_secp_key_reset(&s->secret);
     if (s->journal_lock >= 0)
         close(s->journal_lock);
     json_decref(s->result);

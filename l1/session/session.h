@@ -11,6 +11,7 @@
 #include "executor/inbox.h"
 #include "l1/calls/calls.h"
 #include "l1/session/txmgr.h"
+#include "l1/session/unsigned.h"
 
 /* An entry's data, and a claim's proof around it. */
 #define SESSION_CALLDATA_BYTES (EXEC_INBOX_DATA_BYTES_MAX + 2048u)
@@ -20,6 +21,7 @@
 struct session_options {
     const char *l1, *rpc, *contract, *sender;
     bool no_wait;
+    struct l1_unsigned cold; /* as the flags fill it */
 };
 
 struct l1_session {
@@ -33,8 +35,9 @@ struct l1_session {
     uint64_t chain_id;
     struct td_addr chain;
     struct td_addr contract; /* the bridge; zero where session_need_contract fails */
-    uint8_t secret[32];
+    struct td_secp_key secret;
     struct td_addr account;
+    struct l1_unsigned cold; /* if in use, `account` is its account, and there is no secret */
 
     char journal[NODE_PATH_BYTES]; /* the file that holds `run` while the command is unfinished */
     char run[17];                  /* names this command's transactions in the outbox */
@@ -136,7 +139,9 @@ void session_end(struct l1_session *s);
 bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots);
 /* Whether an earlier run has signed the step; its preconditions then need not hold any more. */
 bool session_started(struct l1_session *s, const struct session_step *step, bool *started);
-/* Send it, unless that has happened, and wait.  A refusal by the contract is no failure. */
+/* Send it, unless that has happened, and wait.  A refusal by the contract is no failure.  For a
+ * cold account the call is only noted; unless it is preparatory, that ends the command, with false
+ * and without an error. */
 bool session_try(struct l1_session *s, struct session_step *step);
 /* The same where a refusal ends the command. */
 bool session_send(struct l1_session *s, struct session_step *step);

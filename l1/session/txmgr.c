@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "common/keys/keystore.h"
 #include "home/home.h"
@@ -120,8 +119,7 @@ static int open_outbox(struct l1_txmgr *m, struct l1_sender_config config)
     struct store_outbox_owner owner = {.chain_id = config.chain_id};
     struct store_error error;
     enum td_error err = TD_OK;
-    if (!node_key_address(&owner.account, NULL, c->secret))
-        return fail(m, NODE_EXIT_CONFIG, "not a secret key of secp256k1");
+    owner.account = node_key_account(c->secret);
     td_addr_print(account, &owner.account);
     int code = make_folder(m, folder, "l1");
     (void)snprintf(locks, sizeof locks, "%.4000s/%s-%" PRIu64 ".nonces", folder, account,
@@ -140,7 +138,7 @@ static int open_outbox(struct l1_txmgr *m, struct l1_sender_config config)
         code = find_outbox(m, path, folder, suffix, &owner);
     config.path = path;
     config.locks = locks;
-    memcpy(config.secret, c->secret, sizeof config.secret);
+    config.secret = *c->secret;
     while (code == NODE_EXIT_OK &&
            (err = l1_sender_open(&m->sender, &config, &error)) == TD_E_BUSY) {
         if (old || !ROLES[c->role].queues || l1_now_s() - m->progress_s >= L1_STALL_S)
@@ -148,14 +146,14 @@ static int open_outbox(struct l1_txmgr *m, struct l1_sender_config config)
         else
             wait_for(m, 0, "another command that is sending from %s on %s", account, layer(m));
     }
-    td_secret_wipe(config.secret, sizeof config.secret);
+    td_secp_key_reset(&config.secret);
     return code != NODE_EXIT_OK || err == TD_OK ? code : fail_io(m, err, error.text);
 }
 
 int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
 {
     const struct node_config *options = &c->cli->config;
-    uint8_t secret[32];
+    struct td_secp_key secret;
     *m = (struct l1_txmgr){.config = *c};
     /* A block of L2 is final when it is shown.  Only settle builds a cancelled call anew. */
     struct l1_sender_config config = {
@@ -170,8 +168,8 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         .trace = c->trace,
         .ctx = c->need != NULL ? c->ctx : m};
     int code =
-        c->secret != NULL ? NODE_EXIT_OK : node_l1_secret(c->cli, c->err, c->key_file, secret);
-    m->config.secret = c->secret != NULL ? c->secret : secret;
+        c->secret != NULL ? NODE_EXIT_OK : node_l1_secret(c->cli, c->err, c->key_file, &secret);
+    m->config.secret = c->secret != NULL ? c->secret : &secret;
     m->progress_s = l1_now_s();
     if (code == NODE_EXIT_OK && c->l2_chain_id == 0) {
         l1_rpc_freshness(c->rpc)->required = true;
@@ -191,7 +189,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         code = open_outbox(m, config);
     if (code == NODE_EXIT_OK)
         l1_sender_on_failure(m->sender, print_failure, m);
-    td_secret_wipe(secret, sizeof secret);
+    td_secp_key_reset(&secret);
     m->config.secret = NULL;
     m->config.old_prefix = NULL;
     return code;

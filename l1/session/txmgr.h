@@ -43,8 +43,8 @@ struct l1_txmgr_config {
     FILE *err;
     enum l1_role role;
     struct l1_rpc *rpc;
-    uint64_t l2_chain_id;  /* of `rpc`; 0: that is L1 */
-    const uint8_t *secret; /* [32]; NULL: node_l1_secret of `key_file` */
+    uint64_t l2_chain_id;             /* of `rpc`; 0: that is L1 */
+    const struct td_secp_key *secret; /* NULL: node_l1_secret of `key_file` */
     const char *key_file;
     /* Up to release 0.2 the command used settle's file: it does so still if a key there begins with
      * this; for L1_ROLE_PROOF, whose progress L1 tells, an unfinished one.  May be NULL. */

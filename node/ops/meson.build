@@ -2,7 +2,7 @@
 dashboard_parts = []
 foreach name : ['address.js', 'batches.js', 'blocks.js', 'bridge.js', 'dom.js', 'format.js', 'main.js', 'node.js',
   'overview.js', 'progress.js', 'search.js', 'style.css', 'transaction.js',
-  'abi.js', 'holdings.js', 'signatures.js', 'tokens.js', 'trace.js', 'transfers.js']
+  'abi.js', 'holdings.js', 'signatures.js', 'tokens.js', 'trace.js', 'transfers.js', 'validators.js']
   dashboard_parts += files('dashboard' / name)
 endforeach
 dashboard_page = custom_target('dashboard-page', input: 'dashboard/index.html', output: 'dashboard.html',

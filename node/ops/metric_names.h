@@ -34,6 +34,7 @@
     X(peers, gauge)                                                                                \
     X(p2p_bytes_total, counter)                                                                    \
     X(p2p_frames_rejected_total, counter)                                                          \
+    X(p2p_relay_silence_seconds, gauge)                                                            \
     X(relay_proposals_total, counter)                                                              \
     X(relay_shards_total, counter)                                                                 \
     X(p2p_rtt_seconds, histogram)                                                                  \

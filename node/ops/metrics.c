@@ -162,6 +162,9 @@ static void network(struct node_ops_text *t, const struct node_ops_view *v)
              &(struct node_ops_counts){bytes, 2});
     labelled(t, "p2p_frames_rejected_total", "counter", "reason", "Frames of peers turned away.",
              &v->frames_rejected);
+    labelled(t, "p2p_relay_silence_seconds", "gauge", "relay",
+             "Time without a peer or a health check from this address of p2p.relays.",
+             &v->relay_silence_s);
     labelled(t, "relay_proposals_total", "counter", "result",
              "Big proposals: cut into shards here, or whole again from shards of others.",
              &v->relay_proposals);

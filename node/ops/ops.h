@@ -107,6 +107,7 @@ struct node_ops_settling {
     struct td_hash final_state; /* after that one */
     uint64_t batch_lag;         /* batches that have ended and are not committed */
     char stages[NODE_OPS_LIST_BYTES], transactions[NODE_OPS_LIST_BYTES]; /* JSON arrays, or empty */
+    char spent[NODE_OPS_LIST_BYTES];                                     /* likewise */
     bool proving;
     char stage[64];                   /* of the proof being made */
     double part;                      /* of its work that is done, 0 to 1 */
@@ -264,6 +265,7 @@ struct node_ops_view {
     struct node_ops_counts proposals, votes;              /* by result */
     struct node_ops_counts frames_rejected, sign_refused; /* by reason */
     struct node_ops_counts relay_proposals, relay_shards; /* by result */
+    struct node_ops_counts relay_silence_s;               /* by address in p2p.relays */
     struct node_ops_counts rpc_errors;                    /* by code */
     struct node_ops_counts faults;                        /* by kind: how many are active now */
     /* NULL: not measured. */

@@ -191,6 +191,7 @@ static void settling(struct node_ops_text *t, const struct node_ops_view *v)
                    v->backlog.unproven_units, s->mock_proofs ? "true" : "false");
     account(t, v->l1);
     list(t, "transactions", s->transactions);
+    list(t, "spent", s->spent);
     node_ops_append(t, ",", 1);
     string(t, "waits", s->waits[0] != '\0' ? s->waits : NULL);
     if (s->proving) {

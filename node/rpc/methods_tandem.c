@@ -591,6 +591,7 @@ const struct node_rpc_method NODE_RPC_TANDEM[] = {
     {.name = "tandem_getBatch", .prepare = batch},
     {.name = "tandem_getBatchProof", .prepare = batch_proof},
     {.name = "tandem_getChunk", .prepare = chunk},
+    {.name = "tandem_getTurns", .prepare = node_rpc_get_turns},
     {.name = "tandem_getTwin", .prepare = twin},
     {.name = "tandem_getMessageProof", .prepare = message_proof},
     {.name = "tandem_l1Contracts", .loop = contracts},

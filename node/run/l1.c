@@ -54,6 +54,7 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
     to->budget_until_s = s->budget_until_s;
     copy_list(to->stages, json_object_get(json_object_get(status, "proving"), "stages"));
     copy_list(to->transactions, json_object_get(status, "transactions"));
+    copy_list(to->spent, json_object_get(status, "spent"));
     node_l1_page_decode(&r->l1_page, json_object_get(status, "client"), now);
 }
 
@@ -126,8 +127,8 @@ void run_look_at_l1(struct run *r)
     const struct node_shell_l1 *l1 = r->o.l1;
     if (l1 != NULL && l1->progress != NULL) {
         const struct node_l1_progress p = l1->progress(l1->ctx);
-        raise_to(&r->safe, p.safe_block, node_shell_head(r->shell));
-        raise_to(&r->finalized, p.final_block, node_shell_head(r->shell));
+        raise_to(&r->safe, p.is_unsaved ? 0 : p.safe_block, node_shell_head(r->shell));
+        raise_to(&r->finalized, p.is_unsaved ? 0 : p.final_block, node_shell_head(r->shell));
     }
     r->backlog = node_shell_backlog(r->shell, look_at_settle(r));
 }

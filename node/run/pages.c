@@ -36,6 +36,7 @@ static const char *const DASHBOARD_METHODS[] = {"debug_traceTransaction",
                                                 "ots_searchTransactionsBefore",
                                                 "tandem_getBatch",
                                                 "tandem_getDataMode",
+                                                "tandem_getTurns",
                                                 "tandem_getTwin",
                                                 "tandem_getWithdrawals",
                                                 "tandem_status",
@@ -49,7 +50,7 @@ struct pages {
     char hosts[SHOWN_PEERS][P2P_HOST_BYTES_MAX + 1u];
     struct node_ops_block blocks[NODE_SHELL_RECENT];
     char leaders[NODE_SHELL_RECENT][TD_ADDR_TEXT_BYTES];
-    struct node_ops_count rejected[1], faults[3];
+    struct node_ops_count rejected[1], faults[3], relay_silence[P2P_RELAYS_MAX];
     struct node_ops_count relayed[2], shards[NODE_RELAY_VERDICTS + 1u];
     struct node_ops_count proposals[2], votes[2], sign_refused[3], rpc_errors[NODE_RPC_ERROR_KINDS];
     struct node_ops_method methods[SHOWN_METHODS];
@@ -131,6 +132,12 @@ static void fill_peers(const struct run *r, struct node_ops_view *v, uint64_t no
     v->p2p_bytes_out = stats.bytes_out;
     pages.rejected[0] = (struct node_ops_count){"frame", stats.frames_rejected};
     v->frames_rejected = (struct node_ops_counts){pages.rejected, 1};
+    const uint32_t relays = (uint32_t)node_config_count(r->o.config, NODE_OPT_P2P_RELAYS);
+    for (uint32_t i = 0; i < relays; i++)
+        pages.relay_silence[i] =
+            (struct node_ops_count){node_config_item(r->o.config, NODE_OPT_P2P_RELAYS, i)->text,
+                                    p2p_relay_silence_ns(net, i) / 1000000000u};
+    v->relay_silence_s = (struct node_ops_counts){pages.relay_silence, relays};
 }
 
 static void fill_relay(struct node_ops_view *v)

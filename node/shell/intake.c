@@ -20,8 +20,9 @@ const char *node_shell_offer(struct node_shell *s, struct envelope_offer *out)
         .gas_max = envelope_gas_max(&s->o.genesis->params, cursor),
         .base_fee = exec_u256_u64_or_max(&cursor->base_fee),
         .tip = shell_backlog_tip_asked(s),
-        .last_height =
-            s->final + (s->config.block_interval_ns > 0 ? LIFE_BLOCKS : LIFE_BLOCKS_UNPACED)};
+        .last_height = s->final + (s->config.block_interval_ns > 0
+                                       ? LIFE_BLOCKS * node_profile_scale(s->o.genesis)
+                                       : LIFE_BLOCKS_UNPACED)};
     node_chain_unlock(s->chain);
     return NULL;
 }

@@ -82,6 +82,7 @@ static enum bft_verdict step_once(struct node_shell *s, struct bft_event *ev)
     bft_view_get(s->replica, &s->view);
     shell_effects(s);
     shell_remote_stepped(s);
+    shell_slots_stepped(s);
     return v;
 }
 

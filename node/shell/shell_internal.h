@@ -288,6 +288,20 @@ enum shell_late {
 /* Blocks that are final sooner than this are bound by processors and disks, not by distance. */
 #define SHELL_SHORT_ROUND_NS (INT64_C(10) * 1000000)
 
+/* This node's newest turns to lead, until final blocks show what became of them. */
+#define SHELL_TURNS 64u
+struct shell_turns {
+    struct shell_turn {
+        struct bft_slot slot;
+        int64_t entered_ns, proposed_ns, left_ns; /* 0: not yet */
+        bool is_starting, can_sign;               /* when it was entered */
+    } list[SHELL_TURNS];                          /* by `count` modulo its size */
+    uint64_t count;
+    int64_t started_ns; /* 0: the core has made no step */
+    struct bft_slot at; /* after the last step, as is `signer` */
+    uint16_t signer;
+};
+
 struct node_shell {
     struct node_shell_options o;
     struct td_addr self;
@@ -426,6 +440,7 @@ struct node_shell {
     uint64_t evidence_number;
     uint32_t evidence_of[BFT_SIGNERS_MAX];             /* proofs, by index in the current set */
     struct node_shell_slots slots_of[BFT_SIGNERS_MAX]; /* likewise */
+    struct shell_turns turns;
     struct node_shell_status stats;
 };
 
@@ -646,6 +661,8 @@ bool shell_era_guard(struct node_shell *s, bool dry, struct node_shell_error *er
 bool shell_era_database(const struct node_shell *s, struct node_shell_error *error);
 
 /* ---- slots.c */
+/* Notes the node's own turns and each epoch's leaders, after a step of the core. */
+void shell_slots_stepped(struct node_shell *s);
 /* A block became final. */
 void shell_slots_note(struct node_shell *s, const struct bft_header *h);
 /* An epoch begins: those who stay keep their counts, perhaps at another index. */

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "home/log.h"
@@ -15,7 +14,7 @@ struct daemon {
     struct node_genesis genesis;
     struct td_log log;
     char folder[NODE_PATH_BYTES];
-    uint8_t secret[32];
+    struct td_secp_key secret;
     struct l1_rpc *rpc;
     struct node_da_member member;
 };
@@ -23,7 +22,7 @@ struct daemon {
 static int serve(struct daemon *d, const struct node_cli *cli, FILE *err)
 {
     const struct node_da_config config = {&d->genesis, &cli->config, d->folder,
-                                          &d->log,     d->rpc,       d->secret};
+                                          &d->log,     d->rpc,       &d->secret};
     const char *listen = node_config_text(&cli->config, NODE_OPT_DA_LISTEN);
     char why[NODE_DA_WHY_BYTES] = "no address", host[256];
     int code = NODE_EXIT_OK;
@@ -54,12 +53,12 @@ static int run(struct daemon *d, const struct node_cli *cli, FILE *err, const ch
     node_da_collector_free(others);
     int code = node_l1_connect(cli, err, NULL, &d->rpc);
     if (code == NODE_EXIT_OK)
-        code = node_l1_secret(cli, err, key, d->secret);
+        code = node_l1_secret(cli, err, key, &d->secret);
     if (code == NODE_EXIT_OK) {
         l1_rpc_freshness(d->rpc)->required = true;
         code = serve(d, cli, err);
     }
-    td_secret_wipe(d->secret, sizeof d->secret);
+    td_secp_key_reset(&d->secret);
     l1_rpc_free(d->rpc);
     return code;
 }

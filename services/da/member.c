@@ -88,8 +88,9 @@ enum td_error node_da_member_open(struct node_da_member *m, const struct node_da
     (void)refuse(m->trouble, "L1 has not answered yet");
     (void)refuse(why, "out of memory");
     m->secp = td_secp_new();
-    if (m->secp == NULL || td_secp_key_init(m->secp, &m->key, config->secret) != TD_OK)
+    if (m->secp == NULL)
         return TD_E_NOMEM;
+    m->key = *config->secret;
     td_secp_key_pub(m->secp, &pub, &m->key);
     td_secp_pub_addr(m->secp, &m->address, &pub);
     if (node_da_store_open(config->folder) == TD_OK)

@@ -28,7 +28,7 @@ struct node_da_config {
     const char *folder;
     const struct td_log *log;
     struct l1_rpc *rpc;
-    const uint8_t *secret; /* [32], a valid key */
+    const struct td_secp_key *secret;
 };
 
 struct node_da_member {

@@ -6,9 +6,9 @@
 #include "common/fault/fault.h"
 #include "services/filler/filler_internal.h"
 
-/* Blocks that are read again after a start: with one a second, more than an order's usual ten
+/* Blocks that are read again after a start: with four a second, more than an order's usual ten
  * minutes. */
-#define LOOKBACK_BLOCKS 1024u
+#define LOOKBACK_BLOCKS 4096u
 /* An order leaves the queue after this time, since its block may be gone by then.  If it has waited
  * for a layer, its source is read again once that layer is back. */
 #define WAIT_MS 60000u

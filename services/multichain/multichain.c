@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "base/host/secret.h"
 #include "common/keys/keystore.h"
 #include "home/home.h"
 #include "home/log.h"
@@ -59,9 +58,9 @@ int multichain_configure(struct multichain *m, const char *l1, const char *sende
         return FAIL(m, NODE_EXIT_USAGE,
                     "no account is named\nAdd --sender FILE, a keystore or a hex key");
     if (code == NODE_EXIT_OK)
-        code = node_l1_secret(m->cli, m->err, sender, m->secret);
-    if (code == NODE_EXIT_OK && !node_key_address(&m->account, NULL, m->secret))
-        return FAIL(m, NODE_EXIT_CONFIG, "--sender: not a secret key of secp256k1");
+        code = node_l1_secret(m->cli, m->err, sender, &m->secret);
+    if (code == NODE_EXIT_OK)
+        m->account = node_key_account(&m->secret);
     node_cli_home_path(folder, m->cli, m->kind->command);
     return code == NODE_EXIT_OK ? node_home_folder(m->cli, m->err, folder, NULL) : code;
 }
@@ -71,7 +70,7 @@ void multichain_reset(struct multichain *m)
     for (uint32_t i = 0; i < m->count; i++)
         layer_close(m->chains[i]);
     layer_close(&m->l1);
-    td_secret_wipe(m->secret, sizeof m->secret);
+    td_secp_key_reset(&m->secret);
 }
 
 /* ---- layers */
@@ -94,7 +93,7 @@ int multichain_open(const struct multichain *m, struct layer *at)
                                            .role = m->kind->role,
                                            .rpc = at->rpc,
                                            .l2_chain_id = at->id,
-                                           .secret = m->secret,
+                                           .secret = &m->secret,
                                            .need = need,
                                            .ctx = at};
     const int code = l1_txmgr_open(&at->txmgr, &config);

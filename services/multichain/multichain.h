@@ -27,7 +27,7 @@ struct multichain {
     const struct node_cli *cli; /* its words are the URLs of the chains' nodes */
     FILE *err;
     struct td_log log;
-    uint8_t secret[32];
+    struct td_secp_key secret;
     struct td_addr account;
 
     struct layer l1;

@@ -22,9 +22,9 @@ struct node_settle_config {
     const struct td_log *log;
     FILE *err; /* gets the reason when node_settle_open fails */
     struct l1_rpc *rpc;
-    struct td_addr validator;   /* whose turn this node takes; zero: nobody's */
-    const struct node_cli *cli; /* for the outbox */
-    const uint8_t *secret;      /* [32], of the account; NULL: nothing is sent or proven */
+    struct td_addr validator;         /* whose turn this node takes; zero: nobody's */
+    const struct node_cli *cli;       /* for the outbox */
+    const struct td_secp_key *secret; /* of the account; NULL: nothing is sent or proven */
 };
 
 struct settle;

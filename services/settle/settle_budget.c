@@ -3,8 +3,6 @@
  * pause. */
 #include "services/settle/settle_internal.h"
 
-#define DAY_S 86400u
-
 /* No pause lasts a day, so a longer debt would only outlive a change of the option. */
 static void account(struct settle *s, const struct l1_sender_state *sender)
 {

@@ -248,6 +248,8 @@ struct settle_deadlines {
     uint64_t read_block, proven;
 };
 
+#define DAY_S 86400u
+
 struct settle_budget {
     uint64_t daily_gwei;            /* 0: no limit */
     uint64_t counted_gwei;          /* of the sender's fees */
@@ -276,6 +278,7 @@ struct settle {
     struct settle_view view;
     struct settle_deadlines deadlines;
     struct settle_budget budget;
+    uint64_t spent_gwei; /* of the sender's fees, those that `told` has */
     struct node_l1_keeper *keeper;
     struct settle_trial trials[SETTLE_TRIALS];
     uint32_t trial_next; /* to be replaced */

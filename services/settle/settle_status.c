@@ -190,6 +190,23 @@ static void write_file(struct settle *s, json_t *root)
     free(text);
 }
 
+/* Fees count on the day of L1 on which they are final. */
+static json_t *spent(struct settle *s)
+{
+    const struct node_settling *t = &s->told;
+    struct l1_sender_state sender;
+    json_t *days = json_array();
+    if (s->txmgr.sender != NULL && s->l1.head.time != 0) {
+        l1_sender_state(s->txmgr.sender, &sender);
+        node_settling_spend(&s->told, s->l1.head.time / DAY_S, sender.fees_gwei - s->spent_gwei);
+        s->spent_gwei = sender.fees_gwei;
+    }
+    for (uint32_t i = 0; i < t->spent_count; i++)
+        json_array_append_new(
+            days, json_pack("[I,I]", (json_int_t)t->spent[i].day, (json_int_t)t->spent[i].gwei));
+    return days;
+}
+
 void settle_write_status(struct settle *s)
 {
     const struct node_settling *t = &s->told;
@@ -214,6 +231,7 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "faultSince", json_integer((json_int_t)s->alerts.fault_since_s));
     json_object_set_new(root, "unprovable", text_of(s->alerts.unprovable));
     json_object_set_new(root, "mockProofs", json_boolean(s->mock.on));
+    json_object_set_new(root, "spent", spent(s));
     json_object_set_new(root, "waits", text_of(s->waits));
     if (is_news(s, root))
         write_file(s, root);

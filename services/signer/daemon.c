@@ -79,21 +79,13 @@ static int open_log(struct daemon *d)
 static int open_key(struct daemon *d)
 {
     struct node_key_file file;
-    struct node_password password;
-    uint8_t secret[NODE_SECRET_BYTES];
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}); /* a core dump would hold the key */
     int code = node_home_signer(d->cli, d->err, NULL, &file);
     if (code == NODE_EXIT_OK)
-        code = node_home_password(d->cli, d->err, NULL, false, &password);
-    if (code != NODE_EXIT_OK)
-        return code;
-    code = node_home_unlock(d->cli, d->err, &file, &password, secret);
-    node_password_wipe(&password);
+        code = node_home_signer_open(d->cli, d->err, &file, &d->key);
     d->secp = td_secp_new();
-    if (code == NODE_EXIT_OK &&
-        (d->secp == NULL || td_secp_key_init(d->secp, &d->key, secret) != TD_OK))
+    if (code == NODE_EXIT_OK && d->secp == NULL)
         code = node_cli_fail(d->cli, d->err, NODE_EXIT_INTERNAL, "no memory or no randomness");
-    td_secret_wipe(secret, sizeof secret);
     return code;
 }
 

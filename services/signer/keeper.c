@@ -146,7 +146,8 @@ static struct node_signer_answer sign(struct node_keeper *k, const struct td_has
 {
     struct node_signer_answer answer = {.kind = NODE_SIGNER_SIGNATURE};
     if (td_secp_sign(k->o.secp, k->o.key, digest, &answer.signature) != TD_OK) {
-        snprintf(k->failure.text, sizeof k->failure.text, "the validator key cannot sign");
+        snprintf(k->failure.text, sizeof k->failure.text, "cannot sign: %s",
+                 td_secp_sign_error(k->o.key));
         k->failed = true;
     }
     return answer;

@@ -4,10 +4,11 @@
  *     request ─▶ guard admits? ─▶ digest ─▶ sign ─▶ put, fsync ─▶ answer
  *
  * 1. An answer is returned only when the guard on disk forbids everything that contradicts it.
- * 2. The same message again gets the same signature, so an answer may be lost.
+ * 2. A message of consensus that comes again gets the signature that the guard has kept, so an
+ *    answer may be lost, also if a token signs differently each time.
  * 3. The lock that a vote binds the key to is read from the block's header, which must hash to what
  *    is voted for.
- * 4. After a failed write nothing is answered any more.
+ * 4. After a failed write or signature nothing is answered any more.
  *
  * The file is a node's sign guard, slot for slot, so `tandem guard` moves a key's history between a
  * node and a signer.  Slot 4 is the signer's own: u64 sequence of the newest address record, then

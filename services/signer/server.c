@@ -104,13 +104,14 @@ static void stop(struct node_signer_server *s, const struct store_error *error)
 {
     const struct td_log_field fields[] = {TD_LOG_STR("why", error->text)};
     s->failed = true;
-    td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_ERROR,
-                                                .mod = "signer",
-                                                .msg = "the sign guard cannot be written",
-                                                .code = NODE_T_SIGNER_WRITE,
-                                                .hint = "check the disk, then start again",
-                                                .fields = fields,
-                                                .field_count = 1});
+    td_log_put(s->o.log,
+               &(struct td_log_event){.level = TD_LOG_ERROR,
+                                      .mod = "signer",
+                                      .msg = "the sign guard or the token has failed",
+                                      .code = NODE_T_SIGNER_WRITE,
+                                      .hint = "check the disk or the token, then start again",
+                                      .fields = fields,
+                                      .field_count = 1});
     event_base_loopbreak(s->o.base);
 }
 

@@ -10,7 +10,6 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/mem.h"
-#include "base/host/secret.h"
 #include "settlement/client/sender_internal.h"
 
 /* A call's content, and the bytes signed of it. */
@@ -242,7 +241,8 @@ static enum td_error set_up(struct l1_sender *s, struct store_error *error)
     s->secp = td_secp_new();
     if (err != TD_OK || s->secp == NULL)
         return TD_E_NOMEM;
-    if (td_secp_key_init(s->secp, &s->key, s->config.secret) != TD_OK) {
+    s->key = s->config.secret;
+    if (s->key.token == NULL && td_secp_key_init(s->secp, &s->key, s->key.secret) != TD_OK) {
         snprintf(error->text, sizeof error->text, "not a secret key of secp256k1");
         return TD_E_RANGE;
     }
@@ -277,7 +277,7 @@ enum td_error l1_sender_open(struct l1_sender **out, const struct l1_sender_conf
     s->clock = td_clock_system();
     enum td_error err = set_up(s, error);
     s->config.path = s->config.locks = NULL; /* the caller's */
-    td_secret_wipe(s->config.secret, sizeof s->config.secret);
+    td_secp_key_reset(&s->config.secret);
     if (err == TD_OK)
         *out = s;
     else

@@ -28,14 +28,14 @@
 #include "storage/outbox.h"
 
 struct l1_sender_config {
-    struct l1_rpc *rpc; /* borrowed */
-    const char *path;   /* of the file, made when there is none */
-    const char *locks;  /* the account's file of nonce locks; NULL: none */
-    uint8_t secret[32]; /* of the account; the caller wipes its copy */
-    uint64_t chain_id;  /* L1's; checked at the first look */
-    enum l1_tag final;  /* which blocks end an intent */
-    uint64_t min_tip;   /* wei per gas */
-    bool daemon;        /* it waits only so long for a nonce that is locked and in no pool */
+    struct l1_rpc *rpc;        /* borrowed */
+    const char *path;          /* of the file, made when there is none */
+    const char *locks;         /* the account's file of nonce locks; NULL: none */
+    struct td_secp_key secret; /* of the account; the caller wipes its copy */
+    uint64_t chain_id;         /* L1's; checked at the first look */
+    enum l1_tag final;         /* which blocks end an intent */
+    uint64_t min_tip;          /* wei per gas */
+    bool daemon;               /* it waits only so long for a nonce that is locked and in no pool */
     /* Estimates get only the gas that a call's gas_max allows, for calls whose callee may be slow
      * on purpose.  One that needs more may then count as reverting, not as too large.  Reverts add
      * gas (invariant 5) only to calls with needs_reserve. */

@@ -119,8 +119,8 @@ static enum td_error use_prague_sidecar(struct l1_sender *s, uint64_t intent, st
                         : l1_sender_say(s, err, "cannot convert a sidecar: %s", td_error_text(err));
 }
 
-/* Signed bytes in s->room, and the call that they are of. */
-static enum td_error sign(struct l1_sender *s, const struct store_outbox_tx *tx, bool for_prague,
+/* Signed bytes in s->room, and the call that they are of.  A new signature is left in *tx. */
+static enum td_error sign(struct l1_sender *s, struct store_outbox_tx *tx, bool for_prague,
                           struct td_bytes *out, struct td_hash *hash, struct l1_call *call)
 {
     struct td_writer w;
@@ -136,9 +136,10 @@ static enum td_error sign(struct l1_sender *s, const struct store_outbox_tx *tx,
     size_t cap = l1_call_size(call) + L1_TX_OVERHEAD_BYTES;
     td_writer_init(&w, td_arena_get(&s->room, cap, 8), cap);
     TD_ASSERT(w.ptr != NULL);
-    err = l1_tx_sign(&w, hash, &by, tx->nonce, &fees, call);
+    err = l1_tx_sign_once(&w, hash, &by, tx->nonce, &fees, call, &tx->signature);
     *out = td_bytes_of(w.ptr, w.len);
-    return err == TD_OK ? TD_OK : l1_sender_say(s, err, "cannot sign: %s", td_error_text(err));
+    return err == TD_OK ? TD_OK
+                        : l1_sender_say(s, TD_E_IO, "cannot sign: %s", td_secp_sign_error(&s->key));
 }
 
 static enum td_error keep(struct l1_sender *s, const struct l1_outbox_action *a)
@@ -164,7 +165,13 @@ static enum td_error submit(struct l1_sender *s, const struct store_outbox_tx *t
     struct l1_call call;
     struct td_bytes bytes;
     struct td_hash hash;
-    enum td_error err = sign(s, tx, for_prague, &bytes, &hash, &call);
+    struct store_outbox_tx again = *tx;
+    if (s->key.token != NULL && td_sig_eq(&tx->signature, &(struct td_sig){{0}}))
+        return l1_sender_say(s, TD_E_CORRUPT,
+                             "an earlier release has signed nonce %" PRIu64
+                             " with the key's file; use that file until the transaction is final",
+                             tx->nonce);
+    enum td_error err = sign(s, &again, for_prague, &bytes, &hash, &call);
     if (err == TD_OK && !td_hash_eq(&hash, &tx->hash))
         err =
             l1_sender_say(s, TD_E_CORRUPT, "a transaction on disk is damaged: its hash is another");

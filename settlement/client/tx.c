@@ -169,14 +169,21 @@ static enum td_error hash_body(struct td_hash *out, struct td_writer *w, const s
 enum td_error l1_tx_sign(struct td_writer *out, struct td_hash *hash, const struct l1_signer *by,
                          uint64_t nonce, const struct l1_fees *fees, const struct l1_call *c)
 {
+    return l1_tx_sign_once(out, hash, by, nonce, fees, c, &(struct td_sig){{0}});
+}
+
+enum td_error l1_tx_sign_once(struct td_writer *out, struct td_hash *hash,
+                              const struct l1_signer *by, uint64_t nonce,
+                              const struct l1_fees *fees, const struct l1_call *c,
+                              struct td_sig *kept)
+{
     struct fields f = {.by = by, .nonce = nonce, .fees = fees, .call = c};
-    struct td_sig sig;
     enum td_error err = hash_body(hash, out, &f);
-    if (err == TD_OK)
-        err = td_secp_sign(by->secp, by->key, hash, &sig);
+    if (err == TD_OK && td_sig_eq(kept, &(struct td_sig){{0}}))
+        err = td_secp_sign(by->secp, by->key, hash, kept);
     if (err != TD_OK)
         return err;
-    f.sig = &sig;
+    f.sig = kept;
     err = hash_body(hash, out, &f);
     if (err != TD_OK)
         return err;

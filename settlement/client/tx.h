@@ -64,3 +64,9 @@ struct l1_signer {
 TD_MUST_CHECK enum td_error l1_tx_sign(struct td_writer *out, struct td_hash *hash,
                                        const struct l1_signer *by, uint64_t nonce,
                                        const struct l1_fees *fees, const struct l1_call *c);
+
+/* Does the same with the signature *kept.  If that is zero, the key signs and *kept is filled. */
+TD_MUST_CHECK enum td_error l1_tx_sign_once(struct td_writer *out, struct td_hash *hash,
+                                            const struct l1_signer *by, uint64_t nonce,
+                                            const struct l1_fees *fees, const struct l1_call *c,
+                                            struct td_sig *kept);

@@ -61,14 +61,12 @@ static void rob_home(uint32_t node)
     char home[NODE_PATH_BYTES], *argv[] = {"forge", "--home", home, NULL};
     struct node_key_file file;
     struct node_password password;
-    uint8_t secret[NODE_SECRET_BYTES];
     testnet_path(home, &f.net, node, NULL);
     need(node_cli_parse(&cli, &SPEC, stdout, stdout, 3, argv) == NODE_EXIT_OK &&
              node_cli_load(&cli, stdout) == NODE_EXIT_OK &&
              node_home_signer(&cli, stdout, NULL, &file) == NODE_EXIT_OK &&
              node_home_password(&cli, stdout, NULL, false, &password) == NODE_EXIT_OK &&
-             node_home_unlock(&cli, stdout, &file, &password, secret) == NODE_EXIT_OK &&
-             td_secp_key_init(f.secp, &f.keys[node], secret) == TD_OK,
+             node_home_unlock(&cli, stdout, &file, &password, &f.keys[node]) == NODE_EXIT_OK,
          "a validator's key cannot be read");
     f.validators[node] = file.addr;
     if (node == 0) {

@@ -11,6 +11,8 @@
 #define LONGEST_MS 8000u
 #define SHORT_EPOCH 64u
 #define START_CALLS 64u /* about so many opens, and as many reads, make a start */
+#define FAILING_STARTS 24u
+#define FAILING_START_MS 800u
 #define NO_SERVICE UINT32_MAX
 
 struct target {
@@ -303,6 +305,20 @@ static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_
     return 1;
 }
 
+/* A node is started again and again, and each start meets one failing call. */
+static void write_failing_starts(struct generator *g, uint32_t at_ms)
+{
+    const uint32_t node = below(g, g->nodes);
+    for (uint32_t i = 0; i < FAILING_STARTS; i++, at_ms += FAILING_START_MS) {
+        begin_fault(g, i % 2u == 0 ? "stop" : "kill", at_ms, FAILING_START_MS / 2u);
+        write_set(g, "nodes", 1u << node);
+        begin_fault(g, "io", at_ms + FAILING_START_MS / 4u, FAILING_START_MS * 3u / 4u);
+        write_set(g, "nodes", 1u << node);
+        fprintf(g->out, "io = \"%s\"\ncall = \"any\"\nnth = %" PRIu32 "\n",
+                below(g, 8) == 0 ? "full" : "error", 1u + below(g, 3u * START_CALLS));
+    }
+}
+
 /* A crash among an epoch's last blocks, where certificates hand the chain over. */
 static void write_epoch_fault(struct generator *g)
 {
@@ -340,6 +356,9 @@ void hunt_generate(FILE *out, const struct hunt_recipe *recipe)
         write_epoch_fault(&g);
         written++;
     }
+    /* These come on top of the number that was asked for. */
+    if (recipe->faults > 0 && span_ms > FAILING_STARTS * FAILING_START_MS && below(&g, 3) == 0)
+        write_failing_starts(&g, below(&g, span_ms - FAILING_STARTS * FAILING_START_MS));
     /* Half of the faults follow another closely, and so meet a recovery or a start. */
     for (uint32_t at_ms = 0; written < recipe->faults;) {
         const uint32_t mean_ms = (span_ms - at_ms) / (recipe->faults - written + 1u);

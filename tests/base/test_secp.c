@@ -163,7 +163,7 @@ Test(base_secp, key_range_and_wiping)
 Test(base_secp, public_key_of_no_valid_secret_aborts, .signal = SIGABRT)
 {
     struct td_secp *ctx = context();
-    struct td_secp_key key = {{0}};
+    struct td_secp_key key = {0};
     struct td_secp_pub pub;
     td_secp_key_pub(ctx, &pub, &key);
 }

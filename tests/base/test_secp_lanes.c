@@ -154,7 +154,7 @@ static void compare_verification(struct td_secp_item item)
 /* The public key of a secret, as the library has it. */
 static struct td_secp_point point_of(const struct td_u256 *secret, struct td_secp_pub *pub)
 {
-    struct td_secp_key key;
+    struct td_secp_key key = {0};
     struct td_sig sig;
     struct td_secp_signed item = {.digest = {{1}}};
     struct td_secp_signer signer;
@@ -228,7 +228,7 @@ static void compare_batch(const struct td_secp_key *keys, struct td_secp_item *i
 Test(secp_lanes, signatures_side_by_side_are_judged_each_as_by_the_library)
 {
     static uint64_t memory[2][TD_SECP_TABLE_BYTES / sizeof(uint64_t)];
-    struct td_secp_key keys[2];
+    struct td_secp_key keys[2] = {0};
     struct td_secp_pub pubs[2];
     struct td_secp_item items[2];
     for (unsigned i = 0; i < 2; i++) {
@@ -245,7 +245,7 @@ Test(secp_lanes, signatures_side_by_side_are_judged_each_as_by_the_library)
 Test(secp_lanes, tables_confirm_good_signatures_and_nothing_else)
 {
     static uint64_t memory[TD_SECP_TABLE_BYTES / sizeof(uint64_t)];
-    struct td_secp_key key;
+    struct td_secp_key key = {0};
     struct td_secp_pub pub;
     struct td_secp_item item = {.pub = &pub};
     for (unsigned long n = 0; n < 4 * batches(); n++) {

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """One sequencer beside anvil, with the same client and the same signed transfers: `make bench` runs it.
 
-    sequencer.py TANDEM TRANSFERS [--only PART,...] [--seconds N] [--prover HOW] [FOLDER]
+    sequencer.py TANDEM TRANSFERS [--only PART,...] [--seconds N] [--prover HOW] [--beside OLD] [FOLDER]
 
     latency     eth_sendRawTransactionSync at 1,000 transfers a second, timed from when each call was due
     throughput  batches of transfers on 64 connections, until the receipt of the last one
     anvil       the same of anvil, which keeps nothing on disk; each in two ways to mine
     swaps       throughput of Uniswap V2 swaps; only if named, and after `make npm-dapps`
 
+With --beside, the latency of that other release and of TANDEM is measured in turn, three times each.
 TRANSFERS is bench_transfers. The sequencer is that of `tandem testnet up --profile single`, with its L1 and
 `tandem settle`, and its files lie in FOLDER ("."). A figure that misses its target is marked and fails nothing."""
 import argparse
@@ -270,6 +271,13 @@ def swaps_beside_anvil(build: pathlib.Path) -> tuple[float, float]:
     return figures["swaps"], figures["anvil swaps"]
 
 
+def compare(args: argparse.Namespace) -> None:
+    runs = [[measure(argparse.Namespace(**vars(args) | {"tandem": tandem, "only": ["latency"]}))["p99"]
+             for tandem in (args.beside, args.tandem)] for _ in range(3)]
+    old, new = (percentile(list(side), 50) for side in zip(*runs))
+    row(f"p99 over the other release's, {new:.1f} / {old:.1f} ms", f"{new / old:.2f}", "<= 0.6", new <= 0.6 * old)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     for name in ("tandem", "transfers"):
@@ -278,12 +286,13 @@ def main():
     parser.add_argument("--only", type=lambda text: text.split(","), default=["latency", "throughput", "anvil"])
     parser.add_argument("--seconds", type=int, default=20, help="of latency; half as many of throughput")
     parser.add_argument("--prover", default="off", help="as in `tandem testnet up`")
+    parser.add_argument("--beside", help="the program of another release")
     args = parser.parse_intermixed_args()
     if ANVIL is None:
         print("skipped: anvil is missing; run `make npm`")
         return 77
     try:
-        measure(args)
+        (compare if args.beside else measure)(args)
     except NoFigure as why:
         print(f"no figure: {why}")
         return 1

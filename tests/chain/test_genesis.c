@@ -645,6 +645,21 @@ Test(genesis, profile_and_ordering_are_hints_that_survive_writing)
     free(written);
 }
 
+Test(genesis, the_profile_fast_scales_the_defaults_that_count_blocks)
+{
+    static struct node_genesis g;
+    struct node_config c;
+    node_genesis_defaults(&g);
+    node_profile_apply(&g, NODE_PROFILE_FAST);
+    node_config_init(&c);
+    node_profile_configure(&c, &g);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_L1_MAX_LAG_BLOCKS), 43200);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_PROVER_BATCH_BLOCKS), 1200);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_STORAGE_SNAPSHOT_BLOCKS), 4096);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_SEQUENCER_BLOCK_GAP), 0);
+    node_config_reset(&c);
+}
+
 Test(genesis, the_profile_replaces_defaults_and_nothing_that_an_operator_chose)
 {
     static struct node_genesis g;

@@ -9,36 +9,31 @@ Everything runs in namespaces of its own and ends with this process.  Needs root
 ip and nft.  Usage: manual.py TANDEM [--keep DIR]"""
 import argparse
 import json
-import os
 import pathlib
-import pty
 import re
-import select
 import shutil
-import signal
-import subprocess
 import sys
 import tempfile
 
-from tests.lib import anvil
+from tests.lib import anvil, machines
 from tests.lib.abi import ETHER, calldata
 from tests.lib.anvil import NO_ANVIL, Anvil
-from tests.lib.counted import check, say
-from tests.lib.paths import ANVIL, ROOT
+from tests.lib.counted import check
+from tests.lib.machines import PATIENCE_S, commands
+from tests.lib.paths import ANVIL
 from tests.lib.process import enter_namespaces
 from tests.lib.rpc import Client
 from tests.lib.waiting import until
 
 PUBLIC, PRIVATE = "10.77.0.", "192.168.77."
 HOSTS = {"l1": 1, "founder": 10, "v1": 11, "nat": 12, "v3": 13, "v4": 14, "v5": 15, "signer": 20}
-L1, PASSWORD = "http://l1.test:8545", "correct horse"
+L1 = "http://l1.test:8545"
 FEE_VAULT, TREASURY, GOVERNOR = ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
                                  "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359",
                                  "0xdbF03B407c01E7cD3CBea99509d93f8DDDC8C6FB")
 # All that is added to the manual's commands: short epochs and cheap key files.
 QUICKER = {"tandem genesis new": "--light epochLength=64 blockIntervalMs=500 batch.blocksMin=16 batch.blocksMax=32",
            "tandem init": "--light"}
-PATIENCE_S = 600
 NAT = f"""table ip nat {{
     chain in {{ type nat hook prerouting priority -100; iifname "eth0" tcp dport 30645 dnat to {PRIVATE}2; }}
     chain out {{ type nat hook postrouting priority 100; oifname "eth0" masquerade; }}
@@ -53,61 +48,8 @@ def fund(address, ether):
     Client(L1)("anvil_setBalance", address, hex(ether * ETHER))
 
 
-def commands(page, heading):
-    """The lines of each sh block under that heading."""
-    section = (ROOT / "docs/operate" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return [block.replace("\\\n", "").splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
-
-
-class Machine:
-    def __init__(self, folder, name):
-        self.name, self.folder, self.typed, self.daemon = name, folder / name, 0, None
-        self.folder.mkdir()
-        self.env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "L1": L1, "NAME": name,
-                    "HOST": f"{name}.test", "TANDEM_PROVER_MODE": "off", "TANDEM_STORAGE_MIN_FREE_BYTES": "0"}
-        subprocess.run(["ip", "netns", "add", name], check=True)
-        self.shell("ip link set lo up")
-
-    def popen(self, line, **streams):
-        return subprocess.Popen(["nsenter", f"--net=/run/netns/{self.name}", "bash", "-ec", line], cwd=self.folder,
-                                env=self.env, **streams)
-
-    def shell(self, line, required=True):
-        """Runs it at a terminal, at which the password is typed when asked for.  Returns what it printed."""
-        master, slave = pty.openpty()
-        child, text = self.popen(line, stdin=slave, stdout=slave, stderr=slave), b""
-        os.close(slave)
-        try:
-            while select.select([master], [], [], PATIENCE_S)[0]:
-                text += os.read(master, 65536)
-                if text.endswith((b"Password: ", b"Again: ")):
-                    os.write(master, PASSWORD.encode() + b"\n")
-            child.kill()
-        except OSError:  # the terminal's other end is closed
-            pass
-        os.close(master)
-        printed = text.decode().replace("\r\n", "\n")
-        if child.wait() != 0 and required:
-            sys.exit(f"FAILED on {self.name}, exit {child.returncode}: {line}\n{printed}")
-        return printed if child.returncode == 0 else None
-
-    def follow(self, lines):
-        """Types the manual's commands, and funds the L1 account that one of them prints."""
-        printed = ""
-        for line in lines:
-            self.typed += 1
-            say(f"{self.name}$ {line}")
-            with open(self.folder / "log", "a") as log:
-                if line.startswith(("tandem start", "tandem signer")):
-                    self.daemon = self.popen("exec " + line, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-                    continue
-                extra = "".join(" " + words for start, words in QUICKER.items() if line.startswith(start))
-                output = self.shell(line + extra)
-                log.write(f"$ {line}\n{output}")
-            for account in re.findall(r"^L1 account +(0x\w+)", output, re.M):
-                fund(account, 10)
-            printed += output
-        return printed
+class Machine(machines.Machine):
+    quicker, fund = QUICKER, staticmethod(fund)
 
     def make_owner(self):
         """The operator's wallet, owner.json."""
@@ -115,31 +57,13 @@ class Machine:
         self.env["OWNER"] = re.search(r"address +(0x\w+)", made)[1]
         fund(self.env["OWNER"], 40)
 
-    def ask(self, command):
-        return json.loads(self.shell(f"tandem {command} --json", required=False) or "{}")
-
-    def validators(self):
-        return {v["address"]: v for v in self.ask("status").get("validators", [])}
-
-    def height(self):
-        return self.ask("status").get("latest", 0)
-
-    def stop(self):
-        self.daemon.send_signal(signal.SIGTERM)
-        check(self.daemon.wait(60) == 0, f"{self.name} stops")
-
 
 def make_network(folder):
-    (folder / "hosts").write_text("127.0.0.1 localhost\n" + f"{PUBLIC}{HOSTS['nat']} v2.test\n"
-                                  + "".join(f"{PUBLIC}{n} {name}.test\n" for name, n in HOSTS.items()))
-    subprocess.run(f"mount -t tmpfs none /run; mount --bind '{folder}/hosts' /etc/hosts; ip link set lo up;"
-                   f"ip link add name br0 type bridge; ip addr add {PUBLIC}1/24 dev br0; ip link set br0 up",
-                   shell=True, check=True)
-    m = {name: Machine(folder, name) for name in [*HOSTS, "v2"] if name != "l1"}
+    machines.make_bridge(folder, f"{PUBLIC}1", f"{PUBLIC}{HOSTS['nat']} v2.test\n"
+                         + "".join(f"{PUBLIC}{n} {name}.test\n" for name, n in HOSTS.items()))
+    m = {name: Machine(folder, name, L1) for name in [*HOSTS, "v2"] if name != "l1"}
     for name in m.keys() - {"v2"}:
-        subprocess.run(f"ip link add name to-{name} type veth peer name eth0 netns {name} &&"
-                       f"ip link set dev to-{name} master br0 up", shell=True, check=True)
-        m[name].shell(f"ip addr add {PUBLIC}{HOSTS[name]}/24 dev eth0; ip link set eth0 up")
+        m[name].connect(f"{PUBLIC}{HOSTS[name]}")
     m["nat"].shell(f"ip link add name inside type veth peer name eth0 netns v2; ip addr add {PRIVATE}1/24 dev inside;"
                    f"ip link set inside up; echo 1 > /proc/sys/net/ipv4/ip_forward; echo '{NAT}' | nft -f -")
     m["v2"].shell(f"ip addr add {PRIVATE}2/24 dev eth0; ip link set eth0 up; ip route add default via {PRIVATE}1")

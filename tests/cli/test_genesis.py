@@ -67,6 +67,7 @@ class Draft(Case):
                 ([*L1, "--capacity", "5000000"], (5_000_000, 2_500_000), ""),
                 ([*L1, "provingCapacity=5000000", "blockIntervalMs=2s"], (5_000_000, 5_000_000), ""),
                 ([*L1, "--capacity", "100000000", "--profile", "single"], (10**8, 250_000), ""),
+                ([*L1, "--capacity", "2000000", "--profile", "fast"], (2_000_000, 250_000), ""),
                 (L1, (640_000, 320_000), "--capacity UNITS"),
                 ([*L1, "--profile", "single"], (640_000, 2**17), "--capacity UNITS"),
                 ([*L1, "nativePerGas=100"], (2_000_000, 1_000_000), "--capacity UNITS"),
@@ -80,6 +81,17 @@ class Draft(Case):
         self.assertExit(78, *NEW, *L1, "--capacity", "639999", says="is below 640000")
         self.assertExit(78, *NEW, *L1, "--capacity", "fast", says="not a whole number")
         self.assertExit(78, *NEW, *L1, "--capacity", "640000", "blockIntervalMs=100", says="provingCapacity of 680000")
+
+    def test_the_profile_fast_keeps_the_times_of_production(self):
+        def by_time(*words):
+            self.assertExit(0, *NEW, *L1, "--capacity", "1048576", *words)
+            file, _ = self.read("genesis.json"), self.capacity()
+            ms, batch = file["blockIntervalMs"], file["batch"]
+            return ms, ([ms * blocks for blocks in (file["epochLength"], batch["blocksMin"], batch["blocksMax"])],
+                        [1000 * file[key] / ms for key in ("nativeTarget", "dataTarget")], batch["msMax"])
+        self.assertEqual(by_time("--profile", "fast"), (250, by_time()[1]))
+        self.assertExit(78, *NEW, *L1, "--profile", "fast", "--capacity", "1048575", says="below 1048576")
+        self.assertExit(0, *NEW, *L1, "--profile", "fast", says="the least, 1048576")
 
     def test_a_terminal_is_asked_for_the_proving_capacity(self):
         master, terminal = pty.openpty()

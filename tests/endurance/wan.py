@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Ten validators, each in a network namespace, with the delays of a table of regions, under load, partitions and kills.
 
-They must make one chain, lose no block that any of them has reported, and include every transaction. Finality in the
-calm between faults is printed beside the simulator's. Needs ip, /dev/net/tun, and root or user namespaces."""
+They must make one chain, lose no block that any of them has reported, and include every transaction. For the calm
+between faults it prints how long a user waits for a receipt, and finality beside the simulator's. Needs
+ip, /dev/net/tun, and root or user namespaces."""
 import argparse
 import contextlib
 import json
@@ -19,13 +20,13 @@ from tests.lib import wallet
 from tests.lib.counted import check, say, skip_unless
 from tests.lib.founded import Chain, percentile
 from tests.lib.process import enter_namespaces
-from tests.lib.rpc import request, websocket
+from tests.lib.rpc import Client, request, websocket
 from tests.lib.waiting import wait_for
 
 VALIDATORS, TOLERATED = 10, 3
 CONTROL = "10.79.0."  # RPC and metrics, without delay or faults
 RECOVERY_S = 300
-CALM_S, SETTLE_S = 30, 10
+CALM_S, SETTLE_S, LAST_PAYMENT_S = 30, 10, 4
 SINK = "0x" + "c0ffee".ljust(40, "0")
 
 
@@ -85,6 +86,28 @@ class Load(threading.Thread):
                     self.turn(index)
                 except OSError:
                     pass
+
+
+class Payer(threading.Thread):
+    """Pays through one node at random moments of the calm, and notes the time from sending to the receipt."""
+
+    def __init__(self, node, key, observer):
+        super().__init__(daemon=True)
+        self.rpc, self.key, self.observer, self.waits_ms = Client(str(node.rpc)), key, observer, []
+
+    def pay(self):
+        self.key.nonce = self.rpc.nonce(self.key.address)
+        raw, = wallet.sign_many(self.rpc, [(self.key, self.key.address, 1, 21000, b"")])
+        began = time.monotonic()
+        assert self.rpc("eth_sendRawTransactionSync", raw)["status"] == "0x1"
+        if self.observer.calm_since:
+            self.waits_ms.append((time.monotonic() - began) * 1000)
+
+    def run(self):
+        while True:
+            time.sleep(random.random())
+            if (since := self.observer.calm_since) and time.time() < since + CALM_S - LAST_PAYMENT_S:
+                self.pay()
 
 
 class Campaign:
@@ -186,11 +209,15 @@ def campaign(args, chain):
     nodes = [chain.add(8645, f"{CONTROL}{index + 1}", router.address(index), ("nsenter", f"--net=/run/netns/{name}"))
              for index, name in enumerate(names)]
     senders = [wallet.Key(0x10ad + index) for index in range(VALIDATORS)]
-    chain.found(dict.fromkeys(nodes, 1), [sender.address for sender in senders], {"epochLength": 600})
+    paying = [wallet.Key(0xbee + index) for index in range(VALIDATORS)]
+    chain.found(dict.fromkeys(nodes, 1), [key.address for key in senders + paying],
+                {"epochLength": 600} | ({"profile": args.profile} if args.profile else {}))
     for node in nodes:
         node.start()
     faults, load = Campaign(nodes, network, random.Random(args.seed)), Load(nodes, senders, args.tps)
-    load.start()
+    payers = [Payer(node, key, faults.observer) for node, key in zip(nodes, paying)]
+    for thread in load, *payers:
+        thread.start()
     faults.run(args.minutes * 60)
     load.adding = False
     time.sleep(2 * load.TURN_S)
@@ -204,6 +231,10 @@ def campaign(args, chain):
           "finality",
           ", ".join(f"p{p} {percentile(measured, p / 100):.0f} ms (simulator {simulated[f'p{p}']:.0f})"
                     for p in (50, 90, 99)), f"in {len(measured)} samples")
+    check(all(payer.is_alive() for payer in payers), "each payment in the calm got its receipt")
+    waits = [wait for payer in payers for wait in payer.waits_ms]
+    print("from sending to the receipt", ", ".join(f"p{p} {percentile(waits, p / 100):.0f} ms" for p in (50, 90, 99)),
+          f"in {len(waits)} samples")
 
 
 def main():
@@ -212,6 +243,7 @@ def main():
     parser.add_argument("table", type=lambda path: pathlib.Path(path).resolve(), help="as for `tandem sim --wan`")
     parser.add_argument("--minutes", type=float, default=30)
     parser.add_argument("--tps", type=int, default=100)
+    parser.add_argument("--profile", choices=["fast"], help="of the genesis; else a block a second")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--keep", type=pathlib.Path, help="a new folder for the homes and logs")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)

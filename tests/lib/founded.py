@@ -94,8 +94,9 @@ class Chain:
         self.nodes.append(Node(self, len(self.nodes), *place, **more))
         return self.nodes[-1]
 
-    def found(self, stakes, funded, keys):
-        """`stakes` maps the founding nodes to ether; `funded` lists addresses; `keys` are the genesis file's."""
+    def found(self, stakes, funded, keys, *deploy):
+        """`stakes` maps the founding nodes to ether; `funded` lists addresses; `keys` are the genesis file's.
+        `deploy` has further flags of `tandem l1 deploy`."""
         deployer = secret(self.folder / "deployer", "d0" * 32)
         l1 = ["--l1", self.l1.url, "--sender", deployer] if self.l1 else ["--no-l1"]
         draft = self.command("genesis", "new", "--profile", "development", "--chain-id", CHAIN_ID, *l1,
@@ -107,8 +108,8 @@ class Chain:
         for node, stake in stakes.items():
             self.command("genesis", "add-validator", "--stake", f"{stake}ether", node.home / "registration.json")
         if self.l1:
-            self.l1.set_balance(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 10**15 * ETHER)
+            self.l1.set_balance(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 10**(15 if funded else 6) * ETHER)
             self.command("l1", "deploy", "--genesis", "genesis.json", "--sender", deployer, "--l1", self.l1.url,
-                         "--l1.confirmations=latest", "--home", next(iter(stakes)).home)
+                         "--l1.confirmations=latest", "--home", next(iter(stakes)).home, *deploy)
         for node in stakes:
             node.init()

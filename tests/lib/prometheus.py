@@ -1,5 +1,6 @@
 """A Prometheus on 127.0.0.1."""
 import json
+import re
 import shutil
 import urllib.parse
 
@@ -9,6 +10,18 @@ from tests.lib.rpc import fetch
 
 NO_PROMETHEUS = "no Prometheus here (tools/deps.sh fleet)"
 HAS_PROMETHEUS = bool(shutil.which("prometheus") and shutil.which("promtool"))
+UNITS_S = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+
+
+def shortened(rules):
+    """With a tenth of each duration."""
+    def tenth(match):
+        return f"{match[1]}{max(int(match[2]) * UNITS_S[match[3]] // 10, 6)}s"
+    return re.sub(r"(for: |\[)(\d+)([smhd])", tenth, rules).replace("seconds > 300", "seconds > 30")
+
+
+def query(address, text):
+    return json.loads(fetch(f"http://{address}/api/v1/query?query={urllib.parse.quote(text)}"))["data"]["result"]
 
 
 class Prometheus(Process):
@@ -28,5 +41,4 @@ class Prometheus(Process):
         self.targets.write_text(json.dumps([{"targets": list(targets)}]))
 
     def query(self, text):
-        answer = fetch(f"http://{self.address}/api/v1/query?query={urllib.parse.quote(text)}")
-        return json.loads(answer)["data"]["result"]
+        return query(self.address, text)

@@ -1,4 +1,4 @@
-"""A Safe 1.4.1 on an anvil."""
+"""A Safe 1.4.1 on an L1 whose node sends for the owners."""
 import json
 
 from tests.lib.abi import ZERO, address_of, calldata, word
@@ -22,8 +22,8 @@ class Safe:
         code = json.loads((SAFE / artifact).read_text())["bytecode"] + arguments
         return address_of(int(self.l1.send(self.owners[0], None, code)["contractAddress"], 16))
 
-    def execute(self, approvers, to, data):
-        transaction = to, 0, bytes.fromhex(data[2:]), 0, 0, 0, 0, ZERO, ZERO
+    def execute(self, approvers, to, data, value=0):
+        transaction = to, value, bytes.fromhex(data[2:]), 0, 0, 0, 0, ZERO, ZERO
         nonce, = self.l1.read(self.address, "nonce()")
         digest, = self.l1.read(self.address, f"getTransactionHash({TRANSACTION},uint256)", *transaction, nonce)
         for owner in approvers:

@@ -163,6 +163,22 @@ class Dashboard(unittest.TestCase):
         self.look("overview")
         self.assertRegex(run(TANDEM, "top", "--home", self.net.home()).stdout, r"<img src=x.* away .* missed [1-9]")
 
+    def test_a_validators_page_charts_its_missed_turns(self):
+        until("a missed turn", lambda: any(v["missed_slots"] for v in self.net.node_status()["validators"]))
+        self.browser.open(f"{self.ops}#/validators")
+        self.browser.shows("offline")
+        self.look("validators")
+        self.browser.click("td a", MARKUP)
+        self.browser.shows("Blocks and missed turns")
+        self.browser.open(f"{self.ops}#/validator/{self.down}")
+        self.browser.shows("by the leader before")
+        self.assertEqual((self.facts()["State"], self.facts()["Address"]), ("offline", self.down.lower()))
+        self.assertGreater(self.browser.value("Math.max(...[...document.querySelectorAll('.bar .missed')]"
+                                              ".map(e => e.offsetHeight))"), 0)
+        self.look("validator")
+        self.browser.open(f"{self.ops}#/validator/0x{'12' * 20}")
+        self.browser.shows("No such validator")
+
     def test_links_lead_from_block_to_transaction_to_address_and_back(self):
         browser, count = self.browser, len(self.block["transactions"])
         browser.open(f"{self.ops}#/block/{self.height}")

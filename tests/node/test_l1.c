@@ -37,7 +37,7 @@ Test(l1_page, of_an_l1_that_is_gone, .init = make_folder, .fini = remove_folder)
     const char *url = "http://user:secret@127.0.0.1:1";
     const struct l1_rpc_config nodes = {.urls = &url, .count = 1, .timeout_ms = 1000};
     struct l1_sender_config config = {.path = path,
-                                      .secret = {1},
+                                      .secret = {.secret = {1}},
                                       .chain_id = 5,
                                       .outbox = {.max_fee = 1000, .resubmit_ms = 1000}};
     const struct l1_call call = {.gas_limit = 21000};

@@ -396,3 +396,10 @@ void rogue_up(struct rogue *r, uint32_t to, uint32_t i)
     rogue_hello(r, &h);
     UNTIL(nodes[to].ups == before + 1u);
 }
+
+bool is_nobody(void *ctx, const struct td_addr *validator)
+{
+    (void)ctx;
+    (void)validator;
+    return false;
+}

@@ -50,6 +50,8 @@ void node_prepare(uint32_t i);
 void node_knows(uint32_t i, uint32_t other, bool by_key, uint16_t port);
 void node_start(uint32_t i);
 void node_stop(uint32_t i);
+/* Returns false: an `is_member` for a node to which all peers are strangers. */
+bool is_nobody(void *ctx, const struct td_addr *validator);
 void secret_of(uint8_t secret[32], uint32_t i);
 void record_of(struct p2p_record *r, uint32_t i, uint16_t port, uint64_t sequence);
 

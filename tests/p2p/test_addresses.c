@@ -130,6 +130,27 @@ Test(addresses, an_unspecified_address_is_neither_passed_on_nor_dialled)
     cr_expect_eq(stats_of(0).dialled, dialled);
 }
 
+Test(addresses, a_banned_address_is_dialled_back_in_only_for_a_member)
+{
+    struct p2p_record r;
+    node_prepare(0);
+    nodes[0].options.is_member = is_nobody;
+    node_start(0);
+    nodes[0].net->ban_loopback = true;
+    node_prepare(1);
+    node_start(1);
+    struct rogue stranger;
+    rogue_up(&stranger, 0, 5);
+    p2p_penalize(nodes[0].net, nodes[0].last_up, P2P_SCORE_FULL, "test");
+    rogue_closed(&stranger);
+    record_of(&r, 1, nodes[1].net->port, 1);
+    cr_assert_not_null(p2p_learn(nodes[0].net, &r, false, true));
+    SOON(stats_of(0).banned == 2 || nodes[0].ups == 2);
+    cr_assert_eq(nodes[0].ups, 1);
+    nodes[0].net->options.is_member = NULL;
+    SOON(nodes[0].ups == 2);
+}
+
 Test(addresses, a_loopback_address_from_another_machine_is_not_dialled)
 {
     struct p2p_record r;

@@ -388,13 +388,6 @@ static bool is_node_0_2_or_3(void *ctx, const struct td_addr *validator)
            td_addr_eq(validator, &nodes[3].options.self.validator);
 }
 
-static bool is_nobody(void *ctx, const struct td_addr *validator)
-{
-    (void)ctx;
-    (void)validator;
-    return false;
-}
-
 Test(net, validators_connect_to_each_other_whatever_max_peers_says)
 {
     for (uint32_t i = 0; i < 4; i++)

@@ -133,6 +133,55 @@ Test(relay, a_ban_follows_the_client_and_spares_the_relay)
     cr_expect(is_let_in(RELAY, "192.0.2.8"));
 }
 
+Test(relay, a_new_id_neither_restores_the_score_nor_waits_out_the_ban)
+{
+    struct rogue waiter, r;
+    nodes[0].net->options.is_member = is_nobody;
+    connect_as(&waiter, RELAY, CLIENT);
+    cr_assert(comes_up(&waiter, 5));
+    for (uint32_t identity = 6; identity < 8; identity++) {
+        shift_ns += P2P_SECOND_NS;
+        connect_as(&r, RELAY, CLIENT);
+        cr_assert(comes_up(&r, identity));
+        p2p_penalize(nodes[0].net, nodes[0].last_up, 60, "test");
+        rogue_end(&r);
+    }
+    shift_ns += P2P_SECOND_NS;
+    cr_assert_not(is_let_in(RELAY, CLIENT));
+    rogue_closed(&waiter);
+}
+
+Test(relay, a_member_is_not_banned_for_a_neighbours_faults)
+{
+    struct rogue neighbour, member;
+    connect_as(&neighbour, RELAY, CLIENT);
+    cr_assert(comes_up(&neighbour, 5));
+    nodes[0].net->options.is_member = is_nobody;
+    p2p_penalize(nodes[0].net, nodes[0].last_up, 98, "test");
+    nodes[0].net->options.is_member = NULL;
+    connect_as(&member, RELAY, CLIENT);
+    cr_assert(comes_up(&member, 6));
+    p2p_penalize(nodes[0].net, nodes[0].last_up, 2, "test");
+    cr_expect_eq(stats_of(0).banned, 0);
+    rogue_end(&neighbour);
+    rogue_end(&member);
+}
+
+Test(relay, its_silence_ends_with_a_health_check_or_a_peer)
+{
+    struct rogue r;
+    shift_ns += 9u * P2P_SECOND_NS;
+    connect_as(&r, RELAY, NULL);
+    rogue_closed(&r);
+    connect_as(&r, OTHER_RELAY, CLIENT);
+    cr_assert(comes_up(&r, 5));
+    shift_ns += P2P_SECOND_NS;
+    cr_expect_eq(p2p_relay_silence_ns(nodes[0].net, 0), P2P_SECOND_NS);
+    cr_expect_eq(p2p_relay_silence_ns(nodes[0].net, 1), 0);
+    cr_expect_geq(p2p_relay_silence_ns(nodes[0].net, 2), 9u * P2P_SECOND_NS);
+    rogue_end(&r);
+}
+
 Test(relay, a_ban_of_an_ipv6_client_covers_its_network)
 {
     ban("2001:db8::7");

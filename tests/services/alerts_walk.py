@@ -12,7 +12,7 @@ from tests.lib.governance import as_timelock, council_sends, govern, schedule
 from tests.lib.network import SETTLE
 from tests.lib.paths import ROOT
 from tests.lib.process import Process
-from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, Prometheus
+from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, UNITS_S, Prometheus, shortened
 from tests.lib.two_chains import Pair
 from tests.lib.waiting import until
 from tests.lib.walk import SWITCH, arguments, network, play
@@ -20,7 +20,6 @@ from tests.lib.walk import SWITCH, arguments, network, play
 OPTIONS = arguments(__doc__, short=SWITCH | {"help": "with a tenth of each rule's durations"},
                     only={"help": "the stages to play, with commas"})
 MONITORING = ROOT / "docs/monitoring"
-UNITS_S = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 RULES = (MONITORING / "alerts.yml").read_text()
 # Those of five minutes or less.
 QUICK = {name for name, number, unit
@@ -32,17 +31,12 @@ EVENTS = {"LeaderSlotsMissed", "Equivocation", "NodeUnlisted", "NodeFlaps", "L1E
 ELSEWHERE = {
     "SignatureRefused": "needs a node whose copy of its remote signer's guard is wrong",
     "ExecutionBehind": "needs a machine that orders blocks faster than it executes them",
+    "RelayDown": "needs relays, which tests/testnet/validator_walk.py has",
     "FramesRejected": "needs a peer that speaks another protocol",
     "BacklogBlocked": "needs hours of unproven work", "BatchUnprovable": "needs a guest with a flaw"}
 # With a copy of the database on a small disk, which only this process sees.
 ON_SMALL_DISK = ('mount -t tmpfs -o size=3g small "$0" && cp -a "$1"/. "$0" && mount --bind "$0" "$1" '
                  '&& shift && exec "$@"')
-
-
-def shortened(rules):
-    def tenth(match):
-        return f"{match[1]}{max(int(match[2]) * UNITS_S[match[3]] // 10, 6)}s"
-    return re.sub(r"(for: |\[)(\d+)([smhd])", tenth, rules).replace("seconds > 300", "seconds > 30")
 
 
 def ops_of(chain, node):
@@ -123,8 +117,11 @@ class Walk:
 
     def a_node_is_cut_off(self):
         self.fault("partition n0,n1,n2 / n3")
-        self.fire(NoPeers="n3", NodeBehind="n3", NodeSyncing="n3", HeightsDiffer="n3")
+        self.fire(NoPeers="n3")
         expect([pair for pair in self.firing() if pair[0] == "BlocksStopped"], [], "the chain goes on")
+        self.end()
+        self.fault("link n0,n1,n2->n3 --delay 18s")  # less than ends a connection
+        self.fire(NodeBehind="n3", NodeSyncing="n3", HeightsDiffer="n3")
         self.end()
         passed("a node that is cut off is named, and its chain is not")
 

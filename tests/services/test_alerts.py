@@ -54,6 +54,7 @@ FAULTS = {
     "FsyncSlow": slow("db_fsync_seconds"),
     "ClockOff": {"clock_skew_seconds": held(0, -2)},
     "NoPeers": {'peers{dir="in"}': held(1, 0), 'peers{dir="out"}': held(1, 0)},
+    "RelayDown": {"p2p_relay_silence_seconds": held(0, 60)},
     "FramesRejected": {'p2p_frames_rejected_total{reason="frame"}': rising(120)},
     "FaultsActive": {'fault_active{kind="disk"}': ON},
     "L1OriginOld": {"l1_origin_age_seconds": held(60, 2000)},
@@ -108,6 +109,8 @@ class Monitoring(unittest.TestCase):
         cls.named = metrics_in(" ".join(RULES.values()) + (MONITORING / "grafana.json").read_text())
         with Network(BINARY) as net:
             net.up("--prover", "mock", "--filler", "off", "--faults", waits=True)
+            net.restart_node(0, "--p2p.relays=127.0.0.2")
+            until("it answers", net.node_status)
             for method in "no.such", 'a"} 1\nforged{b="':
                 net.l2.reply(method)
 
@@ -130,6 +133,13 @@ class Monitoring(unittest.TestCase):
                        'proposals_total{result="received"}', "p2p_rtt_seconds_count{}",
                        'rpc_request_seconds_count{method="eth_blockNumber"}'):
             self.assertGreater(values[f"tandem_{series}"], 0, series)
+
+    def test_each_alert_names_a_section_of_the_manual(self):
+        for rules in MONITORING.glob("alerts*.yml"):
+            for rule in rules.read_text().split("- alert: ")[1:]:
+                page, anchor = re.search(r"runbook: (\S+)#(\S+)", rule).groups()
+                headings = re.findall(r"^#+ (.*)", (ROOT / page).read_text().lower(), re.MULTILINE)
+                self.assertIn(anchor, [re.sub(r"[^\w -]", "", one).replace(" ", "-") for one in headings], rule)
 
     def test_clients_choose_no_label(self):
         self.assertNotRegex(self.page, r"no\.such|forged")
@@ -169,9 +179,11 @@ class Monitoring(unittest.TestCase):
                        for alert in FAULTS])
 
     def test_a_standby_fires_no_alert(self):
-        standby = [at("n0", "tandem_duty", 'state="standby"', f"1x{LAST}")]
+        standby = [at("n0", "tandem_duty", 'state="standby"', f"1x{LAST}"),
+                   at("n0", "tandem_remote_signer_attached", "", f"0x{LAST}")]
         self.promtool([{"interval": "1m", "promql_expr_test": [firing(alert, END - 5)],
-                        "input_series": standby + [one for one in self.inputs(alert) if "duty" not in one["series"]]}
+                        "input_series": standby + [one for one in self.inputs(alert)
+                                                   if not re.search("duty|signer", one["series"])]}
                        for alert in ("SignerAway", "LeaderSlotsMissed")])
 
     def test_a_node_is_down_until_it_answers_and_nothing_scraped_is_no_good_news(self):

@@ -69,7 +69,7 @@ static json_t *answer_as_member(void *ctx, const char *method, const json_t *par
 static void begin(void)
 {
     const char *url = l1.url;
-    uint8_t secret[32];
+    struct td_secp_key key = {0};
     genesis_version = 2;
     bed = rebuild_bed_new(THREE_STEPS * ENTRY_SLOTS + 1000u, "/tmp");
     l1.answer = answer_as_l1;
@@ -77,13 +77,12 @@ static void begin(void)
     rpc_stub_start(&l1);
     rpc_stub_start(&port);
     node_config_init(&options);
-    node_l1_dev_committee_key(secret, 0);
+    node_l1_dev_committee_key(key.secret, 0);
     cr_assert_eq(l1_rpc_new(&rpc,
                             &(struct l1_rpc_config){.urls = &url, .count = 1, .timeout_ms = 60000},
                             why),
                  TD_OK);
-    const struct node_da_config config = {&bed->genesis, &options, bed->folder,
-                                          &silent,       rpc,      secret};
+    const struct node_da_config config = {&bed->genesis, &options, bed->folder, &silent, rpc, &key};
     cr_assert_eq(node_da_member_open(&member, &config, why), TD_OK, "%s", why);
     cr_assert_eq(l1_rpc_head(rpc, L1_LATEST, &member.l1.head), TD_OK, "%s", l1_rpc_why(rpc));
     node_l1_dev_committee(&member.committee);

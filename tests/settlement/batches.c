@@ -66,13 +66,11 @@ static void sign_as(const char *net, uint32_t node, const struct bft_set *set,
     struct node_key_file file;
     struct node_password password;
     struct td_secp_key key;
-    uint8_t secret[NODE_SECRET_BYTES];
     struct td_secp *secp = td_secp_new();
     open_home(net, node);
     need(node_home_signer(&cli, stderr, NULL, &file) == NODE_EXIT_OK &&
              node_home_password(&cli, stderr, NULL, false, &password) == NODE_EXIT_OK &&
-             node_home_unlock(&cli, stderr, &file, &password, secret) == NODE_EXIT_OK &&
-             td_secp_key_init(secp, &key, secret) == TD_OK,
+             node_home_unlock(&cli, stderr, &file, &password, &key) == NODE_EXIT_OK,
          "no key");
     const uint32_t index = bft_set_find(set, &file.addr);
     need(index != BFT_NO_SIGNER && td_secp_sign(secp, &key, digest, &by_index[index]) == TD_OK,

@@ -281,7 +281,7 @@ int main(int argc, char **argv)
         .trace = trace};
     struct l1_sender *s;
     struct store_error error;
-    if (td_hex_decode_fixed(config.secret, 32, TD_HEX_BARE,
+    if (td_hex_decode_fixed(config.secret.secret, 32, TD_HEX_BARE,
                             "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d",
                             64) != TD_OK)
         return 70;

@@ -50,6 +50,7 @@ LIBRARIES = [
     (re.compile(rf"c_?-?kzg|eip7594/|{CKZG_COMMON}"), {"settlement"}),
     (re.compile(r"secp256k1"), {"base/host", "executor/crypto"}),
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p", "chain/envelope"}),
+    (re.compile(r"p11-kit/"), {"common/keys"}),
     (re.compile(r"openssl/"), {"common", "executor/crypto", "services/attest"}),
     (re.compile(r"duktape\.h$"), {"node/js"}),
     (re.compile(r"isa-l(/|\.h$)"), {"node/shards", "chain/state"}),

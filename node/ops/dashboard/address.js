@@ -7,7 +7,7 @@ import { call, callAll, callOptional, downFrom } from "./node.js";
 import { PAGE_ROWS, transactionTable } from "./blocks.js";
 import { holdingsView, originalView } from "./holdings.js";
 import { isOffChain, originalOf } from "./tokens.js";
-import { slotsText } from "./overview.js";
+import { slotsText } from "./validators.js";
 
 // One step of the search reads at most so many blocks, and stops after the block in which it passes so many
 // transactions.
@@ -63,7 +63,7 @@ const validatorCard = v => card("Validator", facts(
   v.name && ["Name", nameOf(v)],
   ["State", make("span", v.online ? "good" : "bad", v.online ? "online" : "offline")],
   ["Stake", count(v.stake)],
-  ["As leader", slotsText(v)],
+  ["As leader", [slotsText(v), " · ", link(["validator", v.address], "by day")]],
   v.evidence > 0 && ["Evidence", make("span", "bad", plural(v.evidence, "equivocation"))]));
 
 // `from`: the newest block to search; by default the chain's.

@@ -7,6 +7,7 @@ import { blockPage, blocksPage } from "./blocks.js";
 import { transactionPage } from "./transaction.js";
 import { addressPage } from "./address.js";
 import { batchPage, batchesPage } from "./batches.js";
+import { validatorPage, validatorsPage } from "./validators.js";
 import { find } from "./search.js";
 
 const STATUS_MS = 1000;
@@ -14,6 +15,8 @@ const PAGE_MS = 2000;
 
 // A page is an async function of the node's status and the pattern's groups; it returns elements.
 const PAGES = [
+  [/^validators$/, validatorsPage],
+  [/^validator\/(0x[0-9a-f]{40})$/i, validatorPage],
   [/^blocks(?:\/(\d{1,15}))?$/, blocksPage],
   [/^block\/(\d{1,15}|0x[0-9a-f]{64})(?:\/(\d{1,15}))?$/i, blockPage],
   [/^tx\/(0x[0-9a-f]{64})$/i, transactionPage],
@@ -81,7 +84,7 @@ function navigate() {
   at("page").replaceChildren();
   at("page").setAttribute("aria-busy", "true");
   for (const tab of document.querySelectorAll("nav a")) {
-    const kind = tab.hash.slice(2, 7); // "block" and "batch" begin both their list's route and their page's
+    const kind = tab.hash.slice(2, 7); // "valid", "block" and "batch" begin both their list's route and their page's
     tab.ariaCurrent = route.slice(0, 5) === kind ? "page" : null;
   }
   if (route !== "" && nodeStatus) refreshPage(visit);

@@ -1,7 +1,8 @@
 // The first page: the node as /status describes it.
 import { age, amount, bytes, count } from "./format.js";
-import { at, blockLink, code, link, make, nameOf, row, shortAddress, shortCode, update, wide } from "./dom.js";
+import { at, blockLink, code, link, make, row, shortAddress, shortCode, update, wide } from "./dom.js";
 import { showBridge } from "./bridge.js";
+import { dutyText, slotsText, validatorLink } from "./validators.js";
 
 const TIMELINE_SECONDS = 90;
 const BLOCKS_SHOWN = 12;
@@ -86,17 +87,16 @@ function showReader(origin, reader) {
     e.name, make("td", e.state === "ok" ? "good" : "bad", e.state.replace("_", " ")), `${count(e.requests)} requests`]);
 }
 
-export const slotsText = v => make("span", v.missed_slots ? "warn" : "dim",
-  `missed ${count(v.missed_slots)} of ${count(v.missed_slots + v.blocks_proposed)} slots`);
-
 function showValidators(s) {
   const q = s.quorum;
   at("quorum").textContent =
     `Validators: ${q.online} of ${q.count} online, stake ${q.stake}, a quorum needs ${q.needed}` +
     (q.single_key ? ". The quorum is one key" : "");
+  at("duty").hidden = !dutyText(s);
+  update(at("duty"), [make("span", "", dutyText(s))]);
   update(at("grid"), s.validators.map(v =>
     make("div", "validator" + (v.online ? " online" : "") + (v.leader ? " leader" : ""),
-      make("strong", "", link(["address", v.address], nameOf(v)), v.self && " (this node)"),
+      make("strong", "", validatorLink(v), v.self && " (this node)"),
       make("div", v.online ? "good" : "bad", v.online ? "online" : "offline", v.leader && ", leads this round"),
       make("div", "", slotsText(v)),
       make("div", "dim", `voted in round ${v.last_vote_round}, stake ${v.stake}`),
