@@ -28,14 +28,15 @@ nav:
           use/other-rollups.md, use/libraries.md, use/exchanges.md, use/simulator.md]
   - Operate:
       - operate/operations.md
-      - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,
-                 operate/systemd.md, operate/containers.md, operate/proxy.md]
+      - operate/run-a-validator.md
+      - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/tokens.md, operate/signer.md,
+                 operate/peers.md, operate/systemd.md, operate/containers.md, operate/proxy.md]
       - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
                                operate/validators.md, operate/filler.md]
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
                            operate/pairing.md, operate/fleet.md, operate/gpu.md, operate/validium.md, operate/volition.md,
                            operate/tee.md]
-      - Keep it running: [operate/watch.md, operate/dashboard.md, operate/explorer.md,
+      - Keep it running: [operate/watch.md, operate/report.md, operate/dashboard.md, operate/explorer.md,
                           {Metrics and alerts: monitoring/README.md},
                           operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/large-state.md,
                           operate/move.md,

@@ -91,7 +91,8 @@ class Examples(Reader):
         self.enter(f"tandem gov schedule set-gatekeeper {self.net.governor.address} --sender proposer.json")
         self.enter(f"tandem gov execute {self.ready()} --sender payer.json")
         self.keystore("gatekeeper.json")
-        self.assertIn("1 (success)", self.follow("operate/validators.md#Joining", {"$VALIDATOR": ALICE}))
+        self.follow("operate/validators.md#Joining", {"$VALIDATOR": ALICE})
+        self.assertEqual(self.net.read("registry", "admitted(address,address)", self.net.governor.address, ALICE), 1)
 
         def others_sign():
             for copy in 1, 2, 3:
