@@ -180,6 +180,16 @@ class FromTheLastRelease(Stored):
 
 
 class Further(Stored):
+    def test_a_cold_proposer_gets_the_call_and_a_stranger_does_not(self):
+        file = self.enterContext(scratch()) / "calls.json"
+        self.assertIn("Name a proposer", self.refusal("--unsigned", file, "--from", STRANGER))
+        self.upgrade("governor", "--unsigned", file, "--from", DEPLOYER)
+        call, = json.loads(file.read_text())["transactions"]
+        self.assertEqual(self.operations(), [])
+        self.l1.send(DEPLOYER, call["to"], call["data"])
+        self.upgrade("timelock", "--unsigned", file, "--from", DEPLOYER)
+        self.assertFalse(file.exists())
+
     def test_operations_on_what_is_replaced_exclude_the_upgrade(self):
         factor = self.l1.address(self.council, "teeFactor()")
         calls = [(self.council, "setVersion(uint64,uint64)", 4, 2), (factor, "revoke(uint64)", 1),

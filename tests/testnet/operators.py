@@ -9,8 +9,9 @@ import time
 import unittest
 
 from tests.lib.abi import address_of, keccak
+from tests.lib.commands import Account
 from tests.lib.counted import run_counted
-from tests.lib.governance import execute, schedule
+from tests.lib.governance import COUNCIL, execute, schedule
 from tests.lib.network import SEAL_S, UPGRADE_S, Network
 from tests.lib.process import run
 from tests.lib.simulator import enter_simulator
@@ -92,6 +93,13 @@ class ColdOwner(OnNetwork):
         self.assertIn("NotAdmitted", self.cold(owner, *join, node=NEWCOMER, code=1))
         self.cold(stranger, "gov", "gatekeeper", "admit", member, code=1)
         self.carry_out(gatekeeper, "gov", "gatekeeper", "admit", member)
+
+        proposal = net.folder / "freeze.json"
+        self.tandem("council", "new", "freeze-short", "--out", proposal)
+        for number, key in enumerate(COUNCIL[:4]):
+            Account(net, f"council{number}", key).run("council", "sign", proposal)
+        self.assertEqual(self.carry_out(stranger, "council", "send", proposal), 1)
+        wait_for("the freeze", lambda: "tandem_council_frozen 1" in net.page("/metrics")[1])
 
         self.file.write_text("a letter")
         self.assertIn("stays as it is", self.cold(owner, *join, node=NEWCOMER, code=73))
