@@ -36,7 +36,7 @@ nav:
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
                            operate/pairing.md, operate/fleet.md, operate/gpu.md, operate/validium.md, operate/volition.md,
                            operate/tee.md]
-      - Keep it running: [operate/watch.md, operate/report.md, operate/dashboard.md, operate/explorer.md,
+      - Keep it running: [operate/watch.md, operate/alerts.md, operate/report.md, operate/dashboard.md, operate/explorer.md,
                           {Metrics and alerts: monitoring/README.md},
                           operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/large-state.md,
                           operate/move.md,

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+static const struct node_ops_count SILENCE = {"10.0.0.2", 3};
+
 #define MS UINT64_C(1000000)
 
 static void others(struct ops_fixture *f)
@@ -114,6 +116,7 @@ void ops_fixture_init(struct ops_fixture *f)
         .proposals = {f->proposals, 2},
         .votes = {f->votes, 2},
         .frames_rejected = {f->frames, 1},
+        .relay_silence_s = {&SILENCE, 1},
         .relay_proposals = {f->relayed, 1},
         .relay_shards = {f->shards, 1},
         .sign_refused = {f->refused, 1},
