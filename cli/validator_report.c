@@ -174,10 +174,11 @@ static json_t *describe_day(const struct report *r, uint64_t age)
     for (uint32_t i = 0; i < s->spent_count; i++)
         if (s->spent[i].day == day)
             TD_ASSERT(td_wei_mul_u64(&gas, &(struct td_wei){{s->spent[i].gwei}}, GWEI, 0) == TD_OK);
-    json_t *row = json_pack("{s:s,s:I,s:I,s:I,s:I,s:b}", "date", date, "turns",
-                            (json_int_t)(d->blocks + d->missed), "blocks", (json_int_t)d->blocks,
-                            "missed", (json_int_t)d->missed, "excludedEpochs",
-                            (json_int_t)d->excluded_epochs, "pruned", d->is_incomplete);
+    json_t *row =
+        json_pack("{s:s,s:I,s:I,s:I,s:I,s:b}", "date", date, "turns",
+                  (json_int_t)d->blocks + (json_int_t)d->missed, "blocks", (json_int_t)d->blocks,
+                  "missed", (json_int_t)d->missed, "excludedEpochs", (json_int_t)d->excluded_epochs,
+                  "pruned", d->is_incomplete);
     put_amount_or_null(row, "earned", is_paid, r->earnings.days[age].validating);
     put_amount_or_null(row, "earnedByProving", is_paid && r->is_own, r->earnings.days[age].proving);
     put_amount_or_null(row, "gas", s->spent_count > 0 && day >= s->spent[0].day, gas);

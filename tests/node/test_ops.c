@@ -146,7 +146,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     v->has_l1 = false;
     v->disk_known = v->clock_known = false;
     v->proposals.count = v->votes.count = v->frames_rejected.count = 0;
-    v->relay_proposals.count = v->relay_shards.count = 0;
+    v->relay_silence_s.count = v->relay_proposals.count = v->relay_shards.count = 0;
     v->sign_refused.count = v->rpc_errors.count = v->faults.count = 0;
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
