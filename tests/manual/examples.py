@@ -78,7 +78,7 @@ class Examples(Reader):
             "chain create": lambda: self.net.l1.set_balance(self.read("genesis.json")["l1"]["deployer"], 99 * ETHER)})
 
     def test_governance(self):
-        self.up("--prover off", proposer=9, governor=9, payer=1)
+        self.up("--prover off", proposer=9, governor=9, gatekeeper=9, payer=1)
         self.env["GOVERNOR"] = self.net.governor.address
         shutil.copy(self.net.home() / "genesis.json", self.folder)
         self.follow("use/verify.md#Verify a deployment")
@@ -90,7 +90,6 @@ class Examples(Reader):
                     {"gov cancel": lambda: self.follow("operate/capacity.md#Change it")})
         self.enter(f"tandem gov schedule set-gatekeeper {self.net.governor.address} --sender proposer.json")
         self.enter(f"tandem gov execute {self.ready()} --sender payer.json")
-        self.keystore("gatekeeper.json")
         self.follow("operate/validators.md#Joining", {"$VALIDATOR": ALICE})
         self.assertEqual(self.net.read("registry", "admitted(address,address)", self.net.governor.address, ALICE), 1)
 
