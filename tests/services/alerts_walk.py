@@ -120,10 +120,10 @@ class Walk:
         self.fire(NoPeers="n3")
         expect([pair for pair in self.firing() if pair[0] == "BlocksStopped"], [], "the chain goes on")
         self.end()
-        self.fault("link n0,n1,n2->n3 --delay 18s")  # less than ends a connection
+        self.fault("disk n3 full")
         self.fire(NodeBehind="n3", NodeSyncing="n3", HeightsDiffer="n3")
         self.end()
-        passed("a node that is cut off is named, and its chain is not")
+        passed("a node that is cut off or stuck is named, and its chain is not")
 
     def validators_misbehave(self):
         self.fault("clock n1 --skew +5s")
