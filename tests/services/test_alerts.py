@@ -110,7 +110,8 @@ class Monitoring(unittest.TestCase):
         with Network(BINARY) as net:
             net.up("--prover", "mock", "--filler", "off", "--faults", waits=True)
             net.restart_node(0, "--p2p.relays=127.0.0.2")
-            until("it answers", net.node_status)
+            for series in 'total{result="made"}', 'proposals_total{result="received"}', "p2p_rtt_seconds_count":
+                until(series, lambda: re.search(f"{series} [1-9]", net.page("/metrics")[1]))
             for method in "no.such", 'a"} 1\nforged{b="':
                 net.l2.reply(method)
 
