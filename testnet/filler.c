@@ -127,7 +127,7 @@ static int equip(struct testnet *t, const struct testnet *chain)
     if (testnet_launch(t, TESTNET_FILLER, &w, 0, true) != 0 ||
         waitpid(t->services[TESTNET_FILLER].pid, &status, 0) < 0)
         return NODE_EXIT_IO;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : NODE_EXIT_INTERNAL;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status); /* as a shell does */
 }
 
 /* Ether from each chain to L1, and to the other chain.  Returns 0, or -1 with errno. */
