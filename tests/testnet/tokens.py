@@ -102,8 +102,11 @@ class Networks(WithToken):
         self.net = self.enterContext(Network(TANDEM))
 
     def start_signer(self, node):
-        return self.net.start("signer", "--home", self.net.home(node) / "signer", "--signer.keystore",
-                              self.hsm.uri(f"n{node}"), "--signer.password_file", self.hsm.pin)
+        """Until it has logged in: SoftHSM may fail a login while another process writes the token's file."""
+        signer = self.net.start("signer", "--home", self.net.home(node) / "signer", "--signer.keystore",
+                                self.hsm.uri(f"n{node}"), "--signer.password_file", self.hsm.pin)
+        signer.says("signer ready")
+        return signer
 
     def move_keys(self):
         """Returns the signers, each of which has its key in the token."""
@@ -127,7 +130,7 @@ class Networks(WithToken):
                     for part in ("sum", "count")]
         before = totals()
         self.grow(20)
-        seconds, blocks = (now - then for now, then in zip(totals(), before))
+        seconds, blocks = (end - start for end, start in zip(totals(), before))
         return 1000 * seconds / blocks
 
     def test_validators_sign_through_faults_of_the_token(self):
