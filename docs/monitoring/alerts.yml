@@ -71,7 +71,7 @@ groups:
           runbook: docs/operate/alerts.md#a-node-does-not-answer
       - alert: TandemQuorumLost
         expr: tandem_quorum_margin < 0 unless on (instance) sum by (instance) (tandem_peers) == 0
-        for: 30s
+        for: 10s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} sees {{ $value }} stake to a quorum"
