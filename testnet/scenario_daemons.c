@@ -33,10 +33,10 @@ static bool damages(const struct testnet_fault *f)
 static bool is_old_mistake(const struct scenario_run *r, uint32_t daemon, int code)
 {
     char link[NODE_PATH_BYTES];
-    return code == NODE_EXIT_NO_INPUT && daemon < SCENARIO_NODES_MAX &&
-           snprintf(link, sizeof link, "%s/n%" PRIu32 "/" TESTNET_PROGRAM_LINK, r->net.dir,
-                    daemon) < (int)sizeof link &&
-           access(link, F_OK) == 0;
+    if (code != NODE_EXIT_NO_INPUT || daemon >= SCENARIO_NODES_MAX)
+        return false;
+    testnet_path(link, &r->net, daemon, TESTNET_PROGRAM_LINK);
+    return access(link, F_OK) == 0;
 }
 
 static bool can_cause(const struct testnet_fault *f, int code)

@@ -5,6 +5,7 @@ from tests.lib.paths import ROOT
 from tests.lib.process import Process
 
 UNPACKED = ROOT / "build-tools/haproxy/usr"
+LIBRARIES = {"LD_LIBRARY_PATH": ":".join(map(str, UNPACKED.glob("lib/*-linux-gnu")))}
 
 
 class Haproxy(Process):
@@ -13,5 +14,5 @@ class Haproxy(Process):
     def __init__(self, path, configuration):
         path.write_text(configuration)
         super().__init__(shutil.which("haproxy") or UNPACKED / "sbin/haproxy", "-db", "-V", "-f", path,
-                         env={"LD_LIBRARY_PATH": ":".join(map(str, UNPACKED.glob("lib/*-linux-gnu")))})
+                         env=LIBRARIES)
         self.says("as the polling mechanism")

@@ -20,7 +20,7 @@ from tests.lib.counted import check, expect, passed, skip_unless
 from tests.lib.founded import Chain
 from tests.lib.geth import NO_GETH
 from tests.lib.geth_l1 import GethL1
-from tests.lib.haproxy import UNPACKED, Haproxy
+from tests.lib.haproxy import LIBRARIES, UNPACKED, Haproxy
 from tests.lib.paths import GETH, ROOT, scratch
 from tests.lib.process import Process, enter_namespaces, run
 from tests.lib.safe import Safe
@@ -69,7 +69,7 @@ class Walk(Settlement):
             machine.env["PATH"] += f":{UNPACKED}/sbin"
         for name, address in PUBLIC.items():
             self.m[name].shell(f"ip addr add {address} dev lo")
-            self.m[name].env["LD_LIBRARY_PATH"] = ":".join(map(str, UNPACKED.glob("lib/*-linux-gnu")))
+            self.m[name].env |= LIBRARIES
             run("ip", "route", "add", address, "via", PRIVATE[name])
         run("ip", "addr", "add", FOUNDERS, "dev", "lo")
 
