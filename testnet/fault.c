@@ -371,7 +371,8 @@ bool testnet_rate_parse(uint64_t *out_bps, const char *text)
 
 bool testnet_disk_word(const char *text)
 {
-    static const char *const words[] = {"full", "eio", "slow", "torn", "flip", "flip-guard"};
+    static const char *const words[] = {"full", "eio",        "slow",      "torn",
+                                        "flip", "flip-guard", "lose-chain"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(text, words[i]) == 0)
             return true;

@@ -12,6 +12,8 @@
  * 2. Sets of nodes are bit masks, so they can name only the first TESTNET_FIRST_NODES. */
 #pragma once
 
+#include <string.h>
+
 #include "sim/kernel/control.h"
 #include "testnet/services.h"
 
@@ -29,7 +31,7 @@ enum testnet_fault_kind {
     TESTNET_FAULT_PARTITION, /* bytes from a to b are held, from b to a too unless one_way */
     TESTNET_FAULT_LINK,      /* bytes from a to b as `link` says */
     TESTNET_FAULT_CLOCK,     /* nodes a: wall clock + skew_ms */
-    TESTNET_FAULT_DISK,      /* nodes a: `word` as in storage/fault.h, or flip-guard */
+    TESTNET_FAULT_DISK,      /* nodes a: `word` of TESTNET_DISK_WORDS */
     TESTNET_FAULT_BYZ,       /* nodes a run as `tandem-byz`, which lies as `word` says */
     /* Of the machines of nodes a, in the simulator (sim/kernel/control.h). */
     TESTNET_FAULT_POWER, /* is cut, at once or at the `trigger` */
@@ -98,6 +100,11 @@ static inline bool testnet_is_machine_fault(const struct testnet_fault *f)
     return f->kind >= TESTNET_FAULT_POWER && f->kind <= TESTNET_FAULT_BUSY;
 }
 
+static inline bool testnet_loses_chain(const struct testnet_fault *f)
+{
+    return f->kind == TESTNET_FAULT_DISK && strcmp(f->word, "lose-chain") == 0;
+}
+
 static inline bool testnet_fault_takes_service(const struct testnet_fault *f)
 {
     return f->kind <= TESTNET_FAULT_PAUSE || testnet_is_machine_fault(f);
@@ -148,7 +155,7 @@ bool testnet_percent_parse(uint32_t *out_ppm, const char *text);
 /* "64kbit", "1mbit": bits a second, at least 8,000. */
 bool testnet_rate_parse(uint64_t *out_bps, const char *text);
 /* One of the words that a disk, or a point of `--at-failpoint`, may be called. */
-#define TESTNET_DISK_WORDS "full eio slow torn flip flip-guard"
+#define TESTNET_DISK_WORDS "full eio slow torn flip flip-guard lose-chain"
 bool testnet_disk_word(const char *text);
 #define TESTNET_BYZ_WORDS                                                                          \
     "equivocate withhold bad-root bad-qc amnesia twin reorder front-run no-shares"

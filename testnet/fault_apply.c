@@ -10,6 +10,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/folder.h"
 #include "common/exit_codes.h"
 #include "common/fault/fault.h"
 #include "testnet/daemons.h"
@@ -102,7 +103,7 @@ static void stop_all(const struct testnet *t, const struct testnet_fault *f)
 /* What a fault is carried out or undone with. */
 struct doing {
     struct testnet *t;
-    struct testnet_faults others; /* that are active when it is undone */
+    struct testnet_faults others; /* that are active meanwhile */
     const struct node_cli *cli;
     FILE *err;
     bool bound;
@@ -115,7 +116,7 @@ static int start_as(const struct doing *d, const struct testnet_fault *f, const 
     char name[TESTNET_SERVICE_NAME_BYTES];
     for (uint32_t i = 0; i < TESTNET_DAEMONS; i++) {
         if (!testnet_fault_covers(f, t, i) || testnet_alive(testnet_daemon(t, i)) ||
-            testnet_faults_hold(&d->others, t, i))
+            (byz == NULL && testnet_faults_hold(&d->others, t, i)))
             continue;
         testnet_daemon_name(name, i);
         if ((byz == NULL ? testnet_daemon_start(t, i, d->bound)
@@ -144,6 +145,35 @@ static int flip_guards(const struct doing *d, const struct testnet_fault *f)
             return node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s: cannot be damaged", path);
     }
     return start_all(d, f);
+}
+
+/* Returns 0, or -1 with errno. */
+static int remove_chain(const struct testnet *t, uint32_t node)
+{
+    char path[NODE_PATH_BYTES];
+    static const char *const PARTS[] = {"-wal", "-shm", "", ".pages"};
+    for (size_t i = 0; i < sizeof PARTS / sizeof PARTS[0]; i++) {
+        (void)snprintf(path, sizeof path, "%.4000s/n%" PRIu32 "/data/chain.db%s", t->dir, node,
+                       PARTS[i]);
+        if (td_folder_remove(path) != 0 && errno != ENOENT)
+            return -1;
+    }
+    return 0;
+}
+
+/* As an operator would replace a damaged database: `tandem settle` stops too, and the guard stays.
+ */
+static int lose_chains(const struct doing *d, const struct testnet_fault *f)
+{
+    const struct testnet_fault settles = {.kind = TESTNET_FAULT_SUBMITTER, .a = f->a};
+    stop_all(d->t, &settles);
+    stop_all(d->t, f);
+    for (uint32_t i = 0; i < testnet_count(d->t); i++)
+        if (testnet_nodes_have(f->a, i) && remove_chain(d->t, i) != 0)
+            return node_cli_fail(d->cli, d->err, NODE_EXIT_IO, "%s/n%" PRIu32 "/data/chain.db: %s",
+                                 d->t->dir, i, strerror(errno));
+    const int code = start_all(d, f);
+    return code == NODE_EXIT_OK && d->t->has_l1 ? start_all(d, &settles) : code;
 }
 
 /* ---- begin */
@@ -205,6 +235,8 @@ static int act(const struct doing *d, const struct testnet_fault *f)
     case TESTNET_FAULT_DISK:
         if (strcmp(f->word, "flip-guard") == 0)
             return flip_guards(d, f);
+        if (testnet_loses_chain(f))
+            return lose_chains(d, f);
         return tell_all(t, f->a, "disk", f->word, cli, err);
     case TESTNET_FAULT_BYZ:
         stop_all(t, f);
@@ -239,7 +271,7 @@ int testnet_fault_begin(struct testnet *t, struct testnet_fault *fault, const st
                              "tandem testnet fault clear ID --dir %s",
                              TESTNET_FAULTS_MAX, t->dir);
     if (code == NODE_EXIT_OK)
-        code = act(&(struct doing){.t = t, .cli = cli, .err = err, .bound = bound}, fault);
+        code = act(&(struct doing){t, list, cli, err, bound}, fault);
     return code == NODE_EXIT_OK ? save(&list, t, cli, err) : code;
 }
 
@@ -266,7 +298,7 @@ static int undo(const struct doing *d, const struct testnet_fault *f)
     case TESTNET_FAULT_DISK:
         if (strcmp(f->word, "flip-guard") == 0) /* the same bit back */
             return flip_guards(d, f);
-        code = tell_all(t, f->a, "disk", NULL, cli, err);
+        code = tell_all(t, testnet_loses_chain(f) ? 0 : f->a, "disk", NULL, cli, err);
         return code == NODE_EXIT_OK ? start_all(d, f) : code;
     case TESTNET_FAULT_BYZ:
         stop_all(t, f);

@@ -26,6 +26,7 @@ static const char USAGE[] =
     "       n1 torn                    power fails in the middle of a write\n"
     "       n1 flip|flip-guard         a bit of an old block, or of what the key has signed, "
     "rots\n"
+    "       n1 lose-chain              restart it without its chain database\n"
     "  byz n3 KIND                     restart it as a validator that lies: equivocate withhold\n"
     "                                  bad-root bad-qc amnesia reorder front-run no-shares,\n"
     "                                  or twin: two nodes, one "

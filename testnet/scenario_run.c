@@ -231,6 +231,10 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
     mark_paused(r, f, st, true);
     if (one.kind == TESTNET_FAULT_BYZ)
         r->liars |= one.a;
+    for (uint32_t node = 0; node < testnet_count(&r->net) && testnet_loses_chain(&one); node++)
+        if (testnet_nodes_have(one.a, node)) /* its tags rise again with its blocks */
+            memset(r->l1.tags[node], 0, sizeof r->l1.tags[node]);
+    scenario_reap(r); /* before another process takes the place */
     const uint64_t before_ns = td_clock_mono_ns(&r->clock);
     int code = testnet_fault_begin(&r->net, &one, &r->cli, r->err, true);
     st->id = one.id;

@@ -13,6 +13,10 @@
 #define START_CALLS 64u /* about so many opens, and as many reads, make a start */
 #define FAILING_STARTS 24u
 #define FAILING_START_MS 800u
+#define SINGLE_EPOCHS 3u /* whose ends a lone sequencer reaches under its load */
+#define BLOCK_SYNCS 10u  /* about so many lie between two blocks */
+#define QUIET_MS 10000u  /* in which a node that was down catches up */
+#define QUORUM_MS 40000u /* in which the rounds' timeouts let a bare quorum go on */
 #define NO_SERVICE UINT32_MAX
 
 struct target {
@@ -27,6 +31,7 @@ struct generator {
     uint32_t nodes;
     const char *services[SERVICES_MAX];
     uint32_t service_count;
+    bool needs_n0;        /* no quorum forms without it */
     uint32_t epoch;       /* its blocks; 0: no run reaches its end */
     struct target target; /* of the latest fault that had one */
     bool keeps_target;    /* for the fault that is being written */
@@ -62,11 +67,12 @@ static void write_network(struct generator *g)
     g->epoch = below(g, 4) != 0 ? SHORT_EPOCH : 0;
     if (g->epoch != 0)
         fprintf(g->out, "epoch = %" PRIu32 "\n", g->epoch);
-    fputs(mode == HUNT_SINGLE ? "profile = \"single\"\nfollowers = 1\n"
+    fputs(mode == HUNT_SINGLE ? "profile = \"single\"\nfollowers = 1\nload = 2\n"
                               : "interval = \"1s\"\nbatch = 30\n",
           g->out);
-    /* No quorum forms without n0, so nobody covers up what it loses. */
-    if (mode != HUNT_SINGLE && mode != HUNT_JOIN && below(g, 3) == 0)
+    /* Then nobody covers up what n0 loses. */
+    g->needs_n0 = mode != HUNT_SINGLE && mode != HUNT_JOIN && below(g, 3) == 0;
+    if (g->needs_n0)
         fputs("stake = \"2,1,1,1\"\n", g->out);
     if (mode != HUNT_SINGLE && mode != HUNT_OLD && below(g, 2) == 0) {
         fputs("signers = \"n3\"\n", g->out);
@@ -305,26 +311,81 @@ static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_
     return 1;
 }
 
-/* A node is started again and again, and each start meets one failing call. */
+/* A machine or a daemon is started again and again, and each start meets one failing call. */
 static void write_failing_starts(struct generator *g, uint32_t at_ms)
 {
-    const uint32_t node = below(g, g->nodes);
+    static const char *const CALLS[] = {"open", "read", "read"};
+    const uint32_t node = below(g, g->nodes), choice = below(g, 4);
+    char target[32];
+    if (choice == 0)
+        (void)snprintf(target, sizeof target, "service = \"settle%" PRIu32 "\"\n",
+                       g->recipe->mode == HUNT_SINGLE ? 0 : node % VALIDATORS);
+    else if (choice == 1)
+        (void)snprintf(target, sizeof target, "service = \"%s\"\n",
+                       g->services[below(g, g->service_count)]);
+    else
+        (void)snprintf(target, sizeof target, "nodes = \"n%" PRIu32 "\"\n", node);
     for (uint32_t i = 0; i < FAILING_STARTS; i++, at_ms += FAILING_START_MS) {
         begin_fault(g, i % 2u == 0 ? "stop" : "kill", at_ms, FAILING_START_MS / 2u);
-        write_set(g, "nodes", 1u << node);
+        fputs(target, g->out);
         begin_fault(g, "io", at_ms + FAILING_START_MS / 4u, FAILING_START_MS * 3u / 4u);
-        write_set(g, "nodes", 1u << node);
-        fprintf(g->out, "io = \"%s\"\ncall = \"any\"\nnth = %" PRIu32 "\n",
-                below(g, 8) == 0 ? "full" : "error", 1u + below(g, 3u * START_CALLS));
+        fputs(target, g->out);
+        if (below(g, 6) == 0)
+            fputs("io = \"full\"\n", g->out);
+        else
+            fprintf(g->out, "io = \"error\"\ncall = \"%s\"\nnth = %" PRIu32 "\n", PICK(g, CALLS),
+                    1u + below(g, START_CALLS >> below(g, 3)));
     }
 }
 
-/* A crash among an epoch's last blocks, where certificates hand the chain over. */
-static void write_epoch_fault(struct generator *g)
+/* A crash among an epoch's last blocks, where certificates hand the chain over.  Mostly it takes
+ * all nodes, each between two of its syncs, so that no survivor has what the others lose. */
+static void write_epoch_fault(struct generator *g, uint32_t last_block)
 {
-    const struct kind kind = PICK(g, CRASHES);
-    write_fault(g, kind, 0, 3000);
-    fprintf(g->out, "after_block = %" PRIu32 "\n", g->epoch - 1u - below(g, 2));
+    if (below(g, 4) == 0) {
+        write_fault(g, PICK(g, CRASHES), 0, 3000);
+    } else {
+        begin_fault(g, "power", 0, 3000);
+        write_set(g, "nodes", (1u << g->nodes) - 1u);
+        fprintf(g->out, "call = \"sync\"\nnth = %" PRIu32 "\n", 1u + below(g, BLOCK_SYNCS));
+    }
+    fprintf(g->out, "after_block = %" PRIu32 "\n", last_block - 1u);
+}
+
+/* A validator that returns would cover up what the others cannot do alone.  So one stays away
+ * through the later faults and beyond them, and the others must make blocks without it. */
+static void write_bare_quorum(struct generator *g, uint32_t end_ms)
+{
+    const uint32_t absent = 1u << (g->needs_n0 + below(g, VALIDATORS - g->needs_n0));
+    const uint32_t at_ms = below(g, end_ms * 2u / 3u);
+    begin_fault(g, "stop", at_ms, end_ms - at_ms + QUORUM_MS);
+    write_set(g, "nodes", absent);
+    fprintf(g->out,
+            "\n[[expect]]\nmetric = \"blocks\"\nop = \">=\"\nvalue = 2\nat = \"%" PRIu32
+            "ms\"\nwithin = \"%ums\"\n",
+            end_ms, QUORUM_MS);
+    write_set(g, "of", ((1u << g->nodes) - 1u) & ~absent);
+}
+
+/* It comes alone, since another node must have every block.  Only n0 keeps all of them where the
+ * others prune. */
+static void write_lost_chain(struct generator *g, uint32_t end_ms)
+{
+    const uint32_t first = g->recipe->mode == HUNT_PRUNE;
+    begin_fault(g, "disk", end_ms + QUIET_MS, 1000);
+    write_set(g, "nodes", 1u << (first + below(g, g->nodes - first)));
+    fputs("disk = \"lose-chain\"\n", g->out);
+}
+
+/* What follows the random faults, which are over at `end_ms`. */
+static void write_ending(struct generator *g, uint32_t end_ms)
+{
+    const enum hunt_mode mode = g->recipe->mode;
+    const uint32_t choice = below(g, 4);
+    if (choice == 0 && mode != HUNT_SINGLE && mode != HUNT_JOIN)
+        write_bare_quorum(g, end_ms);
+    else if (choice <= 1 || (choice == 2 && mode == HUNT_SINGLE))
+        write_lost_chain(g, end_ms);
 }
 
 /* What makes a mode's special code run. */
@@ -353,10 +414,14 @@ void hunt_generate(FILE *out, const struct hunt_recipe *recipe)
     write_mode_steps(&g);
     uint32_t written = 0;
     if (g.epoch != 0 && recipe->faults > 0 && recipe->seconds > g.epoch) {
-        write_epoch_fault(&g);
+        write_epoch_fault(&g, g.epoch);
         written++;
+        for (uint32_t i = 2; i <= SINGLE_EPOCHS && recipe->mode == HUNT_SINGLE; i++)
+            write_epoch_fault(&g, i * g.epoch);
     }
     /* These come on top of the number that was asked for. */
+    if (recipe->faults > 0)
+        write_ending(&g, recipe->seconds * 1000u + LONGEST_MS);
     if (recipe->faults > 0 && span_ms > FAILING_STARTS * FAILING_START_MS && below(&g, 3) == 0)
         write_failing_starts(&g, below(&g, span_ms - FAILING_STARTS * FAILING_START_MS));
     /* Half of the faults follow another closely, and so meet a recovery or a start. */
