@@ -3,7 +3,7 @@
 # of native programs.  Meson and the tests look there.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
-packages=(cuda-{nvcc-tools,nvcc-impl,cudart-dev,cuobjdump}'=13.2' {rust,rust-src}'=1.95.0')
+packages=(cuda-{nvcc-tools,nvcc-impl,cudart-dev,cuobjdump,nvdisasm}'=12.9' {rust,rust-src}'=1.95.0')
 target=riscv32im-unknown-none-elf
 prefix=$PWD/build-tools/conda
 installed="${packages[*]} alloc"

@@ -14,7 +14,8 @@
 #define FAILING_STARTS 24u
 #define FAILING_START_MS 800u
 #define SINGLE_EPOCHS 3u /* whose ends a lone sequencer reaches under its load */
-#define BLOCK_SYNCS 10u  /* about so many lie between two blocks */
+#define EPOCH_SYNCS 24u  /* about so many hand the chain over */
+#define START_FILES 4u   /* that a start creates */
 #define QUIET_MS 10000u  /* in which a node that was down catches up */
 #define QUORUM_MS 40000u /* in which the rounds' timeouts let a bare quorum go on */
 #define NO_SERVICE UINT32_MAX
@@ -71,8 +72,8 @@ static void write_network(struct generator *g)
                               : "interval = \"1s\"\nbatch = 30\n",
           g->out);
     /* Then nobody covers up what n0 loses. */
-    g->needs_n0 = mode != HUNT_SINGLE && mode != HUNT_JOIN && below(g, 3) == 0;
-    if (g->needs_n0)
+    g->needs_n0 = mode == HUNT_SINGLE || (mode != HUNT_JOIN && below(g, 3) == 0);
+    if (g->needs_n0 && mode != HUNT_SINGLE)
         fputs("stake = \"2,1,1,1\"\n", g->out);
     if (mode != HUNT_SINGLE && mode != HUNT_OLD && below(g, 2) == 0) {
         fputs("signers = \"n3\"\n", g->out);
@@ -160,6 +161,12 @@ static void write_target(struct generator *g)
         fprintf(g->out, "service = \"%s\"\n", g->services[g->target.service]);
     else
         write_nodes(g);
+}
+
+/* The fault strikes at one of the first `most` such calls. */
+static void write_call(struct generator *g, const char *call, uint32_t most)
+{
+    fprintf(g->out, "call = \"%s\"\nnth = %" PRIu32 "\n", call, 1u + below(g, most));
 }
 
 static void write_kill(struct generator *g)
@@ -293,6 +300,17 @@ static void write_lost_sync(struct generator *g, uint32_t at_ms)
     write_fault(g, CRASHES[0], at_ms + 3000u + below(g, LONGEST_MS), PICK(g, LENGTHS_MS));
 }
 
+/* All machines lose their power while another fault holds the network up. */
+static void write_outage(struct generator *g, uint32_t at_ms)
+{
+    static const struct kind HINDRANCES[] = {
+        {"io", write_io},     {"busy", write_target}, {"partition", write_partition},
+        {"link", write_link}, {"disk", write_disk},   {"l1", write_l1}};
+    write_fault(g, PICK(g, HINDRANCES), at_ms, LONGEST_MS);
+    begin_fault(g, "power", at_ms + below(g, LONGEST_MS), 1000);
+    write_set(g, "nodes", (1u << g->nodes) - 1u);
+}
+
 /* Writes one fault or two, and returns how many.  They may last for `room_ms` beyond the usual. */
 static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_t room_ms,
                                     uint32_t most)
@@ -304,6 +322,10 @@ static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_
     }
     if (choice < 7) {
         write_lost_sync(g, at_ms);
+        return 2;
+    }
+    if (choice < 9) {
+        write_outage(g, at_ms);
         return 2;
     }
     const struct kind kind = PICK(g, KINDS);
@@ -330,11 +352,12 @@ static void write_failing_starts(struct generator *g, uint32_t at_ms)
         fputs(target, g->out);
         begin_fault(g, "io", at_ms + FAILING_START_MS / 4u, FAILING_START_MS * 3u / 4u);
         fputs(target, g->out);
-        if (below(g, 6) == 0)
-            fputs("io = \"full\"\n", g->out);
+        const bool is_full = below(g, 6) == 0;
+        fprintf(g->out, "io = \"%s\"\n", is_full ? "full" : "error");
+        if (is_full)
+            write_call(g, "open", START_FILES);
         else
-            fprintf(g->out, "io = \"error\"\ncall = \"%s\"\nnth = %" PRIu32 "\n", PICK(g, CALLS),
-                    1u + below(g, START_CALLS >> below(g, 3)));
+            write_call(g, PICK(g, CALLS), 2u * START_CALLS >> below(g, 4));
     }
 }
 
@@ -347,17 +370,18 @@ static void write_epoch_fault(struct generator *g, uint32_t last_block)
     } else {
         begin_fault(g, "power", 0, 3000);
         write_set(g, "nodes", (1u << g->nodes) - 1u);
-        fprintf(g->out, "call = \"sync\"\nnth = %" PRIu32 "\n", 1u + below(g, BLOCK_SYNCS));
+        write_call(g, "sync", EPOCH_SYNCS);
     }
     fprintf(g->out, "after_block = %" PRIu32 "\n", last_block - 1u);
 }
 
-/* A validator that returns would cover up what the others cannot do alone.  So one stays away
+/* A node that returns would cover up what the others cannot do alone.  So one stays away
  * through the later faults and beyond them, and the others must make blocks without it. */
 static void write_bare_quorum(struct generator *g, uint32_t end_ms)
 {
-    const uint32_t absent = 1u << (g->needs_n0 + below(g, VALIDATORS - g->needs_n0));
-    const uint32_t at_ms = below(g, end_ms * 2u / 3u);
+    const uint32_t count = g->nodes < VALIDATORS ? g->nodes : VALIDATORS;
+    const uint32_t absent = 1u << (g->needs_n0 + below(g, count - g->needs_n0));
+    const uint32_t at_ms = below(g, end_ms / 3u);
     begin_fault(g, "stop", at_ms, end_ms - at_ms + QUORUM_MS);
     write_set(g, "nodes", absent);
     fprintf(g->out,
@@ -382,9 +406,9 @@ static void write_ending(struct generator *g, uint32_t end_ms)
 {
     const enum hunt_mode mode = g->recipe->mode;
     const uint32_t choice = below(g, 4);
-    if (choice == 0 && mode != HUNT_SINGLE && mode != HUNT_JOIN)
+    if (choice < 2 && mode != HUNT_JOIN) /* whose set grows */
         write_bare_quorum(g, end_ms);
-    else if (choice <= 1 || (choice == 2 && mode == HUNT_SINGLE))
+    else if (choice == 2 || mode == HUNT_SINGLE)
         write_lost_chain(g, end_ms);
 }
 
@@ -396,8 +420,12 @@ static void write_mode_steps(struct generator *g)
         begin_fault(g, "validator", 0, 1000);
         fputs("what = \"join\"\nnodes = \"n4\"\n", g->out);
     } else if (g->recipe->mode == HUNT_PRUNE) { /* so long that it needs a snapshot */
-        begin_fault(g, "stop", 0, ms * 4u / 5u);
+        begin_fault(g, "stop", 0, ms * 3u / 5u);
         fputs("nodes = \"n4\"\n", g->out);
+        /* Its peers may replace the snapshot that it was fetching. */
+        begin_fault(g, "power", ms * 3u / 5u - 150u, 1000u + below(g, ms * 2u / 5u));
+        fputs("nodes = \"n4\"\n", g->out);
+        write_call(g, "sync", EPOCH_SYNCS);
     } else if (g->recipe->mode == HUNT_OLD) {
         fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nkind = \"upgrade\"\nnodes = \"n2\"\n",
                 below(g, ms));
