@@ -183,6 +183,11 @@ struct store_log {
 /* From now on the connection, which is in WAL mode, writes its log in large pieces.  *log is zeroed
  * and outlives the connection.  An SQLite code. */
 int store_log_gather(struct store_log *log, sqlite3 *db);
+/* Writes the connection's log onto itself, and returns an SQLite code.  If an earlier writer's sync
+ * failed, the system may show frames that it will never write, and a power cut would take back
+ * every commit behind them.  After this, the next sync covers them.  Nobody else may write
+ * meanwhile. */
+int store_log_rewrite(sqlite3 *db);
 
 /* ---- chain_schema.c */
 

@@ -22,7 +22,6 @@
 #define LIST_FILE_BYTES 16u
 /* Each further try means that a whole checkpoint ended while a few dozen files were opened. */
 #define TRIES_MAX 16u
-#define REWRITE_BYTES (64 << 10)
 
 /* ---- reading */
 
@@ -332,23 +331,7 @@ static int sync_log(sqlite3 *db)
                                                                                : SQLITE_IOERR_FSYNC;
 }
 
-static int copy_onto_itself(sqlite3_file *f)
-{
-    uint8_t piece[REWRITE_BYTES];
-    sqlite3_int64 size = 0;
-    int rc = f == NULL ? SQLITE_OK : f->pMethods->xFileSize(f, &size);
-    for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
-        const int len = size - at < REWRITE_BYTES ? (int)(size - at) : REWRITE_BYTES;
-        rc = f->pMethods->xRead(f, piece, len, at);
-        if (rc == SQLITE_OK)
-            rc = f->pMethods->xWrite(f, piece, len, at);
-    }
-    return rc;
-}
-
-/* If an earlier writer's sync failed, the system may show frames of the log that it will never
- * write, and a power cut would take back every commit behind them.  Once they are written again,
- * the next sync covers them.  A full disk puts that off until after the next commit. */
+/* A full disk puts this off until after the next commit. */
 static int rewrite_log(struct store_chain *c)
 {
     if (c->log_rewritten)
@@ -356,7 +339,7 @@ static int rewrite_log(struct store_chain *c)
     int rc = store_sql_run(c->db, "BEGIN IMMEDIATE"); /* or another program could empty the log */
     if (rc == SQLITE_OK) {
         c->log.gathering = false; /* every piece is written under the lock */
-        rc = copy_onto_itself(log_of(c->db));
+        rc = store_log_rewrite(c->db);
         (void)store_sql_run(c->db, "ROLLBACK");
     }
     c->log_rewritten = rc == SQLITE_OK;

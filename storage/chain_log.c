@@ -12,6 +12,7 @@
 
 #define LOG_HEAD_BYTES 32
 #define FRAME_HEAD_BYTES 24
+#define REWRITE_BYTES (64 << 10)
 
 static struct store_log *log_of(const sqlite3_file *f)
 {
@@ -91,4 +92,21 @@ int store_log_gather(struct store_log *log, sqlite3 *db)
     log->methods.xFileSize = log_size;
     f->pMethods = &log->methods;
     return SQLITE_OK;
+}
+
+int store_log_rewrite(sqlite3 *db)
+{
+    uint8_t piece[REWRITE_BYTES];
+    sqlite3_file *f = NULL;
+    sqlite3_int64 size = 0;
+    int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
+    if (rc == SQLITE_OK && f != NULL && f->pMethods != NULL)
+        rc = f->pMethods->xFileSize(f, &size);
+    for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
+        const int len = size - at < REWRITE_BYTES ? (int)(size - at) : REWRITE_BYTES;
+        rc = f->pMethods->xRead(f, piece, len, at);
+        if (rc == SQLITE_OK)
+            rc = f->pMethods->xWrite(f, piece, len, at);
+    }
+    return rc;
 }

@@ -260,10 +260,13 @@ enum td_error store_guard_reserve(struct store_guard *g, struct store_error *err
     int rc = sqlite3_file_control(g->db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
     if (g->dead || rc != SQLITE_OK || log == NULL || log->pMethods == NULL)
         return TD_OK;
-    rc = log->pMethods->xFileSize(log, &size);
+    rc = store_log_rewrite(g->db);
+    const bool is_rewritten = rc == SQLITE_OK;
+    if (is_rewritten)
+        rc = log->pMethods->xFileSize(log, &size);
     for (; rc == SQLITE_OK && size < LOG_BYTES; size += (sqlite3_int64)sizeof ZEROS)
         rc = log->pMethods->xWrite(log, ZEROS, (int)sizeof ZEROS, size);
-    if (rc == SQLITE_OK || (rc & 0xFF) == SQLITE_FULL)
+    if (rc == SQLITE_OK || (is_rewritten && (rc & 0xFF) == SQLITE_FULL))
         rc = log->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
     g->dead = rc != SQLITE_OK;
     return g->dead ? fail(error, TD_E_IO, "sign guard, write", sqlite3_errstr(rc)) : TD_OK;

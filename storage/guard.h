@@ -93,9 +93,10 @@ TD_MUST_CHECK enum td_error store_guard_put_hashed(struct store_guard *g,
                                                    size_t count, const struct td_hash *first_hash,
                                                    struct store_error *error);
 
-/* Give the log its full size (4 MiB) now.  Puts then overwrite it in place, and their syncs need no
- * commit of the file system's journal, which would wait for other programs' writes.  Without the
- * space the guard works as before.  TD_E_IO: the guard is dead. */
+/* Due before anything is signed or sent again: make sure that all of the log is on disk, and give
+ * it its full size (4 MiB) now.  Puts then overwrite it in place, and their syncs need no commit of
+ * the file system's journal, which would wait for other programs' writes.  Without the space the
+ * guard works as before.  TD_E_IO: the guard is dead. */
 TD_MUST_CHECK enum td_error store_guard_reserve(struct store_guard *g, struct store_error *error);
 
 /* Whether the last put failed for want of space and nothing else. */

@@ -146,6 +146,8 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
     if (rc == SQLITE_OK && version > (int64_t)STORE_OUTBOX_VERSION)
         return store_fail(error, TD_E_UNSUPPORTED, o->path,
                           "made by a newer version; use that one");
+    if (rc == SQLITE_OK)
+        rc = store_log_rewrite(o->db);
     if (rc == SQLITE_OK && version < (int64_t)STORE_OUTBOX_VERSION)
         rc = store_schema_migrate(o->db, MIGRATIONS, STORE_OUTBOX_VERSION);
     /* This is no new version, so that an operator can still go back to a release without it. */

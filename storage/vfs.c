@@ -1,14 +1,18 @@
 #include "storage/vfs.h"
 
+#include <errno.h>
 #include <sqlite3.h>
 #include <stddef.h>
 
 #include "base/core/assert.h"
+#include "base/host/folder.h"
 
 /* It follows the system's own state of a file, so that all other methods need no wrapper. */
 struct tail {
     sqlite3_io_methods methods;
     int (*read)(sqlite3_file *file, void *out, int len, sqlite3_int64 at);
+    int (*sync)(sqlite3_file *file, int flags);
+    const char *unlisted; /* the name of a log or journal whose folder is not synced yet */
 };
 
 static sqlite3_vfs *system_vfs;
@@ -29,6 +33,16 @@ static int read_file(sqlite3_file *file, void *out, int len, sqlite3_int64 at)
     return SQLITE_IOERR_READ;
 }
 
+/* A folder that cannot be read cannot be synced, now or later. */
+static int sync_file(sqlite3_file *file, int flags)
+{
+    struct tail *tail = tail_of(file);
+    if (tail->unlisted != NULL && td_folder_sync(tail->unlisted) != 0 && errno != EACCES)
+        return SQLITE_IOERR_DIR_FSYNC;
+    tail->unlisted = NULL;
+    return tail->sync(file, flags);
+}
+
 static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags,
                      int *out_flags)
 {
@@ -36,8 +50,13 @@ static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int
     const int rc = system_vfs->xOpen(system_vfs, name, file, flags, out_flags);
     if (rc == SQLITE_OK) {
         struct tail *tail = tail_of(file);
-        *tail = (struct tail){.methods = *file->pMethods, .read = file->pMethods->xRead};
+        *tail = (struct tail){
+            .methods = *file->pMethods,
+            .read = file->pMethods->xRead,
+            .sync = file->pMethods->xSync,
+            .unlisted = flags & (SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL) ? name : NULL};
         tail->methods.xRead = read_file;
+        tail->methods.xSync = sync_file;
         file->pMethods = &tail->methods;
     }
     return rc;

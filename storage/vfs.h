@@ -2,7 +2,10 @@
  *
  * SQLite takes a read that fails with EIO for damage to the file, and so does its integrity check.
  * Such an error may pass, and whoever is told of damage replaces the file.  This layer therefore
- * reports it as an error of input, and counts it. */
+ * reports it as an error of input, and counts it.
+ *
+ * SQLite also ignores a failed sync of a new log's folder, after which a power cut may take the log
+ * with all its commits.  Here the log's first sync fails instead. */
 #pragma once
 
 #include <stdint.h>

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "common/exit_codes.h"
 #include "testnet/process.h"
@@ -27,16 +26,6 @@ static bool damages(const struct testnet_fault *f)
 {
     return (f->kind == TESTNET_FAULT_DISK && is_word(f, "flip-guard")) ||
            (f->kind == TESTNET_FAULT_IO && is_word(f, "no-sync"));
-}
-
-/* Release 0.4 takes a guard that cannot be opened on a full disk for a missing one. */
-static bool is_old_mistake(const struct scenario_run *r, uint32_t daemon, int code)
-{
-    char link[NODE_PATH_BYTES];
-    if (code != NODE_EXIT_NO_INPUT || daemon >= SCENARIO_NODES_MAX)
-        return false;
-    testnet_path(link, &r->net, daemon, TESTNET_PROGRAM_LINK);
-    return access(link, F_OK) == 0;
 }
 
 static bool can_cause(const struct testnet_fault *f, int code)
@@ -75,8 +64,7 @@ static bool is_explained(const struct scenario_run *r, uint32_t daemon, int code
                              !damages(&f) &&
                              scenario_now_ms(r) > r->faults[i].over_ms + AFTERMATH_MS;
         if (r->faults[i].state != SCENARIO_WAITS && !is_past && r->s.faults[i].rpc[0] == '\0' &&
-            !r->s.faults[i].upgrades &&
-            can_cause(&f, is_old_mistake(r, daemon, code) ? NODE_EXIT_IO : code) &&
+            !r->s.faults[i].upgrades && can_cause(&f, code) &&
             testnet_fault_covers(&f, &r->net, daemon))
             return true;
     }

@@ -1,5 +1,6 @@
 /* Expands a seed to a scenario: a network, its users, and faults that all pass. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/core/rng.h"
 #include "testnet/virtual/hunt.h"
@@ -18,6 +19,7 @@
 #define START_FILES 4u   /* that a start creates */
 #define QUIET_MS 10000u  /* in which a node that was down catches up */
 #define QUORUM_MS 40000u /* in which the rounds' timeouts let a bare quorum go on */
+#define OLD_NODES 0xCu   /* n2 and n3 */
 #define NO_SERVICE UINT32_MAX
 
 struct target {
@@ -35,6 +37,7 @@ struct generator {
     bool needs_n0;        /* no quorum forms without it */
     uint32_t epoch;       /* its blocks; 0: no run reaches its end */
     struct target target; /* of the latest fault that had one */
+    uint32_t spared;      /* nodes that the fault which is being written leaves out */
     bool keeps_target;    /* for the fault that is being written */
 };
 
@@ -104,6 +107,9 @@ static void write_user(struct generator *g, const char *does)
 {
     fprintf(g->out, "\n[[user]]\ndoes = \"%s\"\nfor = \"%" PRIu32 "s\"\n", does,
             g->recipe->seconds);
+    /* After a long fault the others may have pruned the block that a command waits for. */
+    if (g->recipe->mode == HUNT_PRUNE && strcmp(does, "pay") != 0)
+        fputs("nodes = \"n0\"\n", g->out);
 }
 
 static void write_users(struct generator *g)
@@ -125,6 +131,8 @@ static void begin_fault(struct generator *g, const char *kind, uint32_t at_ms, u
 {
     fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nfor = \"%" PRIu32 "ms\"\nkind = \"%s\"\n",
             at_ms, for_ms, kind);
+    /* Another release's mistakes with failing calls are known, and cannot be mended. */
+    g->spared = g->recipe->mode == HUNT_OLD && strcmp(kind, "io") == 0 ? OLD_NODES : 0;
 }
 
 static void write_set(struct generator *g, const char *key, uint32_t set)
@@ -143,7 +151,8 @@ static void write_nodes(struct generator *g)
                                     : choice == 2 ? all
                                                   : 1u + below(g, all),
                                     NO_SERVICE};
-    write_set(g, "nodes", g->target.nodes);
+    const uint32_t nodes = g->target.nodes & ~g->spared;
+    write_set(g, "nodes", nodes != 0 ? nodes : 1u);
 }
 
 static void write_one_node(struct generator *g)
@@ -337,7 +346,8 @@ static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_
 static void write_failing_starts(struct generator *g, uint32_t at_ms)
 {
     static const char *const CALLS[] = {"open", "read", "read"};
-    const uint32_t node = below(g, g->nodes), choice = below(g, 4);
+    const uint32_t node = below(g, g->recipe->mode == HUNT_OLD ? 2u : g->nodes),
+                   choice = below(g, 4);
     char target[32];
     if (choice == 0)
         (void)snprintf(target, sizeof target, "service = \"settle%" PRIu32 "\"\n",
