@@ -222,14 +222,14 @@ wrap-vectors:
 	@$(RUNNER) --build-only l1-wraps
 
 # Also where CI is set, since these need the plain kernels.
-release-check campaigns test-campaigns devices dist-job gpu gpu-emulated: export GPU_CODE = all
+release-check campaigns test-campaigns devices dist-job gpu gpu-emulated gpu-forecast: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
 dist-job: deps-dist
-devices dist-job gpu gpu-emulated: CUDA = enabled
+devices dist-job gpu gpu-emulated gpu-forecast: CUDA = enabled
 gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)

@@ -33,3 +33,8 @@ bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swap
 
 throughput: programs npm-dapps ## transfers and swaps a second that the local network takes, with its L1
 	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
+
+gpu-forecast: deps npm-dapps ## transfers a second on three GPUs, by a model; needs nvcc 12.8 or later (minutes)
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) tandem tandem-guest.elf tests/bench/gpu/gpu_record
+	@python3 -m tests.bench.gpu.forecast $(BUILD) $(ARGS)

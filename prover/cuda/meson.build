@@ -15,9 +15,7 @@ if nvcc.found()
   # No fast kernel may spill or use local memory.
   prover_fatbin = custom_target('kernels.fatbin', input: 'kernels.cu', output: 'kernels.fatbin',
     depfile: 'kernels.d',
-    command: [nvcc_command, '-Xptxas', '--warn-on-spills,--warn-on-local-memory-usage',
-      '--keep', '--keep-dir', '@OUTDIR@'])
-  prover_ptx = meson.current_build_dir() / 'kernels.ptx' # kept for tests/prover/cuda/ptx
+    command: [nvcc_command, '-Xptxas', '--warn-on-spills,--warn-on-local-memory-usage'])
   prover_cuda_src += custom_target('fatbin.c', input: prover_fatbin, output: 'fatbin.c',
     command: [embed_command, 'gpu_fatbin'])
   prover_cuda_args = ['-DGPU_FATBIN=gpu_fatbin', '-DGPU_TOOLKIT="this build\'s nvcc @0@"'.format(nvcc_release)]

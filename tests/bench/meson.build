@@ -51,7 +51,7 @@ if guest_images.has_key('tandem-guest')
   benchmark('planning', find_program('python3'), args: [files('planning.py'), tandem], timeout: 900, env: test_env,
     depends: guest_images['tandem-guest'])
 
-  # Tandem's side of the table of peers, with the cores that a gas rate needs; then the same for GPUs.
+  # Tandem's side of the table of peers, with the cores that a gas rate needs.
   bench_prover_machine = executable('bench_prover_machine', 'prover_machine.c', '../prover/run.c',
     '../executor/rv32/random.c',
     objects: bench_executor.extract_objects('executor_ledger.c', 'executor_token.c', 'timing.c',
@@ -60,9 +60,6 @@ if guest_images.has_key('tandem-guest')
   benchmark('prover-peers', find_program('python3'), timeout: 0, env: test_env,
     args: [files('prover_peers.py'), meson.project_build_root()],
     depends: [tandem, bench_prover_machine, guest_images['tandem-guest']])
-  benchmark('gpu-ceilings', find_program('python3'), timeout: 300,
-    args: [files('../prover/cuda/pipes.py'), nvcc.found() ? [prover_fatbin, '--nvcc', nvcc.full_path()] : [],
-      '--transfers', bench_prover_machine, guest_images['tandem-guest']])
 endif
 
 if libpq.found()
@@ -138,3 +135,5 @@ endif
 # A local network: its start, and with mock proofs a withdrawal, a deposit and a transfer between chains.
 benchmark('testnet', find_program('python3'), args: [files('testnet.py'), tandem], depends: guest_default,
   timeout: 1200, env: test_env)
+
+subdir('gpu')

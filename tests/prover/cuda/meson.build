@@ -28,4 +28,4 @@ if guest_images.has_key('hello-guest')
     suite: ['e2e', 'prover', 'campaign'], env: test_env, timeout: 400)
 endif
 
-subdir('ptx')
+subdir('sass')
