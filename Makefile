@@ -17,7 +17,7 @@ VECTORS ?= ../shared/vectors
 SEED ?= 1
 # The GPU of `make gpu`.
 DEVICE ?= 0
-# Of `make gpu` and `make gpu-emulated`: fast, plain, ptx, kernels, block, blocks, final, figures, sanitizer.
+# Of `make gpu` and `make gpu-emulated`: fast, plain, kernels, block, blocks, final, figures, forecast, sanitizer.
 PARTS ?=
 # Options of the script behind a row, such as --no-proof or "--l1 geth".
 ARGS ?=
@@ -222,18 +222,18 @@ wrap-vectors:
 	@$(RUNNER) --build-only l1-wraps
 
 # Also where CI is set, since these need the plain kernels.
-release-check campaigns test-campaigns devices dist-job gpu gpu-emulated gpu-forecast: export GPU_CODE = all
+release-check campaigns test-campaigns devices dist-job gpu gpu-emulated gpu-forecast machine-code: export GPU_CODE = all
 
 # One simulated network: seven validators, ten minutes.
 sim: build
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
 
 dist-job: deps-dist
-devices dist-job gpu gpu-emulated gpu-forecast: CUDA = enabled
-gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
+devices dist-job gpu gpu-emulated gpu-forecast machine-code: CUDA = enabled
+gpu: deps npm-dapps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS)
-	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),fast plain kernels blocks final figures sanitizer) --device $(DEVICE)
+	@ninja -C $(BUILD) -j $(JOBS) all tests/bench/gpu/gpu_record
+	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),fast plain kernels blocks final figures forecast sanitizer) --device $(DEVICE)
 
 bench: build ## figures of this machine; ARGS names some, such as prover-peers and node-table
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1 $(ARGS)

@@ -113,7 +113,7 @@ static bool can_equip(const struct testnet *t, const struct testnet *chain)
 }
 
 /* Returns the exit code of `tandem chain equip`, which writes to this service's log. */
-static int equip(struct testnet *t, const struct testnet *chain)
+static int equip_once(struct testnet *t, const struct testnet *chain)
 {
     struct testnet_words w = {.count = 0};
     int status;
@@ -128,6 +128,15 @@ static int equip(struct testnet *t, const struct testnet *chain)
         waitpid(t->services[TESTNET_FILLER].pid, &status, 0) < 0)
         return NODE_EXIT_IO;
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status); /* as a shell does */
+}
+
+/* A node that goes away meanwhile is waited for: the command goes on where it stopped. */
+static int equip(struct testnet *t, const struct testnet *chain)
+{
+    int code;
+    while ((code = equip_once(t, chain)) == NODE_EXIT_UNAVAILABLE)
+        (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+    return code;
 }
 
 /* Ether from each chain to L1, and to the other chain.  Returns 0, or -1 with errno. */

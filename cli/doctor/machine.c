@@ -147,8 +147,16 @@ static void check_setup(struct doctor *d)
 static void check_prover(struct doctor *d)
 {
     char text[560];
-    const bool good = prover_devices_check(&d->cli.config, text, sizeof text);
-    doctor_say(d, "prover", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
+    const struct prover_devices found = prover_devices_check(&d->cli.config, text, sizeof text);
+    doctor_say(d, "prover",
+               !found.suffice     ? DOCTOR_FAIL
+               : found.unused > 0 ? DOCTOR_WARN
+                                  : DOCTOR_PASS,
+               "%s", text);
+    if (found.usable == 0)
+        return;
+    const bool is_low = prover_in_flight_is_low(&d->cli.config, text, sizeof text);
+    doctor_say(d, "GPU's host", is_low ? DOCTOR_WARN : DOCTOR_PASS, "%s", text);
 }
 
 static void check_memory(struct doctor *d)

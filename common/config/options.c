@@ -183,11 +183,14 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "auto: a GPU if there is one, else the CPU; off: no proofs"),
     OPTION(PROVER_DEVICES, "prover", "devices", INTEGER, true, "0", NULL, 0, 255,
            "GPUs used; a process for each entry"),
-    INTEGER(
-        PROVER_IN_FLIGHT, "prover", "in_flight", "4", 1, 32,
-        "concurrent proofs for each GPU; each needs a core and 0.5 GiB beyond prover.mem_limit"),
+    INTEGER(PROVER_IN_FLIGHT, "prover", "in_flight", "0", 0, 32,
+            "concurrent proofs for each GPU; 0: its share of the cores, at most 16, and one for "
+            "each 0.65 GiB beyond prover.mem_limit"),
+    BYTES(PROVER_DEVICE_MEMORY, "prover", "device_memory", "0", 0, 64 * TIB,
+          "a worker's memory on its GPU; 0: 13/16 of prover.mem_limit, and up to four times that "
+          "if a second worker still fits"),
     BYTES(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
-          "a worker's memory, on the host and again on its GPU; proofs need 3 GiB; `tandem "
+          "a worker's memory on the host; proofs need 3 GiB; `tandem "
           "settle` plans segments for its own value"),
     INTEGER(PROVER_PLAN_THREADS, "prover", "plan_threads", "0", 0, 1024,
             "threads that cut runs into segments; 0: one for each core, but at most one for each "

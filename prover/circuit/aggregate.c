@@ -80,7 +80,7 @@ size_t prv_circuit_bytes(const struct prv_aggregation *a, uint32_t circuit)
 static enum td_error fill(struct prv_table out[CIRCUIT_TABLES], struct prv_circuit_trace *trace,
                           const struct prv_aggregation *a, uint32_t circuit,
                           const union circuit_witness *witness, struct td_arena *arena,
-                          struct td_pool *pool)
+                          struct td_pool *pool, uint32_t flags)
 {
     const struct td_arena_mark start = td_arena_mark(arena);
     const bool has_room = circuit_tables_new(out, a->params.log_rows[circuit_layer(circuit)],
@@ -92,7 +92,7 @@ static enum td_error fill(struct prv_table out[CIRCUIT_TABLES], struct prv_circu
     if (err == TD_OK && witness == NULL && !circuit_fixed(out, &c, arena))
         err = TD_E_NOMEM;
     if (err == TD_OK && witness != NULL) {
-        circuit_main(out, &c, pool);
+        (flags & PRV_TRACE_NO_CUBES ? circuit_main_without_cubes : circuit_main)(out, &c, pool);
         circuit_publics(trace->publics.e, &c);
         memcpy(trace->rows, c.counts, sizeof trace->rows);
     }
@@ -104,7 +104,7 @@ enum td_error prv_circuit_fixed(struct prv_table out[CIRCUIT_TABLES],
                                 const struct prv_aggregation *a, uint32_t circuit,
                                 struct td_arena *arena)
 {
-    return fill(out, NULL, a, circuit, NULL, arena, NULL);
+    return fill(out, NULL, a, circuit, NULL, arena, NULL, 0);
 }
 
 enum td_error prv_circuit_commit(struct prv_program *out, const struct prv_aggregation *a,
@@ -130,9 +130,9 @@ static enum td_error refuse(struct prv_circuit_trace *out, enum td_error err, co
 
 static enum td_error trace(struct prv_circuit_trace *out, const struct prv_aggregation *a,
                            uint32_t circuit, const union circuit_witness *witness,
-                           struct td_arena *arena, struct td_pool *pool)
+                           struct td_arena *arena, struct td_pool *pool, uint32_t flags)
 {
-    enum td_error err = fill(out->main, out, a, circuit, witness, arena, pool);
+    enum td_error err = fill(out->main, out, a, circuit, witness, arena, pool, flags);
     if (err == TD_OK)
         return TD_OK;
     return refuse(out, err,
@@ -178,7 +178,8 @@ static bool key_fits(const struct prv_key *key, const struct prv_aggregation *a,
 
 enum td_error prv_leaf_trace(struct prv_circuit_trace *out, const struct prv_aggregation *a,
                              uint32_t shape, const struct prv_key *key, const struct prv_leaf *leaf,
-                             struct td_bytes proof, struct td_arena *arena, struct td_pool *pool)
+                             struct td_bytes proof, struct td_arena *arena, struct td_pool *pool,
+                             uint32_t flags)
 {
     union circuit_witness w = {.leaf = {.whitelist = a->whitelist,
                                         .image_root = leaf->image_root,
@@ -197,7 +198,8 @@ enum td_error prv_leaf_trace(struct prv_circuit_trace *out, const struct prv_agg
     const char *why = prv_span_of_leaf(&span, &a->whitelist, &key->id, leaf);
     if (why != NULL)
         return refuse(out, TD_E_RANGE, why);
-    enum td_error err = verify(out, key, leaf->publics, proof, arena);
+    enum td_error err =
+        flags & PRV_TRACE_VERIFIED ? TD_OK : verify(out, key, leaf->publics, proof, arena);
     if (err != TD_OK)
         return err;
     if (a->params.packed_set == NULL &&
@@ -210,7 +212,7 @@ enum td_error prv_leaf_trace(struct prv_circuit_trace *out, const struct prv_agg
     for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
         w.leaf.fixed_root.e[i].v = key->fixed_root.w[i];
     memcpy(w.leaf.publics, leaf->publics, PRV_PUBLIC_COUNT * sizeof *leaf->publics);
-    return trace(out, a, shape, &w, arena, pool);
+    return trace(out, a, shape, &w, arena, pool, flags);
 }
 
 static enum td_error context_of(struct prv_circuit_trace *out, struct circuit_context *context,
@@ -246,7 +248,7 @@ static enum td_error member_of(struct prv_circuit_trace *out, struct circuit_mem
 
 enum td_error prv_join_trace(struct prv_circuit_trace *out, const struct prv_aggregation *a,
                              const struct prv_span_proof *children, uint32_t count,
-                             struct td_arena *arena, struct td_pool *pool)
+                             struct td_arena *arena, struct td_pool *pool, uint32_t flags)
 {
     union circuit_witness w;
     struct prv_span both;
@@ -276,12 +278,12 @@ enum td_error prv_join_trace(struct prv_circuit_trace *out, const struct prv_agg
         w.join.slots[i] = w.join.slots[0];
         w.join.slots[i].used.v = 0;
     }
-    return trace(out, a, PRV_CIRCUIT_JOIN, &w, arena, pool);
+    return trace(out, a, PRV_CIRCUIT_JOIN, &w, arena, pool, flags);
 }
 
 enum td_error prv_last_trace(struct prv_circuit_trace *out, const struct prv_aggregation *a,
                              const struct exec_statement *statement, struct td_bytes proof,
-                             struct td_arena *arena, struct td_pool *pool)
+                             struct td_arena *arena, struct td_pool *pool, uint32_t flags)
 {
     struct prv_span_proof child = {.proof = proof};
     union circuit_witness w;
@@ -293,18 +295,18 @@ enum td_error prv_last_trace(struct prv_circuit_trace *out, const struct prv_agg
     enum td_error err = context_of(out, &w.last.context, a, &child.span);
     if (err == TD_OK)
         err = member_of(out, &w.last.member, a, &child, arena);
-    return err != TD_OK ? err : trace(out, a, PRV_CIRCUIT_LAST, &w, arena, pool);
+    return err != TD_OK ? err : trace(out, a, PRV_CIRCUIT_LAST, &w, arena, pool, flags);
 }
 
 enum td_error prv_final_circuit_trace(struct prv_circuit_trace *out,
                                       const struct prv_aggregation *a,
                                       const struct td_p2_digest *digest, struct td_bytes proof,
-                                      struct td_arena *arena, struct td_pool *pool)
+                                      struct td_arena *arena, struct td_pool *pool, uint32_t flags)
 {
     const union circuit_witness w = {.final = {*digest, proof}};
     *out = (struct prv_circuit_trace){0};
     if (!is_canonical(digest->e, TD_P2_DIGEST))
         return refuse(out, TD_E_RANGE, NOT_CANONICAL);
     enum td_error err = verify(out, &a->keys[PRV_CIRCUIT_LAST], digest->e, proof, arena);
-    return err != TD_OK ? err : trace(out, a, PRV_CIRCUIT_FINAL, &w, arena, pool);
+    return err != TD_OK ? err : trace(out, a, PRV_CIRCUIT_FINAL, &w, arena, pool, flags);
 }

@@ -129,7 +129,13 @@ TD_MUST_CHECK enum td_error prv_circuit_commit(struct prv_program *out,
  *     TD_E_NOMEM, TD_E_LIMIT  as for prv_circuit_fixed
  *
  * arena  prv_circuit_bytes; holds out->main afterwards
- * pool   or NULL */
+ * pool   or NULL
+ * flags  0, or a sum of these */
+
+/* Leaves the S-box columns of the hash table unwritten, for a GPU to fill. */
+#define PRV_TRACE_NO_CUBES 1u
+/* A leaf's child is not verified: only for a proof that this process has just verified itself. */
+#define PRV_TRACE_VERIFIED 2u
 
 struct prv_circuit_trace {
     struct prv_table main[CIRCUIT_TABLES];
@@ -151,24 +157,25 @@ TD_MUST_CHECK enum td_error prv_leaf_trace(struct prv_circuit_trace *out,
                                            const struct prv_aggregation *a, uint32_t shape,
                                            const struct prv_key *key, const struct prv_leaf *leaf,
                                            struct td_bytes proof, struct td_arena *arena,
-                                           struct td_pool *pool);
+                                           struct td_pool *pool, uint32_t flags);
 
 /* children  2 .. PRV_JOIN_CHILDREN, in order */
 TD_MUST_CHECK enum td_error prv_join_trace(struct prv_circuit_trace *out,
                                            const struct prv_aggregation *a,
                                            const struct prv_span_proof *children, uint32_t count,
-                                           struct td_arena *arena, struct td_pool *pool);
+                                           struct td_arena *arena, struct td_pool *pool,
+                                           uint32_t flags);
 
 /* proof  a leaf's or a join's, of prv_span_of_statement */
 TD_MUST_CHECK enum td_error prv_last_trace(struct prv_circuit_trace *out,
                                            const struct prv_aggregation *a,
                                            const struct exec_statement *statement,
                                            struct td_bytes proof, struct td_arena *arena,
-                                           struct td_pool *pool);
+                                           struct td_pool *pool, uint32_t flags);
 
 /* digest  exec_statement_digest, which `proof`, that of last, has for public values */
 TD_MUST_CHECK enum td_error prv_final_circuit_trace(struct prv_circuit_trace *out,
                                                     const struct prv_aggregation *a,
                                                     const struct td_p2_digest *digest,
                                                     struct td_bytes proof, struct td_arena *arena,
-                                                    struct td_pool *pool);
+                                                    struct td_pool *pool, uint32_t flags);

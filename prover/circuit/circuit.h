@@ -180,3 +180,6 @@ TD_MUST_CHECK bool circuit_fixed(const struct prv_table out[CIRCUIT_TABLES],
                                  const struct circuit *c, struct td_arena *scratch);
 void circuit_main(const struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
                   struct td_pool *pool);
+/* Fills the same, but leaves the hash table's columns from HASH_CUBE on as they are. */
+void circuit_main_without_cubes(const struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
+                                struct td_pool *pool);

@@ -172,12 +172,11 @@ static void fill_weighings(const void *self, uint32_t *tile, size_t stride, uint
 }
 
 /* Unused rows permute zeros; the last of them is the row before the first. */
-static void fill_hashes(const void *self, uint32_t *tile, size_t stride, uint32_t first,
-                        uint32_t count)
+static void fill_hash_inputs(const void *self, uint32_t *tile, size_t stride, uint32_t first,
+                             uint32_t count)
 {
     const struct circuit *c = self;
     const uint32_t used = c->counts[CIRCUIT_HASH];
-    uint32_t states[PRV_TILE_ROWS][TD_P2_WIDTH] = {{0}};
     struct td_kb after_zeros[TD_P2_WIDTH] = {{0}};
 
     td_poseidon2_24(after_zeros);
@@ -190,21 +189,44 @@ static void fill_hashes(const void *self, uint32_t *tile, size_t stride, uint32_
         if (at >= used)
             continue;
         for (uint32_t k = 0; k < TD_P2_WIDTH; k++)
-            tile[(HASH_STATE + k) * stride + i] = states[i][k] = row->state[k];
+            tile[(HASH_STATE + k) * stride + i] = row->state[k];
         tile[HASH_RIGHT * stride + i] = row->node ? c->values[row->side].c[0].v : 0;
     }
+}
+
+static void fill_hashes(const void *self, uint32_t *tile, size_t stride, uint32_t first,
+                        uint32_t count)
+{
+    const struct circuit *c = self;
+    uint32_t states[PRV_TILE_ROWS][TD_P2_WIDTH] = {{0}};
+    fill_hash_inputs(c, tile, stride, first, count);
+    for (uint32_t i = 0; i < count && first + i < c->counts[CIRCUIT_HASH]; i++)
+        memcpy(states[i], c->hashes[first + i].state, sizeof states[i]);
     prv_p2_cubes_many(tile + HASH_CUBE * stride, stride, (const uint32_t *)states, count);
+}
+
+static void fill_main(const struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
+                      bool with_cubes, struct td_pool *pool)
+{
+    prv_tile_fill *const fill[CIRCUIT_TABLES] = {fill_relations, fill_weighings,
+                                                 with_cubes ? fill_hashes : fill_hash_inputs};
+    TD_ASSERT(!c->blank);
+    for (uint32_t t = 0; t < CIRCUIT_TABLES; t++) {
+        const uint32_t rows = UINT32_C(1) << c->log_rows[t];
+        const uint32_t width = t == CIRCUIT_HASH && !with_cubes ? HASH_CUBE : MAIN_COLUMNS[t];
+        TD_ASSERT(out[t].log_rows == c->log_rows[t]);
+        prv_fill_tiles(out[t].columns, rows, width, rows, fill[t], c, pool);
+    }
 }
 
 void circuit_main(const struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
                   struct td_pool *pool)
 {
-    static prv_tile_fill *const FILL[CIRCUIT_TABLES] = {fill_relations, fill_weighings,
-                                                        fill_hashes};
-    TD_ASSERT(!c->blank);
-    for (uint32_t t = 0; t < CIRCUIT_TABLES; t++) {
-        const uint32_t rows = UINT32_C(1) << c->log_rows[t];
-        TD_ASSERT(out[t].log_rows == c->log_rows[t]);
-        prv_fill_tiles(out[t].columns, rows, MAIN_COLUMNS[t], rows, FILL[t], c, pool);
-    }
+    fill_main(out, c, true, pool);
+}
+
+void circuit_main_without_cubes(const struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
+                                struct td_pool *pool)
+{
+    fill_main(out, c, false, pool);
 }

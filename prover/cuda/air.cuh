@@ -10,6 +10,7 @@ struct reader {
     const struct gpu_table *table;
     const struct gpu_op *op;
     struct gpu_op yielded; /* the last */
+    uint32_t first, end;   /* the chunk's items */
     uint32_t *slots;
     uint32_t row, next;
     bool plain; /* the cells */
@@ -25,9 +26,11 @@ GPU_FN uint32_t row_of(const struct gpu_table *table, struct gpu_thread t)
 GPU_FN struct reader reader_of(const struct gpu_table *table, struct gpu_thread t, bool plain)
 {
     const uint32_t row = row_of(table, t);
+    const struct gpu_op *ops = GPU_AT(const struct gpu_op, table->ops), header = ops[t.y];
     struct reader r = {
-        table, GPU_AT(const struct gpu_op, table->ops),   {0, 0, 0, 0}, t.shared + t.id,
-        row,   (row + 1) & ((1u << table->log_rows) - 1), plain};
+        table,    ops + header.to, {0, 0, 0, 0}, header.a,
+        header.b, t.shared + t.id, row,          (row + 1) & ((1u << table->log_rows) - 1),
+        plain};
     r.slots[0] = r.row == 0 ? KB_ONE : 0;
     r.slots[table->block_rows] = r.next == 0 ? KB_ONE : 0;
     return r;
@@ -99,6 +102,13 @@ GPU_FN struct fraction next_fraction(struct reader *r, const struct gpu_challeng
     return f;
 }
 
+/* The thread's element of an array [5][chunks][rows]. */
+GPU_FN void store_part(uint64_t parts, const struct reader *r, uint32_t chunk, struct gpu_ext part)
+{
+    ext_store(GPU_AT(uint32_t, parts) + (chunk << r->table->log_rows) + r->row,
+              (size_t)1 << (r->table->log_rows + r->table->log_chunks), part);
+}
+
 /* One inversion for a row, by Montgomery's trick: each numerator takes the denominators before it.
  */
 GPU_FN void fractions(const struct gpu_fractions *a, struct gpu_thread t)
@@ -110,10 +120,9 @@ GPU_FN void fractions(const struct gpu_fractions *a, struct gpu_thread t)
     struct reader r = reader_of(&a->table, t, false);
     uint32_t *bus = GPU_AT(uint32_t, a->bus) + r.row;
     uint32_t *below = GPU_AT(uint32_t, a->scratch) + (r.row & (strip - 1));
-    uint32_t pairs = (a->table.interactions + 1) / 2;
     struct gpu_ext product = ext_of(KB_ONE), sum = ext_of(0);
     GPU_ROLLED
-    for (uint32_t j = 0; j < pairs; j++) {
+    for (uint32_t j = r.first; j < r.end; j++) {
         struct fraction f = next_fraction(&r, &a->challenges, j);
         ext_store(bus + 5 * rows * j, rows, ext_mul(product, f.above));
         ext_store(below + 5 * strip * j, strip, f.below);
@@ -121,13 +130,13 @@ GPU_FN void fractions(const struct gpu_fractions *a, struct gpu_thread t)
     }
     product = ext_inverse(product, &a->frobenius);
     GPU_ROLLED
-    for (uint32_t j = pairs; j-- > 0;) {
+    for (uint32_t j = r.end; j-- > r.first;) {
         struct gpu_ext h = ext_mul(product, ext_load(bus + 5 * rows * j, rows));
         product = ext_mul(product, ext_load(below + 5 * strip * j, strip));
         ext_store(bus + 5 * rows * j, rows, h);
         sum = ext_add(sum, h);
     }
-    ext_store(bus + 5 * rows * (pairs - 1), rows, sum);
+    store_part(a->sums, &r, t.y, sum);
 }
 
 /* The first row's is (x^rows - 1) / (rows (x - 1)), the last row's the same at w x. */
@@ -147,26 +156,34 @@ GPU_FN void quotient(const struct gpu_quotient *a, struct gpu_thread t)
     if (row_of(&a->table, t) >= rows)
         return;
     struct reader r = reader_of(&a->table, t, false);
-    const struct gpu_ext *alpha = GPU_AT(const struct gpu_ext, a->alphas) + a->constraints;
+    const struct gpu_ext *alpha =
+        GPU_AT(const struct gpu_ext, a->alphas) + a->constraints - r.first;
     const uint32_t *bus = GPU_AT(const uint32_t, a->bus);
     struct ext_sum own = {{0}};
+    uint32_t item = r.first;
 
     set_selectors(&r, a);
     GPU_ROLLED
-    for (uint32_t i = 0; i < a->own_constraints; i++)
+    for (; item < gpu_min(r.end, a->own_constraints); item++)
         ext_accumulate(&own, *--alpha, next_value(&r));
     struct gpu_ext total = ext_reduce(&own);
     struct gpu_ext rest = a->share;
+    /* The last constraint reads all bus columns, those of other chunks too. */
     GPU_ROLLED
-    for (uint32_t j = 0; 2 * j < a->table.interactions; j++, bus += 5 * rows) {
-        struct gpu_ext h = ext_load(bus + r.row, rows);
+    for (uint32_t j = 0; r.end == a->constraints && a->own_constraints + j < item && item < r.end;
+         j++)
+        rest = ext_sub(rest, ext_load(bus + 5 * rows * j + r.row, rows));
+    GPU_ROLLED
+    for (; item < r.end; item++) {
+        const uint32_t j = item - a->own_constraints;
+        struct gpu_ext h = ext_load(bus + 5 * rows * j + r.row, rows);
         rest = ext_sub(rest, h);
-        if (2 * j + 2 >= a->table.interactions) /* the column is the running sum */
-            h = ext_add(rest, ext_load(bus + r.next, rows));
+        if (item + 1 == a->constraints) /* the column is the running sum */
+            h = ext_add(rest, ext_load(bus + 5 * rows * j + r.next, rows));
         struct fraction f = next_fraction(&r, &a->challenges, j);
         total = ext_add(total, ext_mul(*--alpha, ext_sub(ext_mul(h, f.below), f.above)));
     }
-    ext_store(GPU_AT(uint32_t, a->out) + r.row, rows, ext_scale(total, a->factor));
+    store_part(a->out, &r, t.y, ext_scale(total, a->factor));
 }
 
 GPU_FN void split(const struct gpu_split *a, struct gpu_thread t)

@@ -57,3 +57,17 @@ GPU_FN void expand_calls(const struct gpu_expand_calls *a, struct gpu_thread t)
     else if (a->table == 8)
         prv_keccak_call_fill(cells + i, stride, RECORD(prv_keccak_part, i));
 }
+
+/* The twin of prv_p2_cubes_many. */
+GPU_FN void expand_hashes(const struct gpu_expand_hashes *a, struct gpu_thread t)
+{
+    const size_t rows = (size_t)1 << a->log_rows;
+    const struct p2_log cubes = {GPU_AT(uint32_t, a->cubes) + t.index, rows};
+    uint32_t s[24];
+    if (t.index >= rows)
+        return;
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 24; i++)
+        s[i] = kb_mont(GPU_AT(const uint32_t, a->states)[i * rows + t.index]);
+    p2_rounds(s, &a->constants, cubes);
+}

@@ -5,12 +5,14 @@
 #include "base/core/rng.h"
 #include "base/host/mem.h"
 #include "prover/air/build.h"
+#include "prover/circuit/tables.h"
 #include "prover/cuda/mirror.h"
 #include "prover/cuda/prove_internal.h"
 
 #define ARENA_BYTES ((size_t)64 << 20) /* address space */
 #define LOG_PACKED 11u                 /* the least height that the CPU packs to */
 #define LOG_TALL 18u                   /* the least at which a transform takes every path */
+#define FILLERS 128u                   /* constraints that get the program cut into chunks */
 #define CELLS (2u << LOG_TALL)
 
 /* Two tables of random cells.  No constraint holds there, so that each shows in the proof. */
@@ -27,6 +29,8 @@ static void describe(struct air *air)
     air_zero("first", x_mul(air_first(air), x_sub(a, air_public(air, 0))));
     air_zero("next", x_mul(air_transition(air), x_sub(air_next(a), x_mul(b, f))));
     air_zero("last", x_mul(air_last(air), x_plus(b, 1)));
+    for (uint32_t i = 0; i < FILLERS; i++)
+        air_zero("filler", x_mul(x_plus(a, i), b));
     for (uint32_t bus = 1; bus <= 3; bus++)
         air_say(air, bus, a, (struct air_x[]){b, f}, 2);
 }
@@ -92,7 +96,8 @@ static bool same_proofs(struct gpu *g, struct sample *s)
  * the cells' top bits, so that lanes of a warp collide. */
 static void launch_the_rest(struct gpu *g, const struct sample *s)
 {
-    static const struct gpu_op SAYS[] = {{GPU_OP_YIELD, 0, GPU_IMMEDIATE | 1, 1},
+    static const struct gpu_op SAYS[] = {{.to = 1, .b = 1},
+                                         {GPU_OP_YIELD, 0, GPU_IMMEDIATE | 1, 1},
                                          {GPU_OP_YIELD, 0, GPU_COLUMN, 1}};
     const struct gpu_matrix column = {g->port.arena, 1, LOG_TALL, 1};
     const uint64_t twiddles = column.at + gpu_bytes(1, LOG_TALL),
@@ -112,6 +117,7 @@ static void launch_the_rest(struct gpu *g, const struct sample *s)
     gpu_interpolate(g, column, twiddles, false);
     GPU_RUN(g, GPU_LOOKUPS, lookups, .threads = lookups.count,
             .shared_words = AIR_SELECTOR_COUNT * GPU_AIR_THREADS);
+    gpu_expand_hashes(g, (struct gpu_matrix){column.at, HASH_COLUMNS, PRV_LOG_ROWS_MIN, 1});
 }
 
 static enum td_error conclude(struct gpu_verdicts *v, const struct gpu *g, enum td_error err)

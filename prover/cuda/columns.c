@@ -42,6 +42,23 @@ static void restore(const struct gpu_proof *w, const struct gpu_chip *chip, enum
         gpu_interpolate(w->g, m, inverse, false);
 }
 
+/* Where a program's chunks leave their parts of what `add_parts` then puts at `out`. */
+static uint64_t parts_for(const struct gpu_proof *w, struct gpu_program program, uint64_t out)
+{
+    return program.log_chunks > 0 ? w->plan.parts : out;
+}
+
+static void add_parts(const struct gpu_proof *w, struct gpu_table table, uint64_t out)
+{
+    /* A fold by 1 is a sum. */
+    const struct gpu_fold a = {
+        out, w->plan.parts, 0, table.log_rows, table.log_chunks, gpu_ext_of(prv_ext_of_u32(1))};
+    if (table.log_chunks > 0)
+        GPU_RUN(w->g, GPU_FOLD, a, .threads = 1u << a.log_rows,
+                .traffic_bytes =
+                    gpu_bytes(PRV_EXT_DEGREE + (2 * PRV_EXT_DEGREE << a.log_arity), a.log_rows));
+}
+
 /* ---- buses */
 
 static void add_up(const struct gpu_proof *w, uint64_t phi, uint32_t log_rows, uint64_t sum)
@@ -64,28 +81,29 @@ static void fill_bus(const struct prv_prover *p, const struct gpu_chip *chip)
 {
     const struct gpu_proof *w = p->self;
     struct gpu_matrix bus = gpu_columns(w, chip, PRV_BUS);
-    const struct gpu_block block = gpu_program_block(chip->air, false);
-    struct gpu_fractions a = {
-        .table = {chip->says, 0, 0, chip->log_rows, chip->air->interaction_count, block.rows},
-        .bus = bus.at,
-        .scratch = w->plan.scratch,
-        .log_strip = chip->log_rows,
-        .challenges = challenges_of(p),
-        .frobenius = w->g->frobenius};
+    const struct gpu_program says = chip->programs[0];
+    const uint64_t phi = bus.at + gpu_bytes(bus.width - PRV_EXT_DEGREE, bus.log_rows);
+    struct gpu_fractions a = {.table = gpu_table_of(w, chip, says, 0, 0),
+                              .bus = bus.at,
+                              .scratch = w->plan.scratch,
+                              .sums = parts_for(w, says, phi),
+                              .log_strip = chip->log_rows,
+                              .challenges = challenges_of(p),
+                              .frobenius = w->g->frobenius};
 
     a.table.fixed = evaluated(w, chip, PRV_FIXED, w->plan.twiddles, &a.scratch);
     a.table.main = evaluated(w, chip, PRV_MAIN, w->plan.twiddles, &a.scratch);
     while (gpu_bytes(bus.width, a.log_strip) > w->plan.scratch_bytes)
         a.log_strip--;
-    const uint32_t blocks = gpu_blocks_for(block, 1u << a.log_strip),
+    const uint32_t blocks = gpu_blocks_for(says, 1u << a.log_strip),
                    strips = 1u << (bus.log_rows - a.log_strip);
     for (; a.first_block < strips * blocks; a.first_block += blocks)
-        GPU_RUN(w->g, GPU_FRACTIONS, a, .blocks = blocks, .shared_words = block.shared_words,
-                .traffic_bytes = table_bytes(chip) / strips);
+        GPU_RUN(w->g, GPU_FRACTIONS, a, .blocks = blocks, .y = 1u << says.log_chunks,
+                .shared_words = says.shared_words, .traffic_bytes = table_bytes(chip) / strips);
     restore(w, chip, PRV_FIXED, a.table.fixed, w->plan.inverse);
     restore(w, chip, PRV_MAIN, a.table.main, w->plan.inverse);
-    add_up(w, bus.at + gpu_bytes(bus.width - PRV_EXT_DEGREE, bus.log_rows), bus.log_rows,
-           w->plan.sums + chip->index * sizeof(struct gpu_ext));
+    add_parts(w, a.table, phi);
+    add_up(w, phi, bus.log_rows, w->plan.sums + chip->index * sizeof(struct gpu_ext));
     gpu_interpolate(w->g, bus, w->plan.inverse, false);
 }
 
@@ -128,11 +146,11 @@ static void on_coset(const struct prv_prover *p, const struct gpu_chip *chip, ui
                        ? plan->kept[tree] + gpu_bytes(column, log)
                        : evaluated(w, chip, tree, twiddles, &room);
     }
-    const struct gpu_block block = gpu_program_block(chip->air, true);
-    struct gpu_quotient a = {.table = {chip->asserts, at[PRV_FIXED], at[PRV_MAIN], log,
-                                       chip->air->interaction_count, block.rows},
-                             .out = gpu_columns(w, chip, PRV_QUOTIENT).at +
-                                    gpu_bytes(PRV_EXT_DEGREE * coset, log),
+    const struct gpu_program all = chip->programs[1];
+    const uint64_t out =
+        gpu_columns(w, chip, PRV_QUOTIENT).at + gpu_bytes(PRV_EXT_DEGREE * coset, log);
+    struct gpu_quotient a = {.table = gpu_table_of(w, chip, all, at[PRV_FIXED], at[PRV_MAIN]),
+                             .out = parts_for(w, all, out),
                              .bus = at[PRV_BUS],
                              .twiddles = twiddles,
                              .alphas = w->plan.alphas,
@@ -144,9 +162,10 @@ static void on_coset(const struct prv_prover *p, const struct gpu_chip *chip, ui
                              .factor = td_kb_to_mont(td_kb_inv(vanishing)),
                              .share = gpu_ext_of(prv_ext_scale(p->sums[chip->index], share)),
                              .challenges = challenges_of(p)};
-    GPU_RUN(w->g, GPU_QUOTIENT, a, .blocks = gpu_blocks_for(block, 1u << log),
-            .shared_words = block.shared_words,
+    GPU_RUN(w->g, GPU_QUOTIENT, a, .blocks = gpu_blocks_for(all, 1u << log),
+            .y = 1u << all.log_chunks, .shared_words = all.shared_words,
             .traffic_bytes = table_bytes(chip) + gpu_bytes(PRV_EXT_DEGREE, log));
+    add_parts(w, a.table, out);
     for (enum prv_tree tree = 0; tree < PRV_QUOTIENT; tree++)
         restore(w, chip, tree, at[tree], w->plan.heights[log].inverse + gpu_bytes(coset, log));
 }

@@ -1,6 +1,5 @@
 /* Trees, in the order of tree.cuh, and what queries take from them. */
 #include "prover/cuda/prove_internal.h"
-#include "prover/stark/answers.h"
 
 /* ---- to the host */
 
@@ -63,9 +62,26 @@ static struct gpu_slice extend(const struct prv_prover *p, enum prv_tree tree, u
         m.width = m.width <= room ? m.width : (uint32_t)room / TD_P2_RATE * TD_P2_RATE;
     }
     TD_ASSERT(m.width > 0);
-    gpu_evaluate(w->g, m, plan->coefficients + gpu_bytes(c->offset[tree] + before, m.log_rows),
-                 w->plan.heights[m.log_rows].twiddles + gpu_bytes(first, m.log_rows), m.log_rows);
+    if (plan->kept[tree] == 0 || tree > PRV_MAIN) /* or gpu_extend_early has done it */
+        gpu_evaluate(w->g, m, plan->coefficients + gpu_bytes(c->offset[tree] + before, m.log_rows),
+                     w->plan.heights[m.log_rows].twiddles + gpu_bytes(first, m.log_rows),
+                     m.log_rows);
     return (struct gpu_slice){m, before, c->width[tree] - before - m.width};
+}
+
+void gpu_extend_early(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
+                      uint32_t first, uint32_t count)
+{
+    const struct gpu_proof *w = p->self;
+    const struct prv_class *c = &w->plan.committed.classes[class];
+    const struct gpu_class_plan *plan = &w->plan.classes[class];
+    const struct gpu_matrix m = {plan->kept[tree] + gpu_bytes(first, c->log_rows), count,
+                                 c->log_rows, 1u << p->set->log_blowup};
+    TD_ASSERT(tree <= PRV_MAIN && first + count <= c->width[tree]);
+    if (plan->kept[tree] != 0)
+        gpu_evaluate_slice(w->g, (struct gpu_slice){m, first, c->width[tree] - first - count},
+                           plan->coefficients + gpu_bytes(c->offset[tree] + first, m.log_rows),
+                           w->plan.heights[m.log_rows].twiddles, m.log_rows);
 }
 
 /* Leave every row's sponge as the columns do that a packed tree omits; returns their number. */
@@ -157,10 +173,9 @@ bool gpu_commit(struct prv_prover *p, enum prv_tree tree, struct prv_digest *roo
 {
     const struct gpu_proof *w = p->self;
     uint32_t log = (uint32_t)w->plan.committed.tree_log_rows[tree] + p->set->log_blowup;
-    bool made = tree == PRV_MAIN  ? gpu_load_trace(p)
-                : tree == PRV_BUS ? gpu_fill_buses(p)
-                                  : gpu_quotients(p);
-    if (!made)
+    if (tree == PRV_MAIN)
+        gpu_load_trace(p);
+    else if (!(tree == PRV_BUS ? gpu_fill_buses(p) : gpu_quotients(p)))
         return false;
     add_rows(p, tree, log, log);
     return climb(p, tree, log, root);
@@ -281,8 +296,7 @@ bool gpu_paths_at(const struct prv_prover *p, uint32_t tree, const struct prv_sp
 {
     uint64_t list[GPU_LIST_MAX];
     uint32_t count = 0;
-    if (tree == PRV_FIXED)
-        return prv_paths(out, &p->program->fixed, spots, p->job);
+    TD_ASSERT(tree != PRV_FIXED);
     for (uint32_t k = 0; k < spots->count; k++) {
         for (uint32_t log = spots->log, at = spots->at[k]; log > 0; log--, at >>= 1)
             list[count++] = (1u << log) + place_of(at ^ 1, 1, level_log_rows(p, log));

@@ -153,19 +153,46 @@ static void pass(struct gpu *g, enum gpu_kernel kernel, struct gpu_ntt a, uint32
                 .traffic_bytes = 8 * a.words * cosets);
 }
 
+/* Both passes, over a few columns at a time if the second then finds them in the L2 cache.  Half of
+ * that is taken to hold what streams through it. */
+static void transform(struct gpu *g, struct gpu_ntt a, uint32_t cosets, bool inverse)
+{
+    const uint64_t arrays = cosets + (a.from != a.to), twiddles = gpu_bytes(cosets, a.log_rows);
+    const uint64_t room =
+        g->port.cache_bytes / 2 > twiddles ? g->port.cache_bytes / 2 - twiddles : 0;
+    uint64_t step = room / gpu_bytes(arrays, GPU_NTT_HIGH_LOG) << GPU_NTT_HIGH_LOG;
+    if (step == 0 || a.log_rows <= GPU_NTT_LOW_LOG)
+        step = a.words;
+    for (uint64_t left = a.words; left > 0; left -= a.words) {
+        a.words = least(left, step);
+        struct gpu_ntt second = a;
+        second.from = a.to;
+        second.from_pitch = a.to_pitch;
+        pass(g, inverse ? GPU_INTT_HIGH : GPU_NTT_LOW, a, cosets);
+        pass(g, inverse ? GPU_INTT_LOW : GPU_NTT_HIGH, second, cosets);
+        a.from += gpu_bytes(a.words, 0);
+        a.to += gpu_bytes(a.words, 0);
+    }
+}
+
+void gpu_evaluate_slice(struct gpu *g, struct gpu_slice to, uint64_t from, uint64_t tables,
+                        uint32_t log_pitch)
+{
+    const struct gpu_matrix m = to.m;
+    const struct gpu_ntt a = {.to = m.at,
+                              .from = from,
+                              .table = tables,
+                              .words = (uint64_t)m.width << m.log_rows,
+                              .to_pitch = (uint64_t)(to.before + m.width + to.after) << m.log_rows,
+                              .table_pitch = UINT64_C(1) << log_pitch,
+                              .log_rows = m.log_rows};
+    transform(g, a, m.cosets, false);
+}
+
 void gpu_evaluate(struct gpu *g, struct gpu_matrix to, uint64_t from, uint64_t tables,
                   uint32_t log_pitch)
 {
-    struct gpu_ntt a = {.to = to.at,
-                        .from = from,
-                        .table = tables,
-                        .words = (uint64_t)to.width << to.log_rows,
-                        .table_pitch = UINT64_C(1) << log_pitch,
-                        .log_rows = to.log_rows};
-    pass(g, GPU_NTT_LOW, a, to.cosets);
-    a.from = a.to;
-    a.from_pitch = a.words;
-    pass(g, GPU_NTT_HIGH, a, to.cosets);
+    gpu_evaluate_slice(g, (struct gpu_slice){.m = to}, from, tables, log_pitch);
 }
 
 void gpu_interpolate(struct gpu *g, struct gpu_matrix m, uint64_t inverse_tables, bool plain)
@@ -175,12 +202,12 @@ void gpu_interpolate(struct gpu *g, struct gpu_matrix m, uint64_t inverse_tables
                         .from = m.at,
                         .table = inverse_tables,
                         .words = (uint64_t)m.width * rows,
+                        .to_pitch = (uint64_t)m.width * rows,
                         .from_pitch = (uint64_t)m.width * rows,
                         .table_pitch = rows,
                         .log_rows = m.log_rows,
                         .scale = plain ? td_kb_mont_mul(scale, TD_KB_MONT_R2) : scale};
-    pass(g, GPU_INTT_HIGH, a, m.cosets);
-    pass(g, GPU_INTT_LOW, a, m.cosets);
+    transform(g, a, m.cosets, true);
 }
 
 void gpu_hash_leaves(struct gpu *g, bool keccak, uint64_t out, uint32_t out_pitch,

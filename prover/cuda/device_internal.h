@@ -39,11 +39,15 @@ TD_MUST_CHECK bool gpu_download(struct gpu *g, void *to, uint64_t from, size_t b
 TD_MUST_CHECK bool gpu_finish(struct gpu *g);
 void gpu_fill(struct gpu *g, uint64_t to, uint32_t word, uint64_t bytes);
 
-/* Make these bytes a region, unless the port has none or refuses; one with this base grows. */
-void gpu_region_add(struct gpu *g, const void *base, size_t bytes);
-/* Does one region hold all these bytes? */
+/* Makes these bytes a region and returns it; one with this base grows.  The result has no bytes if
+ * the port is closed or refuses, and the first refusal fills `why`.  The caller must not have the
+ * turn. */
+struct gpu_region gpu_region_add(struct gpu *g, const void *base, size_t bytes,
+                                 char why[GPU_TEXT_BYTES]);
+/* Returns whether one region of g->in_place holds all these bytes. */
 bool gpu_region_holds(const struct gpu *g, const void *from, size_t bytes);
-/* Give up the regions that begin at an address from `first` to end - 1. */
+/* Gives up the regions that begin at an address from `first` to end - 1.  The caller has the turn
+ * and g->regions_lock. */
 void gpu_regions_drop(struct gpu *g, uintptr_t first, uintptr_t end);
 
 /* A launch: `threads` in a row, rounded up to blocks, or so many `blocks`; that `y` times (0:
@@ -66,6 +70,9 @@ void gpu_make_twiddles(struct gpu *g, uint64_t out, uint32_t log_rows, uint32_t 
  * for one coset. */
 void gpu_evaluate(struct gpu *g, struct gpu_matrix to, uint64_t from, uint64_t tables,
                   uint32_t log_pitch);
+/* Does the same for some columns of a wider matrix; `from` has only these. */
+void gpu_evaluate_slice(struct gpu *g, struct gpu_slice to, uint64_t from, uint64_t tables,
+                        uint32_t log_pitch);
 /* Back, each coset by itself, in place.  plain: the values; coefficients are Montgomery forms. */
 void gpu_interpolate(struct gpu *g, struct gpu_matrix m, uint64_t inverse_tables, bool plain);
 

@@ -2,6 +2,8 @@
 #include "prover/cuda/driver.h"
 
 #include <dlfcn.h>
+#include <glob.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -215,12 +217,14 @@ static enum td_error find(struct driver *d, uint32_t ordinal, char *text)
 static enum td_error identify(struct driver *d, struct gpu_port *port, char *text)
 {
     char name[64] = "";
-    int major, minor;
+    int major, minor, cache_bytes;
     if (!CU(DriverGetVersion, &d->version) ||
         !CU(DeviceGetName, name, (int)sizeof name - 1, d->device) ||
         !CU(DeviceGetAttribute, &major, GPU_CU_MAJOR, d->device) ||
-        !CU(DeviceGetAttribute, &minor, GPU_CU_MINOR, d->device))
+        !CU(DeviceGetAttribute, &minor, GPU_CU_MINOR, d->device) ||
+        !CU(DeviceGetAttribute, &cache_bytes, GPU_CU_L2_BYTES, d->device))
         return TD_E_IO;
+    port->cache_bytes = cache_bytes > 0 ? (uint64_t)cache_bytes : 0;
     snprintf(port->name, sizeof port->name, "%s, sm_%d%d, CUDA %d.%d", name, major, minor,
              d->version / 1000, d->version % 1000 / 10);
     if (10 * major + minor >= 75)
@@ -262,11 +266,13 @@ static bool allocate(struct driver *d, struct gpu_port *port, uint64_t bytes_max
             return false;
         if (left < 2 * SPARE_BYTES) {
             snprintf(text, GPU_TEXT_BYTES,
-                     "only %zu of %zu MiB are free; nvidia-smi shows who has the rest", left >> 20,
-                     all >> 20);
+                     "only %zu of %zu MiB are free; nvidia-smi shows who has the rest, and "
+                     "prover.device_memory limits another worker",
+                     left >> 20, all >> 20);
             return false;
         }
         port->arena_bytes = left - SPARE_BYTES < bytes_max ? left - SPARE_BYTES : bytes_max;
+        port->free_bytes = left - SPARE_BYTES - port->arena_bytes;
         port->used_bytes = all - left + port->arena_bytes;
         result = d->MemAlloc(&d->arena, port->arena_bytes);
     }
@@ -331,4 +337,30 @@ bool gpu_driver_is_there(void)
 {
     const void *fatbin = GPU_FATBIN;
     return fatbin != NULL && dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL) != NULL;
+}
+
+static bool begins_with(const char *device, const char *file, const char *prefix)
+{
+    char path[PATH_MAX], line[16];
+    (void)snprintf(path, sizeof path, "%s/%s", device, file);
+    FILE *f = fopen(path, "r");
+    const bool matches = f != NULL && fgets(line, sizeof line, f) != NULL &&
+                         strncmp(line, prefix, strlen(prefix)) == 0;
+    if (f != NULL)
+        (void)fclose(f);
+    return matches;
+}
+
+bool gpu_card_is_listed(const char *folder)
+{
+    char pattern[PATH_MAX];
+    glob_t devices = {0};
+    bool found = false;
+    (void)snprintf(pattern, sizeof pattern, "%s/*", folder);
+    (void)glob(pattern, 0, NULL, &devices);
+    for (size_t i = 0; i < devices.gl_pathc && !found; i++) /* the class is "display controller" */
+        found = begins_with(devices.gl_pathv[i], "vendor", "0x10de") &&
+                begins_with(devices.gl_pathv[i], "class", "0x03");
+    globfree(&devices);
+    return found;
 }

@@ -16,5 +16,9 @@ TD_MUST_CHECK enum td_error gpu_driver_open_with(struct gpu_port *out, const cha
                                                  const void *fatbin, uint32_t ordinal,
                                                  uint64_t bytes_max, char text[GPU_TEXT_BYTES]);
 
+/* Returns whether a folder like /sys/bus/pci/devices lists one of NVIDIA's graphics or compute
+ * cards, with or without a driver. */
+bool gpu_card_is_listed(const char *folder);
+
 /* Are there kernels and a driver?  It is not started, so the process may still fork. */
 bool gpu_driver_is_there(void);

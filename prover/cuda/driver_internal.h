@@ -13,6 +13,7 @@ struct CUstream_st;
 
 #define GPU_CU_MAJOR 75u /* attributes: the compute capability */
 #define GPU_CU_MINOR 76u
+#define GPU_CU_L2_BYTES 38u
 #define GPU_CU_NON_BLOCKING 1u /* of a stream */
 #define GPU_CU_NO_TIMING 2u    /* of an event */
 #define GPU_CU_NO_MEMORY 2u    /* results */

@@ -28,7 +28,7 @@ GPU_FN uint32_t kb_add(uint32_t a, uint32_t b)
 GPU_OPAQUE uint32_t KB_MINUS_P = 0u - TD_KB_P;
 
 /* The same.  ptxas gives half of a kb_add to the multiplier, even where that is the busier unit;
- * a sum of three stays with the adder.  tests/prover/cuda/pipes.py shows the balance. */
+ * a sum of three stays with the adder.  The notes of `make gpu-forecast` show the balance. */
 GPU_FN uint32_t kb_add_on_adder(uint32_t a, uint32_t b)
 {
     return kb_lift(a + b + KB_MINUS_P);

@@ -13,23 +13,32 @@ void gpu_values_clear(const struct gpu_proof *w, uint32_t count)
     gpu_fill(w->g, w->plan.dots, 0, count * SUM_BYTES);
 }
 
-void gpu_values_point(const struct gpu_proof *w, uint32_t log_rows, struct prv_ext x)
+void gpu_values_point(const struct gpu_proof *w, uint32_t point, uint32_t log_rows,
+                      struct prv_ext x)
 {
-    struct gpu_powers powers = {.out = w->plan.scratch, .log_rows = log_rows};
+    struct gpu_powers powers = {
+        .out = w->plan.scratch + point * gpu_bytes(PRV_EXT_DEGREE, log_rows), .log_rows = log_rows};
     for (uint32_t i = log_rows; i-- > 0; x = prv_ext_mul(x, x))
         powers.factors[i] = gpu_ext_of(x);
     GPU_RUN(w->g, GPU_POWERS, powers, .threads = 1u << log_rows,
             .traffic_bytes = gpu_bytes(PRV_EXT_DEGREE, log_rows));
 }
 
-void gpu_values_add(const struct gpu_proof *w, uint32_t first, struct gpu_matrix m)
+void gpu_values_add(const struct gpu_proof *w, const uint32_t *first, uint32_t points,
+                    struct gpu_matrix m)
 {
-    struct gpu_dot dot = {w->plan.dots + first * SUM_BYTES, m.at, w->plan.scratch, m.width,
-                          m.log_rows};
-    GPU_RUN(w->g, GPU_DOT, dot, .blocks = (m.width + GPU_DOT_COLUMNS - 1) / GPU_DOT_COLUMNS,
-            .y = ((1u << m.log_rows) + GPU_DOT_ROWS - 1) / GPU_DOT_ROWS,
-            .shared_words = GPU_DOT_SHARED,
-            .traffic_bytes = gpu_bytes(m.width + PRV_EXT_DEGREE, m.log_rows));
+    TD_ASSERT(points == 1 || points == 2);
+    struct gpu_dot dot = {
+        {w->plan.dots + first[0] * SUM_BYTES, w->plan.dots + first[points - 1] * SUM_BYTES},
+        m.at,
+        w->plan.scratch,
+        m.width,
+        m.log_rows,
+        points - 1};
+    GPU_RUN(
+        w->g, GPU_DOT, dot, .blocks = (m.width + GPU_DOT_COLUMNS - 1) / GPU_DOT_COLUMNS * points,
+        .y = ((1u << m.log_rows) + GPU_DOT_ROWS - 1) / GPU_DOT_ROWS, .shared_words = GPU_DOT_SHARED,
+        .traffic_bytes = gpu_bytes(m.width + points * PRV_EXT_DEGREE, m.log_rows));
 }
 
 bool gpu_values_fetch(const struct prv_prover *p, struct prv_ext *out, uint32_t count)
@@ -45,18 +54,26 @@ bool gpu_values_fetch(const struct prv_prover *p, struct prv_ext *out, uint32_t 
     return true;
 }
 
-static bool open_class(const struct prv_prover *p, uint32_t class, bool next)
+/* Quotients, which come last, are opened only at z. */
+static bool open_class(const struct prv_prover *p, uint32_t class)
 {
     struct gpu_proof *w = p->self;
     const struct prv_class *c = &p->shape.classes[class];
-    uint32_t log = c->log_rows, width = next ? c->offset[PRV_QUOTIENT] : c->columns;
-    struct prv_ext *out = prv_room(p->job, width, sizeof *out);
+    const uint32_t log = c->log_rows, both = c->offset[PRV_QUOTIENT], count = c->columns + both;
+    const uint64_t at = w->plan.classes[class].coefficients;
+    struct prv_ext *out = prv_room(p->job, count, sizeof *out);
 
-    gpu_values_clear(w, width);
-    gpu_values_point(w, log, gpu_point(p, log, next));
-    gpu_values_add(w, 0, (struct gpu_matrix){w->plan.classes[class].coefficients, width, log, 1});
-    w->opened[class][next] = out;
-    return out != NULL && gpu_values_fetch(p, out, width);
+    if (out == NULL)
+        return false;
+    gpu_values_clear(w, count);
+    for (uint32_t next = 0; next < 2; next++)
+        gpu_values_point(w, next, log, gpu_point(p, log, next));
+    gpu_values_add(w, (uint32_t[]){0, c->columns}, 2, (struct gpu_matrix){at, both, log, 1});
+    gpu_values_add(w, &both, 1,
+                   (struct gpu_matrix){at + gpu_bytes(both, log), c->columns - both, log, 1});
+    w->opened[class][0] = out;
+    w->opened[class][1] = out + c->columns;
+    return gpu_values_fetch(p, out, count);
 }
 
 /* What a proof says of a chip at one point; returns its end. */
@@ -80,7 +97,7 @@ bool gpu_open_columns(struct prv_prover *p)
     if (p->set->widths != NULL)
         return gpu_open_blocks(p);
     for (uint32_t i = 0; i < p->shape.class_count; i++) {
-        if (!open_class(p, i, false) || !open_class(p, i, true))
+        if (!open_class(p, i))
             return false;
     }
     for (const struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++)

@@ -17,18 +17,21 @@ GPU_FN void powers(const struct gpu_powers *a, struct gpu_thread t)
     ext_store(GPU_AT(uint32_t, a->out) + t.index, (size_t)1 << a->log_rows, x);
 }
 
-/* Blocks that run together have the same rows, so that weights come from the cache. */
+/* Blocks that run together have the same rows, and those for two points the same columns too.  So
+ * weights come from the cache, and columns are read from memory once. */
 GPU_FN void dot(const struct gpu_dot *a, struct gpu_thread t)
 {
-    uint32_t rows = 1u << a->log_rows, first = t.x * GPU_DOT_COLUMNS;
+    uint32_t rows = 1u << a->log_rows, first = (t.x >> a->log_points) * GPU_DOT_COLUMNS;
+    const uint32_t point = t.x & a->log_points;
     uint32_t width = gpu_min(a->width - first, GPU_DOT_COLUMNS);
     if (t.phase == 0) {
         const uint32_t *columns = GPU_AT(const uint32_t, a->columns) + (size_t)first * rows;
+        const uint32_t *weights = GPU_AT(const uint32_t, a->weights) + (size_t)5 * point * rows;
         struct ext_sum sums[GPU_DOT_COLUMNS] = {{{0}}};
         uint32_t end = gpu_min(rows, (t.y + 1) * GPU_DOT_ROWS);
         GPU_ROLLED
         for (uint32_t k = t.y * GPU_DOT_ROWS + t.id; k < end; k += 256) {
-            struct gpu_ext weight = ext_load(GPU_AT(const uint32_t, a->weights) + k, rows);
+            struct gpu_ext weight = ext_load(weights + k, rows);
             GPU_UNROLLED
             for (uint32_t c = 0; c < GPU_DOT_COLUMNS; c++)
                 ext_accumulate(&sums[c], weight, c < width ? columns[c * rows + k] : 0);
@@ -40,7 +43,7 @@ GPU_FN void dot(const struct gpu_dot *a, struct gpu_thread t)
         uint64_t sum = 0;
         for (uint32_t i = 0; i < 256; i++)
             sum += t.shared[257 * t.id + i];
-        gpu_atomic_add(GPU_AT(uint64_t, a->sums) + 5 * first + t.id, sum);
+        gpu_atomic_add(GPU_AT(uint64_t, a->sums[point]) + 5 * first + t.id, sum);
     }
 }
 

@@ -1,9 +1,6 @@
-#define _POSIX_C_SOURCE 200809L
 #include "prover/cuda/gpu.h"
 
-#include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "base/core/keccak.h"
 #include "base/core/poseidon2_tables.h"
@@ -14,13 +11,17 @@
 #include "prover/stark/verify.h"
 
 #define ATTEMPTS 2u
-#define COPIERS 3u /* beside the caller: four cores copy about as fast as PCIe 5 */
+#define DRIVER_BYTES (UINT64_C(1) << 30) /* of a process, beside its arena */
+#define GROWTH_MAX 4u /* of the arena: then two of the largest proofs keep all extensions */
+#define COPIERS 3u    /* beside the caller: four cores copy about as fast as PCIe 5 */
 
 /* ---- the device */
 
 static enum td_error open_port(struct gpu *g)
 {
-    enum td_error err = g->open(&g->port, g->ordinal, gpu_arena_bytes(g->mem_limit_bytes), g->text);
+    pthread_mutex_lock(&g->regions_lock);
+    enum td_error err = g->open(&g->port, g->ordinal, g->arena_bytes_max, g->text);
+    pthread_mutex_unlock(&g->regions_lock);
     g->failed = err != TD_OK;
     g->copiers = g->failed ? NULL : td_pool_new(COPIERS);
     return err;
@@ -31,9 +32,10 @@ enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal, uint6
     const struct prv_ext x = {{{0}, {1}}};
     *g = (struct gpu){.open = open,
                       .ordinal = ordinal,
-                      .mem_limit_bytes = mem_limit_bytes,
+                      .arena_bytes_max = gpu_arena_bytes(mem_limit_bytes),
                       .patience_ms = GPU_PATIENCE_MS,
-                      .lock = PTHREAD_MUTEX_INITIALIZER};
+                      .turns = GPU_TURNS_INIT,
+                      .regions_lock = PTHREAD_MUTEX_INITIALIZER};
     memcpy(g->constants[0].p2.full, TD_P2_FULL_24, sizeof TD_P2_FULL_24);
     memcpy(g->constants[0].p2.partial, TD_P2_PART_24, sizeof TD_P2_PART_24);
     memcpy(g->constants[1].keccak, TD_KECCAK_ROUND_CONSTANTS, sizeof TD_KECCAK_ROUND_CONSTANTS);
@@ -44,120 +46,42 @@ enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal, uint6
 
 void gpu_close(struct gpu *g)
 {
+    pthread_mutex_lock(&g->regions_lock);
     gpu_regions_drop(g, 0, UINTPTR_MAX);
     if (g->port.self != NULL && !g->port.close(g->port.self))
         g->lost = true;
+    g->port.self = NULL;
+    g->closings++;
+    pthread_mutex_unlock(&g->regions_lock);
     td_pool_free(g->copiers);
     g->copiers = NULL;
-    g->port.self = NULL;
     g->failed = true;
 }
 
-/* ---- one attempt */
-
-static void list_chips(struct gpu_proof *w, const struct prv_machine *machine)
+enum td_error gpu_grow(struct gpu *g)
 {
-    const struct prv_shape *shape = &w->plan.committed;
-    uint32_t taken[PRV_HEIGHTS_MAX][PRV_TREE_COUNT] = {{0}};
-    for (uint32_t c = 0; c < machine->chip_count; c++) {
-        struct gpu_chip chip = {
-            .air = &machine->chips[c], .index = c, .log_rows = shape->log_rows[c]};
-        if (chip.log_rows == PRV_ABSENT)
-            continue;
-        while (shape->packed_log_rows == 0 && shape->classes[chip.class].log_rows != chip.log_rows)
-            chip.class += 1;
-        const struct prv_class *class = &shape->classes[chip.class];
-        for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
-            chip.first[tree] = class->offset[tree] + w->plan.zeros[tree] + taken[chip.class][tree];
-            taken[chip.class][tree] +=
-                prv_packed_count(prv_chip_width(chip.air, tree), class->log_rows - chip.log_rows);
-        }
-        w->chips[w->chip_count++] = chip;
-    }
-}
-
-static bool fits(struct gpu_proof *w, const struct prv_key *key, const struct prv_shape *shape)
-{
-    struct gpu *g = w->g;
-    uint64_t log_bytes = 0;
-    for (uint32_t c = 0; c < key->machine->chip_count; c++) {
-        const struct air_chip *air = &key->machine->chips[c];
-        if (shape->log_rows[c] != PRV_ABSENT &&
-            gpu_program_block(air, true).shared_words > GPU_SHARED_WORDS_MAX) {
-            snprintf(g->text, sizeof g->text,
-                     "the constraints of table %s need more shared memory than a block has",
-                     air->name);
-            return false;
-        }
-        log_bytes += gpu_log_bytes(w->trace, c);
-    }
-    if (gpu_plan_init(&w->plan, key, shape, log_bytes, g->port.arena, g->port.arena_bytes))
-        return true;
-    snprintf(g->text, sizeof g->text,
-             "this proof needs %" PRIu64 " MiB on the device and has %" PRIu64 "; %s",
-             (w->plan.least_bytes >> 20) + 1, g->port.arena_bytes >> 20,
-             g->port.arena_bytes < gpu_arena_bytes(g->mem_limit_bytes)
-                 ? "the card has no more, so lower prover.mem_limit where proofs are planned"
-                 : "allow more with prover.mem_limit");
-    return false;
-}
-
-static void add_regions(const struct gpu_proof *w, const struct prv_program *program,
-                        const struct td_arena *arena)
-{
-    const uint32_t *first = NULL, *end = NULL;
-    for (const struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++) {
-        if (chip->air->fixed_count == 0)
-            continue;
-        const uint32_t *from = program->values[chip->index];
-        const uint32_t *to = from + ((size_t)chip->air->fixed_count << chip->log_rows);
-        first = first == NULL || from < first ? from : first;
-        end = end == NULL || to > end ? to : end;
-    }
-    gpu_region_add(w->g, arena->base, arena->used);
-    gpu_region_add(w->g, first, (uintptr_t)end - (uintptr_t)first);
-}
-
-enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof, const struct prv_program *program,
-                          const struct gpu_trace *trace, const struct prv_job *job)
-{
-    static const struct prv_stages STAGES = {
-        gpu_commit,   gpu_open_columns, gpu_fri_begin,     gpu_commit_word, gpu_fri_fold,
-        gpu_fri_last, gpu_find_nonce,   gpu_rows_at,       gpu_groups_at,   gpu_paths_at,
-        gpu_commit_q, gpu_open_packed,  gpu_packed_rows_at};
-    struct gpu_proof w = {.g = g, .trace = trace};
-    struct prv_shape shape;
-    uint8_t log_rows[AIR_CHIPS_MAX] = {0};
-
-    *proof = (struct td_bytes){0};
-    if (g->failed)
-        return TD_E_IO;
-    for (uint32_t c = 0; c < program->key.machine->chip_count; c++)
-        log_rows[c] = trace->main[c].log_rows;
-    if (!prv_shape_init(&shape, &program->key, log_rows))
-        return TD_E_RANGE;
-    if (!fits(&w, &program->key, &shape))
-        return TD_E_LIMIT;
-    list_chips(&w, program->key.machine);
-    if (trace->in_place)
-        add_regions(&w, program, job->arena);
-    g->peak_bytes = w.plan.bytes;
-    enum td_error err = prv_prove_by(&STAGES, &w, proof, program, trace->main, trace->publics, job);
-    /* What a cancelled proof has left running must meet neither the next one's uploads, nor the
-     * next trace in this memory. */
-    return gpu_finish(g) ? err : TD_E_IO;
+    const uint64_t least = g->arena_bytes_max, left = least + DRIVER_BYTES;
+    if (g->port.free_bytes <= left)
+        return TD_OK;
+    const uint64_t bytes = least + g->port.free_bytes - left;
+    gpu_close(g);
+    g->arena_bytes_max = bytes < GROWTH_MAX * least ? bytes : GROWTH_MAX * least;
+    return g->lost ? TD_E_IO : open_port(g);
 }
 
 /* ---- a proof that counts */
 
-struct turn {
+struct gpu_turn {
     struct gpu *g;
     const struct prv_job *job;
     struct gpu_outcome *outcome;
     enum prv_stage stage;
+    struct gpu_lease lease;
+    bool is_taken, is_cancelled; /* the latter while it waited to resume */
+    uint32_t closings;           /* of the device when the lease began */
 };
 
-static void book_traffic(const struct turn *t)
+static void book_traffic(const struct gpu_turn *t)
 {
     t->outcome->traffic_bytes[t->stage] += t->g->traffic_bytes;
     t->g->traffic_bytes = 0;
@@ -165,14 +89,36 @@ static void book_traffic(const struct turn *t)
 
 static bool on_stage(void *self, enum prv_stage stage, uint32_t part, uint32_t parts)
 {
-    struct turn *t = self;
+    struct gpu_turn *t = self;
+    TD_ASSERT(t->is_taken);
     book_traffic(t);
     t->stage = stage;
-    t->g->steps++;
+    t->g->turns.steps++;
     return t->job->progress == NULL || t->job->progress(t->job->self, stage, part, parts);
 }
 
-/* With the lock held, and the reason in g->text. */
+void gpu_pause(struct gpu_turn *t)
+{
+    book_traffic(t);
+    t->is_taken = false;
+    gpu_turn_end(&t->g->turns);
+}
+
+bool gpu_resume(struct gpu_turn *t)
+{
+    t->is_taken = t->is_taken || gpu_turn_take(&t->g->turns, &t->lease, t->job);
+    t->is_cancelled = !t->is_taken;
+    return t->is_taken && t->closings == t->g->closings;
+}
+
+void gpu_leave(struct gpu_turn *t)
+{
+    gpu_lease_end(&t->g->turns, &t->lease);
+    if (t->is_taken)
+        gpu_pause(t);
+}
+
+/* With the turn, and the reason in g->text. */
 static void count_failure(struct gpu *g, struct gpu_outcome *outcome)
 {
     gpu_close(g);
@@ -197,53 +143,71 @@ static void open_again(struct gpu *g)
     memcpy(g->text, why, sizeof why);
 }
 
-/* Takes the lock; false: cancelled.  Silent behind a device that is stuck, so that leases end. */
-static bool await_turn(struct gpu *g, const struct prv_job *job)
+/* Take the turn and a lease, and plan the proof there.  After TD_E_CANCELLED it has neither. */
+static enum td_error enter(struct gpu_turn *t, struct gpu_proof *w, const struct prv_key *key)
 {
-    for (uint32_t seen = g->steps;;) {
-        struct timespec until;
-        clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_sec += 1;
-        if (pthread_mutex_timedlock(&g->lock, &until) == 0)
-            return true;
-        uint32_t steps = g->steps;
-        if (steps != seen && job->progress != NULL &&
-            !job->progress(job->self, PRV_STAGE_MAIN, 0, 1))
-            return false;
-        seen = steps;
+    struct gpu *g = t->g;
+    for (;;) {
+        t->is_taken = gpu_turn_take(&g->turns, &t->lease, t->job);
+        if (!t->is_taken)
+            return TD_E_CANCELLED;
+        if (gpu_is_usable(g) && g->port.self == NULL)
+            open_again(g);
+        if (!gpu_is_usable(g))
+            return TD_E_IO;
+        if (!gpu_proof_plan(w, key, 0, g->port.arena_bytes))
+            return TD_E_LIMIT;
+        t->lease.bytes = w->plan.bytes;
+        if (gpu_lease_take(&g->turns, &t->lease, g->port.arena_bytes))
+            break;
+        gpu_pause(t);
     }
+    const bool fits = gpu_proof_plan(w, key, t->lease.offset, t->lease.bytes);
+    TD_ASSERT(fits);
+    t->closings = g->closings;
+    t->outcome->peak_bytes = w->plan.bytes;
+    g->traffic_bytes = 0;
+    return TD_OK;
 }
 
-static enum td_error take_turn(struct turn t, struct td_bytes *proof,
+static enum td_error run(struct gpu_turn *t, struct gpu_proof *w, struct td_bytes *proof,
+                         const struct prv_program *program)
+{
+    struct gpu *g = t->g;
+    struct prv_job job = *t->job;
+    job.progress = on_stage;
+    job.self = t;
+    const enum td_error err = gpu_proof_run(w, proof, program, &job);
+    if (!t->is_taken) /* which it gives up only when the device has done all that it was asked */
+        return t->is_cancelled ? TD_E_CANCELLED : err;
+    if (t->closings != g->closings) /* another proof has failed meanwhile, and was counted */
+        return TD_E_IO;
+    /* What a cancelled proof has left running must meet neither the next one's uploads, nor the
+     * next trace in this memory. */
+    if (gpu_finish(g))
+        return err;
+    count_failure(g, t->outcome);
+    return TD_E_IO;
+}
+
+static enum td_error take_turn(struct gpu_turn t, struct td_bytes *proof,
                                const struct prv_program *program, const struct gpu_trace *trace)
 {
     struct gpu *g = t.g;
-    struct prv_job job = *t.job;
-    enum td_error err = TD_E_IO;
+    struct gpu_proof w = {.g = g, .trace = trace, .turn = &t};
 
-    job.progress = on_stage;
-    job.self = &t;
     memset(t.outcome->traffic_bytes, 0, sizeof t.outcome->traffic_bytes);
-    if (!await_turn(g, t.job))
-        return TD_E_CANCELLED;
-    if (gpu_is_usable(g) && g->port.self == NULL)
-        open_again(g);
-    if (gpu_is_usable(g)) {
-        const bool has_refused = g->why_copied[0] != '\0';
-        g->traffic_bytes = 0;
-        err = gpu_attempt(g, proof, program, trace, &job);
-        if (err == TD_E_IO && !has_refused) /* a device that has failed refuses everything */
-            g->why_copied[0] = '\0';
-        else if (!has_refused)
-            memcpy(t.outcome->why_copied, g->why_copied, sizeof g->why_copied);
-        book_traffic(&t);
-        t.outcome->peak_bytes = g->peak_bytes;
-        if (err == TD_E_IO)
-            count_failure(g, t.outcome);
-    }
-    if (err != TD_OK)
+    enum td_error err = gpu_proof_prepare(&w, program, t.job);
+    if (err == TD_OK)
+        err = enter(&t, &w, &program->key);
+    if (err == TD_OK)
+        err = run(&t, &w, proof, program);
+    if (err != TD_OK && t.is_taken)
         memcpy(t.outcome->text, g->text, sizeof g->text);
-    pthread_mutex_unlock(&g->lock);
+    gpu_leave(&t);
+    /* A device that has failed refuses everything. */
+    if (err != TD_E_IO && w.why_copied[0] != '\0' && !atomic_exchange(&g->has_refused, true))
+        memcpy(t.outcome->why_copied, w.why_copied, sizeof w.why_copied);
     return err;
 }
 
@@ -264,13 +228,14 @@ static enum td_error verify(struct gpu *g, struct gpu_outcome *outcome, const st
         return TD_OK;
     snprintf(outcome->text, sizeof outcome->text, "its proof is wrong (%s)",
              prv_verdict_text(verdict));
-    pthread_mutex_lock(&g->lock);
+    gpu_turn_take(&g->turns, NULL, NULL);
+    /* This overwrites the arena, but the closing that follows ends a paused proof anyway. */
     if (trace->log != NULL && !g->failed &&
         gpu_check_log(g, &kernels, key->machine, trace) == TD_E_IO)
         snprintf(outcome->text, sizeof outcome->text, "its proof is wrong (%.170s)", kernels.first);
     memcpy(g->text, outcome->text, sizeof g->text);
     count_failure(g, outcome);
-    pthread_mutex_unlock(&g->lock);
+    gpu_turn_end(&g->turns);
     return TD_E_IO;
 }
 
@@ -292,7 +257,8 @@ enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, struct gpu_outcom
     TD_ASSERT(program->key.set->hash != PRV_HASH_FR); /* it has no kernels */
     *outcome = (struct gpu_outcome){0};
     for (uint32_t i = 0; i < ATTEMPTS && err == TD_E_IO; i++) {
-        err = take_turn((struct turn){g, job, outcome, PRV_STAGE_MAIN}, proof, program, trace);
+        err = take_turn((struct gpu_turn){.g = g, .job = job, .outcome = outcome}, proof, program,
+                        trace);
         if (err == TD_OK)
             err = verify(g, outcome, &program->key, trace, *proof);
         if (err == TD_OK) {

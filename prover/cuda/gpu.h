@@ -8,8 +8,8 @@
  * 1. Nothing that comes from the device is trusted, and none of it reaches an assertion.
  * 2. After GPU_STRIKES_MAX proofs in a row that failed twice, the device is left alone.  The first
  *    such proof only makes it change to the plain kernels, if it has them.
- * 3. Any number of threads may be in gpu_prove.  They take turns on the device and its one arena;
- *    each verifies while the next has its turn.  All else but gpu_forget is for one thread.
+ * 3. Any number of threads may be in gpu_prove.  They take turns on the device (turns.h), and each
+ *    prepares and verifies while another has its turn.  All else but gpu_forget is for one thread.
  * 4. Who waits for a turn reports progress, and can be cancelled, as long as the device makes some.
  * 5. When gpu_prove returns, every upload has ended, unless the device is lost: then the trace's
  *    memory may be unmapped, but must not be written.
@@ -20,6 +20,7 @@
 #include <stdatomic.h>
 
 #include "prover/cuda/port.h"
+#include "prover/cuda/turns.h"
 #include "prover/machine/segment.h"
 
 #define GPU_STRIKES_MAX 3u
@@ -28,11 +29,13 @@
 /* One for each of 32 threads and for each program's fixed columns; what finds no place is copied.
  */
 #define GPU_REGIONS_MAX 96u
+#define GPU_PROOF_REGIONS 2u /* its trace and its program's fixed columns */
 
 /* Host memory that the driver was asked to register. */
 struct gpu_region {
     const uint8_t *base;
-    size_t bytes; /* 0: it refused, and is not asked again */
+    size_t bytes;      /* 0: it refused, and is not asked again */
+    uint32_t closings; /* of the device by then: the next one ends the region */
 };
 
 struct gpu_counts {
@@ -47,23 +50,25 @@ struct gpu {
     gpu_open_fn *open_plain;        /* check.h; NULL when there is nothing left to fall back to */
     char why_plain[GPU_TEXT_BYTES]; /* empty until the fast kernels are given up */
     uint32_t ordinal;
-    uint64_t mem_limit_bytes;
+    uint64_t arena_bytes_max;
     bool failed;               /* commands are dropped until the port is opened anew */
     char text[GPU_TEXT_BYTES]; /* what went wrong last */
     uint32_t patience_ms;
-    pthread_mutex_t lock;   /* of all but the next three */
-    _Atomic uint32_t steps; /* of all proofs; wraps */
+    struct gpu_turns turns; /* guard all fields that are not atomic or have another lock */
     _Atomic uint32_t strikes;
     atomic_bool
         lost; /* it hangs, or does not open again: after most faults CUDA refuses the process */
-    uint64_t peak_bytes;    /* of the arena, in the last proof */
     uint64_t traffic_bytes; /* read and written by kernels, each array once a launch */
     struct td_pool
         *copiers;  /* while open, or NULL; a job's pool may be busy with a proof on the CPU */
     uint32_t turn; /* the buffer of the next upload */
+    struct gpu_region in_place[GPU_PROOF_REGIONS]; /* of the proof that uploads */
+    /* Of the next three.  It is taken after the turn, and the port opens and closes only with both.
+     */
+    pthread_mutex_t regions_lock;
     struct gpu_region regions[GPU_REGIONS_MAX]; /* while open */
-    uint32_t region_count;
-    char why_copied[GPU_TEXT_BYTES]; /* empty until the driver refuses to register a region */
+    uint32_t region_count, closings;
+    atomic_bool has_refused;                /* to register a region */
     union gpu_round_constants constants[2]; /* Poseidon2's, keccak's */
     struct gpu_frobenius frobenius;
 };
@@ -78,6 +83,7 @@ struct gpu_trace {
     /* Register two regions, so that the device reads them without a copy: what job->arena holds,
      * and the program's fixed columns.  Each lies in one mapping, which needs gpu_forget. */
     bool in_place;
+    bool lacks_cubes; /* a circuit's trace, made with PRV_TRACE_NO_CUBES */
 };
 
 /* What became of one proof. */
@@ -106,6 +112,10 @@ static inline bool gpu_is_usable(const struct gpu *g)
 TD_MUST_CHECK enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal,
                                      uint64_t mem_limit_bytes);
 void gpu_close(struct gpu *g);
+
+/* Opens the device again with a larger arena, if it has more free memory than a second process like
+ * this one would need.  It has gpu_open's errors, after which the device is closed. */
+TD_MUST_CHECK enum td_error gpu_grow(struct gpu *g);
 
 /* A proof that prv_verify has accepted, in job->arena.  TD_E_CANCELLED on request; after any other
  * error it is for the CPU to make, and the arena is as before.  Fills *outcome in any case. */

@@ -26,6 +26,7 @@
     X(GPU_KECCAK_GRIND, keccak_grind, gpu_grind, 128, 1)                                           \
     X(GPU_EXPAND, expand, gpu_expand, 128, 2)                                                      \
     X(GPU_EXPAND_CALLS, expand_calls, gpu_expand_calls, 128, 1)                                    \
+    X(GPU_EXPAND_HASHES, expand_hashes, gpu_expand_hashes, 128, 1)                                 \
     X(GPU_LOOKUPS, lookups, gpu_lookups, GPU_AIR_THREADS, 1)                                       \
     X(GPU_FRACTIONS, fractions, gpu_fractions, GPU_AIR_THREADS, 1)                                 \
     X(GPU_SCAN, scan, gpu_scan, 256, 5)                                                            \
@@ -73,9 +74,9 @@ struct gpu_twiddles {
 #define GPU_NTT_HIGH_SHARED (16u * 528)
 
 struct gpu_ntt {
-    uint64_t to, from, table; /* to == from is allowed */
-    uint64_t words;           /* of all columns; the pitch of cosets in `to` */
-    uint64_t from_pitch, table_pitch;
+    uint64_t to, from, table;                   /* to == from is allowed */
+    uint64_t words;                             /* of all columns */
+    uint64_t to_pitch, from_pitch, table_pitch; /* of cosets */
     uint32_t log_rows;
     uint32_t scale; /* of the inverse's result */
 };
@@ -114,7 +115,7 @@ struct gpu_grind {
     union gpu_round_constants constants;
 };
 
-/* ---- air.cuh */
+/* ---- air.cuh; a grid's y is the chunk of a program (program.h) */
 
 #define GPU_AIR_THREADS 128u
 
@@ -128,14 +129,15 @@ struct gpu_grind {
 enum gpu_code { GPU_OP_ADD, GPU_OP_SUB, GPU_OP_MUL, GPU_OP_YIELD };
 
 /* slot `to` = a op b; or yield a.  Where that is a multiplicity, `to` is the bus and b the tuple's
- * length. */
+ * length.  A program begins with a header for each chunk: `to` is the index of its first operation,
+ * and it has the items from a to b - 1. */
 struct __attribute__((aligned(16))) gpu_op {
     uint32_t code, to, a, b;
 };
 
 struct gpu_table {
     uint64_t ops, fixed, main;
-    uint32_t log_rows, interactions;
+    uint32_t log_rows, log_chunks, interactions;
     uint32_t block_rows; /* threads of a block that have a row: as many as have room for slots */
 };
 
@@ -143,16 +145,18 @@ struct gpu_challenges {
     struct gpu_ext base, powers[12]; /* a; -g, -g^2, .. */
 };
 
-/* Bus columns on the trace; a row's sum of fractions is left where the running sum will be. */
+/* Bus columns on the trace, but for the running sum; `sums` gets each chunk's sum of fractions, as
+ * [5][chunks][rows]. */
 struct gpu_fractions {
     struct gpu_table table;
-    uint64_t bus, scratch;           /* of one width */
+    uint64_t bus, scratch; /* of one width */
+    uint64_t sums;
     uint32_t first_block, log_strip; /* a launch has 2^log_strip rows, as the scratch does */
     struct gpu_challenges challenges;
     struct gpu_frobenius frobenius;
 };
 
-/* Combined constraints over x^rows - 1, on one coset. */
+/* Each chunk's combined constraints over x^rows - 1 on one coset, as [5][chunks][rows]. */
 struct gpu_quotient {
     struct gpu_table table;
     uint64_t out, bus, twiddles, alphas; /* 1, alpha, alpha^2, .. as struct gpu_ext */
@@ -205,6 +209,13 @@ struct gpu_expand_calls {
     union gpu_round_constants constants; /* Poseidon2's */
 };
 
+/* The S-box columns of a circuit's hash table, from the 24 columns that it permutes. */
+struct gpu_expand_hashes {
+    uint64_t cubes, states;
+    uint32_t log_rows;
+    union gpu_round_constants constants;
+};
+
 /* A tuple x on this bus counts in row (weights . x - base) >> shift of `column`; 0: nowhere. */
 struct gpu_counter {
     uint64_t column;
@@ -226,14 +237,14 @@ struct gpu_powers {
     struct gpu_ext factors[21];
 };
 
-#define GPU_DOT_COLUMNS 4u  /* of a block: the grid's x */
+#define GPU_DOT_COLUMNS 4u  /* of a block; the grid's x counts these groups, times the points */
 #define GPU_DOT_ROWS 16384u /* y */
 #define GPU_DOT_SHARED (5u * GPU_DOT_COLUMNS * 257)
 
-/* sums[column][5], integers of 64 bits, grow by the column's weighted sum. */
+/* sums[point][column][5], integers of 64 bits, grow by the column's weighted sum. */
 struct gpu_dot {
-    uint64_t sums, columns, weights;
-    uint32_t width, log_rows;
+    uint64_t sums[2], columns, weights; /* [points][5][rows] */
+    uint32_t width, log_rows, log_points;
 };
 
 /* Two weighted sums of all columns; weights[column][2], struct gpu_ext. */

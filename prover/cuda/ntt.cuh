@@ -46,7 +46,7 @@ GPU_FN struct tile tile_of(const struct gpu_ntt *a, uint32_t coset, uint32_t ind
     uint64_t first = (uint64_t)index << log, left = a->words - first;
     struct tile tile = {GPU_AT(const uint32_t, a->from) + coset * a->from_pitch + first,
                         GPU_AT(const uint32_t, a->table) + coset * a->table_pitch,
-                        GPU_AT(uint32_t, a->to) + coset * a->words + first,
+                        GPU_AT(uint32_t, a->to) + coset * a->to_pitch + first,
                         left >> log != 0 ? 1u << log : (uint32_t)left,
                         a->log_rows,
                         inverse};

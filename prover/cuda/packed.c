@@ -33,6 +33,7 @@ void gpu_pad_blocks(const struct prv_prover *p)
             gpu_fill(w->g, column_at(p, w->plan.committed.classes[0].offset[tree]), 0,
                      gpu_bytes(w->plan.zeros[tree], log));
     }
+    gpu_extend_early(p, PRV_MAIN, 0, 0, w->plan.zeros[PRV_MAIN]);
     for (const struct prv_block *b = p->packed.blocks; b < blocks_end(p); b++) {
         const uint64_t used = gpu_bytes(b->width, log - b->log_k), all = gpu_bytes(b->count, log);
         if (used < all)
@@ -42,12 +43,13 @@ void gpu_pad_blocks(const struct prv_prover *p)
 
 /* ---- at z and g z */
 
-static void open_height(const struct prv_prover *p, uint32_t log, uint32_t next)
+static void open_height(const struct prv_prover *p, uint32_t log)
 {
-    gpu_values_point(p->self, log, gpu_point(p, log, next));
+    for (uint32_t next = 0; next < 2; next++)
+        gpu_values_point(p->self, next, log, gpu_point(p, log, next));
     for (const struct prv_block *b = p->packed.blocks; b < blocks_end(p); b++) {
-        if (p->shape.log_rows[b->chip] == log && next < prv_block_points(b))
-            gpu_values_add(p->self, b->openings[next],
+        if (p->shape.log_rows[b->chip] == log)
+            gpu_values_add(p->self, b->openings, prv_block_points(b),
                            (struct gpu_matrix){column_at(p, first_column(p, b)), b->width, log, 1});
     }
 }
@@ -55,8 +57,8 @@ static void open_height(const struct prv_prover *p, uint32_t log, uint32_t next)
 bool gpu_open_blocks(struct prv_prover *p)
 {
     gpu_values_clear(p->self, p->shape.opened);
-    for (uint32_t i = 0; i < 2 * p->shape.class_count; i++)
-        open_height(p, p->shape.classes[i / 2].log_rows, i % 2);
+    for (uint32_t i = 0; i < p->shape.class_count; i++)
+        open_height(p, p->shape.classes[i].log_rows);
     return gpu_values_fetch(p, p->opened, p->shape.opened);
 }
 
@@ -136,8 +138,9 @@ bool gpu_open_packed(struct prv_prover *p)
     struct prv_ext *all = prv_room(p->job, c->columns, sizeof *all);
 
     gpu_values_clear(w, c->columns);
-    gpu_values_point(w, c->log_rows, p->packed.zeta);
-    gpu_values_add(w, 0, (struct gpu_matrix){column_at(p, 0), c->columns, c->log_rows, 1});
+    gpu_values_point(w, 0, c->log_rows, p->packed.zeta);
+    gpu_values_add(w, &(uint32_t){0}, 1,
+                   (struct gpu_matrix){column_at(p, 0), c->columns, c->log_rows, 1});
     if (all == NULL || !gpu_values_fetch(p, all, c->columns))
         return false;
     for (const struct prv_block *b = p->packed.blocks; b < blocks_end(p); b++)

@@ -1,6 +1,7 @@
 #include "prover/cuda/plan.h"
 
 #include "prover/cuda/device_internal.h"
+#include "prover/cuda/program.h"
 #include "prover/stark/prove_internal.h"
 
 #define ALIGN UINT64_C(256)
@@ -62,15 +63,26 @@ static void place_q(struct gpu_plan *out, uint64_t *next, const struct prv_set *
     }
 }
 
+uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_shape *shape)
+{
+    uint64_t count = 0;
+    for (uint32_t c = 0; c < machine->chip_count; c++)
+        count += shape->log_rows[c] != PRV_ABSENT ? gpu_program_ops_max(&machine->chips[c]) : 0;
+    return count;
+}
+
 static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_machine *machine,
                         const struct prv_shape *shape)
 {
     const uint64_t ext = sizeof(struct gpu_ext);
-    uint64_t columns = 0;
+    uint64_t columns = 0, parts = 0;
     for (uint32_t c = 0; c < machine->chip_count; c++) {
-        const struct air_chip *chip = &machine->chips[c];
-        out->ops[c] = take(next, sizeof(struct gpu_op) * (chip->asserts.count + chip->says.count));
+        const uint32_t log = shape->log_rows[c];
+        if (log != PRV_ABSENT && gpu_log_chunks_max(log) > 0)
+            parts = most(parts, ext << (log + gpu_log_chunks_max(log)));
     }
+    out->ops = take(next, sizeof(struct gpu_op) * gpu_plan_ops_max(machine, shape));
+    out->parts = take(next, parts);
     for (uint32_t i = 0; i < shape->class_count; i++) {
         out->classes[i].weights = take(next, 2 * ext * (shape->classes[i].columns + 1));
         columns = most(columns, shape->classes[i].columns);
@@ -78,7 +90,7 @@ static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_m
     out->alphas = take(next, ext * AIR_ASSERTS_MAX);
     out->sums = take(next, ext * AIR_CHIPS_MAX);
     out->totals = take(next, (ext << PRV_LOG_ROWS_MAX) / GPU_SCAN_TILE);
-    out->dots = take(next, sizeof(uint64_t) * PRV_EXT_DEGREE * most(columns, shape->opened));
+    out->dots = take(next, sizeof(uint64_t) * PRV_EXT_DEGREE * most(2 * columns, shape->opened));
     out->nonce = take(next, sizeof(uint32_t));
     out->list = take(next, sizeof(uint64_t) * GPU_LIST_MAX);
     out->gathered =
@@ -164,10 +176,11 @@ bool gpu_plan_init(struct gpu_plan *out, const struct prv_key *key, const struct
     out->least_bytes = next - arena;
     if (next > end)
         return false;
-    next = most(next, out->scratch + scratch_for(key, shape, LOG_LAUNCH));
+    (void)take(&next, most(next, out->scratch + scratch_for(key, shape, LOG_LAUNCH)) - next);
     next = next < end ? next : end;
     out->scratch_bytes = next - out->scratch;
-    for (enum prv_tree tree = PRV_MAIN; tree < PRV_TREE_COUNT; tree++) {
+    for (uint32_t k = 0; k < PRV_TREE_COUNT; k++) {
+        const enum prv_tree tree = (PRV_MAIN + k) % PRV_TREE_COUNT; /* the fixed one gains least */
         for (uint32_t i = 0; i < shape->class_count; i++) {
             const struct prv_class *class = &shape->classes[i];
             uint64_t bytes = gpu_bytes(class->width[tree], class->log_rows) << key->set->log_blowup;

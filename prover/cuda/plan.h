@@ -26,7 +26,7 @@ struct gpu_plan {
      */
     uint32_t zeros[PRV_TREE_COUNT];
     uint64_t least_bytes, bytes; /* what it needs; what it takes */
-    uint64_t ops[AIR_CHIPS_MAX];
+    uint64_t ops, parts;         /* all programs; what the chunks of one give */
     uint64_t alphas, sums, totals, dots, nonce, list, gathered;
     struct gpu_class_plan classes[PRV_HEIGHTS_MAX];
     struct {
@@ -44,6 +44,9 @@ struct gpu_plan {
 };
 
 #define GPU_LIST_MAX (PRV_QUERIES_MAX * PRV_LOG_DOMAIN_MAX) /* gathered at once: a tree's paths */
+
+/* Returns the most operations that the programs of all tables of this shape have. */
+uint64_t gpu_plan_ops_max(const struct prv_machine *machine, const struct prv_shape *shape);
 
 /* False when arena_bytes < out->least_bytes.  log_bytes: of the execution log, which passes through
  * the scratch. */

@@ -6,7 +6,7 @@
  * 2. The host's side of a copy lies in the pinned memory, or for an upload within one registered
  * region, and is the device's until then.
  * 3. A failure may be reported by any later call.  After it only `close` is of use.
- * 4. One thread at a time, not always the same. */
+ * 4. One thread at a time, not always the same; but another may be in register_host meanwhile. */
 #pragma once
 
 #include <stdbool.h>
@@ -63,6 +63,8 @@ struct gpu_port {
     bool (*register_host)(void *self, const void *host, size_t bytes, char text[GPU_TEXT_BYTES]);
     /* Wait for all uploads, and undo that.  Due before `close`, after a failure too. */
     void (*unregister_host)(void *self, const void *host);
+    uint64_t free_bytes;  /* what the arena could have had more */
+    uint64_t cache_bytes; /* of the L2 cache; 0: unknown */
 };
 
 /* Open a device with an arena of bytes_max, or of what is free.  After a failure nothing is held,

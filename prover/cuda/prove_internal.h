@@ -1,10 +1,12 @@
 /* One proof on a device: struct prv_stages, whose `self` is a struct gpu_proof.  Files by stage:
- * program.c and trace.c what goes to the device, columns.c buses and quotients, commit.c trees and
- * their answers, fri.c openings, folds and nonces, packed.c what a set that packs adds. */
+ * attempt.c the whole, program.c and trace.c what goes to the device, columns.c buses and
+ * quotients, commit.c trees and their answers, fri.c openings, folds and nonces, packed.c what a
+ * set that packs adds. */
 #pragma once
 
 #include "prover/cuda/device_internal.h"
 #include "prover/cuda/plan.h"
+#include "prover/cuda/program.h"
 #include "prover/machine/mulmod_limbs.h"
 #include "prover/stark/prove_internal.h"
 
@@ -13,12 +15,20 @@ struct gpu_chip {
     const struct air_chip *air;
     uint32_t index, class, log_rows; /* the class is one of plan.committed */
     uint32_t first[PRV_TREE_COUNT];  /* of its columns among the class's */
-    uint64_t asserts, says;          /* its programs; the first runs on into the second */
+    struct gpu_program programs[2];  /* as from gpu_program_compile */
 };
 
 struct gpu_proof {
     struct gpu *g;
     const struct gpu_trace *trace;
+    struct gpu_turn *turn; /* NULL: no other thread uses the device */
+    struct prv_shape shape;
+    struct gpu_region regions[GPU_PROOF_REGIONS];
+    char why_copied[GPU_TEXT_BYTES]; /* empty unless one of them has just been refused */
+    struct gpu_op *ops;              /* of all programs */
+    uint32_t op_count;
+    const struct prv_spots *fixed_spots; /* and where their paths go, once they are asked for */
+    struct prv_digest *fixed_paths;
     struct gpu_plan plan;
     struct gpu_chip chips[AIR_CHIPS_MAX];
     uint32_t chip_count;
@@ -47,21 +57,45 @@ static inline struct prv_ext gpu_point(const struct prv_prover *p, uint32_t log_
     return next ? prv_ext_scale(p->z, prv_root_of_unity(log_rows)) : p->z;
 }
 
-/* ---- program.c */
-
-/* A block of threads that runs what a chip says, and its constraints too if asked. */
-struct gpu_block {
-    uint32_t rows, shared_words;
-};
-
-struct gpu_block gpu_program_block(const struct air_chip *chip, bool with_asserts);
-
-static inline uint32_t gpu_blocks_for(struct gpu_block block, uint32_t rows)
+/* The arguments that run one of a chip's programs on these columns. */
+static inline struct gpu_table gpu_table_of(const struct gpu_proof *w, const struct gpu_chip *chip,
+                                            struct gpu_program program, uint64_t fixed,
+                                            uint64_t main)
 {
-    return (rows + block.rows - 1) / block.rows;
+    return (struct gpu_table){w->plan.ops + program.first_op * sizeof(struct gpu_op),
+                              fixed,
+                              main,
+                              chip->log_rows,
+                              program.log_chunks,
+                              chip->air->interaction_count,
+                              program.block_rows};
 }
-/* Translate and upload them; false when the job's arena is full. */
-TD_MUST_CHECK bool gpu_program_load(const struct prv_prover *p, struct gpu_chip *chip);
+
+/* ---- attempt.c: of a struct gpu_proof that has only its first fields */
+
+/* Registers the trace and compiles the programs into job->arena, without the turn.  Returns
+ * TD_E_RANGE for heights that the key does not allow, or TD_E_NOMEM. */
+TD_MUST_CHECK enum td_error gpu_proof_prepare(struct gpu_proof *w,
+                                              const struct prv_program *program,
+                                              const struct prv_job *job);
+/* Lays the proof out in this part of the arena.  Returns false, with g->text, if it does not fit.
+ */
+TD_MUST_CHECK bool gpu_proof_plan(struct gpu_proof *w, const struct prv_key *key, uint64_t offset,
+                                  uint64_t bytes);
+/* Makes the proof, with prv_prove_by's errors.  After one, commands may still be under way. */
+TD_MUST_CHECK enum td_error gpu_proof_run(struct gpu_proof *w, struct td_bytes *proof,
+                                          const struct prv_program *program,
+                                          const struct prv_job *job);
+
+/* ---- gpu.c */
+
+/* Ends the turn and keeps the lease.  The device must have done all that this proof has asked. */
+void gpu_pause(struct gpu_turn *t);
+/* Takes the turn again, unless the proof has it.  Returns false if the proof was cancelled, or the
+ * device closed, meanwhile. */
+TD_MUST_CHECK bool gpu_resume(struct gpu_turn *t);
+/* Ends the lease and the turn, as far as the proof has them. */
+void gpu_leave(struct gpu_turn *t);
 
 /* ---- trace.c, columns.c: a tree's columns, as coefficients; the fixed ones with the main */
 
@@ -81,12 +115,17 @@ static inline uint64_t gpu_log_bytes(const struct gpu_trace *trace, uint32_t tab
 /* Its plain cells; the records go to `room`. */
 void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trace *trace,
                       enum prv_riscv_table table, uint64_t room);
-TD_MUST_CHECK bool gpu_load_trace(const struct prv_prover *p);
+/* Fills the S-box columns of a circuit's hash table, whose other cells are there and plain. */
+void gpu_expand_hashes(struct gpu *g, struct gpu_matrix table);
+void gpu_load_trace(const struct prv_prover *p);
 TD_MUST_CHECK bool gpu_fill_buses(struct prv_prover *p);
 TD_MUST_CHECK bool gpu_quotients(const struct prv_prover *p);
 
 /* ---- commit.c */
 
+/* Extends some committed columns of the fixed or the main tree, if their extension is kept. */
+void gpu_extend_early(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
+                      uint32_t first, uint32_t count);
 bool gpu_commit(struct prv_prover *p, enum prv_tree tree, struct prv_digest *root);
 bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *root);
 bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
@@ -101,11 +140,13 @@ bool gpu_paths_at(const struct prv_prover *p, uint32_t tree, const struct prv_sp
 
 /* ---- fri.c */
 
-/* Values at a point: clear `count` sums; set the point, which takes the scratch; add columns of
- * coefficients to the sums from `first` on; fetch them. */
+/* Values at points: clear `count` sums; set point 0 or 1, which takes the scratch; add columns of
+ * coefficients to the sums from first[point] on, for one or two points; fetch them. */
 void gpu_values_clear(const struct gpu_proof *w, uint32_t count);
-void gpu_values_point(const struct gpu_proof *w, uint32_t log_rows, struct prv_ext x);
-void gpu_values_add(const struct gpu_proof *w, uint32_t first, struct gpu_matrix m);
+void gpu_values_point(const struct gpu_proof *w, uint32_t point, uint32_t log_rows,
+                      struct prv_ext x);
+void gpu_values_add(const struct gpu_proof *w, const uint32_t *first, uint32_t points,
+                    struct gpu_matrix m);
 TD_MUST_CHECK bool gpu_values_fetch(const struct prv_prover *p, struct prv_ext *out,
                                     uint32_t count);
 

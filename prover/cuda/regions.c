@@ -1,41 +1,58 @@
 /* Host memory that is registered with the driver.  Registering locks every page, which takes longer
- * than a copy, so a region stays from proof to proof. */
+ * than a copy, so it is done before the turn, and a region stays from proof to proof. */
 #include <string.h>
 
 #include "prover/cuda/device_internal.h"
 
-static void unregister(const struct gpu *g, const struct gpu_region *region)
+/* With the regions' lock held.  Returns the end of the list when no region has this base. */
+static struct gpu_region *find(struct gpu *g, const void *base)
 {
-    if (region->bytes > 0)
-        g->port.unregister_host(g->port.self, region->base);
+    struct gpu_region *region = g->regions;
+    while (region < g->regions + g->region_count && region->base != base)
+        region++;
+    return region;
 }
 
-void gpu_region_add(struct gpu *g, const void *base, size_t bytes)
+/* Unregistering waits for the device, so it takes a turn. */
+static void forget(struct gpu *g, uintptr_t first, uintptr_t end)
 {
-    struct gpu_region *region = g->regions, *end = g->regions + g->region_count;
-    char why[GPU_TEXT_BYTES];
+    gpu_turn_take(&g->turns, NULL, NULL);
+    pthread_mutex_lock(&g->regions_lock);
+    gpu_regions_drop(g, first, end);
+    pthread_mutex_unlock(&g->regions_lock);
+    gpu_turn_end(&g->turns);
+}
 
-    while (region < end && region->base != base)
-        region++;
-    if (g->port.register_host == NULL || bytes == 0 || region == g->regions + GPU_REGIONS_MAX)
-        return;
-    if (region == end)
-        g->region_count++;
-    else if (region->bytes == 0 || region->bytes >= bytes)
-        return;
-    else /* an upload must not span two registrations */
-        unregister(g, region);
-    const bool accepted = g->port.register_host(g->port.self, base, bytes, why);
-    *region = (struct gpu_region){base, accepted ? bytes : 0};
-    if (!accepted && g->why_copied[0] == '\0')
-        memcpy(g->why_copied, why, sizeof why);
+struct gpu_region gpu_region_add(struct gpu *g, const void *base, size_t bytes,
+                                 char why[GPU_TEXT_BYTES])
+{
+    struct gpu_region added = {0};
+
+    pthread_mutex_lock(&g->regions_lock);
+    struct gpu_region *region = find(g, base);
+    if (region < g->regions + g->region_count && region->bytes > 0 && region->bytes < bytes) {
+        pthread_mutex_unlock(&g->regions_lock);
+        forget(g, (uintptr_t)base, (uintptr_t)base + 1); /* an upload must not span two regions */
+        pthread_mutex_lock(&g->regions_lock);
+        region = find(g, base);
+    }
+    if (region < g->regions + g->region_count) {
+        added = *region;
+    } else if (g->port.self != NULL && g->port.register_host != NULL && bytes > 0 &&
+               g->region_count < GPU_REGIONS_MAX) {
+        const bool accepted = g->port.register_host(g->port.self, base, bytes, why);
+        added = g->regions[g->region_count++] =
+            (struct gpu_region){base, accepted ? bytes : 0, g->closings};
+    }
+    pthread_mutex_unlock(&g->regions_lock);
+    return added;
 }
 
 bool gpu_region_holds(const struct gpu *g, const void *from, size_t bytes)
 {
-    for (const struct gpu_region *r = g->regions; r < g->regions + g->region_count; r++) {
+    for (const struct gpu_region *r = g->in_place; r < g->in_place + GPU_PROOF_REGIONS; r++) {
         const uintptr_t offset = (uintptr_t)from - (uintptr_t)r->base;
-        if (offset < r->bytes && bytes <= r->bytes - offset)
+        if (r->closings == g->closings && offset < r->bytes && bytes <= r->bytes - offset)
             return true;
     }
     return false;
@@ -44,17 +61,17 @@ bool gpu_region_holds(const struct gpu *g, const void *from, size_t bytes)
 void gpu_regions_drop(struct gpu *g, uintptr_t first, uintptr_t end)
 {
     for (uint32_t i = g->region_count; i-- > 0;) {
-        const uintptr_t base = (uintptr_t)g->regions[i].base;
-        if (base < first || base >= end)
+        const struct gpu_region region = g->regions[i];
+        if ((uintptr_t)region.base < first || (uintptr_t)region.base >= end)
             continue;
-        unregister(g, &g->regions[i]);
+        if (region.bytes > 0)
+            g->port.unregister_host(g->port.self, region.base);
         g->regions[i] = g->regions[--g->region_count];
     }
+    memset(g->in_place, 0, sizeof g->in_place);
 }
 
 void gpu_forget(struct gpu *g, const struct td_arena *mapping)
 {
-    pthread_mutex_lock(&g->lock);
-    gpu_regions_drop(g, (uintptr_t)mapping->base, (uintptr_t)mapping->base + mapping->cap);
-    pthread_mutex_unlock(&g->lock);
+    forget(g, (uintptr_t)mapping->base, (uintptr_t)mapping->base + mapping->cap);
 }

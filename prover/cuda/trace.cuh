@@ -88,7 +88,7 @@ GPU_FN void lookups(const struct gpu_lookups *a, struct gpu_thread t)
         return;
     struct reader r = reader_of(&a->table, t, true);
     GPU_ROLLED
-    for (uint32_t i = 0; i < a->table.interactions; i++) {
+    for (uint32_t i = 2 * r.first; i < gpu_min(2 * r.end, a->table.interactions); i++) {
         uint32_t multiplicity = next_value(&r), length = r.yielded.b, row = 0;
         const struct gpu_counter *counter = &a->buses[r.yielded.to];
         GPU_ROLLED

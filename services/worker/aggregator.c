@@ -160,7 +160,7 @@ struct tracing {
     struct prv_circuit_trace made;
 };
 
-static enum td_error fill(struct tracing *t, const struct prv_job *job)
+static enum td_error fill(struct tracing *t, const struct prv_job *job, uint32_t flags)
 {
     const struct prv_aggregation *circuits = &t->a->circuits;
     const struct node_circuit_input *in = t->in;
@@ -168,22 +168,25 @@ static enum td_error fill(struct tracing *t, const struct prv_job *job)
     struct td_p2_digest digest;
     if (in->circuit == PRV_CIRCUIT_JOIN)
         return prv_join_trace(&t->made, circuits, in->children, in->child_count, job->arena,
-                              job->pool);
+                              job->pool, flags);
     if (in->circuit == PRV_CIRCUIT_LAST)
-        return prv_last_trace(&t->made, circuits, &in->statement, child, job->arena, job->pool);
+        return prv_last_trace(&t->made, circuits, &in->statement, child, job->arena, job->pool,
+                              flags);
     if (in->circuit < PRV_CIRCUIT_FINAL)
         return prv_leaf_trace(&t->made, circuits, in->circuit, &t->a->prover->key.key, &in->leaf,
-                              child, job->arena, job->pool);
+                              child, job->arena, job->pool, flags);
     exec_statement_digest(&digest, &in->statement);
-    return prv_final_circuit_trace(&t->made, circuits, &digest, child, job->arena, job->pool);
+    return prv_final_circuit_trace(&t->made, circuits, &digest, child, job->arena, job->pool,
+                                   flags);
 }
 
 static enum td_error trace(void *self, struct node_trace *out, const struct prv_job *job,
                            bool for_gpu, char text[NODE_PROVER_TEXT_BYTES])
 {
     struct tracing *t = self;
-    enum td_error err = fill(t, job);
-    (void)for_gpu;
+    enum td_error err = fill(
+        t, job, (for_gpu ? PRV_TRACE_NO_CUBES : 0) | (t->in->is_verified ? PRV_TRACE_VERIFIED : 0));
+    out->lacks_cubes = for_gpu;
     if (err != TD_OK) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s",
                  t->made.why != NULL ? t->made.why : td_error_text(err));

@@ -49,6 +49,7 @@ struct node_circuit_input {
     /* Only a join has more than one, and only a join reads their spans. */
     struct prv_span_proof children[PRV_JOIN_CHILDREN];
     uint32_t child_count;
+    bool is_verified; /* a leaf's child, by this process: never true for a proof from a store */
 };
 
 /* TD_E_SIGNATURE: child *bad_child is no proof of what is claimed for it.  TD_E_RANGE: the claims

@@ -136,7 +136,8 @@ static enum td_error prove_segment(struct node_proof *out, struct node_aggregato
                                           .leaf = {prover->image_root, job->chain, job->before,
                                                    job->after, job->first == 1, own.publics},
                                           .children = {{.proof = {own.bytes, own.len}}},
-                                          .child_count = 1};
+                                          .child_count = 1,
+                                          .is_verified = true};
     if (err == TD_OK && !leads_as_claimed(a, job, &in.leaf, &own)) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "its segment does not lead where the job says");
         err = TD_E_MALFORMED;

@@ -159,8 +159,9 @@ static enum td_error prove_on_gpu(struct run *r, const struct node_prover *p,
                                   const struct prv_program *program, const struct node_trace *trace,
                                   const struct prv_job *job, struct td_bytes *proof)
 {
-    const struct gpu_trace tables = {trace->main, trace->publics, trace->log,
-                                     trace->log != NULL ? trace->rows : NULL, .in_place = true};
+    const struct gpu_trace tables = {trace->main,      trace->publics,
+                                     trace->log,       trace->log != NULL ? trace->rows : NULL,
+                                     .in_place = true, .lacks_cubes = trace->lacks_cubes};
     struct gpu_outcome *o = &r->out->gpu;
     enum td_error err = gpu_prove(r->gpu, proof, o, program, &tables, job);
     char text[sizeof o->text + 96u];
@@ -314,6 +315,11 @@ enum td_error node_prover_prove_task(struct node_proof *out, const struct node_p
 void node_prover_rest(void)
 {
     node_mappings_rest();
+    node_prover_idle();
+}
+
+void node_prover_idle(void)
+{
     if (pthread_mutex_trylock(&cpu_lock) != 0)
         return;
     td_mem_arena_free(&cpu_arena);

@@ -104,6 +104,7 @@ struct node_trace {
     struct td_kb publics[AIR_PUBLIC_MAX];
     uint32_t rows[AIR_CHIPS_MAX];    /* used, for the figures */
     const struct prv_riscv_log *log; /* of a segment on a GPU; otherwise NULL */
+    bool lacks_cubes;                /* as in struct gpu_trace */
 };
 
 /* Asked for `bytes` of the CPU's arena just before a proof there, and not for one on a GPU. */
@@ -136,8 +137,10 @@ TD_MUST_CHECK enum td_error node_prover_prove_task(struct node_proof *out,
                                                    char text[NODE_PROVER_TEXT_BYTES]);
 
 /* Give the CPU's arena and the mappings for a GPU back to the system, but those that a proof is
- * using: for who will be idle, or is about to fill other memory. */
+ * using: for who is about to fill other memory. */
 void node_prover_rest(void);
+/* Gives back only the CPU's arena: a GPU's mappings would have to be pinned again. */
+void node_prover_idle(void);
 
 /* prv_verify with memory of its own. */
 TD_MUST_CHECK enum prv_verdict

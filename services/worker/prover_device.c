@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/host/limits.h"
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/notify.h"
@@ -21,6 +22,11 @@
 #define MINUTE_NS UINT64_C(60000000000)
 #define HOUR_NS (60 * MINUTE_NS)
 #define PROBE_BYTES (2 * GPU_CHECK_BYTES) /* the doctor takes nothing from a worker that runs */
+#define IN_FLIGHT_MAX 16u                 /* unless the option says more */
+#define IN_FLIGHT_LEAST 6u /* that keep a card busy on a fast host, by `make gpu-forecast` */
+#define PROOF_BYTES                                                                                \
+    (UINT64_C(666) << 20) /* 0.65 GiB: a thread's mapping, its input and its proof */
+#define PCI_DEVICES "/sys/bus/pci/devices"
 #define WORK_AGAIN_PLAIN 125 /* a child's exit code: PROVER_WORK_AGAIN, with the plain kernels */
 
 static bool mode_is(const struct node_config *config, const char *mode)
@@ -46,6 +52,12 @@ static const char *why_none(const struct node_config *config)
                                     : "prover.devices is empty";
 }
 
+/* Returns whether a device that did not open with this error is worth a warning. */
+static bool card_is_there(enum td_error err)
+{
+    return (err != TD_E_NOTFOUND && gpu_driver_is_there()) || gpu_card_is_listed(PCI_DEVICES);
+}
+
 /* ---- one process */
 
 static enum td_error open_device(struct gpu *g, bool plain, uint32_t ordinal, uint64_t limit)
@@ -63,6 +75,27 @@ static const char *plain_note(const struct gpu *g)
     return g->why_plain[0] != '\0' ? ", with the slower plain kernels: " : "";
 }
 
+/* Workers that share a card take no more than they need, or the last one would get nothing. */
+static bool is_listed_twice(const struct node_config *config, uint32_t ordinal)
+{
+    uint32_t times = 0;
+    for (uint32_t i = 0; i < listed_count(config); i++)
+        times += listed(config, i) == ordinal;
+    return times > 1;
+}
+
+static enum td_error open_for_proofs(struct node_worker *c, uint32_t ordinal)
+{
+    const struct node_config *config = c->config.options;
+    const uint64_t chosen = (uint64_t)node_config_number(config, NODE_OPT_PROVER_DEVICE_MEMORY);
+    const uint64_t limit = chosen != 0
+                               ? chosen / 13 * 16 + 16
+                               : (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
+    const enum td_error err = open_device(&c->gpu, c->plain_kernels, ordinal, limit);
+    return err != TD_OK || chosen != 0 || is_listed_twice(config, ordinal) ? err
+                                                                           : gpu_grow(&c->gpu);
+}
+
 /* It may be busy, or in a reset: it counts as unusable, and a later process tries again. */
 static void still_lost(struct node_worker *c)
 {
@@ -70,7 +103,6 @@ static void still_lost(struct node_worker *c)
                 "proving on the CPU until GPU %" PRIu32 " is back: %s", c->gpu.ordinal,
                 c->gpu.text);
     c->gpu.port = (struct gpu_port){0};
-    snprintf(c->gpu.port.name, sizeof c->gpu.port.name, "GPU %" PRIu32, c->gpu.ordinal);
     c->gpu.lost = c->has_gpu = true;
     c->replaceable_ns += MINUTE_NS;
 }
@@ -78,8 +110,7 @@ static void still_lost(struct node_worker *c)
 static int choose(struct node_worker *c)
 {
     const struct node_config *config = c->config.options;
-    uint64_t ordinal = c->config.device,
-             limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
+    uint64_t ordinal = c->config.device;
     uint32_t count = c->config.has_device || c->device_entry > 0 ? 1 : listed_count(config);
     bool demanded = c->config.has_device || mode_is(config, "cuda");
     enum td_error err = TD_E_NOTFOUND;
@@ -88,10 +119,13 @@ static int choose(struct node_worker *c)
     for (uint32_t i = 0; i < count && !c->has_gpu; i++) {
         if (!c->config.has_device)
             ordinal = listed(config, c->device_entry > 0 ? c->device_entry - 1 : i);
-        err = open_device(&c->gpu, c->plain_kernels, (uint32_t)ordinal, limit);
+        err = open_for_proofs(c, (uint32_t)ordinal);
         c->has_gpu = err == TD_OK;
     }
     const char *why = count > 0 ? c->gpu.text : why_none(config);
+    if (!c->has_gpu && count > 0 && (c->successor || card_is_there(err)))
+        (void)snprintf(c->why_unused, sizeof c->why_unused, "GPU %" PRIu32 ": %.110s",
+                       c->gpu.ordinal, why);
     if (c->has_gpu)
         prover_tell(c, c->device_news, "device chosen",
                     "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB%s%s", ordinal,
@@ -128,20 +162,64 @@ int prover_device_attach(struct node_worker *c, struct node_prover *prover)
     return code;
 }
 
-uint32_t prover_in_flight(const struct node_worker *c)
+uint32_t prover_in_flight_for(struct td_limits host, uint64_t mem_limit_bytes, uint32_t devices)
 {
-    return c->has_gpu ? (uint32_t)node_config_number(c->config.options, NODE_OPT_PROVER_IN_FLIGHT)
-                      : 1;
+    const uint64_t memory = host.memory_bytes / devices;
+    const uint64_t fit = memory > mem_limit_bytes ? (memory - mem_limit_bytes) / PROOF_BYTES : 0;
+    uint64_t count = host.processors / devices;
+    count = count < IN_FLIGHT_MAX ? count : IN_FLIGHT_MAX;
+    count = count < fit ? count : fit;
+    return count > 0 ? (uint32_t)count : 1;
 }
 
-bool prover_devices_check(const struct node_config *config, char *text, size_t cap)
+static uint32_t in_flight_here(const struct node_config *config, uint32_t devices)
 {
-    uint32_t count = listed_count(config), usable = 0;
+    return prover_in_flight_for(
+        td_limits_read(), (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT), devices);
+}
+
+uint32_t prover_in_flight(const struct node_worker *c)
+{
+    const struct node_config *config = c->config.options;
+    const uint32_t chosen = (uint32_t)node_config_number(config, NODE_OPT_PROVER_IN_FLIGHT);
+    const bool has_siblings = c->device_entry > 0 && !c->config.has_device;
+    return !c->has_gpu   ? 1
+           : chosen != 0 ? chosen
+                         : in_flight_here(config, has_siblings ? listed_count(config) : 1);
+}
+
+bool prover_in_flight_is_low(const struct node_config *config, char *text, size_t cap)
+{
+    const uint32_t chosen = (uint32_t)node_config_number(config, NODE_OPT_PROVER_IN_FLIGHT);
+    const uint32_t allowed = in_flight_here(config, listed_count(config));
+    const uint32_t count = chosen != 0 ? chosen : allowed;
+    if (count < allowed)
+        (void)snprintf(
+            text, cap,
+            "prover.in_flight is %" PRIu32
+            ", which leaves a GPU waiting for the host; set it to 0, which gives %" PRIu32 " here",
+            count, allowed);
+    else if (count < IN_FLIGHT_LEAST)
+        (void)snprintf(text, cap,
+                       "cores and memory allow a GPU %" PRIu32
+                       " proofs at once, so it will wait for the host; it needs %u or more, each "
+                       "with a core and 0.65 GiB beyond prover.mem_limit",
+                       allowed, IN_FLIGHT_LEAST);
+    else
+        (void)snprintf(text, cap, "%" PRIu32 " proofs at once for each GPU", count);
+    return count < allowed || count < IN_FLIGHT_LEAST;
+}
+
+struct prover_devices prover_devices_check(const struct node_config *config, char *text, size_t cap)
+{
+    uint32_t count = listed_count(config), usable = 0, unused = 0;
     size_t len = (size_t)snprintf(text, cap, "%s", count == 0 ? why_none(config) : "");
     for (uint32_t i = 0; i < count; i++) {
         struct gpu g;
-        bool good = open_device(&g, false, listed(config, i), PROBE_BYTES) == TD_OK;
+        const enum td_error err = open_device(&g, false, listed(config, i), PROBE_BYTES);
+        const bool good = err == TD_OK;
         usable += good;
+        unused += !good && card_is_there(err);
         if (len < cap)
             len += (size_t)snprintf(text + len, cap - len, "%sGPU %" PRIu32 ": %s%s%s",
                                     i == 0 ? "" : "; ", g.ordinal, good ? g.port.name : g.text,
@@ -151,9 +229,11 @@ bool prover_devices_check(const struct node_config *config, char *text, size_t c
     bool good = !mode_is(config, "cuda") || (count > 0 && usable == count);
     if (len < cap && (!good || usable == 0))
         snprintf(text + len, cap - len, "; %s",
-                 good ? "proofs are made on the CPU"
-                      : "correct prover.devices, or set prover.mode to auto");
-    return good;
+                 !good        ? "correct prover.devices, or set prover.mode to auto"
+                 : unused > 0 ? "a card is present, but proofs are made on the CPU; prover.mode = "
+                                "\"cpu\" accepts that"
+                              : "proofs are made on the CPU");
+    return (struct prover_devices){good, usable, unused};
 }
 
 /* ---- a process for each device */

@@ -5,6 +5,7 @@
  *     cpu, off    the CPU */
 #pragma once
 
+#include "base/host/limits.h"
 #include "services/worker/worker.h"
 
 /* Give the prover the command's device, if c->proves.  The first call opens it and says on
@@ -18,6 +19,21 @@ int prover_work_on_devices(struct node_worker *c);
 /* How many proofs to have under way, once attached: 1 on the CPU. */
 uint32_t prover_in_flight(const struct node_worker *c);
 
-/* For `tandem doctor`: a line about each device; false when prover.mode demands one that does not
- * work. */
-bool prover_devices_check(const struct node_config *config, char *text, size_t cap);
+/* Returns what prover.in_flight = 0 means for each of so many devices, at least one, on this host.
+ */
+uint32_t prover_in_flight_for(struct td_limits host, uint64_t mem_limit_bytes, uint32_t devices);
+
+/* ---- for `tandem doctor` */
+
+struct prover_devices {
+    bool suffice;            /* false: prover.mode demands one that does not work */
+    uint32_t usable, unused; /* of those listed; the latter did not open, though there is a card */
+};
+
+/* Opens each listed device in turn, and writes a line about them all into `text`. */
+struct prover_devices prover_devices_check(const struct node_config *config, char *text,
+                                           size_t cap);
+
+/* Returns whether the listed devices, at least one, get too few proofs at once to stay busy. Writes
+ * the number, or what to change, into `text`. */
+bool prover_in_flight_is_low(const struct node_config *config, char *text, size_t cap);

@@ -410,7 +410,7 @@ static void *work(void *self)
             err = work_on(w, &error);
         } else if (err == TD_E_NOTFOUND) {
             if (idle && w->crew->idle == w->crew->count)
-                node_prover_rest();
+                node_prover_idle();
             if (!idle)
                 count_idle(w);
             idle = true;
@@ -453,7 +453,9 @@ static int equip(struct worker *w)
         snprintf(w->name, sizeof w->name, "%.120s%s", c->config.name, number);
     else
         snprintf(w->name, sizeof w->name, "%s, process %ld%s", host, (long)getpid(), number);
-    if (c->has_gpu) {
+    if (c->why_unused[0] != '\0') {
+        (void)snprintf(w->device.name, sizeof w->device.name, "%s", c->why_unused);
+    } else if (c->has_gpu) {
         snprintf(w->device.name, sizeof w->device.name, "%s", c->gpu.port.name);
         w->device.memory_bytes = w->index == 0 ? c->gpu.port.arena_bytes : 0;
     }

@@ -56,8 +56,9 @@ struct node_worker {
     FILE *device_news;     /* is told what proves; may be NULL */
     bool proves;           /* false: no device is opened */
     bool chosen, has_gpu;
-    bool successor;     /* of a process that lost its GPU */
-    bool plain_kernels; /* an earlier process gave up the fast ones */
+    char why_unused[128]; /* a card that is there and did not open; or empty */
+    bool successor;       /* of a process that lost its GPU */
+    bool plain_kernels;   /* an earlier process gave up the fast ones */
     uint64_t
         replaceable_ns; /* from then on a new process follows one that lost its GPU; 0: never */
     struct gpu gpu;

@@ -45,8 +45,6 @@ if guest_images.has_key('tandem-guest')
       '../executor/evm/world.c'),
     dependencies: [services_worker, cli_devtools]), timeout: 600,
     args: [guest_images['tandem-guest'], guest_images['hello-guest-soft']])
-  benchmark('prover-feed', executable('bench_prover_feed', 'prover_feed.c', dependencies: [services_worker, cli_devtools]),
-    args: [guest_images['tandem-guest']], timeout: 600)
 
   benchmark('planning', find_program('python3'), args: [files('planning.py'), tandem], timeout: 900, env: test_env,
     depends: guest_images['tandem-guest'])

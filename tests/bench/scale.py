@@ -14,6 +14,7 @@ import contextlib
 import gc
 import os
 import re
+import shlex
 import shutil
 import statistics
 import sys
@@ -22,10 +23,9 @@ from pathlib import Path
 
 from tests.bench import large_state, sequencer
 from tests.bench.figures import NoFigure, at_least, at_most, kept, percentile, row
-from tests.bench.prover_feed import compile_against
 from tests.lib.counted import say
 from tests.lib.network import Network
-from tests.lib.paths import scratch
+from tests.lib.paths import ROOT, scratch
 from tests.lib.process import Process, cpu_s, run, thread_seconds
 from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
@@ -178,6 +178,14 @@ def growth(bench: Bench) -> None:
     at_most(f"the store among {bench.size.more_leaves:,} leaves, cold: {time:.0f} µs over {base:.0f}", time / base, 1.4)
 
 
+def compile_against(old_build, program, *sources):
+    """With the libraries that the release's own binary is linked from, and its headers before this tree's."""
+    rules = (old_build / "build.ninja").read_text()
+    libraries = re.search(r"^build tandem: .*?^ LINK_ARGS = (.*?)$", rules, re.M | re.S)[1]
+    run("cc", "-O2", "-I..", "-Ibase/ckzg/blst/bindings", f"-I{ROOT}", "-DEARLIER_RELEASE", "-o", program,
+        *(ROOT / "tests/bench" / source for source in sources), *shlex.split(libraries), cwd=old_build)
+
+
 def store(bench: Bench) -> None:
     """The page log over the earlier release's store, under the same bench_state: CPU time and bytes written."""
     leaves = bench.size.leaves
@@ -240,11 +248,9 @@ def history(bench: Bench) -> None:
 
 
 def provers(bench: Bench) -> None:
-    """Planning, recording, and the time under a stand-in GPU's lock."""
-    for name, *words in (("planning", bench.new, "--old", bench.old, "--runs", bench.size.runs),
-                         ("prover_feed", bench.build, bench.old)):
-        run(sys.executable, "-m", f"tests.bench.{name}", *words, "--transfers", bench.size.run_transfers, "--rounds", 1,
-            timeout=None, stdout=None)
+    """Planning; `make gpu-forecast` has the rest of a prover's host."""
+    run(sys.executable, "-m", "tests.bench.planning", bench.new, "--old", bench.old, "--runs", bench.size.runs,
+        "--transfers", bench.size.run_transfers, "--rounds", 1, timeout=None, stdout=None)
 
 
 PARTS: dict[str, Callable[[Bench], None]] = {

@@ -52,7 +52,8 @@ void child_init(struct child *out, bool small)
     struct td_bytes proof = child_prove_anything(&last, a, PRV_LAYER_LAST, &DIGEST, &out->arena);
     prv_aggregation_set_root(a, PRV_CIRCUIT_LAST, &last.key.fixed_root);
     TD_ASSERT(prv_circuit_fixed(out->fixed, a, PRV_CIRCUIT_FINAL, &out->arena) == TD_OK);
-    TD_ASSERT(prv_final_circuit_trace(&out->trace, a, &DIGEST, proof, &out->arena, NULL) == TD_OK);
+    TD_ASSERT(prv_final_circuit_trace(&out->trace, a, &DIGEST, proof, &out->arena, NULL, 0) ==
+              TD_OK);
 }
 
 void child_free(struct child *c)

@@ -38,7 +38,7 @@ static void print_transform(const struct card *c, const struct gpu_command *comm
         fputs(" then", c->out);
         print_range(c, 'r', a->table + 4 * coset * a->table_pitch, gpu_bytes(1, log_twiddles));
         print_range(c, 'r', a->from + 4 * coset * a->from_pitch, 4 * a->words);
-        print_range(c, 'w', a->to + 4 * coset * a->words, 4 * a->words);
+        print_range(c, 'w', a->to + 4 * coset * a->to_pitch, 4 * a->words);
     }
 }
 
@@ -122,7 +122,8 @@ void card_turn(struct card *c, bool begins)
 
 static bool release(void *self)
 {
-    return self != NULL;
+    const struct card *c = self;
+    return munmap(c->arena, c->gpu.port.arena_bytes) == 0;
 }
 
 static bool register_host(void *self, const void *host, size_t bytes, char text[GPU_TEXT_BYTES])
@@ -155,7 +156,9 @@ static enum td_error open_port(struct gpu_port *out, uint32_t ordinal, uint64_t 
                              .arena_bytes = bytes,
                              .pinned = pinned,
                              .register_host = register_host,
-                             .unregister_host = unregister_host};
+                             .unregister_host = unregister_host,
+                             .free_bytes = left - bytes,
+                             .cache_bytes = c->cache_bytes};
     return TD_OK;
 }
 
@@ -166,7 +169,8 @@ void card_open(struct card *c, char *description, uint64_t mem_limit_bytes)
     c->cache_bytes = strtoull(strsep(&description, ","), NULL, 10);
     sass_module_load(&c->module, description);
     opening = c;
-    TD_ASSERT(gpu_open(&c->gpu, open_port, 0, mem_limit_bytes) == TD_OK);
+    TD_ASSERT(gpu_open(&c->gpu, open_port, 0, mem_limit_bytes) == TD_OK &&
+              gpu_grow(&c->gpu) == TD_OK);
     td_pool_free(c->gpu.copiers); /* so that their time is this thread's */
     c->gpu.copiers = NULL;
 }

@@ -8,7 +8,6 @@ import collections
 import dataclasses
 import json
 import pathlib
-import shutil
 
 from tests.bench.gpu.model import CARDS, Card, Command, Turn, turn_of
 from tests.lib.paths import ROOT
@@ -104,10 +103,10 @@ class Forecast:
                    (cost.host_s / HOST_CORES, "the host's cores"))
 
 
-def record(build: pathlib.Path, witnesses: pathlib.Path, cuobjdump: pathlib.Path) -> dict[str, str]:
+def record(build: pathlib.Path, witnesses: pathlib.Path) -> dict[str, str]:
     """Returns the recorder's notes for each workload."""
     folder = build / "forecast"
-    code = decode(cuobjdump, build / "prover/cuda/kernels.fatbin", folder, [card.architecture for card in CARDS])
+    code = decode(build / "prover/cuda/kernels.fatbin", folder, [card.architecture for card in CARDS])
     assert len(code) == len(CARDS), "the kernels need nvcc 12.8 or later, and GPU_CODE=all"
     cards = [f"{card.name},{card.memory_bytes},{card.cache_bytes},{code[card.architecture]}" for card in CARDS]
     logs = {}
@@ -170,9 +169,8 @@ def main() -> None:
     witnesses = args.build / "forecast"
     witnesses.mkdir(exist_ok=True)
     sizes = sizes_of(args.build / "tandem", witnesses)
-    cuobjdump = pathlib.Path(shutil.which("cuobjdump") or ROOT / "build-tools/conda/bin/cuobjdump")
     logs = ({name: (witnesses / f"{name}.log").read_text() for name in sizes} if args.again
-            else record(args.build, witnesses, cuobjdump))
+            else record(args.build, witnesses))
     print(table({card.name: figures(card, logs, sizes, args.slowness) for card in CARDS}))
 
 

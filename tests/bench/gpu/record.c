@@ -6,7 +6,7 @@
  *
  * Such a card gives no valid proof, so the one from FOLDER takes its place, and the job goes on as
  * it would.  Where FOLDER has none, the job ends after its turn.  The linker wraps the two
- * functions that this needs, and the verifier for its time. */
+ * functions that this needs, and those whose times are taken. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <stdlib.h>
@@ -18,12 +18,15 @@
 #include "prover/stark/prove_internal.h"
 #include "services/worker/graph.h"
 #include "services/worker/job.h"
+#include "services/worker/prover_device.h"
 #include "tests/bench/gpu/card.h"
 
 #define FILE_BYTES_MAX ((size_t)64 << 20)
 #define MEM_LIMIT_BYTES (UINT64_C(8) << 30) /* the default */
 #define CARDS_MAX 8u
 #define JOBS_MAX 64u
+
+static const struct td_limits HOST = {UINT64_C(32) << 30, 16};
 
 static struct {
     const char *folder;
@@ -33,6 +36,8 @@ static struct {
     uint32_t card_count, job_count;
     struct node_proof results[JOBS_MAX];
     uint64_t verify_ns;
+    const struct gpu_lease *lease; /* of the proof on the card */
+    uint32_t pauses;
 } r;
 
 /* Returns the host's time so far, without the card's. */
@@ -45,6 +50,8 @@ static uint64_t host_ns(void)
 __typeof__(prv_transcript_work) __real_prv_transcript_work, __wrap_prv_transcript_work;
 __typeof__(prv_verify) __real_prv_verify, __wrap_prv_verify;
 __typeof__(prv_prove_by) __real_prv_prove_by, __wrap_prv_prove_by;
+__typeof__(gpu_turn_take) __real_gpu_turn_take, __wrap_gpu_turn_take;
+__typeof__(gpu_turn_end) __real_gpu_turn_end, __wrap_gpu_turn_end;
 
 bool __wrap_prv_transcript_work(struct prv_transcript *t, uint64_t nonce, uint32_t bits)
 {
@@ -60,14 +67,25 @@ enum prv_verdict __wrap_prv_verify(const struct prv_key *key, const struct td_kb
     return verdict;
 }
 
-static enum td_error take_turn(const struct prv_stages *stages, void *self, struct td_bytes *proof,
-                               const struct prv_program *program, const struct prv_table *main,
-                               const struct td_kb *publics, const struct prv_job *job)
+bool __wrap_gpu_turn_take(struct gpu_turns *turns, const struct gpu_lease *lease,
+                          const struct prv_job *job)
 {
-    card_turn(r.card, true);
-    const enum td_error err = __real_prv_prove_by(stages, self, proof, program, main, publics, job);
-    card_turn(r.card, false);
-    return err;
+    if (job != NULL && !r.card->has_turn) {
+        r.lease = lease;
+        r.pauses = lease->is_held ? r.pauses : 0;
+        card_turn(r.card, true);
+    }
+    return __real_gpu_turn_take(turns, lease, job);
+}
+
+/* A pause frees the card only if another proof has room.  There is a leaf for one pause of each
+ * segment; in the other the card waits, unless a second segment fits. */
+void __wrap_gpu_turn_end(struct gpu_turns *turns)
+{
+    __real_gpu_turn_end(turns);
+    if (r.card != NULL && r.card->has_turn &&
+        (!r.lease->is_held || r.pauses++ == 0 || 2 * r.lease->bytes <= turns->arena_bytes))
+        card_turn(r.card, false);
 }
 
 enum td_error __wrap_prv_prove_by(const struct prv_stages *stages, void *self,
@@ -82,7 +100,7 @@ enum td_error __wrap_prv_prove_by(const struct prv_stages *stages, void *self,
     (void)snprintf(path, sizeof path, "%s/%08x-%02x%02x%02x%02x.proof", r.folder,
                    program->key.id.e[0].v, claim.b[0], claim.b[1], claim.b[2], claim.b[3]);
     if (r.card != NULL)
-        TD_ASSERT(take_turn(stages, self, proof, program, main, publics, job) == TD_OK);
+        TD_ASSERT(__real_prv_prove_by(stages, self, proof, program, main, publics, job) == TD_OK);
     const uint64_t begun_ns = card_cpu_ns();
     uint8_t *kept = td_file_read(path, FILE_BYTES_MAX, &len);
     uint8_t *copy = kept != NULL ? td_arena_get(job->arena, len, 8) : NULL;
@@ -185,6 +203,6 @@ int main(int argc, char **argv)
         err = node_graph_finish(&graph, &final, text);
     if (err != TD_OK)
         fprintf(stderr, "gpu_record: %s\n", text);
-    printf("threads %u\n", 4u); /* prover.in_flight */
+    printf("threads %u\n", prover_in_flight_for(HOST, MEM_LIMIT_BYTES, 1));
     return err != TD_OK;
 }

@@ -130,20 +130,27 @@ static const char *describe_program(struct sass_launch launch, struct gpu_grid g
     static struct known {
         struct {
             const struct sass_kernel *kernel;
-            uint64_t ops;
-            uint32_t interactions;
+            uint32_t log_rows, interactions;
+            struct gpu_op last; /* header: with the rest, it tells the tables apart */
             struct gpu_grid grid;
         } key;
         char text[TEXT_BYTES];
     } known[KNOWN_MAX];
     const struct gpu_table *table = (const void *)launch.arguments.ptr;
-    const struct known wanted = {.key = {launch.kernel, table->ops, table->interactions, grid}};
+    const struct gpu_op *last = (const struct gpu_op *)(uintptr_t)table->ops + grid.y - 1;
+    struct known wanted;
+    memset(&wanted, 0, sizeof wanted); /* its padding is compared too */
+    wanted.key.kernel = launch.kernel;
+    wanted.key.log_rows = table->log_rows;
+    wanted.key.interactions = table->interactions;
+    wanted.key.last = *last;
+    wanted.key.grid = grid;
     struct known *k = known;
     while (k->key.kernel != NULL && memcmp(&k->key, &wanted.key, sizeof k->key) != 0)
         k++;
     TD_ASSERT(k + 1 < known + KNOWN_MAX);
     if (k->key.kernel == NULL) {
-        *k = wanted;
+        memcpy(k, &wanted, sizeof wanted);
         describe(k->text, launch, grid, grid.x * grid.y > 1 ? SAMPLES : 1, 1);
     }
     return k->text;

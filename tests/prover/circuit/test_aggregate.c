@@ -290,26 +290,26 @@ Test(prover_aggregate, a_bad_segment_is_an_error)
     const size_t used = arena->used, bytes = prv_circuit_bytes(&f.a, 0);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
-        cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, bad[i], arena, NULL),
+        cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, bad[i], arena, NULL, 0),
                      TD_E_SIGNATURE, "%zu", i);
         cr_expect_not_null(trace.why);
     }
     cr_expect_eq(
-        prv_leaf_trace(&trace, &f.a, TOY_SHAPE_COUNT, &f.guest.key, &leaf, proof, arena, NULL),
+        prv_leaf_trace(&trace, &f.a, TOY_SHAPE_COUNT, &f.guest.key, &leaf, proof, arena, NULL, 0),
         TD_E_RANGE);
-    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.a.keys[0], &leaf, proof, arena, NULL),
+    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.a.keys[0], &leaf, proof, arena, NULL, 0),
                  TD_E_RANGE);
     s.publics[PRV_PUBLIC_LOW_OUT].v += TD_KB_P;
-    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, proof, arena, NULL),
+    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, proof, arena, NULL, 0),
                  TD_E_RANGE);
     s.publics[PRV_PUBLIC_LOW_OUT].v -= TD_KB_P;
     cr_expect_eq(arena->used, used);
 
     td_arena_init(&small, td_arena_get(arena, bytes, 1), bytes);
-    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, proof, &small, NULL), TD_OK,
-                 "%s", trace.why);
+    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, proof, &small, NULL, 0),
+                 TD_OK, "%s", trace.why);
     td_arena_init(&small, small.base, circuit_tables_bytes(f.a.params.log_rows[0], PRV_MAIN));
-    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, proof, &small, NULL),
+    cr_expect_eq(prv_leaf_trace(&trace, &f.a, 0, &f.guest.key, &leaf, proof, &small, NULL, 0),
                  TD_E_NOMEM);
     cr_expect_eq(small.used, 0);
 
@@ -354,7 +354,7 @@ static struct proven prove_leaf(struct fixture *f, struct segment s)
     struct prv_circuit_trace trace;
     f->a.whitelist = s.whitelist;
     cr_assert_eq(
-        prv_leaf_trace(&trace, &f->a, s.shape, &f->guest.key, &leaf, proof, &f->toy.arena, NULL),
+        prv_leaf_trace(&trace, &f->a, s.shape, &f->guest.key, &leaf, proof, &f->toy.arena, NULL, 0),
         TD_OK, "%s", trace.why);
     f->a.whitelist = f->statement.whitelist;
     cr_assert_null(prv_span_of_leaf(&p.of.span, &s.whitelist, &f->guest.key.id, &leaf));
@@ -369,7 +369,7 @@ static struct proven prove_join(struct fixture *f, const struct proven *left,
     const struct prv_span_proof children[] = {left->of, right->of};
     struct proven p = {.circuit = PRV_CIRCUIT_JOIN};
     struct prv_circuit_trace trace;
-    cr_assert_eq(prv_join_trace(&trace, &f->a, children, 2, &f->toy.arena, NULL), TD_OK, "%s",
+    cr_assert_eq(prv_join_trace(&trace, &f->a, children, 2, &f->toy.arena, NULL, 0), TD_OK, "%s",
                  trace.why);
     cr_assert_null(prv_span_join(&p.of.span, &left->of.span, &right->of.span));
     p.of.proof = prove(f, PRV_CIRCUIT_JOIN, &trace, mark);
@@ -415,7 +415,7 @@ static void expect_join(struct fixture *f, const struct proven *proofs, const ch
                  f->fault.text);
     for (; count < PRV_JOIN_CHILDREN && slots[count] < 'a'; count++)
         children[count] = proofs[slots[count] - 'A'].of;
-    cr_expect_eq(prv_join_trace(&trace, &f->a, children, count, &f->toy.arena, NULL), expected,
+    cr_expect_eq(prv_join_trace(&trace, &f->a, children, count, &f->toy.arena, NULL, 0), expected,
                  "%s", slots);
     if (expected == TD_OK) {
         struct prv_span span = children[0].span;
@@ -551,7 +551,7 @@ static void expect_whitelist(struct fixture *f, const struct proven *whole,
     proofs[0].of.proof = child_prove_anything(&liar, &f->a, PRV_LAYER_SPAN, &digest, &f->toy.arena);
     cr_assert_eq(prv_verify(&liar.key, digest.e, proofs[0].of.proof, &f->toy.arena), PRV_VALID);
     cr_expect_eq(
-        prv_last_trace(&trace, &f->a, &f->statement, proofs[0].of.proof, &f->toy.arena, NULL),
+        prv_last_trace(&trace, &f->a, &f->statement, proofs[0].of.proof, &f->toy.arena, NULL, 0),
         TD_E_SIGNATURE);
     for (uint32_t own_root = 0; own_root < 2; own_root++) {
         union circuit_witness last = last_witness(f, &proofs[0]),
@@ -578,7 +578,7 @@ static void expect_chain_points(struct fixture *f, const struct proven *run,
             i == 0 ? run[i].of.span.to : run[i].of.span.from;
         cr_expect_not(holds(f, PRV_CIRCUIT_LAST, &w, NULL));
         cr_expect_eq(
-            prv_last_trace(&trace, &f->a, &f->statement, run[i].of.proof, &f->toy.arena, NULL),
+            prv_last_trace(&trace, &f->a, &f->statement, run[i].of.proof, &f->toy.arena, NULL, 0),
             TD_E_SIGNATURE);
     }
     for (uint32_t i = 0; i < 5; i++) {
@@ -599,12 +599,12 @@ static void expect_final_proof(struct fixture *f, const struct proven *whole)
 
     exec_statement_digest(&digest, &f->statement);
     struct td_arena_mark mark = td_arena_mark(arena);
-    cr_assert_eq(prv_last_trace(&trace, &f->a, &f->statement, whole->of.proof, arena, NULL), TD_OK,
-                 "%s", trace.why);
+    cr_assert_eq(prv_last_trace(&trace, &f->a, &f->statement, whole->of.proof, arena, NULL, 0),
+                 TD_OK, "%s", trace.why);
     union circuit_witness w = {.final = {digest, prove(f, PRV_CIRCUIT_LAST, &trace, mark)}};
     mark = td_arena_mark(arena);
-    cr_assert_eq(prv_final_circuit_trace(&trace, &f->a, &digest, w.final.proof, arena, NULL), TD_OK,
-                 "%s", trace.why);
+    cr_assert_eq(prv_final_circuit_trace(&trace, &f->a, &digest, w.final.proof, arena, NULL, 0),
+                 TD_OK, "%s", trace.why);
     const struct td_bytes proof = prove(f, PRV_CIRCUIT_FINAL, &trace, mark);
     cr_expect_eq(prv_verify(&f->a.keys[PRV_CIRCUIT_FINAL], digest.e, proof, arena), PRV_VALID);
 
@@ -613,7 +613,7 @@ static void expect_final_proof(struct fixture *f, const struct proven *whole)
     w.final.proof = child_prove_anything(&liar, &f->a, PRV_LAYER_LAST, &w.final.digest, arena);
     cr_expect_not(holds(f, PRV_CIRCUIT_FINAL, &w, NULL), "another key than last's");
     cr_expect_eq(
-        prv_final_circuit_trace(&trace, &f->a, &w.final.digest, w.final.proof, arena, NULL),
+        prv_final_circuit_trace(&trace, &f->a, &w.final.digest, w.final.proof, arena, NULL, 0),
         TD_E_SIGNATURE);
 }
 

@@ -40,7 +40,7 @@ static void expect_leaf(struct prv_span *span, struct fixture *f, const struct r
     f->leaf.publics = run->trace.publics;
     cr_assert_eq(prv_prove(&proof, &f->guest, run->trace.main, run->trace.publics, &job), TD_OK);
     cr_assert_eq(prv_circuit_fixed(fixed, &a, 0, &f->arena), TD_OK);
-    cr_assert_eq(prv_leaf_trace(&trace, &a, 0, &f->guest.key, &f->leaf, proof, &f->arena, NULL),
+    cr_assert_eq(prv_leaf_trace(&trace, &a, 0, &f->guest.key, &f->leaf, proof, &f->arena, NULL, 0),
                  TD_OK, "%s", trace.why);
     cr_expect(
         air_trace_check(&a.machine.machine, fixed, trace.main, trace.publics.e, &f->arena, &fault),

@@ -17,8 +17,9 @@ from tests.lib import blocks
 
 TRANSFERS = [1, 2, 3, 4, 5, 7, 9, 12, 17, 40]  # of the ten blocks
 BATCH_RUNS = 64
+FORECAST_RUNS, FORECAST_TRANSFERS = 64, 1200
 COMPARISONS = ["-j1", "--filter", "gpu_@(kernels|proofs)/*"]
-PARTS = ["fast", "plain", "ptx", "kernels", "block", "blocks", "final", "figures", "sanitizer"]
+PARTS = ["fast", "plain", "kernels", "block", "blocks", "final", "figures", "forecast", "sanitizer"]
 TOOL_PATH = os.environ["PATH"] + ":/usr/local/cuda/bin"
 say = logging.info
 
@@ -110,13 +111,7 @@ class Campaign:
     def plain(self) -> None:
         self.fast(TD_GPU_PLAIN="1")
 
-    def ptx(self, *words, **env):
-        run(self.unit.parent / "ptx/test_prover_ptx", "-j1", *words, **env)
-
     def kernels(self):
-        if self.emulated:  # of the long sizes only the transforms', whose upper levels are code of their own
-            self.ptx()
-            self.ptx("--filter", "gpu_kernels/transforms", TD_GPU_LONG="1")
         run(self.unit, *(["-j1"] if self.emulated else COMPARISONS), TD_GPU_LONG="1")
 
     def block(self, transfers=1):
@@ -140,6 +135,13 @@ class Campaign:
         (self.folder / "gpu").unlink()
         say(json.dumps(joined))
         say(table_of(joined, segment, count * TRANSFERS[-1] / seconds))
+
+    def forecast(self):
+        """Beside a worker's rate, in which its start and the last proofs count too, though the model has neither."""
+        cards = run(sys.executable, "-m", "tests.bench.gpu.forecast", self.build)
+        runs = blocks.write_runs(self.tandem, self.folder / "runs", FORECAST_RUNS, FORECAST_TRANSFERS)
+        seconds = self.batch(runs)
+        say(f"{cards}Measured on this device: {FORECAST_RUNS * FORECAST_TRANSFERS / seconds:,.0f} transfers a second")
 
     def sanitizer(self):
         program = shutil.which("compute-sanitizer", path=TOOL_PATH)

@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "tests/prover/cuda/emulator.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +12,10 @@
 #define GRID_Y_MAX 65535u
 #define REGIONS_MAX 128u
 
+#define CACHE_BYTES (UINT64_C(56) << 20) /* such that the tests' largest transforms go in steps */
+
 struct emulator_settings emulator;
+static pthread_mutex_t regions_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* The first so many commands of a stream. */
 struct mark {
@@ -55,13 +59,16 @@ static uint32_t *pinned(const struct device *d, const struct gpu_command *c)
 
 static const void *source(const struct device *d, const struct gpu_command *c)
 {
+    const void *from = NULL;
+    pthread_mutex_lock(&regions_lock);
     for (const struct region *r = d->regions; r < d->regions + d->region_count; r++) {
         if ((uintptr_t)c->host >= r->base && (uintptr_t)c->host < r->end) {
             emulator.in_place_bytes += c->bytes;
-            return inside((uintptr_t)c->host, c->bytes, r->base, r->end - r->base);
+            from = inside((uintptr_t)c->host, c->bytes, r->base, r->end - r->base);
         }
     }
-    return pinned(d, c);
+    pthread_mutex_unlock(&regions_lock);
+    return from != NULL ? from : pinned(d, c);
 }
 
 static void download(uint32_t *to, const uint32_t *from, uint64_t words)
@@ -139,11 +146,13 @@ static bool register_host(void *self, const void *host, size_t bytes, char text[
     struct device *d = self;
     const struct region added = {(uintptr_t)host, (uintptr_t)host + bytes};
     (void)text;
+    pthread_mutex_lock(&regions_lock);
     TD_ASSERT(bytes > 0 && d->region_count < REGIONS_MAX);
     for (const struct region *r = d->regions; r < d->regions + d->region_count; r++)
         TD_ASSERT(added.end <= r->base || r->end <= added.base);
     d->regions[d->region_count++] = added;
     emulator.registrations++;
+    pthread_mutex_unlock(&regions_lock);
     return true;
 }
 
@@ -179,8 +188,8 @@ enum td_error emulator_open(struct gpu_port *out, uint32_t ordinal, uint64_t byt
     TD_ASSERT(d != NULL && buffers != NULL && posix_memalign(&arena, 256, bytes_max) == 0);
     memset(d, 0, offsetof(struct device, queues));
     memset(arena, 0xA5, bytes_max);
-    *out = d->port =
-        (struct gpu_port){d,         submit,  release,    (uintptr_t)arena, bytes_max,
-                          bytes_max, buffers, "emulator", register_host,    unregister_host};
+    *out = d->port = (struct gpu_port){
+        d,       submit,     release,       (uintptr_t)arena, bytes_max, bytes_max,
+        buffers, "emulator", register_host, unregister_host,  0,         CACHE_BYTES};
     return TD_OK;
 }

@@ -10,8 +10,7 @@
  * registered regions, abort.  So do regions that overlap, or that are left at the end.
  *
  * It has no warps, and threads do not interleave within a phase: a missing atomic goes unnoticed.
- * Linked with ptx/ instead of kernels.c, it runs nvcc's output and finds that too (ptx/machine.h).
- */
+ * Linked with sass/ instead of kernels.c, it runs the machine code and finds that too. */
 #pragma once
 
 #include "prover/cuda/port.h"
@@ -28,6 +27,6 @@ extern struct emulator_settings emulator;
 
 gpu_open_fn emulator_open;
 
-/* One launch, to its end: kernels.c, or ptx/launch.c. */
+/* One launch, to its end: kernels.c, or sass/launch.c. */
 void emulator_launch(const struct gpu_port *port, enum gpu_kernel kernel, struct gpu_grid grid,
                      const void *arguments);

@@ -39,7 +39,8 @@ struct standin standin = {.block_registers = 65536,
                           .free_bytes = (size_t)64 << 30,
                           .lockable_bytes = SIZE_MAX};
 static _Thread_local struct CUctx_st *current;
-static bool initialised, spoiled, has_arena, has_pinned, is_uploading;
+static _Atomic bool spoiled;
+static bool initialised, has_arena, has_pinned, is_uploading;
 static struct gpu_port port;
 static struct fatbin_needs needs[GPU_KERNEL_COUNT];
 static const void *loaded;
@@ -48,7 +49,8 @@ static bool fails(void)
 {
     bool now = ++standin.calls == standin.fail_at || spoiled;
     TD_ASSERT(initialised);
-    spoiled = now && (context.alive || standin.sticky);
+    if (now)
+        spoiled = context.alive || standin.sticky;
     return now;
 }
 
@@ -118,7 +120,9 @@ unsigned cuDeviceGetName(char *name, int cap, int device)
 unsigned cuDeviceGetAttribute(int *value, unsigned attribute, int device)
 {
     TD_ASSERT(device >= 100);
-    *value = attribute == GPU_CU_MAJOR ? standin.major : 0;
+    *value = attribute == GPU_CU_MAJOR      ? standin.major
+             : attribute == GPU_CU_L2_BYTES ? 50 << 20
+                                            : 0;
     return fails() ? FAULT : 0;
 }
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 struct standin {
-    unsigned calls;   /* so far, of those that may fail */
+    _Atomic unsigned calls; /* so far, of those that may fail */
     unsigned fail_at; /* this one fails, from 1, and all others until the context is released */
     unsigned alive;   /* handles and allocations */
     bool sticky; /* releasing the context does not help, as with the real driver after a kernel's

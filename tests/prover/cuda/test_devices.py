@@ -14,7 +14,7 @@ from tests.lib.process import Process, run
 from tests.lib.waiting import scaled
 
 STANDIN, HELLO_ELF, TANDEM = (pathlib.Path(sys.argv.pop()).resolve() for _ in range(3))
-ENV = dict(LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20))
+ENV = dict(LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20), TANDEM_PROVER_IN_FLIGHT="4")
 
 
 class Devices(unittest.TestCase):
@@ -26,8 +26,12 @@ class Devices(unittest.TestCase):
     def tandem(self, *words, **env):
         return run(TANDEM, *words, "--home", self.home, code=None, env=ENV | env, timeout=200)
 
+    def row(self, check, *flags, **env):
+        row, = (r for r in json.loads(self.tandem("doctor", "--json", *flags, **env).stdout) if r["check"] == check)
+        return row
+
     def doctor(self, *flags, **env):
-        row, = (r for r in json.loads(self.tandem("doctor", "--json", *flags, **env).stdout) if r["check"] == "prover")
+        row = self.row("prover", *flags, **env)
         return row["good"], row["text"]
 
     def need_kernels(self):
@@ -44,6 +48,24 @@ class Devices(unittest.TestCase):
             done = self.tandem("prover", "run", self.input, "--elf", HELLO_ELF, *flags)
             self.assertEqual((done.returncode, done.stdout), (code, ""))
             self.assertIn(text, done.stderr)
+
+    def test_the_doctor_warns_of_an_unused_card_and_of_too_few_proofs_at_once(self):
+        self.need_kernels()
+        self.assertNotIn("warning", self.row("prover"))
+        row = self.row("prover", TD_STANDIN_FREE="1000")
+        self.assertTrue(row["good"] and row["warning"])
+        self.assertRegex(row["text"], "only 0 of .* a card is present, but proofs are made on the CPU")
+        self.assertTrue(self.row("GPU's host", "--prover.in_flight=1")["warning"])
+        self.assertEqual(self.row("GPU's host", "--prover.in_flight=32")["text"], "32 proofs at once for each GPU")
+
+    def test_a_worker_takes_more_of_a_large_card_unless_it_is_shared_or_limited(self):
+        self.need_kernels()
+        for flag, mib in (("--prover.devices=0", 208), ("--prover.devices=0,0", 52),
+                          (f"--prover.device_memory={26 << 20}", 26)):
+            with Process(TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, flag,
+                         f"--prover.mem_limit={64 << 20}", env=ENV | {"TD_STANDIN_FREE": str(8 << 30)},
+                         stdout=subprocess.PIPE) as work:
+                self.assertRegex(work.stdout.readline(), f"proving on GPU 0: .*, {mib} MiB")
 
     def test_the_cpu_makes_what_the_device_cannot(self):
         self.need_kernels()
@@ -107,6 +129,7 @@ class Devices(unittest.TestCase):
             return json.loads(self.tandem("prover", "fleet", "status", "--json").stdout)["gpu"]["workers"]
 
         self.assertGreater(workers_after("proving on the CPU until GPU 0 is back")["unusable"], 0)
+        self.assertRegex(self.tandem("prover", "fleet", "status").stdout, "GPU 0: cuInit: .*injected fault, UNUSABLE")
         gone.unlink()
         self.assertEqual(workers_after("a new process", "proving on GPU 0"), {"usable": 4, "unusable": 0})
 

@@ -190,7 +190,8 @@ Test(gpu_kernels, ceilings)
         for (uint32_t i = 0; i < 256; i++)
             chains(&(struct gpu_products){(uintptr_t)expected}, (struct gpu_thread){.index = i},
                    adds);
-        cr_expect_arr_eq(got, expected, sizeof got);
+        cr_expect(memcmp(got, expected, sizeof got) == 0, "the ceiling of %s",
+                  adds ? "sums" : "products");
     }
     gpu_close(&g);
 }

@@ -168,6 +168,25 @@ Test(gpu_proofs, every_chip_on_random_cells)
                   THREE);
 }
 
+Test(gpu_kernels, the_hash_table_expands_to_the_cells_of_the_cpu)
+{
+    static uint32_t cells[HASH_COLUMNS][64], got[HASH_COLUMNS][64];
+    struct gpu g;
+    twins_random(cells[0], (size_t)HASH_CUBE * 64);
+    twins_open(&g, sizeof cells);
+    gpu_upload(&g, g.port.arena, cells, sizeof cells);
+    gpu_expand_hashes(&g, (struct gpu_matrix){g.port.arena, HASH_COLUMNS, 6, 1});
+    cr_assert(gpu_download(&g, got, g.port.arena, sizeof got), "%s", g.text);
+    for (uint32_t row = 0; row < 64; row++) {
+        uint32_t state[TD_P2_WIDTH];
+        for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
+            state[i] = cells[HASH_STATE + i][row];
+        prv_p2_cubes((uint32_t *)cells + (size_t)HASH_CUBE * 64 + row, 64, state);
+    }
+    cr_expect_arr_eq(got, cells, sizeof got);
+    gpu_close(&g);
+}
+
 /* A program with every instruction and call.  Where a table has a second copy, all rows but 64 lie
  * there. */
 static void run_everything(struct run *run, uint32_t units, uint32_t calls)
@@ -200,7 +219,7 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
         if (!prv_table_is_logged(c) || c >= PRV_TABLE_COPIES)
             continue;
         const struct air_chip *chip = &run_machine()->chips[c];
-        struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows, false};
+        struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows, false, false};
         struct gpu_matrix m = {g.port.arena + gpu_log_bytes(&tables, c), chip->main_count,
                                trace.main[c].log_rows, 1};
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "%s", chip->name);
@@ -226,7 +245,7 @@ Test(gpu_check, each_kernel_of_a_proof_is_compared)
 
     run_everything(&run, 200, 21);
     cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
-    const struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows, false};
+    const struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows, false, false};
     twins_open(&g, GPU_CHECK_BYTES);
     cr_expect_eq(gpu_check(&g, &v, true), TD_OK, "%s", v.first);
     cr_expect_eq(gpu_check_log(&g, &v, &run_machine()->machine, &tables), TD_OK, "%s", v.first);
@@ -267,7 +286,7 @@ Test(gpu_proofs, a_run_from_its_log)
     cr_assert(trace.rows[PRV_TABLE_ADDI_2] > 0 && trace.rows[PRV_TABLE_JUMP_2] == 0);
     for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_KINDS; c++)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "table %u", c);
-    t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows, true};
+    t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows, true, false};
     emulator.eager_transfers = true;
     expect_same_in(&t, ample_plan(&t).bytes);
     twins_free(&t);
@@ -293,11 +312,11 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
     uint8_t segment[PRV_TABLE_COUNT];
     cr_expect_eq(gpu_arena_bytes(16384 * MIB), 13312 * MIB);
     expect_plans(circuit_machine(), PRV_SET_BASE, (uint8_t[]){19, 19, 18},
-                 (uint64_t[]){8, 22, 22, 22});
+                 (uint64_t[]){8, 23, 23, 23});
     expect_plans(circuit_machine(), PRV_SET_RECURSION, (uint8_t[]){17, 15, 16},
-                 (uint64_t[]){8, 32, 32, 32});
+                 (uint64_t[]){8, 34, 34, 34});
     expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){15, 14, 14},
-                 (uint64_t[]){23, 54, 96, 96});
+                 (uint64_t[]){23, 61, 104, 104});
     for (enum prv_riscv_table t = 0; t < PRV_TABLE_COUNT; t++)
         segment[t] = prv_fixed_log_rows(t) != PRV_ABSENT          ? prv_fixed_log_rows(t)
                      : t >= PRV_TABLE_MULMOD && t < PRV_TABLE_ALU ? 12

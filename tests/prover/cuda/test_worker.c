@@ -3,6 +3,7 @@
 #include "base/host/mem.h"
 #include "prover/cuda/device_internal.h"
 #include "services/worker/aggregator.h"
+#include "services/worker/prover_device.h"
 #include "tests/prover/cuda/emulator.h"
 #include "tests/prover/cuda/twins.h"
 
@@ -77,6 +78,7 @@ static struct gpu_counts prove(void)
 Test(gpu_worker, memory_is_kept_and_registered_until_the_prover_rests)
 {
     cr_expect(prove().proofs == 1 && !found_garbage && emulator.registrations == 2);
+    node_prover_idle();
     cr_expect(prove().proofs == 1 && found_garbage && emulator.registrations == 2);
     node_prover_rest();
     cr_expect_eq(g.region_count, 1, "only the fixed columns are left");
@@ -121,7 +123,7 @@ Test(gpu_worker, only_a_proof_on_the_cpu_evicts_circuits)
     cr_assert(td_mem_arena_new(leaf, MIB) == TD_OK && td_mem_arena_new(join, MIB) == TD_OK);
     join->used = MIB;
     leaf->used = prover.memory_bytes - 64 * MIB;
-    gpu_region_add(&g, leaf->base, MIB);
+    gpu_region_add(&g, leaf->base, MIB, g.text);
 
     begin_a_join(&a);
     cr_expect_not_null(leaf->base);
@@ -134,4 +136,17 @@ Test(gpu_worker, only_a_proof_on_the_cpu_evicts_circuits)
     begin_a_join(&a);
     cr_expect(leaf->base == NULL && join->base != NULL);
     node_aggregator_free(&a);
+}
+
+Test(gpu_worker, proofs_in_flight_follow_cores_and_memory)
+{
+    /* Cores, GiB, devices; proofs at a limit of 8 GiB. */
+    static const uint32_t CASES[][4] = {{16, 64, 1, 16}, {64, 512, 1, 16}, {24, 128, 2, 12},
+                                        {2, 64, 1, 2},   {16, 12, 1, 6},   {32, 24, 2, 6},
+                                        {16, 4, 1, 1},   {2, 64, 4, 1}};
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        const struct td_limits host = {CASES[i][1] * MIB * 1024, CASES[i][0]};
+        cr_expect_eq(prover_in_flight_for(host, 8192 * MIB, CASES[i][2]), CASES[i][3], "case %zu",
+                     i);
+    }
 }

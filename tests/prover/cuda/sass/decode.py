@@ -1,15 +1,17 @@
-#!/usr/bin/env python3
-"""Turns the machine code of a fatbin into files for the interpreter (module.h), one for each architecture.
-Usage: decode.py CUOBJDUMP FATBIN FOLDER [sm_NN...]"""
+"""Turns the machine code of a fatbin into files for the interpreter (module.h), one for each architecture."""
 import dataclasses
 import os
 import pathlib
 import re
+import shutil
 import struct
 import subprocess
-import sys
+
+from tests.lib.paths import ROOT
 
 HEADER = pathlib.Path(__file__).with_name("module.h").read_text()
+CUOBJDUMP = pathlib.Path(shutil.which("cuobjdump", path=f"{ROOT}/build-tools/conda/bin:/usr/local/cuda/bin")
+                         or shutil.which("cuobjdump") or "/usr/local/cuda/bin/cuobjdump")
 
 
 class Unsupported(Exception):
@@ -244,12 +246,11 @@ def module(cubin: bytes, listing: str, usage: str, architecture: int) -> bytes:
     return b"".join(out)
 
 
-def decode(cuobjdump: pathlib.Path, fatbin: pathlib.Path, folder: pathlib.Path,
-           wanted: list[str]) -> dict[str, pathlib.Path]:
+def decode(fatbin: pathlib.Path, folder: pathlib.Path, wanted: list[str]) -> dict[str, pathlib.Path]:
     """Returns the files by architecture: of those that are wanted, or else of all in the fatbin."""
     def dump(*words: object) -> str:
-        return subprocess.run([cuobjdump, *map(str, words)], cwd=folder, check=True, stdout=subprocess.PIPE, text=True,
-                              env={"PATH": f"{cuobjdump.parent}:{os.environ['PATH']}"}).stdout  # for nvdisasm
+        return subprocess.run([CUOBJDUMP, *map(str, words)], cwd=folder, check=True, stdout=subprocess.PIPE, text=True,
+                              env={"PATH": f"{CUOBJDUMP.parent}:{os.environ['PATH']}"}).stdout  # for nvdisasm
     folder.mkdir(parents=True, exist_ok=True)
     files = {}
     for name, architecture in re.findall(r"(\S+\.(sm_\d+)\.cubin)", dump("-xelf", "all", fatbin.resolve())):
@@ -258,11 +259,3 @@ def decode(cuobjdump: pathlib.Path, fatbin: pathlib.Path, folder: pathlib.Path,
             files[architecture].write_bytes(module((folder / name).read_bytes(), dump("-sass", name),
                                                    dump("-res-usage", name), int(architecture[3:])))
     return files
-
-
-if __name__ == "__main__":
-    tool, image, place = (pathlib.Path(word).resolve() for word in sys.argv[1:4])
-    try:
-        decode(tool, image, place, sys.argv[4:])
-    except Unsupported as unknown:
-        sys.exit(f"{unknown}\nTeach it to tests/prover/cuda/sass.")

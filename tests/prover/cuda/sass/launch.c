@@ -1,22 +1,30 @@
-/* The emulator's launches, on the machine code in the file that TD_SASS names. */
-#include "tests/prover/cuda/sass/launch.h"
-
+/* The emulator's launches, on the machine code in the file that TD_SASS names.  With TD_SASS_PLANT,
+ * every kernel adds 1 to what it writes. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/core/assert.h"
-#include "prover/cuda/host.h"
 #include "tests/prover/cuda/emulator.h"
+#include "tests/prover/cuda/sass/machine.h"
 
-enum gpu_kernel sass_only = GPU_KERNEL_COUNT;
+static void plant(const struct sass_kernel *kernel)
+{
+    for (struct sass_instruction *i = kernel->code; i < kernel->code + kernel->count; i++) {
+        if (i->op >= SASS_STORE && i->op <= SASS_ATOMIC_MIN && !(i->flags & SASS_SHARED))
+            i->operands[1].value = 1;
+    }
+}
 
-struct sass_module *sass_loaded(void)
+static struct sass_module *sass_loaded(void)
 {
     static struct sass_module module;
     const char *path = getenv("TD_SASS");
     TD_ASSERT(path != NULL);
-    if (module.file == NULL)
-        sass_module_load(&module, path);
+    if (module.file != NULL)
+        return &module;
+    sass_module_load(&module, path);
+    for (uint32_t k = 0; k < module.kernel_count && getenv("TD_SASS_PLANT") != NULL; k++)
+        plant(&module.kernels[k]);
     return &module;
 }
 
@@ -31,10 +39,6 @@ void emulator_launch(const struct gpu_port *port, enum gpu_kernel kernel, struct
                                        .arguments = td_bytes_of(arguments, info->argument_bytes),
                                        .threads = info->threads,
                                        .shared_bytes = 4 * grid.shared_words};
-    if (sass_only != GPU_KERNEL_COUNT && kernel != sass_only) {
-        TD_ASSERT(gpu_host_launch(kernel, grid, arguments, 0));
-        return;
-    }
     const char *violation = sass_run(&launch, grid.x, grid.y);
     if (violation != NULL) {
         (void)fprintf(stderr, "%s\n`cuobjdump -sass` lists the code.\n", violation);
