@@ -188,6 +188,10 @@ int store_log_gather(struct store_log *log, sqlite3 *db);
  * every commit behind them.  After this, the next sync covers them.  Nobody else may write
  * meanwhile. */
 int store_log_rewrite(sqlite3 *db);
+/* Returns the connection's log, or NULL if that is not open. */
+sqlite3_file *store_log_file(sqlite3 *db);
+/* Syncs the connection's open log, whatever its setting is, and returns an SQLite code. */
+int store_log_sync(sqlite3 *db);
 
 /* ---- chain_schema.c */
 

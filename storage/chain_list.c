@@ -315,22 +315,6 @@ uint32_t store_chain_drop_pages(struct store_chain *c, uint32_t rows)
 
 /* ---- after opening, and after a commit */
 
-/* NULL: the write-ahead log is not open. */
-static sqlite3_file *log_of(sqlite3 *db)
-{
-    sqlite3_file *f = NULL;
-    const int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
-    return rc == SQLITE_OK && f != NULL && f->pMethods != NULL ? f : NULL;
-}
-
-/* SQLite cannot change its setting within a transaction, so this syncs its log for it. */
-static int sync_log(sqlite3 *db)
-{
-    sqlite3_file *f = log_of(db);
-    return f != NULL && f->pMethods->xSync(f, SQLITE_SYNC_NORMAL) == SQLITE_OK ? SQLITE_OK
-                                                                               : SQLITE_IOERR_FSYNC;
-}
-
 /* A full disk puts this off until after the next commit. */
 static int rewrite_log(struct store_chain *c)
 {
@@ -356,7 +340,7 @@ static int commit_nothing(sqlite3 *db)
     (void)snprintf(sql, sizeof sql, "PRAGMA user_version = %d", (int)version);
     if (rc == SQLITE_OK)
         rc = store_sql_run(db, sql);
-    return rc == SQLITE_OK ? sync_log(db) : rc;
+    return rc == SQLITE_OK ? store_log_sync(db) : rc;
 }
 
 /* A power cut may have taken one frame of the log and left later ones.  Executing the same block
@@ -364,7 +348,7 @@ static int commit_nothing(sqlite3 *db)
  * frame of an empty commit differs from it, which breaks their chain of checksums. */
 int store_list_discard_tail(struct store_chain *c)
 {
-    sqlite3_file *f = log_of(c->db);
+    sqlite3_file *f = store_log_file(c->db);
     sqlite3_int64 size = 0;
     if (c->tail_discarded)
         return SQLITE_OK;
@@ -424,7 +408,7 @@ int store_list_committed(struct store_chain *c)
     const bool synced = c->log_rewritten && !c->unsynced;
     int rc = rewrite_log(c);
     if (rc == SQLITE_OK && !synced)
-        rc = sync_log(c->db);
+        rc = store_log_sync(c->db);
     if (rc != SQLITE_OK || !c->must_delete || !c->log_rewritten)
         return rc;
     c->must_delete = false;

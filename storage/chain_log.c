@@ -94,14 +94,19 @@ int store_log_gather(struct store_log *log, sqlite3 *db)
     return SQLITE_OK;
 }
 
+sqlite3_file *store_log_file(sqlite3 *db)
+{
+    sqlite3_file *f = NULL;
+    const int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
+    return rc == SQLITE_OK && f != NULL && f->pMethods != NULL ? f : NULL;
+}
+
 int store_log_rewrite(sqlite3 *db)
 {
     uint8_t piece[REWRITE_BYTES];
-    sqlite3_file *f = NULL;
+    sqlite3_file *f = store_log_file(db);
     sqlite3_int64 size = 0;
-    int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, (void *)&f);
-    if (rc == SQLITE_OK && f != NULL && f->pMethods != NULL)
-        rc = f->pMethods->xFileSize(f, &size);
+    int rc = f == NULL ? SQLITE_OK : f->pMethods->xFileSize(f, &size);
     for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
         const int len = size - at < REWRITE_BYTES ? (int)(size - at) : REWRITE_BYTES;
         rc = f->pMethods->xRead(f, piece, len, at);
@@ -109,4 +114,11 @@ int store_log_rewrite(sqlite3 *db)
             rc = f->pMethods->xWrite(f, piece, len, at);
     }
     return rc;
+}
+
+int store_log_sync(sqlite3 *db)
+{
+    sqlite3_file *f = store_log_file(db);
+    return f != NULL && f->pMethods->xSync(f, SQLITE_SYNC_NORMAL) == SQLITE_OK ? SQLITE_OK
+                                                                               : SQLITE_IOERR_FSYNC;
 }

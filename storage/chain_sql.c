@@ -49,7 +49,6 @@ enum td_error store_sql_error(int rc)
         return TD_OK;
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-    case SQLITE_PROTOCOL:
         return TD_E_BUSY;
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
@@ -88,8 +87,9 @@ static const char *advice(int rc, int system_errno)
         return "the file is not a database; see docs/operate/troubleshooting.md";
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-    case SQLITE_PROTOCOL:
         return "another process holds it; stop that one first";
+    case SQLITE_PROTOCOL: /* SQLite has opened it for reading only, when writing failed */
+        return "its file that ends in -shm could not be opened for writing";
     default:
         break;
     }

@@ -13,6 +13,7 @@ struct tail {
     int (*read)(sqlite3_file *file, void *out, int len, sqlite3_int64 at);
     int (*sync)(sqlite3_file *file, int flags);
     const char *unlisted; /* the name of a log or journal whose folder is not synced yet */
+    bool is_database, has_lost_writes;
 };
 
 static sqlite3_vfs *system_vfs;
@@ -40,7 +41,9 @@ static int sync_file(sqlite3_file *file, int flags)
     if (tail->unlisted != NULL && td_folder_sync(tail->unlisted) != 0 && errno != EACCES)
         return SQLITE_IOERR_DIR_FSYNC;
     tail->unlisted = NULL;
-    return tail->sync(file, flags);
+    const int rc = tail->has_lost_writes ? SQLITE_IOERR_FSYNC : tail->sync(file, flags);
+    tail->has_lost_writes = tail->is_database && rc != SQLITE_OK;
+    return rc;
 }
 
 static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags,
@@ -54,6 +57,7 @@ static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int
             .methods = *file->pMethods,
             .read = file->pMethods->xRead,
             .sync = file->pMethods->xSync,
+            .is_database = flags & SQLITE_OPEN_MAIN_DB,
             .unlisted = flags & (SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL) ? name : NULL};
         tail->methods.xRead = read_file;
         tail->methods.xSync = sync_file;

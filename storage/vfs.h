@@ -5,7 +5,10 @@
  * reports it as an error of input, and counts it.
  *
  * SQLite also ignores a failed sync of a new log's folder, after which a power cut may take the log
- * with all its commits.  Here the log's first sync fails instead. */
+ * with all its commits.  Here the log's first sync fails instead.
+ *
+ * After a failed sync of a database, SQLite's next checkpoint may not write all of those pages
+ * again, and yet empty the log.  So that connection's later syncs of the database fail too. */
 #pragma once
 
 #include <stdint.h>

@@ -391,7 +391,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
         if (err == TD_OK)
             err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
-        if (err == TD_OK && s->o.remote == NULL)
+        if (err == TD_OK)
             err = store_guard_reserve(s->guard_file, &error);
         if (err != TD_OK) {
             snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.160s%s", error.text,

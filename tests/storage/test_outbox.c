@@ -179,7 +179,7 @@ static uint32_t workload(const char *path)
 }
 
 /* The step after which the file looks like this. */
-static uint32_t step_of(const char *path)
+static uint32_t step_of(const char *path, bool is_killed)
 {
     struct store_outbox *o;
     struct store_intent in[2];
@@ -189,9 +189,32 @@ static uint32_t step_of(const char *path)
     cr_assert_eq(store_outbox_open_intents(o, 0, in, 2, &open, &e), TD_OK, "%s", e.text);
     cr_assert_eq(store_outbox_txs(o, 0, 0, txs, 4, &signed_count, &e), TD_OK, "%s", e.text);
     bool finished = store_outbox_get(o, 1, &in[1], &e) == TD_OK && in[1].outcome == 1;
+    fault_vfs_arm(is_killed ? FAULT_STOP : FAULT_NONE, is_killed);
     store_outbox_close(o);
+    fault_vfs_arm(FAULT_NONE, 0);
     cr_assert(!finished || signed_count == 0, "half a step");
     return finished ? 4 + (uint32_t)open : (uint32_t)(open + signed_count);
+}
+
+/* The next process sends what it finds, even if its predecessor never synced that. */
+Test(storage_outbox, what_a_second_process_has_read_is_durable, .init = chain_folder_make,
+     .fini = chain_folder_remove)
+{
+    const char *path = chain_folder_file("l1.db");
+    fault_vfs_install();
+    fault_vfs_reset();
+    fault_vfs_arm(FAULT_NONE, 0);
+    cr_assert_eq(workload(path), STEPS, "%s", e.text);
+    for (uint64_t at = fault_vfs_operations(); at > 0; at--) {
+        fault_vfs_reset();
+        fault_vfs_arm(FAULT_STOP, at);
+        workload(path);
+        fault_vfs_arm(FAULT_NONE, 0);
+        fault_vfs_restart();
+        const uint32_t read = step_of(path, true);
+        fault_vfs_power_loss(at);
+        cr_assert_eq(step_of(path, false), read, "killed at operation %u", (unsigned)at);
+    }
 }
 
 Test(storage_outbox, power_loss_at_every_write, .init = chain_folder_make,
@@ -212,7 +235,7 @@ Test(storage_outbox, power_loss_at_every_write, .init = chain_folder_make,
             uint32_t done = workload(path);
             fault_vfs_arm(FAULT_NONE, 0);
             fault_vfs_power_loss(at);
-            uint32_t found = step_of(path);
+            uint32_t found = step_of(path, false);
             cr_assert(found == done || found == done + 1,
                       "kind %zu, write %lu: %u steps acknowledged, %u there", kind, at, done,
                       found);
