@@ -264,7 +264,8 @@ static bool allocate(struct driver *d, struct gpu_port *port, uint64_t bytes_max
     for (uint32_t i = 0; i < ALLOCATIONS && result == GPU_CU_NO_MEMORY; i++) {
         if (!CU(MemGetInfo, &left, &all))
             return false;
-        if (left < 2 * SPARE_BYTES) {
+        port->is_full = left < 2 * SPARE_BYTES;
+        if (port->is_full) {
             snprintf(text, GPU_TEXT_BYTES,
                      "only %zu of %zu MiB are free; nvidia-smi shows who has the rest, and "
                      "prover.device_memory limits another worker",

@@ -11,6 +11,7 @@
 #include "prover/stark/verify.h"
 
 #define ATTEMPTS 2u
+#define ROUNDS_MAX (ATTEMPTS * (GPU_STRIKES_MAX + 1))
 #define DRIVER_BYTES (UINT64_C(1) << 30) /* of a process, beside its arena */
 #define GROWTH_MAX 4u /* of the arena: then two of the largest proofs keep all extensions */
 #define COPIERS 3u    /* beside the caller: four cores copy about as fast as PCIe 5 */
@@ -66,7 +67,10 @@ enum td_error gpu_grow(struct gpu *g)
     const uint64_t bytes = least + g->port.free_bytes - left;
     gpu_close(g);
     g->arena_bytes_max = bytes < GROWTH_MAX * least ? bytes : GROWTH_MAX * least;
-    return g->lost ? TD_E_IO : open_port(g);
+    if (g->lost || open_port(g) == TD_OK)
+        return g->lost ? TD_E_IO : TD_OK;
+    g->arena_bytes_max = least;
+    return open_port(g);
 }
 
 /* ---- a proof that counts */
@@ -256,7 +260,9 @@ enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, struct gpu_outcom
 
     TD_ASSERT(program->key.set->hash != PRV_HASH_FR); /* it has no kernels */
     *outcome = (struct gpu_outcome){0};
-    for (uint32_t i = 0; i < ATTEMPTS && err == TD_E_IO; i++) {
+    /* An attempt that another proof's failure ends is not this one's failure. */
+    for (uint32_t i = 0; i < ROUNDS_MAX && outcome->counts.failures < ATTEMPTS && err == TD_E_IO;
+         i++) {
         err = take_turn((struct gpu_turn){.g = g, .job = job, .outcome = outcome}, proof, program,
                         trace);
         if (err == TD_OK)
@@ -267,6 +273,8 @@ enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, struct gpu_outcom
             return TD_OK;
         }
         td_arena_rewind(job->arena, mark);
+        if (i > 0 && !gpu_is_usable(g))
+            break;
     }
     *proof = (struct td_bytes){0};
     if (err != TD_E_IO && err != TD_E_LIMIT)

@@ -65,6 +65,7 @@ struct gpu_port {
     void (*unregister_host)(void *self, const void *host);
     uint64_t free_bytes;  /* what the arena could have had more */
     uint64_t cache_bytes; /* of the L2 cache; 0: unknown */
+    bool is_full;         /* it did not open because other processes have its memory */
 };
 
 /* Open a device with an arena of bytes_max, or of what is free.  After a failure nothing is held,

@@ -22,14 +22,15 @@ static bool may_go(const struct gpu_turns *turns, const struct gpu_lease *lease)
 }
 
 /* Silent behind a device that is stuck, so that the jobs' leases in the store end. */
-static bool report(struct gpu_turns *turns, uint32_t *seen, const struct prv_job *job)
+static bool report(struct gpu_turns *turns, uint32_t *seen, enum prv_stage stage,
+                   const struct prv_job *job)
 {
     const uint32_t steps = turns->steps;
     if (steps == *seen || job == NULL || job->progress == NULL)
         return true;
     *seen = steps;
     pthread_mutex_unlock(&turns->lock);
-    const bool goes_on = job->progress(job->self, PRV_STAGE_MAIN, 0, 1);
+    const bool goes_on = job->progress(job->self, stage, 0, 1);
     pthread_mutex_lock(&turns->lock);
     return goes_on;
 }
@@ -49,7 +50,7 @@ bool gpu_turn_take(struct gpu_turns *turns, const struct gpu_lease *lease,
     while (goes_on && !may_go(turns, lease)) {
         if (pthread_cond_timedwait(&turns->changed, &turns->lock, &until) == 0)
             continue;
-        goes_on = report(turns, &seen, job);
+        goes_on = report(turns, &seen, resumes ? PRV_STAGE_OPEN : PRV_STAGE_MAIN, job);
         clock_gettime(CLOCK_REALTIME, &until);
         until.tv_sec++;
     }

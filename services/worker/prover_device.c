@@ -23,7 +23,8 @@
 #define HOUR_NS (60 * MINUTE_NS)
 #define PROBE_BYTES (2 * GPU_CHECK_BYTES) /* the doctor takes nothing from a worker that runs */
 #define IN_FLIGHT_MAX 16u                 /* unless the option says more */
-#define IN_FLIGHT_LEAST 6u /* that keep a card busy on a fast host, by `make gpu-forecast` */
+#define IN_FLIGHT_LEAST 6u  /* that keep a card busy on a fast host, by `make gpu-forecast` */
+#define IN_FLIGHT_AMPLE 14u /* that do so on a slow one */
 #define PROOF_BYTES                                                                                \
     (UINT64_C(666) << 20) /* 0.65 GiB: a thread's mapping, its input and its proof */
 #define PCI_DEVICES "/sys/bus/pci/devices"
@@ -88,9 +89,9 @@ static enum td_error open_for_proofs(struct node_worker *c, uint32_t ordinal)
 {
     const struct node_config *config = c->config.options;
     const uint64_t chosen = (uint64_t)node_config_number(config, NODE_OPT_PROVER_DEVICE_MEMORY);
-    const uint64_t limit = chosen != 0
-                               ? chosen / 13 * 16 + 16
-                               : (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
+    const uint64_t limit =
+        chosen != 0 ? (chosen > GPU_CHECK_BYTES ? chosen : GPU_CHECK_BYTES) / 13 * 16 + 16
+                    : (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
     const enum td_error err = open_device(&c->gpu, c->plain_kernels, ordinal, limit);
     return err != TD_OK || chosen != 0 || is_listed_twice(config, ordinal) ? err
                                                                            : gpu_grow(&c->gpu);
@@ -182,10 +183,10 @@ uint32_t prover_in_flight(const struct node_worker *c)
 {
     const struct node_config *config = c->config.options;
     const uint32_t chosen = (uint32_t)node_config_number(config, NODE_OPT_PROVER_IN_FLIGHT);
-    const bool has_siblings = c->device_entry > 0 && !c->config.has_device;
+    const uint32_t listed_devices = listed_count(config); /* whose workers share the host */
     return !c->has_gpu   ? 1
            : chosen != 0 ? chosen
-                         : in_flight_here(config, has_siblings ? listed_count(config) : 1);
+                         : in_flight_here(config, listed_devices > 0 ? listed_devices : 1);
 }
 
 bool prover_in_flight_is_low(const struct node_config *config, char *text, size_t cap)
@@ -193,13 +194,14 @@ bool prover_in_flight_is_low(const struct node_config *config, char *text, size_
     const uint32_t chosen = (uint32_t)node_config_number(config, NODE_OPT_PROVER_IN_FLIGHT);
     const uint32_t allowed = in_flight_here(config, listed_count(config));
     const uint32_t count = chosen != 0 ? chosen : allowed;
-    if (count < allowed)
+    const bool is_low = count < allowed && count < IN_FLIGHT_AMPLE;
+    if (is_low)
         (void)snprintf(
             text, cap,
             "prover.in_flight is %" PRIu32
             ", which leaves a GPU waiting for the host; set it to 0, which gives %" PRIu32 " here",
             count, allowed);
-    else if (count < IN_FLIGHT_LEAST)
+    else if (allowed < IN_FLIGHT_LEAST)
         (void)snprintf(text, cap,
                        "cores and memory allow a GPU %" PRIu32
                        " proofs at once, so it will wait for the host; it needs %u or more, each "
@@ -207,12 +209,12 @@ bool prover_in_flight_is_low(const struct node_config *config, char *text, size_
                        allowed, IN_FLIGHT_LEAST);
     else
         (void)snprintf(text, cap, "%" PRIu32 " proofs at once for each GPU", count);
-    return count < allowed || count < IN_FLIGHT_LEAST;
+    return is_low || allowed < IN_FLIGHT_LEAST;
 }
 
 struct prover_devices prover_devices_check(const struct node_config *config, char *text, size_t cap)
 {
-    uint32_t count = listed_count(config), usable = 0, unused = 0;
+    uint32_t count = listed_count(config), usable = 0, unused = 0, full = 0;
     size_t len = (size_t)snprintf(text, cap, "%s", count == 0 ? why_none(config) : "");
     for (uint32_t i = 0; i < count; i++) {
         struct gpu g;
@@ -220,6 +222,7 @@ struct prover_devices prover_devices_check(const struct node_config *config, cha
         const bool good = err == TD_OK;
         usable += good;
         unused += !good && card_is_there(err);
+        full += g.port.is_full;
         if (len < cap)
             len += (size_t)snprintf(text + len, cap - len, "%sGPU %" PRIu32 ": %s%s%s",
                                     i == 0 ? "" : "; ", g.ordinal, good ? g.port.name : g.text,
@@ -230,6 +233,7 @@ struct prover_devices prover_devices_check(const struct node_config *config, cha
     if (len < cap && (!good || usable == 0))
         snprintf(text + len, cap - len, "; %s",
                  !good        ? "correct prover.devices, or set prover.mode to auto"
+                 : full > 0   ? "unless a worker has it already, proofs are made on the CPU"
                  : unused > 0 ? "a card is present, but proofs are made on the CPU; prover.mode = "
                                 "\"cpu\" accepts that"
                               : "proofs are made on the CPU");

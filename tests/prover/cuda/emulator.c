@@ -188,8 +188,9 @@ enum td_error emulator_open(struct gpu_port *out, uint32_t ordinal, uint64_t byt
     TD_ASSERT(d != NULL && buffers != NULL && posix_memalign(&arena, 256, bytes_max) == 0);
     memset(d, 0, offsetof(struct device, queues));
     memset(arena, 0xA5, bytes_max);
-    *out = d->port = (struct gpu_port){
-        d,       submit,     release,       (uintptr_t)arena, bytes_max, bytes_max,
-        buffers, "emulator", register_host, unregister_host,  0,         CACHE_BYTES};
+    *out = d->port =
+        (struct gpu_port){d,         submit,      release,    (uintptr_t)arena, bytes_max,
+                          bytes_max, buffers,     "emulator", register_host,    unregister_host,
+                          0,         CACHE_BYTES, false};
     return TD_OK;
 }

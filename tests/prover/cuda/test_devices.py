@@ -54,9 +54,10 @@ class Devices(unittest.TestCase):
         self.assertNotIn("warning", self.row("prover"))
         row = self.row("prover", TD_STANDIN_FREE="1000")
         self.assertTrue(row["good"] and row["warning"])
-        self.assertRegex(row["text"], "only 0 of .* a card is present, but proofs are made on the CPU")
+        self.assertRegex(row["text"], "only 0 of .* unless a worker has it already, proofs are made on the CPU")
+        row = self.row("prover", TD_STANDIN_GONE=self.home)
+        self.assertRegex(row["text"], "injected fault; a card is present, but proofs are made on the CPU")
         self.assertTrue(self.row("GPU's host", "--prover.in_flight=1")["warning"])
-        self.assertEqual(self.row("GPU's host", "--prover.in_flight=32")["text"], "32 proofs at once for each GPU")
 
     def test_a_worker_takes_more_of_a_large_card_unless_it_is_shared_or_limited(self):
         self.need_kernels()

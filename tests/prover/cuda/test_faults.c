@@ -555,9 +555,9 @@ Test(gpu_faults, another_proof_uses_the_other_end_of_the_arena_in_a_pause)
     cr_expect(prove() == TD_OK && outcome.counts.failures == 0 && pauses == 2, "%s", g.text);
 }
 
-static void fail_once(void)
+static void fail_twice(void)
 {
-    if (pauses == 1)
+    if (pauses <= 2)
         gpu_close(&g);
 }
 
@@ -565,8 +565,8 @@ Test(gpu_faults, a_paused_proof_begins_again_when_the_device_was_closed)
 {
     pack();
     cr_assert_eq(gpu_open(&g, emulator_open, 0, 32 * MIB), TD_OK);
-    in_pause = fail_once;
-    cr_expect(prove() == TD_OK && outcome.counts.failures == 0 && pauses == 3, "%s", g.text);
+    in_pause = fail_twice;
+    cr_expect(prove() == TD_OK && outcome.counts.failures == 0 && pauses == 4, "%s", g.text);
 }
 
 Test(gpu_faults, threads_wait_for_memory_that_a_paused_proof_holds)

@@ -21,7 +21,7 @@ class MachineCode(unittest.TestCase):
                     for architecture, path in decode.decode(fatbin, folder / fatbin.stem, []).items()}
 
     def interpret(self, path, tests, code=0, **env):
-        return run(BUILD / "tests/prover/cuda/sass/test_prover_sass", "--filter", tests, "--verbose=1", code=code,
+        return run(BUILD / "tests/prover/cuda/sass/test_prover_sass", "--filter", tests, code=code,
                    env={"TD_SASS": path} | env, timeout=1200)
 
     def test_each_kernel_gives_the_bytes_of_the_cpu(self):

@@ -6,7 +6,7 @@
 #include "prover/cuda/port.h"
 #include "tests/prover/cuda/sass/machine.h"
 
-static _Alignas(256) uint32_t arena[4096];
+static _Alignas(256) uint32_t arena[16384];
 static struct sass_module module;
 
 static void load(void)
@@ -40,8 +40,8 @@ static void expect(enum gpu_kernel kernel, const void *arguments, uint32_t share
 
 Test(gpu_interpreter, accesses_are_aligned_and_in_bounds)
 {
-    expect(GPU_SPLIT, &(struct gpu_split){.at = word(4096 - 600), .words = 300}, 0, NULL);
-    expect(GPU_SPLIT, &(struct gpu_split){.at = word(4096 - 599), .words = 300}, 0,
+    expect(GPU_SPLIT, &(struct gpu_split){.at = word(16384 - 600), .words = 300}, 0, NULL);
+    expect(GPU_SPLIT, &(struct gpu_split){.at = word(16384 - 599), .words = 300}, 0,
            "out of bounds");
     expect(GPU_SPLIT, &(struct gpu_split){.at = word(0) - 4, .words = 300}, 0, "out of bounds");
     expect(GPU_SPLIT, &(struct gpu_split){.at = word(0) + 2, .words = 300}, 0, "misaligned");
@@ -49,7 +49,7 @@ Test(gpu_interpreter, accesses_are_aligned_and_in_bounds)
 
 Test(gpu_interpreter, shared_memory_ends_where_the_launch_says)
 {
-    const struct gpu_scan scan = {word(0), word(100), 64, 2};
+    const struct gpu_scan scan = {word(0), word(9000), 2 * GPU_SCAN_TILE, 2};
     expect(GPU_SCAN, &scan, GPU_SCAN_SHARED, NULL);
     expect(GPU_SCAN, &scan, 256, "shared write is out of bounds");
 }
