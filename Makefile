@@ -232,7 +232,7 @@ dist-job: deps-dist
 devices dist-job gpu gpu-emulated gpu-forecast machine-code: CUDA = enabled
 gpu: deps npm-dapps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures; into build/gpu-report.txt
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) all tests/bench/gpu/gpu_record
+	@ninja -C $(BUILD) -j $(JOBS) all tests/prover/cuda/forecast/gpu_record
 	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),fast plain kernels blocks final figures forecast sanitizer) --device $(DEVICE)
 
 bench: build ## figures of this machine; ARGS names some, such as prover-peers and node-table

@@ -36,5 +36,5 @@ throughput: programs npm-dapps ## transfers and swaps a second that the local ne
 
 gpu-forecast: deps npm-dapps ## transfers a second on three GPUs, by a model; needs nvcc 12.8 or later (minutes)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) tandem tandem-guest.elf tests/bench/gpu/gpu_record
-	@python3 -m tests.bench.gpu.forecast $(BUILD) $(ARGS)
+	@ninja -C $(BUILD) -j $(JOBS) tandem tandem-guest.elf tests/prover/cuda/forecast/gpu_record
+	@python3 -m tests.prover.cuda.forecast.forecast $(BUILD) $(ARGS)

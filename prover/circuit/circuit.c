@@ -264,10 +264,9 @@ static void push_weighing(struct circuit *c, uint32_t row, bool first, bool load
     c->result = 0;
     if (c->blank)
         return;
-    c->sum = first ? prv_ext_of_u32(0) : prv_ext_mul(c->sum, c->powers[PRV_EXT_DEGREE]);
-    c->sum.c[0] = td_kb_add(c->sum.c[0], words.c[0]);
-    for (uint32_t k = 1; k < PRV_EXT_DEGREE; k++)
-        c->sum = prv_ext_add(c->sum, prv_ext_scale(c->powers[k], words.c[k]));
+    struct prv_ext value;
+    prv_ext_value(&value, words.c, c->powers, PRV_EXT_DEGREE);
+    c->sum = first ? value : prv_ext_add(prv_ext_mul(c->sum, c->powers[PRV_EXT_DEGREE]), value);
 }
 
 void circuit_set_point(struct circuit *c, uint32_t wire)

@@ -92,13 +92,14 @@ static void read_row(void *self, uint32_t log, struct prv_digest *out)
         v->packed.weights + prv_packed_offset(v->key->set, r->tree + 1) - used;
     struct td_p2_sponge sponge = v->packed.sponges[r->tree];
     struct td_p2_digest digest;
+    struct prv_ext weighted;
     (void)log;
     prv_wire_kbs(&v->wire, v->row, used);
     td_p2_sponge_update(&sponge, v->row, used);
     td_p2_sponge_final(&sponge, &digest);
     memcpy(out->w, digest.e, sizeof out->w);
-    for (uint32_t i = 0; i < used; i++)
-        r->sum = prv_ext_add(r->sum, prv_ext_scale(weights[i], v->row[i]));
+    prv_ext_value(&weighted, v->row, weights, used);
+    r->sum = prv_ext_add(r->sum, weighted);
 }
 
 enum prv_verdict prv_check_packed_trees(struct prv_verifier *v, struct prv_ext *word)

@@ -134,4 +134,3 @@ endif
 benchmark('testnet', find_program('python3'), args: [files('testnet.py'), tandem], depends: guest_default,
   timeout: 1200, env: test_env)
 
-subdir('gpu')

@@ -138,7 +138,7 @@ class Campaign:
 
     def forecast(self):
         """Beside a worker's rate, in which its start and the last proofs count too, though the model has neither."""
-        cards = run(sys.executable, "-m", "tests.bench.gpu.forecast", self.build)
+        cards = run(sys.executable, "-m", "tests.prover.cuda.forecast.forecast", self.build)
         runs = blocks.write_runs(self.tandem, self.folder / "runs", FORECAST_RUNS, FORECAST_TRANSFERS)
         seconds = self.batch(runs)
         say(f"{cards}Measured on this device: {FORECAST_RUNS * FORECAST_TRANSFERS / seconds:,.0f} transfers a second")

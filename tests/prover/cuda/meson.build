@@ -29,3 +29,4 @@ if guest_images.has_key('hello-guest')
 endif
 
 subdir('sass')
+subdir('forecast')

@@ -154,7 +154,8 @@ class Instruction:
             while is_predicate(self.words[0]):
                 self.outputs.append(self.words.pop(0))
         writes = any(predicate(output) != TRUE for output in self.outputs)
-        if writes and self.op not in ("ADD", "LEA", "MAD_WIDE", "MAD_HIGH", "LOGIC", "COMPARE", "PREDICATE_LOGIC", "VOTE"):
+        if writes and self.op not in ("ADD", "LEA", "MAD_WIDE", "MAD_HIGH", "LOGIC", "COMPARE", "PREDICATE_LOGIC",
+                                      "VOTE"):
             raise Unsupported("its predicate")
         if self.op == "LEA" and "HI" in self.modifiers and any(word[0] in "-~" for word in self.words[::2]):
             raise Unsupported("a negated pair")
@@ -239,7 +240,8 @@ def module(cubin: bytes, listing: str, usage: str, architecture: int) -> bytes:
             try:
                 code.append(instruction(*line.groups()))
             except Unsupported as error:
-                raise Unsupported(f"sm_{architecture}, {symbol} at /*{line[1]}*/: {line[3]} {line[4]}: {error}") from None
+                place = f"sm_{architecture}, {symbol} at /*{line[1]}*/"
+                raise Unsupported(f"{place}: {line[3]} {line[4]}: {error}") from None
         assert 16 * len(code) == len(sections[f".text.{symbol}"]), f"lines of {symbol} were not read"
         out += [part(symbol.encode() + b"\0"), number(int(registers[symbol])),
                 part(sections.get(f".nv.constant2.{symbol}", b"")), part(b"".join(code))]

@@ -6,7 +6,7 @@
 #define SASS_WARPS_MAX 32u
 #define SASS_SHARED_BYTES_MAX (48u << 10)
 #define SASS_BANK_0_BYTES_MAX 8192u
-#define FOR_LANES(lane) for (uint32_t lane = 0; lane < SASS_LANES; lane++)
+#define FOR_LANES(lane) for (uint32_t lane = 0; (lane) < SASS_LANES; (lane)++)
 
 /* A uniform register has its value in every lane. */
 struct sass_warp {

@@ -1,5 +1,5 @@
 #define _DEFAULT_SOURCE
-#include "tests/bench/gpu/card.h"
+#include "tests/prover/cuda/forecast/card.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "prover/cuda/device_internal.h"
-#include "tests/bench/gpu/sample.h"
+#include "tests/prover/cuda/forecast/sample.h"
 
 #define DRIVER_BYTES (UINT64_C(768) << 20) /* its own, and what the port leaves to it */
 

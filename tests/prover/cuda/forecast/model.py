@@ -78,7 +78,8 @@ class Cache:
         if self.capacity == 0:
             return streamed
         if not command.steps:
-            return max(streamed - int(self.capacity), 0) + self.touch(object(), min(streamed, int(self.capacity)), False)
+            kept = min(streamed, int(self.capacity))
+            return streamed - kept + self.touch(object(), kept, False)
         moved = 0
         for step in command.steps:  # its ranges advance side by side
             touches = sorted(((max(page, at) - at) / size, access, page, min(page + PAGE, at + size) - max(page, at))

@@ -1,4 +1,4 @@
-#include "tests/bench/gpu/sample.h"
+#include "tests/prover/cuda/forecast/sample.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -128,29 +128,22 @@ static void describe(char out[TEXT_BYTES], struct sass_launch launch, struct gpu
 static const char *describe_program(struct sass_launch launch, struct gpu_grid grid)
 {
     static struct known {
-        struct {
-            const struct sass_kernel *kernel;
-            uint32_t log_rows, interactions;
-            struct gpu_op last; /* header: with the rest, it tells the tables apart */
-            struct gpu_grid grid;
-        } key;
+        const struct sass_kernel *kernel;
+        uint32_t key[8]; /* enough to tell the tables apart */
         char text[TEXT_BYTES];
     } known[KNOWN_MAX];
     const struct gpu_table *table = (const void *)launch.arguments.ptr;
     const struct gpu_op *last = (const struct gpu_op *)(uintptr_t)table->ops + grid.y - 1;
-    struct known wanted;
-    memset(&wanted, 0, sizeof wanted); /* its padding is compared too */
-    wanted.key.kernel = launch.kernel;
-    wanted.key.log_rows = table->log_rows;
-    wanted.key.interactions = table->interactions;
-    wanted.key.last = *last;
-    wanted.key.grid = grid;
+    const struct known wanted = {.kernel = launch.kernel,
+                                 .key = {table->log_rows, table->interactions, last->to, last->a,
+                                         last->b, grid.x, grid.y, grid.shared_words}};
     struct known *k = known;
-    while (k->key.kernel != NULL && memcmp(&k->key, &wanted.key, sizeof k->key) != 0)
+    while (k->kernel != NULL &&
+           (k->kernel != wanted.kernel || memcmp(k->key, wanted.key, sizeof k->key) != 0))
         k++;
     TD_ASSERT(k + 1 < known + KNOWN_MAX);
-    if (k->key.kernel == NULL) {
-        memcpy(k, &wanted, sizeof wanted);
+    if (k->kernel == NULL) {
+        *k = wanted;
         describe(k->text, launch, grid, grid.x * grid.y > 1 ? SAMPLES : 1, 1);
     }
     return k->text;

@@ -19,7 +19,7 @@
 #include "services/worker/graph.h"
 #include "services/worker/job.h"
 #include "services/worker/prover_device.h"
-#include "tests/bench/gpu/card.h"
+#include "tests/prover/cuda/forecast/card.h"
 
 #define FILE_BYTES_MAX ((size_t)64 << 20)
 #define MEM_LIMIT_BYTES (UINT64_C(8) << 30) /* the default */

@@ -9,7 +9,7 @@ import dataclasses
 import json
 import pathlib
 
-from tests.bench.gpu.model import CARDS, Card, Command, Turn, turn_of
+from tests.prover.cuda.forecast.model import CARDS, Card, Command, Turn, turn_of
 from tests.lib.paths import ROOT
 from tests.lib.process import run
 from tests.prover.cuda.sass.decode import decode
@@ -75,7 +75,8 @@ class Forecast:
 
     def __post_init__(self) -> None:
         self.threads = int(self.logs["ether"].split()[-1])
-        self.jobs = {name: [job for job in read_jobs(log) if job.card == self.card.name] for name, log in self.logs.items()}
+        self.jobs = {name: [job for job in read_jobs(log) if job.card == self.card.name]
+                     for name, log in self.logs.items()}
 
     def cost(self, job: Job) -> Cost:
         host_s, gaps = job.host_s, job.gaps
@@ -111,7 +112,8 @@ def record(build: pathlib.Path, witnesses: pathlib.Path) -> dict[str, str]:
     cards = [f"{card.name},{card.memory_bytes},{card.cache_bytes},{code[card.architecture]}" for card in CARDS]
     logs = {}
     for name in "ether", "swap3":
-        words = [build / "tests/bench/gpu/gpu_record", build / "tandem-guest.elf", witnesses, witnesses / f"{name}.witness"]
+        words = [build / "tests/prover/cuda/forecast/gpu_record", build / "tandem-guest.elf", witnesses,
+                 witnesses / f"{name}.witness"]
         run(*words, timeout=None)
         logs[name] = run(*words, *cards, timeout=None).stdout
         (folder / f"{name}.log").write_text(logs[name])
@@ -136,14 +138,16 @@ def figures(card: Card, logs: dict[str, str], sizes: dict[str, tuple[int, int]],
     seconds, limit = forecast.seconds(cost)
     card_s = sum(cost.turn.by_kernel.values())
     leaves_s = sum(slowness * job.host_s for job in forecast.jobs["ether"] if not job.children)
-    groups = {group: 1e3 * sum(cost.turn.by_kernel[name] for name in names) / segments for group, names in GROUPS.items()}
+    groups = {group: 1e3 * sum(cost.turn.by_kernel[name] for name in names) / segments
+              for group, names in GROUPS.items()}
     assert abs(sum(groups.values()) - 1e3 * card_s / segments) < 1e-6, "GROUPS lacks a kernel"
     return {"transfers a second": transfers / seconds, "limited by": limit,
             "transfers a second without the L2 cache": transfers / uncached.seconds(uncached.workload("ether"))[0],
             "seconds for a million gas of Uniswap V3 swaps":
                 forecast.seconds(forecast.workload("swap3"))[0] / sizes["swap3"][1] * 1e6,
             "dollars for a million transfers": card.dollars_an_hour / 3600 * seconds / transfers * 1e6,
-            "threads that it needs": 1 + (cost.host_s - cost.in_turn_s) / card_s, "threads that it has": forecast.threads,
+            "threads that it needs": 1 + (cost.host_s - cost.in_turn_s) / card_s,
+            "threads that it has": forecast.threads,
             "host's core-seconds for a segment with its leaf": leaves_s / segments,
             "card's ms for a segment, its leaf and a third of a join": 1e3 * card_s / segments,
             **{f"  {group}": ms for group, ms in groups.items()}}
@@ -151,12 +155,15 @@ def figures(card: Card, logs: dict[str, str], sizes: dict[str, tuple[int, int]],
 
 def table(columns: dict[str, dict[str, object]]) -> str:
     def cell(value: object) -> str:
-        return f"{value:,.0f}" if isinstance(value, float) and value >= 100 else f"{value:.3g}" if isinstance(value, float) else str(value)
+        if not isinstance(value, float):
+            return str(value)
+        return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
     rows = collections.defaultdict(list)
     for column in columns.values():
         for name, value in column.items():
             rows[name].append(cell(value))
-    return "\n".join([f"| a model that no device has confirmed | {' | '.join(columns)} |", "| --- |" + " --: |" * len(columns),
+    return "\n".join([f"| a model that no device has confirmed | {' | '.join(columns)} |",
+                      "| --- |" + " --: |" * len(columns),
                       *(f"| {name} | {' | '.join(cells)} |" for name, cells in rows.items())])
 
 
