@@ -148,7 +148,8 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
                           "made by a newer version; use that one");
     if (rc == SQLITE_OK)
         rc = store_log_rewrite(o->db);
-    if (rc == SQLITE_OK && version > 0) /* what the log holds is sent without another commit */
+    /* What the log holds is sent without another commit.  A copy in memory has none. */
+    if (rc == SQLITE_OK && store_log_file(o->db) != NULL)
         rc = store_log_sync(o->db);
     if (rc == SQLITE_OK && version < (int64_t)STORE_OUTBOX_VERSION)
         rc = store_schema_migrate(o->db, MIGRATIONS, STORE_OUTBOX_VERSION);
