@@ -36,7 +36,7 @@ HANDLE(CUevent_st) events[GPU_EVENTS];
 
 struct standin standin = {.block_registers = 65536,
                           .major = 9,
-                          .free_bytes = (size_t)64 << 30,
+                          .free_bytes = (size_t)8 << 30, /* the emulator fills what is taken */
                           .lockable_bytes = SIZE_MAX};
 static _Thread_local struct CUctx_st *current;
 static _Atomic bool spoiled;
