@@ -91,7 +91,7 @@ class Campaign:
             try:
                 for line in work.stdout:
                     say(line.rstrip())
-                    demand(re.match(r"proving on GPU|waiting|job \d+ done", line), "the worker had trouble")
+                    demand(re.match(r"proving on GPU|waiting|job \d+( done|: a segment)", line), "the worker had trouble")
                     if line.startswith(f"job {last} done"):
                         break
                 seconds = time.monotonic() - begun
