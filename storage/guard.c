@@ -255,12 +255,11 @@ enum td_error store_guard_put_hashed(struct store_guard *g, const struct store_g
 enum td_error store_guard_reserve(struct store_guard *g, struct store_error *error)
 {
     static const uint8_t ZEROS[4096];
-    sqlite3_file *log = NULL;
+    sqlite3_file *log = store_log_file(g->db);
     sqlite3_int64 size = 0;
-    int rc = sqlite3_file_control(g->db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
-    if (g->dead || rc != SQLITE_OK || log == NULL || log->pMethods == NULL)
+    if (g->dead || log == NULL)
         return TD_OK;
-    rc = store_log_rewrite(g->db);
+    int rc = store_log_rewrite(g->db);
     const bool is_rewritten = rc == SQLITE_OK;
     if (is_rewritten)
         rc = log->pMethods->xFileSize(log, &size);

@@ -67,8 +67,10 @@ enum td_error gpu_grow(struct gpu *g)
     const uint64_t bytes = least + g->port.free_bytes - left;
     gpu_close(g);
     g->arena_bytes_max = bytes < GROWTH_MAX * least ? bytes : GROWTH_MAX * least;
-    if (g->lost || open_port(g) == TD_OK)
-        return g->lost ? TD_E_IO : TD_OK;
+    if (g->lost)
+        return TD_E_IO;
+    if (open_port(g) == TD_OK)
+        return TD_OK;
     g->arena_bytes_max = least;
     return open_port(g);
 }
