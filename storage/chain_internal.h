@@ -141,6 +141,8 @@ enum td_error store_sql_error(int rc);
 bool store_sql_full(int rc);
 /* As both, with the cause in words and what to do; db may be NULL. */
 enum td_error store_sql_fail(struct store_error *error, const char *path, sqlite3 *db, int rc);
+/* A flag beside SQLite's, for a database's only writer: see store_vfs_rewrite_log. */
+#define STORE_SQL_REWRITE_LOG 0x40000000
 /* Open a connection with the settings that every connection has.  SQLITE_OPEN_URI among the flags:
  * the file is taken for immutable.  On failure *db is NULL. */
 TD_MUST_CHECK enum td_error store_sql_open(sqlite3 **db, const char *path, int flags,

@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "storage/chain_internal.h"
+#include "storage/vfs.h"
 
 #define LOG_HEAD_BYTES 32
 #define FRAME_HEAD_BYTES 24
-#define REWRITE_BYTES (64 << 10)
 
 static struct store_log *log_of(const sqlite3_file *f)
 {
@@ -103,17 +103,8 @@ sqlite3_file *store_log_file(sqlite3 *db)
 
 int store_log_rewrite(sqlite3 *db)
 {
-    uint8_t piece[REWRITE_BYTES];
     sqlite3_file *f = store_log_file(db);
-    sqlite3_int64 size = 0;
-    int rc = f == NULL ? SQLITE_OK : f->pMethods->xFileSize(f, &size);
-    for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
-        const int len = size - at < REWRITE_BYTES ? (int)(size - at) : REWRITE_BYTES;
-        rc = f->pMethods->xRead(f, piece, len, at);
-        if (rc == SQLITE_OK)
-            rc = f->pMethods->xWrite(f, piece, len, at);
-    }
-    return rc;
+    return f == NULL ? SQLITE_OK : store_vfs_rewrite(f);
 }
 
 int store_log_sync(sqlite3 *db)

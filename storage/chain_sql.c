@@ -19,8 +19,9 @@
  * allocation.  They can be switched off only before its first use. */
 __attribute__((constructor)) static void configure(void)
 {
+    static struct store_vfs layer;
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-    store_vfs_register();
+    store_vfs_register(&layer);
 }
 
 const char *store_path_tail(const char *path)
@@ -213,7 +214,11 @@ enum td_error store_sql_open(sqlite3 **db, const char *path, int flags, struct s
     if ((flags & SQLITE_OPEN_URI) != 0 && !immutable_uri(uri, path))
         return store_fail(error, TD_E_IO, path, "the path is too long");
     const char *name = (flags & SQLITE_OPEN_URI) != 0 ? uri : path;
-    int rc = sqlite3_open_v2(name, db, flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
+    int rc = sqlite3_open_v2(
+        name, db, (flags & ~STORE_SQL_REWRITE_LOG) | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE,
+        NULL);
+    if (rc == SQLITE_OK && (flags & STORE_SQL_REWRITE_LOG) != 0)
+        store_vfs_rewrite_log(*db);
     if (rc == SQLITE_OK)
         rc = settings(*db);
     if (rc == SQLITE_OK)

@@ -259,13 +259,10 @@ enum td_error store_guard_reserve(struct store_guard *g, struct store_error *err
     sqlite3_int64 size = 0;
     if (g->dead || log == NULL)
         return TD_OK;
-    int rc = store_log_rewrite(g->db);
-    const bool is_rewritten = rc == SQLITE_OK;
-    if (is_rewritten)
-        rc = log->pMethods->xFileSize(log, &size);
+    int rc = log->pMethods->xFileSize(log, &size);
     for (; rc == SQLITE_OK && size < LOG_BYTES; size += (sqlite3_int64)sizeof ZEROS)
         rc = log->pMethods->xWrite(log, ZEROS, (int)sizeof ZEROS, size);
-    if (rc == SQLITE_OK || (is_rewritten && (rc & 0xFF) == SQLITE_FULL))
+    if (rc == SQLITE_OK || (rc & 0xFF) == SQLITE_FULL)
         rc = log->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
     g->dead = rc != SQLITE_OK;
     return g->dead ? fail(error, TD_E_IO, "sign guard, write", sqlite3_errstr(rc)) : TD_OK;
@@ -408,7 +405,10 @@ static enum td_error open_database(sqlite3 **db, const char *path, struct store_
 {
     int rc = sqlite3_open_v2(
         path, db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_PRIVATECACHE | SQLITE_OPEN_EXRESCODE, NULL);
-    return rc == SQLITE_OK ? TD_OK : open_error(*db, rc, error, "sign guard, open");
+    if (rc != SQLITE_OK)
+        return open_error(*db, rc, error, "sign guard, open");
+    store_vfs_rewrite_log(*db); /* SQLite opens the log only once it has the exclusive lock */
+    return TD_OK;
 }
 
 static enum td_error tune_log(struct store_guard *g, struct store_error *error)

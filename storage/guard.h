@@ -93,7 +93,7 @@ TD_MUST_CHECK enum td_error store_guard_put_hashed(struct store_guard *g,
                                                    size_t count, const struct td_hash *first_hash,
                                                    struct store_error *error);
 
-/* Due before anything is signed or sent again: make sure that all of the log is on disk, and give
+/* Due before anything is signed or sent again: sync the log, which opening has rewritten, and give
  * it its full size (4 MiB) now.  Puts then overwrite it in place, and their syncs need no commit of
  * the file system's journal, which would wait for other programs' writes.  Without the space the
  * guard works as before.  TD_E_IO: the guard is dead. */

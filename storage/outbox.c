@@ -146,8 +146,6 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
     if (rc == SQLITE_OK && version > (int64_t)STORE_OUTBOX_VERSION)
         return store_fail(error, TD_E_UNSUPPORTED, o->path,
                           "made by a newer version; use that one");
-    if (rc == SQLITE_OK)
-        rc = store_log_rewrite(o->db);
     /* What the log holds is sent without another commit.  A copy in memory has none. */
     if (rc == SQLITE_OK && store_log_file(o->db) != NULL)
         rc = store_log_sync(o->db);
@@ -167,10 +165,9 @@ static enum td_error identify(struct store_outbox *o, const struct store_outbox_
 
 static enum td_error attach_file(struct store_outbox *o, struct store_error *error)
 {
+    const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | STORE_SQL_REWRITE_LOG;
     const enum td_error err = store_lock_take(&o->lock, o->path, error);
-    return err != TD_OK
-               ? err
-               : store_sql_open(&o->db, o->path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, error);
+    return err != TD_OK ? err : store_sql_open(&o->db, o->path, flags, error);
 }
 
 static enum td_error attach_copy(struct store_outbox *o, struct store_error *error)

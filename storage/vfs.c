@@ -1,23 +1,27 @@
 #include "storage/vfs.h"
 
 #include <errno.h>
-#include <sqlite3.h>
 #include <stddef.h>
 
 #include "base/core/assert.h"
 #include "base/host/folder.h"
+
+#define REWRITE_BYTES (64 << 10)
+/* SQLite leaves the numbers above 100 to applications. */
+#define CONTROL_REWRITE_LOG 0x5401
+#define CONTROL_ASK_REWRITE_LOG 0x5402
 
 /* It follows the system's own state of a file, so that all other methods need no wrapper. */
 struct tail {
     sqlite3_io_methods methods;
     int (*read)(sqlite3_file *file, void *out, int len, sqlite3_int64 at);
     int (*sync)(sqlite3_file *file, int flags);
+    int (*control)(sqlite3_file *file, int operation, void *argument);
     const char *unlisted; /* the name of a log or journal whose folder is not synced yet */
-    bool is_database, has_lost_writes;
+    bool is_database, has_lost_writes, rewrites_log;
 };
 
-static sqlite3_vfs *system_vfs;
-static size_t tail_offset;
+static size_t tail_offset; /* the same for all layers */
 static _Thread_local uint64_t failed_reads;
 
 static struct tail *tail_of(sqlite3_file *file)
@@ -42,45 +46,92 @@ static int sync_file(sqlite3_file *file, int flags)
         return SQLITE_IOERR_DIR_FSYNC;
     tail->unlisted = NULL;
     const int rc = tail->has_lost_writes ? SQLITE_IOERR_FSYNC : tail->sync(file, flags);
-    tail->has_lost_writes = tail->is_database && rc != SQLITE_OK;
+    tail->has_lost_writes = tail->is_database && (rc & 0xFF) == SQLITE_IOERR;
+    return rc;
+}
+
+/* A layer above this one may have wrapped the database's file, but passes its controls on. */
+static int control_file(sqlite3_file *file, int operation, void *argument)
+{
+    struct tail *tail = tail_of(file);
+    if (operation == CONTROL_REWRITE_LOG)
+        tail->rewrites_log = true;
+    else if (operation == CONTROL_ASK_REWRITE_LOG)
+        *(bool *)argument = tail->rewrites_log;
+    else
+        return tail->control(file, operation, argument);
+    return SQLITE_OK;
+}
+
+int store_vfs_rewrite(sqlite3_file *file)
+{
+    uint8_t piece[REWRITE_BYTES];
+    sqlite3_int64 size = 0;
+    int rc = file->pMethods->xFileSize(file, &size);
+    for (sqlite3_int64 at = 0; at < size && rc == SQLITE_OK; at += REWRITE_BYTES) {
+        const int len = size - at < REWRITE_BYTES ? (int)(size - at) : REWRITE_BYTES;
+        rc = file->pMethods->xRead(file, piece, len, at);
+        if (rc == SQLITE_OK)
+            rc = file->pMethods->xWrite(file, piece, len, at);
+    }
+    return rc;
+}
+
+static int prepare_log(sqlite3_file *log, const char *name)
+{
+    sqlite3_file *database = sqlite3_database_file_object(name);
+    bool rewrites = false;
+    (void)database->pMethods->xFileControl(database, CONTROL_ASK_REWRITE_LOG, &rewrites);
+    const int rc = rewrites ? store_vfs_rewrite(log) : SQLITE_OK;
+    if (rc != SQLITE_OK) {
+        (void)log->pMethods->xClose(log);
+        log->pMethods = NULL;
+    }
     return rc;
 }
 
 static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags,
                      int *out_flags)
 {
-    (void)vfs;
-    const int rc = system_vfs->xOpen(system_vfs, name, file, flags, out_flags);
+    sqlite3_vfs *below = ((struct store_vfs *)vfs)->below;
+    const int rc = below->xOpen(below, name, file, flags, out_flags);
     if (rc == SQLITE_OK) {
         struct tail *tail = tail_of(file);
         *tail = (struct tail){
             .methods = *file->pMethods,
             .read = file->pMethods->xRead,
             .sync = file->pMethods->xSync,
+            .control = file->pMethods->xFileControl,
             .is_database = flags & SQLITE_OPEN_MAIN_DB,
             .unlisted = flags & (SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL) ? name : NULL};
         tail->methods.xRead = read_file;
         tail->methods.xSync = sync_file;
+        tail->methods.xFileControl = control_file;
         file->pMethods = &tail->methods;
     }
-    return rc;
+    return rc == SQLITE_OK && (flags & SQLITE_OPEN_WAL) != 0 ? prepare_log(file, name) : rc;
 }
 
-void store_vfs_register(void)
+void store_vfs_register(struct store_vfs *layer)
 {
-    static sqlite3_vfs vfs;
     const size_t align = _Alignof(struct tail);
-    TD_ASSERT(system_vfs == NULL);
-    system_vfs = sqlite3_vfs_find(NULL);
-    TD_ASSERT(system_vfs != NULL);
-    tail_offset = ((size_t)system_vfs->szOsFile + align - 1u) / align * align;
-    vfs = *system_vfs;
-    vfs.pNext = NULL;
-    vfs.zName = "tandem";
-    vfs.szOsFile = (int)(tail_offset + sizeof(struct tail));
-    vfs.xOpen = open_file;
-    const int rc = sqlite3_vfs_register(&vfs, 1);
+    sqlite3_vfs *below = sqlite3_vfs_find(NULL);
+    TD_ASSERT(below != NULL && layer->below == NULL);
+    if (tail_offset == 0)
+        tail_offset = ((size_t)below->szOsFile + align - 1u) / align * align;
+    TD_ASSERT((size_t)below->szOsFile <= tail_offset);
+    *layer = (struct store_vfs){*below, below};
+    layer->vfs.pNext = NULL;
+    layer->vfs.zName = "tandem";
+    layer->vfs.szOsFile = (int)(tail_offset + sizeof(struct tail));
+    layer->vfs.xOpen = open_file;
+    const int rc = sqlite3_vfs_register(&layer->vfs, 1);
     TD_ASSERT(rc == SQLITE_OK);
+}
+
+void store_vfs_rewrite_log(sqlite3 *db)
+{
+    (void)sqlite3_file_control(db, "main", CONTROL_REWRITE_LOG, NULL);
 }
 
 uint64_t store_failed_reads(void)

@@ -11,12 +11,26 @@
  * again, and yet empty the log.  So that connection's later syncs of the database fail too. */
 #pragma once
 
+#include <sqlite3.h>
 #include <stdint.h>
 
 #define STORE_READ_FAILED "a read has failed; see the system's log of the disk, and try again"
 
-/* Makes the layer SQLite's default.  Call it once, before any database is opened. */
-void store_vfs_register(void);
+struct store_vfs {
+    sqlite3_vfs vfs; /* first */
+    sqlite3_vfs *below;
+};
+
+/* Puts a layer on SQLite's default, and makes it the default.  *layer is zeroed, and lives as long
+ * as the process.  A second layer, as in tests, must not lie on larger files than the first. */
+void store_vfs_register(struct store_vfs *layer);
+
+/* Writes a file's content again, and returns an SQLite code.  After a failed sync, Linux keeps the
+ * pages readable for a while, but never writes them.  Nobody else may write meanwhile. */
+int store_vfs_rewrite(sqlite3_file *file);
+/* Lets a new connection rewrite its log before SQLite recovers it.  Afterwards would be too late,
+ * since the system may drop such pages in between, and later commits would follow a gap. */
+void store_vfs_rewrite_log(sqlite3 *db);
 
 /* Returns how many reads of databases have failed on the calling thread.  A finding of damage means
  * nothing if the number has grown since the examination began. */

@@ -10,6 +10,7 @@
 #include "base/core/assert.h"
 #include "base/host/file.h"
 #include "storage/file_system.h"
+#include "storage/vfs.h"
 
 #define FILES_MAX 64u
 #define DESCRIPTORS_MAX 1024
@@ -59,7 +60,7 @@ static struct {
     struct node files[FILES_MAX];
     struct node *by_fd[DESCRIPTORS_MAX];
     enum fault_kind kind;
-    uint64_t at, count;
+    uint64_t at, count, reads_to_eviction;
     bool stopped;
 } disk;
 
@@ -180,12 +181,27 @@ static struct node *node_of(sqlite3_file *f)
     return ((struct handle *)f)->node;
 }
 
+static void evict(void)
+{
+    for (struct node *n = disk.files; n < disk.files + FILES_MAX; n++) {
+        const size_t len = n->live.len;
+        if (n->real)
+            continue;
+        copy(&n->live, &n->durable);
+        resize(&n->live, len);
+        for (size_t i = 0; i < n->pending_count; i++)
+            apply(&n->live, &n->pending[i], n->pending[i].len);
+    }
+}
+
 static int file_read(sqlite3_file *f, void *out, int len, sqlite3_int64 offset)
 {
     const struct bytes *b = &node_of(f)->live;
     size_t at = (size_t)offset, want = (size_t)len;
     if (disk.stopped)
         return SQLITE_IOERR_READ;
+    if (disk.reads_to_eviction > 0 && --disk.reads_to_eviction == 0)
+        evict();
     size_t have = at >= b->len ? 0 : b->len - at < want ? b->len - at : want;
     if (have > 0)
         memcpy(out, b->at + at, have);
@@ -556,9 +572,12 @@ static void rewrite_real(struct node *n)
 
 void fault_vfs_install(void)
 {
-    TD_ASSERT(sqlite3_vfs_register(&VFS, 1) == SQLITE_OK);
-    if (system_calls.open == NULL)
+    static struct store_vfs layer;
+    if (system_calls.open == NULL) {
         system_calls = store_file_system;
+        TD_ASSERT(sqlite3_vfs_register(&VFS, 1) == SQLITE_OK);
+        store_vfs_register(&layer);
+    }
     store_file_system =
         (struct store_file_system){real_open, real_write, real_sync, real_sync_folder, real_remove};
 }
@@ -609,6 +628,11 @@ void fault_vfs_restart(void)
         disk.files[i].shared = 0;
         shm_forget(&disk.files[i].shm);
     }
+}
+
+void fault_vfs_evict(uint64_t nth)
+{
+    disk.reads_to_eviction = nth;
 }
 
 /* splitmix64 */

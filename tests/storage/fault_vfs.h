@@ -4,7 +4,7 @@
  *     power loss:  live := durable + whichever of the writes since the last sync the seed keeps,
  *                          in any combination, the last of them perhaps torn
  *
- * 1. Registered as SQLite's default: the code under test opens files as always.
+ * 1. Registered below storage/vfs.h: the code under test opens files as always.
  * 2. A file's name is durable once the file was synced (SQLite syncs the folder with a new log's
  * first sync); a deletion is durable at once where SQLite asks for it, else it may be undone.
  * 3. Operations that change something are counted from 1: create, write, truncate, sync, delete.
@@ -37,6 +37,9 @@ void fault_vfs_arm(enum fault_kind kind, uint64_t at);
 uint64_t fault_vfs_operations(void);
 /* The process is gone, the machine stays up: what was written is there.  Locks are dropped. */
 void fault_vfs_restart(void);
+/* At SQLite's nth read from now, the system drops its clean pages, and with them the writes that a
+ * failed sync has lost.  0: never. */
+void fault_vfs_evict(uint64_t nth);
 /* Power loss, as above; then restart. */
 void fault_vfs_power_loss(uint64_t seed);
 /* Flip one bit of a file's content; false beyond its end. */

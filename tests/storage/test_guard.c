@@ -288,6 +288,49 @@ Test(guard_fault, a_reserved_log_loses_nothing)
     }
 }
 
+/* A put fails at that operation.  The next process makes one, and then the power fails. */
+static void expect_put_after_lost_sync(uint64_t at, bool evicts)
+{
+    struct store_guard *g;
+    struct store_error e;
+    uint64_t k = 2;
+    fault_vfs_reset();
+    fault_vfs_add(NAME, image, image_len);
+    cr_assert_eq(store_guard_open(&g, NAME, &ME, &e), TD_OK);
+    fault_vfs_arm(FAULT_LOST, at);
+    while (k < STEPS && put_step(g, k, &e) == TD_OK)
+        k++;
+    fault_vfs_arm(FAULT_STOP, 1);
+    store_guard_close(g);
+    fault_vfs_restart();
+    cr_assert_eq(store_guard_open(&g, NAME, &ME, &e), TD_OK, "%s", e.text);
+    if (evicts) {
+        fault_vfs_evict(1);
+        cr_assert_eq(store_guard_reserve(g, &e), TD_OK, "%s", e.text);
+    }
+    k = store_guard_generation(g) + 1u;
+    cr_assert_eq(put_step(g, k, &e), TD_OK, "%s", e.text);
+    fault_vfs_arm(FAULT_STOP, 1);
+    store_guard_close(g);
+    fault_vfs_evict(0);
+    fault_vfs_power_loss(0);
+    expect_recovered(k, "after a lost sync");
+}
+
+/* So no owner of a guard, such as the node of a remote signer, has to ask for the rewrite. */
+Test(guard_fault, opening_is_enough_after_a_failed_sync)
+{
+    for (uint64_t at = operations_of_workload(); at > 0; at--)
+        expect_put_after_lost_sync(at, false);
+}
+
+/* A failed sync leaves a put that the next process reads.  The system may drop it at any time. */
+Test(guard_fault, pages_of_a_failed_sync_may_be_evicted_after_the_start)
+{
+    for (uint64_t at = operations_of_workload(); at > 0; at--)
+        expect_put_after_lost_sync(at, true);
+}
+
 /* Any flipped bit is found, or lies where nothing is kept. */
 Test(guard_fault, no_flipped_bit_changes_what_is_read)
 {

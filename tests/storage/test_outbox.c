@@ -217,6 +217,81 @@ Test(storage_outbox, what_a_second_process_has_read_is_durable, .init = chain_fo
     }
 }
 
+/* Returns false if that operation has not failed the first intent. */
+static bool outlasts_eviction(uint64_t at, uint64_t read)
+{
+    struct store_intent lost = {.key = "lost"}, kept = {.key = "kept"}, found;
+    uint64_t id;
+    fault_vfs_reset();
+    struct store_outbox *o = open_box();
+    fault_vfs_arm(FAULT_LOST, at);
+    const bool has_failed = store_outbox_add(o, &lost, bytes_of(1, 1, 90), &id, &e) != TD_OK;
+    fault_vfs_arm(FAULT_STOP, 1);
+    store_outbox_close(o);
+    fault_vfs_restart();
+    fault_vfs_evict(read);
+    o = open_box();
+    fault_vfs_evict(0);
+    cr_assert_eq(store_outbox_add(o, &kept, bytes_of(1, 2, 90), &id, &e), TD_OK, "%s", e.text);
+    fault_vfs_arm(FAULT_STOP, 1);
+    store_outbox_close(o);
+    fault_vfs_power_loss(0);
+    o = open_box();
+    cr_assert_eq(store_outbox_get(o, id, &found, &e), TD_OK, "read %u", (unsigned)read);
+    cr_assert_str_eq(found.key, kept.key);
+    store_outbox_close(o);
+    return has_failed;
+}
+
+/* A failed sync leaves an intent that the next process reads.  The system may drop it any time. */
+Test(storage_outbox, pages_of_a_failed_sync_may_be_evicted_during_the_start,
+     .init = chain_folder_make, .fini = chain_folder_remove)
+{
+    uint64_t at = 1;
+    fault_vfs_install();
+    for (; outlasts_eviction(at, 0); at++)
+        for (uint64_t read = 1; read <= 60; read++)
+            cr_assert(outlasts_eviction(at, read));
+    cr_assert_gt(at, 3, "the faults hit the intent");
+}
+
+static sqlite3 *connect_to(const char *path, const char *sql)
+{
+    sqlite3 *db;
+    cr_assert_eq(sqlite3_open(path, &db), SQLITE_OK);
+    cr_assert_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK, "%s", sqlite3_errmsg(db));
+    return db;
+}
+
+/* A reader lets one checkpoint copy only a part of the log, without a sync.  The next one copies
+ * the rest, and its sync fails.  A third would then copy only the rest again. */
+Test(storage_outbox, a_log_is_not_emptied_after_a_failed_sync_of_its_database,
+     .init = chain_folder_make, .fini = chain_folder_remove)
+{
+    const char *path = chain_folder_file("l1.db"), *copy = "PRAGMA wal_checkpoint(TRUNCATE)";
+    fault_vfs_install();
+    for (uint64_t at = 1, is_over = false; !is_over; at++) {
+        fault_vfs_reset();
+        sqlite3 *db = connect_to(path, "PRAGMA synchronous = EXTRA; PRAGMA journal_mode = WAL;"
+                                       "CREATE TABLE a(x); CREATE TABLE b(x);"
+                                       "PRAGMA wal_checkpoint(TRUNCATE); INSERT INTO a VALUES (1)");
+        sqlite3 *reader = connect_to(path, "BEGIN; SELECT * FROM a");
+        cr_assert_eq(
+            sqlite3_exec(db, "INSERT INTO b VALUES (1); PRAGMA wal_checkpoint", NULL, NULL, NULL),
+            SQLITE_OK);
+        sqlite3_close(reader);
+        fault_vfs_arm(FAULT_LOST, at);
+        is_over = sqlite3_exec(db, copy, NULL, NULL, NULL) == SQLITE_OK;
+        (void)sqlite3_exec(db, copy, NULL, NULL, NULL);
+        sqlite3_close(db);
+        fault_vfs_arm(FAULT_NONE, 0);
+        fault_vfs_power_loss(3);
+        db = connect_to(path, "DELETE FROM a WHERE x = 1");
+        cr_assert_eq(sqlite3_changes(db), 1, "operation %u", (unsigned)at);
+        sqlite3_close(db);
+    }
+}
+
 Test(storage_outbox, power_loss_at_every_write, .init = chain_folder_make,
      .fini = chain_folder_remove)
 {
