@@ -1,5 +1,6 @@
 #include "chain/batch/mark.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -50,6 +51,7 @@ bool node_mark_read(const char *path, const struct td_addr *contract, uint64_t *
     const struct td_bytes content = encode(room, contract, numbers, count);
     const bool good = len == content.len && memcmp(bytes, content.ptr, len) == 0;
     free(bytes);
+    errno = EINVAL;
     if (good)
         memcpy(out, numbers, count * sizeof *out);
     return good;

@@ -13,5 +13,6 @@
 /* Replaces the file atomically.  False with errno. */
 bool node_mark_write(const char *path, const struct td_addr *contract, const uint64_t *numbers,
                      size_t count);
-/* False, and out[count] stays, if the file is missing, damaged or of another contract. */
+/* False, and out[count] stays, if the file is missing, damaged or of another contract.  Then
+ * errno is that of a failed call, or EINVAL. */
 bool node_mark_read(const char *path, const struct td_addr *contract, uint64_t *out, size_t count);

@@ -91,7 +91,12 @@ static int run_once(struct node_run_options o, const struct node_era_home *home,
         const int code = node_l1_connect(home->cli, err, NULL, &c.rpc);
         if (code != NODE_EXIT_OK)
             return code;
-        if (node_l1_watch_new(&watch, &c) != TD_OK)
+        const enum td_error made = node_l1_watch_new(&watch, &c);
+        if (made == TD_E_IO)
+            return node_cli_fail(home->cli, err, NODE_EXIT_IO,
+                                 "%s/progress cannot be read\nCheck the disk, and start again",
+                                 c.folder);
+        if (made != TD_OK)
             return node_cli_fail(home->cli, err, NODE_EXIT_INTERNAL, "no memory to watch L1 with");
         o.l1 = node_l1_watch_shell(watch);
     }

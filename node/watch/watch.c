@@ -482,7 +482,11 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
         snprintf(w->path, sizeof w->path, "%.4000s/" NODE_L1_POSITION_FILE, config->folder);
     watch_inbox_init(w);
     watch_proofs_init(w);
-    watch_progress_init(w);
+    if (!watch_progress_init(w)) {
+        free(w);
+        *out = NULL;
+        return TD_E_IO;
+    }
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);
     if (config->stepped || pthread_create(&w->thread, NULL, run, w) == 0)

@@ -43,7 +43,7 @@ struct node_l1_watch_config {
 
 struct node_l1_watch;
 
-/* TD_E_NOMEM: also when there is no thread. */
+/* TD_E_NOMEM: also when there is no thread.  TD_E_IO: the file `progress` cannot be read now. */
 TD_MUST_CHECK enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                               const struct node_l1_watch_config *config);
 /* Ends what is being asked; NULL is allowed. */

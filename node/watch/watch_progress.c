@@ -1,3 +1,4 @@
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -21,18 +22,20 @@ static void flatten(uint64_t out[NUMBERS], const struct node_l1_progress *p)
     memcpy(out, numbers, sizeof numbers);
 }
 
-void watch_progress_init(struct node_l1_watch *w)
+bool watch_progress_init(struct node_l1_watch *w)
 {
     struct watch_progress *p = &w->progress;
     struct node_settling s;
     char path[sizeof p->path];
     uint64_t n[NUMBERS];
     if (w->config.folder == NULL)
-        return;
+        return true;
     (void)snprintf(p->path, sizeof p->path, "%.4000s/progress", w->config.folder);
     (void)snprintf(path, sizeof path, "%.4000s/" NODE_SETTLING_FILE, w->config.folder);
     if (node_mark_read(p->path, &w->config.contract, n, NUMBERS))
         p->is = (struct node_l1_progress){true, n[0], n[1], n[2], n[3], n[4], n[5], n[6], false};
+    else if (errno == EIO || errno == ENFILE || errno == EMFILE || errno == ENOMEM)
+        return false;
     else if (node_settling_read(&s, path) == TD_OK) /* where releases up to 0.3 kept it */
         p->is = (struct node_l1_progress){.known = true,
                                           .committed = s.batches.committed,
@@ -41,6 +44,7 @@ void watch_progress_init(struct node_l1_watch *w)
                                           .committed_block = s.last_block.committed,
                                           .safe_block = s.safe_block,
                                           .final_block = s.sure_block};
+    return true;
 }
 
 /* Compares L1's first `count` batches with this node's, by the last one's hash, which covers all.

@@ -24,8 +24,9 @@ struct watch_progress {
     struct node_l1_progress is;
 };
 
-/* Loads the stored reading, if there is one. */
-void watch_progress_init(struct node_l1_watch *w);
+/* Loads the stored reading, if there is one.  Returns false after an error that may pass, since
+ * the tags `safe` and `finalized` would fall without it. */
+bool watch_progress_init(struct node_l1_watch *w);
 /* Makes the requests that are due.  A failed one is repeated with L1's next block. */
 void watch_progress_step(struct node_l1_watch *w);
 /* Is the member `progress` of struct node_shell_l1. */
