@@ -40,6 +40,7 @@
 #define GWEI UINT64_C(1000000000)
 #define FEE_CAP (100u * GWEI)
 #define GAS_LIMIT 100000u
+#define ERROR_BYTES 512u
 #define MOVE "1ether"
 #define LOCAL_URL "http://127.0.0.1:%u"
 
@@ -193,18 +194,8 @@ static int run_command(const struct user *u, uint32_t node, const char *line)
     return WEXITSTATUS(status);
 }
 
-/* A command that got no answer is run again, which must continue it and not repeat it. */
-static bool insist(struct user *u, const char *line)
-{
-    const uint32_t node = any_node(u);
-    int code;
-    while ((code = run_command(u, node, line)) != NODE_EXIT_OK && code != NODE_EXIT_CHECK_FAILED)
-        sleep_ms(RETRY_MS);
-    return code == NODE_EXIT_OK;
-}
-
-/* The last line of the log is the last command's result. */
-static void read_transaction(char out[TD_HASH_TEXT_BYTES], const struct user *u)
+/* Copies a member of the last command's result, which is the last line of the log. */
+static void read_result(char *out, size_t room, const struct user *u, const char *name)
 {
     char log[NODE_PATH_BYTES], *line = NULL;
     size_t len;
@@ -214,10 +205,26 @@ static void read_transaction(char out[TD_HASH_TEXT_BYTES], const struct user *u)
     testnet_last_line(memory, log);
     TD_ASSERT(fclose(memory) == 0);
     json_t *result = json_loads(line, 0, NULL);
-    const char *hash = json_string_value(json_object_get(result, "l2Transaction"));
-    (void)snprintf(out, TD_HASH_TEXT_BYTES, "%s", hash != NULL ? hash : "");
+    const char *text = json_string_value(json_object_get(result, name));
+    (void)snprintf(out, room, "%s", text != NULL ? text : "");
     json_decref(result);
     free(line);
+}
+
+/* A command that got no answer is run again, which must continue it and not repeat it.  If its node
+ * has pruned what it needs, the user turns to its first node. */
+static bool insist(struct user *u, const char *line)
+{
+    char error[ERROR_BYTES];
+    uint32_t node = any_node(u);
+    int code;
+    while ((code = run_command(u, node, line)) != NODE_EXIT_OK && code != NODE_EXIT_CHECK_FAILED) {
+        read_result(error, sizeof error, u, "error");
+        if (strstr(error, "pruned") != NULL)
+            node = (uint32_t)__builtin_ctzll(u->spec->nodes);
+        sleep_ms(RETRY_MS);
+    }
+    return code == NODE_EXIT_OK;
 }
 
 static bool move(struct user *u)
@@ -240,7 +247,7 @@ static bool move(struct user *u)
         (void)snprintf(line, sizeof line, "bridge withdraw " MOVE " --to %s --no-wait", to);
     const bool is_accepted = insist(u, line);
     if (is_accepted)
-        read_transaction(u->withdrawals[u->count], u);
+        read_result(u->withdrawals[u->count], TD_HASH_TEXT_BYTES, u, "l2Transaction");
     u->count++;
     fprintf(u->ledger, "move %s %s\n", to, is_accepted ? "accepted" : "refused");
     return is_accepted;

@@ -267,6 +267,11 @@ static int bear(struct l1_txmgr *m, const char *what, const struct l1_progress *
     if (lasts)
         return fail(m, NODE_EXIT_CHECK_FAILED, "%s: %s would revert it (%s)", what, layer(m),
                     l1_revert_text(reason, now->reason));
+    if (m->state.lacks_history)
+        return fail(m, NODE_EXIT_UNAVAILABLE,
+                    "%s, account %s: %.240s\nRun this again with a node that keeps that block: it "
+                    "continues",
+                    layer(m), account, m->error);
     if (l1_now_s() - m->progress_s >= L1_STALL_S)
         return fail(m, NODE_EXIT_UNAVAILABLE,
                     "an hour without progress, waiting for %s\nRun this again: it continues",

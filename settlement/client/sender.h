@@ -183,9 +183,10 @@ struct l1_sender_state {
     uint32_t nonces;                 /* that are not final */
     uint32_t cancelling;             /* of those, cancellations that are in no block */
     uint64_t fee;                    /* wei per gas that a transaction now costs */
-    bool too_dear, poor;             /* more than half of max_fee; the account cannot pay */
-    uint64_t blob_fee;               /* wei per blob gas; 0: the endpoints name none */
-    bool blobs_too_dear;             /* more than half of max_fee */
+    bool lacks_history;  /* a command's endpoints have pruned the block of its transaction */
+    bool too_dear, poor; /* more than half of max_fee; the account cannot pay */
+    uint64_t blob_fee;   /* wei per blob gas; 0: the endpoints name none */
+    bool blobs_too_dear; /* more than half of max_fee */
     struct l1_outbox_counts counts;
     uint64_t finished[L1_OUTCOMES]; /* since opening, by outcome */
     uint64_t fees_gwei;             /* that those have cost */

@@ -481,8 +481,11 @@ static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a,
     bool unanswered = false;
     while (err == TD_OK && count-- > 0) {
         enum td_error seen = l1_rpc_receipt(s->config.rpc, &txs[count].hash, &s->receipt, NULL);
-        if (seen == TD_E_NOTFOUND)
+        const bool is_pruned = seen != TD_OK && l1_rpc_cause(s->config.rpc) == L1_CAUSE_PRUNED;
+        /* A daemon goes on without the receipt.  A command's user can name another endpoint. */
+        if (seen == TD_E_NOTFOUND || (is_pruned && s->config.daemon))
             continue;
+        s->state.lacks_history |= is_pruned;
         if (seen != TD_OK) {
             /* An endpoint that is still indexing says so of every hash that it lacks. */
             unanswered = true;
@@ -704,7 +707,7 @@ static void begin_step(struct l1_sender *s)
 {
     s->error.text[0] = s->obstacle[0] = '\0';
     s->state.obstacle = L1_OBSTACLE_NONE;
-    s->state.poor = s->state.behind = s->changed = false;
+    s->state.poor = s->state.lacks_history = s->state.behind = s->changed = false;
     s->stepped_ms = l1_sender_now_ms(s);
 }
 

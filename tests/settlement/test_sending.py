@@ -417,6 +417,15 @@ class Sending(Case):
         self.endpoint.quirk = self.no_index
         self.lands("one")
 
+    def test_a_daemon_goes_on_without_a_pruned_receipt(self):
+        pruned = {"error": {"code": 4444, "message": "pruned history unavailable"}}
+        self.connect(L1_DAEMON="1").add(self.chain, "one", 1)
+        self.drive.step()
+        self.chain.mine()
+        self.drive.step()
+        self.endpoint.quirk = lambda method, _: method == "eth_getTransactionReceipt" and pruned
+        self.lands("one")
+
     def test_a_refused_optional_request_holds_up_no_other(self):
         self.connect(lambda method, _: method in ("eth_feeHistory", "eth_getBalance") and 403)
         self.drive.add(self.chain, "one", 1)
