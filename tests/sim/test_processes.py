@@ -10,7 +10,7 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.paths import scratch
+from tests.lib.paths import ROOT, scratch
 from tests.lib.process import Process, run
 from tests.lib.simulator import HUNG, UNAVAILABLE, UNSIMULATED, digest, obstacle
 from tests.lib.waiting import until
@@ -94,6 +94,39 @@ begin(1, 1, 5)
 print(writer.communicate("go")[0].strip())
 begin(2, 0, 0)
 print(open("/sim/m/file", "rb").read()[::4096])
+"""
+THREADS = """
+#include <pthread.h>
+#include <stdlib.h>
+#include <unistd.h>
+static void *rest(void *unused) { pause(); return unused; }
+int main(int argc, char **argv) {
+    pthread_t thread;
+    for (int i = atoi(argv[1]); i > 0; i--)
+        if (pthread_create(&thread, NULL, rest, NULL) != 0)
+            return 1;
+}
+"""
+# It overwrites one page more than 512 MiB of a file that is durable.
+OVERWRITES = """
+#include <fcntl.h>
+#include <unistd.h>
+int main(void) {
+    const long size = (512L << 20) + 4096;
+    const int fd = open("/sim/m/file", O_RDWR | O_CREAT, 0600);
+    if (ftruncate(fd, size) != 0 || fsync(fd) != 0)
+        return 1;
+    for (long at = 0; at < size; at += 4096)
+        if (pwrite(fd, "n", 1, at) != 1)
+            return 2;
+}
+"""
+# A test of a network begins so. It then says whether it is inside.
+ENTERS = """
+import os, sys
+from tests.lib.simulator import enter_simulator
+enter_simulator(sys.argv[1], "PYTHONPATH")
+print("inside:", "TD_SIMULATED" in os.environ)
 """
 
 
@@ -194,6 +227,30 @@ class Refusals(WithFolder):
         for words in [program], ["sh", "-c", program]:
             self.assertIn(f"{program} is linked statically", simulate(*words, code=UNSIMULATED).stderr)
 
+    def test_a_set_uid_program_is_named(self):
+        program = self.compiled("int main(void) { return 0; }")
+        simulate(program)
+        program.chmod(0o4755)
+        for words in [program], ["sh", "-c", program]:
+            self.assertIn(f"{program} is set-uid", simulate(*words, code=UNSIMULATED).stderr)
+
+    def test_a_go_program_is_named(self):
+        """Go's linker adds this section to every program, and the test then needs no Go."""
+        program = self.compiled('__attribute__((section(".go.buildinfo"))) char mark = 1;\n'
+                                "int main(void) { return 0; }")
+        for words in [program], ["sh", "-c", program]:
+            self.assertIn(f"{program} is written in Go", simulate(*words, code=UNSIMULATED).stderr)
+
+    def test_the_limit_of_threads_is_named(self):
+        program = self.compiled(THREADS, "-pthread")
+        simulate(program, 2000)
+        self.assertIn("more than 2048 threads", simulate(program, 2100, code=UNSIMULATED).stderr)
+
+    def test_the_limit_of_unsynced_pages_is_named(self):
+        script = "mkdir /sim/m; exec $0 --home /sim/m"
+        done = simulate("sh", "-c", script, self.compiled(OVERWRITES), code=UNSIMULATED)
+        self.assertIn("more than 131072 pages are overwritten and not synced", done.stderr)
+
     def test_an_unknown_call_has_a_backtrace(self):
         program = self.compiled("#include <unistd.h>\nint main(void) { return syscall(999); }", "-rdynamic")
         self.assertRegex(simulate(program, code=UNSIMULATED).stderr, r"(?s)call 999 is not.*in `program`.*\(main\+")
@@ -216,6 +273,24 @@ class Refusals(WithFolder):
         """A process without a mapped user may make none."""
         done = run("unshare", "--user", TANDEM, "sim", "run", "--", "true", code=None)
         self.assertIn("namespaces" if done.returncode == UNAVAILABLE else "unshare failed", done.stderr)
+
+
+class Fallback(WithFolder):
+    def setUp(self):
+        super().setUp()
+        skipped = run("unshare", "--user", "true", code=None)
+        if skipped.returncode != 0:
+            self.skipTest("no user namespaces here")
+        self.confined = self.dir / "tandem"  # it may make no namespaces, as in a default Docker container
+        self.confined.write_text(f'#!/bin/sh\n[ "$1" = sim ] && exec unshare --user {TANDEM} "$@"\nexec {TANDEM} "$@"\n')
+        self.confined.chmod(0o755)
+
+    def test_a_test_of_a_network_runs_in_real_time_and_says_so(self):
+        inside, outside = (run(sys.executable, "-c", ENTERS, tandem, env={"PYTHONPATH": ROOT}).stdout
+                           for tandem in (TANDEM, self.confined))
+        self.assertIn("inside: True", inside)
+        self.assertNotIn("in real time", inside)
+        self.assertRegex(outside, r"(?s)^in real time, since this machine cannot simulate .*namespaces.*inside: False")
 
 
 class Lifetime(WithFolder):
