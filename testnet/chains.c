@@ -245,6 +245,8 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
         add_number(&w, "--block-interval", t->interval_ms);
     if (t->faults)
         testnet_words_add(&w, "--faults");
+    if (o->restarts)
+        testnet_words_add(&w, "--restart");
     if (t->no_wait)
         testnet_words_add(&w, "--no-wait");
     if (t->awaited) /* so that it is awaited too */

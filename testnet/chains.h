@@ -22,6 +22,7 @@ struct testnet_chain_options {
     const char *count;                             /* --chains */
     const char *nodes, *profile, *data, *ordering; /* of the second chain */
     const char *behind; /* for that chain itself: the first one's folder */
+    bool restarts;      /* --restart */
 };
 
 /* Set t->two_chains and t->first_deployer, once t->has_l1 is known.  `made`: the network is there,

@@ -435,6 +435,18 @@ static void nodes_of(struct parse *p, const struct node_toml_table *t, struct sc
         bad(p, t, "to", "nodes that are not among \"nodes\"");
 }
 
+/* scenario_network.c knows whether there is a second chain, and how many nodes it has. */
+static void second_nodes_of(struct parse *p, const struct node_toml_table *t,
+                            struct scenario_fault *f)
+{
+    const char *nodes = text(p, t, "nodes");
+    if (!listed("kill stop pause clock disk power io busy ", text(p, t, "kind")) ||
+        has(p, t, "service"))
+        bad(p, t, "chain", "kill, stop, pause, clock, disk, power, io or busy of nodes beside it");
+    if (nodes == NULL || !testnet_nodes_parse(&f->fault.a, nodes, SCENARIO_NODES_MAX))
+        bad(p, t, "nodes", "nodes like \"n0,n2\"");
+}
+
 static void put_fault(struct parse *p, const struct node_toml_table *t,
                       const struct scenario_fault *f)
 {
@@ -526,8 +538,9 @@ static void fault(struct parse *p, const struct node_toml_table *t)
     f.gate = gate_of(p, t);
     if (scenario_is_gated(&f.gate) && has(p, t, "times"))
         bad(p, t, "times", "no after_block or after_batch beside it");
+    f.hits_second = number(p, t, "chain", 1, 1, 2) == 2;
     if (!p->failed)
-        nodes_of(p, t, &f);
+        (f.hits_second ? second_nodes_of : nodes_of)(p, t, &f);
     if (!p->failed)
         link_of(p, t, &f.fault.link);
     if (!p->failed)

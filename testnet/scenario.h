@@ -61,7 +61,7 @@
 #define SCENARIO_GATE_KEYS "after_block after_batch "
 #define SCENARIO_FAULT_KEYS                                                                        \
     "at for kind nodes to oneway delay jitter loss rate flap skew disk byz point rpc times "       \
-    "every what on blocks until service io call file nth program " SCENARIO_GATE_KEYS
+    "every what on blocks until service io call file nth program chain " SCENARIO_GATE_KEYS
 #define SCENARIO_COMMAND_KEYS                                                                      \
     "name run at for times every timeout background node account " SCENARIO_GATE_KEYS
 #define SCENARIO_USER_KEYS "does at for every nodes "
@@ -136,6 +136,7 @@ struct scenario_fault {
     enum node_l1_call until;
     struct testnet_fault fault;
     bool leader, random; /* fault.a is chosen when it begins */
+    bool hits_second;    /* its nodes are those of the second chain */
     bool to_rest;        /* fault.b: all others */
     char rpc[16];        /* "": no abuse of RPC, else its kind */
     uint32_t line;

@@ -281,13 +281,13 @@ void scenario_check(struct scenario_run *r)
     for (uint64_t h = 1; h <= least; h += BATCH)
         compare_range(r, &c, h, (uint32_t)(least + 1u - h < BATCH ? least + 1u - h : BATCH));
     uint64_t lost = c.lost + lost_above(r, r->highest < least ? least : r->highest);
-    uint64_t first = c.other_block != 0 ? c.other_block : c.missing;
-    if (r->contradiction != 0)
-        first = r->contradiction;
-    scenario_result(&r->checks[0], "one chain", first == 0 && c.blocks > 0,
-                    first == 0 ? "%" PRIu64 " blocks on all nodes"
-                               : "differs or is missing at %" PRIu64,
-                    first == 0 ? c.blocks : first);
+    const uint64_t fork = r->contradiction != 0 ? r->contradiction : c.other_block;
+    if (fork != 0 || c.missing != 0)
+        scenario_result(&r->checks[0], "one chain", false, "%s at %" PRIu64,
+                        fork != 0 ? "differs" : "is missing", fork != 0 ? fork : c.missing);
+    else
+        scenario_result(&r->checks[0], "one chain", c.blocks > 0, "%" PRIu64 " blocks on all nodes",
+                        c.blocks);
     scenario_result(&r->checks[1], "state roots", c.other_state == 0,
                     c.other_state == 0 ? "equal" : "differ at %" PRIu64, c.other_state);
     scenario_result(&r->checks[2], "certificates", c.other_cert == 0 && c.certs > 0,
@@ -296,6 +296,7 @@ void scenario_check(struct scenario_run *r)
     check_evidence(r, &r->checks[3]);
     scenario_result(&r->checks[5], "blocks lost", lost == 0 && r->recovered, "%" PRIu64 "%s", lost,
                     r->recovered ? "" : "; not all nodes came to the head again");
+    scenario_check_durability(r, scenario_add_check(r));
     if (r->s.l1)
         check_l1(r);
     for (uint32_t i = 0; i < r->check_count; i++)

@@ -14,8 +14,9 @@
 #define TERMINATED (128 + SIGTERM)
 /* A daemon that fails at its start does so within this time. */
 #define START_MS 5000
-/* A daemon that has met a passing fault in its last moment ends within this time. */
-#define AFTERMATH_MS 10000
+/* A daemon that has met a passing fault in its last moment ends within this time.  SQLite alone
+ * may try again for ten seconds. */
+#define AFTERMATH_MS 20000
 
 static bool is_word(const struct testnet_fault *f, const char *word)
 {
@@ -64,7 +65,7 @@ static bool is_explained(const struct scenario_run *r, uint32_t daemon, int code
                              !damages(&f) &&
                              scenario_now_ms(r) > r->faults[i].over_ms + AFTERMATH_MS;
         if (r->faults[i].state != SCENARIO_WAITS && !is_past && r->s.faults[i].rpc[0] == '\0' &&
-            !r->s.faults[i].upgrades && can_cause(&f, code) &&
+            !r->s.faults[i].upgrades && !r->s.faults[i].hits_second && can_cause(&f, code) &&
             testnet_fault_covers(&f, &r->net, daemon))
             return true;
     }

@@ -85,6 +85,7 @@ static void fill_options(struct scenario_run *r)
                                                            : TESTNET_ANVIL;
     u->dir = r->dir != NULL ? r->dir : "/nonexistent"; /* a temporary one is made later */
     u->fresh = u->faults = true;
+    u->chains.restarts = s->restarts;
 }
 
 /* A complaint about a flag of `up` becomes one about its key in the file. */
@@ -114,6 +115,16 @@ static int check_program(struct scenario_run *r, const char *written, uint32_t l
                       strerror(errno));
 }
 
+/* Returns how many nodes of the second chain a fault can name. */
+static uint32_t second_count(const struct scenario_run *r)
+{
+    const struct testnet_chain_options *o = &r->up->up.chains;
+    uint64_t count = o->profile != NULL && strcmp(o->profile, "single") == 0 ? 1 : 4;
+    if (o->nodes != NULL && !node_cli_number(&count, o->nodes, 1, SCENARIO_NODES_MAX))
+        count = SCENARIO_NODES_MAX;
+    return r->net.two_chains ? (uint32_t)count : 0;
+}
+
 /* What only the chosen network can tell. */
 static int check_steps(struct scenario_run *r, bool is_virtual)
 {
@@ -135,6 +146,10 @@ static int check_steps(struct scenario_run *r, bool is_virtual)
                         "%s:%" PRIu32
                         ": service: this network has no %s; expected " TESTNET_SERVICE_WORDS,
                         r->file, f->line, f->fault.service);
+        if (f->hits_second && f->fault.a >> second_count(r) != 0)
+            return FAIL(r, NODE_EXIT_CONFIG, "%s:%" PRIu32 ": chain: %s", r->file, f->line,
+                        r->net.two_chains ? "the second chain has no such node"
+                                          : "expected chains = 2 in [network]");
         code = check_program(r, f->program, f->line);
     }
     for (const struct scenario_user *u = r->s.users;

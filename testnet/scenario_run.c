@@ -22,6 +22,7 @@
 #include "home/assets.h"
 #include "testnet/abuse.h"
 #include "testnet/accounts.h"
+#include "testnet/chains.h"
 #include "testnet/commands.h"
 #include "testnet/folder.h"
 #include "testnet/process.h"
@@ -110,11 +111,28 @@ static void end_helper(pid_t *pid)
     *pid = 0;
 }
 
+static struct testnet *network_of(struct scenario_run *r, const struct scenario_fault *f)
+{
+    return f->hits_second ? &r->second : &r->net;
+}
+
+/* Learns which processes run, before a fault puts others in their places.  The second chain has a
+ * `testnet up` of its own, which restarts them too. */
+static int refresh(struct scenario_run *r, const struct scenario_fault *f)
+{
+    scenario_reap(r);
+    return !f->hits_second || testnet_chains_load(&r->second, &r->net) == TD_OK
+               ? NODE_EXIT_OK
+               : node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "%s/testnet.json cannot be read",
+                               r->second.dir);
+}
+
 static void mark_paused(struct scenario_run *r, const struct scenario_fault *f,
                         const struct scenario_fault_state *st, bool paused)
 {
     for (uint32_t i = 0; i < testnet_count(&r->net); i++)
-        if (f->rpc[0] == '\0' && f->fault.kind == TESTNET_FAULT_PAUSE && (st->set >> i & 1u) != 0)
+        if (f->rpc[0] == '\0' && !f->hits_second && f->fault.kind == TESTNET_FAULT_PAUSE &&
+            (st->set >> i & 1u) != 0)
             r->nodes[i].paused = paused;
 }
 
@@ -184,7 +202,8 @@ static void tell_strikes(struct scenario_run *r, uint32_t i)
     one.id = st->id;
     for (uint32_t daemon = 0, bit = 0; one.trigger.site != SIMK_AT_ONCE && daemon < TESTNET_DAEMONS;
          daemon++) {
-        if (testnet_machine_request(&told, SIMK_READ, &one, &r->net, daemon) != 0)
+        if (testnet_machine_request(&told, SIMK_READ, &one, network_of(r, &r->s.faults[i]),
+                                    daemon) != 0)
             continue;
         const uint64_t mark = UINT64_C(1) << bit++;
         if (!told.has_struck || (st->struck & mark) != 0)
@@ -226,17 +245,20 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
         return st->child > 0 ? NODE_EXIT_OK : NODE_EXIT_IO;
     }
     testnet_fault_print(&one, r->out);
-    fprintf(r->out, "%s%s\n", f->waits ? ", on " : "", f->waits ? scenario_event_name(f->on) : "");
+    fprintf(r->out, "%s%s%s\n", f->hits_second ? " of chain 2" : "", f->waits ? ", on " : "",
+            f->waits ? scenario_event_name(f->on) : "");
     fflush(r->out);
     mark_paused(r, f, st, true);
     if (one.kind == TESTNET_FAULT_BYZ)
         r->liars |= one.a;
     for (uint32_t node = 0; node < testnet_count(&r->net) && testnet_loses_chain(&one); node++)
-        if (testnet_nodes_have(one.a, node)) /* its tags rise again with its blocks */
+        if (!f->hits_second &&
+            testnet_nodes_have(one.a, node)) /* its tags rise again with its blocks */
             memset(r->l1.tags[node], 0, sizeof r->l1.tags[node]);
-    scenario_reap(r); /* before another process takes the place */
+    int code = refresh(r, f);
     const uint64_t before_ns = td_clock_mono_ns(&r->clock);
-    int code = testnet_fault_begin(&r->net, &one, &r->cli, r->err, true);
+    if (code == NODE_EXIT_OK)
+        code = testnet_fault_begin(network_of(r, f), &one, &r->cli, r->err, true);
     st->id = one.id;
     if (one.kind >= TESTNET_FAULT_L1) /* nobody looked at the nodes meanwhile: that is no stall */
         r->highest_ns += td_clock_mono_ns(&r->clock) - before_ns;
@@ -250,15 +272,14 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
 static int end_fault(struct scenario_run *r, uint32_t i)
 {
     struct scenario_fault_state *st = &r->faults[i];
-    int code = NODE_EXIT_OK;
     st->state = SCENARIO_OVER;
     st->over_ms = scenario_now_ms(r);
     r->over++;
-    scenario_reap(r); /* before another process takes the place */
+    int code = refresh(r, &r->s.faults[i]);
     if (st->child > 0)
         end_helper(&st->child);
-    else
-        code = testnet_fault_end(&r->net, st->id, &r->cli, r->err, true);
+    else if (code == NODE_EXIT_OK)
+        code = testnet_fault_end(network_of(r, &r->s.faults[i]), st->id, &r->cli, r->err, true);
     mark_paused(r, &r->s.faults[i], st, false);
     if (!r->s.faults[i].waits || r->s.faults[i].for_ms > 0)
         fprintf(r->out, "%6.1f s  line %" PRIu32 " is over\n", (double)scenario_now_ms(r) / 1000.0,

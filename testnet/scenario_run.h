@@ -20,7 +20,7 @@
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 17u
+#define SCENARIO_CHECKS 18u
 /* A file in a user's home, and a line of its ledger; see scenario_user.c. */
 #define SCENARIO_HEALED "/healed"
 #define SCENARIO_SERVED "served\n"
@@ -126,8 +126,8 @@ struct scenario_run {
     struct node_cli cli;
     FILE *out, *err;
     struct scenario s;
-    struct testnet net;
-    uint64_t seed, random; /* random: the generator's state, from seed */
+    struct testnet net, second; /* the second chain's, as last read */
+    uint64_t seed, random;      /* random: the generator's state, from seed */
     const char *file, *dir, *base, *junit, *seed_text, *l1_node;
     bool keep;
     struct td_clock clock;
@@ -229,6 +229,7 @@ void scenario_check_balances(struct scenario_run *r, struct scenario_check *c);
 /* Returns false, and fills `c`, if a node has sent two signed messages for one slot.  *count is the
  * number of slots that were examined. */
 bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c, uint64_t *count);
+void scenario_check_durability(const struct scenario_run *r, struct scenario_check *c);
 
 /* ---- scenario_watch.c */
 void scenario_watch_init(struct scenario_run *r);

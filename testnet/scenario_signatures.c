@@ -1,6 +1,6 @@
 /* Looks for a key that has signed twice in all that the nodes have sent, also where no other node
  * has got both messages.  The links are encrypted, so each node lists what it sends
- * (common/fault/fault.h). */
+ * (common/fault/fault.h).  That list also says when a node has signed for a block too early. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,12 +10,18 @@
 
 #define LINE_BYTES 160u
 
+static bool is_unstored(const char *line)
+{
+    return strncmp(line, NODE_FAULT_UNSTORED, strlen(NODE_FAULT_UNSTORED)) == 0;
+}
+
 /* Returns false after a line whose slot has had another content. */
 static bool take_file(json_t *contents, FILE *file, char line[LINE_BYTES])
 {
     while (fgets(line, LINE_BYTES, file) != NULL) {
         char *content = strrchr(line, ' ');
-        if (content == NULL || strchr(content, '\n') == NULL) /* a kill may have cut it */
+        if (content == NULL || strchr(content, '\n') == NULL || /* a kill may have cut it */
+            is_unstored(line))
             continue;
         *content++ = '\0';
         const char *before = json_string_value(json_object_get(contents, line));
@@ -52,4 +58,23 @@ bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c
     if (is_once && !has_listed)
         return scenario_result(c, "no double vote", false, "a validator has listed no signature");
     return is_once;
+}
+
+void scenario_check_durability(const struct scenario_run *r, struct scenario_check *c)
+{
+    char path[NODE_PATH_BYTES], line[LINE_BYTES];
+    scenario_result(c, "durability", true, "no vote or proposal before its block was on disk");
+    for (uint32_t i = 0; i < testnet_count(&r->net) && c->good; i++) {
+        testnet_path(path, &r->net, i, "fault/" NODE_FAULT_SIGNED);
+        FILE *file = scenario_honest(r, i) ? fopen(path, "re") : NULL;
+        if (file == NULL)
+            continue;
+        while (c->good && fgets(line, sizeof line, file) != NULL) {
+            line[strcspn(line, "\n")] = '\0';
+            if (is_unstored(line))
+                scenario_result(c, "durability", false, "n%" PRIu32 " had not stored the %.100s", i,
+                                line + strlen(NODE_FAULT_UNSTORED));
+        }
+        (void)fclose(file);
+    }
 }

@@ -327,6 +327,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
     u->err = err;
     u->signals = -1;
     int code = node_cli_parse(&u->cli, &spec, out, err, argc, argv);
+    u->chains.restarts = u->restart;
     u->out = u->cli.json ? err : out;
     u->terminal = u->cli.color && !u->cli.json;
     if (code == NODE_EXIT_OK && !u->cli.help)

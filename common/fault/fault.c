@@ -88,6 +88,13 @@ void node_fault_signed_leave(void)
     state.noted[0] = '\0';
 }
 
+void node_fault_unstored(const char *part, const char *kind, uint64_t epoch, uint64_t round)
+{
+    (void)dprintf(state.signed_list,
+                  NODE_FAULT_UNSTORED "%s of its %s in epoch %" PRIu64 ", round %" PRIu64 "\n",
+                  part, kind, epoch, round);
+}
+
 /* ---- the clock */
 
 static uint64_t system_mono(void *ctx)

@@ -6,7 +6,9 @@
  *     HOME/fault/disk    full | eio | slow | torn | flip: what writing is like (storage/fault.h)
  *     HOME/fault/point   name of a point below: the process dies there, once
  *     HOME/fault/signed  if it is there at the start: the node appends a line for each signed
- *                        message that it sends, with kind, epoch, round or height, and content
+ *                        message that it sends, with kind, epoch, round or height, and content;
+ *                        and one that begins with `unstored` if its disk lacks what it has signed
+ * for
  *
  * 1. Files are read at the start and whenever one changes; a file that is gone is a fault that is
  *    over, one that cannot be read or understood is ignored.
@@ -22,6 +24,7 @@
 #include "base/host/clock.h"
 
 #define NODE_FAULT_SIGNED "signed"
+#define NODE_FAULT_UNSTORED "unstored "
 
 struct event_base;
 
@@ -70,3 +73,5 @@ void node_fault_reached(enum node_fault_point point);
 bool node_fault_lists_signed(void);
 void node_fault_signed(const char *kind, uint64_t epoch, uint64_t number, uint64_t content);
 void node_fault_signed_leave(void);
+/* Appends at once that the disk lacks a part of the block of a message of that kind. */
+void node_fault_unstored(const char *part, const char *kind, uint64_t epoch, uint64_t round);

@@ -93,6 +93,8 @@ static bool restore_guard(struct restoring *r)
         return guard_corrupt(r, "record");
     s->has_guard = true;
     s->given = s->guard;
+    s->audited.vote = s->guard.vote.hash; /* the chain database may have been replaced since */
+    s->audited.proposal = s->guard.propose.hash;
     r->out.guard = &s->guard;
 #ifdef TD_BYZ
     if (byz_forgets()) {
@@ -279,6 +281,9 @@ static bool restore_certificates(struct restoring *r)
         if (m == NULL)
             return corrupt(r, "the newest proof of finality");
         r->out.final_proof = &m->u.certificate.proof;
+        const struct bft_header *tip = r->out.final_proof->tip;
+        r->s->audited.proof_epoch = tip != NULL ? tip->epoch : 0;
+        r->s->audited.proof_round = tip != NULL ? tip->round : 0;
     }
     return true;
 }

@@ -334,6 +334,11 @@ struct node_shell {
     uint32_t redo_count;
     size_t redo_bytes;
     bool redo_new; /* differs from what the last job brought to the guard */
+    struct {       /* what durability.c has last seen in the guard's file */
+        struct node_blob *redo;
+        struct td_hash vote, proposal;
+        uint64_t proof_epoch, proof_round; /* of the proof of finality that the start has found */
+    } audited;
     struct shell_early early;
 
     /* chain database: jobs are numbered, and end in that order */
@@ -489,6 +494,8 @@ void shell_redo_written(struct node_shell *s);
 void shell_redo_final(struct node_shell *s, uint64_t epoch, uint64_t round);
 /* At start: what the guard's file holds goes into the database.  TD_E_CORRUPT, TD_E_IO. */
 TD_MUST_CHECK enum td_error shell_redo_restore(struct node_shell *s, struct store_error *error);
+/* Reads one entry of an encoded redo list, and returns a view of its bytes. */
+struct td_bytes shell_redo_decode(struct shell_redo *out, struct td_reader *r);
 void shell_redo_free(struct node_shell *s);
 
 /* ---- persist.c: jobs of the writer thread */

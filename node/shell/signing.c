@@ -22,6 +22,7 @@
 
 #include "base/core/assert.h"
 #include "common/fault/fault.h"
+#include "node/shell/durability.h"
 #include "node/shell/early.h"
 #include "node/shell/remote.h"
 
@@ -122,6 +123,12 @@ static void sign_done(struct node_job *job)
         s->stats.commits++;
         node_histogram_observe(&s->stats.fsync_seconds, j->took_ns);
     }
+    if (!j->failed && node_fault_lists_signed()) {
+        if (j->slot[SHELL_GUARD_REDO] != NULL)
+            shell_durability_redo(s, j->slot[SHELL_GUARD_REDO]);
+        if (j->last)
+            shell_durability_audit(s, &j->record);
+    }
     if (j->failed) {
         shell_write_stop(s, false);
     } else if (j->last && !s->halted) { /* covers those before, whose messages leave with it */
@@ -188,6 +195,15 @@ static struct node_blob *redo_encode(const struct node_shell *s)
     return b;
 }
 
+struct td_bytes shell_redo_decode(struct shell_redo *out, struct td_reader *r)
+{
+    *out = (struct shell_redo){.payload = td_get_u8(r) != 0};
+    td_get_hash(r, &out->key);
+    out->number = td_get_u64(r);
+    out->round = td_get_u64(r);
+    return td_get_view(r, td_get_u32(r));
+}
+
 static enum td_error redo_write(struct store_chain *database, struct td_bytes list,
                                 struct store_error *error)
 {
@@ -197,15 +213,12 @@ static enum td_error redo_write(struct store_chain *database, struct td_bytes li
         return err;
     td_reader_init(&r, list.ptr, list.len);
     while (r.err == TD_OK && r.pos < r.len) {
-        struct td_hash key;
-        uint8_t payload = td_get_u8(&r);
-        td_get_hash(&r, &key);
-        uint64_t number = td_get_u64(&r), round = td_get_u64(&r);
-        struct td_bytes bytes = td_get_view(&r, td_get_u32(&r));
-        if (r.err == TD_OK && payload != 0)
-            store_chain_put_payload(database, &key, number, bytes);
+        struct shell_redo e;
+        const struct td_bytes bytes = shell_redo_decode(&e, &r);
+        if (r.err == TD_OK && e.payload)
+            store_chain_put_payload(database, &e.key, e.number, bytes);
         else if (r.err == TD_OK)
-            store_chain_put_header(database, &key, number, round, bytes);
+            store_chain_put_header(database, &e.key, e.number, e.round, bytes);
     }
     err = store_chain_commit(database, error);
     return err == TD_OK && r.err != TD_OK ? TD_E_CORRUPT : err;
@@ -224,6 +237,7 @@ enum td_error shell_redo_restore(struct node_shell *s, struct store_error *error
 
 void shell_redo_free(struct node_shell *s)
 {
+    node_blob_drop(s->audited.redo);
     while (s->redo_count > 0)
         redo_remove(s, s->redo_count - 1u);
     while (s->sign_first != NULL) {

@@ -14,12 +14,17 @@
 #define START_CALLS 64u /* about so many opens, and as many reads, make a start */
 #define FAILING_STARTS 24u
 #define FAILING_START_MS 800u
-#define SINGLE_EPOCHS 3u /* whose ends a lone sequencer reaches under its load */
-#define EPOCH_SYNCS 24u  /* about so many hand the chain over */
-#define START_FILES 4u   /* that a start creates */
-#define QUIET_MS 10000u  /* in which a node that was down catches up */
-#define QUORUM_MS 40000u /* in which the rounds' timeouts let a bare quorum go on */
-#define OLD_NODES 0xCu   /* n2 and n3 */
+#define SINGLE_EPOCHS 3u     /* whose ends a lone sequencer reaches under its load */
+#define EPOCH_SYNCS 24u      /* about so many hand the chain over */
+#define START_FILES 4u       /* that a start creates */
+#define QUIET_MS 10000u      /* in which a node that was down catches up */
+#define QUORUM_MS 40000u     /* in which the rounds' timeouts let a bare quorum go on */
+#define CATCH_UP_MS 60000u   /* in which a node without a chain reaches the head */
+#define CATCH_UP_SYNCS 64u   /* about so many does it make until then */
+#define CATCH_UP_READS 2048u /* and so many reads, after a restart on the way */
+#define FAILING_READS 16u
+#define OLD_NODES 0xCu /* n2 and n3 */
+#define SECOND_CHAIN "chain = 2\nnodes = \"n0\"\n"
 #define NO_SERVICE UINT32_MAX
 
 struct target {
@@ -39,6 +44,7 @@ struct generator {
     struct target target; /* of the latest fault that had one */
     uint32_t spared;      /* nodes that the fault which is being written leaves out */
     bool keeps_target;    /* for the fault that is being written */
+    bool aims_at_second;  /* faults of nodes hit the second chain's sequencer */
 };
 
 const char *hunt_mode_name(enum hunt_mode mode)
@@ -107,9 +113,6 @@ static void write_user(struct generator *g, const char *does)
 {
     fprintf(g->out, "\n[[user]]\ndoes = \"%s\"\nfor = \"%" PRIu32 "s\"\n", does,
             g->recipe->seconds);
-    /* After a long fault the others may have pruned the block that a command waits for. */
-    if (g->recipe->mode == HUNT_PRUNE && strcmp(does, "pay") != 0)
-        fputs("nodes = \"n0\"\n", g->out);
 }
 
 static void write_users(struct generator *g)
@@ -145,6 +148,10 @@ static void write_set(struct generator *g, const char *key, uint32_t set)
 /* One node, all of them, or any set. */
 static void write_nodes(struct generator *g)
 {
+    if (g->aims_at_second) {
+        fputs(SECOND_CHAIN, g->out);
+        return;
+    }
     const uint32_t all = (1u << g->nodes) - 1u, choice = below(g, 4);
     if (!g->keeps_target || g->target.service != NO_SERVICE)
         g->target = (struct target){choice < 2    ? 1u << below(g, g->nodes)
@@ -157,6 +164,10 @@ static void write_nodes(struct generator *g)
 
 static void write_one_node(struct generator *g)
 {
+    if (g->aims_at_second) {
+        fputs(SECOND_CHAIN, g->out);
+        return;
+    }
     if (!g->keeps_target || g->target.service != NO_SERVICE)
         g->target = (struct target){1u << below(g, g->nodes), NO_SERVICE};
     write_set(g, "nodes", 1u << __builtin_ctz(g->target.nodes));
@@ -253,6 +264,11 @@ static void write_submitter(struct generator *g)
     fputs("what = \"kill\"\n", g->out);
 }
 
+static void write_reorg(struct generator *g)
+{
+    fprintf(g->out, "what = \"reorg %" PRIu32 "\"\n", 1u + below(g, 5));
+}
+
 static void write_l1(struct generator *g)
 {
     static const char *const FAULTS[] = {"reorg 1", "reorg 2",    "reorg 3",        "reorg 5",
@@ -290,6 +306,8 @@ static void write_fault(struct generator *g, struct kind kind, uint32_t at_ms, u
 /* A crash, and a fault that waits for the same machines when they start again. */
 static void write_pair(struct generator *g, uint32_t at_ms, uint32_t room_ms)
 {
+    if (g->recipe->mode == HUNT_PRUNE) /* else all others may prune the block that n0 needs next */
+        room_ms = room_ms < 2u * LONGEST_MS ? room_ms : 2u * LONGEST_MS;
     const uint32_t down_ms =
         below(g, 4) == 0 ? 1000u + below(g, room_ms + 1u) : PICK(g, LENGTHS_MS);
     const struct kind sequel = PICK(g, SEQUELS);
@@ -320,11 +338,22 @@ static void write_outage(struct generator *g, uint32_t at_ms)
     write_set(g, "nodes", (1u << g->nodes) - 1u);
 }
 
+/* A fault that waits for a step of settlement, and so meets a transaction that is not final. */
+static void write_settlement_fault(struct generator *g, uint32_t at_ms)
+{
+    static const char *const EVENTS[] = {"commit", "commit", "prove", "finalize"};
+    static const struct kind UPSETS[] = {
+        {"l1", write_reorg}, {"l1", write_reorg}, {"l1", write_l1}, {"submitter", write_submitter}};
+    write_fault(g, PICK(g, UPSETS), at_ms, PICK(g, LENGTHS_MS));
+    fprintf(g->out, "on = \"%s\"\n", PICK(g, EVENTS));
+}
+
 /* Writes one fault or two, and returns how many.  They may last for `room_ms` beyond the usual. */
 static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_t room_ms,
                                     uint32_t most)
 {
-    const uint32_t choice = most >= 2 ? below(g, 16) : 16;
+    const uint32_t choice = most >= 2 ? below(g, 18) : 18;
+    g->aims_at_second = g->recipe->mode == HUNT_CHAINS && below(g, 3) == 0;
     if (choice < 5) {
         write_pair(g, at_ms, room_ms);
         return 2;
@@ -337,8 +366,10 @@ static uint32_t write_random_faults(struct generator *g, uint32_t at_ms, uint32_
         write_outage(g, at_ms);
         return 2;
     }
-    const struct kind kind = PICK(g, KINDS);
-    write_fault(g, kind, at_ms, PICK(g, LENGTHS_MS));
+    if (choice < 11)
+        write_settlement_fault(g, at_ms);
+    else
+        write_fault(g, PICK(g, KINDS), at_ms, PICK(g, LENGTHS_MS));
     return 1;
 }
 
@@ -385,30 +416,118 @@ static void write_epoch_fault(struct generator *g, uint32_t last_block)
     fprintf(g->out, "after_block = %" PRIu32 "\n", last_block - 1u);
 }
 
+static void write_expectation(struct generator *g, const char *claim, uint32_t at_ms,
+                              uint32_t within_ms, uint32_t nodes)
+{
+    fprintf(g->out, "\n[[expect]]\n%s\nat = \"%" PRIu32 "ms\"\nwithin = \"%" PRIu32 "ms\"\n", claim,
+            at_ms, within_ms);
+    write_set(g, "of", nodes);
+}
+
 /* A node that returns would cover up what the others cannot do alone.  So one stays away
  * through the later faults and beyond them, and the others must make blocks without it. */
 static void write_bare_quorum(struct generator *g, uint32_t end_ms)
 {
     const uint32_t count = g->nodes < VALIDATORS ? g->nodes : VALIDATORS;
-    const uint32_t absent = 1u << (g->needs_n0 + below(g, count - g->needs_n0));
+    const uint32_t first = g->needs_n0 || g->recipe->mode == HUNT_PRUNE;
+    const uint32_t absent = 1u << (first + below(g, count - first));
     const uint32_t at_ms = below(g, end_ms / 3u);
     begin_fault(g, "stop", at_ms, end_ms - at_ms + QUORUM_MS);
     write_set(g, "nodes", absent);
-    fprintf(g->out,
-            "\n[[expect]]\nmetric = \"blocks\"\nop = \">=\"\nvalue = 2\nat = \"%" PRIu32
-            "ms\"\nwithin = \"%ums\"\n",
-            end_ms, QUORUM_MS);
-    write_set(g, "of", ((1u << g->nodes) - 1u) & ~absent);
+    write_expectation(g, "metric = \"blocks\"\nop = \">=\"\nvalue = 2", end_ms, QUORUM_MS,
+                      ((1u << g->nodes) - 1u) & ~absent);
 }
 
-/* It comes alone, since another node must have every block.  Only n0 keeps all of them where the
- * others prune. */
+/* One read fails in each span, and so in each start of a node that has ended for the last one. */
+static void write_failing_reads(struct generator *g, uint32_t node, uint32_t at_ms)
+{
+    for (uint32_t i = 0; i < FAILING_READS; i++, at_ms += FAILING_START_MS) {
+        begin_fault(g, "io", at_ms, FAILING_START_MS);
+        write_set(g, "nodes", (node & g->spared) == 0 ? node : 1u);
+        fputs("io = \"error\"\n", g->out);
+        write_call(g, "read", CATCH_UP_READS >> below(g, 4));
+    }
+}
+
+static void write_loss(struct generator *g, uint32_t node, uint32_t at_ms)
+{
+    begin_fault(g, "disk", at_ms, 1000);
+    write_set(g, "nodes", node);
+    fputs("disk = \"lose-chain\"\n", g->out);
+}
+
+/* The power fails while the node has ordered far more blocks than it has executed.  Returns when
+ * it starts again. */
+static uint32_t write_cut_catch_up(struct generator *g, uint32_t node, uint32_t at_ms)
+{
+    write_loss(g, node, at_ms);
+    begin_fault(g, "power", at_ms, 3000);
+    write_set(g, "nodes", node);
+    write_call(g, "sync", CATCH_UP_SYNCS);
+    return at_ms + 3000u;
+}
+
+/* The node crashes while it catches up over slow links.  Where only n0 has every block, it may have
+ * to do without n0, and find its other peers far ahead when it returns.  Then it crashes within the
+ * five round trips that a snapshot takes, since a node with a state fetches no other.  Returns when
+ * it starts again. */
+static uint32_t write_slow_catch_up(struct generator *g, uint32_t node, uint32_t at_ms)
+{
+    const bool lacks_n0 = g->recipe->mode == HUNT_PRUNE && below(g, 4) != 0;
+    const uint32_t delay_ms = below(g, 2) == 0 ? 500u : 1500u;
+    const uint32_t crash_ms =
+        at_ms + 3u * delay_ms + below(g, delay_ms * (lacks_n0 ? 3u : 12u) / 2u);
+    const uint32_t down_ms = lacks_n0 ? 1u + below(g, 3u * CATCH_UP_MS) : PICK(g, LENGTHS_MS);
+    const uint32_t span_ms = crash_ms + down_ms + FAILING_READS * FAILING_START_MS - at_ms;
+    begin_fault(g, "link", at_ms, span_ms);
+    write_set(g, "nodes", node);
+    fprintf(g->out, "to = \"rest\"\ndelay = \"%" PRIu32 "ms\"\n", delay_ms);
+    if (lacks_n0) {
+        begin_fault(g, "partition", at_ms, span_ms + CATCH_UP_MS);
+        write_set(g, "nodes", node);
+        fputs("to = \"n0\"\n", g->out);
+    }
+    write_loss(g, node, at_ms);
+    begin_fault(g, PICK(g, CRASHES).name, crash_ms, down_ms);
+    write_set(g, "nodes", node);
+    return crash_ms + down_ms;
+}
+
+/* No other node has a fault meanwhile, since one must have every block.  Only n0 keeps all of them
+ * where the others prune. */
 static void write_lost_chain(struct generator *g, uint32_t end_ms)
 {
-    const uint32_t first = g->recipe->mode == HUNT_PRUNE;
-    begin_fault(g, "disk", end_ms + QUIET_MS, 1000);
-    write_set(g, "nodes", 1u << (first + below(g, g->nodes - first)));
-    fputs("disk = \"lose-chain\"\n", g->out);
+    const uint32_t first = g->recipe->mode == HUNT_PRUNE, at_ms = end_ms + QUIET_MS;
+    const uint32_t node = 1u << (first + below(g, g->nodes - first)), choice = below(g, 5);
+    if (choice == 0) {
+        write_loss(g, node, at_ms);
+        return;
+    }
+    const uint32_t back_ms =
+        (choice < 3 ? write_cut_catch_up : write_slow_catch_up)(g, node, at_ms);
+    if (below(g, 3) != 0)
+        write_failing_reads(g, node, back_ms);
+    write_expectation(g, "metric = \"lag\"\nop = \"<=\"\nvalue = 2",
+                      back_ms + FAILING_READS * FAILING_START_MS, CATCH_UP_MS, node);
+}
+
+/* Through all the random faults, some links are poor or one is cut.  Then messages overtake each
+ * other, and nodes learn of blocks in unusual orders. */
+static void write_poor_links(struct generator *g, uint32_t for_ms)
+{
+    static const char *const FORMS[] = {"delay = \"100ms\"\njitter = \"400ms\"\n",
+                                        "delay = \"900ms\"\njitter = \"900ms\"\n",
+                                        "loss = \"10%\"\n"};
+    const uint32_t from = below(g, g->nodes), to = (from + 1u + below(g, g->nodes - 1u)) % g->nodes;
+    if (below(g, 3) == 0 && g->recipe->mode != HUNT_SINGLE) {
+        begin_fault(g, "partition", 0, for_ms);
+        write_set(g, "nodes", 1u << from);
+        write_set(g, "to", 1u << to);
+    } else {
+        begin_fault(g, "link", 0, for_ms);
+        write_sides(g);
+        fputs(PICK(g, FORMS), g->out);
+    }
 }
 
 /* What follows the random faults, which are over at `end_ms`. */
@@ -418,7 +537,7 @@ static void write_ending(struct generator *g, uint32_t end_ms)
     const uint32_t choice = below(g, 4);
     if (choice < 2 && mode != HUNT_JOIN) /* whose set grows */
         write_bare_quorum(g, end_ms);
-    else if (choice == 2 || mode == HUNT_SINGLE)
+    else if (choice == 2 || mode == HUNT_SINGLE || mode == HUNT_PRUNE)
         write_lost_chain(g, end_ms);
 }
 
@@ -462,6 +581,8 @@ void hunt_generate(FILE *out, const struct hunt_recipe *recipe)
         write_ending(&g, recipe->seconds * 1000u + LONGEST_MS);
     if (recipe->faults > 0 && span_ms > FAILING_STARTS * FAILING_START_MS && below(&g, 3) == 0)
         write_failing_starts(&g, below(&g, span_ms - FAILING_STARTS * FAILING_START_MS));
+    if (recipe->faults > 0 && below(&g, 3) == 0)
+        write_poor_links(&g, span_ms);
     /* Half of the faults follow another closely, and so meet a recovery or a start. */
     for (uint32_t at_ms = 0; written < recipe->faults;) {
         const uint32_t mean_ms = (span_ms - at_ms) / (recipe->faults - written + 1u);

@@ -31,8 +31,8 @@ bool hunt_has_failed(const struct hunt_outcome *outcome, const char *check)
 /* A node that has crashed fails most checks, so causes come before their consequences. */
 static size_t rank(const char *check)
 {
-    static const char *const CAUSES[] = {"no double vote", "exit codes", "processes", "services",
-                                         "state roots"};
+    static const char *const CAUSES[] = {"no double vote", "exit codes",  "processes",
+                                         "services",       "state roots", "durability"};
     size_t i = 0;
     while (i < sizeof CAUSES / sizeof CAUSES[0] && strcmp(check, CAUSES[i]) != 0)
         i++;

@@ -52,6 +52,7 @@ class Planted(unittest.TestCase):
         self.assertLessEqual(checks, failed_checks(done).keys(), done.text())
         self.assertEqual(done.returncode, 1)
         self.assertIn("--stop-at", done.stdout)
+        self.said = failed_checks(done)
         return seed
 
     def wrapped(self, script):
@@ -64,9 +65,20 @@ class Planted(unittest.TestCase):
     def test_a_disk_that_ignores_syncs_of_the_chain(self):
         self.trips({"blocks lost"}, SMALL + forgets("chain.db*"))
 
+    def test_a_sequencer_whose_disk_ignores_all_syncs_signs_twice_and_forks(self):
+        """Cut off from its follower, it does not learn what it has forgotten."""
+        self.trips({"no double vote", "one chain"}, SMALL + "nodes = 1\nfollowers = 1\n" + forgets("*", "n0")
+                   + fault("partition", at="5s", for_="10s", nodes="n0", to="n1"))
+        self.assertRegex(self.said["no double vote"], "^n0 has sent two of")
+        self.assertRegex(self.said["one chain"], "^differs at")
+
     def test_a_node_that_signs_twice(self):
         line = "printf 'vote 1 a\\nvote 1 b\\n' >>$TANDEM_HOME/fault/signed"
         self.trips({"no double vote"}, SMALL + table("command", name="twice", run=line))
+
+    def test_a_node_that_signs_before_it_has_stored_the_block(self):
+        line = "echo unstored parent of its vote >>$TANDEM_HOME/fault/signed"
+        self.trips({"durability"}, SMALL + table("command", name="early", run=line))
 
     def test_a_code_that_forbids_a_start_that_succeeds(self):
         node = self.wrapped("echo >>/sim/starts; [ $(wc -l </sim/starts) = 2 ] && exit 82")
@@ -108,6 +120,12 @@ class Planted(unittest.TestCase):
         node = table("node", nodes="n0", program=str(ROOT / "tests/sim/lying_node.py"))
         self.trips({"liveness"}, '[network]\nnodes = 1\ninterval = "2s"\n' + node + PAYS,
                    "--env", f"TANDEM={TANDEM},LIES=silence")
+
+    def test_a_second_chain_that_stands_still_strands_a_transfer(self):
+        """The fault stops its sequencer, and the command keeps it from starting again."""
+        two = ROLLUP + 'chains = 2\nsecond_profile = "single"\n' + table("user", does="transfer", for_="2s")
+        self.trips({"money"}, two + fault("power", chain=2, nodes="n0", for_="2s")
+                   + table("command", name="remove", at="1s", run="rm $TANDEM_TESTNET/chain2/n0/genesis.json"))
 
     def test_thirty_faults_shrink_to_their_cause(self):
         harmless = "".join(fault("clock", at=f"{100 * step}ms", for_="50ms", nodes="n2", skew="+1s")

@@ -108,7 +108,7 @@ class Commands(unittest.TestCase):
                            equals("killed", "exit_code", 137), equals("slow", "exit_code", 124),
                            equals("window", "exit_code", -1), equals("service", "runs", 0))
         done = run(*words, "--dir", self.dir / "net")
-        self.assertIn("passed: 6 expectations, 7 checks", done.stdout)
+        self.assertIn("passed: 6 expectations, 8 checks", done.stdout)
         self.assertFalse(self.lives("left") or self.lives("served"))
 
     def test_a_command_that_ended_counts_while_its_children_clean_up(self):

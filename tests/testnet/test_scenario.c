@@ -114,6 +114,8 @@ Test(scenario, mistakes_have_a_place)
         {EXPECT, 1, "no [network]"},
         {"[network]\n[[fault]]\nkind = \"l1\"\nwhat = \"outage\"\n" EXPECT, 3, "l1 = true"},
         {L1_FAULT "kind = \"l1\"\nwhat = \"reorg\"\n" EXPECT, 5, "what"},
+        {L1_FAULT "kind = \"l1\"\nwhat = \"outage\"\nchain = 2\n" EXPECT, 6, "of nodes beside it"},
+        {L1_FAULT "kind = \"kill\"\nnodes = \"leader\"\nchain = 2\n" EXPECT, 5, "nodes like"},
         {L1_FAULT "kind = \"l1\"\nwhat = \"crash\"\n" EXPECT, 5, "what"},
         {L1_FAULT "kind = \"validator\"\nwhat = \"exit\"\n" EXPECT, 5, "what"},
         {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\non = \"commit,,prove\"\n" EXPECT, 6, "finalize"},
