@@ -90,7 +90,9 @@ static const char *missing_part(struct node_shell *s, const struct td_hash *hash
 static void audit(struct node_shell *s, struct td_hash *audited, const char *kind,
                   const struct td_hash *hash, uint64_t epoch, uint64_t round)
 {
-    const char *part = td_hash_eq(audited, hash) ? NULL : missing_part(s, hash, epoch, round);
+    /* A remote signer may answer after the epoch's end.  Such a message never leaves.  [P-8.5] */
+    const bool is_due = !td_hash_eq(audited, hash) && epoch >= s->view.epoch;
+    const char *part = is_due ? missing_part(s, hash, epoch, round) : NULL;
     *audited = *hash;
     if (part != NULL)
         node_fault_unstored(part, kind, epoch, round);
