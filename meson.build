@@ -48,7 +48,7 @@ vector_args = ['-O3'] + (get_option('optimize_compute') ? ['-fno-sanitize=undefi
 
 # td_version.h: TD_VERSION and TD_COMMIT.  A simulator failure is reported as seed + commit.
 guest_release = {}
-foreach version : ['2', '3']
+foreach version : ['2', '3', '4']
   foreach key, value : import('keyval').load(f'executor/guest/released/version-@version@.txt')
     guest_release += {f'@key@_@version@': value}
   endforeach

@@ -23,6 +23,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/payload.h"
+#include "base/core/versions.h"
 #include "consensus/types.h"
 
 #define BFT_HEADER_BYTES 395u
@@ -41,9 +42,9 @@ void bft_header_hash(struct td_hash *out, const struct bft_header *h);
 
 /* [P-2.3] is base/core/payload.h's td_payload_root: consensus and execution share it. */
 static inline void bft_payload_root(struct td_hash *out, struct td_hash *scratch,
-                                    const struct td_hash *hashes, uint32_t count)
+                                    const struct td_hash *hashes, uint32_t count, uint32_t version)
 {
-    td_payload_root(out, scratch, hashes, count);
+    td_payload_root(out, scratch, hashes, count, version);
 }
 
 /* Everything resultDigest(h) binds.  [P-2.4] */

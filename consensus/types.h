@@ -106,7 +106,7 @@ struct bft_header {
 
 /* Protocol versions: the newest whose rules this program has, and the last that a header can name.
  * [P-16.1] */
-#define BFT_VERSION_KNOWN 3u
+#define BFT_VERSION_KNOWN 4u
 #define BFT_VERSION_MAX 16u
 
 static inline uint32_t bft_header_version(const struct bft_header *h)

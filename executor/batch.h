@@ -7,7 +7,8 @@
  *
  * 1. Every member is decided by the blocks and by what came before; nothing is free.
  * 2. `inputs` covers inputs only: inputs' = keccak(inputs | blockHash | payloadRoot | inboxTo), so
- * two batches with equal parent, inputs and imports but different hashes prove a bug.
+ * two batches with equal parent, inputs and imports but different hashes prove a bug.  From
+ * version 4 on the execution hash, a hint, stands in the place of payloadRoot.
  * 3. `version` is the protocol version of its blocks.
  * 4. daOn from version 2 on, and daOff from version 3 on, are running hashes of chunk records
  *    (executor/data.h), and inputs' = keccak(inputs | versioned hash) follows each record.  Before

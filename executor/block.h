@@ -20,6 +20,7 @@
 #include "executor/batch.h"
 #include "executor/chain.h"
 #include "executor/escape.h"
+#include "executor/ethereum.h"
 #include "executor/receipt.h"
 #include "executor/tx.h"
 
@@ -56,6 +57,9 @@ struct exec_ports {
     const struct td_p2_digest *hashes;
     uint32_t hash_count;
     struct exec_run_codes *codes; /* of the reader's run (evm/run_codes.h), or NULL */
+    /* The block's execution hash, taken on trust, where it has its own (exec_has_eth_header) and
+     * `results` is not set.  It is NULL everywhere else. */
+    const struct td_hash *execution_hash;
 #if __STDC_HOSTED__
     const struct exec_recent *recent; /* asked in the reader's place, unless NULL */
     /* Who follows payload entry `index`, which runs next; the port, or its answer, NULL: nobody.
@@ -67,6 +71,13 @@ struct exec_ports {
     const struct exec_shortcuts *shortcuts; /* or NULL */
 #endif
 };
+
+/* Tells whether a block's execution hash is that of an Ethereum header, not its consensus hash.
+ * An escape block can have no hint, because L1 fixes its batch's `inputs`. */
+static inline bool exec_has_eth_header(uint32_t version, bool escape)
+{
+    return td_protocol_has_execution_hash(version) && !escape;
+}
 
 /* Room in the arena for the frames of one transaction, in version 1. */
 size_t exec_block_vm_bytes(const struct exec_chain *chain);
@@ -119,8 +130,8 @@ struct exec_result {
         *chunks; /* [chunk_count] that the block closed, the second stream's last */
     uint32_t chunk_count, off_chunk_count;       /* in all; of the second stream */
     uint32_t reopened_bytes, off_reopened_bytes; /* of each stream's first, from earlier blocks */
-    struct td_hash block_hash;
-    struct td_hash batch_hash; /* when it ends one */
+    struct td_hash block_hash;                   /* the consensus hash */
+    struct td_hash batch_hash;                   /* when it ends one */
     /* From here on: with ports.results, otherwise unspecified. */
     struct exec_block_env env;
     /* What the batch's data gains.  Version 1: u32 bytes, diff, u32 messages, each sender, u32
@@ -129,6 +140,9 @@ struct exec_result {
     struct td_bytes data_on, data_off;
     struct td_hash state_commitment;
     struct td_hash receipts_root;
+    struct td_hash execution_hash;
+    /* All of it where exec_has_eth_header holds; otherwise parent_hash and bloom alone. */
+    struct exec_eth_header eth;
     struct td_hash messages_root;         /* of the open batch, this block included */
     struct td_hash da_commitment;         /* keccak(keccak(data_on) | keccak(data_off)) */
     struct td_p2_digest history_before;   /* version 2: the root that the parent's hash joined */
@@ -146,9 +160,11 @@ bool exec_payload_valid(const struct exec_chain *chain, uint32_t version,
 bool exec_payload_fits(const struct exec_chain *chain, const struct td_bytes *payload,
                        uint32_t count);
 
-/* Merkle-Patricia root of the receipts keyed by rlp(index), as Ethereum's headers have it. */
-TD_MUST_CHECK enum td_error exec_receipts_root(struct td_hash *out, const struct exec_result *r,
-                                               uint32_t payload_count, struct td_arena *arena);
+/* Merkle-Patricia root of the receipts keyed by rlp(index), as Ethereum's headers have it, and
+ * the union of their blooms.  Not in the guest. */
+TD_MUST_CHECK enum td_error exec_receipts_root(struct td_hash *out, struct exec_bloom *bloom,
+                                               const struct exec_result *r, uint32_t payload_count,
+                                               struct td_arena *arena);
 
 /* Run a block.  cursor and batch are advanced in place; after an error they and the result are
  * unspecified.  Errors: TD_E_CORRUPT (header, payload or witness do not fit together: say so with

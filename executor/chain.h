@@ -7,13 +7,14 @@
 #pragma once
 
 #include "base/core/keccak.h"
+#include "base/core/versions.h"
 #include "executor/tree.h"
 
 #define EXEC_HEADER_BYTES 395u
 
 /* Protocol versions are 1 .. EXEC_VERSION_MAX.  Structures keep the version minus one, `upgrades`,
  * as the header's flags do: a zeroed one is of version 1. */
-#define EXEC_VERSION_MAX 3u
+#define EXEC_VERSION_MAX 4u
 
 /* Constants of the chain: genesis fixes them and configHash binds them. */
 struct exec_chain {
@@ -57,11 +58,20 @@ struct exec_cursor {
     /* Zero before version 3: executor/volition.h. */
     struct exec_tree_head off_tree;
     bool off_open;
+    struct td_hash execution_hash; /* zero before version 4: read it by exec_cursor_hash */
 };
 
 static inline uint32_t exec_cursor_version(const struct exec_cursor *c)
 {
     return c->upgrades + 1u;
+}
+
+/* Returns the last block's execution hash, which JSON-RPC serves and the EVM sees.  Before version
+ * 4 that is its consensus hash. */
+static inline const struct td_hash *exec_cursor_hash(const struct exec_cursor *c)
+{
+    return td_protocol_has_execution_hash(exec_cursor_version(c)) ? &c->execution_hash
+                                                                  : &c->block_hash;
 }
 
 /* Root 9 x 4 | leaf count 4, big-endian.  Returns the end of what it wrote. */
@@ -73,17 +83,20 @@ uint8_t *exec_tree_head_encode(uint8_t out[EXEC_TREE_HEAD_BYTES],
  *
  *     0 version 4 | 4 native target 8 | 12 data target 8 | 20 native excess 8 | 28 data excess 8 |
  *     36 fee floor 32 | 68 burned 32 | 100 history: tree_end 8, from 8, root 36 |
- *     152 from version 3: off-chain tree 40, open 1
+ *     152 from version 3: off-chain tree 40, open 1 | 193 from version 4: execution hash 32
  *
  * Encoding returns the length.  Decoding sets these members only.  TD_E_UNSUPPORTED: no version
  * of this program; TD_E_RANGE: not that version's length, targets outside the bounds of
  * rules.h, a history beyond c->number, or in version 1 anything but zeros.  Then *c is as it was.
  */
 #define EXEC_CURSOR_EXTENSION_BYTES 152u
-#define EXEC_CURSOR_EXTENSION_BYTES_MAX (EXEC_CURSOR_EXTENSION_BYTES + EXEC_TREE_HEAD_BYTES + 1u)
+#define EXEC_CURSOR_EXTENSION_V3_BYTES (EXEC_CURSOR_EXTENSION_BYTES + EXEC_TREE_HEAD_BYTES + 1u)
+#define EXEC_CURSOR_EXTENSION_BYTES_MAX (EXEC_CURSOR_EXTENSION_V3_BYTES + TD_HASH_BYTES)
 static inline uint32_t exec_cursor_extension_bytes(uint32_t version)
 {
-    return version < 3u ? EXEC_CURSOR_EXTENSION_BYTES : EXEC_CURSOR_EXTENSION_BYTES_MAX;
+    if (td_protocol_has_execution_hash(version))
+        return EXEC_CURSOR_EXTENSION_BYTES_MAX;
+    return version < 3u ? EXEC_CURSOR_EXTENSION_BYTES : EXEC_CURSOR_EXTENSION_V3_BYTES;
 }
 size_t exec_cursor_extension_encode(uint8_t *out, const struct exec_cursor *c);
 TD_MUST_CHECK enum td_error exec_cursor_extension_decode(struct exec_cursor *c, struct td_bytes in);

@@ -152,6 +152,8 @@ struct exec_vm {
         instructions_left;    /* for native programs; a run sets it, and ends when it is negative */
     int32_t evaluations_left; /* likewise, for the KZG precompile */
     uint64_t time_units;      /* runs add to it (executor/limits.h) */
+    /* Runs add what they paid for the words of EVM code that an earlier run of `codes` loaded. */
+    uint64_t reloaded_units;
     /* Of the block (executor/evm/code.h), or NULL: then code is prepared, and its native cost
      * charged, at each call instead of once a run.  A chain always sets it. */
     struct exec_code_cache *codes;

@@ -8,8 +8,9 @@
  *     block     0 ........ tree_end ........... from ........... cursor's number - 1
  *     its hash  in the state tree | reads as zero | under the root
  *
- * A block that reads the hash at depth d is proven with the d newest hashes and the root before
- * them.  Nobody learns hashes from L1, so an escape batch and an era forget the chain. */
+ * The hashes are execution hashes (executor/ethereum.h).  A block that reads the hash at depth d is
+ * proven with the d newest hashes and the root before them.  Nobody learns hashes from L1, so an
+ * escape batch and an era forget the chain. */
 #pragma once
 
 #include "executor/chain.h"

@@ -39,9 +39,16 @@ static inline uint32_t exec_entry_native_max(uint32_t version)
 /* Time units of version 3: they count toward the threshold, and cost no gas.  They bring ecrecover,
  * KZG and BLS12-381 to so many units a gas, and are added for a skipped transaction's signature. */
 #define EXEC_TIME_UNITS_PER_GAS 32u
-#define EXEC_TIME_UNITS_SKIPPED                                                                    \
-    85000u /* 30 M gas of skipped transfers stay below the threshold                               \
-            */
+/* 30 M gas of skipped transfers stay below the threshold.  Version 4 adds what the signature's
+ * native units lost. */
+#define EXEC_TIME_UNITS_SKIPPED 85000u
+#define EXEC_TIME_UNITS_SKIPPED_V4 100000u
+static inline uint32_t exec_time_units_skipped(uint32_t version)
+{
+    if (td_protocol_has_signature_batches(version))
+        return EXEC_TIME_UNITS_SKIPPED_V4;
+    return td_protocol_has_time_units(version) ? EXEC_TIME_UNITS_SKIPPED : 0u;
+}
 /* With time units the threshold is at least this: a low target means slow provers, not slow nodes.
  */
 #define EXEC_TIME_THRESHOLD_MIN UINT64_C(160000000)

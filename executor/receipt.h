@@ -19,6 +19,9 @@ struct exec_bloom {
 /* Add what `log` names; start from an all-zero filter.  Up to five keccaks. */
 void exec_bloom_add(struct exec_bloom *bloom, const struct exec_log *log);
 
+/* Adds every name of `other`. */
+void exec_bloom_join(struct exec_bloom *bloom, const struct exec_bloom *other);
+
 /* May a log of this filter name these bytes (an address or a topic)?  False is certain. */
 bool exec_bloom_has(const struct exec_bloom *bloom, struct td_bytes name);
 

@@ -3,7 +3,7 @@
  * Little-endian 32-bit words; 64-bit numbers low word first; hashes and addresses as they come.
  *
  *     word 0  EXEC_RUN_MAGIC      statement  W 9, program 9
- *          1  format: 2 to 4      chain      struct exec_chain
+ *          1  format: 2 to 5      chain      struct exec_chain
  *          2  words in all        cursor     struct exec_cursor; from format 3 with its extension
  *          3  blocks              batch      open?, number, parent, end state; if open the rest
  *          4  ...                 then per block: words of its witness, the witness [witness.h]
@@ -26,6 +26,7 @@
  *
  *     4 | count | so many words                           the witness of the off-chain tree
  *     1 | time, limit                                     an escape block's round
+ *     6 | 32 bytes                                        the execution hash, from version 4 on
  *     2 | count | root before them | hashes, 9 words each block hashes that it reads
  *     5 | bytes | the second stream's open chunk          if it closes that
  *     3 | bytes | the open chunk | count | 32 bytes each  versioned hashes of the chunks it closes

@@ -22,7 +22,10 @@ struct exec_shortcuts {
     uint32_t decoded_count;
     const struct exec_workers *workers; /* or NULL */
     /* Stands in for exec_receipts_root, with the same root and errors. */
-    enum td_error (*receipts_root)(struct td_hash *out, const struct exec_result *r,
-                                   uint32_t payload_count, const struct exec_workers *workers,
-                                   struct td_arena *arena);
+    enum td_error (*receipts_root)(struct td_hash *out, struct exec_bloom *bloom,
+                                   const struct exec_result *r, uint32_t payload_count,
+                                   const struct exec_workers *workers, struct td_arena *arena);
+    /* Stands in for td_trie_list_root likewise. */
+    enum td_error (*list_root)(struct td_hash *out, const struct td_bytes *items, size_t count,
+                               const struct exec_workers *workers, struct td_arena *arena);
 };

@@ -112,6 +112,13 @@ bool exec_state_sub_balance(struct exec_state *s, const struct td_addr *a,
 void exec_state_set_balance(struct exec_state *s, const struct td_addr *a,
                             const struct exec_u256 *wei);
 void exec_state_set_nonce(struct exec_state *s, const struct td_addr *a, uint64_t nonce);
+/* Returns the account for a change of balance or nonce that is never undone, and that the
+ * transaction's published bytes do not count.  It is valid until the end of the block. */
+struct exec_account *exec_state_edit(struct exec_state *s, const struct td_addr *a);
+/* Does the same for the fee vault, which has one address throughout a block. */
+struct exec_account *exec_state_edit_vault(struct exec_state *s, const struct td_addr *vault);
+/* Returns how many precompiles' accounts the block has read. */
+uint32_t exec_state_precompile_reads(const struct exec_state *s);
 /* Copies `code` into the arena; computes its keccak. */
 void exec_state_set_code(struct exec_state *s, const struct td_addr *a, struct td_bytes code);
 /* Mark as created in this transaction and forget storage it may have had. */

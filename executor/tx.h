@@ -240,6 +240,10 @@ struct exec_receipt {
  * Version 3 prices off_bytes like pubdata_bytes.  A signed transaction is rebated if it succeeds,
  * has off_bytes, and publishes only its sender's account.
  *
+ * In version 4 a plain transfer has no data, lists or creation, and goes to an account without code
+ * that is not its sender, a precompile or a system contract, and whose balance does not overflow.
+ * While the tree is not full, it costs EXEC_NATIVE_V4_TRANSFER and writes no undo records.
+ *
  * Deposits: `mint` appears first and stays whatever happens; the nonce is raised; no gas is bought,
  * returned or tipped. */
 enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,

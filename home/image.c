@@ -16,8 +16,8 @@
 #define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
 
 const struct node_guest_info NODE_GUESTS[NODE_GUEST_COUNT] = {
-    [NODE_GUEST_NEWEST] = {"0.3", "tandem-guest.elf", "GUEST", TD_GUEST_3_SHA256,
-                           TD_GUEST_3_PROGRAM, 3},
+    [NODE_GUEST_NEWEST] = {"0.5", "tandem-guest.elf", "GUEST", TD_GUEST_4_SHA256,
+                           TD_GUEST_4_PROGRAM, 4},
     [NODE_GUEST_0_2] = {"0.2", "tandem-guest-0.2.elf", "GUEST_0_2", TD_GUEST_2_SHA256,
                         TD_GUEST_2_PROGRAM, 2},
 };

@@ -132,7 +132,7 @@ struct sim_payload *sim_payload_new(struct sim_chain *c, struct td_rng *rng, uin
             memcpy(p->tx[i].b + 8u * w, &v, 8);
         }
     struct td_hash scratch[SIM_TXS_MAX];
-    bft_payload_root(&p->root, scratch, p->tx, count);
+    bft_payload_root(&p->root, scratch, p->tx, count, TD_PROTOCOL_FIRST);
     sim_bit_put(p->holds, author, true);
     *payload_slot(c->payload, c->payload_slots, &p->root) = p;
     c->payload_count++;

@@ -134,7 +134,7 @@ static void object_arrived(struct sim_world *w, struct sim_node *n, const struct
     struct td_hash tx[SIM_TXS_MAX], root;
     uint32_t count = (uint32_t)(object.len / TD_HASH_BYTES);
     memcpy(tx, object.ptr, object.len);
-    bft_payload_root(&root, tx, tx, count);
+    bft_payload_root(&root, tx, tx, count, TD_PROTOCOL_FIRST);
     struct sim_payload *p = sim_payload_find(&w->chain, &root);
     if (p != NULL)
         sim_payload_arrived(w, n, p);

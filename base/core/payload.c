@@ -2,14 +2,30 @@
 
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
+#include "base/core/versions.h"
+
+static void flat_root(struct td_hash *out, const struct td_hash *hashes, uint32_t count)
+{
+    const uint8_t head[] = {0x03, (uint8_t)(count >> 24), (uint8_t)(count >> 16),
+                            (uint8_t)(count >> 8), (uint8_t)count};
+    struct td_keccak k;
+    td_keccak_init(&k);
+    td_keccak_update(&k, head, sizeof head);
+    td_keccak_update(&k, hashes, count * sizeof *hashes);
+    td_keccak_final(&k, out);
+}
 
 void td_payload_root(struct td_hash *out, struct td_hash *scratch, const struct td_hash *hashes,
-                     uint32_t count)
+                     uint32_t count, uint32_t version)
 {
     /* The three prefixes keep leaves, nodes and the count-bound root apart.  [P-2.3] */
     uint8_t buf[1 + 2 * TD_HASH_BYTES];
     if (count == 0) {
         *out = (struct td_hash){{0}};
+        return;
+    }
+    if (td_protocol_has_flat_payload_root(version)) {
+        flat_root(out, hashes, count);
         return;
     }
     buf[0] = 0x00;

@@ -11,7 +11,8 @@
 /* Each version is named after the chief thing that it added. */
 #define TD_PROTOCOL_FIRST 1u     /* the only one that release 0.1 knows */
 #define TD_PROTOCOL_CHUNKS 2u    /* the newest that release 0.2 knows */
-#define TD_PROTOCOL_ENVELOPES 3u /* the newest that release 0.3 knows */
+#define TD_PROTOCOL_ENVELOPES 3u /* the newest that releases 0.3 and 0.4 know */
+#define TD_PROTOCOL_EXECUTION_HASH 4u
 
 /* ---- since version 2 */
 
@@ -91,4 +92,36 @@ static inline bool td_protocol_has_time_units(uint32_t version)
 static inline bool td_protocol_has_full_native_cap(uint32_t version)
 {
     return version >= TD_PROTOCOL_ENVELOPES;
+}
+
+/* ---- since version 4 */
+
+/* A block has the hash of its Ethereum header, which the cursor keeps (executor/ethereum.h). */
+static inline bool td_protocol_has_execution_hash(uint32_t version)
+{
+    return version >= TD_PROTOCOL_EXECUTION_HASH;
+}
+
+/* The payload root is one hash of all entries' hashes.  Before, it is a binary tree over them. */
+static inline bool td_protocol_has_flat_payload_root(uint32_t version)
+{
+    return version >= TD_PROTOCOL_EXECUTION_HASH;
+}
+
+/* A plain transfer of ether has its own path and price (executor/tx.h). */
+static inline bool td_protocol_has_plain_transfers(uint32_t version)
+{
+    return version >= TD_PROTOCOL_EXECUTION_HASH;
+}
+
+/* Every guest that proves the version checks signatures in batches, and its prices assume so. */
+static inline bool td_protocol_has_signature_batches(uint32_t version)
+{
+    return version >= TD_PROTOCOL_EXECUTION_HASH;
+}
+
+/* A block counts a code, or a precompile's account, once and only if it is read. */
+static inline bool td_protocol_has_shared_reads(uint32_t version)
+{
+    return version >= TD_PROTOCOL_EXECUTION_HASH;
 }

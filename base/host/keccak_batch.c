@@ -3,6 +3,8 @@
 #include "base/core/assert.h"
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
+#include "base/core/payload.h"
+#include "base/core/versions.h"
 
 /* A vector permutation costs about two scalar ones. */
 #define VECTOR_MIN 3u
@@ -66,12 +68,12 @@ static void hash_level(struct td_hash *out, const struct td_hash *in, size_t cou
 
 /* [P-2.3] */
 void td_payload_root_batch(struct td_hash *out, struct td_hash *scratch,
-                           const struct td_hash *hashes, uint32_t count)
+                           const struct td_hash *hashes, uint32_t count, uint32_t version)
 {
     uint8_t top[1 + 4 + TD_HASH_BYTES];
     struct td_writer w;
-    if (count == 0) {
-        *out = (struct td_hash){{0}};
+    if (count == 0 || td_protocol_has_flat_payload_root(version)) {
+        td_payload_root(out, scratch, hashes, count, version);
         return;
     }
     hash_level(scratch, hashes, count, 0x00, 1);

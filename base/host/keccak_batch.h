@@ -21,7 +21,7 @@ void td_keccak256_batch_on(enum td_keccak_path path, struct td_hash *out,
 /* td_payload_root (base/core/payload.h) with each level of the tree hashed as a batch.  `scratch`
  * has room for `count` hashes and may be `hashes`. */
 void td_payload_root_batch(struct td_hash *out, struct td_hash *scratch,
-                           const struct td_hash *hashes, uint32_t count);
+                           const struct td_hash *hashes, uint32_t count, uint32_t version);
 
 /* The vector paths, from keccak_batch_vector.c; x86-64 only. */
 void td_keccak256_batch_avx2(struct td_hash *out, const struct td_bytes *messages, size_t count);

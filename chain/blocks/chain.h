@@ -135,7 +135,7 @@ struct node_changes;
 struct node_executed {
     uint64_t height;
     struct bft_executed core; /* for BFT_EV_EXECUTED */
-    uint32_t tx_count, skipped;
+    uint32_t version, tx_count, skipped;
     uint64_t gas_used, native_used;
     uint64_t gas_limits;     /* sum over the entries with receipt */
     uint64_t native_charged; /* native_used without skipped entries: what the base fee sees */

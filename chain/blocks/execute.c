@@ -9,7 +9,7 @@
 #include "chain/blocks/chain_internal.h"
 #include "chain/blocks/lookahead.h"
 #include "chain/blocks/prepare.h"
-#include "chain/blocks/receipts_root.h"
+#include "chain/blocks/tries.h"
 #include "chain/state/damage.h"
 #include "executor/control.h"
 
@@ -116,6 +116,7 @@ static enum td_error fill(const struct node_chain *c, const struct bft_header *h
     fill_record(l, h, &record);
     out->height = h->height;
     out->core = record.core;
+    out->version = bft_header_version(h);
     out->tx_count = l->result.tx_count;
     out->skipped = l->result.skipped;
     out->gas_used = l->result.gas_used;
@@ -229,7 +230,8 @@ static enum td_error execute(struct node_chain *c, const struct bft_header *head
     const struct exec_shortcuts shortcuts = {.decoded = p->decoded,
                                              .decoded_count = p->decoded_count,
                                              .workers = &workers,
-                                             .receipts_root = node_receipts_root};
+                                             .receipts_root = node_receipts_root,
+                                             .list_root = node_list_root};
     for (uint32_t i = 0; i < p->account_count; i++)
         node_state_expect(c->state, &p->accounts[i]);
     c->recovered = &p->recovered;

@@ -5,7 +5,7 @@ chain_blocks_lib = static_library('chain_blocks',
   'first_state.c', 'key_cache.c', 'messages.c', 'oldest.c', 'pack.c', 'paranoid.c', 'past.c', 'past_file.c',
   'past_journal.c', 'payload.c', 'recent.c', 'record.c', 'recover.c', 'requests.c', 'state_at.c', 'legacy/migrate.c',
   'convert.c', 'form.c', 'lookup_mark.c',
-  'admission.c', 'lookahead.c', 'prepare.c', 'receipts_root.c', 'turns.c',
+  'admission.c', 'lookahead.c', 'prepare.c', 'tries.c', 'turns.c',
   include_directories: root, dependencies: chain_blocks_deps,
   c_args: '-DTD_PCH="chain/blocks/chain_internal.h"', c_pch: pch)
 chain_blocks = declare_dependency(link_with: chain_blocks_lib, dependencies: chain_blocks_deps)

@@ -110,7 +110,7 @@ bool node_chain_payload_valid(const struct node_genesis *g, const struct bft_hea
         if (hashes != NULL)
             hashes[i] = scratch[i];
     }
-    td_payload_root(&root, scratch, scratch, count);
+    td_payload_root(&root, scratch, scratch, count, bft_header_version(header));
     return td_hash_eq(&root, &header->payload_root);
 }
 

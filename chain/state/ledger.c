@@ -620,7 +620,7 @@ static enum td_error payload_root(struct node_ledger *l, struct bft_header *h)
     }
     h->tx_count = l->payload_count;
     h->payload_bytes = (uint32_t)bytes;
-    bft_payload_root(&h->payload_root, hashes, hashes, l->payload_count);
+    bft_payload_root(&h->payload_root, hashes, hashes, l->payload_count, bft_header_version(h));
     td_arena_rewind(&l->work, mark);
     return bytes > TD_PAYLOAD_BYTES_MAX ? TD_E_LIMIT : TD_OK;
 }

@@ -15,8 +15,8 @@
 
 #define P2P_PORT "30645"
 #define SIGNER_PORT "30646"
-#define NEWEST_VERSION "3"
-_Static_assert(EXEC_VERSION_MAX == 3u, "NEWEST_VERSION");
+#define NEWEST_VERSION "4"
+_Static_assert(EXEC_VERSION_MAX == 4u, "NEWEST_VERSION");
 
 void node_init_tell(const struct node_init *n, const char *verb, const char *path)
 {

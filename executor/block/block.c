@@ -53,7 +53,7 @@ static enum td_error check_payload(struct run *r)
         r->out->txs[i].payload_index = i;
     }
     struct td_hash root;
-    td_payload_root(&root, scratch, scratch, n);
+    td_payload_root(&root, scratch, scratch, n, r->header.version);
     td_arena_rewind(r->arena, mark);
     return td_hash_eq(&root, &r->header.payload_root) ? TD_OK : TD_E_CORRUPT;
 }
@@ -78,6 +78,9 @@ static enum td_error check_header(struct run *r)
     if (h->filler || h->number != c->number + 1u || !td_hash_eq(&h->prev_hash, &c->block_hash) ||
         h->ts_ms <= c->ts_ms || h->inbox_count < c->inbox_index ||
         !exec_version_follows(exec_cursor_version(c), h->version, !r->batch->open))
+        return TD_E_CORRUPT;
+    if ((r->ports->execution_hash != NULL) !=
+        (exec_has_eth_header(h->version, h->escape) && !r->ports->results))
         return TD_E_CORRUPT;
     if (h->escape)
         return exec_block_escape_derived(r) ? TD_OK : TD_E_CORRUPT;
@@ -332,6 +335,8 @@ static void advance(struct run *r)
     const struct exec_header *h = &r->header;
     if (h->version >= 2)
         exec_block_history_end(r);
+    if (td_protocol_has_execution_hash(h->version))
+        c->execution_hash = r->ports->execution_hash != NULL ? *r->ports->execution_hash : h->hash;
     c->number = h->number;
     c->ts_ms = h->ts_ms;
     c->epoch = h->epoch;
@@ -341,9 +346,33 @@ static void advance(struct run *r)
     exec_fee_advance(c, r->chain, &used);
     if (h->version >= 3 && r->controls.native_target != 0)
         c->native_target = r->controls.native_target;
-    if (r->ports->results)
-        exec_cursor_commit(&r->out->state_commitment, c);
 }
+
+#if __STDC_HOSTED__
+static enum td_error hash_receipts(struct run *r)
+{
+    struct exec_result *o = r->out;
+    const struct exec_shortcuts *s = r->ports->shortcuts;
+    const uint32_t count = r->block->payload_count;
+    if (s != NULL)
+        return s->receipts_root(&o->receipts_root, &o->eth.bloom, o, count, s->workers, r->arena);
+    return exec_receipts_root(&o->receipts_root, &o->eth.bloom, o, count, r->arena);
+}
+
+/* What a node computes where the guest takes a hint. */
+static enum td_error hash_results(struct run *r)
+{
+    struct exec_result *o = r->out;
+    enum td_error err = hash_receipts(r);
+    if (err == TD_OK && exec_has_eth_header(r->header.version, r->header.escape)) {
+        err = exec_block_eth_header(r);
+        exec_eth_header_hash(&r->cursor->execution_hash, &o->eth);
+    }
+    o->execution_hash = *exec_cursor_hash(r->cursor);
+    exec_cursor_commit(&o->state_commitment, r->cursor);
+    return err;
+}
+#endif
 
 /* The block's data, and the cursor, with which a batch's data ends in version 2. */
 static enum td_error publish_and_advance(struct run *r, const struct exec_published *diff)
@@ -357,19 +386,11 @@ static enum td_error publish_and_advance(struct run *r, const struct exec_publis
     if (err != TD_OK)
         return err;
     advance(r);
-    return chunks ? exec_block_v2_publish(r) : TD_OK;
-}
-
-static enum td_error hash_receipts(struct run *r)
-{
-    struct exec_result *o = r->out;
 #if __STDC_HOSTED__
-    const struct exec_shortcuts *s = r->ports->shortcuts;
-    if (s != NULL)
-        return s->receipts_root(&o->receipts_root, o, r->block->payload_count, s->workers,
-                                r->arena);
+    if (r->ports->results && (err = hash_results(r)) != TD_OK)
+        return err;
 #endif
-    return exec_receipts_root(&o->receipts_root, o, r->block->payload_count, r->arena);
+    return chunks ? exec_block_v2_publish(r) : TD_OK;
 }
 
 static void add_inputs(struct run *r)
@@ -378,7 +399,11 @@ static void add_inputs(struct run *r)
     td_keccak_init(&k);
     td_keccak_set_hash(&k, 0, &r->batch->inputs);
     td_keccak_set_hash(&k, 1, &r->header.hash);
-    td_keccak_set_hash(&k, 2, &r->header.payload_root);
+    /* The header's hash covers the payload root, so the hint can take its place. */
+    td_keccak_set_hash(&k, 2,
+                       td_protocol_has_execution_hash(r->header.version)
+                           ? &r->cursor->execution_hash
+                           : &r->header.payload_root);
     td_keccak_set_u64(&k, 3, r->cursor->inbox_index);
     td_keccak_final(&k, &r->batch->inputs);
 }
@@ -502,10 +527,12 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
     r.out = result;
     r.inbox_taken = 0;
     r.inbox_over = false;
-    if (ports->results)
+    if (ports->results) {
         memset(result, 0, sizeof *result);
-    else
+        result->eth.parent_hash = *exec_cursor_hash(cursor);
+    } else {
         memset(result, 0, offsetof(struct exec_result, block_hash));
+    }
     enum td_error err = begin(&r);
     if (err == TD_OK)
         err = run_all(&r);
@@ -522,8 +549,6 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
     err = ports->close(ports->self, result->state, cursor, &diff);
     if (err == TD_OK)
         err = publish_and_advance(&r, &diff);
-    if (err == TD_OK && ports->results)
-        err = hash_receipts(&r);
     if (err != TD_OK)
         return err;
     batch_block(&r);

@@ -74,5 +74,9 @@ TD_MUST_CHECK enum td_error exec_block_v2_publish(struct run *r);
 void exec_block_history_begin(struct run *r, bool forget);
 void exec_block_history_end(struct run *r);
 
+/* Fills out->eth but for its parent's hash and its bloom, once the cursor has advanced and the
+ * receipts are hashed.  It is not in the guest.  Errors: TD_E_NOSPACE. */
+TD_MUST_CHECK enum td_error exec_block_eth_header(struct run *r);
+
 /* Is the block the one that its round and its entry give? */
 bool exec_block_escape_derived(const struct run *r);

@@ -19,9 +19,9 @@
 /* What is warm for every transaction, and read once: seventeen precompiles' accounts, the fee
  * vault, block hashes. */
 #define EXEC_NATIVE_SHARED 50000
-/* A proven run beside its blocks: its start and its statement.  No block pays for it: a run has
- * room for its blocks' native_used and this. */
-#define EXEC_NATIVE_RUN 165000
+/* A proven run beside its blocks: its start, its statement and its last batch of signatures, which
+ * is not full.  No block pays for it: a run has room for its blocks' native_used and this. */
+#define EXEC_NATIVE_RUN 450000
 #define EXEC_NATIVE_RECOVER 61000 /* one authority of an EIP-7702 list, decoded */
 
 /* What looking at one payload entry costs, whatever it turns out to be. */
@@ -41,24 +41,24 @@ static inline uint64_t exec_native_lists(struct td_bytes tx)
 
 /* Version 2, the steps before an entry of `bytes` runs.  A transaction is hashed, decoded and has
  * its signatures recovered; an inbox entry is hashed twice, and a raw one then is a transaction. */
-static inline uint64_t exec_native_hashing(uint64_t bytes)
+static inline uint64_t exec_native_hashing(uint32_t version, uint64_t bytes)
 {
-    return EXEC_NATIVE_V2_ENTRY + bytes * EXEC_NATIVE_V2_ENTRY_BYTE;
+    return EXEC_NATIVE_OF(version, ENTRY) + bytes * EXEC_NATIVE_V2_ENTRY_BYTE;
 }
 
-static inline uint64_t exec_native_decoding(uint64_t bytes)
+static inline uint64_t exec_native_decoding(uint32_t version, uint64_t bytes)
 {
-    return EXEC_NATIVE_V2_DECODE + bytes * EXEC_NATIVE_V2_DECODE_BYTE;
+    return EXEC_NATIVE_OF(version, DECODE) + bytes * EXEC_NATIVE_V2_DECODE_BYTE;
 }
 
-static inline uint64_t exec_native_signatures(const struct exec_tx *tx)
+static inline uint64_t exec_native_signatures(uint32_t version, const struct exec_tx *tx)
 {
-    return EXEC_NATIVE_V2_SENDER + (uint64_t)tx->auth_count * EXEC_NATIVE_V2_RECOVER;
+    return EXEC_NATIVE_OF(version, SENDER) + (uint64_t)tx->auth_count * EXEC_NATIVE_V2_RECOVER;
 }
 
-static inline uint64_t exec_native_inbox(uint64_t bytes)
+static inline uint64_t exec_native_inbox(uint32_t version, uint64_t bytes)
 {
-    return EXEC_NATIVE_V2_INBOX + bytes * EXEC_NATIVE_V2_INBOX_BYTE;
+    return EXEC_NATIVE_OF(version, INBOX) + bytes * EXEC_NATIVE_V2_INBOX_BYTE;
 }
 
 /* Version 3.  A block that reads the off-chain tree: a second witness, and a climb to its root. */

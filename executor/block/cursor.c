@@ -59,6 +59,8 @@ size_t exec_cursor_extension_encode(uint8_t *out, const struct exec_cursor *c)
         at = exec_tree_head_encode(at, &c->off_tree);
         *at++ = c->off_open;
     }
+    if (td_protocol_has_execution_hash(exec_cursor_version(c)))
+        at = put_hash(at, &c->execution_hash);
     return (size_t)(at - out);
 }
 
@@ -137,6 +139,8 @@ enum td_error exec_cursor_extension_decode(struct exec_cursor *c, struct td_byte
         x.off_tree.leaf_count = td_get_u32(&r);
         x.off_open = td_get_bool(&r);
     }
+    if (td_protocol_has_execution_hash(exec_cursor_version(&x)))
+        td_get_hash(&r, &x.execution_hash);
     if (td_reader_finish(&r) != TD_OK || x.history.tree_end > x.history.from ||
         x.history.from > x.number)
         return TD_E_RANGE;

@@ -74,8 +74,13 @@ static enum exec_tx_verdict apply(struct run *r, const struct exec_tx *tx, uint6
     x->gas_limit = tx->gas_limit;
     enum exec_tx_verdict v = exec_tx_apply(&r->vm, tx, r->gas_left, UINT64_MAX, &x->receipt);
     if (v == EXEC_TX_OK) {
-        r->out->native_used += x->receipt.native_used - counted;
-        r->out->native_charged += x->receipt.native_used;
+        /* The receipt keeps the whole charge, so that it does not depend on other entries. */
+        uint64_t units = x->receipt.native_used;
+        if (td_protocol_has_shared_reads(r->header.version))
+            units -= r->vm.reloaded_units;
+        r->vm.reloaded_units = 0;
+        r->out->native_used += units - counted;
+        r->out->native_charged += units;
         r->gas_paid += tx->type == EXEC_TX_DEPOSIT ? 0 : x->receipt.gas_used;
         if (x->receipt.rebated)
             r->gas_rebated += x->receipt.gas_used;
@@ -115,20 +120,20 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
         tx = hint->tx;
     else /* its lists lie below its frames, and go with them */
         v = exec_tx_decode_hashed(&tx, &r->vm_arena, bytes, r->chain->chain_id);
-    o->native_used += exec_native_decoding(bytes.len);
+    o->native_used += exec_native_decoding(r->header.version, bytes.len);
     if (v == EXEC_TX_OK)
         v = exec_tx_check(&tx, &o->env);
     if (v == EXEC_TX_OK && tx.gas_limit > r->gas_left)
         v = EXEC_TX_BLOCK_GAS;
-    const uint32_t if_skipped = v == EXEC_TX_OK && td_protocol_has_time_units(r->header.version)
-                                    ? EXEC_TIME_UNITS_SKIPPED
-                                    : 0u;
+    const uint32_t if_skipped = v == EXEC_TX_OK ? exec_time_units_skipped(r->header.version) : 0u;
     if (v == EXEC_TX_OK) {
-        o->native_used += EXEC_NATIVE_V2_SENDER;
+        o->native_used += EXEC_NATIVE_OF(r->header.version, SENDER);
         exec_state_memory_add(o->state, MEMORY_SIGNATURE);
         v = hint != NULL && hint->key != NULL
                 ? exec_tx_confirm_sender(&tx, r->ports->recoverer, hint->key)
                 : exec_tx_recover_sender(&tx, r->ports->recoverer);
+        if (v != EXEC_TX_OK && td_protocol_has_signature_batches(r->header.version))
+            o->native_used += EXEC_NATIVE_V4_BAD_SIGNATURE;
     }
     if (v == EXEC_TX_OK && tx.auth_count > 0)
         v = exec_tx_validate(&r->vm, &tx, r->gas_left, UINT64_MAX);
@@ -141,8 +146,9 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
     exec_state_memory_add(o->state, (uint64_t)tx.auth_count * MEMORY_SIGNATURE);
     exec_tx_recover_authorities(&tx, r->ports->recoverer);
     v = apply(r, &tx,
-              exec_native_hashing(bytes.len) + exec_native_decoding(bytes.len) +
-                  exec_native_signatures(&tx),
+              exec_native_hashing(r->header.version, bytes.len) +
+                  exec_native_decoding(r->header.version, bytes.len) +
+                  exec_native_signatures(r->header.version, &tx),
               x);
     if (v != EXEC_TX_OK)
         o->time_units += if_skipped;
@@ -255,16 +261,18 @@ static enum exec_tx_verdict run_inbox(struct run *r, uint32_t index, struct exec
 {
     struct exec_inbox_op op;
     size_t bytes = r->block->payload[index].len;
-    const uint64_t counted = exec_native_hashing(bytes) + exec_native_inbox(bytes);
+    const uint64_t counted =
+        exec_native_hashing(r->header.version, bytes) + exec_native_inbox(r->header.version, bytes);
     enum exec_tx_verdict v = EXEC_TX_OK;
     if (!exec_block_inbox_next(r, index, &op))
         return EXEC_TX_MALFORMED;
-    r->out->native_used += exec_native_inbox(bytes);
+    r->out->native_used += exec_native_inbox(r->header.version, bytes);
     if (op.kind == EXEC_INBOX_RAW) {
         v = run_forced(r, &op, index > 0, x);
         if (v == EXEC_TX_OK) /* its receipt has the hashing of the bytes inside */
-            r->out->native_charged += exec_native_inbox(bytes) + exec_native_hashing(bytes) -
-                                      exec_native_hashing(op.data.len);
+            r->out->native_charged += exec_native_inbox(r->header.version, bytes) +
+                                      exec_native_hashing(r->header.version, bytes) -
+                                      exec_native_hashing(r->header.version, op.data.len);
     } else if (op.kind == EXEC_INBOX_FEE_FLOOR) {
         run_fee_floor(r, &op, counted, x);
     } else {
@@ -284,7 +292,8 @@ void exec_block_v2_begin(struct run *r, bool within)
     uint32_t count = r->block->payload_count;
     o->native_charged = EXEC_NATIVE_V2_BLOCK + (within ? 0u : (uint32_t)EXEC_NATIVE_V2_BATCH) +
                         (r->header.escape ? (uint32_t)EXEC_NATIVE_V2_ESCAPE : 0u);
-    o->native_used = o->native_charged + (count > 0 ? EXEC_NATIVE_SHARED : 0u);
+    o->native_used =
+        o->native_charged + (count > 0 ? EXEC_NATIVE_OF(r->header.version, SHARED) : 0u);
     o->pubdata_bytes = EXEC_PUBDATA_V2_BLOCK_BYTES +
                        (r->header.end_batch ? exec_cursor_bytes(r->header.version) : 0u);
     r->gas_paid = r->gas_rebated = o->time_uncharged = o->time_units = 0;
@@ -329,7 +338,7 @@ enum exec_tx_verdict exec_block_v2_entry(struct run *r, uint32_t index)
     struct td_bytes entry = r->block->payload[index];
     enum exec_tx_verdict v = threshold_reached(r);
     /* Counted at its turn, though done before: what stands behind an entry cannot hold it back. */
-    r->out->native_used += exec_native_hashing(entry.len);
+    r->out->native_used += exec_native_hashing(r->header.version, entry.len);
     /* Of control entries only a key costs more than that, and is held back by a threshold. */
     if (td_protocol_has_envelopes(r->header.version) && !is_inbox(entry) &&
         exec_controls_take(&r->controls, entry)) {
@@ -351,11 +360,13 @@ void exec_block_v2_end(struct run *r)
     struct exec_result *o = r->out;
     if (o->tx_count == 0)
         return;
-    const uint32_t reads = o->history_depth * EXEC_NATIVE_V2_HISTORY +
-                           (exec_state_off_slot_count(o->state) > 0 ? EXEC_NATIVE_OFF_TREE : 0u);
+    uint32_t reads = o->history_depth * EXEC_NATIVE_V2_HISTORY +
+                     (exec_state_off_slot_count(o->state) > 0 ? EXEC_NATIVE_OFF_TREE : 0u);
+    if (td_protocol_has_shared_reads(r->header.version)) /* they are warm, so no entry paid */
+        reads += exec_state_precompile_reads(o->state) * EXEC_NATIVE_V2_COLD_ACCOUNT;
     struct exec_u256 fees = exec_u256_of(r->gas_paid);
     o->native_used += reads;
-    o->native_charged += EXEC_NATIVE_SHARED + reads;
+    o->native_charged += EXEC_NATIVE_OF(r->header.version, SHARED) + reads;
     /* Ordinary use leaves the base fee alone, but filling blocks with time units raises it. */
     const uint64_t allowance = time_threshold(r) / 4u;
     if (o->time_uncharged > allowance) {

@@ -42,12 +42,18 @@ static void put_number(uint8_t *at, uint32_t bytes, uint64_t v)
         at[i] = (uint8_t)v;
 }
 
+/* An escape raises version 1 to 2, and no other. */
+static uint32_t escape_version(const struct exec_cursor *cursor)
+{
+    return cursor->upgrades > 0 ? exec_cursor_version(cursor) : TD_PROTOCOL_CHUNKS;
+}
+
 static void derive(uint8_t out[EXEC_HEADER_BYTES], const struct exec_cursor *cursor,
                    const struct exec_batch *batch, const struct exec_round *round,
                    const struct td_hash *payload_root, size_t entry_bytes)
 {
     const uint64_t ms = round->time * 1000u;
-    const uint32_t upgrades = cursor->upgrades > 0 ? cursor->upgrades : 1u;
+    const uint32_t upgrades = escape_version(cursor) - 1u;
     /* The flag is hashed before the entry runs, so it goes by the most that an entry may send. */
     const bool last = cursor->inbox_index + 1u == round->limit ||
                       batch->messages.count + EXEC_ENTRY_MESSAGES_MAX > EXEC_MESSAGES_THRESHOLD;
@@ -74,7 +80,7 @@ enum td_error exec_escape_header(uint8_t out[EXEC_HEADER_BYTES], const struct ex
     if (err != TD_OK)
         return err;
     td_keccak256(&hash, entry.ptr, entry.len);
-    td_payload_root(&root, &hash, &hash, 1);
+    td_payload_root(&root, &hash, &hash, 1, escape_version(cursor));
     derive(out, cursor, batch, round, &root, entry.len);
     return TD_OK;
 }

@@ -95,7 +95,7 @@ static bool read_slot(void *self, const struct exec_u256 *slot, struct exec_u256
     if (depth > r->out->history_depth)
         r->out->history_depth = depth;
     if (depth == 0)
-        exec_u256_from_be(out, c->block_hash.b, sizeof c->block_hash.b);
+        exec_u256_from_be(out, exec_cursor_hash(c)->b, TD_HASH_BYTES);
     else if (r->ports->hashes != NULL)
         *err = proven_hash(r->ports, depth, out);
     else
@@ -118,5 +118,5 @@ void exec_block_history_end(struct run *r)
 {
     if (r->ports->results)
         r->out->history_before = r->cursor->history.root;
-    exec_history_add(&r->cursor->history.root, &r->cursor->block_hash);
+    exec_history_add(&r->cursor->history.root, exec_cursor_hash(r->cursor));
 }

@@ -3,8 +3,9 @@
 #include "executor/block.h"
 #include "executor/tx/bloom_cache.h"
 
-enum td_error exec_receipts_root(struct td_hash *out, const struct exec_result *r,
-                                 uint32_t payload_count, struct td_arena *arena)
+enum td_error exec_receipts_root(struct td_hash *out, struct exec_bloom *bloom,
+                                 const struct exec_result *r, uint32_t payload_count,
+                                 struct td_arena *arena)
 {
     *out = (struct td_hash){{0}};
     struct td_bytes *items = TD_ARENA_NEW(arena, struct td_bytes, r->tx_count);
@@ -27,5 +28,6 @@ enum td_error exec_receipts_root(struct td_hash *out, const struct exec_result *
             return w.err;
         items[count++] = td_bytes_of(buf, w.len);
     }
+    *bloom = cache.all;
     return td_trie_list_root(out, items, count, arena);
 }

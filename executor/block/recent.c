@@ -34,7 +34,7 @@ bool exec_recent_slot(const struct exec_recent *recent, const struct exec_cursor
 struct exec_recent_hash exec_recent_added(const struct exec_cursor *before,
                                           const struct exec_result *result)
 {
-    return (struct exec_recent_hash){before->number + 1u, before->block_hash,
+    return (struct exec_recent_hash){before->number + 1u, *exec_cursor_hash(before),
                                      result->history_before};
 }
 

@@ -21,6 +21,8 @@ void exec_cursor_upgrade(struct exec_cursor *c, const struct exec_chain *chain)
         c->upgrades++;
         if (exec_cursor_version(c) == TD_PROTOCOL_ENVELOPES)
             exec_tree_init(&c->off_tree);
+        if (exec_cursor_version(c) == TD_PROTOCOL_EXECUTION_HASH)
+            c->execution_hash = c->block_hash;
         return;
     }
     /* The bounds of a version 1 genesis are narrower: clamping is for chains that skipped them. */

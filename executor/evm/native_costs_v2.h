@@ -6,6 +6,8 @@
  * done; a skipped one counts as far as it got. */
 #pragma once
 
+#include "base/core/versions.h"
+
 enum exec_native_cost_v2 {
     /* opcodes, by class; executor/evm/opcodes.h says which is whose */
     EXEC_NATIVE_V2_STOP = 45, /* STOP, RETURN, REVERT */
@@ -114,8 +116,9 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_AUTHORIZATION = 1500, /* an account read and written, its code */
     EXEC_NATIVE_V2_ACCESS = 2600,        /* an address or slot: decoded, warm when it is read */
 
-    EXEC_NATIVE_V2_BLOCK = 8500,  /* header, block hash, cursor, base fee */
-    EXEC_NATIVE_V2_BATCH = 20000, /* beside it where a batch or an epoch begins or ends */
+    EXEC_NATIVE_V2_BLOCK = 8500,   /* header, block hash, cursor, base fee */
+    EXEC_NATIVE_V2_BATCH = 20000,  /* beside it where a batch or an epoch begins or ends */
+    EXEC_NATIVE_V2_SHARED = 50000, /* a block with entries: what is warm for every transaction */
 
     EXEC_NATIVE_V2_CHUNK = 10000,    /* a chunk closed: its point, its record, `inputs` */
     EXEC_NATIVE_V2_CHUNK_BYTE = 14,  /* hashed again, copied, through Horner's rule */
@@ -123,6 +126,23 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_ESCAPE = 9000,    /* an escape block's header derived */
     EXEC_NATIVE_V2_FEE_FLOOR = 3000, /* an entry of kind 4: one division */
 };
+
+/* The prices that version 4 changes.  Its guest checks signatures in batches. */
+enum exec_native_cost_v4 {
+    EXEC_NATIVE_V4_ENTRY = 1900,          /* any entry: its hash, its part of the payload root */
+    EXEC_NATIVE_V4_DECODE = 500,          /* a transaction decoded, beside the price of its bytes */
+    EXEC_NATIVE_V4_SENDER = 5500,         /* a claim, its share of a full batch, a cold account */
+    EXEC_NATIVE_V4_BAD_SIGNATURE = 13000, /* beside it if no key signed: a full recovery */
+    EXEC_NATIVE_V4_APPLY = 7000,          /* gas bought and returned; sender and callee written */
+    EXEC_NATIVE_V4_TRANSFER = 4000,       /* in its place for a plain transfer */
+    EXEC_NATIVE_V4_INBOX = 8000,          /* an inbox entry: L1's hash of it, the running hash */
+    EXEC_NATIVE_V4_SHARED = 5000,         /* a block with entries: the fee vault */
+};
+
+/* One of those prices in a block of `version`, 2 or later. */
+#define EXEC_NATIVE_OF(version, name)                                                              \
+    (td_protocol_has_signature_batches(version) ? (uint32_t)EXEC_NATIVE_V4_##name                  \
+                                                : (uint32_t)EXEC_NATIVE_V2_##name)
 
 /* The price `name` in a block whose environment is *env. */
 #define EXEC_NATIVE_IN(env, name)                                                                  \

@@ -252,6 +252,9 @@ static enum exec_status load_code(struct exec_run *run, const struct exec_messag
         known = vm->codes != NULL ? exec_code_cache_find(vm->codes, &hash) : NULL;
     } else if ((vm->native_left -= units) < 0) {
         return EXEC_OUT_OF_NATIVE;
+    } else if (known != NULL &&
+               !exec_is_program(td_bytes_of(known->bytes, known->len), vm->block->upgrades)) {
+        vm->reloaded_units += (uint64_t)(units - EXEC_NATIVE_IN(vm->block, CODE));
     }
     if (known == NULL && vm->codes != NULL)
         known = exec_code_cache_put(vm->codes, &hash, exec_state_code(state, &at));

@@ -9,7 +9,7 @@ guest_images = {}
 # Released versions are proven with the released image; docs/adr/0051-ship-the-guest-image.md says why.
 guest_tool = [find_program('python3'), files('../../tools/guest_image.py')]
 guest_released = {}
-foreach version : ['2', '3']
+foreach version : ['2', '3', '4']
   name = 'version-' + version
   guest_released += {version: custom_target('released-guest-' + version, input: f'released/@name@.txt',
     output: name + '.elf', depend_files: f'released/@name@.elf.xz', command: [guest_tool, '@INPUT@', '@OUTPUT@'])}
@@ -109,7 +109,7 @@ else
 endif
 
 if get_option('guest') == 'released'
-  guest_used = guest_released['3']
+  guest_used = guest_released['4']
 elif get_option('guest') == 'compiled'
   assert(guest_libgcc != '', '-Dguest=compiled: ' + guest_why_not)
   guest_used = guest_images['tandem-guest']

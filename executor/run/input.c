@@ -166,8 +166,9 @@ static void put_chunks(struct exec_run_writer *w, const struct exec_result *resu
 
 size_t exec_run_parts_words(const struct exec_result *result)
 {
-    const size_t round = 5u, hashes = 2u + TD_P2_DIGEST * (1u + (size_t)result->history_depth);
-    return round + hashes + 4u + result->reopened_bytes / 4u + 3u +
+    const size_t round = 5u, hint = 1u + TD_HASH_BYTES / 4u;
+    const size_t hashes = 2u + TD_P2_DIGEST * (1u + (size_t)result->history_depth);
+    return round + hint + hashes + 4u + result->reopened_bytes / 4u + 3u +
            result->off_reopened_bytes / 4u + 8u * (size_t)result->chunk_count;
 }
 
@@ -179,6 +180,10 @@ enum td_error exec_run_put_parts(struct exec_run_writer *w, const struct exec_bl
         put_u32(w, PART_ROUND);
         put_u64(w, block->round->time);
         put_u64(w, block->round->limit);
+    }
+    if (exec_has_eth_header(exec_env_version(&result->env), block->round != NULL)) {
+        put_u32(w, PART_EXECUTION_HASH);
+        put_bytes(w, result->execution_hash.b, TD_HASH_BYTES);
     }
     if (result->history_depth > 0)
         err = put_hashes(w, result, recent);

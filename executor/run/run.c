@@ -262,6 +262,7 @@ static bool read_parts(struct guest *g, struct words *w, const struct exec_curso
                        struct exec_block *block, struct exec_ports *ports)
 {
     block->round = NULL;
+    ports->execution_hash = NULL;
     ports->hash_count = 0;
     ports->open_chunk.len = ports->off_open_chunk.len = 0;
     g->versioned_hashes = (struct words){.at = w->end, .end = w->end};
@@ -276,6 +277,8 @@ static bool read_parts(struct guest *g, struct words *w, const struct exec_curso
         g->round.limit = words_u64(w);
         block->round = &g->round;
     }
+    if (has_part(w, PART_EXECUTION_HASH))
+        ports->execution_hash = (const void *)words_take(w, TD_HASH_BYTES / 4u);
     if (has_part(w, PART_HASHES))
         read_hashes(w, cursor, ports);
     if (has_part(w, PART_OFF_CHUNK)) {

@@ -14,7 +14,8 @@ enum part {
     PART_HASHES = 2,
     PART_CHUNKS = 3,
     PART_OFF_WITNESS = 4,
-    PART_OFF_CHUNK = 5
+    PART_OFF_CHUNK = 5,
+    PART_EXECUTION_HASH = 6
 };
 
 struct words {

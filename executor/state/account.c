@@ -1,4 +1,5 @@
 #include "base/core/keccak.h"
+#include "base/core/versions.h"
 #include "executor/precompiles.h"
 #include "executor/program/format.h"
 #include "executor/state/state_internal.h"
@@ -104,6 +105,7 @@ static __attribute__((noinline)) void know(struct exec_state *s, struct account_
     }
     e->a.now = *o;
     e->known = true;
+    s->precompile_reads += exec_precompile_index(&e->a.addr, TD_PROTOCOL_CHUNKS - 1u) != 0;
     if (number != EXEC_INDEX_NONE)
         exec_list_add(s, &s->known_accounts, number);
 }
@@ -216,6 +218,26 @@ void exec_state_set_balance(struct exec_state *s, const struct td_addr *a,
     uint32_t n;
     struct account_entry *e = load(s, a, &n);
     write_balance(s, e, n, wei);
+}
+
+struct exec_account *exec_state_edit(struct exec_state *s, const struct td_addr *a)
+{
+    uint32_t n;
+    struct account_entry *e = load(s, a, &n);
+    e->a.touched = true;
+    return &e->a.now;
+}
+
+struct exec_account *exec_state_edit_vault(struct exec_state *s, const struct td_addr *vault)
+{
+    if (s->vault == NULL)
+        s->vault = exec_state_edit(s, vault);
+    return s->vault;
+}
+
+uint32_t exec_state_precompile_reads(const struct exec_state *s)
+{
+    return s->precompile_reads;
 }
 
 void exec_state_set_nonce(struct exec_state *s, const struct td_addr *a, uint64_t nonce)

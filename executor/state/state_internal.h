@@ -99,6 +99,8 @@ struct exec_state {
     uint32_t recent_slot_number;
     struct account_entry *recent_account; /* likewise */
     uint32_t recent_account_number;
+    struct exec_account *vault; /* of exec_state_edit_vault, or NULL */
+    uint32_t precompile_reads;
     uint32_t upgrades; /* protocol version - 1 */
     enum exec_off_chain off_chain;
     bool refused; /* exec_state_take_refusal */

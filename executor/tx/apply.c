@@ -16,18 +16,23 @@
  * 21,000 gas cover a transfer from a new account to a new one, signed or deposited. */
 #define UNITS_FOR(gas, bytes) (((gas) - (bytes)*EXEC_GAS_PER_BYTE_MAX) * EXEC_NATIVE_PER_GAS_MIN)
 #define BYTE_UNITS (EXEC_NATIVE_V2_ENTRY_BYTE + EXEC_NATIVE_V2_DECODE_BYTE)
-_Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_DECODE + EXEC_NATIVE_V2_SENDER +
-                       EXEC_NATIVE_V2_APPLY + EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=
-                   UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
-               "a transfer");
-_Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_DECODE + EXEC_NATIVE_V2_SENDER +
-                       EXEC_TIME_UNITS_SKIPPED + EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=
-                   UNITS_FOR(GAS_TX, 0u),
-               "a skipped transfer");
-_Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_INBOX + EXEC_NATIVE_V2_APPLY +
-                       (EXEC_INBOX_HEADER_BYTES + EXEC_INBOX_SPEND_PREFIX_BYTES) * BYTE_UNITS <=
-                   UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
-               "a deposit");
+#define COVERED(V, skipped)                                                                        \
+    _Static_assert(V##_ENTRY + V##_DECODE + V##_SENDER + V##_APPLY +                               \
+                           EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=                                 \
+                       UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),                                       \
+                   "a transfer");                                                                  \
+    _Static_assert(V##_ENTRY + V##_DECODE + V##_SENDER + (skipped) +                               \
+                           EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=                                 \
+                       UNITS_FOR(GAS_TX, 0u),                                                      \
+                   "a skipped transfer");                                                          \
+    _Static_assert(V##_ENTRY + V##_INBOX + V##_APPLY +                                             \
+                           (EXEC_INBOX_HEADER_BYTES + EXEC_INBOX_SPEND_PREFIX_BYTES) *             \
+                               BYTE_UNITS <=                                                       \
+                       UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),                                       \
+                   "a deposit")
+COVERED(EXEC_NATIVE_V2, EXEC_TIME_UNITS_SKIPPED);
+COVERED(EXEC_NATIVE_V4, EXEC_TIME_UNITS_SKIPPED_V4 + EXEC_NATIVE_V4_BAD_SIGNATURE);
+_Static_assert(EXEC_NATIVE_V4_TRANSFER <= EXEC_NATIVE_V4_APPLY, "a plain transfer");
 _Static_assert(EXEC_NATIVE_V2_RECOVER + EXEC_NATIVE_V2_AUTHORIZATION + 170u * BYTE_UNITS <=
                    UNITS_FOR(GAS_AUTHORIZATION, AUTHORITY_BYTES),
                "an authorization, at most 170 bytes");
@@ -84,17 +89,25 @@ static uint64_t gas_for_units(const struct exec_block_env *b, const struct exec_
     return tx->gas_limit > reserved ? tx->gas_limit - reserved : 0;
 }
 
+/* Native units of hashing and decoding a signed transaction, and of its signatures. */
+static uint64_t native_signed(uint32_t version, const struct exec_tx *tx)
+{
+    return exec_native_hashing(version, tx->encoded_bytes) +
+           exec_native_decoding(version, tx->encoded_bytes) + exec_native_signatures(version, tx);
+}
+
 /* Native units of applying it; version 2 adds hashing, decoding and signatures. */
 static uint64_t native_base(const struct exec_block_env *b, const struct exec_tx *tx)
 {
+    const uint32_t version = exec_env_version(b);
     if (b->upgrades == 0)
         return EXEC_NATIVE_APPLY;
     if (tx->type == EXEC_TX_DEPOSIT) {
         uint64_t bytes = EXEC_INBOX_HEADER_BYTES + (uint64_t)tx->prefix_bytes + tx->data.len;
-        return EXEC_NATIVE_V2_APPLY + exec_native_hashing(bytes) + exec_native_inbox(bytes);
+        return EXEC_NATIVE_OF(version, APPLY) + exec_native_hashing(version, bytes) +
+               exec_native_inbox(version, bytes);
     }
-    return EXEC_NATIVE_V2_APPLY + exec_native_hashing(tx->encoded_bytes) +
-           exec_native_decoding(tx->encoded_bytes) + exec_native_signatures(tx);
+    return EXEC_NATIVE_OF(version, APPLY) + native_signed(version, tx);
 }
 
 /* Native units of the transaction's own parts. */
@@ -418,20 +431,19 @@ static void raise_nonce(struct exec_state *s, const struct td_addr *sender,
 /* ---- the three ways in */
 
 /* Gas is bought, used, and given back; for one that can pay. */
-static void pay_and_run(struct exec_vm *vm, const struct exec_tx *tx, const struct meters *m,
-                        struct exec_receipt *out)
+static void pay_and_run(struct exec_vm *vm, const struct exec_tx *tx, const struct exec_u256 *price,
+                        const struct meters *m, struct exec_receipt *out)
 {
     struct exec_state *s = vm->state;
-    struct exec_u256 price = effective_price(tx, vm->block);
-    struct exec_u256 all = times(&price, tx->gas_limit);
-    begin(vm, tx, &price, out);
+    struct exec_u256 all = times(price, tx->gas_limit);
+    begin(vm, tx, price, out);
     bool paid = exec_state_sub_balance(s, &tx->sender, &all);
     TD_ASSERT(paid); /* price <= fee_cap, for which can_pay held */
     const struct buyer buyer = {exec_state_get(s, &tx->sender), &all};
     raise_nonce(s, &tx->sender, buyer.account);
     execute(vm, tx, &buyer, m, out);
 
-    struct exec_u256 back = times(&price, tx->gas_limit - out->gas_used);
+    struct exec_u256 back = times(price, tx->gas_limit - out->gas_used);
     /* A failed run has no off_bytes, and the nonce always changes the sender's account. */
     if (out->off_bytes > 0 && out->pubdata_bytes == EXEC_PUBDATA_V2_ACCOUNT_BYTES) {
         const struct exec_u256 rebate = times(&vm->block->rebate, out->gas_used);
@@ -440,7 +452,7 @@ static void pay_and_run(struct exec_vm *vm, const struct exec_tx *tx, const stru
     }
     exec_state_add_balance(s, &tx->sender, &back);
     struct exec_u256 tip;
-    exec_u256_sub(&tip, &price, &vm->block->base_fee);
+    exec_u256_sub(&tip, price, &vm->block->base_fee);
     tip = times(&tip, out->gas_used);
     if (!exec_u256_is_zero(&tip))
         exec_state_add_balance(s, &vm->block->coinbase, &tip);
@@ -475,8 +487,8 @@ enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,
                                    uint64_t block_gas_left, uint64_t block_native_left,
                                    struct exec_receipt *out)
 {
-    const struct meters m = meters_of(vm->block, tx, block_native_left);
     if (tx->type == EXEC_TX_DEPOSIT) {
+        const struct meters m = meters_of(vm->block, tx, block_native_left);
         apply_deposit(vm, tx, &m, out);
         return EXEC_TX_OK;
     }
@@ -485,7 +497,13 @@ enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,
     if (v != EXEC_TX_OK)
         return v;
 
-    pay_and_run(vm, tx, &m, out);
+    const struct exec_u256 price = effective_price(tx, vm->block);
+    if (exec_tx_transfer(vm, tx, &price, out)) {
+        out->native_used = EXEC_NATIVE_V4_TRANSFER + native_signed(exec_env_version(vm->block), tx);
+        return EXEC_TX_OK;
+    }
+    const struct meters m = meters_of(vm->block, tx, block_native_left);
+    pay_and_run(vm, tx, &price, &m, out);
     return EXEC_TX_OK;
 }
 
@@ -501,7 +519,8 @@ enum exec_tx_verdict exec_tx_call(struct exec_vm *vm, const struct exec_tx *tx, 
         return EXEC_TX_FEE_CAP_TOO_LOW;
     if (!can_pay(tx, &exec_state_get(vm->state, &tx->sender)->balance))
         return EXEC_TX_INSUFFICIENT_FUNDS;
-    pay_and_run(vm, tx, &m, out);
+    const struct exec_u256 price = effective_price(tx, vm->block);
+    pay_and_run(vm, tx, &price, &m, out);
     return EXEC_TX_OK;
 }
 #endif

@@ -11,6 +11,7 @@ struct exec_bloom_cache {
         uint8_t len, bytes[TD_HASH_BYTES];
         uint32_t bit[3];
     } names[EXEC_BLOOM_CACHE_NAMES];
+    struct exec_bloom all; /* of every receipt that was encoded with this cache */
 };
 
 /* The same bytes as exec_receipt_encode, with fewer keccaks.  `cache` may be NULL. */

@@ -59,6 +59,12 @@ void exec_bloom_add(struct exec_bloom *bloom, const struct exec_log *log)
     bloom_add(bloom, NULL, log);
 }
 
+void exec_bloom_join(struct exec_bloom *bloom, const struct exec_bloom *other)
+{
+    for (uint32_t i = 0; i < EXEC_BLOOM_BYTES; i++)
+        bloom->b[i] |= other->b[i];
+}
+
 bool exec_bloom_has(const struct exec_bloom *bloom, struct td_bytes name)
 {
     uint32_t bit[3];
@@ -128,6 +134,8 @@ void exec_receipt_encode_cached(struct td_writer *w, struct exec_bloom_cache *ca
     struct exec_bloom bloom = {{0}};
     for (uint32_t i = 0; i < r->log_count; i++)
         bloom_add(&bloom, cache, &r->logs[i]);
+    if (cache != NULL && r->log_count > 0)
+        exec_bloom_join(&cache->all, &bloom);
     if (r->type != 0)
         td_put_u8(w, r->type);
     td_rlp_put_list(w, receipt_payload(r));

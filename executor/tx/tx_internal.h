@@ -42,5 +42,11 @@ enum exec_tx_verdict exec_tx_confirm_sender(struct exec_tx *tx, const struct exe
 enum exec_tx_verdict exec_tx_validate(struct exec_vm *vm, const struct exec_tx *tx,
                                       uint64_t block_gas_left, uint64_t block_native_left);
 
+/* Applies a valid transaction that pays `price` for a gas, if it is a plain transfer
+ * (executor/tx.h), and fills its zeroed receipt but for native_used.  Otherwise it returns false,
+ * having changed nothing and read no more than the general path will. */
+bool exec_tx_transfer(struct exec_vm *vm, const struct exec_tx *tx, const struct exec_u256 *price,
+                      struct exec_receipt *out);
+
 /* Intrinsic gas and the floor of EIP-7623 in one pass over the data. */
 void exec_tx_gas(const struct exec_tx *tx, uint64_t *intrinsic, uint64_t *floor);

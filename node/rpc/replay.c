@@ -48,10 +48,12 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
     bft_header_encode(&w, &ordinary);
     const struct exec_block as = {td_bytes_of(header, sizeof header), block->payload,
                                   block->payload_count, NULL};
+    const bool hashed = exec_has_eth_header(bft_header_version(&ordinary), false);
     const struct exec_ports ports = {.self = r,
                                      .recoverer = &recoverer,
                                      .close = close_block,
                                      .vm_bytes = exec_block_vm_bytes(&b->genesis->params),
+                                     .execution_hash = hashed ? &block->hash : NULL,
                                      .tracer = next};
     const size_t room = bft_header_version(&block->header) == 1u ? STATE_BYTES + ports.vm_bytes
                                                                  : EXEC_BLOCK_ARENA_BYTES;

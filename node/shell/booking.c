@@ -19,7 +19,8 @@ static uint64_t ratio(uint64_t a, uint64_t b, uint64_t most)
 
 void shell_booking_note(struct shell_booking *k, const struct node_executed *x)
 {
-    const uint64_t own = (uint64_t)EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_SHARED; /* the block's */
+    const uint64_t own =
+        (uint64_t)EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_OF(x->version, SHARED); /* the block's */
     struct shell_usage *u = &k->recent[x->height % SHELL_BOOKING_BLOCKS];
     *u = (struct shell_usage){0};
     if (x->gas_used > 0)

@@ -199,8 +199,8 @@ static bool book_inbox(const struct exec_chain *params, struct plan *plan, struc
         return false;
     gas = node_mempool_booked_gas(&plan->rates.booking, gas, ENTRY_GAS_MIN);
     f->gas += gas;
-    f->native +=
-        exec_native_inbox(entry.len) + node_mempool_scale(gas, plan->rates.booking.units_per_gas);
+    f->native += exec_native_inbox(plan->version, entry.len) +
+                 node_mempool_scale(gas, plan->rates.booking.units_per_gas);
     return true;
 }
 
@@ -367,7 +367,8 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, const stru
 }
 
 /* Own entries are on their way to the disk before anything is signed about them. */
-static void keep(struct node_shell *s, const struct filling *f, struct bft_payload_built *built)
+static void keep(struct node_shell *s, const struct filling *f, uint32_t version,
+                 struct bft_payload_built *built)
 {
     const uint32_t n = f->count;
     struct node_blob *blob = node_blob_new(node_payload_bytes(s->built_entries, n));
@@ -379,9 +380,9 @@ static void keep(struct node_shell *s, const struct filling *f, struct bft_paylo
                 td_keccak256(&hashes[i], s->built_entries[i].ptr, s->built_entries[i].len);
             else
                 hashes[i] = s->taken[i - f->inbox].hash;
-        td_payload_root_batch(&built->payload_root, s->built_hashes, hashes, n);
+        td_payload_root_batch(&built->payload_root, s->built_hashes, hashes, n, version);
         struct shell_payload *p =
-            shell_payload_own(s, &built->payload_root, blob, hashes, n, f->gas);
+            shell_payload_own(s, &built->payload_root, blob, hashes, n, version, f->gas);
         if (p != NULL && p->bytes != NULL) {
             built->payload_bytes = (uint32_t)blob->len;
             built->tx_count = n;
@@ -456,7 +457,7 @@ static void take(struct node_shell *s, const struct ancestry *a, const struct bf
         return;
     shell_gossip_flush(s); /* voters assemble the payload from what they were sent */
     shell_pacer_booked(s, f.gas);
-    keep(s, &f, built);
+    keep(s, &f, fx->u.make.version, built);
 }
 
 /* On a development chain whose batches may have one block, somebody waits for each transaction to

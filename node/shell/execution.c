@@ -263,7 +263,8 @@ static void execute_next(struct node_shell *s)
     e->hash = b->hash;
     e->header = b->header;
     e->payload = p == NULL ? NULL : node_blob_ref(p->bytes);
-    if (p != NULL && p->count == b->header.tx_count) /* payloads.c has them against the root */
+    /* payloads.c has them against the root */
+    if (p != NULL && p->count == b->header.tx_count && shell_payload_matches(p, &b->header))
         e->hashes = malloc(p->count * sizeof *e->hashes);
     if (e->hashes != NULL)
         memcpy(e->hashes, p->hashes, p->count * sizeof *e->hashes);

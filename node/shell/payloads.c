@@ -161,7 +161,8 @@ static void tell(struct node_shell *s, struct shell_block *b, struct shell_paylo
     l->kind = BFT_EV_PAYLOAD_READY;
     l->u.verdict.hash = b->hash;
     l->u.verdict.valid = consent == BFT_CONSENT_GIVEN && inbox == NODE_L1_YES &&
-                         (p == NULL || node_chain_payload_fits(s->o.genesis, &b->header, bytes));
+                         (p == NULL || (shell_payload_matches(p, &b->header) &&
+                                        node_chain_payload_fits(s->o.genesis, &b->header, bytes)));
     b->told = true;
     shell_local_put(s, l);
     if (p == NULL)
@@ -213,14 +214,24 @@ static bool is_list_of(const struct shell_payload *p, const struct td_hash *hash
            memcmp(p->hashes, hashes, count * sizeof *hashes) == 0;
 }
 
-static bool is_payload(struct node_shell *s, const struct shell_payload *p,
-                       const struct td_hash *hashes, uint32_t count)
+/* A payload may come before its header, so both forms of the root are tried: the cheaper first. */
+static const uint32_t ROOT_VERSIONS[] = {TD_PROTOCOL_EXECUTION_HASH, TD_PROTOCOL_FIRST};
+#define ROOT_FORMS (sizeof ROOT_VERSIONS / sizeof ROOT_VERSIONS[0])
+
+static bool is_payload(struct node_shell *s, struct shell_payload *p, const struct td_hash *hashes,
+                       uint32_t count)
 {
     struct td_hash root;
     if (is_list_of(p, hashes, count))
         return true;
-    td_payload_root_batch(&root, s->built_hashes, hashes, count);
-    return td_hash_eq(&root, &p->root);
+    for (size_t i = 0; i < ROOT_FORMS; i++) {
+        td_payload_root_batch(&root, s->built_hashes, hashes, count, ROOT_VERSIONS[i]);
+        if (td_hash_eq(&root, &p->root)) {
+            p->root_version = ROOT_VERSIONS[i];
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Owns `hashes` and counts `bytes` for itself. */
@@ -263,7 +274,7 @@ bool shell_payload_arrived(struct node_shell *s, struct shell_payload *p, struct
 
 struct shell_payload *shell_payload_own(struct node_shell *s, const struct td_hash *root,
                                         struct node_blob *bytes, const struct td_hash *hashes,
-                                        uint32_t count, uint64_t gas)
+                                        uint32_t count, uint32_t version, uint64_t gas)
 {
     struct shell_payload *p = shell_payload_of(s, root);
     if (p == NULL || p->bytes != NULL)
@@ -274,6 +285,7 @@ struct shell_payload *shell_payload_own(struct node_shell *s, const struct td_ha
     memcpy(own, hashes, count * sizeof *own);
     take_over(s, p, bytes, own, count);
     p->gas = gas;
+    p->root_version = version;
     return p;
 }
 
@@ -364,9 +376,11 @@ static bool take_hashes(struct node_shell *s, struct shell_payload *p, const str
 {
     struct td_hash root;
     uint32_t count = m->header.tx_count;
-    td_payload_root_batch(&root, s->built_hashes, m->tx_hashes, count);
+    const uint32_t version = bft_header_version(&m->header);
+    td_payload_root_batch(&root, s->built_hashes, m->tx_hashes, count, version);
     if (!td_hash_eq(&root, &p->root))
         return false;
+    p->root_version = version;
     p->hashes = malloc(count * sizeof *p->hashes);
     p->parts = calloc(count, sizeof(struct node_blob *));
     if (p->hashes == NULL || p->parts == NULL) {
@@ -380,7 +394,7 @@ static bool take_hashes(struct node_shell *s, struct shell_payload *p, const str
     s->assembling++;
     p->count = p->missing = count;
     node_table_init(&p->absent, s->payloads.secret);
-    take_parts(s, p, bft_header_version(&m->header), txs);
+    take_parts(s, p, version, txs);
     return true;
 }
 
@@ -590,9 +604,15 @@ static struct shell_payload *payload_by(struct node_shell *s, const struct td_ha
     while ((p = node_table_next(&s->payloads, &at)) != NULL)
         if (p->bytes == NULL && is_list_of(p, hashes, count))
             return p;
-    td_payload_root_batch(&root, s->built_hashes, hashes, count);
-    p = node_table_find(&s->payloads, &root);
-    return p == NULL || p->bytes != NULL ? NULL : p;
+    for (size_t i = 0; i < ROOT_FORMS; i++) {
+        td_payload_root_batch(&root, s->built_hashes, hashes, count, ROOT_VERSIONS[i]);
+        p = node_table_find(&s->payloads, &root);
+        if (p != NULL && p->bytes == NULL) {
+            p->root_version = ROOT_VERSIONS[i];
+            return p;
+        }
+    }
+    return NULL;
 }
 
 static void payload_object(struct node_shell *s, struct td_bytes object)

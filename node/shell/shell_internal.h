@@ -120,6 +120,7 @@ struct shell_payload {
     size_t cost;             /* counted in payload_bytes: all that is held for it */
     uint32_t count;
     struct td_hash *hashes;   /* [count] of its entries, from proposal or bytes; NULL: unknown */
+    uint32_t root_version;    /* a protocol version in which `hashes` give the root */
     struct node_blob **parts; /* [count] while being put together */
     uint32_t missing;
     struct node_table absent; /* into `hashes`: the parts that are missing */
@@ -130,6 +131,14 @@ struct shell_payload {
     uint32_t tries, source; /* peer that surely has it, or BFT_NO_PEER */
     int64_t asked_ns;
 };
+
+/* Tells whether a whole payload, found by this header's root, has that root in the header's version
+ * too.  A leader may name the other form, which no executor takes. */
+static inline bool shell_payload_matches(const struct shell_payload *p, const struct bft_header *h)
+{
+    return td_protocol_has_flat_payload_root(p->root_version) ==
+           td_protocol_has_flat_payload_root(bft_header_version(h));
+}
 
 /* A frame on its way to the core. */
 struct shell_inbound {
@@ -621,7 +630,7 @@ void shell_payloads_free(struct node_shell *s);
 /* Own payload, made here. */
 struct shell_payload *shell_payload_own(struct node_shell *s, const struct td_hash *root,
                                         struct node_blob *bytes, const struct td_hash *hashes,
-                                        uint32_t count, uint64_t gas);
+                                        uint32_t count, uint32_t version, uint64_t gas);
 
 /* ---- execution.c */
 void shell_final(struct node_shell *s, const struct bft_effect *fx);

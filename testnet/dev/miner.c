@@ -249,7 +249,8 @@ static enum td_error copy_txs(struct dev_record *out, const struct making *m)
     out->block.payload = payload;
     out->block.payload_count = out->block.header.tx_count = count;
     out->block.header.payload_bytes = (uint32_t)node_payload_bytes(payload, count);
-    bft_payload_root(&out->block.header.payload_root, scratch, hashes, count);
+    bft_payload_root(&out->block.header.payload_root, scratch, hashes, count,
+                     m->result.env.upgrades + 1u);
     return TD_OK;
 }
 
@@ -283,8 +284,9 @@ static enum td_error keep(const struct run *r, const struct making *m)
                                           .base_fee = o->env.base_fee},
                                 .setting = d->plan.setting,
                                 .last = o->env.number};
-    enum td_error err =
-        exec_receipts_root(&record.block.exec.result.receipts_root, o, o->tx_count, &d->work);
+    struct exec_bloom bloom;
+    enum td_error err = exec_receipts_root(&record.block.exec.result.receipts_root, &bloom, o,
+                                           o->tx_count, &d->work);
     if (err == TD_OK)
         err = copy_txs(&record, m);
     if (err != TD_OK)

@@ -3,6 +3,7 @@
 
 #include "base/core/keccak.h"
 #include "base/core/payload.h"
+#include "base/core/versions.h"
 #include "base/host/keccak_batch.h"
 
 #define MESSAGES 420u
@@ -35,10 +36,10 @@ Test(keccak_batch, the_payload_root_is_that_of_the_scalar_code)
         td_keccak256(&hashes[i], &i, sizeof i);
     for (uint32_t count = 0; count <= MESSAGES; count++) {
         struct td_hash want, got, in_place;
-        td_payload_root(&want, scratch, hashes, count);
-        td_payload_root_batch(&got, scratch, hashes, count);
+        td_payload_root(&want, scratch, hashes, count, TD_PROTOCOL_FIRST);
+        td_payload_root_batch(&got, scratch, hashes, count, TD_PROTOCOL_FIRST);
         memcpy(scratch, hashes, sizeof scratch);
-        td_payload_root_batch(&in_place, scratch, scratch, count);
+        td_payload_root_batch(&in_place, scratch, scratch, count, TD_PROTOCOL_FIRST);
         cr_assert(td_hash_eq(&got, &want) && td_hash_eq(&in_place, &want), "%u", count);
     }
 }

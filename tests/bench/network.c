@@ -262,7 +262,8 @@ static void answer_make(struct net *n, uint32_t i, const struct bft_effect *fx)
     if (n->shape->txs > 0 && !fx->u.make.empty) {
         struct td_hash hashes[TXS_MAX], scratch[TXS_MAX];
         payload(n, fx->u.make.height, hashes);
-        bft_payload_root(&ev.u.built.payload_root, scratch, hashes, n->shape->txs);
+        bft_payload_root(&ev.u.built.payload_root, scratch, hashes, n->shape->txs,
+                         TD_PROTOCOL_FIRST);
         ev.u.built.tx_count = n->shape->txs;
         ev.u.built.payload_bytes = n->shape->txs * 128u;
     }

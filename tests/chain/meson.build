@@ -8,8 +8,8 @@ envelope_vectors = declare_dependency(
 chain_args = []
 chain_images = []
 if guest_images.has_key('tandem-guest')
-  chain_images = [guest_released['3'], guest_images['hello-guest']]
-  chain_args = ['-DTD_GUEST="' + guest_released['3'].full_path() + '"',
+  chain_images = [guest_released['4'], guest_images['hello-guest']]
+  chain_args = ['-DTD_GUEST="' + guest_released['4'].full_path() + '"',
     '-DTD_OTHER_GUEST="' + guest_images['hello-guest'].full_path() + '"']
 endif
 

@@ -182,7 +182,8 @@ static void make(struct offer *o)
     o->header.tx_count = o->count;
     for (uint32_t i = 0; i < o->count; i++)
         td_keccak256(&hashes[i], o->entries[i].ptr, o->entries[i].len);
-    td_payload_root(&o->header.payload_root, hashes, hashes, o->count);
+    td_payload_root(&o->header.payload_root, hashes, hashes, o->count,
+                    bft_header_version(&o->header));
     o->len = node_payload_bytes(o->entries, o->count);
     o->header.payload_bytes = (uint32_t)o->len;
     cr_assert_leq(o->len, sizeof o->bytes);

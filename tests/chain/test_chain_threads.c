@@ -6,7 +6,7 @@
 #include "base/core/keccak.h"
 #include "chain/blocks/lookahead.h"
 #include "chain/blocks/prepare.h"
-#include "chain/blocks/receipts_root.h"
+#include "chain/blocks/tries.h"
 #include "tests/chain/chain_bed.h"
 
 #define CACHE_BYTES (1u << 20)
@@ -210,8 +210,10 @@ Test(chain_threads, a_wrong_hint_changes_nothing)
     cr_assert(node_prepared_init(&p, bed.genesis->params.gas_limit));
     node_prepare(&p, bed.chain, node_blob_view(payload));
     cr_assert_eq(p.decoded_count, count);
-    const struct exec_shortcuts shortcuts = {
-        .decoded = p.decoded, .decoded_count = count, .receipts_root = node_receipts_root};
+    const struct exec_shortcuts shortcuts = {.decoded = p.decoded,
+                                             .decoded_count = count,
+                                             .receipts_root = node_receipts_root,
+                                             .list_root = node_list_root};
     struct exec_decoded *last = &p.decoded[count - 1u];
 
     last[-1] = last[-2];      /* of another entry */
@@ -248,8 +250,11 @@ Test(chain_threads, the_receipts_root_is_the_executors)
     for (size_t i = 0; i < sizeof COUNTS / sizeof COUNTS[0]; i++) {
         const struct exec_result r = {.txs = txs, .tx_count = COUNTS[i]};
         struct td_hash fast, plain;
-        cr_assert_eq(node_receipts_root(&fast, &r, 2u * COUNTS[i], NULL, &bed.arena), TD_OK);
-        cr_assert_eq(exec_receipts_root(&plain, &r, 2u * COUNTS[i], &bed.arena), TD_OK);
+        struct exec_bloom blooms[2];
+        cr_assert_eq(node_receipts_root(&fast, &blooms[0], &r, 2u * COUNTS[i], NULL, &bed.arena),
+                     TD_OK);
+        cr_assert_eq(exec_receipts_root(&plain, &blooms[1], &r, 2u * COUNTS[i], &bed.arena), TD_OK);
+        cr_expect_arr_eq(&blooms[0], &blooms[1], sizeof blooms[0]);
         cr_expect(td_hash_eq(&fast, &plain), "%u receipts", COUNTS[i]);
     }
 }

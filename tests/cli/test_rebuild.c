@@ -115,7 +115,7 @@ static void add_own_block(const struct td_bytes *entries, uint32_t count)
                            .payload_bytes = (uint32_t)payload.len};
     for (uint32_t i = 0; i < count; i++)
         td_keccak256(&hashes[i], entries[i].ptr, entries[i].len);
-    bft_payload_root(&h.payload_root, hashes, hashes, count);
+    bft_payload_root(&h.payload_root, hashes, hashes, count, bft_header_version(&h));
     node_payload_encode(bytes, entries, count);
     cr_assert_eq(store_chain_begin(d.writer), TD_OK);
     cr_assert_eq(node_chain_execute(d.chain, &h, payload, NULL, &x), TD_OK, "%s",

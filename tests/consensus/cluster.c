@@ -239,7 +239,8 @@ void cl_build(struct cl *c, uint32_t i)
     if (c->txs > 0 && !fx->u.make.empty) {
         struct td_hash hashes[16], room[16];
         payload(c, fx->u.make.height, hashes);
-        bft_payload_root(&ev.u.built.payload_root, room, hashes, (uint32_t)c->txs);
+        bft_payload_root(&ev.u.built.payload_root, room, hashes, (uint32_t)c->txs,
+                         TD_PROTOCOL_FIRST);
         ev.u.built.tx_count = (uint32_t)c->txs;
         ev.u.built.payload_bytes = (uint32_t)c->txs * 100u;
     }

@@ -160,9 +160,9 @@ Test(header, payload_root_matches_the_reference)
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         for (uint32_t k = 0; k < 1000; k++)
             txs[k] = fx_hash("tx", k);
-        bft_payload_root(&got, scratch, txs, CASES[i].count);
+        bft_payload_root(&got, scratch, txs, CASES[i].count, TD_PROTOCOL_FIRST);
         reference_expect(CASES[i].name, &got);
-        bft_payload_root(&got, txs, txs, CASES[i].count); /* in place */
+        bft_payload_root(&got, txs, txs, CASES[i].count, TD_PROTOCOL_FIRST); /* in place */
         reference_expect(CASES[i].name, &got);
     }
 }
@@ -175,8 +175,8 @@ Test(header, payload_root_binds_the_count)
     for (uint32_t k = 0; k < 3; k++)
         txs[k] = fx_hash("tx", k);
     txs[3] = txs[2];
-    bft_payload_root(&three, scratch, txs, 3);
-    bft_payload_root(&four, scratch, txs, 4);
+    bft_payload_root(&three, scratch, txs, 3, TD_PROTOCOL_FIRST);
+    bft_payload_root(&four, scratch, txs, 4, TD_PROTOCOL_FIRST);
     cr_assert(!td_hash_eq(&three, &four));
 }
 

@@ -162,7 +162,7 @@ Test(relaying, what_came_along_is_not_asked_for, .fini = tear_down)
         td_keccak256(&hashes[i], entry[i], 4);
     }
     struct bft_proposal p = {.header = {.height = 1, .tx_count = 3}, .tx_hashes = hashes};
-    bft_payload_root(&p.header.payload_root, scratch, hashes, 3);
+    bft_payload_root(&p.header.payload_root, scratch, hashes, 3, bft_header_version(&p.header));
     struct node_blob *txs = node_blob_new(node_payload_bytes(list, 3));
     for (uint32_t known = 2; known <= 3; known++) { /* the last one is missing at first */
         node_payload_encode(txs->bytes, list, known);

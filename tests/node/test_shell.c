@@ -226,7 +226,7 @@ Test(shell, a_proposal_of_one_transaction_many_times_is_not_put_together, .fini 
     for (uint32_t i = 0; i < count; i++)
         hashes[i] = tx;
     struct bft_proposal p = {.header = {.height = 1, .tx_count = count}, .tx_hashes = hashes};
-    bft_payload_root(&p.header.payload_root, scratch, hashes, count);
+    bft_payload_root(&p.header.payload_root, scratch, hashes, count, bft_header_version(&p.header));
     bed.genesis->payload_bytes_max = 1u << 20; /* of 1.8 MiB */
     fake_peer(s, 7);
     shell_proposal_seen(s, 7, &p, NULL);
@@ -279,7 +279,7 @@ Test(shell, answers_nobody_asked_for_are_not_looked_at, .fini = tear_down)
     shell_bed_start(&bed, 0);
     struct node_shell *s = bed.node[0].shell;
     td_keccak256(&hash, entry, sizeof entry);
-    bft_payload_root(&root, &scratch, &hash, 1);
+    bft_payload_root(&root, &scratch, &hash, 1, TD_PROTOCOL_FIRST);
     node_payload_encode(bytes, &one, 1);
     const struct td_bytes object = td_bytes_of(bytes, node_payload_bytes(&one, 1));
     const struct bft_msg m = {
@@ -461,7 +461,8 @@ Test(shell, a_large_payload_is_on_disk_before_the_vote, .fini = tear_down)
     struct node_shell *s = bed.node[0].shell;
     for (size_t len = 100; len <= sizeof zeros; len += sizeof zeros - 100u) {
         struct node_blob *bytes = node_blob_copy(td_bytes_of(zeros, len));
-        struct shell_payload *p = shell_payload_own(s, &h.payload_root, bytes, &entry, 1, 0);
+        struct shell_payload *p =
+            shell_payload_own(s, &h.payload_root, bytes, &entry, 1, bft_header_version(&h), 0);
         cr_assert_not_null(p);
         s->flushed_ns = shell_mono(s); /* one commit was a moment ago: the next is not due */
         shell_write_payload(s, p);

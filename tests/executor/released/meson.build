@@ -9,7 +9,7 @@ if guest_images.has_key('tandem-guest')
   released_fixture = declare_dependency(sources: l1_limits, dependencies: guest_fixture,
     link_with: [evm_world, program_assembler,
       static_library('released_fixture', 'released.c', '../costs/rows_precompiles.c', dependencies: guest_fixture)])
-  released_images = [guest_released['2'], guest_released['3']]
+  released_images = [guest_released['2'], guest_released['3'], guest_released['4']]
 
   released_fuzz = executable('test_released_fuzz', 'test_fuzz.c', 'random_chain.c', 'random_evm.c', 'reached.c',
     '../block/changed_run.c', '../block/random_v3.c', dependencies: [released_fixture, chain_twin])

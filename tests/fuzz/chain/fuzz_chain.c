@@ -48,7 +48,7 @@ static void validity(struct td_bytes in)
     }
     h.tx_count = count;
     h.payload_bytes = (uint32_t)in.len; /* framing included */
-    td_payload_root(&h.payload_root, hashes, hashes, count);
+    td_payload_root(&h.payload_root, hashes, hashes, count, bft_header_version(&h));
     TD_ASSERT(node_chain_payload_valid(&g, &h, in, NULL) == fine);
     h.payload_root.b[0] ^= 1u;
     TD_ASSERT(!node_chain_payload_valid(&g, &h, in, NULL));

@@ -579,7 +579,7 @@ static void built(uint8_t a)
                                             .origin = f.make.u.make.parent_origin,
                                             .end_batch = (a & 1u) != 0};
     if ((a & 2u) != 0) {
-        bft_payload_root(&ev.u.built.payload_root, &scratch, &hash, 1);
+        bft_payload_root(&ev.u.built.payload_root, &scratch, &hash, 1, TD_PROTOCOL_FIRST);
         ev.u.built.tx_count = 1;
         ev.u.built.payload_bytes = 10;
     }
