@@ -21,6 +21,7 @@ static const char INIT_USAGE[] =
     "  --owner ADDR         who owns a founding validator's stake; else the L1 account\n"
     "  --password-file F    encrypts the keys; else HOME/password is made\n"
     "  --registration F     also write the registration there\n"
+    "  --protocol VERSION   sets upgrade.version; a new chain gets 4, or stays on 3 or 2\n"
     "  --node ID            make the home of a `tandem signer` for the node with this id\n"
     "  --replace            take another genesis, if the node has neither run nor signed\n"
     "  --existing-chain     accept an unsafe genesis, because its chain runs already\n"
@@ -38,6 +39,7 @@ int node_init_run(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--owner", .value = &n.flags.owner},
         {.name = "--password-file", .value = &n.flags.password_file},
         {.name = "--registration", .value = &n.flags.registration},
+        {.name = "--protocol", .value = &n.flags.protocol},
         {.name = "--node", .value = &n.flags.node},
         {.name = "--replace", .seen = &n.flags.replace},
         {.name = "--existing-chain", .seen = &n.flags.existing_chain},

@@ -233,7 +233,7 @@ static int start_second(struct testnet *t, const struct testnet_chain_options *o
     add_text(&w, "--profile", o->profile);
     add_text(&w, "--data", o->data);
     add_text(&w, "--ordering", o->ordering);
-    add_number(&w, "--protocol", t->raises ? EXEC_VERSION_MAX : 2);
+    add_number(&w, "--protocol", t->protocol);
     add_text(&w, "--filler", t->has_filler ? "on" : "off");
     add_text(&w, "--queue", t->queue);
     add_text(&w, "--prover", strcmp(testnet_prover(t), "auto") != 0 ? testnet_prover(t) : NULL);

@@ -39,8 +39,9 @@ int testnet_committee_choose(struct testnet *t, const struct node_cli *cli, FILE
                                            : "rollup");
     if ((validium || volition) && !t->has_l1)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data %s needs an L1", mode);
-    if (volition && !t->raises)
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data volition needs --protocol 3");
+    if (volition && !td_protocol_has_off_chain(t->protocol))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--data volition needs --protocol 3 or later");
     t->validium = validium;
     t->volition = volition;
     return NODE_EXIT_OK;

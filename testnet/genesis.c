@@ -136,7 +136,8 @@ const struct node_genesis *testnet_inputs_file(const struct testnet_inputs *in)
 
 bool testnet_has_payer(const struct testnet *t)
 {
-    return t->raises && t->validators > 1 && !testnet_is_second(t); /* whose genesis has no ether */
+    return td_protocol_has_envelopes(t->protocol) && t->validators > 1 &&
+           !testnet_is_second(t); /* whose genesis has no ether */
 }
 
 /* Batches as L1 and one prover take them: the leader ends the first one as soon as it may
@@ -191,7 +192,7 @@ static void set_parameters(struct node_genesis *g, const struct testnet *t)
         g->epoch_length = t->epoch_length;
     /* A version is activated between two batches, and nobody wants to wait 30 blocks for that.
      * Leaders then also end a batch for a transaction.  [P-17.3] */
-    if (t->mock || (file == NULL && t->raises && !t->no_wait))
+    if (t->mock || (file == NULL && testnet_raises(t) && !t->no_wait))
         g->batch_blocks_min = 1;
     if (t->mock && t->profile == NODE_PROFILE_SINGLE) /* an idle sequencer waits so long */
         g->delta_ms = TESTNET_MOCK_BLOCK_MS;

@@ -296,8 +296,8 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "mem_limit = %" PRIu64 "\n", t->mem_limit);
     if (t->queue != NULL && node == 0)
         fprintf(f, "queue = \"%s\"\n", t->queue);
-    if (t->upgrades || t->raises)
-        fprintf(f, "\n[upgrade]\nversion = %u\n", t->raises ? EXEC_VERSION_MAX : 2u);
+    if (t->upgrades || testnet_raises(t))
+        fprintf(f, "\n[upgrade]\nversion = %" PRIu32 "\n", t->protocol);
     print_portal(f, t);
     testnet_committee_print(f, t);
     if (t->faults)

@@ -266,7 +266,13 @@ static bool read_state(struct testnet *t, const json_t *root)
         (links != NULL && !process(&t->links, links)) ||
         json_array_size(nodes) != validators + spares + followers)
         return false;
-    t->raises = json_is_true(json_object_get(root, "raises"));
+    /* Releases 0.3 and 0.4 write only "raises", and earlier ones neither. */
+    uint64_t protocol =
+        json_is_true(json_object_get(root, "raises")) ? TD_PROTOCOL_ENVELOPES : TD_PROTOCOL_CHUNKS;
+    if (json_object_get(root, "protocol") != NULL &&
+        !number(&protocol, root, "protocol", TD_PROTOCOL_CHUNKS, EXEC_VERSION_MAX))
+        return false;
+    t->protocol = (uint32_t)protocol;
     t->validium = json_is_true(json_object_get(root, "validium"));
     t->volition = json_is_true(json_object_get(root, "volition"));
     t->pairing = json_is_true(json_object_get(root, "pairing"));
@@ -402,8 +408,8 @@ int testnet_save(const struct testnet *t)
     fputc(']', f);
     put_signers(f, t);
     put_choices(f, t);
-    if (t->raises)
-        fputs(",\"raises\":true", f);
+    if (testnet_raises(t))
+        fprintf(f, ",\"raises\":true,\"protocol\":%" PRIu32, t->protocol);
     if (t->has_filler)
         fputs(",\"filler\":true", f);
     if (t->pairing)

@@ -22,6 +22,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+#include "base/core/versions.h"
 #include "chain/genesis/profile.h"
 #include "home/options.h"
 #include "testnet/l1_profile.h"
@@ -110,7 +111,7 @@ struct testnet {
     bool validium, volition; /* at most one */
     bool pairing;            /* it is deployed with pairing proofs */
     bool mock;               /* it settles without proofs: testnet/mock.h */
-    bool raises;             /* to protocol version 3 */
+    uint32_t protocol;       /* the version that it raises to and stays on */
     bool two_chains;
     bool has_filler;               /* it was made with one, whose account is funded */
     struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
@@ -135,6 +136,12 @@ struct testnet {
 static inline uint32_t testnet_count(const struct testnet *t)
 {
     return t->validators + t->spares + t->followers;
+}
+
+/* Whether it leaves version 2, with which new chains start. */
+static inline bool testnet_raises(const struct testnet *t)
+{
+    return t->protocol > TD_PROTOCOL_CHUNKS;
 }
 
 static inline bool testnet_is_large(const struct testnet *t)

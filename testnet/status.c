@@ -86,14 +86,15 @@ void testnet_status_print(FILE *out, const struct testnet *t)
         fprintf(out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
-    if (t->raises)
-        fprintf(out, "It changes to protocol version %u by itself, after its first batches\n",
-                EXEC_VERSION_MAX);
+    if (testnet_raises(t))
+        fprintf(out,
+                "It changes to protocol version %" PRIu32 " by itself, after its first batches\n",
+                t->protocol);
     if (t->validators > 1)
         fprintf(out, "Encrypted RPC http://127.0.0.1:%u/encrypted, %s\n",
                 (unsigned)testnet_http_port(t, 0),
                 testnet_has_payer(t) ? "from the epoch after the activation"
-                                     : "on a network made with --protocol 3");
+                                     : "on a network made with --protocol 3 or later");
     if (t->has_l1)
         testnet_backing_print(out, t);
     testnet_chains_print(out, t);

@@ -304,7 +304,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --data MODE          rollup; or validium or volition, with a committee of four\n"
             "  --proofs KIND        hash, or pairing with the development set-up\n"
-            "  --protocol VERSION   3, or 2 to stay there; when the network is made\n"
+            "  --protocol VERSION   4, or 3 or 2 to stay there; when the network is made\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave.\n"
             "                       mock: L1 accepts batches without proofs, within seconds\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"

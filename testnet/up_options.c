@@ -136,10 +136,8 @@ static int read_chain(struct up *u)
 {
     struct testnet *t = &u->net;
     const struct node_genesis *file = testnet_inputs_file(&u->inputs);
-    uint32_t version;
-    if (!option(&version, u->protocol, EXEC_VERSION_MAX, 2, EXEC_VERSION_MAX))
-        return FAIL(u, NODE_EXIT_USAGE, "--protocol: 2 or %u", EXEC_VERSION_MAX);
-    t->raises = version == EXEC_VERSION_MAX;
+    if (!option(&t->protocol, u->protocol, EXEC_VERSION_MAX, TD_PROTOCOL_CHUNKS, EXEC_VERSION_MAX))
+        return FAIL(u, NODE_EXIT_USAGE, "--protocol: 2 to %u", EXEC_VERSION_MAX);
     t->chain_id = file != NULL ? file->chain_id : 0;
     if (u->chain_id != NULL && !node_cli_number(&t->chain_id, u->chain_id, 1, CHAIN_ID_MAX))
         return FAIL(u, NODE_EXIT_USAGE, "--chain-id: 1 to %" PRIu64 ", in decimal", CHAIN_ID_MAX);
@@ -203,7 +201,7 @@ static int compare(struct up *u, struct testnet *old)
                     "%s holds a network with other remote signers\n"
                     "Start anew: --fresh; or in another folder: --dir",
                     old->dir);
-    if (u->protocol != NULL && old->raises != t->raises)
+    if (u->protocol != NULL && old->protocol != t->protocol)
         return FAIL(u, NODE_EXIT_CONFIG,
                     "%s holds a network of another protocol version\n"
                     "Start anew: --fresh; or in another folder: --dir",
@@ -232,7 +230,7 @@ static int compare(struct up *u, struct testnet *old)
 static void adopt(struct up *u, const struct testnet *old)
 {
     struct testnet *t = &u->net;
-    t->raises = old->raises;
+    t->protocol = old->protocol;
     t->validium = old->validium;
     t->volition = old->volition;
     t->pairing = old->pairing;

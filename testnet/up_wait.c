@@ -99,38 +99,32 @@ int up_wait_deployment(struct up *u, const struct testnet *t)
                : NODE_EXIT_OK;
 }
 
-/* Whether the first node of `t` answers a call as `holds` wants it. */
-static bool node_says(const struct testnet *t, const char *method, bool (*holds)(const json_t *))
+/* What the first node of `t` answers to a call, or NULL.  The caller frees it. */
+static json_t *ask(const struct testnet *t, const char *method)
 {
     struct node_http_client rpc;
     testnet_rpc_init(&rpc, t, 0, UP_RPC_TIMEOUT_MS);
     json_t *answer = testnet_rpc_call(&rpc, method, "[]");
-    const bool says = holds(answer);
-    json_decref(answer);
     node_http_client_free(&rpc);
-    return says;
-}
-
-static bool names_newest_version(const json_t *protocol)
-{
-    uint64_t version;
-    return testnet_quantity(&version, json_object_get(protocol, "protocolVersion")) &&
-           version == EXEC_VERSION_MAX;
+    return answer;
 }
 
 static bool is_activated(const struct testnet *t)
 {
-    return node_says(t, "tandem_getProtocol", names_newest_version);
-}
-
-static bool names_open_volition(const json_t *status)
-{
-    return json_is_true(json_object_get(json_object_get(status, "volition"), "open"));
+    uint64_t version;
+    json_t *protocol = ask(t, "tandem_getProtocol");
+    const bool is = testnet_quantity(&version, json_object_get(protocol, "protocolVersion")) &&
+                    version >= t->protocol;
+    json_decref(protocol);
+    return is;
 }
 
 static bool has_off_chain(const struct testnet *t)
 {
-    return node_says(t, "tandem_status", names_open_volition);
+    json_t *status = ask(t, "tandem_status");
+    const bool has = json_is_true(json_object_get(json_object_get(status, "volition"), "open"));
+    json_decref(status);
+    return has;
 }
 
 /* False when its time is over. */
@@ -152,7 +146,7 @@ static bool wait_until(struct up *u, bool (*holds)(const struct testnet *), cons
  * checkpoints. */
 static void wait_activation(struct up *u, const struct testnet *t)
 {
-    if (t->raises && !testnet_profile(u->net.l1_profile)->checkpoints &&
+    if (testnet_raises(t) && !testnet_profile(u->net.l1_profile)->checkpoints &&
         !wait_until(u, is_activated, t, WAIT_STEP_MS))
         node_cli_warn(&u->cli, u->err,
                       "the version is not activated yet; `protocol` in `tandem status --json "

@@ -111,6 +111,8 @@ static int choose_options(struct node_init *n)
         code = node_init_choose(n, "a new home", NODE_OPT_RPC_TX_FEE_CAP, NODE_TX_FEE_CAP_NEW_GWEI);
     if (code == NODE_EXIT_OK && f->l1 != NULL)
         code = node_init_choose(n, "--l1", NODE_OPT_L1_ENDPOINTS, f->l1);
+    if (code == NODE_EXIT_OK && f->protocol != NULL)
+        code = node_init_choose(n, "--protocol", NODE_OPT_UPGRADE_VERSION, f->protocol);
     if (code == NODE_EXIT_OK && f->node != NULL)
         code = node_init_choose(n, "--node", NODE_OPT_SIGNER_NODES, f->node);
     if (code == NODE_EXIT_OK && f->node != NULL && is_default(n, NODE_OPT_SIGNER_LISTEN))

@@ -19,7 +19,7 @@
 
 /* The flags of `tandem init`, NULL or false when not given. */
 struct node_init_flags {
-    const char *genesis, *address, *l1, *owner, *password_file, *node, *registration;
+    const char *genesis, *address, *l1, *owner, *password_file, *node, *registration, *protocol;
     bool validator, replace, existing_chain, light;
     bool follower; /* a new home has that role, unless an option names another */
 };

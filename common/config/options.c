@@ -264,8 +264,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
         "for `tandem l1 verify`: quotes or PEM files with the certificates of admitted platforms"),
 
     INTEGER(UPGRADE_VERSION, "upgrade", "version", "0", 0, EXEC_VERSION_MAX,
-            "newest protocol version that this validator votes to activate; 0: none.  With 3, "
-            "its proofs are of release 0.3's guest as soon as L1 lists that"),
+            "newest protocol version that this validator votes to activate; 0: none.  Its proofs "
+            "are of that version's guest as soon as L1 lists it"),
     INTEGER(UPGRADE_HEIGHT, "upgrade", "height", "0", 0, INT64_C(1) << 53,
             "height from which it votes to activate that version"),
     INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,

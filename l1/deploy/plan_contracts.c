@@ -13,7 +13,8 @@
 #define WRAP_CONSTRUCTOR_BYTES 1400u
 #define TOKEN_HOLDERS 10u
 /* Of Council.initialize: ten words, the members, and three versions with their entries. */
-#define COUNCIL_SETUP_BYTES (L1_ABI_SELECTOR + (16u + NODE_L1_COUNCIL_MEMBERS) * L1_ABI_WORD)
+#define COUNCIL_SETUP_BYTES                                                                        \
+    (L1_ABI_SELECTOR + (10u + 2u * EXEC_VERSION_MAX + NODE_L1_COUNCIL_MEMBERS) * L1_ABI_WORD)
 
 /* ---- the chain */
 
@@ -74,7 +75,8 @@ void plan_end_registry(struct plan_maker *m)
 
 void plan_add_council(struct plan_maker *m, uint32_t versions)
 {
-    uint64_t listed[3] = {NODE_L1_PROVEN_VERSION, 1}, entries[3] = {NODE_L1_PROVEN_VERSION, 1};
+    uint64_t listed[EXEC_VERSION_MAX] = {NODE_L1_PROVEN_VERSION, 1};
+    uint64_t entries[EXEC_VERSION_MAX] = {NODE_L1_PROVEN_VERSION, 1};
     const struct node_l1_council *council = &m->in->choices.council;
     struct node_l1_addresses *at = &m->p->at;
     struct abi_council_setup_v2 setup = {.strict = false};
@@ -83,8 +85,10 @@ void plan_add_council(struct plan_maker *m, uint32_t versions)
     uint32_t slots = 0;
     TD_ASSERT(versions <= 2u);
     if (versions > 0) {
-        listed[versions] = EXEC_VERSION_MAX;
-        entries[versions++] = NODE_L1_PROVEN_VERSION;
+        for (uint64_t later = NODE_L1_PROVEN_VERSION + 1u; later <= EXEC_VERSION_MAX; later++) {
+            listed[versions] = later;
+            entries[versions++] = NODE_L1_PROVEN_VERSION;
+        }
         setup = (struct abi_council_setup_v2){.scheduler = at->scheduler,
                                               .tee_factor = at->tee_factor,
                                               .strict = m->in->choices.stage2,
