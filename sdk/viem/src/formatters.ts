@@ -33,7 +33,12 @@ type Mint<Quantity> = { entryHash: Hash; to: Address; value: Quantity };
 type BlockQuantity =
   "protocolVersion" | "epoch" | "round" | "proposer" | "timestampMs" | "entries" | "nativeUsed" | "l1Block";
 type BlockExtras<Quantity> = Record<BlockQuantity, Quantity> &
-  Record<"payloadRoot" | "messagesRoot" | "daCommitment", Hash> & { endsBatch: boolean; mints?: Mint<Quantity>[] };
+  Record<"payloadRoot" | "messagesRoot" | "daCommitment", Hash> & {
+    endsBatch: boolean;
+    /** Nodes of release 0.4 and earlier lack it. */
+    stateCommitment?: Hash;
+    mints?: Mint<Quantity>[];
+  };
 /** The pending block has no `tandem`. */
 export type TandemBlock = Omit<Block, "transactions"> & {
   transactions: Hash[] | TandemTransaction[];
@@ -45,7 +50,7 @@ function withBigints<T>(members: object): T {
   const convert = (name: string, value: unknown) =>
     Array.isArray(value)
       ? value.map((item: object) => withBigints(item))
-      : typeof value === "string" && !/^(to|outcome|daCommitment)$|(Hash|Root)$/.test(name)
+      : typeof value === "string" && !/^(to|outcome)$|(Commitment|Hash|Root)$/.test(name)
         ? BigInt(value)
         : value;
   return Object.fromEntries(Object.entries(members).map(([name, value]) => [name, convert(name, value)])) as T;

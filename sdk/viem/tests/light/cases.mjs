@@ -57,7 +57,7 @@ function scenario(name, run, set = A) {
 
 scenario("it reads accounts, slots and code, present or not, in each version", async (chain, client) => {
   chain.setState(ON_CHAIN);
-  for (chain.version of [1, 2, 3]) {
+  for (chain.version of [1, 2, 3, 4]) {
     chain.mine();
     await works(client);
     assert.equal(await client.getTransactionCount({ address: viem.getAddress(ALICE) }), 2 ** 53 - 1);
@@ -67,9 +67,9 @@ scenario("it reads accounts, slots and code, present or not, in each version", a
     assert.equal(await client.getCode({ address: ALICE }), undefined);
   }
   assert.equal(await client.getChainId(), Number(mock.CHAIN_ID));
-  chain.version = 4;
+  chain.version = 5;
   chain.mine();
-  await refuses(balance(client), /version 4. Update/);
+  await refuses(balance(client), /version 5. Update/);
 });
 
 scenario("it reads off-chain slots, and the balances of bridged tokens and twins", async (chain, client) => {

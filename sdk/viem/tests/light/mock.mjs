@@ -179,7 +179,7 @@ export function sign(fields, set, domain, signers = [...Array(Math.floor((2 * se
 const STATES = new WeakMap();
 
 export class MockChain {
-  version = 3;
+  version = 4;
   /** The set of each epoch; the last one stays. */
   schedule;
   /** A test replaces members, to lie or to delay. Each gets the honest result, and then the parameters. */
@@ -250,6 +250,7 @@ export class MockChain {
         offChainLeafCount: word(state.committee.leaves.length, 4),
         _open: word(1, 1),
       }),
+      ...(version >= 4 && { _executionHash: word(16, 32) }),
     };
     const encoded = Object.values(members).map(([value, size]) => pad(value, { size })),
       cursor = concat([toHex(version === 1 ? "TandemState1" : "TandemState2"), ...encoded]),
