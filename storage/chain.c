@@ -44,7 +44,7 @@ static int writer_settings(struct store_chain *c, bool normal)
     if (rc != SQLITE_OK)
         return rc;
     c->normal = normal;
-    c->unsynced = normal && version != STORE_CHAIN_VERSION_LOG; /* files.h, rule 3 */
+    c->unsynced = normal && !store_version_is_log(version); /* files.h, rule 3 */
     snprintf(sql, sizeof sql,
              "PRAGMA synchronous = %s; PRAGMA wal_autocheckpoint = 0;"
              "PRAGMA secure_delete = OFF;" /* or every freed page is written once more */

@@ -31,7 +31,8 @@
 #include "storage/guard.h" /* struct store_error */
 
 #define STORE_CHAIN_VERSION 2u
-#define STORE_CHAIN_VERSION_RAISED 3u /* the same schema, with blocks of protocol version 3 */
+#define STORE_CHAIN_VERSION_RAISED 3u  /* the same schema, with blocks of protocol version 3 */
+#define STORE_CHAIN_VERSION_ALIASES 5u /* and with blocks that have two hashes; 4 is in files.h */
 /* The largest row: the receipts of a block, whose logs count towards the 192 MiB of its memory
  * meter whatever the gas limit, and 107 bytes for each of 16,384 transactions. */
 #define STORE_CHAIN_BYTES_MAX (256u << 20)
@@ -91,6 +92,8 @@ void store_chain_put_block(struct store_chain *c, uint64_t height, const struct 
 /* What execution of that block yielded. */
 void store_chain_put_executed(struct store_chain *c, uint64_t height, struct td_bytes record,
                               struct td_bytes receipts);
+/* A second hash by which store_chain_block_height finds the block, until that is pruned. */
+void store_chain_put_alias(struct store_chain *c, const struct td_hash *hash, uint64_t height);
 /* Where a transaction is: the newest put of a hash wins. */
 void store_chain_put_tx(struct store_chain *c, const struct td_hash *hash, uint64_t height,
                         uint32_t index);
@@ -289,3 +292,5 @@ void store_chain_clear_off(struct store_chain *c);
 
 /* Sets STORE_CHAIN_VERSION_RAISED, so that release 0.2 refuses the file. */
 void store_chain_mark_raised(struct store_chain *c);
+/* Sets STORE_CHAIN_VERSION_ALIASES or its converted form, so that release 0.4 refuses the file. */
+void store_chain_mark_aliases(struct store_chain *c);

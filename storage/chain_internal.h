@@ -105,6 +105,17 @@ static inline struct store_cell store_cell_addr(const struct td_addr *a)
     return store_cell_bytes(td_bytes_of(a->b, TD_ADDR_BYTES));
 }
 
+/* A block's alias is a row of `txs` with this place.  Its key is the hash with all bits flipped:
+ * anybody can have the keccak of a header indexed, by forcing those bytes through L1. */
+#define STORE_ALIAS_PLACE UINT32_MAX
+static inline struct td_hash store_alias_key(const struct td_hash *hash)
+{
+    struct td_hash key;
+    for (size_t i = 0; i < TD_HASH_BYTES; i++)
+        key.b[i] = (uint8_t)~hash->b[i];
+    return key;
+}
+
 /* ---- chain_row.c */
 
 uint64_t store_row_sum(enum store_table table, const struct store_cell *cells);

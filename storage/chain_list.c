@@ -40,7 +40,7 @@ static enum td_error read_meta(sqlite3 *db, enum store_meta number,
     struct td_reader in;
     int64_t version = 0;
     int rc = store_sql_number(db, "PRAGMA user_version", &version);
-    if (rc == SQLITE_OK && version != STORE_CHAIN_VERSION_LOG)
+    if (rc == SQLITE_OK && !store_version_is_log(version))
         return TD_E_NOTFOUND;
     (void)snprintf(where, sizeof where, "WHERE number = %d", (int)number);
     if (rc == SQLITE_OK && (rc = store_sql_select(db, &q, STORE_META, where)) == SQLITE_OK)
@@ -262,13 +262,14 @@ void store_chain_mark_converted(struct store_chain *c, const struct store_files 
     uint8_t id[sizeof files->id];
     struct td_writer w;
     const int64_t version = store_writer_number(c, "PRAGMA user_version");
-    TD_ASSERT(files->id != 0 && version != STORE_CHAIN_VERSION_LOG);
+    TD_ASSERT(files->id != 0 && !store_version_is_log(version));
     td_writer_init(&w, id, sizeof id);
     td_put_u64(&w, files->id);
     store_writer_put_meta(c, STORE_META_FILES, td_bytes_of(id, sizeof id));
     if (version == STORE_CHAIN_VERSION_RAISED)
         store_writer_put_meta(c, STORE_META_RAISED, td_bytes_of(NULL, 0));
-    set_version(c, STORE_CHAIN_VERSION_LOG);
+    set_version(c, version == STORE_CHAIN_VERSION_ALIASES ? STORE_CHAIN_VERSION_LOG_ALIASES
+                                                          : STORE_CHAIN_VERSION_LOG);
 }
 
 void store_chain_mark_rows(struct store_chain *c)
@@ -276,7 +277,10 @@ void store_chain_mark_rows(struct store_chain *c)
     _Static_assert(STORE_META_FILES == 1 && STORE_META_RAISED == 3, "the numbers in the SQL");
     const bool raised = store_writer_number(c, "SELECT count(*) FROM meta WHERE number = 3") > 0;
     store_writer_run(c, "DELETE FROM meta WHERE number BETWEEN 1 AND 3");
-    set_version(c, raised ? STORE_CHAIN_VERSION_RAISED : STORE_CHAIN_VERSION);
+    if (store_writer_number(c, "PRAGMA user_version") == STORE_CHAIN_VERSION_LOG_ALIASES)
+        set_version(c, STORE_CHAIN_VERSION_ALIASES);
+    else
+        set_version(c, raised ? STORE_CHAIN_VERSION_RAISED : STORE_CHAIN_VERSION);
 }
 
 void store_chain_put_list(struct store_chain *c, const struct store_list *list)

@@ -286,8 +286,8 @@ enum td_error store_chain_cert_last(struct store_chain_reader *r, uint32_t kind,
     return err;
 }
 
-enum td_error store_chain_tx(struct store_chain_reader *r, const struct td_hash *hash,
-                             uint64_t *height, uint32_t *index)
+static enum td_error get_place(struct store_chain_reader *r, const struct td_hash *hash, bool alias,
+                               uint64_t *height, uint32_t *index)
 {
     struct store_cell cells[STORE_CELLS_MAX], key = store_cell_hash(hash);
     *height = 0;
@@ -295,12 +295,20 @@ enum td_error store_chain_tx(struct store_chain_reader *r, const struct td_hash 
     enum td_error err = get(r, STORE_Q_TX, STORE_TXS, "h", &key, cells);
     if (err == TD_OK && cells[2].number > UINT32_MAX)
         err = TD_E_CORRUPT;
+    if (err == TD_OK && (cells[2].number == STORE_ALIAS_PLACE) != alias)
+        err = TD_E_NOTFOUND;
     if (err == TD_OK) {
         *height = cells[1].number;
         *index = (uint32_t)cells[2].number;
     }
     done(r, STORE_Q_TX);
     return err;
+}
+
+enum td_error store_chain_tx(struct store_chain_reader *r, const struct td_hash *hash,
+                             uint64_t *height, uint32_t *index)
+{
+    return get_place(r, hash, false, height, index);
 }
 
 /* ---- state */
@@ -405,7 +413,9 @@ enum td_error store_chain_block_height(struct store_chain_reader *r, const struc
     if (err == TD_OK)
         *height = cells[0].number;
     done(r, STORE_Q_BLOCK_BY_HASH);
-    return err;
+    const struct td_hash alias = store_alias_key(hash);
+    uint32_t place;
+    return err == TD_E_NOTFOUND ? get_place(r, &alias, true, height, &place) : err;
 }
 
 static enum td_error last_height(struct store_chain_reader *r, enum store_query query,

@@ -180,10 +180,10 @@ enum td_error store_schema_check(sqlite3 *db, const char *path, const struct td_
         return store_sql_fail(error, path, db, rc);
     if (id != STORE_CHAIN_APPLICATION || version < 1)
         return store_fail(error, TD_E_CORRUPT, path, "the file is no chain database");
-    if (version > (int64_t)STORE_CHAIN_VERSION_LOG)
+    if (version > (int64_t)STORE_CHAIN_VERSION_LOG_ALIASES)
         return store_fail(error, TD_E_UNSUPPORTED, path,
                           "written by a newer program (version %lld, this one knows %u)",
-                          (long long)version, STORE_CHAIN_VERSION_LOG);
+                          (long long)version, STORE_CHAIN_VERSION_LOG_ALIASES);
     enum td_error err = read_genesis(db, path, found, error);
     if (err == TD_OK && genesis != NULL && !td_hash_eq(genesis, found))
         err = store_fail(error, TD_E_RANGE, path,

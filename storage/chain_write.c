@@ -328,6 +328,12 @@ void store_chain_put_tx(struct store_chain *c, const struct td_hash *hash, uint6
     row[2] = store_cell_number(index);
 }
 
+void store_chain_put_alias(struct store_chain *c, const struct td_hash *hash, uint64_t height)
+{
+    const struct td_hash key = store_alias_key(hash);
+    store_chain_put_tx(c, &key, height, STORE_ALIAS_PLACE);
+}
+
 void store_chain_put_log(struct store_chain *c, uint64_t key, uint64_t height)
 {
     struct store_cell *row = c->held.rows[hold(c, STORE_LOGS)];

@@ -5,9 +5,9 @@
  *     owner:   create, write ─▶ sync file and folder ─▶ put_list
  *     writer:                                           commit ─▶ sync ─▶ delete what is unlisted
  *
- * 1. A database is either in rows or converted.  A converted one has schema version 4, a random
- *    identifier and a list.  Files with another identifier are never read or deleted.  Opening the
- *    database does not need the files.
+ * 1. A database is either in rows or converted.  A converted one has schema version 4 or 6, a
+ * random identifier and a list.  Files with another identifier are never read or deleted.  Opening
+ * the database does not need the files.
  * 2. The listed bytes of a file never change, and a number that was listed is never used again.
  * 3. A commit that records a list or changes the form is synced, also with synchronous "normal".
  *    So is a writer's first commit to a converted database.  Until then a crash may still bring
@@ -18,7 +18,14 @@
 #include "storage/chain.h"
 
 #define STORE_CHAIN_VERSION_LOG 4u
+#define STORE_CHAIN_VERSION_LOG_ALIASES 6u /* in rows it would have STORE_CHAIN_VERSION_ALIASES */
 #define STORE_FILES_PATH_BYTES 4096u
+
+/* Tells whether a database of this schema version is converted. */
+static inline bool store_version_is_log(int64_t version)
+{
+    return version == STORE_CHAIN_VERSION_LOG || version == STORE_CHAIN_VERSION_LOG_ALIASES;
+}
 
 struct store_files {
     uint64_t id; /* 0: none */

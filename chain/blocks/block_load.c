@@ -19,7 +19,8 @@ static enum td_error decode_header(struct bft_header *out, struct td_hash *hash,
 static enum td_error load_genesis(const struct node_genesis *g, struct node_block *out)
 {
     out->header = g->header;
-    out->hash = g->genesis_hash;
+    out->hash = out->execution.hash = g->genesis_hash;
+    out->execution.parent_hash = g->header.prev_hash;
     out->state.origin_ts = g->timestamp_ms;
     out->executed = true;
     out->exec.result =
@@ -77,6 +78,10 @@ static enum td_error load_executed(struct store_chain_reader *r, struct td_bytes
     out->executed = true;
     out->bare = record.bare;
     out->exec = record.core;
+    out->execution = record.execution;
+    if (td_hash_is_zero(&record.execution.hash))
+        out->execution =
+            (struct node_execution){.hash = out->hash, .parent_hash = out->header.prev_hash};
     out->gas_used = record.core.result.gas_used;
     out->native_used = record.native_used;
     out->base_fee = record.base_fee;

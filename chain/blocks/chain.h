@@ -135,6 +135,7 @@ struct node_changes;
 struct node_executed {
     uint64_t height;
     struct bft_executed core; /* for BFT_EV_EXECUTED */
+    struct td_hash execution_hash;
     uint32_t version, tx_count, skipped;
     uint64_t gas_used, native_used;
     uint64_t gas_limits;     /* sum over the entries with receipt */
@@ -277,6 +278,7 @@ struct node_receipt {
     struct td_hash hash;
     uint8_t type;
     bool success;
+    bool unminted;   /* as exec_receipt has it; not kept before version 4 */
     uint32_t status; /* enum exec_status */
     uint64_t gas_used, cumulative_gas, native_used, pubdata_bytes;
     struct exec_u256 rebate;        /* wei a gas that the sender got back */
@@ -286,9 +288,16 @@ struct node_receipt {
     const struct node_log *logs;
 };
 
+/* A block's execution hash, and the fields of its Ethereum header that follow from nothing else
+ * that is stored (executor/ethereum.h).  The roots are zero where the block has no such header. */
+struct node_execution {
+    struct td_hash hash, parent_hash, state_root, transactions_root;
+};
+
 struct node_block {
     struct bft_header header;
-    struct td_hash hash;
+    struct td_hash hash;             /* the consensus hash */
+    struct node_execution execution; /* once executed; a bare block knows at most its own hash */
     struct bft_chain_state state;
     bool executed;
     bool bare; /* executed by others: this node began with the state after it or a later one, and
@@ -304,6 +313,12 @@ struct node_block {
     const struct node_receipt *receipts;
 };
 
+/* Tells whether an executed block's execution hash is that of an Ethereum header. */
+static inline bool node_block_has_eth_header(const struct node_block *b)
+{
+    return !td_hash_eq(&b->execution.hash, &b->hash);
+}
+
 /* TD_E_NOTFOUND (also for parts that are pruned, or came to be before this node's state),
  * TD_E_CORRUPT, TD_E_NOSPACE, TD_E_IO.  Height 0 is genesis. */
 TD_MUST_CHECK enum td_error node_block_load(const struct node_genesis *g,
@@ -316,6 +331,8 @@ uint64_t node_log_key(struct td_bytes name);
 /* In the transaction that stores a block of `version`. */
 static inline void node_chain_note_version(struct store_chain *writer, uint32_t version)
 {
-    if (version >= 3u)
+    if (td_protocol_has_execution_hash(version))
+        store_chain_mark_aliases(writer);
+    else if (version >= 3u)
         store_chain_mark_raised(writer);
 }

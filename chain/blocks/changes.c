@@ -12,6 +12,7 @@ enum change {
     CHANGE_ITEM,
     CHANGE_EXECUTED, /* record; receipts are the next row */
     CHANGE_RECEIPTS,
+    CHANGE_ALIAS,
     CHANGE_TX,
     CHANGE_LOG,
     CHANGE_POINT,
@@ -23,7 +24,7 @@ struct row {
     uint32_t len;
     uint32_t index;      /* of a transaction or item; a certificate's kind */
     uint64_t number;     /* log key; a certificate's */
-    struct td_hash hash; /* of a transaction */
+    struct td_hash hash; /* of a transaction, or a block's execution hash */
 };
 
 struct node_changes {
@@ -190,7 +191,7 @@ static void add_executed(struct node_changes *c, const struct exec_result *r,
                          const struct node_record *record)
 {
     size_t bytes = node_receipts_bytes(r, record->payload_count);
-    const struct row head = {.kind = CHANGE_EXECUTED, .len = NODE_RECORD_BYTES};
+    const struct row head = {.kind = CHANGE_EXECUTED, .len = (uint32_t)node_record_bytes(record)};
     const struct row body = {.kind = CHANGE_RECEIPTS, .len = (uint32_t)bytes};
     if (bytes > STORE_CHAIN_BYTES_MAX) { /* beyond what a block's meters allow */
         c->failed = true;
@@ -202,6 +203,8 @@ static void add_executed(struct node_changes *c, const struct exec_result *r,
     at = add(c, &body);
     if (at != NULL)
         node_receipts_encode(at, r, record->payload_count);
+    if (!td_hash_eq(&r->execution_hash, &r->block_hash))
+        (void)add(c, &(struct row){.kind = CHANGE_ALIAS, .hash = r->execution_hash});
 }
 
 static void add_closed(struct node_changes *c, const struct node_closed *closed)
@@ -293,6 +296,9 @@ static void put_row(const struct row *row, struct td_bytes bytes, uint64_t heigh
         break;
     case CHANGE_RECEIPTS:
         store_chain_put_executed(w, height, *record, bytes);
+        break;
+    case CHANGE_ALIAS:
+        store_chain_put_alias(w, &row->hash, height);
         break;
     case CHANGE_TX:
         store_chain_put_tx(w, &row->hash, height, row->index);

@@ -68,6 +68,9 @@ static void fill_record(const struct node_ledger *l, const struct bft_header *h,
         .payload_count = h->tx_count,
         .receipt_count = r->tx_count,
     };
+    if (td_protocol_has_execution_hash(bft_header_version(h)))
+        out->execution = (struct node_execution){r->execution_hash, r->eth.parent_hash,
+                                                 r->eth.state_root, r->eth.transactions_root};
     /* Of the batch with this block; what next_batch holds is the next one's if this one ends it. */
     out->core.batch_native = before->native_used + r->native_used;
     out->core.batch_bytes = before->data_bytes + r->data_on.len + r->data_off.len;
@@ -116,6 +119,7 @@ static enum td_error fill(const struct node_chain *c, const struct bft_header *h
     fill_record(l, h, &record);
     out->height = h->height;
     out->core = record.core;
+    out->execution_hash = l->result.execution_hash;
     out->version = bft_header_version(h);
     out->tx_count = l->result.tx_count;
     out->skipped = l->result.skipped;

@@ -125,14 +125,18 @@ enum td_error node_chain_state_decode(struct bft_chain_state *out, struct td_byt
     return finish(&r);
 }
 
-#define VERSION_BARE (NODE_RECORD_VERSION + 1u)
+/* These are added to a record's version. */
+#define RECORD_BARE 1u
+#define RECORD_EXECUTION 2u
 
-void node_record_encode(uint8_t out[NODE_RECORD_BYTES], const struct node_record *r)
+void node_record_encode(uint8_t *out, const struct node_record *r)
 {
     const struct bft_result *x = &r->core.result;
     struct td_writer w;
-    td_writer_init(&w, out, NODE_RECORD_BYTES);
-    td_put_u8(&w, r->bare ? VERSION_BARE : NODE_RECORD_VERSION);
+    td_writer_init(&w, out, node_record_bytes(r));
+    const bool extended = w.cap > NODE_RECORD_BYTES;
+    td_put_u8(&w, (uint8_t)(NODE_RECORD_VERSION + (r->bare ? RECORD_BARE : 0u) +
+                            (extended ? RECORD_EXECUTION : 0u)));
     td_put_u64(&w, x->height);
     td_put_hash(&w, &x->block_hash);
     td_put_hash(&w, &x->state_commitment);
@@ -148,7 +152,26 @@ void node_record_encode(uint8_t out[NODE_RECORD_BYTES], const struct node_record
     put_u256(&w, &r->base_fee);
     td_put_u32(&w, r->payload_count);
     td_put_u32(&w, r->receipt_count);
+    if (extended) {
+        td_put_hash(&w, &r->execution.hash);
+        td_put_hash(&w, &r->execution.parent_hash);
+        td_put_hash(&w, &r->execution.state_root);
+        td_put_hash(&w, &r->execution.transactions_root);
+    }
     filled(&w);
+}
+
+void node_record_put_bare(struct store_chain *writer, const struct node_record *r)
+{
+    static const uint8_t NO_RECEIPTS[5] = {NODE_RECORD_VERSION};
+    uint8_t bytes[NODE_RECORD_BYTES_MAX];
+    TD_ASSERT(r->bare);
+    node_record_encode(bytes, r);
+    store_chain_put_executed(writer, r->core.result.height,
+                             td_bytes_of(bytes, node_record_bytes(r)),
+                             td_bytes_of(NO_RECEIPTS, sizeof NO_RECEIPTS));
+    if (!td_hash_is_zero(&r->execution.hash))
+        store_chain_put_alias(writer, &r->execution.hash, r->core.result.height);
 }
 
 enum td_error node_record_decode(struct node_record *out, struct td_bytes bytes)
@@ -156,9 +179,9 @@ enum td_error node_record_decode(struct node_record *out, struct td_bytes bytes)
     struct bft_result *x = &out->core.result;
     struct td_reader r;
     td_reader_init(&r, bytes.ptr, bytes.len);
-    uint8_t version = td_get_u8(&r);
-    out->bare = version == VERSION_BARE;
-    if (version != NODE_RECORD_VERSION && version != VERSION_BARE)
+    const uint32_t flags = td_get_u8(&r) - NODE_RECORD_VERSION;
+    out->bare = (flags & RECORD_BARE) != 0;
+    if (flags > (RECORD_BARE | RECORD_EXECUTION))
         td_reader_fail(&r, TD_E_CORRUPT);
     x->height = td_get_u64(&r);
     td_get_hash(&r, &x->block_hash);
@@ -175,7 +198,15 @@ enum td_error node_record_decode(struct node_record *out, struct td_bytes bytes)
     get_u256(&r, &out->base_fee);
     out->payload_count = td_get_u32(&r);
     out->receipt_count = td_get_u32(&r);
-    if (out->payload_count > TD_TXS_PER_BLOCK_MAX || out->receipt_count > out->payload_count)
+    out->execution = (struct node_execution){.hash = {{0}}};
+    if ((flags & RECORD_EXECUTION) != 0) {
+        td_get_hash(&r, &out->execution.hash);
+        td_get_hash(&r, &out->execution.parent_hash);
+        td_get_hash(&r, &out->execution.state_root);
+        td_get_hash(&r, &out->execution.transactions_root);
+    }
+    if (out->payload_count > TD_TXS_PER_BLOCK_MAX || out->receipt_count > out->payload_count ||
+        bytes.len != node_record_bytes(out))
         td_reader_fail(&r, TD_E_CORRUPT);
     return finish(&r);
 }
@@ -332,6 +363,7 @@ enum td_error node_cursor_decode(struct exec_cursor *c, struct exec_batch *b, st
 /* ---- receipts */
 
 #define SUCCESS_REBATED 2u
+#define SUCCESS_UNMINTED 4u /* is added */
 
 size_t node_receipts_bytes(const struct exec_result *r, uint32_t payload_count)
 {
@@ -360,15 +392,17 @@ static void put_log(struct td_writer *w, const struct exec_log *log)
 }
 
 static void put_receipt(struct td_writer *w, const struct exec_tx_result *x,
-                        const struct exec_u256 *rebate)
+                        const struct exec_block_env *env)
 {
     const struct exec_receipt *rc = &x->receipt;
+    const uint32_t success = rc->rebated ? SUCCESS_REBATED : rc->success ? 1u : 0u;
+    const bool unminted = rc->unminted && td_protocol_has_execution_hash(exec_env_version(env));
     td_put_u32(w, x->payload_index);
     td_put_hash(w, &x->hash);
     td_put_u8(w, rc->type);
-    td_put_u8(w, rc->rebated ? SUCCESS_REBATED : rc->success ? 1u : 0u);
+    td_put_u8(w, (uint8_t)(success + (unminted ? SUCCESS_UNMINTED : 0u)));
     if (rc->rebated)
-        put_u256(w, rebate);
+        put_u256(w, &env->rebate);
     td_put_u8(w, (uint8_t)rc->status);
     td_put_u64(w, rc->gas_used);
     td_put_u64(w, rc->native_used);
@@ -388,7 +422,7 @@ void node_receipts_encode(uint8_t *out, const struct exec_result *r, uint32_t pa
     td_put_u32(&w, r->tx_count);
     for (uint32_t i = 0; i < payload_count; i++) {
         if (r->txs[i].verdict == EXEC_TX_OK)
-            put_receipt(&w, &r->txs[i], &r->env.rebate);
+            put_receipt(&w, &r->txs[i], &r->env);
     }
     filled(&w);
 }
@@ -423,7 +457,8 @@ static enum td_error get_receipt(struct td_reader *r, struct node_receipt *x,
     x->payload_index = td_get_u32(r);
     td_get_hash(r, &x->hash);
     x->type = td_get_u8(r);
-    const uint8_t success = td_get_u8(r);
+    const uint32_t flags = td_get_u8(r), success = flags & ~SUCCESS_UNMINTED;
+    x->unminted = flags != success;
     x->success = success != 0;
     if (success == SUCCESS_REBATED)
         get_u256(r, &x->rebate);

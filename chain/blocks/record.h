@@ -18,6 +18,10 @@
  *
  * A rebated receipt has 2 for success, and its rebate (32) directly behind that.
  *
+ * From protocol version 4 on, a record has 2 added to its version and ends with execution hash,
+ * parentHash, stateRoot and transactionsRoot 4 * 32.  A receipt has 4 added to its success if its
+ * entry minted nothing.
+ *
  * Skipped transactions have no receipt; so what eth_ calls transactionIndex and logIndex counts
  * those that have one. */
 #pragma once
@@ -30,7 +34,8 @@
 #define NODE_ACCOUNT_BYTES 77u
 #define NODE_LEAF_BYTES 108u
 #define NODE_STATE_BYTES 21u
-#define NODE_RECORD_BYTES 305u
+#define NODE_RECORD_BYTES 305u /* before version 4 */
+#define NODE_RECORD_BYTES_MAX (NODE_RECORD_BYTES + 4u * TD_HASH_BYTES)
 #define NODE_CURSOR_BYTES 1446u /* of version 1 */
 #define NODE_CURSOR_EXTENSION_AT (NODE_CURSOR_BYTES + 37u)
 #define NODE_STREAM_BYTES 36u
@@ -45,6 +50,7 @@ struct node_record {
     uint64_t native_used;
     struct exec_u256 base_fee;
     uint32_t payload_count, receipt_count;
+    struct node_execution execution; /* zero before version 4 */
     bool bare; /* came with a snapshot: only what resultDigest binds is known, and the batch hash */
 };
 
@@ -60,7 +66,14 @@ void node_chain_state_encode(uint8_t out[NODE_STATE_BYTES], const struct bft_cha
 TD_MUST_CHECK enum td_error node_chain_state_decode(struct bft_chain_state *out,
                                                     struct td_bytes bytes);
 
-void node_record_encode(uint8_t out[NODE_RECORD_BYTES], const struct node_record *r);
+static inline size_t node_record_bytes(const struct node_record *r)
+{
+    return td_hash_is_zero(&r->execution.hash) ? NODE_RECORD_BYTES : NODE_RECORD_BYTES_MAX;
+}
+/* Fills out[node_record_bytes]. */
+void node_record_encode(uint8_t *out, const struct node_record *r);
+/* Puts a bare record with no receipts, between the writer's begin and commit. */
+void node_record_put_bare(struct store_chain *writer, const struct node_record *r);
 TD_MUST_CHECK enum td_error node_record_decode(struct node_record *out, struct td_bytes bytes);
 
 static inline size_t node_cursor_bytes(uint32_t version)

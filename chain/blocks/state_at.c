@@ -85,7 +85,7 @@ static enum td_error old_hash(const struct node_chain *c, const struct exec_curs
         return TD_E_NOTFOUND;
     const enum td_error err = node_chain_point_at(c, number, &point);
     if (err == TD_OK)
-        exec_u256_from_be(out, point.cursor.block_hash.b, TD_HASH_BYTES);
+        exec_u256_from_be(out, exec_cursor_hash(&point.cursor)->b, TD_HASH_BYTES);
     return err;
 }
 

@@ -92,15 +92,13 @@ static bool put_code(void *ctx, const struct td_hash *hash, struct td_bytes code
 static void put_results(struct loading *l, const struct node_snapshot_head *h,
                         const struct td_hash *batch_hash)
 {
-    static const uint8_t none[5] = {NODE_RECORD_VERSION}; /* no receipts */
     for (uint32_t i = 0; i < NODE_SNAPSHOT_RESULTS; i++) {
         struct node_record record = {.core = {.result = h->results[i]}, .bare = true};
-        uint8_t bytes[NODE_RECORD_BYTES];
-        if (h->results[i].height == h->height)
+        if (h->results[i].height == h->height) {
             record.core.batch_hash = *batch_hash;
-        node_record_encode(bytes, &record);
-        store_chain_put_executed(l->db, h->results[i].height, td_bytes_of(bytes, sizeof bytes),
-                                 td_bytes_of(none, sizeof none));
+            record.execution.hash = h->cursor.execution_hash;
+        }
+        node_record_put_bare(l->db, &record);
     }
 }
 

@@ -297,7 +297,6 @@ enum td_error rebuild_put_chunks(struct rebuild *r, const struct node_l1_fetched
 static void put_stand_in(const struct work *w, const struct exec_cursor *cursor,
                          uint8_t header[BFT_HEADER_BYTES])
 {
-    static const uint8_t NO_RECEIPTS[5] = {NODE_RECORD_VERSION};
     struct store_chain *writer = w->r->writer;
     struct bft_header h = {
         .epoch = cursor->epoch,
@@ -314,19 +313,18 @@ static void put_stand_in(const struct work *w, const struct exec_cursor *cursor,
                             .priority_hash = cursor->inbox_acc},
                  .batch_hash = w->fetched->batch.hash},
         .base_fee = cursor->base_fee,
+        .execution = {.hash = cursor->execution_hash},
         .bare = true};
-    uint8_t state[NODE_STATE_BYTES], executed[NODE_RECORD_BYTES];
+    uint8_t state[NODE_STATE_BYTES];
     struct td_writer out;
     bft_header_set_version(&h, exec_cursor_version(cursor));
     td_writer_init(&out, header, BFT_HEADER_BYTES);
     bft_header_encode(&out, &h);
     node_chain_state_encode(state, &(struct bft_chain_state){.origin_ts = cursor->ts_ms});
-    node_record_encode(executed, &record);
     node_chain_note_version(writer, exec_cursor_version(cursor));
     store_chain_put_block(writer, h.height, &cursor->block_hash, &h.payload_root,
                           td_bytes_of(header, BFT_HEADER_BYTES), td_bytes_of(state, sizeof state));
-    store_chain_put_executed(writer, h.height, td_bytes_of(executed, sizeof executed),
-                             td_bytes_of(NO_RECEIPTS, sizeof NO_RECEIPTS));
+    node_record_put_bare(writer, &record);
 }
 
 /* One stand-in is enough, and the heights that a database has should have no gaps. */

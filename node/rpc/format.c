@@ -3,18 +3,10 @@
 #include <string.h>
 
 #include "base/core/rlp.h"
+#include "base/core/trie.h"
 #include "executor/inbox.h"
 #include "node/rpc/raw.h"
 #include "node/rpc/source.h"
-
-const struct td_hash NODE_RPC_NO_UNCLES = {{0x1d, 0xcc, 0x4d, 0xe8, 0xde, 0xc7, 0x5d, 0x7a,
-                                            0xab, 0x85, 0xb5, 0x67, 0xb6, 0xcc, 0xd4, 0x1a,
-                                            0xd3, 0x12, 0x45, 0x1b, 0x94, 0x8a, 0x74, 0x13,
-                                            0xf0, 0xa1, 0x42, 0xfd, 0x40, 0xd4, 0x93, 0x47}};
-const struct td_hash NODE_RPC_EMPTY_TRIE = {{0x56, 0xe8, 0x1f, 0x17, 0x1b, 0xcc, 0x55, 0xa6,
-                                             0xff, 0x83, 0x45, 0xe6, 0x92, 0xc0, 0xf8, 0x6e,
-                                             0x5b, 0x48, 0xe0, 0x1b, 0x99, 0x6c, 0xad, 0xc0,
-                                             0x01, 0x62, 0x2f, 0xb5, 0xe3, 0x63, 0xb4, 0x21}};
 
 /* ---- members */
 
@@ -191,7 +183,7 @@ void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
 
 struct node_rpc_site node_rpc_site_of(const struct node_block *block)
 {
-    return (struct node_rpc_site){.block_hash = &block->hash,
+    return (struct node_rpc_site){.block_hash = &block->execution.hash,
                                   .height = block->header.height,
                                   .timestamp_s = block->header.ts_ms / 1000u,
                                   .base_fee = &block->base_fee};
@@ -337,14 +329,20 @@ enum td_error node_rpc_put_block_receipt(struct node_text *t, const struct node_
 
 /* ---- blocks */
 
-static void put_constants(struct node_text *t, uint64_t gas_limit)
+static void put_constants(struct node_text *t, const struct exec_eth_header *h)
 {
-    put_hash(t, "sha3Uncles", &NODE_RPC_NO_UNCLES);
+    put_hash(t, "sha3Uncles", &EXEC_ETH_NO_UNCLES);
     put_quantity(t, "difficulty", 0);
     put_quantity(t, "totalDifficulty", 0);
     node_text_key(t, "extraData");
-    node_text_hex(t, NULL, 0);
-    put_quantity(t, "gasLimit", gas_limit);
+    node_text_hex(t, h->consensus_hash.b, td_hash_is_zero(&h->consensus_hash) ? 0 : TD_HASH_BYTES);
+    put_quantity(t, "gasLimit", h->gas_limit);
+}
+
+static const struct td_hash *state_root_of(const struct node_block *b)
+{
+    return node_block_has_eth_header(b) ? &b->execution.state_root
+                                        : &b->exec.result.state_commitment;
 }
 
 static void put_mints(struct node_text *t, const struct node_rpc_mints *mints)
@@ -378,6 +376,7 @@ static void put_extras(struct node_text *t, const struct node_block *b,
     node_text_key(t, "endsBatch");
     node_text_bool(t, b->header.end_batch);
     put_hash(t, "payloadRoot", &b->header.payload_root);
+    put_hash(t, "stateCommitment", &r->state_commitment);
     put_hash(t, "messagesRoot", &r->messages_root);
     put_hash(t, "daCommitment", &r->da_commitment);
     put_quantity(t, "l1Block", b->header.origin.number);
@@ -386,31 +385,34 @@ static void put_extras(struct node_text *t, const struct node_block *b,
     node_text_close(t, '}');
 }
 
-void node_rpc_header_of(struct node_rpc_header *out, const struct node_rpc_backend *backend,
+void node_rpc_header_of(struct exec_eth_header *out, const struct node_rpc_backend *backend,
                         const struct node_block *b)
 {
     const struct bft_header *h = &b->header;
-    const struct node_genesis *g = backend->genesis;
     const struct exec_block_env setting = node_rpc_block_setting(backend, h->height, &h->prev_hash);
     const bool empty = b->receipt_count == 0;
-    *out = (struct node_rpc_header){
-        .parent_hash = h->prev_hash,
-        .state_root = h->height == 0 ? g->state_commitment : b->exec.result.state_commitment,
+    *out = (struct exec_eth_header){
+        .parent_hash = b->execution.parent_hash,
+        .state_root = *state_root_of(b),
         /* Clients take a root other than the empty trie's for the promise of transactions. */
-        .transactions_root = empty ? NODE_RPC_EMPTY_TRIE : h->payload_root,
-        .receipts_root = empty ? NODE_RPC_EMPTY_TRIE : b->exec.result.receipts_root,
+        .transactions_root = empty ? TD_TRIE_EMPTY_ROOT : h->payload_root,
+        .receipts_root = empty ? TD_TRIE_EMPTY_ROOT : b->exec.result.receipts_root,
         .miner = setting.coinbase,
         .number = h->height,
         .gas_limit = setting.gas_limit,
         .gas_used = b->gas_used,
         .timestamp_s = h->ts_ms / 1000u,
         .base_fee = b->base_fee};
+    if (node_block_has_eth_header(b)) {
+        out->transactions_root = b->execution.transactions_root;
+        out->consensus_hash = b->hash;
+    }
     node_rpc_bloom(&out->bloom, b->receipts, b->receipt_count);
     exec_u256_to_be(out->mix_hash.b, &setting.prev_randao);
 }
 
 void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
-                         const struct node_rpc_header *h)
+                         const struct exec_eth_header *h)
 {
     static const uint8_t ZEROS[8];
     put_hash(t, "hash", hash);
@@ -428,17 +430,17 @@ void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
     put_addr(t, "miner", &h->miner);
     node_text_key(t, "nonce");
     node_text_hex(t, ZEROS, sizeof ZEROS);
-    put_constants(t, h->gas_limit);
+    put_constants(t, h);
 }
 
-static struct node_rpc_header put_head_members(struct node_text *t,
+static struct exec_eth_header put_head_members(struct node_text *t,
                                                const struct node_rpc_backend *backend,
                                                const struct node_block *b,
                                                const struct node_rpc_mints *mints)
 {
-    struct node_rpc_header header;
+    struct exec_eth_header header;
     node_rpc_header_of(&header, backend, b);
-    node_rpc_put_header(t, &b->hash, &header);
+    node_rpc_put_header(t, &b->execution.hash, &header);
     put_extras(t, b, mints);
     return header;
 }
@@ -454,7 +456,7 @@ void node_rpc_put_head(struct node_text *t, const struct node_rpc_backend *backe
 void node_rpc_put_block_members(struct node_text *t, const struct node_rpc_backend *backend,
                                 const struct node_block *block, const struct node_rpc_mints *mints)
 {
-    const struct node_rpc_header header = put_head_members(t, backend, block, mints);
+    const struct exec_eth_header header = put_head_members(t, backend, block, mints);
     /* The exact figure would need the payload, which polling for blocks should not load. */
     const uint64_t tx_bytes = block->receipt_count == 0 ? 0 : block->header.payload_bytes;
     put_quantity(t, "size", node_rpc_block_size(&header, tx_bytes));
@@ -483,7 +485,7 @@ enum td_error node_rpc_block_tx(struct exec_tx *out, const struct node_genesis *
         if (op.kind != EXEC_INBOX_RAW) {
             exec_inbox_tx(out, &op, &receipt->hash);
             out->chain_id = g->chain_id;
-            if (!node_rpc_deposit_minted(&op, receipt))
+            if (!node_rpc_deposit_minted(block, &op, receipt))
                 out->mint = exec_u256_of(0);
             return TD_OK;
         }
@@ -531,7 +533,6 @@ void node_rpc_put_pending(struct node_text *t, const struct node_rpc_backend *ba
                           uint64_t now_ms)
 {
     static const struct exec_bloom EMPTY;
-    const struct node_genesis *g = backend->genesis;
     const struct exec_block_env setting =
         node_rpc_block_setting(backend, block->header.height + 1u, &block->hash);
     struct td_hash randao;
@@ -541,24 +542,22 @@ void node_rpc_put_pending(struct node_text *t, const struct node_rpc_backend *ba
     put_null(t, "hash");
     put_null(t, "nonce");
     put_null(t, "miner");
-    put_hash(t, "parentHash", &block->hash);
+    put_hash(t, "parentHash", &block->execution.hash);
     put_quantity(t, "number", block->header.height + 1u);
     put_quantity(t, "timestamp", ts_ms / 1000u);
     put_quantity(t, "gasUsed", 0);
     put_u256(t, "baseFeePerGas", base_fee);
-    put_hash(t, "transactionsRoot", &NODE_RPC_EMPTY_TRIE);
-    put_hash(t, "stateRoot",
-             block->header.height == 0 ? &g->state_commitment
-                                       : &block->exec.result.state_commitment);
-    put_hash(t, "receiptsRoot", &NODE_RPC_EMPTY_TRIE);
+    put_hash(t, "transactionsRoot", &TD_TRIE_EMPTY_ROOT);
+    put_hash(t, "stateRoot", state_root_of(block));
+    put_hash(t, "receiptsRoot", &TD_TRIE_EMPTY_ROOT);
     node_text_key(t, "logsBloom");
     node_text_hex(t, EMPTY.b, sizeof EMPTY.b);
     put_hash(t, "mixHash", &randao);
-    put_constants(t, setting.gas_limit);
-    const struct node_rpc_header sized = {.number = block->header.height + 1u,
+    const struct exec_eth_header sized = {.number = block->header.height + 1u,
                                           .gas_limit = setting.gas_limit,
                                           .timestamp_s = ts_ms / 1000u,
                                           .base_fee = *base_fee};
+    put_constants(t, &sized);
     put_quantity(t, "size", node_rpc_block_size(&sized, 0));
     node_text_key(t, "transactions");
     node_text_open(t, '[');

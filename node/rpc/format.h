@@ -2,11 +2,8 @@
  * specification; what Tandem adds stands under "tandem". */
 #pragma once
 
-#include "executor/receipt.h"
+#include "executor/ethereum.h"
 #include "node/rpc/requests.h"
-
-/* keccak of an empty list of uncles; the root of a trie with nothing in it. */
-extern const struct td_hash NODE_RPC_NO_UNCLES, NODE_RPC_EMPTY_TRIE;
 
 /* Where a transaction was executed. */
 struct node_rpc_site {
@@ -31,20 +28,12 @@ void node_rpc_put_receipt_members(struct node_text *t, const struct node_rpc_bac
 void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
                       const struct node_receipt *receipt, uint32_t log);
 
-/* The fields of Ethereum's header that are not constants here. */
-struct node_rpc_header {
-    struct td_hash parent_hash, state_root, transactions_root, receipts_root, mix_hash;
-    struct td_addr miner;
-    struct exec_bloom bloom;
-    uint64_t number, gas_limit, gas_used, timestamp_s;
-    struct exec_u256 base_fee;
-};
 /* `block` with receipts. */
-void node_rpc_header_of(struct node_rpc_header *out, const struct node_rpc_backend *backend,
+void node_rpc_header_of(struct exec_eth_header *out, const struct node_rpc_backend *backend,
                         const struct node_block *block);
 /* As members of an open object. */
 void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
-                         const struct node_rpc_header *h);
+                         const struct exec_eth_header *h);
 
 /* What newHeads sends.  `block` with receipts. */
 void node_rpc_put_head(struct node_text *t, const struct node_rpc_backend *backend,

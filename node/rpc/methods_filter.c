@@ -232,7 +232,7 @@ static void read_filter(struct node_rpc_call *c)
         struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
         if (node_rpc_load(c, n, false, false, &block) == TD_OK) {
             node_text_item(&c->out);
-            node_text_hex(&c->out, block.hash.b, TD_HASH_BYTES);
+            node_text_hex(&c->out, block.execution.hash.b, TD_HASH_BYTES);
         }
         td_arena_rewind(&c->worker->arena, mark);
     }

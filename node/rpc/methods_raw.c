@@ -46,7 +46,7 @@ static void put_raw(struct node_rpc_call *c, struct td_bytes raw)
 
 static struct td_bytes header_of(struct node_rpc_call *c, const struct node_block *block)
 {
-    struct node_rpc_header header;
+    struct exec_eth_header header;
     node_rpc_header_of(&header, &c->rpc->backend, block);
     return node_rpc_raw_header(&header, &c->worker->arena);
 }

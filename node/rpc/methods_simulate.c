@@ -32,7 +32,7 @@ struct block {
     struct td_bytes *raw_txs, *raw_receipts;
     struct node_simulator_result *results;
     struct exec_usage used;
-    struct node_rpc_header header;
+    struct exec_eth_header header;
     struct td_hash hash;
     uint64_t size;
 };
@@ -160,8 +160,8 @@ static enum td_error seal(struct simulation *s, struct block *b)
 {
     struct td_arena *arena = &s->c->worker->arena;
     const struct exec_block_env *env = &s->evm.env;
-    struct node_rpc_header *h = &b->header;
-    *h = (struct node_rpc_header){.parent_hash = s->cursor.block_hash,
+    struct exec_eth_header *h = &b->header;
+    *h = (struct exec_eth_header){.parent_hash = *exec_cursor_hash(&s->cursor),
                                   .miner = env->coinbase,
                                   .number = env->number,
                                   .gas_limit = env->gas_limit,
@@ -175,14 +175,11 @@ static enum td_error seal(struct simulation *s, struct block *b)
     enum td_error err = td_trie_list_root(&h->transactions_root, b->raw_txs, b->count, arena);
     if (err == TD_OK)
         err = td_trie_list_root(&h->receipts_root, b->raw_receipts, b->count, arena);
-    const struct td_bytes header = node_rpc_raw_header(h, arena);
     uint64_t tx_bytes = 0;
     for (uint32_t i = 0; i < b->count; i++)
         tx_bytes += node_rpc_listed_tx_bytes(b->raw_txs[i]);
     b->size = node_rpc_block_size(h, tx_bytes);
-    if (header.ptr == NULL)
-        return TD_E_NOSPACE;
-    td_keccak256(&b->hash, header.ptr, header.len);
+    exec_eth_header_hash(&b->hash, h);
     return err;
 }
 
@@ -316,7 +313,7 @@ static void advance(struct simulation *s, const struct block *b)
     params.gas_limit = s->gas_limit = b->header.gas_limit;
     s->coinbase = b->header.miner;
     s->cursor.number = b->header.number;
-    s->cursor.block_hash = b->hash;
+    s->cursor.block_hash = s->cursor.execution_hash = b->hash;
     s->cursor.base_fee = b->header.base_fee;
     exec_fee_advance(&s->cursor, &params, &b->used);
 }
@@ -337,9 +334,10 @@ static void run_block(struct simulation *s, const json_t *v)
         (void)went_well(s, TD_E_NOSPACE);
         return;
     }
-    bool good = read_env(s, node_rpc_member(v, "blockOverrides")) &&
-                read_state_overrides(s, &overrides, node_rpc_member(v, "stateOverrides")) &&
-                went_well(s, node_simulator_block(&s->evm, &s->cursor.block_hash, &overrides));
+    bool good =
+        read_env(s, node_rpc_member(v, "blockOverrides")) &&
+        read_state_overrides(s, &overrides, node_rpc_member(v, "stateOverrides")) &&
+        went_well(s, node_simulator_block(&s->evm, exec_cursor_hash(&s->cursor), &overrides));
     for (uint32_t i = 0; good && i < b.count; i++)
         good = run_call(s, &b, i, json_array_get(calls, i));
     if (good && went_well(s, seal(s, &b))) {

@@ -319,6 +319,8 @@ static void put_cursor(struct node_text *t, const struct exec_cursor *x)
         node_text_key(t, "offChainLeafCount");
         node_text_quantity(t, x->off_tree.leaf_count);
     }
+    if (td_protocol_has_execution_hash(exec_cursor_version(x)))
+        node_text_put_hex(t, "executionHash", x->execution_hash.b, TD_HASH_BYTES);
 }
 
 /* What EIP-1186 has no field for.  A code never changes under its hash, so hashing it does not have

@@ -370,7 +370,7 @@ static void put_finality(struct node_rpc_call *c, const struct node_block *block
                                                   : "final";
     node_text_open(&c->out, '{');
     put_quantity(&c->out, "blockNumber", height);
-    put_hash(&c->out, "blockHash", &block->hash);
+    put_hash(&c->out, "blockHash", &block->execution.hash);
     put_name(&c->out, "stage", stage);
     put_bool(&c->out, "final", true); /* what is shown at all has a quorum's commit votes */
     put_bool(&c->out, "attested", height <= attested);

@@ -4,8 +4,6 @@
 
 #include "base/core/rlp.h"
 
-/* The bloom, seven hashes and numbers of 32 bytes, and short fields. */
-#define HEADER_BYTES_MAX 768u
 #define RLP_LIST_FIRST 0xc0u
 
 static struct td_writer writer_in(struct td_arena *arena, size_t bytes)
@@ -21,61 +19,11 @@ static struct td_bytes written(const struct td_writer *w)
     return w->err == TD_OK ? td_bytes_of(w->ptr, w->len) : td_bytes_of(NULL, 0);
 }
 
-static void put_hash(struct td_writer *w, const struct td_hash *hash)
+struct td_bytes node_rpc_raw_header(const struct exec_eth_header *h, struct td_arena *arena)
 {
-    td_rlp_put_bytes(w, hash->b, TD_HASH_BYTES);
-}
-
-static void put_u256(struct td_writer *w, const struct exec_u256 *v)
-{
-    struct td_wei wei;
-    memcpy(wei.limb, v->w, sizeof wei.limb);
-    td_rlp_put_wei(w, &wei);
-}
-
-static void put_header_fields(struct td_writer *w, const struct node_rpc_header *h)
-{
-    static const uint8_t NONCE[8];
-    put_hash(w, &h->parent_hash);
-    put_hash(w, &NODE_RPC_NO_UNCLES);
-    td_rlp_put_bytes(w, h->miner.b, TD_ADDR_BYTES);
-    put_hash(w, &h->state_root);
-    put_hash(w, &h->transactions_root);
-    put_hash(w, &h->receipts_root);
-    td_rlp_put_bytes(w, h->bloom.b, sizeof h->bloom.b);
-    td_rlp_put_u64(w, 0); /* difficulty */
-    td_rlp_put_u64(w, h->number);
-    td_rlp_put_u64(w, h->gas_limit);
-    td_rlp_put_u64(w, h->gas_used);
-    td_rlp_put_u64(w, h->timestamp_s);
-    td_rlp_put_bytes(w, NONCE, 0); /* extraData */
-    put_hash(w, &h->mix_hash);
-    td_rlp_put_bytes(w, NONCE, sizeof NONCE);
-    put_u256(w, &h->base_fee);
-}
-
-struct td_bytes node_rpc_raw_header(const struct node_rpc_header *h, struct td_arena *arena)
-{
-    struct td_writer w = writer_in(arena, HEADER_BYTES_MAX);
-    const size_t list = td_rlp_list_begin(&w);
-    put_header_fields(&w, h);
-    td_rlp_list_end(&w, list);
+    struct td_writer w = writer_in(arena, EXEC_ETH_HEADER_BYTES_MAX);
+    exec_eth_header_encode(&w, h);
     return written(&w);
-}
-
-static void put_deposit(struct td_writer *w, const struct exec_tx *tx)
-{
-    td_put_u8(w, EXEC_TX_DEPOSIT);
-    const size_t list = td_rlp_list_begin(w);
-    put_hash(w, &tx->hash);
-    td_rlp_put_bytes(w, tx->sender.b, TD_ADDR_BYTES);
-    td_rlp_put_bytes(w, tx->to.b, tx->is_create ? 0 : TD_ADDR_BYTES);
-    put_u256(w, &tx->mint);
-    put_u256(w, &tx->value);
-    td_rlp_put_u64(w, tx->gas_limit);
-    td_rlp_put_u64(w, 0); /* isSystemTx */
-    td_rlp_put_bytes(w, tx->data.ptr, tx->data.len);
-    td_rlp_list_end(w, list);
 }
 
 struct td_bytes node_rpc_raw_tx(const struct exec_tx *tx, struct td_arena *arena)
@@ -83,7 +31,7 @@ struct td_bytes node_rpc_raw_tx(const struct exec_tx *tx, struct td_arena *arena
     /* That bound takes an authorization's parity for one byte; any word is well-formed there. */
     struct td_writer w = writer_in(arena, exec_tx_longest_bytes(tx) + 33u * (size_t)tx->auth_count);
     if (tx->type == EXEC_TX_DEPOSIT)
-        put_deposit(&w, tx);
+        exec_eth_deposit_encode(&w, tx);
     else
         exec_tx_encode(&w, tx);
     /* Unsigned, it ends in v, r and s of one byte each, and v is zero like the others. */
@@ -146,15 +94,15 @@ uint64_t node_rpc_listed_tx_bytes(struct td_bytes tx)
     return tx.ptr[0] >= RLP_LIST_FIRST ? tx.len : td_rlp_bytes_size(tx.ptr, tx.len);
 }
 
-uint64_t node_rpc_block_size(const struct node_rpc_header *h, uint64_t tx_bytes)
+uint64_t node_rpc_block_size(const struct exec_eth_header *h, uint64_t tx_bytes)
 {
     /* The roots of withdrawals, beacon block and requests, and two zeros for blob gas. */
     const size_t since_london = 3u * (1u + TD_HASH_BYTES) + 2u;
     const size_t empty_lists = 2; /* uncles and withdrawals */
-    uint8_t fields[HEADER_BYTES_MAX];
+    uint8_t header[EXEC_ETH_HEADER_BYTES_MAX];
     struct td_writer w;
-    td_writer_init(&w, fields, sizeof fields);
-    put_header_fields(&w, h);
-    return td_rlp_list_size(td_rlp_list_size(w.len + since_london) + td_rlp_list_size(tx_bytes) +
-                            empty_lists);
+    td_writer_init(&w, header, sizeof header);
+    exec_eth_header_encode(&w, h);
+    /* With those fields, the list's length still takes two bytes. */
+    return td_rlp_list_size(w.len + since_london + td_rlp_list_size(tx_bytes) + empty_lists);
 }

@@ -53,7 +53,7 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
                                      .recoverer = &recoverer,
                                      .close = close_block,
                                      .vm_bytes = exec_block_vm_bytes(&b->genesis->params),
-                                     .execution_hash = hashed ? &block->hash : NULL,
+                                     .execution_hash = hashed ? &block->execution.hash : NULL,
                                      .tracer = next};
     const size_t room = bft_header_version(&block->header) == 1u ? STATE_BYTES + ports.vm_bytes
                                                                  : EXEC_BLOCK_ARENA_BYTES;

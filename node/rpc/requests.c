@@ -73,8 +73,11 @@ bool node_rpc_request_is_refunded(struct node_rpc_call *c, const struct node_blo
     return refunded;
 }
 
-bool node_rpc_deposit_minted(const struct exec_inbox_op *op, const struct node_receipt *receipt)
+bool node_rpc_deposit_minted(const struct node_block *block, const struct exec_inbox_op *op,
+                             const struct node_receipt *receipt)
 {
+    if (td_protocol_has_execution_hash(bft_header_version(&block->header)))
+        return !receipt->unminted;
     if (op->kind == EXEC_INBOX_REFUNDABLE)
         return receipt->success;
     /* A deposit that runs publishes its sender's nonce.  One that a full state has no leaf for

@@ -29,8 +29,10 @@ TD_MUST_CHECK enum td_error node_rpc_request_locate(struct node_rpc_call *c, str
 bool node_rpc_request_is_refunded(struct node_rpc_call *c, const struct node_block *block,
                                   const struct td_hash *hash);
 
-/* Returns whether the deposit with this receipt minted its value. */
-bool node_rpc_deposit_minted(const struct exec_inbox_op *op, const struct node_receipt *receipt);
+/* Returns whether the deposit with this receipt minted its value.  Receipts before version 4 do
+ * not say, and a mint that would have overflowed the balance counts there. */
+bool node_rpc_deposit_minted(const struct node_block *block, const struct exec_inbox_op *op,
+                             const struct node_receipt *receipt);
 
 /* Ether that came with forced transactions.  It goes to whoever made the request on L1, even if
  * the transaction is skipped, so no transaction of the block shows it. */

@@ -16,7 +16,7 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
         node_rpc_fail_pruned(c, number);
     if (err != TD_OK)
         return err;
-    *hash = block.hash;
+    *hash = block.execution.hash;
     const struct exec_header h = {.version = bft_header_version(&block.header),
                                   .number = number,
                                   .ts_ms = block.header.ts_ms,
@@ -43,7 +43,7 @@ static enum td_error env_next(struct node_rpc_call *c, struct node_rpc_stage *s)
     uint64_t now = td_clock_wall_ms(&c->rpc->backend.clock), least = point.cursor.ts_ms + 1u;
     exec_call_env_next(&s->env, &c->rpc->backend.genesis->params, &point.cursor,
                        now > least ? now : least);
-    s->parent = point.cursor.block_hash;
+    s->parent = *exec_cursor_hash(&point.cursor);
     return TD_OK;
 }
 

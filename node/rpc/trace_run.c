@@ -224,7 +224,7 @@ bool node_rpc_trace_block(struct node_rpc_call *c, const struct node_block *bloc
                                     .upgrades = bft_header_version(&block->header) - 1u,
                                     .coinbase = setting.coinbase,
                                     .base_fee = block->base_fee,
-                                    .block_hash = &block->hash};
+                                    .block_hash = &block->execution.hash};
     const struct node_rpc_watcher watcher = {.self = &b, .before = &b.before, .next = next};
     return node_rpc_replay(c, block, &watcher);
 }
@@ -317,7 +317,7 @@ void node_rpc_trace_midway(struct node_rpc_call *c, struct node_rpc_stage *stage
         return;
     if (index > 0 && index >= block.receipt_count) {
         char hash[TD_HASH_TEXT_BYTES];
-        td_hash_print(hash, &block.hash);
+        td_hash_print(hash, &block.execution.hash);
         node_rpc_fail(c, NODE_RPC_SERVER,
                       "transaction index %" PRIu64
                       " out of range for block %s: it has %u transactions",

@@ -76,7 +76,7 @@ static void remember(struct node_shell *s, const struct exec_job *e)
                                              .round = e->header.round,
                                              .ts_ms = e->header.ts_ms,
                                              .gas_used = e->out->gas_used,
-                                             .hash = e->hash,
+                                             .hash = e->out->execution_hash,
                                              .txs = e->out->tx_count};
     if (set != NULL && e->header.proposer < set->count)
         t->recent[0].proposer = set->v[e->header.proposer].addr;

@@ -19,7 +19,7 @@
 /* Each log counts towards the block's memory meter. */
 #define LOGS_MAX (EXEC_BLOCK_METER_MAX / EXEC_MEMORY_LOG)
 
-_Static_assert(BFT_HEADER_BYTES + NODE_STATE_BYTES + NODE_RECORD_BYTES + sizeof(uint64_t) <=
+_Static_assert(BFT_HEADER_BYTES + NODE_STATE_BYTES + NODE_RECORD_BYTES_MAX + sizeof(uint64_t) <=
                    RECORD_ROOM / 2u,
                "half is left for alignment");
 _Static_assert(RECORD_ROOM + TD_PAYLOAD_BYTES_MAX + STORE_CHAIN_BYTES_MAX +

@@ -63,6 +63,84 @@ static struct td_hash hash_in(const struct dev_record *r, uint64_t height)
     return hash;
 }
 
+static struct td_hash execution_hash_in(const struct dev_record *r, uint64_t height)
+{
+    if (height == r->block.header.height)
+        return r->block.execution.hash;
+    return r->hashed_from != 0 && height >= r->hashed_from ? r->run_hashes[height - r->hashed_from]
+                                                           : hash_in(r, height);
+}
+
+/* Gives a block of the record, without reading its own execution hash from the run's. */
+static struct node_block block_in(const struct dev_record *r, uint64_t height)
+{
+    struct node_block b = r->block;
+    if (height > b.header.height) {
+        b.header.ts_ms += (height - b.header.height) * r->step_ms;
+        b.header.height = b.header.round = height;
+        b.header.prev_hash = hash_in(r, height - 1u);
+        b.hash = hash_in(r, height);
+        b.execution.parent_hash = execution_hash_in(r, height - 1u);
+    }
+    return b;
+}
+
+static void hash_header(struct td_hash *out, const struct node_block *b,
+                        const struct dev_setting *setting, const struct exec_bloom *bloom)
+{
+    struct exec_eth_header h = {.parent_hash = b->execution.parent_hash,
+                                .state_root = b->execution.state_root,
+                                .transactions_root = b->execution.transactions_root,
+                                .receipts_root = b->exec.result.receipts_root,
+                                .miner = setting->coinbase,
+                                .bloom = *bloom,
+                                .number = b->header.height,
+                                .gas_limit = setting->gas_limit,
+                                .gas_used = b->gas_used,
+                                .timestamp_s = b->header.ts_ms / 1000u,
+                                .base_fee = b->base_fee,
+                                .consensus_hash = b->hash};
+    if (setting->has_randao)
+        exec_u256_to_be(h.mix_hash.b, &setting->randao);
+    else
+        td_keccak256(&h.mix_hash, b->header.prev_hash.b, TD_HASH_BYTES);
+    exec_eth_header_hash(out, &h);
+}
+
+void dev_record_seal(struct dev_record *r, const struct exec_bloom *bloom)
+{
+    struct node_block *b = &r->block;
+    r->after.block_hash = b->execution.hash = b->hash;
+    if (td_protocol_has_execution_hash(exec_cursor_version(&r->after))) {
+        exec_eth_state_root(&b->execution.state_root, &r->after);
+        hash_header(&b->execution.hash, b, &r->setting, bloom);
+        r->after.execution_hash = b->execution.hash;
+    }
+    exec_cursor_commit(&b->exec.result.state_commitment, &r->after);
+}
+
+enum td_error dev_chain_repeat(struct dev_chain *c, uint64_t more, uint64_t step_ms)
+{
+    static const struct exec_bloom NO_LOGS;
+    struct dev_record *r = &c->records[c->count - 1u];
+    TD_ASSERT(r->memory == NULL && r->last == r->block.header.height && more > 0);
+    r->step_ms = step_ms;
+    if (node_block_has_eth_header(&r->block)) {
+        const uint64_t count = more < DEV_RUN_HEADERS_MAX ? more : DEV_RUN_HEADERS_MAX;
+        struct td_hash *hashes = malloc(count * sizeof *hashes);
+        if (hashes == NULL)
+            return TD_E_NOMEM;
+        r->run_hashes = r->memory = hashes;
+        r->hashed_from = r->last + more + 1u - count;
+        for (uint64_t i = 0; i < count; i++) {
+            const struct node_block b = block_in(r, r->hashed_from + i);
+            hash_header(&hashes[i], &b, &r->setting, &NO_LOGS);
+        }
+    }
+    r->last += more;
+    return TD_OK;
+}
+
 struct exec_cursor dev_chain_cursor(const struct dev_chain *c, uint64_t height)
 {
     const struct dev_record *r = dev_chain_record(c, height);
@@ -70,6 +148,8 @@ struct exec_cursor dev_chain_cursor(const struct dev_chain *c, uint64_t height)
     struct exec_cursor cursor = r->after;
     cursor.ts_ms += (height - cursor.number) * r->step_ms;
     cursor.block_hash = hash_in(r, height);
+    if (td_protocol_has_execution_hash(exec_cursor_version(&cursor)))
+        cursor.execution_hash = execution_hash_in(r, height);
     cursor.number = height;
     if (height < r->last) /* a test may have set the fee that follows the last of these blocks */
         cursor.base_fee = r->block.base_fee;
@@ -95,32 +175,42 @@ enum td_error dev_chain_block(struct dev_chain *c, uint64_t height, struct td_ar
     const struct dev_record *r = dev_chain_record(c, height);
     if (r == NULL)
         return dev_chain_is_forked(c, height) ? forked_block(c, height, out) : TD_E_NOTFOUND;
-    *out = r->block;
-    if (height > r->block.header.height) {
-        out->header.ts_ms += (height - out->header.height) * r->step_ms;
-        out->header.height = out->header.round = height;
-        out->header.prev_hash = hash_in(r, height - 1u);
-        out->hash = hash_in(r, height);
-    }
+    *out = block_in(r, height);
+    out->execution.hash = execution_hash_in(r, height);
     return arena == NULL || out->payload_count == 0
                ? TD_OK
                : node_receipts_decode(&out->receipts, &out->receipt_count, r->receipts, arena);
 }
 
+static bool find_consensus_hash(const struct dev_record *r, const struct td_hash *hash,
+                                uint64_t *height)
+{
+    uint64_t place = 0;
+    if (memcmp(hash->b, r->block.hash.b, SHARED_HASH_BYTES) != 0)
+        return false;
+    for (size_t i = SHARED_HASH_BYTES; i < TD_HASH_BYTES; i++)
+        place = place << 8 | (uint8_t)(hash->b[i] ^ r->block.hash.b[i]);
+    *height = r->block.header.height + place;
+    return place <= r->last - r->block.header.height;
+}
+
+static bool find_execution_hash(const struct dev_record *r, const struct td_hash *hash,
+                                uint64_t *height)
+{
+    for (*height = r->last; r->hashed_from != 0 && *height >= r->hashed_from; --*height)
+        if (td_hash_eq(hash, &r->run_hashes[*height - r->hashed_from]))
+            return true;
+    *height = r->block.header.height;
+    return td_hash_eq(hash, &r->block.execution.hash);
+}
+
 /* Tests ask for what they have just made, so both searches begin with the newest. */
 enum td_error dev_chain_height(struct dev_chain *c, const struct td_hash *hash, uint64_t *height)
 {
-    for (uint32_t n = c->count; n > 0; n--) {
-        const struct dev_record *r = &c->records[n - 1u];
-        uint64_t place = 0;
-        if (memcmp(hash->b, r->block.hash.b, SHARED_HASH_BYTES) != 0)
-            continue;
-        for (size_t i = SHARED_HASH_BYTES; i < TD_HASH_BYTES; i++)
-            place = place << 8 | (uint8_t)(hash->b[i] ^ r->block.hash.b[i]);
-        *height = r->block.header.height + place;
-        if (place <= r->last - r->block.header.height)
+    for (uint32_t n = c->count; n > 0; n--)
+        if (find_consensus_hash(&c->records[n - 1u], hash, height) ||
+            find_execution_hash(&c->records[n - 1u], hash, height))
             return TD_OK;
-    }
     return c->forked ? dev_fork_height(&c->fork, hash, false, height) : TD_E_NOTFOUND;
 }
 
@@ -254,7 +344,7 @@ bool dev_chain_ring_slot(struct dev_chain *c, uint64_t number, const struct exec
     const enum td_error loaded = dev_chain_block(c, height, NULL, &block);
     *out = exec_u256_of(0);
     if (loaded == TD_OK)
-        exec_u256_from_be(out, block.hash.b, TD_HASH_BYTES);
+        exec_u256_from_be(out, block.execution.hash.b, TD_HASH_BYTES);
     else
         *err = loaded;
     return true;

@@ -18,17 +18,23 @@ struct dev_setting {
     struct exec_u256 randao;
 };
 
-/* A block, or a run of empty blocks that differ only in number, time and hash. */
+/* Each Ethereum header names the hash of the one before, so a run's hashes cannot be skipped.  Only
+ * so many of its last blocks get such a header; the others are served like escape blocks. */
+#define DEV_RUN_HEADERS_MAX 65536u
+
+/* A block, or a run of empty blocks that differ only in number, time and hashes. */
 struct dev_record {
     struct node_block block;  /* the first; without `receipts` */
     struct exec_cursor after; /* it */
     struct dev_setting setting;
-    uint64_t last;    /* number of the last block */
-    uint64_t step_ms; /* between the blocks of a run */
+    uint64_t last;        /* number of the last block */
+    uint64_t step_ms;     /* between the blocks of a run */
+    uint64_t hashed_from; /* first of the run's later blocks that has an Ethereum header, or 0 */
     /* In `memory`, as is the payload. */
-    const struct td_hash *hashes; /* of the transactions */
-    struct td_bytes receipts;     /* as chain/blocks/record.h encodes them */
-    void *memory;                 /* owned */
+    const struct td_hash *run_hashes; /* the execution hashes from that block on */
+    const struct td_hash *hashes;     /* of the transactions */
+    struct td_bytes receipts;         /* as chain/blocks/record.h encodes them */
+    void *memory;                     /* owned */
 };
 
 struct dev_chain {
@@ -66,7 +72,7 @@ struct exec_cursor dev_chain_cursor(const struct dev_chain *c, uint64_t height);
 /* Loads a block, with its receipts unless `arena` is NULL.  Also TD_E_NOTFOUND, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error dev_chain_block(struct dev_chain *c, uint64_t height,
                                             struct td_arena *arena, struct node_block *out);
-/* Finds a block by its hash.  Also TD_E_NOTFOUND. */
+/* Finds a block by either hash.  Also TD_E_NOTFOUND. */
 TD_MUST_CHECK enum td_error dev_chain_height(struct dev_chain *c, const struct td_hash *hash,
                                              uint64_t *height);
 /* Finds a transaction among those that have a record. */
@@ -74,6 +80,11 @@ bool dev_chain_tx(const struct dev_chain *c, const struct td_hash *hash, uint64_
                   uint32_t *place);
 /* Gives the first block from `height` on whose record has transactions, or UINT64_MAX. */
 uint64_t dev_chain_next_filled(const struct dev_chain *c, uint64_t height);
+/* Completes the first block of a record, whose consensus hash, parents and roots are set, and the
+ * cursor after it: both get their hashes and commitments. */
+void dev_record_seal(struct dev_record *r, const struct exec_bloom *bloom);
+/* Makes the newest record, which is one empty block, a run with `more` blocks after that. */
+TD_MUST_CHECK enum td_error dev_chain_repeat(struct dev_chain *c, uint64_t more, uint64_t step_ms);
 /* Appends a record and takes its memory, also after an error. */
 TD_MUST_CHECK enum td_error dev_chain_add(struct dev_chain *c, const struct dev_record *record);
 /* Forgets the blocks above `height`, which has a record, and changes beyond the first `changes`. */

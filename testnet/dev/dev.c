@@ -30,6 +30,7 @@ static const char USAGE[] =
     "  --chain-id N        the chain id (the forked chain's, or 271828)\n"
     "  --accounts N        unlocked accounts with 10,000 ETH each, up to 1000 (20)\n"
     "  --timestamp N       the time of block 0 in Unix seconds (now)\n"
+    "  --protocol VERSION  4, or 3 for the block hashes and prices of that version (4)\n"
     "  --fork URL          begin with the state of a running Tandem chain\n"
     "  --fork-block N      after this block (its latest)\n"
     "  --quiet             print no line for each transaction\n"
@@ -40,7 +41,8 @@ static const char *const NAMESPACES[] = {"anvil",   "debug",  "erigon", "eth",  
                                          "trace",   "txpool", "web3"};
 
 struct flags {
-    const char *port, *host, *allowed_host, *chain_id, *accounts, *timestamp, *fork_block;
+    const char *port, *host, *allowed_host, *chain_id, *accounts, *timestamp, *protocol,
+        *fork_block;
 };
 
 /* ---- options */
@@ -59,13 +61,15 @@ static bool read_number(uint64_t *out, const struct node_cli *cli, const char *f
 static int read_options(struct dev *d, uint64_t *port, const struct node_cli *cli,
                         const struct flags *f)
 {
-    uint64_t accounts = ACCOUNTS_DEFAULT;
+    uint64_t accounts = ACCOUNTS_DEFAULT, version = EXEC_VERSION_MAX;
     d->timestamp = DEV_NOW;
     d->origin.height = DEV_FORK_LATEST;
     if (!read_number(port, cli, "--port", f->port, 0, UINT16_MAX) ||
         !read_number(&d->chain_id, cli, "--chain-id", f->chain_id, 1, DEV_NUMBER_MAX) ||
         !read_number(&accounts, cli, "--accounts", f->accounts, 1, DEV_ACCOUNTS_MAX) ||
         !read_number(&d->timestamp, cli, "--timestamp", f->timestamp, 0, DEV_NUMBER_MAX) ||
+        !read_number(&version, cli, "--protocol", f->protocol, TD_PROTOCOL_ENVELOPES,
+                     EXEC_VERSION_MAX) ||
         !read_number(&d->origin.height, cli, "--fork-block", f->fork_block, 0, DEV_NUMBER_MAX))
         return NODE_EXIT_USAGE;
     if (cli->setting_count > 0)
@@ -78,6 +82,10 @@ static int read_options(struct dev *d, uint64_t *port, const struct node_cli *cl
     if (d->origin.url != NULL && f->timestamp != NULL)
         return node_cli_fail(cli, stderr, NODE_EXIT_USAGE,
                              "a fork has its block's time: leave out --timestamp");
+    if (d->origin.url != NULL && f->protocol != NULL)
+        return node_cli_fail(cli, stderr, NODE_EXIT_USAGE,
+                             "a fork has its block's version: leave out --protocol");
+    d->version = (uint32_t)version;
     d->account_count = (uint32_t)accounts;
     d->quiet = d->quiet || cli->json;
     return NODE_EXIT_OK;
@@ -251,6 +259,7 @@ int testnet_dev_main(int argc, char **argv)
                                           {"--chain-id", .value = &f.chain_id},
                                           {"--accounts", .value = &f.accounts},
                                           {"--timestamp", .value = &f.timestamp},
+                                          {"--protocol", .value = &f.protocol},
                                           {"--fork", .value = &d.origin.url},
                                           {"--fork-block", .value = &f.fork_block},
                                           {"--quiet", .seen = &d.quiet}};

@@ -50,6 +50,7 @@ struct dev {
     /* From the command line. */
     uint64_t chain_id;  /* 0: the forked chain's, or else the local network's */
     uint64_t timestamp; /* of the genesis, or DEV_NOW */
+    uint32_t version;   /* of the protocol, unless the chain is forked */
     struct dev_origin origin;
     uint32_t account_count;
     struct td_secp_key keys[DEV_ACCOUNTS_MAX];
@@ -115,7 +116,8 @@ uint64_t dev_next_time(const struct dev *d);
 /* Sets what `setting` decides in *env. */
 void dev_setting_apply(const struct dev_setting *setting, struct exec_block_env *env);
 /* Mines `count` blocks, the first at `time` and the others `step` seconds apart, none of them after
- * DEV_NUMBER_MAX.  Cost: that of the pool, and of a few hundred empty blocks at most. */
+ * DEV_NUMBER_MAX.  Cost: that of the pool, of a few hundred empty blocks, and of hashing
+ * DEV_RUN_HEADERS_MAX headers at most. */
 TD_MUST_CHECK enum td_error dev_mine(struct dev *d, uint64_t count, uint64_t time, uint64_t step);
 /* Mines as long as a transaction of the pool can run.  If `sent` (or NULL) leaves the pool without
  * a receipt, *verdict says why. */

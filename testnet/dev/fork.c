@@ -133,9 +133,11 @@ static enum td_error finish(struct dev_fork *f, const struct node_json *j, json_
 
 /* ---- blocks */
 
-static void read_header(struct node_json *j, const json_t *in, struct node_block *out,
-                        struct exec_chain *params)
+/* Sets what *f has of its block. */
+static void read_header(struct node_json *j, const json_t *in, struct dev_fork *f)
 {
+    struct node_block *out = &f->block;
+    struct td_hash mix = {{0}};
     const json_t *more = node_json_object(j, in, "tandem");
     const uint64_t version = node_json_u64(j, more, "protocolVersion");
     *out = (struct node_block){.header = {.height = node_json_u64(j, in, "number"),
@@ -143,10 +145,14 @@ static void read_header(struct node_json *j, const json_t *in, struct node_block
                                           .epoch = node_json_u64(j, more, "epoch")},
                                .executed = true,
                                .gas_used = node_json_u64(j, in, "gasUsed")};
-    node_json_hash(j, in, "hash", &out->hash);
-    node_json_hash(j, in, "parentHash", &out->header.prev_hash);
+    const bool has_extra = json_string_length(json_object_get(in, "extraData")) > strlen("0x");
+    node_json_hash(j, in, has_extra ? "extraData" : "hash", &out->hash);
+    node_json_hash(j, in, "hash", &out->execution.hash);
+    node_json_hash(j, in, "parentHash", &out->execution.parent_hash);
+    node_json_hash(j, in, "mixHash", &mix);
+    exec_u256_from_be(&f->randao, mix.b, TD_HASH_BYTES);
     node_json_u256(j, in, "baseFeePerGas", &out->base_fee);
-    node_json_addr(j, in, "miner", &params->fee_vault);
+    node_json_addr(j, in, "miner", &f->params.fee_vault);
     if (version - 1u >= EXEC_VERSION_MAX)
         node_json_fail(j, "protocolVersion", "unknown to this release");
     else if (out->header.height > DEV_NUMBER_MAX || out->header.ts_ms / 1000u > DEV_NUMBER_MAX)
@@ -155,8 +161,7 @@ static void read_header(struct node_json *j, const json_t *in, struct node_block
         bft_header_set_version(&out->header, (uint32_t)version);
 }
 
-static enum td_error fetch_header(struct dev_fork *f, json_t *tag, struct node_block *out,
-                                  struct exec_chain *params)
+static enum td_error fetch_header(struct dev_fork *f, json_t *tag, struct dev_fork *out)
 {
     struct node_json j;
     node_json_init(&j, NULL);
@@ -166,14 +171,16 @@ static enum td_error fetch_header(struct dev_fork *f, json_t *tag, struct node_b
         node_json_fail(&j, NULL, "it has no such block");
     else if (json_object_get(block, "tandem") == NULL)
         node_json_fail(&j, NULL, "it is no Tandem chain");
-    read_header(&j, block, out, params);
+    read_header(&j, block, out);
     return finish(f, &j, results);
 }
 
 enum td_error dev_fork_header(struct dev_fork *f, uint64_t height, struct node_block *out)
 {
-    struct exec_chain ignored;
-    return fetch_header(f, quantity(height), out, &ignored);
+    struct dev_fork older;
+    const enum td_error err = fetch_header(f, quantity(height), &older);
+    *out = older.block;
+    return err;
 }
 
 enum td_error dev_fork_height(struct dev_fork *f, const struct td_hash *hash, bool tx,
@@ -212,6 +219,8 @@ static void read_rules(struct dev_fork *f, struct node_json *j, const json_t *re
                                      .native_excess = node_json_u64(j, in, "nativeExcess"),
                                      .data_excess = node_json_u64(j, in, "dataExcess"),
                                      .off_open = td_protocol_has_off_chain(version)};
+    if (td_protocol_has_execution_hash(version))
+        f->cursor.execution_hash = f->block.execution.hash;
     node_json_u256(j, in, "baseFeeNext", &f->cursor.base_fee);
     if (f->params.gas_limit < DEV_GAS_LIMIT_MIN || f->params.gas_limit > DEV_NUMBER_MAX ||
         !exec_native_target_valid(f->cursor.native_target) ||
@@ -225,8 +234,8 @@ bool dev_fork_init(struct dev_fork *f, const char *url, uint64_t height)
     *f = (struct dev_fork){.waited_ns = 0};
     if (node_http_client_open(&f->client, url, TIMEOUT_MS, ANSWER_BYTES) != TD_OK)
         return fail(f, "its URL must begin with http:// or https://", "");
-    if (fetch_header(f, height == DEV_FORK_LATEST ? json_string("latest") : quantity(height),
-                     &f->block, &f->params) != TD_OK)
+    if (fetch_header(f, height == DEV_FORK_LATEST ? json_string("latest") : quantity(height), f) !=
+        TD_OK)
         return false;
     json_t *results = ask(f, json_pack("[[s[]][s[o]]]", "eth_chainId", "tandem_getProtocol",
                                        quantity(f->block.header.height)));

@@ -14,6 +14,7 @@ struct dev_fork {
     struct node_http_client client;
     struct node_block block;   /* the last one that both chains share; without transactions */
     struct exec_cursor cursor; /* after it */
+    struct exec_u256 randao;   /* that block's PREVRANDAO */
     struct exec_chain params;
     uint64_t waited_ns; /* for all answers so far */
     char why[DEV_WHY_BYTES];

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/trie.h"
 #include "base/host/secret.h"
 #include "executor/volition.h"
 #include "testnet/dev/dev_internal.h"
@@ -45,20 +46,38 @@ static enum td_error put_first_state(struct dev *d, struct dev_chain *c)
     return err;
 }
 
-/* The newest protocol version is active from the start, with its off-chain storage open. */
+/* The chosen protocol version is active from the start, with its off-chain storage open. */
 static struct dev_record genesis_record(const struct dev *d, const struct node_genesis *g)
 {
+    static const struct exec_bloom NO_LOGS;
     const uint64_t ts_ms = 1000u * (d->timestamp != DEV_NOW ? d->timestamp : dev_system_time());
     struct dev_record r = {
-        .block = {.header = {.ts_ms = ts_ms}, .executed = true, .base_fee = g->base_fee},
-        .after = {.ts_ms = ts_ms, .base_fee = g->base_fee, .off_open = true}};
-    bft_header_set_version(&r.block.header, EXEC_VERSION_MAX);
+        .block = {.header = {.ts_ms = ts_ms},
+                  .execution = {.transactions_root = TD_TRIE_EMPTY_ROOT},
+                  .executed = true,
+                  .exec = {.result = {.receipts_root = TD_TRIE_EMPTY_ROOT}},
+                  .base_fee = g->base_fee},
+        .after = {.ts_ms = ts_ms, .base_fee = g->base_fee, .off_open = true},
+        .setting = {.coinbase = g->params.fee_vault, .gas_limit = g->params.gas_limit}};
+    bft_header_set_version(&r.block.header, d->version);
     bft_header_hash(&r.block.hash, &r.block.header);
     exec_cursor_start_v2(&r.after, g->native_target, g->data_target);
-    while (exec_cursor_version(&r.after) < EXEC_VERSION_MAX)
+    while (exec_cursor_version(&r.after) < d->version)
         exec_cursor_upgrade(&r.after, &g->params);
-    r.after.block_hash = r.block.hash;
+    dev_record_seal(&r, &NO_LOGS);
     return r;
+}
+
+/* Its PREVRANDAO is given, since the forked chain does not serve the parent's consensus hash. */
+static struct dev_record fork_record(const struct dev_fork *f)
+{
+    return (struct dev_record){.block = f->block,
+                               .after = f->cursor,
+                               .setting = {.coinbase = f->params.fee_vault,
+                                           .gas_limit = f->params.gas_limit,
+                                           .has_randao = true,
+                                           .randao = f->randao},
+                               .last = f->cursor.number};
 }
 
 /* Fills *c and *g, which are zeroed. */
@@ -74,12 +93,7 @@ static enum td_error make_chain(struct dev *d, struct dev_chain *c, struct node_
         return TD_E_IO;
     if (c->forked)
         g->params = c->fork.params;
-    struct dev_record first =
-        c->forked ? (struct dev_record){.block = c->fork.block, .after = c->fork.cursor}
-                  : genesis_record(d, g);
-    first.last = first.after.number;
-    first.setting =
-        (struct dev_setting){.coinbase = g->params.fee_vault, .gas_limit = g->params.gas_limit};
+    const struct dev_record first = c->forked ? fork_record(&c->fork) : genesis_record(d, g);
     snprintf(g->name, sizeof g->name, "dev");
     g->development = true;
     g->version = exec_cursor_version(&first.after);
@@ -140,6 +154,7 @@ bool dev_restart(struct dev *d, const struct dev_origin *origin, char why[DEV_WH
                                 .ahead = (int64_t)dev_head_time(d) - (int64_t)dev_system_time(),
                                 .pinned = DEV_NOW,
                                 .interval = DEV_NOW};
+    d->plan.setting.has_randao = false;
     dev_plan_changed(d);
     if (d->rpc != NULL)
         node_rpc_rewind(d->rpc, 0, dev_chain_head(&d->chain));

@@ -425,13 +425,13 @@ static void metadata(struct node_rpc_call *c)
     put_decimal(t, "chainId", d->genesis.chain_id);
     node_text_put_hex(t, "instanceId", d->instance.b, TD_HASH_BYTES);
     put_decimal(t, "latestBlockNumber", head.number);
-    node_text_put_hex(t, "latestBlockHash", head.block_hash.b, TD_HASH_BYTES);
+    node_text_put_hex(t, "latestBlockHash", exec_cursor_hash(&head)->b, TD_HASH_BYTES);
     if (d->chain.forked) {
         node_text_key(t, "forkedNetwork");
         node_text_open(t, '{');
         put_decimal(t, "chainId", fork->params.chain_id);
         put_decimal(t, "forkBlockNumber", fork->block.header.height);
-        node_text_put_hex(t, "forkBlockHash", fork->block.hash.b, TD_HASH_BYTES);
+        node_text_put_hex(t, "forkBlockHash", fork->block.execution.hash.b, TD_HASH_BYTES);
         node_text_close(t, '}');
     }
     node_text_close(t, '}');
@@ -448,7 +448,7 @@ static void node_info(struct node_rpc_call *c)
     node_text_open(t, '{');
     node_text_put_quantity(t, "currentBlockNumber", head.number);
     put_decimal(t, "currentBlockTimestamp", dev_head_time(d));
-    node_text_put_hex(t, "currentBlockHash", head.block_hash.b, TD_HASH_BYTES);
+    node_text_put_hex(t, "currentBlockHash", exec_cursor_hash(&head)->b, TD_HASH_BYTES);
     node_text_put_string(t, "hardFork", "Osaka");
     node_text_put_string(t, "transactionOrder", "fees");
     node_text_key(t, "environment");

@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/core/trie.h"
 #include "chain/blocks/record.h"
 #include "executor/block/costs.h"
 #include "executor/evm/code.h"
@@ -150,6 +151,7 @@ static enum td_error run_tx(struct run *r, const struct dev_tx *entry,
     struct exec_tx_result *x = &o->txs[o->tx_count];
     *x =
         (struct exec_tx_result){.payload_index = o->tx_count, .hash = tx.hash, .sender = tx.sender};
+    r->vm.reloaded_units = 0;
     *verdict = apply(r, &tx, &x->receipt);
     const enum td_error err = r->vm.err != TD_OK        ? r->vm.err
                               : x->receipt.err != TD_OK ? x->receipt.err
@@ -159,6 +161,8 @@ static enum td_error run_tx(struct run *r, const struct dev_tx *entry,
     o->tx_count++;
     o->gas_used += x->receipt.gas_used;
     o->native_used += x->receipt.native_used;
+    if (td_protocol_has_shared_reads(exec_cursor_version(&r->cursor)))
+        o->native_used -= r->vm.reloaded_units;
     o->pubdata_bytes += x->receipt.pubdata_bytes;
     x->receipt.cumulative_gas = o->gas_used;
     return TD_OK;
@@ -263,9 +267,7 @@ static void advance(struct dev_record *record, const struct run *r)
     *c = r->cursor;
     c->number = record->last;
     c->ts_ms = record->block.header.ts_ms;
-    c->block_hash = record->block.hash;
     exec_fee_advance(c, &r->d->genesis.params, &used);
-    exec_cursor_commit(&record->block.exec.result.state_commitment, c);
 }
 
 static enum td_error keep(const struct run *r, const struct making *m)
@@ -273,20 +275,25 @@ static enum td_error keep(const struct run *r, const struct making *m)
     struct dev *d = r->d;
     const struct exec_result *o = &m->result;
     const uint32_t changes = d->chain.changes.count;
-    struct dev_record record = {.block = {.header = {.epoch = r->cursor.epoch,
-                                                     .round = o->env.number,
-                                                     .height = o->env.number,
-                                                     .prev_hash = r->cursor.block_hash,
-                                                     .ts_ms = o->env.timestamp * 1000u},
-                                          .executed = true,
-                                          .gas_used = o->gas_used,
-                                          .native_used = o->native_used,
-                                          .base_fee = o->env.base_fee},
-                                .setting = d->plan.setting,
-                                .last = o->env.number};
+    struct dev_record record = {
+        .block = {.header = {.epoch = r->cursor.epoch,
+                             .round = o->env.number,
+                             .height = o->env.number,
+                             .prev_hash = r->cursor.block_hash,
+                             .ts_ms = o->env.timestamp * 1000u},
+                  .execution = {.parent_hash = *exec_cursor_hash(&r->cursor)},
+                  .executed = true,
+                  .gas_used = o->gas_used,
+                  .native_used = o->native_used,
+                  .base_fee = o->env.base_fee},
+        .setting = d->plan.setting,
+        .last = o->env.number};
     struct exec_bloom bloom;
     enum td_error err = exec_receipts_root(&record.block.exec.result.receipts_root, &bloom, o,
                                            o->tx_count, &d->work);
+    if (err == TD_OK)
+        err = td_trie_list_root(&record.block.execution.transactions_root, m->payload, o->tx_count,
+                                &d->work);
     if (err == TD_OK)
         err = copy_txs(&record, m);
     if (err != TD_OK)
@@ -294,6 +301,7 @@ static enum td_error keep(const struct run *r, const struct making *m)
     bft_header_set_version(&record.block.header, exec_cursor_version(&r->cursor));
     bft_header_hash(&record.block.hash, &record.block.header);
     advance(&record, r);
+    dev_record_seal(&record, &bloom);
     err = dev_chain_add(&d->chain, &record);
     if (err == TD_OK)
         err = dev_chain_put_state(&d->chain, o->state);
@@ -374,15 +382,15 @@ enum td_error dev_mine(struct dev *d, uint64_t count, uint64_t time, uint64_t st
 {
     struct making m = {.sent = NULL};
     for (uint64_t left = count; left > 0; left--, time += step) {
-        const enum td_error err = mine_block(d, &m, time, true);
+        enum td_error err = mine_block(d, &m, time, true);
         if (err != TD_OK)
             return err;
-        struct dev_record *newest = &d->chain.records[d->chain.count - 1u];
-        if (left <= 2u || !is_steady(newest))
+        if (left <= 2u || !is_steady(&d->chain.records[d->chain.count - 1u]))
             continue;
         /* It stands for all but the last, which has a record for the next base fee to be set in. */
-        newest->last += left - 2u;
-        newest->step_ms = step * 1000u;
+        err = dev_chain_repeat(&d->chain, left - 2u, step * 1000u);
+        if (err != TD_OK)
+            return err;
         time += (left - 2u) * step;
         left = 2;
     }
