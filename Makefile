@@ -23,14 +23,15 @@ PARTS ?=
 ARGS ?=
 # The guest image that programs prove with: released, compiled (from the sources), or a file.
 GUEST ?= released
-# The same for chains of release 0.2: released, or a file.
+# The same for chains of releases 0.3 and 0.4, and of release 0.2: released, or a file.
+GUEST_0_3 ?= released
 GUEST_0_2 ?= released
 # GPU code to compile: all, or least, which leaves out the plain kernels and the newest cards.
 GPU_CODE ?= $(if $(CI),least,all)
 # The CUDA kernels: auto, which compiles them where there is an nvcc, enabled or disabled.
 CUDA = auto
 MESON_OPTIONS = -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST) \
-	-Dguest_0_2=$(GUEST_0_2) -Dgpu_code=$(GPU_CODE) -Dcuda=$(CUDA)
+	-Dguest_0_3=$(GUEST_0_3) -Dguest_0_2=$(GUEST_0_2) -Dgpu_code=$(GPU_CODE) -Dcuda=$(CUDA)
 
 # Rows for `make release-check`, `make campaigns` and `make check-table`, instead of their own choice.
 CAMPAIGNS ?=

@@ -120,7 +120,7 @@ tandem_js = executable('tandem-js', node_js_src, dependencies: dependency('dukta
   c_args: [glue_args, '-fno-sanitize=all'], link_args: '-fno-sanitize=all')
 # What `tandem guest` and `tandem prover` take by default.
 guest_default = []
-foreach name, image : {'tandem-guest.elf': guest_used, 'tandem-guest-0.2.elf': guest_used_0_2}
+foreach name, image : guests_shipped
   guest_default += custom_target('top-' + name, input: image, output: name,
     build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 endforeach

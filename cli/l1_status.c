@@ -120,7 +120,9 @@ static void print(const struct l1_command *c, const struct status *s)
             s->usable[2]   ? s->usable[1] ? "1 and 2" : "2"
             : s->usable[1] ? "1; this release proves version 2: `tandem l1 upgrade`"
                            : "none",
-            s->usable[3] ? "; also 3" : "");
+            s->usable[3]   ? s->usable[4] ? "; also 3 and 4" : "; also 3"
+            : s->usable[4] ? "; also 4"
+                           : "");
     td_addr_print(text, &s->account);
     if (s->has_account)
         fprintf(out, "account     %s, %s\n", text, node_amount_print(money, &s->balance));

@@ -36,7 +36,7 @@ static const uint8_t SHARES[NODE_PROVER_STEPS] = {4, 22, 24, 24, 6, 8, 11, 1};
 
 static const char OPTIONS[] =
     "  --elf IMAGE    the guest program: a file, or one of Tandem's own (tandem-guest.elf)\n"
-    "  --guest RELEASE  without --elf, the guest of 0.3 (the default) or of 0.2\n"
+    "  --guest RELEASE  without --elf, the guest of 0.5 (the default), of 0.4 and 0.3, or of 0.2\n"
     "  --set NAME     parameters: B (segments, leaves, joins), S (last), F (for L1), O (to wrap)\n"
     "  --wrap         final, keys: a pairing proof\n"
     "  --setup FILE   its set-up (prover.setup), or `development`\n"
@@ -297,9 +297,17 @@ static int verify_run(struct prover_command *c, struct td_bytes file)
     struct prv_header last;
     uint32_t segments;
     take_either_guest(c);
-    if (c->guest == NULL && prv_run_inspect(&last, &segments, file) && last.set == PRV_SET_BASE)
+    const bool chooses = c->guest == NULL && prv_run_inspect(&last, &segments, file);
+    if (chooses && last.set == PRV_SET_BASE)
         c->w.config.guest = NODE_GUEST_0_2;
     int code = prover_load(&c->w);
+    if (code == NODE_EXIT_OK && chooses && c->w.config.elf_path == NULL &&
+        c->w.config.guest == NODE_GUEST_NEWEST &&
+        !td_p2_digest_eq(&last.key_id, &c->w.prover.key.key.id)) {
+        prover_close(&c->w);
+        c->w.config.guest = NODE_GUEST_0_3;
+        code = prover_load(&c->w);
+    }
     if (code != NODE_EXIT_OK)
         return code;
     if (!wants_set_b(c))
@@ -396,7 +404,7 @@ static int choose_guest(struct prover_command *c)
         answers ? node_l1_view(&at, &chain, abi_chain_proven_version(&version)) : TD_E_IO;
     if (err == TD_OK)
         err = node_l1_choose_guest(&at, &chain, (uint32_t)version, &c->cli.config,
-                                   &c->w.config.guest);
+                                   prover_newest_program(&c->w), &c->w.config.guest);
     if (err == TD_E_NOTFOUND)
         node_cli_warn(&c->cli, c->err,
                       "L1 lists no guest for this chain: these are the keys of a new deployment");
@@ -406,8 +414,9 @@ static int choose_guest(struct prover_command *c)
             "L1 did not say which guest this chain proves with: %s\nName it with --guest",
             l1_rpc_why(at.rpc));
     else if (c->w.config.guest != NODE_GUEST_NEWEST)
-        (void)fputs("This chain proves with release 0.2's guest; --guest 0.3 shows the other.\n",
-                    c->err);
+        (void)fprintf(
+            c->err, "This chain proves with release %s's guest; --guest %s shows the newest.\n",
+            NODE_GUESTS[c->w.config.guest].release, NODE_GUESTS[NODE_GUEST_NEWEST].release);
     l1_rpc_free(at.rpc);
     return code;
 }
@@ -517,6 +526,12 @@ static bool flag_number(struct prover_command *c, uint32_t *out, const char *nam
     return good;
 }
 
+static bool names_guest(const char *release, const struct node_guest_info *guest)
+{
+    return strcmp(release, guest->release) == 0 ||
+           (guest->also != NULL && strcmp(release, guest->also) == 0);
+}
+
 static int configure(struct prover_command *c)
 {
     struct node_worker_config *to = &c->w.config;
@@ -533,10 +548,10 @@ static int configure(struct prover_command *c)
                                       .has_device = c->device != NULL,
                                       .progress = {prover_progress, c},
                                       .job = on_job};
-    while (c->guest != NULL && strcmp(c->guest, NODE_GUESTS[to->guest].release) != 0)
+    while (c->guest != NULL && !names_guest(c->guest, &NODE_GUESTS[to->guest]))
         if (++to->guest == NODE_GUEST_COUNT)
             return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                                 "--guest is 0.3 or 0.2, not \"%.20s\"", c->guest);
+                                 "--guest is 0.5, 0.4, 0.3 or 0.2, not \"%.20s\"", c->guest);
     bool good =
         flag_number(c, &to->threads, "--threads", c->threads, 1, TD_POOL_THREADS_MAX + 1u, false) &&
         flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, true) &&

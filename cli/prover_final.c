@@ -225,7 +225,7 @@ int prover_verify_aggregate(struct prover_command *c, struct td_bytes proof)
                              "not valid for --elf: this is a circuit's proof, not that of a run");
     int code = prover_programs_open(&c->w, &programs);
     struct prv_header header;
-    /* Only the leaves differ between the guests. */
+    /* Only the leaves differ between the machines. */
     if (code == NODE_EXIT_OK && c->guest == NULL && prv_header_decode(&header, proof) &&
         prv_aggregation_find(&programs->aggregator.circuits, &header.key_id) == PRV_CIRCUIT_COUNT)
         code = prover_programs_switch(&c->w, &programs, NODE_GUEST_0_2);

@@ -1,4 +1,4 @@
-#define _POSIX_C_SOURCE 200809L
+#define _GNU_SOURCE /* memmem */
 #include "home/image.h"
 
 #include <errno.h>
@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/core/codec.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
 #include "executor/crypto/sha256.h"
@@ -16,9 +17,11 @@
 #define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
 
 const struct node_guest_info NODE_GUESTS[NODE_GUEST_COUNT] = {
-    [NODE_GUEST_NEWEST] = {"0.5", "tandem-guest.elf", "GUEST", TD_GUEST_4_SHA256,
+    [NODE_GUEST_NEWEST] = {"0.5", "tandem-guest.elf", NULL, "GUEST", TD_GUEST_4_SHA256,
                            TD_GUEST_4_PROGRAM, 4},
-    [NODE_GUEST_0_2] = {"0.2", "tandem-guest-0.2.elf", "GUEST_0_2", TD_GUEST_2_SHA256,
+    [NODE_GUEST_0_3] = {"0.3", "tandem-guest-0.3.elf", "0.4", "GUEST_0_3", TD_GUEST_3_SHA256,
+                        TD_GUEST_3_PROGRAM, 3},
+    [NODE_GUEST_0_2] = {"0.2", "tandem-guest-0.2.elf", NULL, "GUEST_0_2", TD_GUEST_2_SHA256,
                         TD_GUEST_2_PROGRAM, 2},
 };
 
@@ -74,6 +77,30 @@ bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], enum node_guest gu
              "Unless your chain pins this one, build or install Tandem again without %s",
              path, info->release, info->variable);
     return strcmp(hex, info->sha256) == 0;
+}
+
+struct td_p2_digest node_guest_released_program(enum node_guest guest)
+{
+    const char *hex = NODE_GUESTS[guest].program;
+    uint8_t bytes[sizeof(uint32_t) * TD_P2_DIGEST];
+    struct td_p2_digest program;
+    struct td_reader r;
+    size_t len = 0;
+    TD_ASSERT(td_hex_decode(bytes, sizeof bytes, &len, TD_HEX_PREFIXED, hex, strlen(hex)) == TD_OK);
+    td_reader_init(&r, bytes, len);
+    for (size_t i = 0; i < TD_P2_DIGEST; i++)
+        program.e[i].v = td_get_u32(&r);
+    return program;
+}
+
+uint32_t node_image_version(enum node_guest guest, const uint8_t *image, size_t len)
+{
+    static const char SYMBOL[] = "tandem_protocol_4"; /* of executor/guest/link.ld */
+    char text[NODE_IMAGE_TEXT_BYTES];
+    const bool is_earlier = guest == NODE_GUEST_NEWEST &&
+                            memmem(image, len, SYMBOL, sizeof SYMBOL) == NULL &&
+                            !node_image_is_released(text, guest, image, len);
+    return NODE_GUESTS[is_earlier ? NODE_GUEST_0_3 : guest].version;
 }
 
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)

@@ -6,15 +6,19 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* The guests that Tandem ships (docs/adr/0073-two-guests.md). */
+#include "base/core/poseidon2.h"
+
+/* The guests that Tandem ships (docs/adr/0073-two-guests.md), the newest first. */
 enum node_guest {
     NODE_GUEST_NEWEST, /* proves all protocol versions */
+    NODE_GUEST_0_3,    /* of releases 0.3 and 0.4: proves up to version 3 */
     NODE_GUEST_0_2,    /* proves up to version 2, on the base machine */
     NODE_GUEST_COUNT
 };
 
 struct node_guest_info {
     const char *release, *file;
+    const char *also;             /* a later release with the same guest, or NULL */
     const char *variable;         /* of make, which puts another image in its place */
     const char *sha256, *program; /* of the released image, in hex */
     uint32_t version;             /* the newest that it proves */
@@ -38,6 +42,13 @@ uint8_t *node_image_read(FILE *err, const char *command, const char *path, const
  * `text` says so and what to do, in two lines. */
 bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], enum node_guest guest,
                             const uint8_t *image, size_t len);
+
+/* The program of the guest's released image, as statements and L1 name it. */
+struct td_p2_digest node_guest_released_program(enum node_guest guest);
+
+/* The newest protocol version that `image`, the installed file of `guest`, proves.  GUEST may name
+ * an image of release 0.3 or 0.4, as it did in those. */
+uint32_t node_image_version(enum node_guest guest, const uint8_t *image, size_t len);
 
 /* A file as a guest finds it in its input region: its length, its bytes, zeros up to a word; *len:
  * all of that.  As above. */

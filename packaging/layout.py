@@ -14,6 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 HERE = ROOT / "packaging"
 PROGRAMS = ("tandem", "tandem-byz", "tandem-js")
 # For trying the prover out; built only where there is a cross compiler.
+GUEST_IMAGES = ("tandem-guest.elf", "tandem-guest-0.3.elf", "tandem-guest-0.2.elf")
 SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
 SIMULATOR = "libtandem-sim.so"  # built only for x86-64
 RELEASED = ROOT / "settlement/released"
@@ -139,7 +140,7 @@ def files(build: pathlib.Path, prefix: str, manual: pathlib.Path) -> dict[str, F
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
-        "lib/tandem": {**{name: built(build / name) for name in ("tandem-guest.elf", "tandem-guest-0.2.elf")},
+        "lib/tandem": {**{name: built(build / name) for name in GUEST_IMAGES},
                        **copies(build / "executor/guest", *SAMPLE_IMAGES), **copies(build / "sim", SIMULATOR)},
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},

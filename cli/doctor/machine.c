@@ -178,6 +178,7 @@ void doctor_check_machine(struct doctor *d)
     check_address_space(d);
     check_disks(d);
     check_image(d, NODE_GUEST_NEWEST, "guest image");
+    check_image(d, NODE_GUEST_0_3, "guest of 0.3");
     check_image(d, NODE_GUEST_0_2, "guest of 0.2");
     check_prover(d);
     check_memory(d);

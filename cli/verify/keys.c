@@ -1,5 +1,6 @@
 #include "cli/verify/keys.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/core/keccak.h"
@@ -46,6 +47,7 @@ static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, enum
         return NODE_EXIT_NO_INPUT;
     if (warn && !node_image_is_released(warning, guest, elf, len))
         fprintf(err, "tandem %s: warning: %s\n", cli->spec->command, warning);
+    out->version = node_image_version(guest, elf, len);
     struct programs *p = calloc(1, sizeof *p);
     enum td_error e = p == NULL ? TD_E_NOMEM
                                 : node_prover_init(&p->guest, td_bytes_of(elf, len),
@@ -68,11 +70,15 @@ int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 int l1_keys_init_to_list(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
     const int code = l1_keys_init(out, cli, err);
-    if (code == NODE_EXIT_OK && node_guest_of(&out->pinned.whitelist) != NODE_GUEST_NEWEST)
-        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "tandem-guest.elf cannot prove protocol version 3\nAn image of "
-                             "release 0.2 is installed with GUEST_0_2, not GUEST");
-    return code;
+    if (code != NODE_EXIT_OK || out->version == NODE_GUESTS[NODE_GUEST_NEWEST].version)
+        return code;
+    const struct node_guest_info *earlier =
+        &NODE_GUESTS[node_is_base_machine(&out->pinned.whitelist) ? NODE_GUEST_0_2
+                                                                  : NODE_GUEST_0_3];
+    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                         "tandem-guest.elf cannot prove protocol version %" PRIu32 "\nAn image of "
+                         "release %s is installed with %s, not GUEST",
+                         earlier->version + 1u, earlier->release, earlier->variable);
 }
 
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err)

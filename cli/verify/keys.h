@@ -8,6 +8,7 @@
 
 struct l1_keys {
     struct node_l1_keys pinned; /* of the newest guest */
+    uint32_t version;           /* the newest that its image proves */
     struct td_bytes encoded; /* the final verifying key as prv_contract_encode has it; in `arena` */
     struct td_arena arena;
 };
@@ -17,10 +18,10 @@ struct l1_keys {
  * guest image that is not the release's, unless quietly. */
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err);
-/* Also refuses an image of the base machine. */
+/* Also refuses the image of an earlier release. */
 int l1_keys_init_to_list(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 void l1_keys_free(struct l1_keys *k);
-/* Those of either guest, quietly. */
+/* Those of any guest, quietly. */
 int l1_keys_of_guest(struct node_l1_keys *out, const struct node_cli *cli, FILE *err,
                      enum node_guest guest);
 

@@ -215,18 +215,33 @@ void verify_note_entry(struct verifying *v, uint64_t entry)
                    entry);
 }
 
+/* The guest in whose place an entry's image belongs.  An unknown image is the newest one if it
+ * proves the newest version. */
+static enum node_guest place_of(struct verifying *v, uint64_t entry,
+                                const struct node_l1_keys *there)
+{
+    const struct td_p2_digest newest = node_guest_released_program(NODE_GUEST_NEWEST),
+                              before = node_guest_released_program(NODE_GUEST_0_3);
+    const enum node_guest guest = node_guest_of(&there->whitelist, &there->program, &newest);
+    uint64_t last = 0;
+    if (guest != NODE_GUEST_0_3 || td_p2_digest_eq(&there->program, &before) || !v->upgraded)
+        return guest;
+    verify_view(v, &v->is.council, abi_council_entry_of(EXEC_VERSION_MAX, &last));
+    return last == entry ? NODE_GUEST_NEWEST : guest;
+}
+
 static void say_other_keys(struct verifying *v, uint64_t entry, const struct node_l1_keys *there)
 {
-    const struct node_guest_info *guest = &NODE_GUESTS[node_guest_of(&there->whitelist)];
-    char program[3u + 8u * TD_P2_DIGEST] = "0x", text[256];
-    for (size_t i = 0; i < TD_P2_DIGEST; i++)
-        snprintf(program + 2u + 8u * i, 9, "%08" PRIx32, there->program.e[i].v);
+    const enum node_guest place = place_of(v, entry, there);
+    const struct node_guest_info *guest = &NODE_GUESTS[place];
+    const struct td_p2_digest released = node_guest_released_program(place);
+    char text[256];
     if ((!td_p2_digest_eq(&there->whitelist, &PRV_BASE_KEYS.whitelist) &&
          !td_p2_digest_eq(&there->whitelist, &PRV_STORED_KEYS.whitelist)) ||
         !td_hash_eq(&there->key_hash, &v->c->keys->pinned.key_hash))
         snprintf(text, sizeof text,
                  "another one\nCompare `tandem prover keys` of the build that deployed it");
-    else if (strcmp(program, guest->program) == 0)
+    else if (td_p2_digest_eq(&there->program, &released))
         snprintf(text, sizeof text,
                  "the guest image of release %s, not of the one in use\nBuild or install Tandem "
                  "again without %s",
@@ -312,7 +327,7 @@ static void check_version(struct verifying *v, const enum node_l1_release *guest
 static void check_rival_guests(struct verifying *v, const enum node_l1_release *guests)
 {
     uint32_t first = VERIFY_ENTRIES_MAX; /* the index of the lowest version's usable entry */
-    uint64_t proven = 0;
+    uint64_t proven = 0, told = 0;
     for (uint64_t version = NODE_L1_PROVEN_VERSION; version <= EXEC_VERSION_MAX; version++) {
         uint64_t entry;
         uint32_t i = 0;
@@ -326,7 +341,8 @@ static void check_rival_guests(struct verifying *v, const enum node_l1_release *
         if (first == VERIFY_ENTRIES_MAX) {
             first = i;
             proven = version;
-        } else if (guests[i] != guests[first]) {
+        } else if (guests[i] != guests[first] && entry != told) {
+            told = entry;
             verify_say(v, NODE_L1_NOTICE,
                        "two guests prove version %" PRIu64 ", in entries %" PRIu64 " and %" PRIu64
                        ": any difference between them is a fault, which freezes the chain\nRetire "

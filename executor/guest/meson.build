@@ -116,7 +116,9 @@ elif get_option('guest') == 'compiled'
 else
   guest_used = files(meson.project_source_root() / get_option('guest'))
 endif
-guest_used_0_2 = guest_released['2']
-if get_option('guest_0_2') != 'released'
-  guest_used_0_2 = files(meson.project_source_root() / get_option('guest_0_2'))
-endif
+guests_shipped = {'tandem-guest.elf': guest_used}
+foreach release, version : {'0.3': '3', '0.2': '2'}
+  chosen = get_option('guest_' + release.underscorify())
+  guests_shipped += {f'tandem-guest-@release@.elf':
+    chosen == 'released' ? guest_released[version] : files(meson.project_source_root() / chosen)}
+endforeach

@@ -43,7 +43,7 @@ struct upgrade_survey {
     struct node_l1_addresses at; /* what stays; under `previous`, what is replaced */
     struct abi_delays delays;    /* of the chain, with `old_code` */
     bool migrates;               /* the chain has no council */
-    bool lacks_version;          /* its council does not list the newest one */
+    uint32_t unlisted;           /* its council lists no version from this one on; or 0 */
     bool old_code;               /* some proxy has an earlier release's; only then: */
     bool old_council, old_bridge, old_factory;
 };
@@ -75,8 +75,9 @@ struct upgrading {
     struct node_l1_genesis_file file;
     struct node_l1_migration migration;
     struct node_l1_outdated outdated;
-    bool raised;            /* all chains were seen with a final batch of version 2 */
-    bool warned;            /* of a capacity that stays undeclared, if need be */
+    bool raised; /* all chains were seen with a final batch of version 2 */
+    bool warned; /* of a capacity that stays undeclared, if need be */
+    bool warned_of_attesters;
     struct td_wei unbacked; /* genesis ether that the bridge lacks */
     struct l1_txmgr txmgr;  /* closed until something may have to be sent */
     struct node_l1_at latest;
@@ -116,6 +117,9 @@ static inline bool upgrade_is_undecided(const struct upgrading *u, enum td_error
     return err == TD_OK && u->step.kind == STEP_UNDECIDED;
 }
 
+/* As node_l1_judge_entry, but the entry may pin any guest. */
+enum td_error upgrade_judge_verifier(const struct upgrading *u, const struct node_l1_program *entry,
+                                     enum node_l1_verifier *out);
 /* Fills u->contracts.  After false, u->step is a failure. */
 bool upgrade_find_contracts(struct upgrading *u);
 /* A step, unless all contracts of the plan are on L1. */

@@ -9,7 +9,7 @@
 #include "base/core/hex.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
-#include "l1/calls/guest.h"
+#include "l1/calls/tee.h"
 #include "l1/deploy/pending.h"
 #include "l1/deploy/upgrade_internal.h"
 
@@ -167,7 +167,7 @@ static bool same_survey(const struct upgrade_survey *a, const struct upgrade_sur
 {
     return memcmp(&a->at, &b->at, sizeof a->at) == 0 &&
            memcmp(&a->delays, &b->delays, sizeof a->delays) == 0 && a->migrates == b->migrates &&
-           a->lacks_version == b->lacks_version && a->old_code == b->old_code &&
+           a->unlisted == b->unlisted && a->old_code == b->old_code &&
            a->old_council == b->old_council && a->old_bridge == b->old_bridge &&
            a->old_factory == b->old_factory;
 }
@@ -313,10 +313,12 @@ static enum td_error next_of_new_code(struct upgrading *u)
     return upgrade_is_undecided(u, err) ? next_of_migration(u, since) : err;
 }
 
+_Static_assert(EXEC_VERSION_MAX == 4u, "the name of the operation below");
+
 /* A step, if a version is not listed or governance lacks something. */
 static enum td_error next_of_rest(struct upgrading *u)
 {
-    const char *what = u->survey.lacks_version ? "the verifier of version 3"
+    const char *what = u->survey.unlisted != 0 ? "the verifier of version 4"
                        : td_addr_is_zero(&u->relisted[NODE_L1_PROVEN_VERSION].verifier)
                            ? "the change of governance"
                            : "the change of proofs";
@@ -331,10 +333,31 @@ static enum td_error next_of_rest(struct upgrading *u)
     return err == TD_OK ? upgrade_next_of_operation(u, NULL, what, due_s) : err;
 }
 
+/* An attester executes batches with its own release's rules. */
+static enum td_error warn_of_attesters(struct upgrading *u)
+{
+    struct td_addr factor;
+    bool required;
+    if (u->survey.unlisted == 0 || u->warned_of_attesters)
+        return TD_OK;
+    const enum td_error err =
+        node_l1_tee_required(&u->latest, &u->council, &u->c->genesis->contract, &factor, &required);
+    u->warned_of_attesters = err == TD_OK;
+    if (required)
+        node_cli_warn(u->c->cli, u->c->err,
+                      "this chain has the TEE factor, and only this release's attester signs "
+                      "batches of version %u\nHave its measurement admitted before you activate "
+                      "that: see docs/operate/tee.md",
+                      EXEC_VERSION_MAX);
+    return err;
+}
+
 /* A step, if a row of the table applies or something was chosen that L1 lacks. */
 static enum td_error next_of_table(struct upgrading *u)
 {
-    const enum td_error err = upgrade_survey(u);
+    enum td_error err = upgrade_survey(u);
+    if (upgrade_is_undecided(u, err))
+        err = warn_of_attesters(u);
     if (!upgrade_is_undecided(u, err))
         return err;
     return upgrade_replaces_code(&u->survey) ? next_of_new_code(u) : next_of_rest(u);
@@ -379,20 +402,25 @@ static enum td_error next_of_backing(struct upgrading *u)
     return err;
 }
 
+enum td_error upgrade_judge_verifier(const struct upgrading *u, const struct node_l1_program *entry,
+                                     enum node_l1_verifier *out)
+{
+    const struct node_l1_keys keys = {entry->whitelist, entry->exec_key, u->c->keys->key_hash};
+    return node_l1_judge_entry(&u->latest, entry, &keys, out);
+}
+
 /* A step that fails, unless the version has a usable entry of a release, or is new and has none. */
 static enum td_error check_listed(struct upgrading *u, uint32_t version,
                                   struct node_l1_program *entry)
 {
-    struct node_l1_keys keys = *u->c->keys;
     enum node_l1_verifier is;
     enum td_error err = node_l1_read_entry(&u->latest, &u->c->genesis->contract, version, entry);
     if (err != TD_OK || (version > NODE_L1_PROVEN_VERSION && td_addr_is_zero(&entry->verifier)))
         return err;
-    /* An earlier guest's image depended on the compiler, and the upgrade needs only its verifier.
-     */
-    if (version == NODE_L1_PROVEN_VERSION && node_guest_of(&entry->whitelist) != NODE_GUEST_NEWEST)
-        keys = (struct node_l1_keys){entry->whitelist, entry->exec_key, keys.key_hash};
-    err = node_l1_judge_entry(&u->latest, entry, &keys, &is);
+    /* It may pin any image of an earlier guest, since the upgrade needs only its verifier. */
+    err = version == NODE_L1_PROVEN_VERSION
+              ? upgrade_judge_verifier(u, entry, &is)
+              : node_l1_judge_entry(&u->latest, entry, u->c->keys, &is);
     if (err != TD_OK || is == NODE_L1_VERIFIER_USABLE)
         return err;
     if (is == NODE_L1_VERIFIER_FOREIGN)

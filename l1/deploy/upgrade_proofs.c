@@ -123,7 +123,7 @@ enum td_error upgrade_choose_verifier(struct upgrading *u)
     if (err == TD_OK)
         err = node_l1_read_hub_entry(&u->latest, &u->hub, listed, &entry);
     if (err == TD_OK && listed != 0)
-        err = node_l1_judge_entry(&u->latest, &entry, u->c->keys, &is);
+        err = upgrade_judge_verifier(u, &entry, &is);
     if (err == TD_OK && is == NODE_L1_VERIFIER_USABLE)
         u->verifier = entry.verifier;
     if (err == TD_OK)

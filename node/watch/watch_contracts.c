@@ -210,34 +210,49 @@ static void read_standing(struct node_l1_watch *w)
 
 /* ---- the hub */
 
-static void derive_keys(struct node_l1_watch *w, enum node_guest guest)
+/* NULL if they cannot be derived.  The first call for a guest takes a second. */
+static const struct node_l1_keys *keys_of(struct node_l1_watch *w, enum node_guest guest)
 {
-    if (!w->keys_asked || w->keys_guest != guest)
-        w->has_keys = w->config.keys(w->config.keys_ctx, guest, &w->keys);
-    w->keys_asked = true;
-    w->keys_guest = guest;
+    if (!w->guests[guest].asked)
+        w->guests[guest].known = w->config.keys(w->config.keys_ctx, guest, &w->guests[guest].keys);
+    w->guests[guest].asked = true;
+    return w->guests[guest].known ? &w->guests[guest].keys : NULL;
+}
+
+/* Those of the guest that the entry names, or the newest's if that cannot prove the version. */
+static const struct node_l1_keys *keys_for(struct node_l1_watch *w, uint32_t version,
+                                           const struct node_l1_program *entry)
+{
+    const enum node_guest earlier =
+        node_is_base_machine(&entry->whitelist) ? NODE_GUEST_0_2 : NODE_GUEST_0_3;
+    const bool may_be_earlier = version <= NODE_GUESTS[earlier].version;
+    if (may_be_earlier && earlier == NODE_GUEST_0_2)
+        return keys_of(w, earlier);
+    const struct node_l1_keys *newest = keys_of(w, NODE_GUEST_NEWEST);
+    return may_be_earlier && newest != NULL
+               ? keys_of(w, node_guest_of(&entry->whitelist, &entry->exec_key, &newest->program))
+               : newest;
 }
 
 static enum td_error judge_entry(struct node_l1_watch *w, uint32_t version,
                                  enum node_l1_verifier *out)
 {
     const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
-    const bool needs_newest = version > NODE_GUESTS[NODE_GUEST_0_2].version;
     struct node_l1_program entry;
-    if (needs_newest && w->started == 0) /* a second's work, done while the contracts arrive */
-        derive_keys(w, NODE_GUEST_NEWEST);
+    if (version > NODE_GUESTS[NODE_GUEST_0_2].version && w->started == 0)
+        (void)keys_of(w, NODE_GUEST_NEWEST); /* while the contracts arrive */
     enum td_error err = node_l1_read_entry(&at, &w->config.contract, version, &entry);
     *out = entry.disabled ? NODE_L1_VERIFIER_DISABLED : NODE_L1_VERIFIER_MISSING;
     if (err != TD_OK || !node_l1_program_usable(&entry)) /* `commit` needs the version's own */
         return err == TD_E_NOTFOUND ? TD_OK : err;
-    derive_keys(w, needs_newest ? NODE_GUEST_NEWEST : node_guest_of(&entry.whitelist));
+    const struct node_l1_keys *keys = keys_for(w, version, &entry);
     *out = NODE_L1_VERIFIER_FOREIGN;
-    if (!w->has_keys)
+    if (keys == NULL)
         return TD_OK;
-    err = node_l1_read_program(&at, &w->config.contract, version, &w->keys.whitelist,
-                               &w->keys.program, &entry);
+    err = node_l1_read_program(&at, &w->config.contract, version, &keys->whitelist, &keys->program,
+                               &entry);
     return err == TD_OK && node_l1_program_usable(&entry)
-               ? node_l1_judge_entry(&at, &entry, &w->keys, out)
+               ? node_l1_judge_entry(&at, &entry, keys, out)
                : err;
 }
 

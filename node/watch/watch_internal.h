@@ -136,13 +136,14 @@ struct node_l1_watch {
     struct watch_sealed *sealed;
     size_t sealed_count;
     uint64_t sealed_from;
-    uint64_t sealed_at;        /* the head at which that list was complete */
-    uint64_t contracts_due;    /* L1's time of the next look at them */
-    uint64_t judged_at;        /* block of the last look at the hub */
-    uint64_t contracts_ms;     /* no request about sets or the hub before this */
-    bool keys_asked, has_keys; /* as the keys */
-    enum node_guest keys_guest;
-    struct node_l1_keys keys;
+    uint64_t sealed_at;     /* the head at which that list was complete */
+    uint64_t contracts_due; /* L1's time of the next look at them */
+    uint64_t judged_at;     /* block of the last look at the hub */
+    uint64_t contracts_ms;  /* no request about sets or the hub before this */
+    struct {
+        bool asked, known;
+        struct node_l1_keys keys;
+    } guests[NODE_GUEST_COUNT];
     struct node_l1_standing_reader standing_reader;
     bool standing_tried;
     uint64_t standing_ms; /* of the last try */

@@ -136,7 +136,8 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const struct 
     p->job = 0; /* it may be of another guest */
     p->verifier_at = (struct td_hash){{0}};
     enum node_guest guest;
-    if (node_l1_choose_guest(l1, chain, p->version, p->worker.config.options, &guest) != TD_OK)
+    if (node_l1_choose_guest(l1, chain, p->version, p->worker.config.options,
+                             prover_newest_program(&p->worker), &guest) != TD_OK)
         return fail(p, TD_E_BUSY, "L1", l1_rpc_why(l1->rpc));
     if (prover_programs_switch(&p->worker, &p->programs, guest) != NODE_EXIT_OK)
         return fail(p, TD_E_UNSUPPORTED, "prover", "its programs cannot be loaded");
@@ -190,7 +191,8 @@ static enum td_error take(struct node_escape_proof *p, const struct store_job *j
     struct node_job claim;
     if (store_jobs_input(p->jobs, p->job, arena, &input, &error) != TD_OK)
         return fail(p, TD_E_BUSY, "job store", error.text);
-    if (job->kind != NODE_JOB_FINAL || !node_job_decode(&claim, &rest, a, job->kind, input))
+    if (node_job_kind_of(job->kind) != NODE_JOB_FINAL ||
+        !node_job_decode(&claim, &rest, a, job->kind, input))
         return fail(p, TD_E_NOTFOUND, "job store", "it has another job under that number");
     /* A bad proof is thrown away, and its job waits again. */
     if (prover_take(&proof, &p->worker, p->jobs, p->job, a, &claim, rest, arena, p->text) != TD_OK)

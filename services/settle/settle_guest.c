@@ -15,32 +15,45 @@ bool settle_can_end_proof(struct settle *s, const struct node_archive_batch *las
     return can;
 }
 
-/* A repair adds its entry first, and then resumes chains.  TD_E_EXISTS: one is found.  `ctx` is the
- * id of the last operation that adds a later guest. */
+/* The last pending operation that adds a later guest than `chosen`. */
+struct repair {
+    const struct td_p2_digest *newest;
+    enum node_guest chosen, added;
+    struct td_hash id;
+};
+
+/* A repair adds its entry first, and then resumes chains.  TD_E_EXISTS: one is found. */
 static enum td_error see_repair(void *ctx, const struct abi_timelock_call_scheduled_event *call)
 {
-    struct td_hash *adding = ctx;
+    struct repair *r = ctx;
     struct abi_verifier_hub_add_args add;
-    struct td_p2_digest whitelist;
+    struct td_p2_digest whitelist, program;
     if (!abi_verifier_hub_add_decode(&add, call->data))
-        return l1_abi_is_call(&ABI_CHAIN_RESUME, call->data) && td_hash_eq(&call->id, adding)
+        return l1_abi_is_call(&ABI_CHAIN_RESUME, call->data) && td_hash_eq(&call->id, &r->id)
                    ? TD_E_EXISTS
                    : TD_OK;
-    for (size_t i = 0; i < TD_P2_DIGEST; i++)
+    for (size_t i = 0; i < TD_P2_DIGEST; i++) {
         whitelist.e[i].v = add.whitelist.items[i];
-    if (node_guest_of(&whitelist) == NODE_GUEST_NEWEST)
-        *adding = call->id;
+        program.e[i].v = add.program.items[i];
+    }
+    const enum node_guest guest = node_guest_of(&whitelist, &program, r->newest);
+    if (NODE_GUESTS[guest].version > NODE_GUESTS[r->chosen].version) {
+        r->added = guest;
+        r->id = call->id;
+    }
     return TD_OK;
 }
 
 bool settle_read_guest(struct settle *s, uint32_t version, enum node_guest *out)
 {
     const struct td_addr *chain = &s->config.genesis->contract;
-    struct td_hash adding = {{0}};
-    if (!settle_answered(s, node_l1_choose_guest(&s->l1, chain, version, s->config.options, out)))
+    struct repair r = {.newest = prover_newest_program(&s->c)};
+    if (!settle_answered(
+            s, node_l1_choose_guest(&s->l1, chain, version, s->config.options, r.newest, out)))
         return false;
+    r.chosen = *out;
     if (*out != NODE_GUEST_NEWEST && s->now.frozen != 0 &&
-        node_l1_each_pending(&s->l1, chain, REPAIR_PAGES, see_repair, &adding) == TD_E_EXISTS)
-        *out = NODE_GUEST_NEWEST;
+        node_l1_each_pending(&s->l1, chain, REPAIR_PAGES, see_repair, &r) == TD_E_EXISTS)
+        *out = r.added;
     return true;
 }

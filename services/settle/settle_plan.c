@@ -34,7 +34,7 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
               : (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
     uint64_t units = from->native_used;
-    const uint32_t newest = NODE_GUESTS[s->programs->which].version;
+    const uint32_t newest = s->programs->version;
     if (from->closed.version > newest) /* until settle_choose_guest has seen it */
         return false;
     if (node_archive_batch(s->config.archive, s->now.committed - 1, &next) == TD_OK &&

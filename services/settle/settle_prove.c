@@ -357,7 +357,8 @@ bool settle_choose_guest(struct settle *s)
             : p->guest_version;
     const bool refused = p->entry_version != 0 && !node_l1_program_usable(&p->entry) &&
                          !td_hash_eq(&p->entry_at, &s->l1.head.hash);
-    /* Batches that L1 drops are committed again, so only a refusal leads back to the old guest. */
+    /* Batches that L1 drops are committed again, so only a refusal leads back from the newest
+     * guest. */
     const bool settled = s->programs->which == NODE_GUEST_NEWEST ||
                          (p->guest_committed == s->now.committed && p->guest_version == version);
     if ((p->guest_chosen && settled && !refused) || !settle_read_guest(s, version, &guest))
@@ -470,7 +471,7 @@ static enum td_error tend_graph(struct settle *s, struct store_error *error)
 static bool is_ours(const struct settle *s, struct node_job *claim, const struct last_job *last)
 {
     struct td_bytes rest;
-    return (last->job.kind == NODE_JOB_FINAL ||
+    return (node_job_kind_of(last->job.kind) == NODE_JOB_FINAL ||
             node_job_kind_of(last->job.kind) == NODE_JOB_WRAP) &&
            node_job_decode(claim, &rest, &s->programs->aggregator, last->job.kind, last->input);
 }
@@ -491,7 +492,7 @@ void settle_tend_jobs(struct settle *s)
     if (err == TD_OK) /* no worker takes jobs of an earlier release */
         err = is_ours(s, &claim, &last) ? tend_graph(s, &error) : TD_E_NOTFOUND;
     struct settle_graph before = p->current;
-    if (err == TD_OK && last.job.kind != NODE_JOB_FINAL)
+    if (err == TD_OK && node_job_kind_of(last.job.kind) != NODE_JOB_FINAL)
         err = settle_wrap_tend(s, &claim, &error);
     if (p->current.job != before.job) {
         forget_proof(s);
@@ -519,7 +520,8 @@ static void take(struct settle *s, const struct last_job *last, struct td_arena 
     struct td_bytes proof;
     struct td_addr verifier;
     const bool holds = settle_holds_proofs(s);
-    if (holds ? pauses(s) || last->job.kind != NODE_JOB_FINAL /* see settle_wrap_tend */
+    if (holds ? pauses(s) ||
+                    node_job_kind_of(last->job.kind) != NODE_JOB_FINAL /* see settle_wrap_tend */
               : !settle_find_verifier(s, &s->proving.current, &verifier))
         return;
     if (!is_ours(s, &claim, last)) { /* of an earlier release */
@@ -532,7 +534,7 @@ static void take(struct settle *s, const struct last_job *last, struct td_arena 
         settle_wait(s, "%.200s", text);
         return;
     }
-    p->wrap.in_hand = last->job.kind != NODE_JOB_FINAL;
+    p->wrap.in_hand = node_job_kind_of(last->job.kind) != NODE_JOB_FINAL;
     if (p->wrap.in_hand)
         memcpy(&p->wrap.file, proof.ptr, sizeof p->wrap.file);
     else if (holds && !settle_unsent_put(s, &p->current, proof))

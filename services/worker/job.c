@@ -43,7 +43,7 @@ bool node_job_decode(struct node_job *out, struct td_bytes *segment,
         return false;
     memcpy(out, input.ptr, sizeof *out);
     *segment = td_bytes_of(input.ptr + sizeof *out, input.len - sizeof *out);
-    if (out->kind != stored_kind || !ends_are_canonical(out) ||
+    if (out->kind != (stored_kind & ~NODE_JOB_GUEST_4) || !ends_are_canonical(out) ||
         memcmp(&out->whitelist, &a->circuits.whitelist, sizeof out->whitelist) != 0 ||
         memcmp(&out->program, &a->program, sizeof out->program) != 0)
         return false;

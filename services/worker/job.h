@@ -28,10 +28,18 @@ enum node_job_kind {
 /* The store's `kind` has the kind in its low byte, and above it a segment's padded cells in
  * millions: estimates of time need no inputs. */
 #define NODE_JOB_KIND_BITS 8u
+/* A capability (storage/jobs.h) above those of wraps, in the store's `kind` only.  It keeps the
+ * jobs of the guest of version 4 from workers of earlier releases, which would fail them. */
+#define NODE_JOB_GUEST_4 (UINT32_C(1) << 30)
 
 static inline enum node_job_kind node_job_kind_of(uint32_t stored)
 {
     return (enum node_job_kind)(stored & ((1u << NODE_JOB_KIND_BITS) - 1));
+}
+
+static inline uint32_t node_job_cells_millions(uint32_t stored)
+{
+    return (stored & ~NODE_JOB_GUEST_4) >> NODE_JOB_KIND_BITS;
 }
 
 /* The stage that status and lists name: "execution", "join", "last join", "for L1", "wrap". */
@@ -39,7 +47,7 @@ const char *node_job_stage(enum node_job_kind kind);
 
 struct node_job {
     struct td_p2_digest whitelist, program;
-    uint32_t kind; /* as stored */
+    uint32_t kind; /* as stored, without NODE_JOB_GUEST_4 */
     uint32_t need_count;
     struct td_hash chain;
     struct td_hash before, after; /* of a segment's run; of last's and final's statement */

@@ -35,7 +35,9 @@ static enum td_error add_job(void *self, uint64_t *id, const struct node_job *jo
     for (uint32_t i = 0; i < job->need_count; i++)
         td_keccak_update(&sponge, &needs[i], sizeof needs[i]);
     td_keccak_final(&sponge, &key);
-    enum td_error err = store_jobs_add_after(a->jobs, &key, job->kind, input, needs,
+    const uint32_t capability =
+        a->programs->version > NODE_GUESTS[NODE_GUEST_0_3].version ? NODE_JOB_GUEST_4 : 0;
+    enum td_error err = store_jobs_add_after(a->jobs, &key, job->kind | capability, input, needs,
                                              job->need_count, prover_now_ms(), id, &error);
     if (err != TD_OK && err != TD_E_EXISTS) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
@@ -57,7 +59,7 @@ static enum td_error add_job(void *self, uint64_t *id, const struct node_job *jo
 void prover_adding_init(struct prover_adding *out, struct node_worker *c,
                         const struct prover_programs *programs, struct store_jobs *jobs)
 {
-    *out = (struct prover_adding){.c = c, .jobs = jobs};
+    *out = (struct prover_adding){.c = c, .programs = programs, .jobs = jobs};
     node_graph_init(&out->graph, &programs->aggregator, (struct node_graph_sink){add_job, out},
                     programs->aggregator.prover->memory_bytes);
 }

@@ -13,6 +13,7 @@ int prover_batch(struct node_worker *c, const char *const *paths, size_t count);
  * be moved. */
 struct prover_adding {
     struct node_worker *c;
+    const struct prover_programs *programs;
     struct store_jobs *jobs;
     struct node_graph graph;
     struct td_hash claim;     /* Keccak-256 of the latest job's input: the final one's in the end */

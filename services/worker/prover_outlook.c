@@ -22,7 +22,7 @@ static double work_of(const struct store_job *job)
     if (node_job_kind_of(job->kind) == NODE_JOB_WRAP)
         return 15 * circuit;
     return node_job_kind_of(job->kind) == NODE_JOB_SEGMENT
-               ? circuit + (job->kind >> NODE_JOB_KIND_BITS)
+               ? circuit + node_job_cells_millions(job->kind)
                : circuit;
 }
 

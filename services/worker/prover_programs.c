@@ -25,7 +25,7 @@ int prover_programs_switch(struct node_worker *c, struct prover_programs **out,
         return NODE_EXIT_OK;
     const bool shared = c->loaded && c->config.elf_path == NULL && c->config.guest == which;
     struct prover_programs *p = calloc(1, sizeof *p);
-    size_t len;
+    size_t len = c->elf_bytes;
     if (p == NULL)
         return NODE_EXIT_INTERNAL;
     int code = shared ? NODE_EXIT_OK : prover_load_image(c, &p->guest, &p->elf, &len, NULL, which);
@@ -34,6 +34,8 @@ int prover_programs_switch(struct node_worker *c, struct prover_programs **out,
         code = prover_fail(c, NODE_EXIT_INTERNAL, "no memory for the circuits");
     p->aggregator.setup = c->config.setup;
     p->which = which;
+    if (code == NODE_EXIT_OK)
+        p->version = node_image_version(which, shared ? c->elf : p->elf, len);
     prover_programs_close(code == NODE_EXIT_OK ? *out : p);
     if (code == NODE_EXIT_OK)
         *out = p;
@@ -46,10 +48,10 @@ int prover_programs_open(struct node_worker *c, struct prover_programs **out)
     return prover_programs_switch(c, out, c->config.guest);
 }
 
-enum node_guest prover_guest_of_job(struct td_bytes input)
+enum node_guest prover_guest_of_job(struct node_worker *c, struct td_bytes input)
 {
     struct node_job job = {.kind = 0};
     if (input.len >= sizeof job)
         memcpy(&job, input.ptr, sizeof job);
-    return node_guest_of(&job.whitelist);
+    return node_guest_of(&job.whitelist, &job.program, prover_newest_program(c));
 }

@@ -7,7 +7,8 @@
 
 struct prover_programs {
     enum node_guest which;
-    uint8_t *elf; /* NULL: the guest is the command's own, c->prover, which must outlive this */
+    uint32_t version; /* the newest protocol version that its image proves */
+    uint8_t *elf;     /* NULL: the guest is the command's own, c->prover, which must outlive this */
     struct node_prover guest;
     struct node_aggregator aggregator;
 };
@@ -19,6 +20,6 @@ int prover_programs_open(struct node_worker *c, struct prover_programs **out);
 int prover_programs_switch(struct node_worker *c, struct prover_programs **out,
                            enum node_guest which);
 /* The guest that the input of a batch's job names. */
-enum node_guest prover_guest_of_job(struct td_bytes input);
+enum node_guest prover_guest_of_job(struct node_worker *c, struct td_bytes input);
 /* NULL is allowed. */
 void prover_programs_close(struct prover_programs *p);

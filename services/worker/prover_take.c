@@ -115,10 +115,12 @@ static int verify_run(struct getting *g)
     char text[NODE_PROVER_TEXT_BYTES];
     struct td_bytes body;
     int code = prover_load(c);
-    if (code == NODE_EXIT_OK && c->config.elf_path == NULL &&
-        !prover_run_body(&body, &c->prover, g->input)) {
+    for (uint32_t tried = 1;
+         code == NODE_EXIT_OK && c->config.elf_path == NULL && tried < NODE_GUEST_COUNT &&
+         !prover_run_body(&body, &c->prover, g->input);
+         tried++) {
         prover_close(c);
-        c->config.guest = NODE_GUEST_0_2;
+        c->config.guest = (c->config.guest + 1u) % NODE_GUEST_COUNT;
         code = prover_load(c);
     }
     if (code != NODE_EXIT_OK)
@@ -133,9 +135,10 @@ static int verify_run(struct getting *g)
 
 static int verify_batch_job(struct getting *g)
 {
+    struct node_worker *c = g->c;
     struct node_job claim;
     struct td_bytes segment;
-    int code = prover_programs_switch(g->c, &g->programs, prover_guest_of_job(g->input));
+    int code = prover_programs_switch(c, &g->programs, prover_guest_of_job(c, g->input));
     if (code != NODE_EXIT_OK)
         return code;
     if (!node_job_decode(&claim, &segment, &g->programs->aggregator, g->job.kind, g->input))

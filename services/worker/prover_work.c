@@ -194,7 +194,7 @@ static void drop_commitments(struct worker *w)
         node_aggregator_make_room(&last->aggregator, w->c->prover.memory_bytes);
 }
 
-/* NULL: they cannot be loaded.  Both guests share one memory limit. */
+/* NULL: they cannot be loaded.  All guests share one memory limit. */
 static struct prover_programs *programs_of(struct worker *w, enum node_guest guest)
 {
     struct crew *crew = w->crew;
@@ -214,9 +214,11 @@ static enum td_error prove_run(struct worker *w, struct td_bytes input, struct n
 {
     struct td_bytes body;
     const struct node_prover *prover = &w->c->prover;
-    if (!prover_run_body(&body, prover, input) && w->c->config.elf_path == NULL) {
-        const struct prover_programs *old = programs_of(w, NODE_GUEST_0_2);
-        prover = old != NULL ? old->aggregator.prover : prover;
+    for (enum node_guest guest = 0; guest < NODE_GUEST_COUNT && w->c->config.elf_path == NULL &&
+                                    !prover_run_body(&body, prover, input);
+         guest++) {
+        const struct prover_programs *other = programs_of(w, guest);
+        prover = other != NULL ? other->aggregator.prover : prover;
     }
     if (!prover_run_body(&body, prover, input)) {
         snprintf(text, NODE_PROVER_TEXT_BYTES,
@@ -249,7 +251,10 @@ static void say_segment(void *self, const struct node_proof *proof)
 static enum td_error prove_batch_job(struct worker *w, struct td_bytes input,
                                      struct node_proof *proof, char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct prover_programs *programs = programs_of(w, prover_guest_of_job(input));
+    pthread_mutex_lock(&w->crew->lock);
+    const enum node_guest guest = prover_guest_of_job(w->c, input);
+    pthread_mutex_unlock(&w->crew->lock);
+    struct prover_programs *programs = programs_of(w, guest);
     if (programs == NULL) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "this worker lacks the guest that executes blocks");
         return TD_E_RANGE;
@@ -428,7 +433,7 @@ static void *work(void *self)
     return NULL;
 }
 
-static uint32_t capabilities_of(const struct node_worker *c)
+static uint32_t wrap_capabilities_of(const struct node_worker *c)
 {
     const struct node_setup *setup = c->config.setup;
     if (node_config_number(c->config.options, NODE_OPT_PROVER_WRAP) == 0 ||
@@ -461,7 +466,7 @@ static int equip(struct worker *w)
     }
     int code = prover_store_open(c, true, &w->jobs);
     if (code == NODE_EXIT_OK)
-        store_jobs_offer(w->jobs, capabilities_of(c));
+        store_jobs_offer(w->jobs, NODE_JOB_GUEST_4 | wrap_capabilities_of(c));
     return code == NODE_EXIT_OK ? prover_store_open(c, false, &w->heartbeats) : code;
 }
 

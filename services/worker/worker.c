@@ -11,6 +11,7 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
+#include "services/worker/aggregator.h"
 #include "services/worker/prover_device.h"
 
 /* A path and a reason. */
@@ -120,6 +121,31 @@ int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **
     *elf = NULL;
     return prover_fail(c, err == TD_E_NOMEM ? NODE_EXIT_PROVER : NODE_EXIT_CONFIG, "%s: %s",
                        path == NULL ? "the guest image" : path, text);
+}
+
+const struct td_p2_digest *prover_newest_program(struct node_worker *c)
+{
+    const uint64_t memory =
+        (uint64_t)node_config_number(c->config.options, NODE_OPT_PROVER_MEM_LIMIT);
+    char text[NODE_PROVER_TEXT_BYTES], warning[NODE_IMAGE_TEXT_BYTES];
+    size_t len;
+    if (c->knows_newest)
+        return &c->newest;
+    c->knows_newest = true;
+    uint8_t *elf =
+        node_image_read(c->config.err, "prover", NULL, NODE_GUESTS[NODE_GUEST_NEWEST].file, &len);
+    struct node_prover *guest = elf != NULL ? calloc(1, sizeof *guest) : NULL;
+    if (elf != NULL && node_image_is_released(warning, NODE_GUEST_NEWEST, elf, len)) {
+        c->newest = node_guest_released_program(NODE_GUEST_NEWEST);
+    } else if (guest != NULL &&
+               node_prover_init(guest, td_bytes_of(elf, len), prv_set_get(PRV_SET_BASE), 0, memory,
+                                text) == TD_OK) {
+        prv_program_digest(&c->newest, &guest->key.key.id, &guest->image_root);
+        node_prover_free(guest);
+    }
+    free(guest);
+    free(elf);
+    return &c->newest;
 }
 
 static void warn_of_memory(struct node_worker *c)

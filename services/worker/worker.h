@@ -30,7 +30,7 @@ struct node_worker_config {
 
     FILE *out;                      /* results, a line each; NULL: none */
     const char *elf_path;           /* NULL: `guest` */
-    enum node_guest guest;          /* unless a job or L1 names the other */
+    enum node_guest guest;          /* unless a job or L1 names another */
     const char *name;               /* in the job store; NULL: host and process */
     const struct node_setup *setup; /* of wraps; NULL: none */
     uint32_t threads;               /* 0: one for each core */
@@ -51,6 +51,8 @@ struct node_worker {
     size_t elf_bytes;
     bool loaded, memory_checked;
     struct node_prover prover;
+    bool knows_newest;
+    struct td_p2_digest newest; /* see prover_newest_program */
     /* Of prover_device.h. */
     uint32_t device_entry; /* this worker's in prover.devices, from 1; 0: any */
     FILE *device_news;     /* is told what proves; may be NULL */
@@ -70,6 +72,9 @@ int prover_load(struct node_worker *c);
  * When *elf is not NULL afterwards, the caller frees it and *out. */
 int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **elf, size_t *len,
                       const char *path, enum node_guest guest);
+/* The program of the installed newest guest, for l1/calls/guest.h; zero if it does not load.  The
+ * first call takes a second if that image is not the released one.  For one thread at a time. */
+const struct td_p2_digest *prover_newest_program(struct node_worker *c);
 /* Threads beside the caller's. */
 size_t prover_pool_threads(const struct node_worker *c);
 #define PROVER_MEMORY_TEXT_BYTES 160u

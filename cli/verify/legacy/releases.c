@@ -142,11 +142,12 @@ enum node_l1_release verify_old_guest(const struct verifying *v, const struct no
     /* A factory's chain may share the hub with one that was upgraded. */
     if ((v->c->genesis->version == OLD_VERSION || v->by_factory) && is_first_guest(keys))
         return NODE_L1_RELEASE_0_1;
-    return node_guest_of(&keys->whitelist) == NODE_GUEST_0_2 &&
-                   l1_keys_of_guest(&own, v->c->cli, stderr, NODE_GUEST_0_2) == NODE_EXIT_OK &&
-                   memcmp(keys, &own, sizeof own) == 0
-               ? NODE_L1_RELEASE_0_2
-               : NODE_L1_UNKNOWN_CODE;
+    const enum node_guest guest =
+        node_guest_of(&keys->whitelist, &keys->program, &v->c->keys->pinned.program);
+    if (l1_keys_of_guest(&own, v->c->cli, stderr, guest) != NODE_EXIT_OK ||
+        memcmp(keys, &own, sizeof own) != 0)
+        return NODE_L1_UNKNOWN_CODE;
+    return guest == NODE_GUEST_0_2 ? NODE_L1_RELEASE_0_2 : NODE_L1_RELEASE_0_3;
 }
 
 void verify_guest_proves(struct verifying *v, enum node_l1_release guest, uint64_t version)
@@ -154,8 +155,9 @@ void verify_guest_proves(struct verifying *v, enum node_l1_release guest, uint64
     if (guest == NODE_L1_RELEASE_0_1 && version != OLD_VERSION)
         verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
                    version);
-    if (guest == NODE_L1_RELEASE_0_2 && version > NODE_GUESTS[NODE_GUEST_0_2].version)
+    if ((guest == NODE_L1_RELEASE_0_2 && version > NODE_GUESTS[NODE_GUEST_0_2].version) ||
+        (guest == NODE_L1_RELEASE_0_3 && version > NODE_GUESTS[NODE_GUEST_0_3].version))
         verify_say(v, NODE_L1_FAILED,
-                   "version %" PRIu64 " has the guest of release 0.2, which cannot prove it",
-                   version);
+                   "version %" PRIu64 " has the guest of release %s, which cannot prove it",
+                   version, node_l1_release_name(guest));
 }

@@ -106,10 +106,20 @@ enum td_error first_release_call_verifier(struct upgrading *u)
     if (td_addr_is_zero(&there.verifier))
         node_l1_operation_add(node_l1_migration_add(m), &u->hub, entry, &u->verifier, &u->in.list,
                               &u->in.blocks);
-    for (uint64_t version = OLD_VERSION; version <= EXEC_VERSION_MAX; version++)
-        node_l1_operation_set_version(node_l1_migration_add(m), &u->to.council, version,
-                                      version == OLD_VERSION ? OLD_VERSION : entry);
-    return TD_OK;
+    node_l1_operation_set_version(node_l1_migration_add(m), &u->to.council, OLD_VERSION,
+                                  OLD_VERSION);
+    for (uint64_t version = NODE_L1_PROVEN_VERSION; version <= EXEC_VERSION_MAX && err == TD_OK;
+         version++) {
+        uint64_t listed = 0;
+        err = node_l1_view(&u->latest, &u->to.council, abi_council_entry_of(version, &listed));
+        if (err == TD_OK)
+            err = node_l1_read_hub_entry(&u->latest, &u->hub, listed, &there);
+        /* A chain that release 0.4 has upgraded shares the council, and may still need its guest.
+         */
+        if (listed == 0 || there.disabled || td_p2_digest_eq(&there.exec_key, &u->in.blocks))
+            node_l1_operation_set_version(node_l1_migration_add(m), &u->to.council, version, entry);
+    }
+    return err;
 }
 
 enum td_error first_release_call_council(struct upgrading *u)

@@ -1,4 +1,4 @@
-/* What takes the contracts of releases 0.1, 0.2 and 0.3 to this one's.  The rows that apply make
+/* What takes the contracts of releases 0.1 to 0.4 to this one's.  The rows that apply make
  * one plan and one operation, in this order, so every release arrives after one delay. */
 #include <string.h>
 
@@ -14,7 +14,7 @@ static bool migrates(const struct upgrade_survey *s)
 
 static bool lacks_version(const struct upgrade_survey *s)
 {
-    return s->lacks_version;
+    return s->unlisted != 0;
 }
 
 static bool needs_council(const struct upgrade_survey *s)
@@ -75,8 +75,9 @@ static enum td_error call_listing(struct upgrading *u)
     while (err == TD_OK && !td_addr_is_zero(&there.verifier));
     node_l1_operation_add(node_l1_migration_add(&u->migration), &u->hub, entry, &u->verifier,
                           &u->c->keys->whitelist, &u->c->keys->program);
-    node_l1_operation_set_version(node_l1_migration_add(&u->migration), &u->council,
-                                  EXEC_VERSION_MAX, entry);
+    for (uint64_t version = u->survey.unlisted; version <= EXEC_VERSION_MAX; version++)
+        node_l1_operation_set_version(node_l1_migration_add(&u->migration), &u->council, version,
+                                      entry);
     return err;
 }
 
@@ -279,7 +280,6 @@ static enum td_error survey_old_code(struct upgrading *u)
 enum td_error upgrade_survey(struct upgrading *u)
 {
     struct upgrade_survey *s = &u->survey;
-    struct node_l1_program newest;
     memset(s, 0, sizeof *s);
     s->at.timelock = u->timelock.address;
     s->at.verifier_hub = u->hub;
@@ -289,8 +289,13 @@ enum td_error upgrade_survey(struct upgrading *u)
         node_l1_view(&u->latest, &s->at.chain, abi_chain_message_hub(&s->at.message_hub));
     if (err != TD_OK || td_addr_is_zero(&u->council))
         return err == TD_OK ? first_release_survey(u) : err;
-    err = node_l1_read_entry(&u->latest, &s->at.chain, EXEC_VERSION_MAX, &newest);
-    s->lacks_version = err == TD_OK && td_addr_is_zero(&newest.verifier);
+    for (uint32_t version = EXEC_VERSION_MAX; version > NODE_L1_PROVEN_VERSION; version--) {
+        struct node_l1_program entry;
+        err = node_l1_read_entry(&u->latest, &s->at.chain, version, &entry);
+        if (err != TD_OK || !td_addr_is_zero(&entry.verifier))
+            break;
+        s->unlisted = version;
+    }
     if (err == TD_OK)
         err = read_outdated(u);
     return upgrade_is_undecided(u, err) && u->outdated.count > 0 ? survey_old_code(u) : err;

@@ -67,8 +67,9 @@ enum td_error upgrade_next_of_version_1(struct upgrading *u)
     uint64_t due_s;
     enum td_error err = node_l1_read_entry(&u->latest, chain, OLD_VERSION, &old);
     if (err == TD_OK && (old.disabled || td_addr_is_zero(&old.verifier)))
-        return upgrade_next_is(u, STEP_DONE,
-                               "nothing to do: L1 takes version 2 and no older one, and version 3");
+        return upgrade_next_is(
+            u, STEP_DONE,
+            "nothing to do: L1 takes version 2 and no older one, and versions 3 and 4");
     if (err == TD_OK)
         err = l1_rpc_head(final.rpc, node_l1_final(&u->c->cli->config), &final.head);
     if (err == TD_OK)
