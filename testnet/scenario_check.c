@@ -72,15 +72,22 @@ static bool fetch(struct scenario_run *r, uint32_t node, uint64_t from, uint32_t
         const json_t *block = json_object_get(answers[2u * i], "result");
         const json_t *cert = json_object_get(answers[2u * i + 1u], "result");
         struct td_hash hash, state;
+        struct td_hash signed_hash, signed_state;
         out[i].block = hash_member(&out[i].hash, block, "hash") &&
                        hash_member(&out[i].state, block, "stateRoot");
+        /* A block with an Ethereum header has elsewhere what its certificate names. */
+        if (!hash_member(&signed_hash, block, "extraData") ||
+            !hash_member(&signed_state, json_object_get(block, "tandem"), "stateCommitment")) {
+            signed_hash = out[i].hash;
+            signed_state = out[i].state;
+        }
         const char *refusal = json_string_value(
             json_object_get(json_object_get(answers[2u * i], "error"), "message"));
         out[i].pruned = refusal != NULL && strstr(refusal, "pruned") != NULL;
         out[i].cert =
             hash_member(&hash, cert, "blockHash") && hash_member(&state, cert, "stateCommitment");
         out[i].cert_fits =
-            out[i].cert && td_hash_eq(&hash, &out[i].hash) && td_hash_eq(&state, &out[i].state);
+            out[i].cert && td_hash_eq(&hash, &signed_hash) && td_hash_eq(&state, &signed_state);
     }
     json_decref(root);
     return root != NULL;

@@ -85,7 +85,9 @@ static void compare_state(struct scenario_run *r, uint64_t height, const struct 
         json_t *block = scenario_honest(r, i) && r->nodes[i].answers
                             ? block_of(&r->nodes[i].rpc, height, false)
                             : NULL;
-        const char *root = json_string_value(json_object_get(block, "stateRoot"));
+        const json_t *own = json_object_get(json_object_get(block, "tandem"), "stateCommitment");
+        const char *root = /* up to release 0.4, blocks have only the second */
+            json_string_value(own != NULL ? own : json_object_get(block, "stateRoot"));
         r->l1.compared += root != NULL;
         if (root != NULL && strcmp(root, text) != 0)
             NOTE(r->l1.bad_state, "L1 accepted another than n%" PRIu32 " has at %" PRIu64, i,

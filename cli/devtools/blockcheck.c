@@ -176,8 +176,9 @@ static void check_block(struct check *c, const json_t *in)
     const struct exec_result *r = &c->l->result;
     node_json_known(c->j, in,
                     "blockHash stateCommitment receiptsRoot messagesRoot daCommitment batchHash "
-                    "baseFee gasUsed nativeUsed transactions post");
+                    "executionHash baseFee gasUsed nativeUsed transactions post");
     check_hash(c, in, "blockHash", &r->block_hash);
+    check_hash(c, in, "executionHash", &r->execution_hash);
     check_hash(c, in, "stateCommitment", &r->state_commitment);
     check_hash(c, in, "receiptsRoot", &r->receipts_root);
     check_hash(c, in, "messagesRoot", &r->messages_root);

@@ -87,6 +87,8 @@ void node_block_print(FILE *out, const struct node_ledger *l)
             "native", r->native_used,
             has_threshold ? exec_native_threshold(&l->cursor) : l->params.native_limit, "published",
             r->data_on.len, r->data_off.len);
+    if (td_protocol_has_execution_hash(exec_cursor_version(&l->cursor)))
+        line_hash(out, "executionHash", &r->execution_hash);
     line_hash(out, "stateCommitment", &r->state_commitment);
     line_hash(out, "receiptsRoot", &r->receipts_root);
     line_hash(out, "messagesRoot", &r->messages_root);
@@ -190,6 +192,8 @@ bool node_block_print_json(FILE *out, const char *file, const struct node_ledger
     json_object_set_new(to, "file", json_string(file));
     json_object_set_new(to, "block", json_u64(l->cursor.number));
     json_object_set_new(to, "blockHash", json_hash(&r->block_hash));
+    if (td_protocol_has_execution_hash(exec_cursor_version(&l->cursor)))
+        json_object_set_new(to, "executionHash", json_hash(&r->execution_hash));
     json_object_set_new(to, "header", node_json_hex(l->block.header));
     json_object_set_new(to, "timestampMs", json_u64(l->cursor.ts_ms));
     json_object_set_new(to, "baseFee", json_u256(&r->env.base_fee));

@@ -324,6 +324,7 @@ class Network(contextlib.ExitStack, Settlement):
             time.sleep(1)
 
         def agreed():
-            state = self.l2.block(self.reached("finalized"))["stateRoot"]
+            block = self.l2.block(self.reached("finalized"))
+            state = block["tandem"].get("stateCommitment", block["stateRoot"])  # releases up to 0.4 lack the first
             return self.l1.read(self.chain, "finalState()") == [int(state, 16)] and state
         return until("L1's finalState() is the node's state commitment", agreed)

@@ -92,7 +92,7 @@ Test(shell_version_3, the_database_is_release_0_2_s_until_the_raise)
     shell_bed_start(&bed, 0);
     pass_blocks(4);
     shell_bed_stop(&bed, 0);
-    (void)pragma("PRAGMA user_version = 5");
+    (void)pragma("PRAGMA user_version = 7");
     cr_assert_not(shell_bed_try(&bed, 0, &e));
     cr_expect(e.exit_code == 78 && strstr(e.text, "newer program") != NULL, "%s", e.text);
 }

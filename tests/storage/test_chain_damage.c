@@ -268,7 +268,7 @@ Test(chain_damage, another_genesis_and_a_newer_version_are_refused)
     cr_expect_not_null(strstr(e.text, "genesis"), "%s", e.text);
     cr_assert_eq(store_chain_identity(chain_path, &found, &e), TD_OK);
     cr_expect(td_hash_eq(&found, &GENESIS));
-    sql(chain_path, "PRAGMA user_version = 5");
+    sql(chain_path, "PRAGMA user_version = 7");
     cr_expect_eq(open_error(chain_path, true, &e), TD_E_UNSUPPORTED);
     cr_expect_not_null(strstr(e.text, "newer program"), "%s", e.text);
     cr_expect_eq(reader_error(chain_path, &e), TD_E_UNSUPPORTED);

@@ -101,7 +101,7 @@ class MainJob(unittest.TestCase):
                 call = {"to": l1["contract"], "data": calldata("finalState()")}
                 return l1["final_state"] == self.l1("eth_call", call, "latest") and l1
             l1 = until(f"n{node} and L1 agree", agreed)
-            self.assertEqual(self.l2.block(l1["final_block"])["stateRoot"], l1["final_state"])
+            self.assertEqual(self.l2.block(l1["final_block"])["tandem"]["stateCommitment"], l1["final_state"])
             self.assertEqual(self.l2("eth_getBalance", TO, hex(l1["final_block"])), "0x3")
 
     @needs_proof
