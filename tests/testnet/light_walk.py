@@ -51,19 +51,14 @@ class Validators:
         expect(self.run_example().stdout, "1.5 ether\n", "the example's output")
         code = bundle(EXAMPLE, self.net.folder / "page.mjs", "--minify", platform="browser").read_bytes()
         page = (f"<body><script>process = {{env: {json.dumps(settings(self.net, FRIEND))}}};"
-                "console.log = (...words) => document.body.append(words.join(' '));"
-                "document.onsecuritypolicyviolation = (event) => console.log(' blocked', event.blockedURI)</script>"
+                "console.log = (...words) => document.body.append(words.join(' '))</script>"
                 "<script type=module src=page.mjs></script>").encode()
         policy = b"<meta http-equiv=Content-Security-Policy content=\"script-src 'self' 'unsafe-inline'\">"
-        files = {"/page.mjs": (code, 200, "text/javascript"), "/": (page, 200, "text/html"),
-                 "/strict": (policy + page, 200, "text/html")}
+        files = {"/page.mjs": (code, 200, "text/javascript"), "/": (policy + page, 200, "text/html")}
         with Server(lambda request: request.reply(*files.get(request.path, (b"", 404)))) as server, Browser() as tab:
             tab.open(server.url)
             tab.shows("1.5 ether")
-            tab.open(server.url + "/strict")
-            tab.shows("blocked wasm-eval")
-            tab.shows("1.5 ether")
-        passed("the manual's example shows a balance in Node.js and in Chromium, also where WebAssembly is forbidden")
+        passed("the manual's example shows a balance in Node.js and in Chromium, under a content security policy")
 
     def change_of_set(self):
         """Without `tandem settle`, L1 opens no further epoch."""

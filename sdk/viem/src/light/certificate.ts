@@ -10,7 +10,7 @@ import {
   numberToBytes,
   toHex,
 } from "viem";
-import { type PublicKey, verifyAll } from "./signatures.js";
+import { isSignedBy } from "./signatures.js";
 import { check, readBytes, readList, readObject, readQuantity } from "./untrusted.js";
 
 const VALIDATORS_MAX = 256,
@@ -51,7 +51,7 @@ export function readCertificate(result: unknown, height: bigint): Certificate {
 
 export class ValidatorSet {
   private readonly entries: Uint8Array;
-  private readonly members: { key: PublicKey; stake: bigint }[] = [];
+  private readonly members: { key: Hex; stake: bigint }[] = [];
   /** The last result of `hash`, which each block of an epoch needs again. */
   private hashed?: { epoch: bigint; hash: Hash };
 
@@ -64,7 +64,7 @@ export class ValidatorSet {
     for (let at = 0; at < this.entries.length; at += ENTRY_BYTES) {
       const entry = this.entries.subarray(at, at + ENTRY_BYTES);
       this.members.push({
-        key: { compressed: toHex(entry.subarray(20, 53)) },
+        key: toHex(entry.subarray(20, 53)),
         stake: bytesToBigInt(entry.subarray(53)),
       });
     }
@@ -90,9 +90,10 @@ export class ValidatorSet {
       return { key: member.key, signature };
     });
     check(3n * weight > 2n * this.members.reduce((sum, { stake }) => sum + stake, 0n), `${what} lacks a quorum`);
-    const message = hashStruct({ types: { Attest: ATTEST }, primaryType: "Attest", data: certificate });
+    const message = hashStruct({ types: { Attest: ATTEST }, primaryType: "Attest", data: certificate }),
+      digest = keccak256(concat(["0x1901", domain, message]));
     check(
-      verifyAll(keccak256(concat(["0x1901", domain, message])), signed),
+      signed.every(({ key, signature }) => isSignedBy(key, digest, signature)),
       `${what} has a signature that is false, or of another chain or era`,
     );
   }

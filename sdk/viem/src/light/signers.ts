@@ -103,8 +103,6 @@ export class Signers {
     if (previous?.domain !== domain || (previous.latest.number <= newest.set.number && !isNewest(previous.latest)))
       return new Signers(l1, reading, newest, newest.set);
     const { term, latest } = previous;
-    // The same members keep their object, which holds their decompressed keys.
-    if (isNewest(term.set)) newest.set = term.set;
     return new Signers(l1, reading, term.epoch > newest.epoch ? term : newest, latest);
   }
 

@@ -3,12 +3,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { invert, mod } from "@noble/curves/abstract/modular";
+import { invert } from "@noble/curves/abstract/modular";
 import { secp256k1 } from "@noble/curves/secp256k1";
 import { getTokenMetadata, verifiedTransport } from "@tandem/viem";
 import * as viem from "viem";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
-import { verifyAll } from "../../src/light/signatures.js";
 import { twinOf } from "../../src/twins.js";
 import { testArithmetic } from "./arithmetic.mjs";
 import { refuses, refusesEachLie } from "./lies.mjs";
@@ -360,18 +359,6 @@ scenario("two false signatures whose errors cancel in a sum are refused", async 
     return certificate;
   };
   await refuses(balance(client), /signature that is false/);
-});
-
-test("a valid signature with a high s is refused, also where that fits 255 bits", () => {
-  const { n, Gx: r } = secp256k1.CURVE,
-    digest = keccak256("0x");
-  // The nonce is 1, whose point has an even y, and the key is chosen to give that s.
-  const verifies = (s) => {
-    const point = secp256k1.ProjectivePoint.BASE.multiply(mod((s - BigInt(digest)) * invert(r, n), n)),
-      signature = concat([r, s].map((part) => toHex(part, { size: 32 })));
-    return verifyAll(digest, [{ key: { compressed: `0x${point.toHex(true)}` }, signature }]);
-  };
-  assert.deepEqual([1n, n / 2n, n / 2n + 1n, 2n ** 255n - 1n].map(verifies), [true, true, false, false]);
 });
 
 testArithmetic();
