@@ -19,13 +19,14 @@ import {
 export type DepositTransaction = TransactionBase & { type: "deposit"; chainId: number; sourceHash: Hash; mint: bigint };
 export type TandemTransaction = Transaction | DepositTransaction;
 
-/** `signedHash` and `opHash` are the other hashes of a request from L1. */
+/** `signedHash` and `opHash` are the other hashes of a request from L1. The light client adds `entryHash`. */
 type ReceiptExtras<Quantity> = {
   nativeUsed: Quantity;
   pubdataBytes: Quantity;
   outcome: string;
   signedHash?: Hash;
   opHash?: Hash;
+  entryHash?: Hash;
 };
 export type TandemReceipt = TransactionReceipt & { tandem: ReceiptExtras<bigint> };
 

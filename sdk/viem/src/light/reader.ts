@@ -1,5 +1,5 @@
 // Reads the newest state from an untrusted node, and returns it only if a quorum has attested it recently.
-import { type Address, type Client, type Hash, type Hex, keccak256, numberToHex } from "viem";
+import { type Address, type Client, type Hash, type Hex, keccak256, numberToHex, zeroAddress } from "viem";
 import { despiteErrors } from "../lag.js";
 import { readCertificate } from "./certificate.js";
 import { Signers } from "./signers.js";
@@ -8,12 +8,13 @@ import { UnverifiedRequestError, check, nodeFailure, readBytes } from "./untrust
 
 export type RpcCall = { method: string; params?: unknown };
 /** Each sends one request, without retries. The caller's signal ends only the first kind: other reads await the second. */
-export type Node = Record<"request" | "requestShared", (call: RpcCall) => Promise<unknown>>;
+export type Node = Record<"request" | "requestShared", (call: RpcCall) => Promise<unknown>> & { signal?: AbortSignal };
 /**
  * A reading of L1, with the checks of certificates that rest on it, by their cursor's hash. Those that stay are of
- * blocks that a quorum signed within `maxAge` of the reading's minute, which bounds their number.
+ * blocks that a quorum signed within `maxAge` of the reading's minute, which bounds their number. `newest` is the
+ * latest of them.
  */
-type Anchor = { startedAt: number; signers: Promise<Signers>; attested: Map<Hash, Promise<boolean>> };
+type Anchor = { startedAt: number; signers: Promise<Signers>; attested: Map<Hash, Promise<boolean>>; newest?: Cursor };
 
 /**
  * The newest block that was returned. Blocks are compared by time, which rises with each [P-2.6] and across eras. A
@@ -34,7 +35,9 @@ const ATTESTATION_WINDOW = 12;
 const CLOCK_ALLOWANCE_MS = 10_000;
 
 const expired = (): Error =>
-  new UnverifiedRequestError("The read has outlasted its reading of L1, since the node or L1 is slow. Try again.");
+  new UnverifiedRequestError(
+    "The read has outlasted its reading of L1, since the node or L1 is slow. Try again, or ask for fewer blocks.",
+  );
 
 /** One read, from its start to the moment that it returns. */
 export class Read {
@@ -71,11 +74,22 @@ export class Read {
       if (!found) continue;
       this.cursors.push(found.cursor);
       this.floor = found.cursor;
+      if (found.cursor.timeMs > (this.anchor.newest?.timeMs ?? 0)) this.anchor.newest = found.cursor;
       return found;
     } while (Date.now() < end);
     throw new UnverifiedRequestError(
       "The node has no certificate of the current validators for its newest blocks. Try again, or use another node.",
     );
+  }
+
+  /** The node's newest attested block. Given a number, it may be an earlier result that has reached that block. */
+  async head(number?: bigint): Promise<Cursor> {
+    const { newest } = this.anchor;
+    // The other half of maxAge is for the rest of the read.
+    if (number === undefined || !newest || newest.number < number || Date.now() - newest.timeMs > this.maxAge / 2)
+      return (await this.state(zeroAddress)).cursor;
+    this.cursors.push(newest);
+    return newest;
   }
 
   /** The code of an account that `state` has returned. */
@@ -90,6 +104,21 @@ export class Read {
   checkFresh(): void {
     if (!isYounger(this.anchor, L1_LIFETIME_MS)) throw expired();
     for (const cursor of this.cursors) this.checkAge(cursor);
+  }
+
+  /** For a loop of shared requests, which the caller's signal does not end. */
+  throwIfAborted(): void {
+    this.node.signal?.throwIfAborted();
+  }
+
+  /** The node's unchecked result. */
+  ask(method: string, ...params: unknown[]): Promise<unknown> {
+    return this.send("request", { method, params });
+  }
+
+  /** The same for a result that other reads may await. */
+  askShared(method: string, ...params: unknown[]): Promise<unknown> {
+    return this.send("requestShared", { method, params });
   }
 
   private checkAge({ number, timeMs }: Cursor): void {
@@ -107,7 +136,7 @@ export class Read {
       known = attested.get(commitment);
     if (known) return known;
     const fetch = async (height: bigint) => {
-      const result = await this.ask(CERTIFICATE, numberToHex(height));
+      const result = await this.askShared(CERTIFICATE, numberToHex(height));
       return result === null ? null : readCertificate(result, height);
     };
     const result = fetch(number).then((certificate) => {
@@ -120,13 +149,12 @@ export class Read {
     return result;
   }
 
-  private async ask(method: string, ...params: unknown[]): Promise<unknown> {
+  private async send(kind: "request" | "requestShared", call: RpcCall): Promise<unknown> {
     this.checkFresh();
     try {
-      const send = this.node[method === CERTIFICATE ? "requestShared" : "request"];
-      return await despiteErrors(() => send({ method, params }));
+      return await despiteErrors(() => this.node[kind](call));
     } catch (error) {
-      throw nodeFailure(method, error);
+      throw nodeFailure(call.method, error);
     }
   }
 }

@@ -6,7 +6,16 @@ import { UnverifiedRequestError, check, readBytes, readList, readObject, readQua
 
 type Tree = { root: Digest; leafCount: number };
 /** The record of a block's state. Its hash, `commitment`, is what validators sign. */
-export type Cursor = { commitment: Hash; number: bigint; timeMs: number; rollup: Tree; offChain?: Tree };
+export type Cursor = {
+  commitment: Hash;
+  number: bigint;
+  timeMs: number;
+  consensusHash: Hash;
+  /** From version 4 on. */
+  executionHash?: Hash;
+  rollup: Tree;
+  offChain?: Tree;
+};
 export type Account = { nonce: bigint; balance: bigint; codeHash: Hash; codeSize: number; offChain: boolean };
 /** `values` are those of the slots that were asked for. */
 export type State = { cursor: Cursor; account: Account; values: bigint[] };
@@ -85,6 +94,8 @@ function readCursor(tandem: Record<string, unknown>): Cursor {
     commitment,
     number: BigInt(decoded.blockNumber!),
     timeMs: Number(decoded.timestampMs),
+    consensusHash: decoded.blockHash!,
+    executionHash: decoded.executionHash,
     rollup: tree("treeRoot", "leafCount"),
     offChain: decoded.offChainRoot && tree("offChainRoot", "offChainLeafCount"),
   };

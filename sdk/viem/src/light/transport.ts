@@ -17,6 +17,8 @@ import { MULTICALL3 } from "../contracts.js";
 import { TandemError } from "../errors.js";
 import { despiteLag } from "../lag.js";
 import { bridgedCodeHash, readBalance } from "./balances.js";
+import { HISTORY_METHODS } from "./history-methods.js";
+import { History } from "./history.js";
 import {
   type Item,
   type PlainCall,
@@ -29,7 +31,7 @@ import {
   refuseHiddenBalance,
 } from "./multicall.js";
 import { type Node, type Read, type RpcCall, Reader } from "./reader.js";
-import { UnverifiedRequestError, nodeFailure } from "./untrusted.js";
+import { nodeFailure, unverifiable } from "./untrusted.js";
 
 export type VerifiedTransportParameters = {
   /** A node of the chain, which is not trusted: its URL, or a transport. */
@@ -40,7 +42,12 @@ export type VerifiedTransportParameters = {
   contract: Address;
   /** How old a block may be, in milliseconds. The default is a minute. */
   maxAge?: number;
-  /** Methods whose requests go to the node unchecked, if they are of a kind that cannot be verified. */
+  /** How many blocks behind the newest a block, transaction, receipt or log may be. The default is 256. */
+  maxDepth?: number;
+  /**
+   * Methods that go to the node unchecked. Balances, nonces, storage and code at `latest` are verified even then, but
+   * blocks, transactions, receipts and logs are not.
+   */
   unverified?: readonly string[];
 };
 
@@ -80,21 +87,25 @@ async function unlessAborted<T>(signal: AbortSignal | undefined, work: () => Pro
 }
 
 /**
- * A transport that verifies balances, nonces, storage and code at `latest` against the validators' signatures.
- * What fails a check or cannot be checked throws an `UnverifiedRequestError`. Its clients share what it has verified.
+ * A transport that verifies balances, nonces, storage and code at `latest`, and recent blocks, transactions, receipts
+ * and logs, against the validators' signatures. What fails a check or cannot be checked throws an
+ * `UnverifiedRequestError`. Its clients share what it has verified.
  */
 export function verifiedTransport(parameters: VerifiedTransportParameters): Transport<"verified"> {
-  const { maxAge = 60_000, unverified = [] } = parameters;
+  const { maxAge = 60_000, maxDepth = 256, unverified = [] } = parameters;
   for (const name of ["rpc", "l1"] as const)
     if (!parameters[name]) throw new TandemError(`verifiedTransport needs ${name}, as a URL or a transport.`);
   if (!Number.isFinite(maxAge) || maxAge <= 0)
     throw new TandemError("maxAge must be a positive number of milliseconds.");
+  if (!Number.isSafeInteger(maxDepth) || maxDepth < 0)
+    throw new TandemError("maxDepth must be a whole number of blocks, 0 or more.");
   if (!Array.isArray(unverified)) throw new TandemError("unverified must be a list of methods.");
   const chain = { address: addressOf(parameters.contract, "contract"), abi: chainAbi },
     direct = createClient({ transport: transportOf(parameters.l1), ccipRead: false }),
     askL1 = (call: RpcCall) => despiteLag(() => direct.request(call as never)),
     l1 = { ...direct, request: askL1 as typeof direct.request },
-    reader = new Reader(l1, chain.address, maxAge);
+    reader = new Reader(l1, chain.address, maxAge),
+    history = new History(BigInt(maxDepth));
   let bridged: Hash | undefined;
 
   async function readBridgedCodeHash(): Promise<Hash> {
@@ -162,13 +173,20 @@ export function verifiedTransport(parameters: VerifiedTransportParameters): Tran
       const node: Node = {
         request: (one) => send(one, { retryCount: 0, signal }),
         requestShared: (one) => send(one, { retryCount: 0 }),
+        signal,
       };
-      const verified = await answer({ node, multicall3 }, call.method, Array.isArray(call.params) ? call.params : []);
+      const params: unknown[] = Array.isArray(call.params) ? call.params : [],
+        // Checking some requests of a listed method would promise nothing: the node could call any transaction old.
+        fromHistory = !unverified.includes(call.method) && HISTORY_METHODS.get(call.method);
+      // The caller gets a copy, since the history keeps blocks.
+      if (fromHistory)
+        return structuredClone(await reader.read(node, (read) => fromHistory({ read, history }, params)));
+      const verified = await answer({ node, multicall3 }, call.method, params);
       if (verified !== null) return verified;
       if (unverified.includes(call.method)) return node.request(call);
-      throw new UnverifiedRequestError(
-        `This ${call.method} cannot be verified: only balances, nonces, storage and code at the latest block can. ` +
-          "To trust the node for it, list the method in `unverified`.",
+      throw unverifiable(
+        `This ${call.method}`,
+        "only balances, nonces, storage and code at the latest block can, and recent blocks with their contents",
       );
     }
     // Without viem's createTransport, which would wrap each error in an UnknownRpcError.

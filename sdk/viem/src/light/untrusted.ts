@@ -1,5 +1,5 @@
 // Readers for JSON that the node may have made up. Each returns a value of the exact form, or throws.
-import { type Hex, BaseError } from "viem";
+import { type Hex, BaseError, numberToHex } from "viem";
 import { TandemError } from "../errors.js";
 
 /**
@@ -21,9 +21,30 @@ export function nodeFailure(method: string, error: unknown): UnverifiedRequestEr
   );
 }
 
-/** Throws unless `condition` holds. `fault` says what is wrong with the node's answer. */
+/** For a request that no node could prove its answer to. */
+export const unverifiable = (what: string, reason: string): UnverifiedRequestError =>
+  new UnverifiedRequestError(
+    `${what} cannot be verified: ${reason}. To trust the node for it, list the method in \`unverified\`.`,
+  );
+
+/** `fault` says what is wrong with the node's answer. */
+export const invalid = (fault: string): UnverifiedRequestError =>
+  new UnverifiedRequestError(`The node's answer is invalid: ${fault}. Use another node.`);
+
 export function check(condition: unknown, fault: string): asserts condition {
-  if (!condition) throw new UnverifiedRequestError(`The node's answer is invalid: ${fault}. Use another node.`);
+  if (!condition) throw invalid(fault);
+}
+
+/** Returns `verified`, whose strings are in lower case, and throws unless the answer has all its members alike. */
+export function checkSame<const T>(answer: unknown, verified: T, name: string): T {
+  if (typeof verified !== "object" || verified === null) {
+    check((typeof answer === "string" ? answer.toLowerCase() : answer) === verified, `${name} is not the verified one`);
+    return verified;
+  }
+  if (Array.isArray(verified)) readList(answer, name, verified.length);
+  const members = readObject(answer, name);
+  for (const [key, member] of Object.entries(verified)) checkSame(members[key], member, `${name}.${key}`);
+  return verified;
 }
 
 export function readObject(value: unknown, name: string): Record<string, unknown> {
@@ -54,3 +75,7 @@ export function readQuantity(value: unknown, name: string, bits: number): bigint
   );
   return BigInt(value);
 }
+
+/** The same as JSON-RPC writes it, without leading zeros. */
+export const readHexQuantity = (value: unknown, name: string, bits: number): Hex =>
+  numberToHex(readQuantity(value, name, bits));

@@ -10,6 +10,7 @@ import * as viem from "viem";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
 import { twinOf } from "../../src/twins.js";
 import { testArithmetic } from "./arithmetic.mjs";
+import { testHistory } from "./history.mjs";
 import { refuses, refusesEachLie } from "./lies.mjs";
 import * as mock from "./mock.mjs";
 
@@ -91,9 +92,9 @@ scenario("other blocks and methods go to the node only if they are listed", asyn
     ["eth_call", { ...call, value: "0x1" }],
     ["eth_call", { ...call, input: "0x" }],
     ["eth_call", { ...call, data: `${call.data}00` }],
-    ["eth_getLogs", {}],
-    ["eth_getTransactionReceipt", zeroHash],
-    ["eth_blockNumber"],
+    ["eth_getLogs", { toBlock: "safe" }],
+    ["eth_newFilter", {}],
+    ["eth_gasPrice"],
   ].map(([method, ...params]) => ({ method, params }));
   for (const request of requests) await refuses(client.request(request), /cannot be verified/, request.method);
   assert.deepEqual(chain.calls, []);
@@ -197,10 +198,13 @@ scenario("a contract of release 0.2 is named, and a failure of L1's endpoint is 
 scenario("wrong parameters are named", async (chain, client) => {
   const good = { rpc: viem.custom(chain), l1: viem.custom(chain.l1), contract: CONTRACT };
   const wrong = [{ rpc: "" }, { l1: undefined }, { contract: "0x12" }, { maxAge: NaN }, { unverified: "eth_call" }];
+  wrong.push({ maxDepth: -1 }, { maxDepth: 0.5 });
   for (const one of wrong) assert.throws(() => verifiedTransport({ ...good, ...one }), RegExp(Object.keys(one)[0]));
   await assert.rejects(balance(client, "0x12"), /must be an address/);
   await assert.rejects(client.getStorageAt({ address: STORE, slot: pad("0x1", { size: 33 }) }), /A slot must/);
 });
+
+testHistory();
 
 // ---- proofs
 
@@ -433,8 +437,8 @@ scenario("a sealed set that the chain never adopted is refused", async (chain, c
 scenario("a change to any field of a hand-off is refused", async (chain, client) => {
   adopt(chain, [A], [A, B]);
   chain.schedule.push(B);
-  const isHandOff = (height) => BigInt(height) === EPOCH_LENGTH;
-  await refusesEachLie(chain.hooks, CERTIFICATE, chain.certificate(EPOCH_LENGTH), () => balance(client), isHandOff);
+  const applies = (height) => BigInt(height) === EPOCH_LENGTH;
+  await refusesEachLie(chain.hooks, CERTIFICATE, chain.certificate(EPOCH_LENGTH), () => balance(client), { applies });
   await works(client);
 });
 

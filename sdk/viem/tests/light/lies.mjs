@@ -16,8 +16,14 @@ export function refuses(read, reason, what = reason) {
 const flip = (text, at) => text.slice(0, at) + (parseInt(text.at(at), 16) ^ 1).toString(16) + text.slice(at).slice(1);
 
 function changesOf(value) {
+  if (value === null) return { set: () => `0x${"01".repeat(20)}` };
+  if (value === "0x") return { longer: () => "0x00" };
   if (typeof value === "boolean") return { negated: (value) => !value, "as a number": Number };
-  if (Array.isArray(value)) return { shorter: (list) => list.slice(1), longer: (list) => [...list, list[0] ?? {}] };
+  if (Array.isArray(value))
+    return {
+      ...(value.length > 0 && { shorter: (list) => list.slice(1) }),
+      longer: (list) => [...list, list[0] ?? {}],
+    };
   if (typeof value === "object") return {};
   if (!value.startsWith("0x")) return { swapped: (tree) => (tree === "rollup" ? "committee" : "rollup") };
   const changes = { "last bit": (text) => flip(text, -1), "too long": (text) => text + "01".repeat(33) };
@@ -30,19 +36,25 @@ function changesOf(value) {
 /** Names and functions that each falsify an answer of this shape in one place. */
 export function* liesAbout(value, path = "result") {
   for (const [name, change] of Object.entries(changesOf(value))) yield [`${path} ${name}`, change];
-  if (typeof value !== "object") return;
+  if (typeof value !== "object" || value === null) return;
   for (const [key, member] of Object.entries(value)) {
     const within = (change) => (whole) => Object.assign(whole, { [key]: change(whole[key]) });
-    for (const [name, change] of [[`${path}.${key} null`, () => null], ...liesAbout(member, `${path}.${key}`)]) {
+    const erased = member === null ? [] : [[`${path}.${key} null`, () => null]];
+    for (const [name, change] of [...erased, ...liesAbout(member, `${path}.${key}`)]) {
       // The later items of a list have the form of the second, so one lie about each value is enough.
       if (!(Number(key) > 1) || name.endsWith("last bit")) yield [name, within(change)];
     }
   }
 }
 
-/** Tells each lie about `sample`, a result of that method, by `hooks`. Returns how many there were. */
-export async function refusesEachLie(hooks, method, sample, read, applies = () => true) {
-  const lies = [...liesAbout(sample)];
+/**
+ * Tells each lie about `sample`, a result of that method, by `hooks`, but for those whose names match `unbound`.
+ * `applies` gets a request's parameters. Returns how many lies there were.
+ */
+export async function refusesEachLie(hooks, method, sample, read, options = {}) {
+  const { applies = () => true, reasons = /answer is invalid|protocol version|no certificate|lacks the history/ } =
+      options,
+    lies = [...liesAbout(sample)].filter(([name]) => !options.unbound?.test(name));
   for (const [name, lie] of lies) {
     let told = 0;
     hooks[method] = (result, ...params) => {
@@ -51,7 +63,6 @@ export async function refusesEachLie(hooks, method, sample, read, applies = () =
       if (told++ === 0 && /result\.(setHash|epoch) last/.test(name)) skip(5000);
       return lie(result);
     };
-    const reasons = /answer is invalid|protocol version|no certificate|lacks the history/;
     await refuses(read(), reasons, `${method}: ${name}`);
     assert.ok(told > 0, `${method}: ${name} was refused for another reason`);
   }

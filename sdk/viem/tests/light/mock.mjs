@@ -6,6 +6,7 @@ import * as viem from "viem";
 import { publicKeyToAddress } from "viem/accounts";
 import { MODULUS } from "../../src/light/poseidon2-tables.js";
 import { compress, hash } from "../../src/light/poseidon2.js";
+import { seal } from "./ledger.mjs";
 
 const { concat, keccak256, pad, toHex, zeroHash } = viem;
 export const address = (number) => pad(toHex(number), { size: 20 });
@@ -180,6 +181,10 @@ const STATES = new WeakMap();
 
 export class MockChain {
   version = 4;
+  escape = false;
+  /** The entries of the next block, as ledger.mjs takes them, and a transaction in the mempool. */
+  next = [];
+  pending;
   /** The set of each epoch; the last one stays. */
   schedule;
   /** A test replaces members, to lie or to delay. Each gets the honest result, and then the parameters. */
@@ -219,7 +224,67 @@ export class MockChain {
     // Timestamps rise with each block [P-2.6].
     this.latest = this.#block(height, Math.max(Date.now(), Number(this.latest?.tandem.timestampMs ?? 0) + 1));
     this.#blocks.set(height, this.latest);
+    this.next = [];
     return this.latest;
+  }
+
+  at(height) {
+    return this.#blocks.get(height);
+  }
+
+  /** `cursor` has a zero for the execution hash. */
+  #seal(height, timeMs, cursor) {
+    const consensusHash = keccak256(toHex(height));
+    const given = {
+      parentHash: this.latest?.ledger.header.hash ?? zeroHash,
+      miner: address(0xfee),
+      stateRoot: keccak256(cursor),
+      number: toHex(height),
+      gasLimit: toHex(30_000_000),
+      timestamp: toHex(Math.floor(timeMs / 1000)),
+      extraData: consensusHash,
+      mixHash: keccak256(keccak256(toHex(height - 1n))),
+      baseFeePerGas: "0x7",
+    };
+    const ledger = seal(given, this.next);
+    if (this.version < 4 || this.escape) ledger.header.hash = ledger.block.hash = consensusHash;
+    return ledger;
+  }
+
+  /** By number, tag or either hash. */
+  #ledger(name) {
+    const isNamed = ({ header }) => [header.number, header.hash, header.extraData].includes(name);
+    return name === "latest" ? this.latest.ledger : this.#ledgers().find(isNamed);
+  }
+
+  #ledgers() {
+    return [...this.#blocks.values()].map(({ ledger }) => ledger);
+  }
+
+  #history([first, full]) {
+    const header = () => this.#ledger(first)?.header;
+    const block = () => {
+      const found = this.#ledger(first)?.block;
+      return found && !full ? { ...found, transactions: found.transactions.map(({ hash }) => hash) } : found;
+    };
+    const { pending } = this,
+      nowhere = { blockHash: null, blockNumber: null, blockTimestamp: null, transactionIndex: null };
+    return {
+      eth_getHeaderByNumber: header,
+      eth_getHeaderByHash: header,
+      eth_getBlockByNumber: block,
+      eth_getBlockByHash: block,
+      eth_getBlockReceipts: () => this.#ledger(first)?.receipts,
+      eth_getTransactionReceipt: () =>
+        this.#ledgers()
+          .flatMap(({ receipts }) => receipts)
+          .find(({ transactionHash }) => transactionHash === first),
+      eth_getTransactionByHash: () =>
+        this.#ledgers()
+          .flatMap(({ block }) => block.transactions)
+          .concat(pending ? { gasPrice: pending.maxFeePerGas, ...pending, ...nowhere } : [])
+          .find(({ hash }) => hash === first),
+    };
   }
 
   #block(height, timeMs = Date.now()) {
@@ -250,10 +315,11 @@ export class MockChain {
         offChainLeafCount: word(state.committee.leaves.length, 4),
         _open: word(1, 1),
       }),
-      ...(version >= 4 && { _executionHash: word(16, 32) }),
     };
     const encoded = Object.values(members).map(([value, size]) => pad(value, { size })),
-      cursor = concat([toHex(version === 1 ? "TandemState1" : "TandemState2"), ...encoded]),
+      start = concat([toHex(version === 1 ? "TandemState1" : "TandemState2"), ...encoded]),
+      ledger = this.#seal(height, timeMs, concat([start, zeroHash])),
+      cursor = version < 4 ? start : concat([start, ledger.header.hash]),
       shown = Object.entries(members).flatMap(([name, [value]]) => (name.startsWith("_") ? [] : [[name, value]]));
     const tandem = {
       cursor,
@@ -261,7 +327,7 @@ export class MockChain {
       protocolVersion: toHex(version),
       ...Object.fromEntries(shown),
     };
-    return { height, epoch, state, tandem };
+    return { height, epoch, state, tandem, ledger };
   }
 
   certificate(height) {
@@ -310,13 +376,15 @@ export class MockChain {
       eth_getProof: () => this.proof(who, params[1]),
       eth_getCode: () => this.latest.state.accounts[who].code,
       tandem_getQuorumCertificate: () => this.certificate(BigInt(params[0])),
+      ...this.#history(params),
     }[method];
-    const result = honest ? structuredClone(honest()) : "0x1234";
+    const result = honest ? JSON.parse(JSON.stringify(honest() ?? null)) : "0x1234";
     return this.hooks[method] ? this.hooks[method](result, ...params) : result;
   };
 
-  client(options) {
+  client(options, settings) {
     const [rpc, l1] = [this, this.l1].map((provider) => viem.custom(provider));
-    return viem.createPublicClient({ transport: verifiedTransport({ rpc, l1, contract: CONTRACT, ...options }) });
+    const transport = verifiedTransport({ rpc, l1, contract: CONTRACT, ...options });
+    return viem.createPublicClient({ transport, ...settings });
   }
 }
