@@ -10,6 +10,7 @@
 #include "testnet/scenario_run.h"
 
 #define LOG_LINES 4u
+#define TAIL_BYTES 2048u
 #define KILLED (128 + SIGKILL)
 #define TERMINATED (128 + SIGTERM)
 /* A daemon that fails at its start does so within this time. */
@@ -72,6 +73,24 @@ static bool is_explained(const struct scenario_run *r, uint32_t daemon, int code
     return false;
 }
 
+/* Whether a node has stopped at a protocol version that its release lacks, and will be upgraded. */
+static bool is_outdated(const struct scenario_run *r, uint32_t node, int code)
+{
+    char log[NODE_PATH_BYTES], tail[TAIL_BYTES] = "";
+    bool upgrades = false;
+    for (uint32_t i = 0; i < r->s.fault_count && node < SCENARIO_NODES_MAX; i++)
+        upgrades |= r->s.faults[i].upgrades && r->faults[i].state == SCENARIO_WAITS &&
+                    testnet_nodes_have(r->s.faults[i].fault.a, node);
+    FILE *text =
+        upgrades && code == NODE_EXIT_CONFIG ? fmemopen(tail, sizeof tail - 1u, "w") : NULL;
+    if (text == NULL)
+        return false;
+    testnet_daemon_log(log, &r->net, node);
+    testnet_tail(text, log, LOG_LINES, "");
+    (void)fclose(text);
+    return strstr(tail, "T1007") != NULL;
+}
+
 static int code_of(int status)
 {
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
@@ -82,9 +101,12 @@ static void note_end(struct scenario_run *r, uint32_t daemon, int status)
     struct scenario_daemons *d = &r->daemons;
     char name[TESTNET_SERVICE_NAME_BYTES], log[NODE_PATH_BYTES];
     const int code = code_of(status);
-    const bool explained = is_explained(r, daemon, code);
+    const bool outdated = is_outdated(r, daemon, code);
+    const bool explained = outdated || is_explained(r, daemon, code);
     char *first = daemon < TESTNET_NODES_MAX ? d->bad_node : d->bad_service;
     testnet_daemon_name(name, daemon);
+    if (outdated)
+        d->outdated[daemon] = true;
     if (daemon < SCENARIO_NODES_MAX && r->nodes[daemon].exit_code < 0)
         r->nodes[daemon].exit_code = code;
     if (!explained || !r->stops_daemons)

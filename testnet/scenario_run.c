@@ -183,7 +183,11 @@ static int upgrade(struct scenario_run *r, uint32_t i)
         fprintf(r->out, "%6.1f s  upgrade n%" PRIu32 " to %s\n",
                 (double)scenario_now_ms(r) / 1000.0, node,
                 f->program[0] != '\0' ? f->program : "this program");
-        if (testnet_upgrade(&r->net, node, f->program[0] != '\0' ? program : NULL, true) != 0)
+        const bool starts =
+            r->daemons.outdated[node] && !testnet_alive(testnet_daemon(&r->net, node));
+        r->daemons.outdated[node] = false;
+        if (testnet_upgrade(&r->net, node, f->program[0] != '\0' ? program : NULL, true) != 0 ||
+            (starts && testnet_daemon_start(&r->net, node, true) != 0))
             return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot upgrade n%" PRIu32 ": %s",
                                  node, strerror(errno));
     }

@@ -103,7 +103,8 @@ struct scenario_daemons {
     uint32_t forbidden;  /* the first that has ended with a code that forbids a restart, */
     int forbidding_code; /* and that; 0: none has */
     bool has_tried_forbidden;
-    uint32_t late; /* those that SIGTERM did not end in time */
+    bool outdated[SCENARIO_NODES_MAX]; /* it has stopped at a protocol version, until its upgrade */
+    uint32_t late;                     /* those that SIGTERM did not end in time */
 };
 
 struct scenario_user_state {

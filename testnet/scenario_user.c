@@ -63,7 +63,8 @@ const char *scenario_user_lacks(const struct scenario_user *u, const struct test
     if (u->does == SCENARIO_PAYS)
         return NULL;
     if (u->does == SCENARIO_PAYS_ENCRYPTED)
-        return testnet_has_payer(t) ? NULL : "two validators or more, and the newest protocol";
+        return testnet_has_payer(t) ? NULL
+                                    : "two validators or more, and protocol version 3 or later";
     if (!t->has_l1 || !testnet_owns_l1(t))
         return "l1 = true";
     if (u->does == SCENARIO_USES_VOLITION)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [--l1 geth] [--virtual=SEEDS] [NAME…|all|l1];
-without names four short ones, and what the commands around them refuse. Names are files of testnet/scenarios.
+"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [--l1 geth] [--virtual=SEEDS] [--old=PATH]
+[NAME…|all|l1]; without names four short ones, and what the commands around them refuse. Names are files of
+testnet/scenarios. With --old, the nodes that a scenario upgrades begin with that program, and must stop by themselves.
 With --virtual, each seed runs twice in the simulator; where there is none, the scenario runs once in real time."""
 import json
 import pathlib
@@ -8,6 +9,7 @@ import re
 import sys
 import tempfile
 import time
+import tomllib
 import unittest
 import xml.etree.ElementTree
 
@@ -19,7 +21,8 @@ from tests.lib.simulator import digest, obstacle
 
 SCENARIOS = ROOT / "testnet/scenarios"
 L1 = take_l1_option()
-BINARY, *NAMES = (word for word in sys.argv[1:] if not word.startswith("--virtual="))
+BINARY, *NAMES = (word for word in sys.argv[1:] if not word.startswith(("--virtual=", "--old=")))
+OLD = next((word.partition("=")[2] for word in sys.argv if word.startswith("--old=")), None)
 SEEDS = max((int(word.partition("=")[2]) for word in sys.argv if word.startswith("--virtual=")), default=0)
 if SEEDS and obstacle(BINARY):
     print(f"in real time, since {obstacle(BINARY)}")
@@ -34,6 +37,13 @@ def tandem(*words, timeout=300):
     return run(BINARY, *words, code=None, timeout=timeout)
 
 
+def with_old_nodes(name, folder) -> pathlib.Path:
+    text, copy = (SCENARIOS / f"{name}.toml").read_text(), folder / f"{name}.toml"
+    nodes = ",".join(fault["nodes"] for fault in tomllib.loads(text)["fault"] if fault["kind"] == "upgrade")
+    copy.write_text(f"{text}\n[[node]]\nnodes = '{nodes}'\nprogram = '{pathlib.Path(OLD).resolve()}'\n")
+    return copy
+
+
 class Scenarios(unittest.TestCase):
     """One case per file."""
 
@@ -41,12 +51,15 @@ class Scenarios(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             junit = pathlib.Path(folder) / "out.xml"
             began = time.monotonic()
-            done = tandem("testnet", "run", SCENARIOS / f"{name}.toml", *flags, "--junit", junit,
+            file = with_old_nodes(name, pathlib.Path(folder)) if OLD else SCENARIOS / f"{name}.toml"
+            done = tandem("testnet", "run", file, *flags, "--junit", junit,
                           *["--l1", L1] * (L1 == "geth"), timeout=2400 if name in GROUPS["l1"] else 300)
             print(f"{name}: exit {done.returncode} in {time.monotonic() - began:.1f} s;",
                   *re.findall(r"longest stall .*|recovery  .*|\S+ s of CPU time.*", done.stdout), flush=True)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertIn("✓ blocks lost     0\n", done.stdout)
+            if OLD:
+                self.assertRegex(done.stdout, r"n\d+ ended: 78\n")
             suite = xml.etree.ElementTree.parse(junit).getroot()
             self.assertEqual(suite.get("failures"), "0")
             self.assertEqual(len(suite), int(suite.get("tests")))
@@ -58,6 +71,8 @@ def add(name):
     def case(self):
         if L1 == "geth" and "l1_profile" in (SCENARIOS / f"{name}.toml").read_text():
             self.skipTest("its L1 profile runs on another node")
+        if not SEEDS and 'kind = "power"' in (SCENARIOS / f"{name}.toml").read_text():
+            self.skipTest("its faults need the simulator")
         if name == "l1_repriced" and not (ROOT / "tests/hardhat/node_modules/hardhat").exists():
             self.skipTest("no Hardhat here (make npm-hardhat)")
         for seed in range(1, SEEDS + 1):
