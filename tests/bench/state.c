@@ -230,7 +230,7 @@ static void enlarge(const char *path, uint32_t leaves)
     struct store_chain_block last;
     struct node_record record;
     struct td_bytes row, receipts;
-    uint8_t cursor[NODE_CURSOR_BYTES_MAX], executed[NODE_RECORD_BYTES];
+    uint8_t cursor[NODE_CURSOR_BYTES_MAX], executed[NODE_RECORD_BYTES_MAX];
     must(store_chain_identity(path, &genesis, &why));
     must(store_chain_reader_open(&reader, path, &genesis, &why));
     must(store_chain_item(reader, NODE_ITEM_CURSOR, &arena, &row));
@@ -254,7 +254,8 @@ static void enlarge(const char *path, uint32_t leaves)
     node_record_encode(executed, &record);
     store_chain_drop_redo(writer, now.height);
     store_chain_put_item(writer, NODE_ITEM_CURSOR, td_bytes_of(cursor, row.len));
-    store_chain_put_executed(writer, now.height, td_bytes_of(executed, sizeof executed), receipts);
+    store_chain_put_executed(writer, now.height, td_bytes_of(executed, node_record_bytes(&record)),
+                             receipts);
     must(store_chain_commit(writer, &why));
     store_chain_close(writer);
 }

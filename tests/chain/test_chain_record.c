@@ -97,19 +97,27 @@ Test(record, block_and_state)
 {
     struct node_record r, s;
     struct bft_chain_state x = {.origin_ts = 1, .batch_ts = 2, .batch_count = 3}, y;
-    uint8_t one[NODE_RECORD_BYTES + 1], two[NODE_RECORD_BYTES];
+    uint8_t one[NODE_RECORD_BYTES_MAX + 1] = {0}, two[NODE_RECORD_BYTES_MAX];
     memset(&s, 0, sizeof s);
     fill(&r, sizeof r, 5);
     r.payload_count = 9;
     r.receipt_count = 8;
-    for (uint32_t bare = 0; bare < 2; bare++) {
-        r.bare = bare == 0;
+    for (uint8_t version = 4; version > 0; version--) {
+        r.bare = version % 2u == 0;
+        if (version == 2)
+            memset(&r.execution, 0, sizeof r.execution);
+        const size_t len = node_record_bytes(&r);
         node_record_encode(one, &r);
-        cr_assert_eq(node_record_decode(&s, td_bytes_of(one, NODE_RECORD_BYTES)), TD_OK);
+        cr_expect(one[0] == version && len == (version > 2 ? 433 : 305));
+        cr_assert_eq(node_record_decode(&s, td_bytes_of(one, len)), TD_OK);
         cr_expect_eq(s.bare, r.bare);
+        cr_expect_arr_eq(&s.execution, &r.execution, sizeof r.execution);
         node_record_encode(two, &s);
-        cr_expect_arr_eq(one, two, sizeof two);
+        cr_expect_arr_eq(one, two, len);
+        for (size_t i = 0; i < sizeof one; i++)
+            cr_expect_eq(node_record_decode(&s, td_bytes_of(one, i)) == TD_OK, i == len);
     }
+    cr_assert_eq(node_record_decode(&s, td_bytes_of(one, NODE_RECORD_BYTES)), TD_OK);
     struct td_hash a, b;
     bft_result_digest(&a, &r.core.result);
     bft_result_digest(&b, &s.core.result);

@@ -4,6 +4,7 @@
 #include <criterion/criterion.h>
 
 #include "base/core/keccak.h"
+#include "base/core/trie.h"
 #include "chain/blocks/lookahead.h"
 #include "chain/blocks/prepare.h"
 #include "chain/blocks/tries.h"
@@ -257,4 +258,24 @@ Test(chain_threads, the_receipts_root_is_the_executors)
         cr_expect_arr_eq(&blooms[0], &blooms[1], sizeof blooms[0]);
         cr_expect(td_hash_eq(&fast, &plain), "%u receipts", COUNTS[i]);
     }
+}
+
+/* A leaf of less than 32 bytes lies in its parent, which the first two lengths lead to. */
+Test(chain_threads, so_is_the_root_of_a_list_with_short_items)
+{
+    static const size_t COUNTS[] = {0, 1, 2, 17, 128, 129, 257}, SHORT[] = {1, 20, 31, 32, 33};
+    static uint8_t data[400];
+    struct td_bytes items[257];
+    for (size_t i = 0; i < sizeof data; i++)
+        data[i] = (uint8_t)(i + 1u);
+    for (size_t i = 0; i < sizeof COUNTS / sizeof COUNTS[0]; i++)
+        for (size_t k = 0; k < sizeof SHORT / sizeof SHORT[0]; k++) {
+            struct td_hash fast, plain;
+            for (size_t n = 0; n < COUNTS[i]; n++)
+                items[n] = td_bytes_of(data + n, n == COUNTS[i] / 2u ? SHORT[k] : 110u);
+            cr_assert_eq(node_list_root(&fast, items, COUNTS[i], NULL, &bed.arena), TD_OK);
+            cr_assert_eq(td_trie_list_root(&plain, items, COUNTS[i], &bed.arena), TD_OK);
+            cr_expect(td_hash_eq(&fast, &plain), "%zu items, one of %zu bytes", COUNTS[i],
+                      SHORT[k]);
+        }
 }

@@ -190,6 +190,24 @@ Test(page_files, a_checkpoint_on_request_leaves_no_change_rows)
     }
 }
 
+Test(page_files, the_mark_of_version_4_survives_both_conversions)
+{
+    cr_assert_eq(store_chain_begin(lb.writer), TD_OK);
+    node_chain_note_version(lb.writer, 4);
+    node_chain_note_version(lb.writer, 3); /* a snapshot's headers come newest first */
+    cr_assert_eq(store_chain_commit(lb.writer, &lb.error), TD_OK);
+    cr_expect_eq(sql("PRAGMA user_version"), 6);
+    cr_assert_eq(store_chain_begin(lb.writer), TD_OK);
+    store_chain_mark_rows(lb.writer);
+    node_chain_note_version(lb.writer, 3);
+    cr_assert_eq(store_chain_commit(lb.writer, &lb.error), TD_OK);
+    cr_expect_eq(sql("PRAGMA user_version"), 5);
+    cr_assert_eq(store_chain_begin(lb.writer), TD_OK);
+    store_chain_mark_converted(lb.writer, &files);
+    cr_assert_eq(store_chain_commit(lb.writer, &lb.error), TD_OK);
+    cr_expect_eq(sql("PRAGMA user_version"), 6);
+}
+
 Test(page_files, the_raise_survives_both_conversions)
 {
     for (uint32_t version = STORE_CHAIN_VERSION; version <= STORE_CHAIN_VERSION_RAISED; version++) {

@@ -7,6 +7,7 @@ import sys
 import tempfile
 import unittest
 
+from tests.lib.blocks import chain
 from tests.lib.counted import run_counted
 from tests.lib.crypto import keccak
 from tests.lib.process import run
@@ -45,6 +46,22 @@ class Block(unittest.TestCase):
                 guest = tandem("guest", "run", witness, "--elf", image)
                 self.assertEqual(guest.splitlines()[0].split()[1:], words)
                 self.assertIn(f"tandem guest run {witness}", said)
+
+    def test_raises_to_version_4(self):
+        document = chain(1, 3)
+        document["chain"] = {"version": "0x2"}
+        for block, version in zip(document["blocks"], ("0x3", "0x4", "0x4")):
+            block["header"] = {"version": version, "endBatch": True}
+        with tempfile.TemporaryDirectory() as folder:
+            file = pathlib.Path(folder) / "blocks.json"
+            file.write_text(json.dumps(document))
+            old, first, second, _ = map(json.loads, tandem("exec", "block", file, "--json").splitlines())
+            self.assertNotIn("executionHash", old)
+            self.assertIn(second["executionHash"], tandem("exec", "block", file))
+            for expected, code in (first["executionHash"], 0), (first["blockHash"], 1):
+                document["blocks"][1]["expect"] = {"executionHash": expected}
+                file.write_text(json.dumps(document))
+                run(TANDEM, "exec", "block", file, code=code)
 
     def test_hashes_are_those_of_what_is_shown(self):
         *blocks, last = [json.loads(x) for x in tandem("exec", "block", FILE, "--json").splitlines()]

@@ -210,6 +210,75 @@ class SecondUses(Case):
         self.assertEqual(len(dev("eth_call", {"to": create2, "data": data(0) + creation(NOTE)[2:]}, "latest")), 42)
 
 
+class Hashes(Case):
+    def assert_ethereums(self, node, *numbers):
+        for number in numbers:
+            block = node.block(number)
+            self.assertEqual(node("web3_sha3", node("debug_getRawHeader", hex(number))), block["hash"], number)
+            self.assertEqual(block["parentHash"], node.block(number - 1)["hash"] if number else data(0))
+            for name in "hash", "extraData":
+                self.assertEqual(node("eth_getBlockByHash", block[name], False), block)
+
+    def test_from_block_0_through_settings_ranges_and_reverts(self):
+        dev = self.dev
+        dev("hardhat_setPrevRandao", data(77))
+        dev("hardhat_setCoinbase", STRANGER)
+        dev("evm_setBlockGasLimit", hex(20_000_000))
+        send(dev, deploy(dev, NOTE))
+        taken = dev.snapshot()
+        for step in 1, 2:
+            dev("anvil_mine", 1000, step)
+            dev("anvil_setNextBlockBaseFeePerGas", 1234)
+            self.assert_ethereums(dev, 0, 1, 2, 3, *range(995, 1003))
+            dev("anvil_rollback", 100)
+            send(dev, BOB)
+            self.assert_ethereums(dev, 902, 903)
+            self.assertEqual(dev("anvil_metadata")["latestBlockHash"], dev.block()["hash"])
+            lost = dev.block(900)["hash"]
+            dev.revert(taken)
+            taken = dev.snapshot()
+            self.assertIsNone(dev("eth_getBlockByHash", lost, False))
+
+    def test_a_long_range_has_them_at_its_end(self):
+        dev, first = self.dev, 10**6 - 65536
+        dev("anvil_mine", 10**6)
+        self.assert_ethereums(dev, first, first + 1, 10**6 - 1, 10**6)
+        self.assertEqual(dev.block(first - 1)["extraData"], "0x")
+
+    def test_a_fork_goes_on_from_its_origin(self):
+        seen = deploy(self.dev, SURROUNDINGS)
+        self.dev("anvil_mine", 2)
+        fork, call = self.start("--fork", self.dev), ("eth_call", {"to": seen, "data": data(1)}, "0x3")
+        self.assertEqual(fork(*call), self.dev(*call))
+        send(fork, BOB)
+        self.assert_ethereums(fork, 3, 4)
+        self.assertEqual(fork.block(4)["mixHash"], fork("web3_sha3", fork.block(3)["extraData"]))
+        self.assertEqual(fork("anvil_metadata")["forkedNetwork"]["forkBlockHash"], self.dev.block(3)["hash"])
+
+    def test_version_3_stays_as_it_was(self):
+        old = self.start("--protocol", 3)
+        note = deploy(old, NOTE)
+        for node in old, self.start("--fork", old):
+            block = node.block(int(send(node, note)["blockNumber"], 16))
+            self.assertEqual((block["tandem"]["protocolVersion"], block["extraData"], block["transactionsRoot"]),
+                             ("0x3", "0x", block["tandem"]["payloadRoot"]))
+        self.dev("anvil_loadState", old("anvil_dumpState"))
+        self.assertEqual(self.dev("eth_getCode", note, "latest"), old("eth_getCode", note, "latest"))
+        self.assert_ethereums(self.dev, 1, 2)
+        for words in ("--protocol", 2), ("--protocol", 5), ("--protocol", 3, "--fork", old):
+            self.assertIn("--protocol", run(TANDEM, "dev", "--port", 0, *words, code=64).stderr)
+
+    def test_a_block_counts_a_code_once(self):
+        for node, is_shared in (self.dev, True), (self.start("--protocol", 3), False):
+            note = deploy(node, NOTE)
+            node("evm_setAutomine", False)
+            for _ in range(2):
+                node("eth_sendTransaction", {"to": note})
+            node("evm_mine")
+            charged = sum(int(one["tandem"]["nativeUsed"], 16) for one in node("eth_getBlockReceipts", "latest"))
+            self.assertEqual(int(node.block()["tandem"]["nativeUsed"], 16) < charged, is_shared)
+
+
 class Forks(Case):
     def test_a_fork_of_a_fork(self):
         dev = self.dev
@@ -294,7 +363,7 @@ class Forks(Case):
         self.assertEqual(node("eth_accounts"), [])
         self.assertIn("anvil", run(TANDEM, "config", "check", "--home", net.home(), "--rpc.namespaces=eth,anvil",
                                    code=78).text())
-        until("version 3", lambda: net.protocol() == 3)
+        until("version 4", lambda: net.protocol() == 4)
         program = assemble(TANDEM, self.enterContext(scratch()) / "loop",
                            "li t0, 50000; 1: addi t0, t0, -1; bnez t0, 1b")
         key, chains = Key(FIRST_KEY), [node, self.dev]

@@ -210,6 +210,43 @@ Test(rebuild, version_1_an_upgrade_escapes_and_a_new_era)
     cr_expect_eq(count_messages(1), 1);
 }
 
+/* The head is found by its execution hash, and so is the parent that it names if it was executed.
+ */
+static void expect_execution_hashes(const struct td_hash *parent)
+{
+    const struct exec_cursor *cursor = &bed->ledger.cursor;
+    struct node_block head;
+    uint64_t height;
+    rebuild_all();
+    cr_assert_eq(store_chain_block_height(reader, exec_cursor_hash(cursor), &height), TD_OK);
+    cr_assert_eq(node_block_load(&bed->genesis, reader, height, false, false, &arena, &head),
+                 TD_OK);
+    cr_expect(height == cursor->number &&
+              td_hash_eq(&head.execution.hash, exec_cursor_hash(cursor)));
+    cr_expect(parent == NULL || td_hash_eq(&head.execution.parent_hash, parent));
+}
+
+Test(rebuild, across_the_raise_to_version_4_with_an_escape_and_an_era)
+{
+    open_bed(2);
+    for (bed->version = 2; bed->version < 4; bed->version++)
+        batch();
+    batch();
+    expect_execution_hashes(NULL);
+    close_home();
+    rebuild_bed_convert(bed);
+    batch();
+    const struct td_hash last = bed->ledger.cursor.execution_hash;
+    cr_assert_not(td_hash_eq(&last, &bed->ledger.cursor.block_hash));
+    deposit(0x77);
+    rebuild_bed_escape(bed);
+    expect_execution_hashes(&last);
+    cr_expect(td_hash_eq(&bed->ledger.cursor.execution_hash, &bed->ledger.cursor.block_hash));
+    bed->epoch = 1;
+    batch();
+    expect_execution_hashes(NULL);
+}
+
 Test(rebuild, a_converted_database_goes_on_as_a_page_log)
 {
     struct store_list list;

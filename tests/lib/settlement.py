@@ -66,10 +66,11 @@ class Settlement:
         if code != RETURNS_TRUE:
             self.l1.set_code(verifier, code)
 
-    def mock_prove(self, account=None):
-        """Has the mock verifier accept all committed batches."""
+    def mock_prove(self, account=None, batches=0):
+        """Has the mock verifier accept so many batches, by default all that are committed."""
         status, key = self.status(), Key(account.key) if account else self.prover
-        parent, last = (tuple(self.batch(n)) for n in (max(status["proven"] - 1, 0), status["committed"] - 1))
+        ends = max(status["proven"] - 1, 0), (batches or status["committed"]) - 1
+        parent, last = (tuple(self.batch(n)) for n in ends)
         data = abi.calldata(f"proveFrom(uint64,{abi.BATCH},{abi.BATCH},address)", status["proven"], parent, last,
                             key.address)
         raw = key.signed(unsigned(self.l1.nonce(key.address, "pending"), self.chain, 0, PROVE_GAS,

@@ -46,6 +46,10 @@ test('node-shell',
     'test_shell_backlog.c', 'test_shell_inbound.c', 'test_shell_l1.c', 'test_shell_versions.c', 'test_shell_version_3.c',
     dependencies: [node_fixtures, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
+test('node-shell-version-4',
+  executable('test_node_shell_version_4', 'test_shell_version_4.c', dependencies: [node_fixtures, criterion],
+    link_args: '-Wl,--wrap=node_list_root,--wrap=td_payload_root_batch'),
+  suite: ['shell', 'node'], timeout: 240, env: test_env)
 test('node-ops',
   executable('test_node_ops', 'test_ops.c', 'exposition.c', 'ops_fixture.c',
     dependencies: [node_ops, jansson, criterion],
@@ -60,9 +64,11 @@ foreach unit : ['admission', 'arguments', 'batch', 'bridge', 'calls', 'chain', '
       suite: ['unit', 'node'], timeout: 60, env: test_env + {'TD_LOOKUP_INDEX': '1'})
   endif
 endforeach
-test('node-rpc-tracers',
-  executable('test_node_rpc_tracers', 'test_rpc_tracers.c', dependencies: [rpc_fixtures, criterion]),
-  suite: ['unit', 'node'], timeout: 120, depends: tandem_js, env: test_env + {'TD_JS_PROGRAM': tandem_js.full_path()})
+foreach unit : ['hashes', 'tracers']
+  test('node-rpc-' + unit,
+    executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', dependencies: [rpc_fixtures, criterion]),
+    suite: ['unit', 'node'], timeout: 120, depends: tandem_js, env: test_env + {'TD_JS_PROGRAM': tandem_js.full_path()})
+endforeach
 # The real HTTP server, whose functions rpc_fake.c would replace.
 test('node-rpc-socket',
   executable('test_node_rpc_socket', 'test_rpc_socket.c', 'rpc_world.c',

@@ -31,7 +31,7 @@ BUILDS = {
              "mvn -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies -DoutputDirectory=lib",
              "javac -Xlint:all,-path -Werror -cp lib/* Client.java"],
     "rust": ["cargo build --target-dir target --config build.rustc-workspace-wrapper='clippy-driver'"],
-    "go": ["go build -o client", "go vet"],
+    "go": ["go build -o client", "go build -C hashes", "go vet ./..."],
 }
 
 
@@ -52,8 +52,11 @@ LIBRARIES = {
 
 
 def install(name: str) -> None:
-    """Builds a copy of the library's folder in the cache, unless that was built from the same files and commands."""
-    folder = LIBRARIES[name].folder
+    build(LIBRARIES[name].folder)
+
+
+def build(folder: str) -> None:
+    """Builds a copy of the folder in the cache, unless that was built from the same files and commands."""
     copy, stamp = CACHE / folder, CACHE / folder / "built-from"
     inputs = repr(BUILDS[folder] + [path.read_text() for path in sorted((SOURCES / folder).rglob("*"))
                                     if path.is_file() and path.suffix != ".pyc"])
@@ -62,13 +65,13 @@ def install(name: str) -> None:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if stamp.exists() and stamp.read_text() == inputs:
             return
-        say(f"installing {name} in {copy}")
+        say(f"installing the libraries in {copy}")
         stamp.unlink(missing_ok=True)
         shutil.copytree(SOURCES / folder, copy, copy_function=shutil.copy, dirs_exist_ok=True)
         for words in map(str.split, BUILDS[folder]):
             if not shutil.which(words[0]) and not (copy / words[0]).exists():
-                sys.exit(f"{name} needs `{words[0]}`: install that, or name only other tools")
-            run(*words, cwd=copy, timeout=None)
+                sys.exit(f"{SOURCES / folder} needs `{words[0]}`: install that, or name only other tools")
+            run("nice", *words, cwd=copy, timeout=None)
         stamp.write_text(inputs)
 
 

@@ -94,7 +94,7 @@ static void rows(struct td_bytes in)
         same = NODE_STATE_BYTES;
     } else if (node_record_decode(&record, in) == TD_OK) {
         node_record_encode(out, &record);
-        same = NODE_RECORD_BYTES;
+        same = node_record_bytes(&record);
     } else if (node_cursor_decode(&cursor, &batch, in) == TD_OK) {
         node_cursor_encode(out, &cursor, &batch);
         same = node_cursor_bytes(exec_cursor_version(&cursor));

@@ -70,8 +70,8 @@ func main() {
 		log.Fatalf("the manual says that BlockByNumber refuses a deposit, but its error is: %v", err)
 	}
 	block := must(blockByNumber(ctx, client, number))
-	if must(client.HeaderByNumber(ctx, number)).Hash() == block.Hash {
-		log.Fatal("the manual says that a header's computed hash is not the block's, but it is")
+	if must(client.HeaderByNumber(ctx, number)).Hash() != block.Hash {
+		log.Fatal("the manual says that a header's computed hash is the block's, but it is not")
 	}
 	fmt.Println(block.Hash)
 	for _, tx := range block.Transactions {

@@ -27,7 +27,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let full = wallet.get_block_by_number(number.into()).full().await;
     assert!(full.is_err_and(|error| error.is_deser_error()));
     let brief = wallet.get_block_by_number(number.into()).await?;
-    assert!(brief.is_some_and(|block| block.header.hash_slow() != block.header.hash));
+    assert!(brief.is_some_and(|block| block.header.hash_slow() == block.header.hash));
 
     let provider = RootProvider::<AnyNetwork>::new_http(url.parse()?);
     let block = provider.get_block_by_number(number.into()).full().await?;
