@@ -10,13 +10,19 @@
  *
  * A run's format is the protocol version of the cursor that it starts from, plus one, also where
  * its blocks raise the version.  Format 2 is what release 0.1 wrote.  With EXEC_RUN_BENEFICIARY
- * added to the format, an address other than zero follows the chain.
+ * added to the format, an address other than zero follows the chain.  With
+ * EXEC_RUN_DEPTH_FIRST added, the siblings of all witnesses are in that order (executor/tree.h).
  *
  * The witness's input section holds the block:
  *
  *     a zero and header 395 bytes | entries | per entry: bytes, the bytes padded to words |
- *     hints | per recovery, in order of execution: 0, or 1 | key 64 bytes | struct exec_secp_hint |
- *     slopes
+ *     a hint for each recovery, in order of execution:
+ *         0
+ *         1 | key 64 bytes | struct exec_secp_hint | slopes
+ *         2 | struct exec_secp_claim
+ *
+ * Only the guest of version 4 knows hint 2 and that order of siblings.  It takes every kind of hint
+ * in every version, and no result depends on the kind.
  *
  * The zero stands first because the header is hashed after a tag of 13 bytes: so each word of it
  * falls into a word of the sponge.
@@ -32,8 +38,8 @@
  *     3 | bytes | the open chunk | count | 32 bytes each  versioned hashes of the chunks it closes
  *
  * 1. Nothing here is trusted: cursor and batch are bound by the statement, blocks by their hashes,
- *    state by the witness's proof, keys by exec_secp_verify_hinted.  Hint 0 makes the guest recover
- *    the key itself, which is how an invalid signature is proven invalid.
+ *    state by the witness's proof, keys by exec_secp_verify_hinted or a batch.  Hint 0 makes the
+ * guest recover the key itself, which is how an invalid signature is proven invalid.
  * 2. Trailing words and hints nobody asked for are refused.  Only the further copies of a code
  *    that several blocks read may hold anything (evm/run_codes.h).
  * 3. A fault means there is nothing to prove: the caller stops without output. */
@@ -47,6 +53,7 @@
 #define EXEC_RUN_MAGIC UINT32_C(0x4E524454) /* "TDRN" */
 #define EXEC_RUN_VERSION 2u
 #define EXEC_RUN_BENEFICIARY 0x100u
+#define EXEC_RUN_DEPTH_FIRST 0x200u
 #define EXEC_RUN_BLOCKS_MAX 4096u
 
 struct exec_run_start {
@@ -55,6 +62,7 @@ struct exec_run_start {
     struct exec_cursor cursor;
     struct exec_batch batch;
     struct td_addr beneficiary; /* of the statement's `chain`; zero: none */
+    bool depth_first;
 };
 
 /* Read where a run begins.  *start_words: how many words stand before its first block.
@@ -95,6 +103,13 @@ size_t exec_run_parts_words(const struct exec_result *result);
 /* Fill the totals.  TD_E_NOSPACE: `need` words are needed. */
 TD_MUST_CHECK enum td_error exec_run_finish(struct exec_run_writer *w, uint32_t block_count);
 
+/* Writes the run words[word_count] to an empty writer in the form that costs the guest of version 4
+ * least: siblings depth first, and signatures as claims if they are enough to pay for a batch.  The
+ * run states the same, and earlier guests refuse it.  No block is executed.  TD_E_CORRUPT: these
+ * words are no run; TD_E_NOSPACE: w->need words are needed. */
+TD_MUST_CHECK enum td_error exec_run_rewrite(struct exec_run_writer *w, const uint32_t *words,
+                                             size_t word_count);
+
 /* Signer keys found while a block ran natively, in order: what its hints are made of. */
 struct exec_run_key {
     bool found;
@@ -105,7 +120,8 @@ struct exec_run_key {
 };
 
 /* Bytes of the witness's input section for a block; arena memory.  slopes: for a guest without
- * chips.  `workers`, which may be NULL, share the keys' hints. */
+ * chips.  Keys get hint 1, which all guests know, or from version 4 on and without slopes hint 2.
+ *  `workers`, which may be NULL, share the keys' hints. */
 TD_MUST_CHECK enum td_error
 exec_run_block_input(struct td_bytes *out, const struct exec_block *block,
                      const struct exec_run_key *keys, uint32_t key_count, bool slopes,

@@ -21,6 +21,8 @@
  * 5. One multiproof serves the old root and the new one: a sibling that no touched leaf lies under
  *    is the same in both.  Order: level by level from the leaves, left to right.  A sibling whose
  *    subtree begins at or beyond the new leaf count is the constant and is not sent.
+ * 6. In the second order, depth first, a node's sibling follows all siblings below that node, left
+ *    before right.  Then the constants are sent too, but for those above all leaves.
  *
  * What is hashed, injective by construction (every limb has 30 bits, so it is below p):
  *
@@ -157,6 +159,13 @@ enum exec_tree_verdict exec_tree_verify(struct exec_tree_head *now,
                                         const struct exec_tree_change *changes,
                                         const struct td_p2_digest *siblings, uint32_t sibling_count,
                                         struct td_arena *arena);
+
+/* The same with the siblings depth first, so that those of a lone path take one call. */
+enum exec_tree_verdict exec_tree_verify_depth_first(struct exec_tree_head *now,
+                                                    const struct exec_tree_batch *batch,
+                                                    const struct exec_tree_change *changes,
+                                                    const struct td_p2_digest *siblings,
+                                                    uint32_t sibling_count);
 
 /* ---- the native side: a store, and updates through the vector units */
 

@@ -121,6 +121,7 @@ struct exec_witness {
     const struct td_p2_digest *siblings;
     uint32_t count[EXEC_WITNESS_SECTIONS];
     bool is_off;              /* it is a second witness */
+    bool depth_first;         /* the order of its siblings; false once open */
     struct exec_witness *off; /* its second one, or NULL */
     /* NULL once open.  Set before the first read, it answers for the codes that it has, whose
      * copies here are then neither read nor checked. */

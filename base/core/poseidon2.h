@@ -44,6 +44,7 @@ enum td_p2_tag {
     TD_P2_CHAIN_POINT = 13,   /* a span's end between runs */
     TD_P2_MACHINE_POINT = 14, /* a span's end between segments */
     TD_P2_PROGRAM = 15,       /* a key's id and an image root */
+    TD_P2_SIGNATURES = 16,    /* the claims of a batch, from which its coefficients are drawn */
 };
 
 struct td_p2_digest {

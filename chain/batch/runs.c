@@ -101,6 +101,20 @@ enum td_error node_runs_next(struct td_bytes *run, const char *archive, uint64_t
     return TD_OK;
 }
 
+/* Frees the old run.  `words` is the new one, behind a word for its length. */
+static enum td_error replace(struct td_bytes *run, uint32_t *words, size_t count, enum td_error err)
+{
+    free((void *)(uintptr_t)run->ptr);
+    *run = td_bytes_of(NULL, 0);
+    if (err != TD_OK) {
+        free(words);
+        return err;
+    }
+    words[0] = (uint32_t)(4u * count);
+    *run = td_bytes_of((const uint8_t *)words, 4u + words[0]);
+    return TD_OK;
+}
+
 /* Words that a beneficiary adds to a start, at most. */
 #define BENEFICIARY_WORDS 8u
 
@@ -109,7 +123,7 @@ enum td_error node_runs_set_beneficiary(struct td_bytes *run, const struct td_ad
     const uint32_t *old = (const uint32_t *)(const void *)run->ptr + 1;
     const size_t count = run->len / 4u - 1u;
     struct exec_run_start start;
-    struct exec_run_writer w;
+    struct exec_run_writer w = {.need = 0};
     size_t start_words;
     uint32_t *words = malloc(run->len + sizeof *words * BENEFICIARY_WORDS);
     enum td_error err =
@@ -122,11 +136,24 @@ enum td_error node_runs_set_beneficiary(struct td_bytes *run, const struct td_ad
         memcpy(words + 1 + w.need, old + start_words, 4u * (count - start_words));
         w.need += count - start_words;
         err = exec_run_finish(&w, old[RUN_BLOCKS]);
-        words[0] = (uint32_t)(4u * w.need);
     }
-    free((void *)(uintptr_t)run->ptr);
-    *run = err == TD_OK ? td_bytes_of((const uint8_t *)words, 4u + words[0]) : td_bytes_of(NULL, 0);
-    if (err != TD_OK)
+    return replace(run, words, w.need, err);
+}
+
+enum td_error node_runs_rewrite(struct td_bytes *run)
+{
+    const uint32_t *old = (const uint32_t *)(const void *)run->ptr + 1;
+    const size_t count = run->len / 4u - 1u;
+    struct exec_run_writer w = {.need = count + count / 8u}; /* mostly enough */
+    uint32_t *words = NULL;
+    enum td_error err = TD_E_NOSPACE;
+    while (err == TD_E_NOSPACE && w.need > w.cap) {
         free(words);
-    return err;
+        words = malloc(4u * (1u + w.need));
+        if (words == NULL)
+            return replace(run, NULL, 0, TD_E_NOMEM);
+        exec_run_writer_init(&w, words + 1, w.need);
+        err = exec_run_rewrite(&w, old, count);
+    }
+    return replace(run, words, w.need, err);
 }

@@ -25,3 +25,7 @@ TD_MUST_CHECK enum td_error node_runs_units(uint64_t *units, const char *archive
  * TD_E_NOMEM; the run is then freed and empty. */
 TD_MUST_CHECK enum td_error node_runs_set_beneficiary(struct td_bytes *run,
                                                       const struct td_addr *beneficiary);
+
+/* Replace a run, which is malloc'ed, by what exec_run_rewrite makes of it for the newest guest.
+ * Errors as above. */
+TD_MUST_CHECK enum td_error node_runs_rewrite(struct td_bytes *run);

@@ -2,6 +2,7 @@
 #include "base/core/keccak.h"
 #include "executor/evm/frame.h"
 #include "executor/evm/native_costs.h"
+#include "executor/evm/stack32.h"
 #include "executor/evm/u256_inline.h"
 #include "executor/system.h"
 
@@ -44,6 +45,33 @@ enum exec_status exec_op_exp(struct exec_frame *f, struct exec_u256 *sp)
     return EXEC_SUCCESS;
 }
 
+#if !__STDC_HOSTED__
+/* A mapping's slot is the hash of 64 bytes, and contracts compute most of them more than once.  The
+ * guest is one thread and one run, so its cache can be static.  No charge depends on it. */
+static void hash_64_cached(struct exec_u256 *out, const exec_limb32 *in)
+{
+    static struct cached {
+        uint32_t used, in[16];
+        struct exec_u256 hash;
+    } cache[1024];
+    /* These words hold the low bytes of both numbers. */
+    const uint32_t mixed = (in[7] + in[6] + 3u * in[15] + 5u * in[14]) * 0x9E3779B1u;
+    struct cached *c = &cache[(mixed ^ mixed >> 15) * 0x85EBCA6Bu >> 22];
+    bool same = c->used != 0;
+#pragma GCC unroll 16
+    for (uint32_t i = 16; i-- > 0;)
+        same = same && c->in[i] == in[i];
+    if (!same) {
+        struct td_hash hash;
+        td_keccak256(&hash, in, sizeof c->in);
+        exec_u256_inline_from_be32(&c->hash, hash.b);
+        memcpy(c->in, in, sizeof c->in);
+        c->used = 1;
+    }
+    *out = c->hash;
+}
+#endif
+
 enum exec_status exec_op_keccak256(struct exec_frame *f, struct exec_u256 *sp)
 {
     size_t at, len;
@@ -51,6 +79,12 @@ enum exec_status exec_op_keccak256(struct exec_frame *f, struct exec_u256 *sp)
     NEED(f, &sp[0], &sp[-1], &at, &len);
     CHARGE(f, EXEC_KECCAK_WORD * exec_words(len),
            (uint64_t)EXEC_NATIVE_IN(f, KECCAK_BLOCK) * (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
+#if !__STDC_HOSTED__
+    if (len == 64 && at % 4u == 0) { /* a frame's memory is aligned */
+        hash_64_cached(&sp[-1], (const void *)(f->memory + at));
+        return EXEC_SUCCESS;
+    }
+#endif
     td_keccak256(&hash, len > 0 ? f->memory + at : NULL, len);
     exec_u256_inline_from_be32(&sp[-1], hash.b);
     return EXEC_SUCCESS;
@@ -161,13 +195,15 @@ enum exec_status exec_op_log(struct exec_frame *f, struct exec_u256 *sp, uint32_
     CHARGE(f, (uint64_t)EXEC_LOG_TOPIC * topics + (uint64_t)EXEC_LOG_BYTE * len,
            (uint64_t)EXEC_NATIVE_IN(f, LOG_TOPIC) * topics +
                (uint64_t)EXEC_NATIVE_IN(f, COPY_WORD) * exec_words(len));
+    log.data = td_bytes_of(len > 0 ? f->memory + at : NULL, len);
+#if __STDC_HOSTED__ /* the guest only meters a log */
     log.addr = f->msg.to;
     log.topic_count = topics;
     for (uint32_t i = 0; i < topics; i++)
         exec_u256_inline_to_be32(log.topic[i].b, &sp[-2 - (int)i]);
     for (uint32_t i = topics; i < 4; i++)
         log.topic[i] = (struct td_hash){{0}};
-    log.data = td_bytes_of(len > 0 ? f->memory + at : NULL, len);
+#endif
     exec_state_log(f->vm->state, &log);
     return exec_memory_status(f->vm);
 }

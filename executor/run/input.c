@@ -1,5 +1,5 @@
 /* Making a run's input natively; the reading side is run.c. */
-#include "executor/crypto/secp.h"
+#include "executor/crypto/secp_batch.h"
 #include "executor/run.h"
 #include "executor/run/words.h"
 
@@ -98,7 +98,8 @@ void exec_run_put_start(struct exec_run_writer *w, const struct exec_run_start *
 {
     const bool named = !td_addr_is_zero(&start->beneficiary);
     put_u32(w, EXEC_RUN_MAGIC);
-    put_u32(w, EXEC_RUN_VERSION + start->cursor.upgrades + (named ? EXEC_RUN_BENEFICIARY : 0u));
+    put_u32(w, EXEC_RUN_VERSION + start->cursor.upgrades + (named ? EXEC_RUN_BENEFICIARY : 0u) +
+                   (start->depth_first ? EXEC_RUN_DEPTH_FIRST : 0u));
     put_u32(w, 0);
     put_u32(w, 0);
     put_digest(w, &start->whitelist);
@@ -209,14 +210,26 @@ static void put_key(struct exec_run_writer *w, const struct exec_run_key *k, uin
 {
     struct exec_secp_hint hint;
     if (!k->found || !exec_secp_hint(&hint, slopes, &k->digest, k->r, k->s, k->parity, k->xy)) {
-        put_u32(w, 0);
+        put_u32(w, HINT_NONE);
         return;
     }
-    put_u32(w, 1);
+    put_u32(w, HINT_CHECK);
     put_bytes(w, k->xy, sizeof k->xy);
     put_bytes(w, &hint, sizeof hint);
     if (slopes != NULL)
         put_bytes(w, slopes, 32u * (size_t)hint.slope_count);
+}
+
+static void put_claim(struct exec_run_writer *w, const struct exec_run_key *k)
+{
+    struct exec_secp_claim claim;
+    if (!k->found || !exec_secp_nonce_y(claim.r_y, k->r, k->parity)) {
+        put_u32(w, HINT_NONE);
+        return;
+    }
+    memcpy(claim.key, k->xy, sizeof claim.key);
+    put_u32(w, HINT_CLAIM);
+    put_bytes(w, &claim, sizeof claim);
 }
 
 static void put_block(struct exec_run_writer *w, const struct exec_block *block)
@@ -234,7 +247,7 @@ static void put_block(struct exec_run_writer *w, const struct exec_block *block)
 /* Each hint is first written to room of its own, since its length is known only afterwards. */
 struct hinting {
     const struct exec_run_key *keys;
-    bool slopes;
+    bool slopes, claims;
     uint32_t *words, *used; /* for each key: `room` words; how many of them its hint has */
     size_t room;
 };
@@ -245,7 +258,10 @@ static void hint_key(void *ctx, size_t i)
     uint32_t scratch[8u * EXEC_SECP_SLOPES_MAX];
     struct exec_run_writer w;
     exec_run_writer_init(&w, h->words + i * h->room, h->room);
-    put_key(&w, &h->keys[i], h->slopes ? scratch : NULL);
+    if (h->claims)
+        put_claim(&w, &h->keys[i]);
+    else
+        put_key(&w, &h->keys[i], h->slopes ? scratch : NULL);
     h->used[i] = (uint32_t)w.need;
 }
 
@@ -255,8 +271,10 @@ enum td_error exec_run_block_input(struct td_bytes *out, const struct exec_block
 {
     struct exec_run_writer w;
     *out = (struct td_bytes){0};
-    if (block->header.len != EXEC_HEADER_BYTES)
+    struct exec_header header;
+    if (exec_header_read(&header, block->header) != TD_OK)
         return TD_E_MALFORMED;
+    const bool claims = td_protocol_has_signature_batches(header.version) && !slopes;
     exec_run_writer_init(&w, NULL, 0);
     put_block(&w, block);
     size_t hint_words = 17u + sizeof(struct exec_secp_hint) / 4u;
@@ -268,7 +286,7 @@ enum td_error exec_run_block_input(struct td_bytes *out, const struct exec_block
         return TD_E_NOSPACE;
     exec_run_writer_init(&w, words, cap);
     put_block(&w, block);
-    struct hinting h = {keys, slopes, words + w.need, words + cap, hint_words};
+    struct hinting h = {keys, slopes, claims, words + w.need, words + cap, hint_words};
     exec_workers_run(workers, hint_key, &h, key_count);
     for (uint32_t i = 0; i < key_count; i++) {
         memmove(words + w.need, h.words + i * h.room, h.used[i] * sizeof *words);

@@ -1,2 +1,2 @@
 executor_src += files('run.c')
-executor_native_src += files('input.c')
+executor_native_src += files('input.c', 'rewrite.c')

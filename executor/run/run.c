@@ -1,7 +1,7 @@
 #include "executor/run.h"
 
 #include "base/core/limits.h"
-#include "executor/crypto/secp.h"
+#include "executor/crypto/secp_batch.h"
 #include "executor/evm/run_codes.h"
 #include "executor/run/words.h"
 
@@ -118,7 +118,8 @@ enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words
     struct words w = {.at = words, .end = words + word_count};
     uint32_t magic = words_u32(&w), format = words_u32(&w);
     const bool named = (format & EXEC_RUN_BENEFICIARY) != 0;
-    format &= ~EXEC_RUN_BENEFICIARY;
+    out->depth_first = (format & EXEC_RUN_DEPTH_FIRST) != 0;
+    format &= ~(EXEC_RUN_BENEFICIARY | EXEC_RUN_DEPTH_FIRST);
     *start_words = 0;
     if (magic != EXEC_RUN_MAGIC || words_u32(&w) != word_count || format < EXEC_RUN_VERSION ||
         format >= EXEC_RUN_VERSION + EXEC_VERSION_MAX)
@@ -147,23 +148,14 @@ struct guest {
     struct exec_witness witness, off_witness;
     struct td_arena *memory;
     struct words hints;
+    struct exec_secp_batch *claims;
     struct exec_round round;
     struct words versioned_hashes;
 };
 
-/* Hint 0: do it the long way.  A hint that does not hold ends the run: the prover made it. */
-static bool recover(void *self, uint8_t out_xy[64], const struct td_hash *digest,
-                    const uint8_t r[32], const uint8_t s[32], uint32_t parity)
+static bool check_hinted(struct guest *g, uint8_t out_xy[64], const struct td_hash *digest,
+                         const uint8_t r[32], const uint8_t s[32], uint32_t parity)
 {
-    struct guest *g = self;
-    uint32_t kind = words_u32(&g->hints);
-    memset(out_xy, 0, 64);
-    if (g->hints.bad || kind > 1) {
-        g->hints.bad = true;
-        return false;
-    }
-    if (kind == 0)
-        return exec_secp_recover(out_xy, digest, r, s, parity);
     const uint32_t *key = words_take(&g->hints, 16);
     const uint32_t *raw = words_take(&g->hints, sizeof(struct exec_secp_hint) / 4u);
     if (raw == NULL)
@@ -179,8 +171,33 @@ static bool recover(void *self, uint8_t out_xy[64], const struct td_hash *digest
     if (g->hints.bad)
         return false;
     memcpy(out_xy, key, 64);
-    if (exec_secp_verify_hinted(digest, r, s, parity, out_xy, hint, slopes))
+    return exec_secp_verify_hinted(digest, r, s, parity, out_xy, hint, slopes);
+}
+
+/* The block goes on with the claimed key, and the run states nothing until the batch holds. */
+static bool add_claim(struct guest *g, uint8_t out_xy[64], const struct td_hash *digest,
+                      const uint8_t r[32], const uint8_t s[32], uint32_t parity)
+{
+    const struct exec_secp_claim *claim = (const void *)words_take(&g->hints, sizeof *claim / 4u);
+    if (claim == NULL)
+        return false;
+    memcpy(out_xy, claim->key, sizeof claim->key);
+    return exec_secp_batch_add(g->claims, digest, r, s, parity, claim);
+}
+
+/* Only a full recovery finds a signature invalid.  A hint that does not hold ends the run: the
+ * prover made it. */
+static bool recover(void *self, uint8_t out_xy[64], const struct td_hash *digest,
+                    const uint8_t r[32], const uint8_t s[32], uint32_t parity)
+{
+    struct guest *g = self;
+    const uint32_t kind = words_u32(&g->hints);
+    if (kind == HINT_NONE && !g->hints.bad)
+        return exec_secp_recover(out_xy, digest, r, s, parity);
+    if (kind == HINT_CLAIM ? add_claim(g, out_xy, digest, r, s, parity)
+                           : kind == HINT_CHECK && check_hinted(g, out_xy, digest, r, s, parity))
         return true;
+    memset(out_xy, 0, 64);
     g->hints.bad = true;
     return false;
 }
@@ -312,6 +329,7 @@ static enum td_error run_block(struct guest *g, struct exec_ports *ports,
     const struct exec_reader reader = exec_witness_reader(&g->witness);
     if (!read_parts(g, &parts, &start->cursor, &block, ports))
         return TD_E_CORRUPT;
+    g->witness.depth_first = g->off_witness.depth_first = start->depth_first;
     err = exec_block(&start->chain, &block, &reader, ports, g->memory, &start->cursor,
                      &start->batch, &result);
     if (err != TD_OK)
@@ -340,6 +358,9 @@ static enum td_error run_blocks(struct exec_run_start *start, struct words *w, u
         .hashes = &NO_HASHES};
     enum td_error err = TD_OK;
     td_arena_reset(memory);
+    g.claims = exec_secp_batch_new(memory);
+    if (g.claims == NULL)
+        return TD_E_NOSPACE;
     /* Version 1 has no memory meter, so its blocks may need all the room. */
     if (blocks > 1 && start->cursor.upgrades > 0)
         ports.codes = exec_run_codes_new(memory);
@@ -348,7 +369,7 @@ static enum td_error run_blocks(struct exec_run_start *start, struct words *w, u
         td_arena_rewind(memory, kept);
         err = run_block(&g, &ports, start, w);
     }
-    return err;
+    return err == TD_OK && !exec_secp_batch_check(g.claims) ? TD_E_CORRUPT : err;
 }
 
 enum td_error exec_run(struct exec_statement *out, const uint32_t *words, size_t word_count,

@@ -18,6 +18,13 @@ enum part {
     PART_EXECUTION_HASH = 6
 };
 
+/* What a block's input has for each recovery. */
+enum hint {
+    HINT_NONE = 0,  /* the guest recovers the key */
+    HINT_CHECK = 1, /* key, struct exec_secp_hint and slopes */
+    HINT_CLAIM = 2  /* struct exec_secp_claim */
+};
+
 struct words {
     const uint32_t *at, *end;
     bool bad;

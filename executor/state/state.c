@@ -248,6 +248,8 @@ static struct td_bytes keep(struct exec_state *s, struct td_bytes b)
 void exec_state_log(struct exec_state *s, const struct exec_log *log)
 {
     s->memory += EXEC_MEMORY_LOG + (uint64_t)log->data.len;
+    if (!__STDC_HOSTED__) /* nothing that is proven reads a log */
+        return;
     if (s->log_count == s->log_cap) {
         struct exec_log *more = exec_array_grow(s, s->logs, s->log_count, &s->log_cap, 16u,
                                                 sizeof *more, _Alignof(struct exec_log));

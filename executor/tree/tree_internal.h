@@ -78,6 +78,17 @@ static inline bool is_empty_subtree(uint32_t level, uint32_t index, uint32_t lea
     return index > (leaf_count - 1u) >> level;
 }
 
+/* Returns the lowest level at which one node has all of so many leaves below it; leaf_count > 0. */
+static inline uint32_t tree_height(uint32_t leaf_count)
+{
+    uint32_t height = 0, last = leaf_count - 1u;
+#pragma GCC unroll 5
+    for (uint32_t step = 16; step > 0; step /= 2u)
+        if (last >> step != 0)
+            last >>= step, height += step;
+    return height + last;
+}
+
 /* exec_tree_apply, of whose wide levels `workers` share the hashing, unless they are NULL. */
 TD_MUST_CHECK enum td_error
 exec_tree_apply_by(const struct exec_workers *workers, struct exec_tree_update *out,

@@ -1,5 +1,6 @@
 /* Both roots in one pass.  Digests are hashed in place, each on its own line of ascent, and only
  * the small list of what is still apart shrinks from level to level. */
+#include "base/core/assert.h"
 #include "executor/chips.h"
 #include "executor/tree/tree_internal.h"
 
@@ -23,18 +24,22 @@ struct climb {
     uint32_t left; /* siblings not yet used */
 };
 
+static inline void hash_leaf(struct pair *p, const struct exec_tree_change *change)
+{
+    if (change->old != NULL)
+        exec_tree_leaf_hash(&p->old, change->old);
+    else
+        p->old = *exec_tree_empty(0);
+    p->changed = change->written;
+    if (p->changed)
+        exec_tree_leaf_hash(&p->now, &change->now);
+}
+
 static void hash_leaves(struct climb *c, struct pair *pairs, const struct exec_tree_change *changes)
 {
     for (uint32_t i = 0; i < c->count; i++) {
-        struct pair *p = &pairs[i];
-        if (changes[i].old != NULL)
-            exec_tree_leaf_hash(&p->old, changes[i].old);
-        else
-            p->old = *exec_tree_empty(0);
-        p->changed = changes[i].written;
-        if (p->changed)
-            exec_tree_leaf_hash(&p->now, &changes[i].now);
-        c->items[i] = (struct item){.index = changes[i].index, .p = p};
+        hash_leaf(&pairs[i], &changes[i]);
+        c->items[i] = (struct item){.index = changes[i].index, .p = &pairs[i]};
     }
 }
 
@@ -161,6 +166,16 @@ static enum exec_tree_verdict climb(struct climb *c)
     return v;
 }
 
+static enum exec_tree_verdict check_root(struct exec_tree_head *now, const struct pair *root,
+                                         const struct exec_tree_batch *batch)
+{
+    if (!digest_eq(&root->old, &batch->old.root))
+        return EXEC_TREE_ROOT;
+    now->root = root->changed ? root->now : root->old;
+    now->leaf_count = batch->old.leaf_count + batch->insert_count;
+    return EXEC_TREE_OK;
+}
+
 enum exec_tree_verdict exec_tree_verify(struct exec_tree_head *now,
                                         const struct exec_tree_batch *batch,
                                         const struct exec_tree_change *changes,
@@ -187,14 +202,79 @@ enum exec_tree_verdict exec_tree_verify(struct exec_tree_head *now,
                           .left = sibling_count};
         hash_leaves(&c, pairs, changes);
         v = climb(&c);
-        const struct pair *root = items[0].p;
-        if (v == EXEC_TREE_OK && !digest_eq(&root->old, &batch->old.root))
-            v = EXEC_TREE_ROOT;
-        if (v == EXEC_TREE_OK) {
-            now->root = root->changed ? root->now : root->old;
-            now->leaf_count = c.leaf_count;
-        }
+        if (v == EXEC_TREE_OK)
+            v = check_root(now, items[0].p, batch);
     }
     td_arena_rewind(arena, mark);
     return v;
+}
+
+/* ---- depth first */
+
+/* Takes the node of `level` above `leaf` up to level `end`, beside siblings that are sent. */
+static inline enum exec_tree_verdict rise(struct climb *c, struct pair *p, uint32_t leaf,
+                                          uint32_t level, uint32_t end)
+{
+    const struct td_p2_digest *siblings;
+    if (level == end)
+        return EXEC_TREE_OK;
+    const enum exec_tree_verdict v = take_siblings(c, &siblings, end - level);
+    if (v == EXEC_TREE_OK)
+        ascend(&(struct item){leaf >> level, p}, siblings, end - level);
+    return v;
+}
+
+/* A left child that waits for its sibling.  Their levels fall towards the top of the stack. */
+struct waiting {
+    struct pair pair;
+    uint32_t level;
+};
+
+/* Leaves the root in stack[1]; stack[0] stands above every level. */
+static enum exec_tree_verdict climb_depth_first(struct climb *c, struct waiting *stack,
+                                                const struct exec_tree_change *changes)
+{
+    const uint32_t height = tree_height(c->leaf_count);
+    struct waiting *top = stack;
+    top->level = EXEC_TREE_DEPTH;
+    for (const struct exec_tree_change *x = changes, *end = x + c->count; x < end; x++) {
+        const uint32_t leaf = x->index;
+        if (leaf >= (x + 1 < end ? x[1].index : c->leaf_count) || leaf >= c->leaf_count)
+            return EXEC_TREE_ORDER;
+        /* Neighbours have sibling ancestors at the highest bit in which their indexes differ. */
+        const uint32_t meets = x + 1 < end ? tree_height((leaf ^ x[1].index) / 2u + 1u) : height;
+        enum exec_tree_verdict v = EXEC_TREE_OK;
+        uint32_t level = 0;
+        hash_leaf(&(++top)->pair, x);
+        for (; top[-1].level < meets; level = (--top)->level + 1u) {
+            if ((v = rise(c, &top->pair, leaf, level, top[-1].level)) != EXEC_TREE_OK)
+                return v;
+            join(&top[-1].pair, &top->pair);
+        }
+        if ((v = rise(c, &top->pair, leaf, level, meets)) != EXEC_TREE_OK)
+            return v;
+        top->level = meets;
+    }
+    TD_ASSERT(top == stack + 1);
+    if (height < EXEC_TREE_DEPTH)
+        ascend(&(struct item){0, &top->pair}, exec_tree_empty(height), EXEC_TREE_DEPTH - height);
+    return c->left > 0 ? EXEC_TREE_EXTRA : EXEC_TREE_OK;
+}
+
+enum exec_tree_verdict exec_tree_verify_depth_first(struct exec_tree_head *now,
+                                                    const struct exec_tree_batch *batch,
+                                                    const struct exec_tree_change *changes,
+                                                    const struct td_p2_digest *siblings,
+                                                    uint32_t sibling_count)
+{
+    struct waiting stack[1u + EXEC_TREE_DEPTH + 1u];
+    struct climb c = {.count = batch->place_count + batch->insert_count,
+                      .leaf_count = batch->old.leaf_count + batch->insert_count,
+                      .siblings = siblings,
+                      .left = sibling_count};
+    if (c.count == 0) /* then the orders are alike, and no arena is needed */
+        return exec_tree_verify(now, batch, changes, siblings, sibling_count, NULL);
+    *now = (struct exec_tree_head){.leaf_count = 0};
+    const enum exec_tree_verdict v = climb_depth_first(&c, stack, changes);
+    return v == EXEC_TREE_OK ? check_root(now, &stack[1].pair, batch) : v;
 }

@@ -79,7 +79,7 @@ enum td_error exec_witness_open(struct exec_witness *w, const uint32_t *words, s
     const uint32_t *first[EXEC_WITNESS_SECTIONS];
     uint32_t bad = 0;
     w->words = words;
-    w->is_off = false;
+    w->is_off = w->depth_first = false;
     w->off = NULL;
     w->shared = NULL;
     w->account_next = w->slot_next = w->code_next = w->code_word_next = 0;
@@ -340,9 +340,11 @@ enum td_error exec_witness_finish(struct exec_witness *w, const struct exec_stat
                                     .inserts = w->inserts,
                                     .insert_count = w->count[EXEC_WITNESS_INSERTS]};
     enum exec_tree_verdict v = exec_tree_link(&changes, &batch, arena);
+    const uint32_t siblings = w->count[EXEC_WITNESS_SIBLINGS];
     if (v == EXEC_TREE_OK)
-        v = exec_tree_verify(now, &batch, changes, w->siblings, w->count[EXEC_WITNESS_SIBLINGS],
-                             arena);
+        v = w->depth_first
+                ? exec_tree_verify_depth_first(now, &batch, changes, w->siblings, siblings)
+                : exec_tree_verify(now, &batch, changes, w->siblings, siblings, arena);
     if (v != EXEC_TREE_OK)
         return tree_fail(w, v);
     if (diff != NULL)

@@ -35,11 +35,8 @@ bench_interpreter = executable('bench_interpreter', 'interpreter.c', 'timing.c',
 bench_precompiles_peer = executable('bench_precompiles_peer', 'precompiles_peer.c', 'timing.c',
   dependencies: [executor, blst, version_dep, dependency('dl')])
 
-# Cells of a transfer, by what the guest does.
+executable('guest_profile', 'guest_profile.c', dependencies: [chain_batch, prover])
 if guest_images.has_key('tandem-guest')
-  benchmark('guest-cells', executable('bench_guest_cells', 'guest_cells.c', 'guest_runs.c',
-    'executor_ledger.c', 'executor_token.c', 'timing.c', '../executor/evm/world.c',
-    dependencies: [chain_state, prover, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
   benchmark('prover-host', executable('bench_prover_host', 'prover_host.c',
     objects: bench_executor.extract_objects('guest_runs.c', 'executor_ledger.c', 'executor_token.c', 'timing.c',
       '../executor/evm/world.c'),
