@@ -77,6 +77,10 @@ struct exec_authorization { /* EIP-7702 */
     struct td_addr authority;
 };
 
+struct exec_tx_gas {
+    uint64_t intrinsic, floor;
+};
+
 struct exec_tx {
     uint8_t type;
     bool is_create;
@@ -100,6 +104,7 @@ struct exec_tx {
     struct td_addr sender;       /* deposit: from the inbox; else after exec_tx_recover */
     struct exec_u256 mint;       /* deposit: wei that appear at the sender first */
     uint64_t encoded_bytes;      /* set by decoding; version 2 charges native units for them */
+    struct exec_tx_gas checked;  /* zero, unless a block has counted the data already */
     /* Deposits of version 2 (executor/inbox.h). */
     bool refundable;       /* a failure takes the mint back */
     bool malformed;        /* fails without running */

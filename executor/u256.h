@@ -19,6 +19,8 @@ static inline struct exec_u256 exec_u256_of(uint64_t v)
     return (struct exec_u256){{v, 0, 0, 0}};
 }
 
+#if __STDC_HOSTED__
+
 static inline bool exec_u256_is_zero(const struct exec_u256 *a)
 {
     return (a->w[0] | a->w[1] | a->w[2] | a->w[3]) == 0;
@@ -35,6 +37,43 @@ static inline bool exec_u256_is_u64(const struct exec_u256 *a)
 {
     return (a->w[1] | a->w[2] | a->w[3]) == 0;
 }
+
+#else
+
+/* A branch costs the guest less than an OR, and may end the comparison.  `volatile` keeps the
+ * compiler from merging the branches. */
+#define EXEC_U256_WORD32(a, i)                                                                     \
+    (((const volatile uint32_t __attribute__((may_alias)) *)(const void *)(a))[i])
+
+static inline bool exec_u256_zero_from(const struct exec_u256 *a, uint32_t first_word32)
+{
+#pragma GCC unroll 8
+    for (uint32_t i = first_word32; i < 8; i++)
+        if (EXEC_U256_WORD32(a, i) != 0)
+            return false;
+    return true;
+}
+
+static inline bool exec_u256_is_zero(const struct exec_u256 *a)
+{
+    return exec_u256_zero_from(a, 0);
+}
+
+static inline bool exec_u256_eq(const struct exec_u256 *a, const struct exec_u256 *b)
+{
+#pragma GCC unroll 8
+    for (uint32_t i = 0; i < 8; i++)
+        if (EXEC_U256_WORD32(a, i) != EXEC_U256_WORD32(b, i))
+            return false;
+    return true;
+}
+
+static inline bool exec_u256_is_u64(const struct exec_u256 *a)
+{
+    return exec_u256_zero_from(a, 2);
+}
+
+#endif
 
 /* The value, or UINT64_MAX when it does not fit. */
 static inline uint64_t exec_u256_u64_or_max(const struct exec_u256 *a)

@@ -118,8 +118,12 @@ static inline void xor_byte(struct td_keccak *k, uint32_t at, uint8_t v)
 
 void td_keccak_init(struct td_keccak *k)
 {
+#ifdef TD_BYTE_CALLS
+    memset(k->s, 0, sizeof k->s);
+#else
     for (uint32_t i = 0; i < 25; i += 5)
         memset(TD_WORDS_OF(k->s + i), 0, 5 * sizeof k->s[0]); /* stores and no call */
+#endif
     k->fill_bytes = 0;
 }
 

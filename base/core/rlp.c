@@ -156,6 +156,11 @@ static struct td_bytes get_integer(struct td_rlp_reader *r, size_t bytes_max)
     return r->err == TD_OK ? v : td_bytes_of(NULL, 0);
 }
 
+struct td_bytes td_rlp_get_integer(struct td_rlp_reader *r, size_t bytes_max)
+{
+    return get_integer(r, bytes_max);
+}
+
 uint64_t td_rlp_get_u64(struct td_rlp_reader *r)
 {
     struct td_bytes v = get_integer(r, 8);

@@ -76,6 +76,9 @@ void td_rlp_get_fixed(struct td_rlp_reader *r, void *out, size_t len);
  * 8 or 32 bytes long (TD_E_RANGE).  Zero is the empty string. */
 uint64_t td_rlp_get_u64(struct td_rlp_reader *r);
 void td_rlp_get_wei(struct td_rlp_reader *r, struct td_wei *out);
+/* Returns a view of the big-endian bytes of such an integer, at most `bytes_max`; empty on error.
+ */
+struct td_bytes td_rlp_get_integer(struct td_rlp_reader *r, size_t bytes_max);
 
 /* Enter the next item, which must be a list: fills *inner with a reader over its payload.  On
  * error `inner` is empty and carries the same error. */

@@ -2,6 +2,7 @@
 #include "executor/block/abi.h"
 #include "executor/chips.h"
 #include "executor/data.h"
+#include "executor/evm/u256_inline.h"
 
 /* The BLS12-381 scalar order (EIP-4844's BLS_MODULUS), low word first. */
 static const uint32_t ORDER[8] = {0x00000001, 0xffffffff, 0xfffe5bfe, 0x53bda402,
@@ -38,6 +39,20 @@ void exec_chunk_point(uint8_t z[32], const struct td_hash *versioned_hash,
     to_bytes(z, words);
 }
 
+#ifdef TD_CHIPS
+
+/* Sets *out to the coefficient at p, plus sum z. */
+static inline void horner_step(uint32_t out[8], const uint32_t sum[8], const uint32_t z[8],
+                               const uint8_t *p)
+{
+    out[7] = 0;
+    exec_reverse_bytes(out, p, EXEC_CHUNK_COEFFICIENT_BYTES);
+    td_chip_call(TD_CHIP_U256_MULADD, (uintptr_t)out, (uintptr_t)sum, (uintptr_t)z,
+                 (uintptr_t)ORDER);
+}
+
+#else
+
 /* sum = a + the coefficient at p.  a < 2^255 and the coefficient < 2^248: nothing is lost. */
 static inline void add_coefficient(uint32_t sum[8], const uint32_t a[8], const uint8_t *p)
 {
@@ -51,23 +66,34 @@ static inline void add_coefficient(uint32_t sum[8], const uint32_t a[8], const u
     sum[7] = a[7] + ((uint32_t)p[0] << 16 | (uint32_t)p[1] << 8 | p[2]) + (uint32_t)carry;
 }
 
+static inline void horner_step(uint32_t out[8], const uint32_t sum[8], const uint32_t z[8],
+                               const uint8_t *p)
+{
+    uint32_t product[8];
+    td_chip_u256_mulmod(product, sum, z, ORDER);
+    add_coefficient(out, product, p);
+}
+
+#endif
+
 /* Horner's rule, from the last coefficient down. */
 void exec_chunk_evaluate(struct exec_chunk_record *record, struct td_bytes chunk)
 {
     const uint32_t len = (uint32_t)chunk.len, rest = len % EXEC_CHUNK_COEFFICIENT_BYTES;
     uint8_t last[EXEC_CHUNK_COEFFICIENT_BYTES] = {0};
-    uint32_t z[8], product[8] = {0}, sum[8];
+    uint32_t z[8], room[2][8] = {{0}}, *sum = room[0], *next = room[1];
     point(z, &record->versioned_hash, &record->hash);
     if (rest > 0)
         memcpy(last, chunk.ptr + len - rest, rest);
-    add_coefficient(sum, product, last);
+    horner_step(sum, next, z, last);
     for (uint32_t at = len - rest; at > 0;) {
+        uint32_t *const before = sum;
         at -= EXEC_CHUNK_COEFFICIENT_BYTES;
-        td_chip_u256_mulmod(product, sum, z, ORDER);
-        add_coefficient(sum, product, chunk.ptr + at);
+        horner_step(sum = next, before, z, chunk.ptr + at);
+        next = before;
     }
-    td_chip_u256_mulmod(product, sum, ONE, ORDER);
-    to_bytes(record->y, product);
+    td_chip_u256_mulmod(next, sum, ONE, ORDER);
+    to_bytes(record->y, next);
 }
 
 void exec_chunk_record_of(struct exec_chunk_record *out, struct td_bytes chunk,

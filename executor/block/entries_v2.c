@@ -122,7 +122,7 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
         v = exec_tx_decode_hashed(&tx, &r->vm_arena, bytes, r->chain->chain_id);
     o->native_used += exec_native_decoding(r->header.version, bytes.len);
     if (v == EXEC_TX_OK)
-        v = exec_tx_check(&tx, &o->env);
+        v = exec_tx_check_once(&tx, &o->env);
     if (v == EXEC_TX_OK && tx.gas_limit > r->gas_left)
         v = EXEC_TX_BLOCK_GAS;
     const uint32_t if_skipped = v == EXEC_TX_OK ? exec_time_units_skipped(r->header.version) : 0u;

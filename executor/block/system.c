@@ -33,9 +33,11 @@ const uint32_t EXEC_HISTORY_CODE_BYTES = sizeof EXEC_HISTORY_CODE;
 static enum contract which(const struct td_addr *a)
 {
     uint8_t any = 0;
+    if (a->b[18] != 0x80)
+        return NONE;
     for (uint32_t i = 0; i < 18; i++)
         any |= a->b[i];
-    if (any != 0 || a->b[18] != 0x80 || a->b[19] < BRIDGE || a->b[19] > VALIDATORS)
+    if (any != 0 || a->b[19] < BRIDGE || a->b[19] > VALIDATORS)
         return NONE;
     return (enum contract)a->b[19];
 }

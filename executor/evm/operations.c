@@ -2,7 +2,6 @@
 #include "base/core/keccak.h"
 #include "executor/evm/frame.h"
 #include "executor/evm/native_costs.h"
-#include "executor/evm/stack32.h"
 #include "executor/evm/u256_inline.h"
 #include "executor/system.h"
 
@@ -48,7 +47,7 @@ enum exec_status exec_op_exp(struct exec_frame *f, struct exec_u256 *sp)
 #if !__STDC_HOSTED__
 /* A mapping's slot is the hash of 64 bytes, and contracts compute most of them more than once.  The
  * guest is one thread and one run, so its cache can be static.  No charge depends on it. */
-static void hash_64_cached(struct exec_u256 *out, const exec_limb32 *in)
+static void hash_64_cached(struct exec_u256 *out, const uint32_t __attribute__((may_alias)) * in)
 {
     static struct cached {
         uint32_t used, in[16];

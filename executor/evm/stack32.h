@@ -94,9 +94,7 @@ EXEC_STACK32_INLINE bool exec_stack32_less(struct exec_u256 *x, struct exec_u256
 /* The value, or UINT32_MAX when it does not fit. */
 EXEC_STACK32_INLINE uint32_t exec_stack32_u32_or_max(struct exec_u256 *x)
 {
-    const exec_limb32 *a = exec_limbs32(x);
-    return __builtin_expect((a[1] | a[2] | a[3] | a[4] | a[5] | a[6] | a[7]) == 0, 1) ? a[0]
-                                                                                      : UINT32_MAX;
+    return __builtin_expect(exec_u256_zero_from(x, 1), 1) ? exec_limbs32(x)[0] : UINT32_MAX;
 }
 
 EXEC_STACK32_INLINE void exec_stack32_fill(exec_limb32 *to, uint32_t limb)

@@ -1,5 +1,6 @@
 #include "executor/u256.h"
 
+#include "executor/chips.h"
 #include "executor/evm/u256_inline.h"
 
 #define LIMB_TOP ((exec_limb)1 << (EXEC_LIMB_BITS - 1u))
@@ -16,13 +17,36 @@ int exec_u256_scmp(const struct exec_u256 *a, const struct exec_u256 *b)
     return exec_u256_inline_slt(a, b) ? -1 : exec_u256_inline_slt(b, a);
 }
 
+#ifdef TD_CHIPS
+/* Below 2^255 each, the top bit of the result is the borrow, and there is no carry. */
+INLINE bool by_call(enum td_chip chip, struct exec_u256 *out, const struct exec_u256 *a,
+                    const struct exec_u256 *b)
+{
+    if ((a->w[3] | b->w[3]) >> 63 != 0 || out == b)
+        return false;
+    if (out != a)
+        *out = *a;
+    td_chip_call(chip, (uintptr_t)out, (uintptr_t)b, (uintptr_t)TD_CHIP_ONE,
+                 (uintptr_t)TD_CHIP_ZERO);
+    return true;
+}
+#endif
+
 bool exec_u256_add(struct exec_u256 *out, const struct exec_u256 *a, const struct exec_u256 *b)
 {
+#ifdef TD_CHIPS
+    if (by_call(TD_CHIP_U256_MULADD, out, a, b))
+        return false;
+#endif
     return exec_u256_inline_add(out, a, b);
 }
 
 bool exec_u256_sub(struct exec_u256 *out, const struct exec_u256 *a, const struct exec_u256 *b)
 {
+#ifdef TD_CHIPS
+    if (by_call(TD_CHIP_U256_MULSUB, out, a, b))
+        return out->w[3] >> 63 != 0;
+#endif
     return exec_u256_inline_sub(out, a, b);
 }
 

@@ -29,9 +29,11 @@ const struct td_p2_digest EXEC_EMPTY_CODE_DIGEST = {{{0x483B6F15},
                                                      {0x4BEEE352},
                                                      {0x770E0AAA}}};
 
+typedef uint32_t __attribute__((may_alias)) word32;
+
 /* Limb i of `words` words of a little-endian bit stream; unrolled, all shifts are constants. */
-static inline __attribute__((always_inline)) void pack(struct td_kb *out, unsigned limbs,
-                                                       const uint32_t *w, unsigned words)
+static inline __attribute__((always_inline)) void pack(struct td_kb *restrict out, unsigned limbs,
+                                                       const word32 *restrict w, unsigned words)
 {
 #pragma GCC unroll 32
     for (unsigned i = 0; i < limbs; i++) {
@@ -45,9 +47,7 @@ static inline __attribute__((always_inline)) void pack(struct td_kb *out, unsign
 
 static void pack_u256(struct td_kb *out, const struct exec_u256 *v)
 {
-    uint32_t w[8];
-    memcpy(w, TD_WORDS_OF(v->w), sizeof w);
-    pack(out, WORD_LIMBS, w, 8);
+    pack(out, WORD_LIMBS, (const void *)v->w, 8);
 }
 
 static void pack_bytes32(struct td_kb *out, const struct td_hash *h)
@@ -61,8 +61,10 @@ static void pack_bytes32(struct td_kb *out, const struct td_hash *h)
 
 static void sponge_begin(struct td_kb s[TD_P2_WIDTH], enum td_p2_tag tag, uint32_t length)
 {
-    memset(TD_WORDS_OF(s), 0, TD_P2_WIDTH / 2u * sizeof *s); /* halves: stores and no call */
-    memset(TD_WORDS_OF(s + TD_P2_WIDTH / 2u), 0, TD_P2_WIDTH / 2u * sizeof *s);
+#ifndef TD_CHIPS /* the machine's call overwrites the rate */
+    memset(TD_WORDS_OF(s), 0, TD_P2_RATE * sizeof *s);
+#endif
+    memset(TD_WORDS_OF(s + TD_P2_RATE), 0, (TD_P2_WIDTH - TD_P2_RATE) * sizeof *s);
     s[TD_P2_RATE].v = (uint32_t)tag;
     s[TD_P2_RATE + 1u].v = length;
 }

@@ -363,8 +363,9 @@ static void execute(struct exec_vm *vm, const struct exec_tx *tx, const struct b
                     const struct meters *m, struct exec_receipt *out)
 {
     struct exec_state *s = vm->state;
-    uint64_t intrinsic, floor;
-    exec_tx_gas(tx, &intrinsic, &floor);
+    uint64_t intrinsic = tx->checked.intrinsic, floor = tx->checked.floor;
+    if (intrinsic == 0)
+        exec_tx_gas(tx, &intrinsic, &floor);
     bool covered = tx->gas_limit >= intrinsic && tx->gas_limit >= floor;
     int64_t limit = m->native > INT64_MAX ? INT64_MAX : (int64_t)m->native;
     uint64_t own = native_own(vm->block, tx);

@@ -73,18 +73,31 @@ uint64_t exec_tx_longest_bytes(const struct exec_tx *tx)
     return bytes;
 }
 
+#if !__STDC_HOSTED__
+typedef uint32_t __attribute__((may_alias)) word;
+
+/* Of fewer than 64 words, so that the four counts of bytes that are not zero add up in one byte. */
+static inline __attribute__((always_inline)) uint32_t zeros_in_words(const word *w, uint32_t count)
+{
+    const uint32_t low = 0x7f7f7f7f, ones = 0x01010101;
+    uint32_t others = 0;
+#pragma GCC unroll 32
+    for (uint32_t i = 0; i < count; i++)
+        others += (((w[i] & low) + low) | w[i]) >> 7 & ones;
+    return 4u * count - (others * ones >> 24);
+}
+#endif
+
 static uint64_t zero_bytes(struct td_bytes data)
 {
     size_t n = 0, i = 0;
 #if !__STDC_HOSTED__ /* the host's compiler has vectors for this */
-    typedef uint32_t __attribute__((may_alias)) word;
     for (; i < data.len && (uintptr_t)(data.ptr + i) % 4u != 0; i++)
         n += data.ptr[i] == 0;
-    for (; i + 4u <= data.len; i += 4u) {
-        const uint32_t w = *(const word *)(const void *)(data.ptr + i), low = 0x7f7f7f7f;
-        const uint32_t zeros = ~(((w & low) + low) | w | low); /* the top bit of each zero byte */
-        n += (zeros >> 7) * 0x01010101u >> 24;
-    }
+    for (; i + 128u <= data.len; i += 128u)
+        n += zeros_in_words((const void *)(data.ptr + i), 32);
+    for (; i + 16u <= data.len; i += 16u)
+        n += zeros_in_words((const void *)(data.ptr + i), 4);
 #endif
     for (; i < data.len; i++)
         n += data.ptr[i] == 0;
@@ -120,9 +133,8 @@ uint64_t exec_tx_floor_gas(const struct exec_tx *tx)
 }
 
 static enum exec_tx_verdict check(const struct exec_tx *tx, const struct exec_block_env *block,
-                                  bool capped)
+                                  bool capped, struct exec_tx_gas *gas)
 {
-    uint64_t intrinsic, floor;
     if (tx->has_chain_id && tx->chain_id != block->chain_id)
         return EXEC_TX_CHAIN_ID;
     if (tx->type == 4 && tx->is_create)
@@ -139,22 +151,29 @@ static enum exec_tx_verdict check(const struct exec_tx *tx, const struct exec_bl
         return EXEC_TX_DATA_SIZE;
     if (capped && tx->gas_limit > EXEC_TX_GAS_MAX)
         return EXEC_TX_GAS_CAP;
-    exec_tx_gas(tx, &intrinsic, &floor);
-    if (tx->gas_limit < intrinsic || tx->gas_limit < floor)
+    exec_tx_gas(tx, &gas->intrinsic, &gas->floor);
+    if (tx->gas_limit < gas->intrinsic || tx->gas_limit < gas->floor)
         return EXEC_TX_INTRINSIC_GAS;
     return EXEC_TX_OK;
 }
 
 enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_block_env *block)
 {
-    return check(tx, block, block->upgrades > 0);
+    struct exec_tx_gas gas;
+    return check(tx, block, block->upgrades > 0, &gas);
+}
+
+enum exec_tx_verdict exec_tx_check_once(struct exec_tx *tx, const struct exec_block_env *block)
+{
+    return check(tx, block, block->upgrades > 0, &tx->checked);
 }
 
 enum exec_tx_verdict exec_tx_check_uncapped(const struct exec_tx *tx, uint64_t chain_id,
                                             uint32_t version)
 {
+    struct exec_tx_gas gas;
     return check(tx, &(struct exec_block_env){.chain_id = chain_id, .upgrades = version - 1u},
-                 false);
+                 false, &gas);
 }
 
 enum exec_tx_verdict exec_tx_admit(const struct exec_chain *chain, uint32_t version,

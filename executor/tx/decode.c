@@ -1,5 +1,6 @@
 #include "base/core/keccak.h"
 #include "base/core/rlp.h"
+#include "executor/evm/u256_inline.h"
 #include "executor/tx/tx_internal.h"
 
 /* ---- reading */
@@ -12,9 +13,21 @@
 
 static void get_u256(struct td_rlp_reader *r, struct exec_u256 *out)
 {
+#if __STDC_HOSTED__
     struct td_wei v;
     td_rlp_get_wei(r, &v);
     *out = (struct exec_u256){{v.limb[0], v.limb[1], v.limb[2], v.limb[3]}};
+#else
+    const struct td_bytes v = td_rlp_get_integer(r, sizeof *out);
+    uint8_t *to = (uint8_t *)out;
+    if (v.len == sizeof *out) {
+        exec_u256_inline_from_be32(out, v.ptr);
+        return;
+    }
+    *out = exec_u256_of(0);
+    for (size_t i = v.len; i > 0; i--)
+        *to++ = v.ptr[i - 1u];
+#endif
 }
 
 /* Empty for a creation, or 20 bytes. */

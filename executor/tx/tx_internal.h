@@ -38,6 +38,10 @@ void exec_tx_recover_authorities(struct exec_tx *tx, const struct exec_recoverer
 enum exec_tx_verdict exec_tx_confirm_sender(struct exec_tx *tx, const struct exec_recoverer *by,
                                             const uint8_t key[64]);
 
+/* Does exec_tx_check and sets tx->checked, so that applying the unchanged transaction need not pass
+ * over its data again. */
+enum exec_tx_verdict exec_tx_check_once(struct exec_tx *tx, const struct exec_block_env *block);
+
 /* The verdict that exec_tx_apply will give a signed transaction; it needs the sender only. */
 enum exec_tx_verdict exec_tx_validate(struct exec_vm *vm, const struct exec_tx *tx,
                                       uint64_t block_gas_left, uint64_t block_native_left);
