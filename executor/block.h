@@ -52,6 +52,9 @@ struct exec_ports {
     const struct exec_kzg *kzg;
     struct td_bytes open_chunk;     /* its bytes so far; looked at by the block that closes it */
     struct td_bytes off_open_chunk; /* likewise */
+    /* For each stream NULL, or EXEC_CHUNK_BYTES of room that begins with the open chunk as this
+     * program has published it.  That copy then stands in, unchecked, and is completed in place. */
+    uint8_t *own_chunk, *own_off_chunk;
     /* The hashes before the parent's, as exec_history_holds has accepted them; NULL: the reader
      * answers for those slots of the ring. */
     const struct td_p2_digest *hashes;
@@ -136,7 +139,8 @@ struct exec_result {
     struct exec_block_env env;
     /* What the batch's data gains.  Version 1: u32 bytes, diff, u32 messages, each sender, u32
      * bytes, payload.  Version 2: executor/data.h, first byte and cursor included.  From version 2
-     * on, data_off directly follows data_on in memory. */
+     * on, data_off directly follows data_on in memory, and both are set without ports.results too,
+     * except in an escape. */
     struct td_bytes data_on, data_off;
     struct td_hash state_commitment;
     struct td_hash receipts_root;

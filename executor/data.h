@@ -48,6 +48,14 @@ struct exec_stream {
     struct td_hash records;  /* running hash of the closed chunks */
 };
 
+/* Returns a view of the part of a block's `data` that ends the open chunk of its stream `after`. */
+static inline struct td_bytes exec_stream_appended(const struct exec_stream *after,
+                                                   struct td_bytes data)
+{
+    const size_t len = data.len < after->chunk_bytes ? data.len : after->chunk_bytes;
+    return td_bytes_of(len > 0 ? data.ptr + data.len - len : NULL, len);
+}
+
 /* Where versioned hashes come from: KZG commitments in a node, hints in the guest.  All nodes sign
  * a batch's hash, so theirs must be a function of the chunk alone.  An error ends the block. */
 struct exec_kzg {

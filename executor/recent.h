@@ -34,8 +34,6 @@ bool exec_recent_slot(const struct exec_recent *recent, const struct exec_cursor
 /* What a block of version 2 with this result, which began at `before`, adds to the history. */
 struct exec_recent_hash exec_recent_added(const struct exec_cursor *before,
                                           const struct exec_result *result);
-/* The part of a block's `data` that ends the open chunk of its stream `after`; a view. */
-struct td_bytes exec_recent_appended(const struct exec_stream *after, struct td_bytes data);
 /* Take over both; the result is of a block run with ports.results. */
 void exec_recent_keep(struct exec_recent *recent, const struct exec_cursor *before,
                       const struct exec_batch *after, const struct exec_result *result);

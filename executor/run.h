@@ -40,8 +40,8 @@
  * 1. Nothing here is trusted: cursor and batch are bound by the statement, blocks by their hashes,
  *    state by the witness's proof, keys by exec_secp_verify_hinted or a batch.  Hint 0 makes the
  * guest recover the key itself, which is how an invalid signature is proven invalid.
- * 2. Trailing words and hints nobody asked for are refused.  Only the further copies of a code
- *    that several blocks read may hold anything (evm/run_codes.h).
+ * 2. Trailing words and hints nobody asked for are refused.  Only copies of what the run has seen
+ *    may hold anything: of a code that several blocks read (evm/run_codes.h), and of an open chunk.
  * 3. A fault means there is nothing to prove: the caller stops without output. */
 #pragma once
 

@@ -20,3 +20,11 @@ void td_memxor(void *restrict to, const void *restrict from, size_t len);
 #define memcpy(to, from, len) __builtin_memcpy(to, from, len)
 #define memset(to, value, len) __builtin_memset(to, value, len)
 #endif
+
+/* Assigns a struct of 64 bytes or more.  The guest's compiler would write a loop, which costs more
+ * than the machine's call. */
+#if __STDC_HOSTED__
+#define TD_ASSIGN(to, from) ((void)((to) = (from)))
+#else
+#define TD_ASSIGN(to, from) ((void)memmove(&(to), &(from), sizeof(to)))
+#endif

@@ -126,7 +126,7 @@ bool node_recent_window_take(struct td_bytes window, const struct exec_cursor *c
 static bool copy_pages(struct pages *out, const uint8_t *chunk, const struct exec_stream *after,
                        struct td_bytes data)
 {
-    const struct td_bytes added = exec_recent_appended(after, data);
+    const struct td_bytes added = exec_stream_appended(after, data);
     if (added.len == 0)
         return true;
     const size_t at = after->chunk_bytes - added.len, old = at % PAGE_BYTES;

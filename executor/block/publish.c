@@ -101,6 +101,10 @@ static enum td_error reopen(struct run *r, const struct exec_stream *s, size_t m
     struct td_keccak k;
     if (open.len != s->chunk_bytes)
         return TD_E_CORRUPT;
+    *(off ? &r->out->off_reopened_bytes : &r->out->reopened_bytes) = s->chunk_bytes;
+    *out = off ? r->ports->own_off_chunk : r->ports->own_chunk;
+    if (*out != NULL)
+        return TD_OK;
     td_keccak_init(&k);
     td_keccak_update(&k, open.ptr, open.len);
     if (k.fill_bytes != s->sponge.fill_bytes || memcmp(k.s, s->sponge.s, sizeof k.s) != 0)
@@ -109,7 +113,6 @@ static enum td_error reopen(struct run *r, const struct exec_stream *s, size_t m
     if (*out == NULL)
         return TD_E_NOSPACE;
     memcpy(*out, open.ptr, open.len);
-    *(off ? &r->out->off_reopened_bytes : &r->out->reopened_bytes) = s->chunk_bytes;
     return TD_OK;
 }
 

@@ -38,15 +38,9 @@ struct exec_recent_hash exec_recent_added(const struct exec_cursor *before,
                                      result->history_before};
 }
 
-struct td_bytes exec_recent_appended(const struct exec_stream *after, struct td_bytes data)
-{
-    const size_t len = data.len < after->chunk_bytes ? data.len : after->chunk_bytes;
-    return td_bytes_of(len > 0 ? data.ptr + data.len - len : NULL, len);
-}
-
 static void keep_chunk(uint8_t *chunk, const struct exec_stream *after, struct td_bytes data)
 {
-    const struct td_bytes appended = exec_recent_appended(after, data);
+    const struct td_bytes appended = exec_stream_appended(after, data);
     if (appended.len > 0)
         memcpy(chunk + after->chunk_bytes - appended.len, appended.ptr, appended.len);
 }

@@ -56,6 +56,7 @@ static void hash_64_cached(struct exec_u256 *out, const uint32_t __attribute__((
     /* These words hold the low bytes of both numbers. */
     const uint32_t mixed = (in[7] + in[6] + 3u * in[15] + 5u * in[14]) * 0x9E3779B1u;
     struct cached *c = &cache[(mixed ^ mixed >> 15) * 0x85EBCA6Bu >> 22];
+    __asm__("" : "+r"(c)); /* computed once */
     bool same = c->used != 0;
 #pragma GCC unroll 16
     for (uint32_t i = 16; i-- > 0;)
@@ -76,14 +77,15 @@ enum exec_status exec_op_keccak256(struct exec_frame *f, struct exec_u256 *sp)
     size_t at, len;
     struct td_hash hash;
     NEED(f, &sp[0], &sp[-1], &at, &len);
-    CHARGE(f, EXEC_KECCAK_WORD * exec_words(len),
-           (uint64_t)EXEC_NATIVE_IN(f, KECCAK_BLOCK) * (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
 #if !__STDC_HOSTED__
     if (len == 64 && at % 4u == 0) { /* a frame's memory is aligned */
+        CHARGE(f, EXEC_KECCAK_WORD * 2, EXEC_NATIVE_IN(f, KECCAK_BLOCK));
         hash_64_cached(&sp[-1], (const void *)(f->memory + at));
         return EXEC_SUCCESS;
     }
 #endif
+    CHARGE(f, EXEC_KECCAK_WORD * exec_words(len),
+           (uint64_t)EXEC_NATIVE_IN(f, KECCAK_BLOCK) * (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
     td_keccak256(&hash, len > 0 ? f->memory + at : NULL, len);
     exec_u256_inline_from_be32(&sp[-1], hash.b);
     return EXEC_SUCCESS;

@@ -1,4 +1,5 @@
 #include "base/core/keccak.h"
+#include "base/core/memory.h"
 #include "executor/evm.h"
 #include "executor/evm/frame.h"
 #include "executor/evm/u256_inline.h"
@@ -287,7 +288,7 @@ static struct exec_frame *open_frame(struct exec_run *run, struct exec_frame *pa
     f->vm = run->vm;
     f->parent = parent;
     f->upgrades = run->vm->block->upgrades;
-    f->msg = *msg;
+    TD_ASSIGN(f->msg, *msg);
     f->mark = mark;
     f->arena_mark = arena_mark;
     f->program = NULL;
@@ -652,7 +653,8 @@ void exec_evm_run(struct exec_vm *vm, const struct exec_message *msg, struct exe
     exec_state_set_upgrades(vm->state, vm->block->upgrades);
     exec_state_set_off_chain(vm->state, vm->block->off_chain);
     struct exec_run run; /* pending is written before it is read, and it is large */
-    struct exec_message top = *msg;
+    struct exec_message top;
+    TD_ASSIGN(top, *msg);
     run.vm = vm;
     run.pages = 0;
     vm->instructions_left = vm->native_left > UINT32_MAX ? INT32_MAX : EXEC_ENTRY_INSTRUCTIONS_MAX;

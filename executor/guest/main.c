@@ -11,7 +11,8 @@
  * bss. Who cuts runs closes them at 64 MiB of input, so one block more must fit too, and
  * what exec_run_rewrite adds: less than 10 MiB. */
 _Static_assert(EXEC_BLOCK_FRAME_BYTES + EXEC_BLOCK_METER_MAX + EXEC_RUN_CODES_BYTES +
-                       EXEC_SECP_BATCH_BYTES + TD_GUEST_STACK_BYTES + (16u << 20) <=
+                       EXEC_SECP_BATCH_BYTES + 2u * EXEC_CHUNK_BYTES + TD_GUEST_STACK_BYTES +
+                       (16u << 20) <=
                    496u << 20,
                "frames and all that the memory meter counts fit RAM");
 _Static_assert(EXEC_BLOCK_METER_MAX + (75u << 20) <= TD_GUEST_INPUT_BYTES_MAX, "a witness fits");

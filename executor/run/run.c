@@ -149,6 +149,7 @@ struct guest {
     struct td_arena *memory;
     struct words hints;
     struct exec_secp_batch *claims;
+    uint8_t *chunk_room[2]; /* for each stream's open chunk; NULL in a run of one block */
     struct exec_round round;
     struct words versioned_hashes;
 };
@@ -310,6 +311,20 @@ static bool read_parts(struct guest *g, struct words *w, const struct exec_curso
     return !w->bad && count > 0 && (uint64_t)(w->end - w->at) == 8u * (uint64_t)count;
 }
 
+/* Keeps a chunk from the block in which it begins, so that the block which closes it need not hash
+ * it again.  `data` is what a block has just added to the stream. */
+static void keep_chunk(uint8_t **own, uint8_t *room, const struct exec_stream *after,
+                       const struct td_bytes *data)
+{
+    if (after->chunk_bytes == 0 || room == NULL)
+        return;
+    const struct td_bytes appended = exec_stream_appended(after, *data);
+    if (appended.len == after->chunk_bytes)
+        *own = room;
+    if (*own != NULL && appended.len > 0)
+        memcpy(room + after->chunk_bytes - appended.len, appended.ptr, appended.len);
+}
+
 static enum td_error run_block(struct guest *g, struct exec_ports *ports,
                                struct exec_run_start *start, struct words *w)
 {
@@ -334,6 +349,10 @@ static enum td_error run_block(struct guest *g, struct exec_ports *ports,
                      &start->batch, &result);
     if (err != TD_OK)
         return err;
+    if (block.round == NULL) { /* an escape publishes nothing */
+        keep_chunk(&ports->own_chunk, g->chunk_room[0], &start->batch.on, &result.data_on);
+        keep_chunk(&ports->own_off_chunk, g->chunk_room[1], &start->batch.off, &result.data_off);
+    }
     return result.history_depth == ports->hash_count &&
                    result.reopened_bytes == ports->open_chunk.len &&
                    result.off_reopened_bytes == ports->off_open_chunk.len &&
@@ -362,8 +381,11 @@ static enum td_error run_blocks(struct exec_run_start *start, struct words *w, u
     if (g.claims == NULL)
         return TD_E_NOSPACE;
     /* Version 1 has no memory meter, so its blocks may need all the room. */
-    if (blocks > 1 && start->cursor.upgrades > 0)
+    if (blocks > 1 && start->cursor.upgrades > 0) {
         ports.codes = exec_run_codes_new(memory);
+        for (uint32_t i = 0; i < 2; i++)
+            g.chunk_room[i] = td_arena_get(memory, EXEC_CHUNK_BYTES, 32);
+    }
     const struct td_arena_mark kept = td_arena_mark(memory);
     for (uint32_t i = 0; i < blocks && err == TD_OK; i++) {
         td_arena_rewind(memory, kept);

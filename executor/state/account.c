@@ -1,4 +1,5 @@
 #include "base/core/keccak.h"
+#include "base/core/memory.h"
 #include "base/core/versions.h"
 #include "executor/precompiles.h"
 #include "executor/program/format.h"
@@ -103,7 +104,7 @@ static __attribute__((noinline)) void know(struct exec_state *s, struct account_
         exec_state_fail(s, err);
         *o = (struct exec_account){.code_hash = EXEC_EMPTY_CODE_HASH};
     }
-    e->a.now = *o;
+    TD_ASSIGN(e->a.now, *o);
     e->known = true;
     s->precompile_reads += exec_precompile_index(&e->a.addr, TD_PROTOCOL_CHUNKS - 1u) != 0;
     if (number != EXEC_INDEX_NONE)
@@ -125,7 +126,7 @@ static void touch(struct exec_state *s, struct account_entry *e, uint32_t number
     if (e->dirty_tx == s->tx)
         return;
     e->dirty_tx = s->tx;
-    e->before = e->a.now;
+    TD_ASSIGN(e->before, e->a.now);
     if (number != EXEC_INDEX_NONE)
         exec_list_add(s, &s->dirty_accounts, number);
 }
@@ -171,6 +172,10 @@ bool exec_state_warm(struct exec_state *s, const struct td_addr *a)
 
 bool exec_state_is_warm(const struct exec_state *s, const struct td_addr *a)
 {
+    const struct exec_addr_words key = exec_addr_load(a);
+    const struct account_entry *recent = s->recent_account;
+    if (recent != NULL && recent->a.warm_tx == s->tx && exec_addr_same(&key, &recent->a.addr))
+        return true;
     uint32_t i = find(s, a);
     return (i != EXEC_INDEX_NONE && account_at(s, i)->a.warm_tx == s->tx) || always_warm(s, a);
 }

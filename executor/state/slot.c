@@ -227,7 +227,12 @@ static __attribute__((noinline)) struct slot_entry *need_other(struct exec_state
                                                                uint32_t *number)
 {
     struct slot_key k = {exec_addr_load(a), slot};
-    uint64_t sum = exec_hash_addr(&s->hash_key, &k.addr);
+    /* A frame names the slots of one account.  The state starts with zeros here, which agree. */
+    if (!exec_addr_same(&k.addr, &s->slot_owner)) {
+        s->slot_owner = *a;
+        s->slot_owner_sum = exec_hash_addr(&s->hash_key, &k.addr);
+    }
+    const uint64_t sum = s->slot_owner_sum;
     uint32_t hash = exec_hash_end(sum + exec_hash_word(&s->hash_key, slot));
     *number = exec_index_find(&s->slot_index, hash, &k,
                               (struct exec_key){.addr = a->b, .word = (const uint8_t *)slot->w},

@@ -160,29 +160,13 @@ void exec_state_tx_end(struct exec_state *s)
 
 /* ---- journal */
 
-static const uint8_t UNDO_WORDS[UNDO_COUNT] = {
-    [UNDO_ACCOUNT_WARM] = 0, [UNDO_BALANCE] = 4,        [UNDO_NONCE] = 1,     [UNDO_CODE] = 5,
-    [UNDO_CREATE] = 3,       [UNDO_DESTROY] = 0,        [UNDO_SLOT_WARM] = 0, [UNDO_SLOT] = 4,
-    [UNDO_TRANSIENT] = 4,    [UNDO_TRANSIENT_ZERO] = 0, [UNDO_REFUND] = 1,
-};
-
-void exec_undo_push(struct exec_state *s, enum undo_kind kind, uint32_t entry,
-                    const uint64_t *words)
+bool exec_journal_grow(struct exec_state *s)
 {
-    uint32_t need = UNDO_WORDS[kind] + 1u;
-    s->memory += (uint32_t)(need * EXEC_MEMORY_UNDO_WORD);
-    if (s->journal_cap - s->journal_count < need) {
-        uint64_t *more = exec_array_grow(s, s->journal, s->journal_count, &s->journal_cap, 256u,
-                                         sizeof *more, _Alignof(uint64_t));
-        if (more == NULL)
-            return;
+    uint64_t *more = exec_array_grow(s, s->journal, s->journal_count, &s->journal_cap, 256u,
+                                     sizeof *more, _Alignof(uint64_t));
+    if (more != NULL)
         s->journal = more;
-    }
-    uint64_t *at = s->journal + s->journal_count;
-    for (uint32_t i = 0; i + 1u < need; i++)
-        at[i] = words[i];
-    at[need - 1u] = ((uint64_t)kind << 32) | entry;
-    s->journal_count += need;
+    return more != NULL;
 }
 
 struct exec_mark exec_state_mark(struct exec_state *s)

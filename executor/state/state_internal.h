@@ -97,7 +97,9 @@ struct exec_state {
     uint64_t memory, memory_max;    /* the memory meter */
     struct slot_entry *recent_slot; /* the one found last, or NULL: entries do not move */
     uint32_t recent_slot_number;
-    struct account_entry *recent_account; /* likewise */
+    struct td_addr slot_owner; /* of the slot looked up last, and exec_hash_addr of it */
+    uint64_t slot_owner_sum;
+    struct account_entry *recent_account; /* as recent_slot */
     uint32_t recent_account_number;
     struct exec_account *vault; /* of exec_state_edit_vault, or NULL */
     uint32_t precompile_reads;
@@ -142,9 +144,30 @@ void *exec_array_grow(struct exec_state *s, const void *old, uint32_t count, uin
                       uint32_t cap_min, size_t item_bytes, size_t align);
 void exec_list_add(struct exec_state *s, struct exec_list *l, uint32_t v);
 
-/* Append a record whose payload is words[0 .. count of its kind). */
-void exec_undo_push(struct exec_state *s, enum undo_kind kind, uint32_t entry,
-                    const uint64_t *words);
+static const uint8_t UNDO_WORDS[UNDO_COUNT] = {
+    [UNDO_ACCOUNT_WARM] = 0, [UNDO_BALANCE] = 4,        [UNDO_NONCE] = 1,     [UNDO_CODE] = 5,
+    [UNDO_CREATE] = 3,       [UNDO_DESTROY] = 0,        [UNDO_SLOT_WARM] = 0, [UNDO_SLOT] = 4,
+    [UNDO_TRANSIENT] = 4,    [UNDO_TRANSIENT_ZERO] = 0, [UNDO_REFUND] = 1,
+};
+
+/* Doubles the journal's room.  Returns false with the error set. */
+bool exec_journal_grow(struct exec_state *s);
+
+/* Append a record whose payload is words[0 .. count of its kind).  Inlined, the count is a
+ * constant. */
+static inline __attribute__((always_inline)) void
+exec_undo_push(struct exec_state *s, enum undo_kind kind, uint32_t entry, const uint64_t *words)
+{
+    uint32_t need = UNDO_WORDS[kind] + 1u;
+    s->memory += (uint32_t)(need * EXEC_MEMORY_UNDO_WORD);
+    if (__builtin_expect(s->journal_cap - s->journal_count < need, 0) && !exec_journal_grow(s))
+        return;
+    uint64_t *at = s->journal + s->journal_count;
+    for (uint32_t i = 0; i + 1u < need; i++)
+        at[i] = words[i];
+    at[need - 1u] = ((uint64_t)kind << 32) | entry;
+    s->journal_count += need;
+}
 
 /* Undo of one record; the part that owns the kind. */
 void exec_account_undo(struct exec_state *s, enum undo_kind kind, uint32_t entry,

@@ -94,7 +94,7 @@ static enum exec_tree_verdict insert_all(const struct exec_tree_batch *b,
         }
         if (before == &pred->now && !pred->written) {
             pred->written = true;
-            pred->now = *pred->old;
+            TD_ASSIGN(pred->now, *pred->old);
         }
         fresh[i].index = b->old.leaf_count + i;
         fresh[i].access = number;
