@@ -104,11 +104,12 @@ size_t exec_run_parts_words(const struct exec_result *result);
 TD_MUST_CHECK enum td_error exec_run_finish(struct exec_run_writer *w, uint32_t block_count);
 
 /* Writes the run words[word_count] to an empty writer in the form that costs the guest of version 4
- * least: siblings depth first, and signatures as claims if they are enough to pay for a batch.  The
- * run states the same, and earlier guests refuse it.  No block is executed.  TD_E_CORRUPT: these
- * words are no run; TD_E_NOSPACE: w->need words are needed. */
+ * least: siblings depth first, and signatures as claims if they are enough to pay for a batch, or
+ * with `always_batch` however few they are.  The run states the same, and earlier guests refuse it.
+ * No block is executed.  TD_E_CORRUPT: these words are no run; TD_E_NOSPACE: w->need words are
+ * needed. */
 TD_MUST_CHECK enum td_error exec_run_rewrite(struct exec_run_writer *w, const uint32_t *words,
-                                             size_t word_count);
+                                             size_t word_count, bool always_batch);
 
 /* Signer keys found while a block ran natively, in order: what its hints are made of. */
 struct exec_run_key {

@@ -153,7 +153,7 @@ enum td_error node_runs_rewrite(struct td_bytes *run)
         if (words == NULL)
             return replace(run, NULL, 0, TD_E_NOMEM);
         exec_run_writer_init(&w, words + 1, w.need);
-        err = exec_run_rewrite(&w, old, count);
+        err = exec_run_rewrite(&w, old, count, false);
     }
     return replace(run, words, w.need, err);
 }

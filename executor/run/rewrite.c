@@ -208,7 +208,8 @@ static bool put_blocks(struct rewriting *x, struct words run, uint32_t blocks)
     return run.at == run.end;
 }
 
-enum td_error exec_run_rewrite(struct exec_run_writer *w, const uint32_t *words, size_t word_count)
+enum td_error exec_run_rewrite(struct exec_run_writer *w, const uint32_t *words, size_t word_count,
+                               bool always_batch)
 {
     struct exec_run_start start;
     struct exec_run_writer nowhere;
@@ -221,7 +222,7 @@ enum td_error exec_run_rewrite(struct exec_run_writer *w, const uint32_t *words,
     struct rewriting counted = {.w = &nowhere};
     if (!put_blocks(&counted, run, blocks))
         return TD_E_CORRUPT;
-    struct rewriting x = {w, !start.depth_first, counted.worth >= BATCH_WORTH, 0};
+    struct rewriting x = {w, !start.depth_first, always_batch || counted.worth >= BATCH_WORTH, 0};
     start.depth_first = true;
     exec_run_put_start(w, &start);
     return put_blocks(&x, run, blocks) ? exec_run_finish(w, blocks) : TD_E_CORRUPT;

@@ -86,6 +86,14 @@ struct chain *chain_new_v2(void)
     return c;
 }
 
+struct chain *chain_new_at(uint32_t version)
+{
+    struct chain *c = chain_new_v2();
+    while (exec_cursor_version(&c->l.cursor) < version)
+        exec_cursor_upgrade(&c->l.cursor, &c->l.params);
+    return c;
+}
+
 void chain_free(struct chain *c)
 {
     node_ledger_free(&c->l);
@@ -261,6 +269,18 @@ const uint32_t *chain_run_words(struct chain *c, size_t *count)
 {
     must(node_ledger_run_finish(&c->l, count));
     return c->l.writer.words;
+}
+
+uint32_t *chain_run_rewritten(struct chain *c, size_t *count, bool always_batch)
+{
+    const uint32_t *words = chain_run_words(c, count);
+    struct exec_run_writer w;
+    exec_run_writer_init(&w, NULL, 0);
+    TD_ASSERT(exec_run_rewrite(&w, words, *count, always_batch) == TD_E_NOSPACE);
+    exec_run_writer_init(&w, malloc(4u * w.need), w.need);
+    must(exec_run_rewrite(&w, words, *count, always_batch));
+    *count = w.need;
+    return w.words;
 }
 
 struct exec_statement chain_run_statement(struct chain *c)

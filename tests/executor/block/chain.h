@@ -25,6 +25,8 @@ struct chain {
 struct chain *chain_new(void);
 /* Of protocol version 2, with a new chain's prices and targets. */
 struct chain *chain_new_v2(void);
+/* The same, but of this version from its genesis on, without what a raising block writes. */
+struct chain *chain_new_at(uint32_t version);
 void chain_free(struct chain *c);
 
 /* Before the first block. */
@@ -69,6 +71,8 @@ enum td_error chain_try_escape(struct chain *c, const struct exec_round *round,
 void chain_run_begin(struct chain *c);
 /* The run's input words so far; *count of them. */
 const uint32_t *chain_run_words(struct chain *c, size_t *count);
+/* The same words after exec_run_rewrite; the caller frees them. */
+uint32_t *chain_run_rewritten(struct chain *c, size_t *count, bool always_batch);
 /* What the run must state. */
 struct exec_statement chain_run_statement(struct chain *c);
 
