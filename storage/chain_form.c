@@ -68,12 +68,12 @@ bool store_files_move(const struct store_files *f, const char *path)
 
 enum td_error store_chain_estimate_txs(struct store_chain_reader *r, uint64_t *out, uint64_t most)
 {
-    char sql[128];
+    char sql[160];
     int64_t count = 0;
     (void)snprintf(sql, sizeof sql,
-                   "SELECT count(*) FROM (SELECT 1 FROM txs WHERE hash < x'0010' LIMIT %" PRIu64
-                   ")",
-                   most / SAMPLE_SHARE + 1u);
+                   "SELECT count(*) FROM (SELECT 1 FROM txs WHERE hash < x'0010' AND place != %u"
+                   " LIMIT %" PRIu64 ")",
+                   STORE_ALIAS_PLACE, most / SAMPLE_SHARE + 1u);
     const enum td_error err = store_sql_error(store_sql_number(r->db, sql, &count));
     *out = (uint64_t)count * SAMPLE_SHARE;
     return err == TD_OK || err == TD_E_CORRUPT ? err : TD_E_IO;

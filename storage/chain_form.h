@@ -23,7 +23,7 @@ void store_chain_own_files(struct store_files *out, const char *path);
 /* Moves those files to the database's new path, durably.  False, with errno: some are left. */
 bool store_files_move(const struct store_files *f, const char *path);
 
-/* Estimates the rows of `txs` from one in 4,096 of them, and stops counting at `most`.  The error
- * is about 3 % among four million.  TD_E_CORRUPT, TD_E_IO. */
+/* Estimates the transactions in `txs` from one in 4,096 of them, and stops counting at `most`.  The
+ * error is about 3 % among four million.  TD_E_CORRUPT, TD_E_IO. */
 TD_MUST_CHECK enum td_error store_chain_estimate_txs(struct store_chain_reader *r, uint64_t *out,
                                                      uint64_t most);

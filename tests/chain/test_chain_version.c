@@ -1,4 +1,4 @@
-/* chain/blocks in protocol version 2, and across the raise to it.
+/* chain/blocks in protocol versions 2 and 4, and across the raises to them.
  * Method: execute blocks, open the store again, read files back; runs out of the archive must end
  * where the chain does.  Where there is a guest image every block also runs in it (paranoid). */
 #define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
@@ -264,4 +264,55 @@ Test(node_chain_version, a_snapshots_block_hashes_are_checked_against_the_cursor
         cr_expect_not(node_recent_window_take(td_bytes_of(window, sizeof window), cursor, NULL));
         window[i] ^= 0x80;
     }
+}
+
+/* Blocks 1 and 2, which raise a chain of version 2 to version 4.  Returns the second. */
+static struct node_block raise_twice(void)
+{
+    bed.raise = true;
+    (void)block(true);
+    bed.raise = true;
+    return block(false);
+}
+
+Test(node_chain_version, version_4_goes_on_after_a_crash_with_the_same_hashes)
+{
+    static const uint8_t LOGS_HASH_OF_2[] = {0x60, 0x02, 0x40, 0x5f, 0x5f, 0xa1};
+    struct node_executed lost;
+    char past[96];
+    begin(2);
+    snprintf(past, sizeof past, "%s/past", folder);
+    node_chain_keep_past(bed.chain, past);
+    const struct node_block raising = raise_twice();
+    (void)block(false);
+    (void)bed_create(&bed, 0, td_bytes_of(LOGS_HASH_OF_2, sizeof LOGS_HASH_OF_2));
+    bed_block(&bed, true);
+    cr_assert_eq(bed_execute(&bed, &lost), TD_OK);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
+    node_chain_keep_past(bed.chain, past);
+    cr_expect_eq(node_chain_oldest(bed.chain), 0);
+    bed_entry(&bed, bed.entries[0]);
+    const struct node_block again = block(true);
+    cr_expect(node_block_has_eth_header(&again) &&
+              td_hash_eq(&again.execution.hash, &lost.execution_hash));
+    cr_expect(td_hash_eq(&again.receipts[0].logs[0].topic[0], &raising.execution.hash));
+    node_executed_free(&lost);
+    cr_expect_eq(store_chain_check(bed.reader, NULL, NULL, &bed.error), TD_OK);
+    expect_one_run(1, 4);
+    expect_one_run(3, 4);
+}
+
+Test(node_chain_version, an_archive_has_the_execution_hashes_that_are_no_longer_recent)
+{
+    begin(2);
+    bed.guest = bed.archive = NULL;
+    bed.keep_history = true;
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
+    const struct node_block raising = raise_twice();
+    for (uint32_t i = 0; i < EXEC_RECENT_HASHES + 2u; i++) {
+        td_arena_reset(&bed.arena);
+        (void)block(false);
+    }
+    const struct td_hash hash = stored_hash(3, 2);
+    cr_expect(td_hash_eq(&hash, &raising.execution.hash));
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/host/file.h"
+#include "chain/blocks/chain.h"
 #include "chain/state/change_rows.h"
 #include "chain/state/damage.h"
 #include "storage/chain.h"

@@ -111,7 +111,7 @@ class Walk:
     def new_era(self, *options):
         """Returns the version that it begins with, and how many of its blocks were checked."""
         net, base = self.net, int(self.escaped["number"], 16)
-        found_era(self.staker, self.user.home / "genesis.json", (1, 1, 2, 3, 4))
+        found_era(self.staker, self.user.home / "genesis.json", (1, 1, 2, 3, 4, 5))
         run_newcomers(net)
         net.restart_node(NEWCOMERS[0], *options).says("node ready")
         net.restart_node(NEWCOMERS[1], *options).says("node ready")
