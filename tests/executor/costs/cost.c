@@ -7,8 +7,11 @@
 
 #include "base/core/assert.h"
 #include "base/host/mem.h"
+#include "executor/crypto/secp_batch.h"
+#include "executor/evm/native_costs_v2.h"
 #include "executor/genesis.h"
 #include "executor/rv32/units.h"
+#include "executor/volition.h"
 #include "prover/air/build.h"
 #include "prover/segment/planner.h"
 
@@ -36,6 +39,7 @@ static struct {
     } cache[CACHE];
     uint32_t cached;
     struct cost pop;
+    double batch_units; /* what a batch of signatures costs before its claims */
 } the;
 
 static void describe_tables(void)
@@ -188,6 +192,11 @@ struct chain *cost_chain(const struct cost_row *row, struct td_bytes program)
         c->l.cursor.base_fee.w[1] = UINT64_MAX;
     }
     put_world(c, row, program);
+    if ((row->with & COST_VERSION_2) == 0) {
+        while (exec_cursor_version(&c->l.cursor) < EXEC_VERSION_MAX)
+            exec_cursor_upgrade(&c->l.cursor, &c->l.params);
+        exec_off_factory_put(c->l.genesis);
+    }
     chain_genesis_any(c);
     if ((row->with & COST_DEEP) != 0)
         chain_scatter(c, DEEP_LEAVES);
@@ -214,10 +223,11 @@ static enum td_error count_segments(struct prv_riscv_count *out, struct td_bytes
     return err;
 }
 
-void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segments)
+void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segments,
+                     bool always_batch)
 {
     size_t count;
-    const uint32_t *words = chain_run_words(c, &count);
+    uint32_t *words = chain_run_rewritten(c, &count, always_batch);
     uint32_t *input = malloc(4u * (count + 1u));
     struct exec_statement want = chain_run_statement(c);
     struct td_p2_digest digest;
@@ -234,6 +244,7 @@ void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segm
     exec_statement_digest(&digest, &want);
     TD_ASSERT(memcmp(trace.output, digest.e, sizeof trace.output) == 0);
     free(input);
+    free(words);
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
         rows[t] = (double)trace.rows[t];
 }
@@ -274,8 +285,6 @@ static struct cost run_once(const struct cost_row *row, uint32_t n, const char *
     struct td_bytes program = text != NULL ? cost_code(text) : cost_code("STOP");
     struct chain *c = cost_chain(row, program);
     struct cost out = {0};
-    if (row->with & COST_DRAFT)
-        c->version = EXEC_VERSION_MAX;
     chain_run_begin(c);
     for (uint32_t i = 0; i < (row->blocks != 0 ? n : 1u); i++) {
         if (row->fill != NULL)
@@ -285,8 +294,10 @@ static struct cost run_once(const struct cost_row *row, uint32_t n, const char *
         chain_block(c, row->blocks == 2);
         check_receipts(c, row, text);
         out.native += (double)c->l.result.native_used;
+        for (uint32_t k = 0; k < c->l.key_count; k++)
+            out.claims += c->l.keys[k].found;
     }
-    cost_guest_rows(out.rows, c, (row->with & COST_SEGMENTS) != 0);
+    cost_guest_rows(out.rows, c, (row->with & COST_SEGMENTS) != 0, true);
     chain_free(c);
     return out;
 }
@@ -294,7 +305,8 @@ static struct cost run_once(const struct cost_row *row, uint32_t n, const char *
 /* a + times * b */
 static struct cost sum(const struct cost *a, double times, const struct cost *b)
 {
-    struct cost out = {.native = a->native + times * b->native};
+    struct cost out = {.native = a->native + times * b->native,
+                       .claims = a->claims + times * b->claims};
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
         out.rows[t] = a->rows[t] + times * b->rows[t];
     return out;
@@ -352,13 +364,31 @@ static void measure_pop(void)
     the.pop = sum(&cost[1], -1, &cost[0]);
 }
 
+/* A batch of one claim takes the place of a recovery, which is worth less than
+ * EXEC_NATIVE_V2_RECOVER. */
+static void measure_batch(void)
+{
+    double rows[2][PRV_TABLE_COUNT];
+    struct chain *c = cost_chain(&(struct cost_row){.n = 1}, cost_code("STOP"));
+    chain_run_begin(c);
+    fill_program(c, 1);
+    chain_block(c, false);
+    for (uint32_t batched = 0; batched < 2; batched++)
+        cost_guest_rows(rows[batched], c, false, batched);
+    chain_free(c);
+    the.batch_units = cost_units(rows[1]) - cost_units(rows[0]) + EXEC_NATIVE_V2_RECOVER;
+}
+
 struct cost_figure cost_measure(const struct cost_row *row)
 {
-    if (the.pop.native == 0)
+    if (the.pop.native == 0) {
         measure_pop();
+        measure_batch();
+    }
     if (row->body == NULL) {
         struct cost c = marginal(row, NULL);
-        return (struct cost_figure){c.native, cost_units(c.rows)};
+        const double batches = c.claims / EXEC_SECP_BATCH_CLAIMS;
+        return (struct cost_figure){c.native, cost_units(c.rows) + batches * the.batch_units};
     }
     struct cost a = looped(row, row->body, row->with);
     struct cost b = looped(row, row->against, row->with & ~(uint32_t)COST_ANY_RECEIPT);

@@ -8,7 +8,9 @@
  * 1. Everything is deterministic: no clock, one seed.
  * 2. Deep rows run over a tree of three thousand million leaves in which every leaf that the block
  *    touches lies alone (chain_scatter): no state, whoever arranges it, has longer paths.
- * 3. Rows are worst cases by intent; a row is added for each way found to be underpriced. */
+ * 3. Signatures are checked in a batch however few they are, and each bears its share of a full
+ * one.
+ * 4. Rows are worst cases by intent; a row is added for each way found to be underpriced. */
 #pragma once
 
 #include "prover/machine/rows.h"
@@ -26,7 +28,7 @@ enum cost_with {
     COST_DEEP = 64,         /* scattered over a deep tree */
     COST_ANY_RECEIPT = 128, /* the transaction may fail, or be skipped */
     COST_EXCESS = 256,      /* both excesses move a base fee of 128 bits */
-    COST_DRAFT = 512,       /* in the newest protocol version */
+    COST_VERSION_2 = 512,   /* in protocol version 2, and not the newest */
     COST_LIMITS = 1024,     /* with a new chain's prices and targets */
     COST_SEGMENTS = 2048,   /* cut as by the smallest prover: each segment opens its lines */
 };
@@ -65,7 +67,7 @@ struct cost_row {
 
 struct cost {
     double rows[PRV_TABLE_COUNT]; /* of the proof's tables */
-    double native;
+    double native, claims;
 };
 
 struct cost_figure {
@@ -79,7 +81,8 @@ void cost_close(void);
 struct chain *cost_chain(const struct cost_row *row, struct td_bytes program);
 /* Run what the chain has collected in the guest, whose statement must be the chain's: the rows it
  * takes of each table. */
-void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segments);
+void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c, bool in_segments,
+                     bool always_batch);
 /* What their cells are worth. */
 double cost_units(const double rows[PRV_TABLE_COUNT]);
 /* Per repetition. */

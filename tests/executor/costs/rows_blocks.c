@@ -192,6 +192,39 @@ static void genesis_warm(struct chain *c, const struct cost_row *row)
                         "COINBASE BALANCE POP 1 NUMBER SUB BLOCKHASH POP STOP"));
 }
 
+/* The first block has a signature, so that both runs have a batch.  With n = 2 the second has a
+ * transfer, whose tip the vault gets. */
+static void tipping(struct chain *c, uint32_t n)
+{
+    struct exec_tx tx = chain_tx(c, 0, 0);
+    tx.nonce = 7;
+    cost_send(c, &tx, 0);
+    chain_block(c, false);
+    tx.nonce = 0;
+    tx.to = world_addr(COST_AT_ABSENT);
+    tx.value = exec_u256_of(1);
+    if (n == 2)
+        cost_send(c, &tx, 0);
+}
+
+/* Reads the account of one precompile, or with n = 2 those of 17. */
+static void precompile_accounts(struct chain *c, uint32_t n)
+{
+    const uint8_t count = n == 2 ? 17 : 1;
+    struct exec_tx tx = chain_tx(c, 0, 0);
+    tx.to = world_addr(0xeb);
+    tx.data = td_bytes_of(&count, 1);
+    cost_send(c, &tx, 0);
+}
+
+static void genesis_precompiles(struct chain *c, const struct cost_row *row)
+{
+    struct td_addr a = world_addr(0xeb);
+    (void)row;
+    chain_put(c, &a, 1,
+              cost_code("0 CALLDATALOAD 248 SHR l: DUP1 BALANCE POP 1 SWAP1 SUB DUP1 @l JUMPI"));
+}
+
 /* What a block pays only once is measured as a block with it (n = 2) against one without. */
 static void raises(struct chain *c, uint32_t n)
 {
@@ -263,7 +296,7 @@ static void off_further_write(struct chain *c, uint32_t n)
     use_deep_off_tree(c, n, "ADDRESS NOT 2 SSTORE " IF_SECOND "ADDRESS NOT 1 SSTORE");
 }
 
-#define CONTROL (COST_DRAFT | COST_ANY_RECEIPT)
+#define CONTROL COST_ANY_RECEIPT
 #define FILLED (COST_EOA | COST_FILL | COST_DEEP)
 
 static const struct cost_row ROWS[] = {
@@ -313,13 +346,16 @@ static const struct cost_row ROWS[] = {
     {.name = "control, opens envelopes", .n = 1, .with = CONTROL, .fill = control_opening},
     {.name = "control, sets the target", .n = 1, .with = CONTROL, .fill = control_target},
     {.name = "control, an envelope key", .n = 1, .with = CONTROL | FILLED, .fill = control_key},
-    {.name = "block, raises to version 3", .n = 1, .with = FILLED, .fill = raises},
-    {.name = "block, its first off-chain read", .n = 1, .with = COST_DRAFT, .fill = off_read},
-    {.name = "block, its first off-chain write", .n = 1, .with = COST_DRAFT, .fill = off_write},
-    {.name = "block, a second off-chain write",
+    {.name = "block, raises to version 3", .n = 1, .with = FILLED | COST_VERSION_2, .fill = raises},
+    {.name = "block, its first off-chain read", .n = 1, .fill = off_read},
+    {.name = "block, its first off-chain write", .n = 1, .fill = off_write},
+    {.name = "block, a second off-chain write", .n = 1, .fill = off_further_write},
+    {.name = "block, its first transfer", .n = 1, .with = FILLED, .fill = tipping},
+    {.name = "block, 16 precompiles' accounts",
      .n = 1,
-     .with = COST_DRAFT,
-     .fill = off_further_write},
+     .with = FILLED,
+     .fill = precompile_accounts,
+     .genesis = genesis_precompiles},
     {.name = "block, a batch", .n = 4, .with = COST_FILL, .fill = nothing, .blocks = 2},
     {.name = "block, a transaction that reads what is warm",
      .n = 4,

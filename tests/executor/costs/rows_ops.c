@@ -114,7 +114,12 @@ static const struct op OPS[] = {
     {.op = "SAR", .args = MIN " 131", .note = "negative, by 131"},
     {.op = "SAR", .args = MIN " 255", .note = "negative, by 255"},
     {.op = "KECCAK256", .args = "0 0", .note = "nothing"},
-    {.op = "KECCAK256", .args = "64 0", .setup = "1 4096 MSTORE"},
+    /* The loop's counter makes the guest's cache miss: in a new entry, or in its last word. */
+    {.op = "KECCAK256", .args = "DUP1 0 MSTORE 64 0", .setup = "1 4096 MSTORE", .note = "64 bytes"},
+    {.op = "KECCAK256",
+     .args = "DUP1 224 SHL 0 MSTORE 64 0",
+     .setup = "1 4096 MSTORE",
+     .note = "64 bytes that collide"},
     {.op = "KECCAK256",
      .args = "135 1",
      .setup = "1 4096 MSTORE",

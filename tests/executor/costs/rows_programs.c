@@ -45,7 +45,6 @@ static void put_repeated(struct chain *c, uint32_t word, uint32_t opcode)
 #define ROW(id, word, opcode)                                                                      \
     {.name = "200 times " #id,                                                                     \
      .n = 2,                                                                                       \
-     .with = COST_DRAFT,                                                                           \
      .body = CALLS(0xf1),                                                                          \
      .against = CALLS(0xf0),                                                                       \
      .genesis = genesis_##id},
@@ -140,33 +139,27 @@ struct cost_table cost_program_rows(void)
     static const struct cost_row ROWS[] = {
         {.name = "a program's frame",
          .n = 8,
-         .with = COST_DRAFT,
          .body = CALLS(0xf0),
          .against = "",
          .genesis = genesis_frames},
         {.name = "with 60,000 bytes of data",
          .n = 2,
-         .with = COST_DRAFT,
          .body = CALLS(0xf1),
          .against = "",
          .genesis = genesis_frames},
-        {.name = "with 256 new pages",
-         .n = 2,
-         .with = COST_DRAFT,
-         .genesis = genesis_frames,
-         .fill = fill_nested},
+        {.name = "with 256 new pages", .n = 2, .genesis = genesis_frames, .fill = fill_nested},
         {.name = "with 256 new pages, written before and after a call",
          .n = 8,
-         .with = COST_DRAFT | COST_SEGMENTS,
+         .with = COST_SEGMENTS,
          .genesis = genesis_storing,
          .fill = fill_storing},
         {.name = "with 60,000 bytes of text never seen, all run",
          .n = 2,
-         .with = COST_DRAFT | COST_DEEP,
+         .with = COST_DEEP,
          .body = "0 0 0 0 0 DUP6 0xf0 ADD GAS CALL POP",
          .against = "",
          .genesis = genesis_long},
-        {.name = "creation of 30,000 bytes", .n = 2, .with = COST_DRAFT, .fill = fill_creations},
+        {.name = "creation of 30,000 bytes", .n = 2, .fill = fill_creations},
         INSTRUCTIONS(ROW)};
     return (struct cost_table){"Native programs", ROWS, sizeof ROWS / sizeof ROWS[0]};
 }

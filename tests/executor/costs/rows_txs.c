@@ -77,6 +77,109 @@ static void creations(struct chain *c, uint32_t n)
     }
 }
 
+static void calls_of_one_code(struct chain *c, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        struct exec_tx tx = tx_of(c, i, COST_AT_BIG + 1u);
+        cost_send(c, &tx, i);
+    }
+}
+
+static void calls_of_distinct_codes(struct chain *c, uint32_t n)
+{
+    many(c, n, 2, COST_AT_BIG);
+}
+
+/* Each calls one large code after the other, until its units run out in a load. */
+static void loads_out_of_units(struct chain *c, uint32_t n)
+{
+    c->l.params.prices = (struct exec_prices){EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX, 0};
+    chain_run_begin(c);
+    for (uint32_t i = 0; i < n; i++) {
+        struct exec_tx tx = tx_of(c, i, 0xeb);
+        tx.gas_limit = 45000;
+        cost_send(c, &tx, i);
+    }
+}
+
+static void genesis_loader(struct chain *c, const struct cost_row *row)
+{
+    struct td_addr a = world_addr(0xeb);
+    (void)row;
+    chain_put(c, &a, 1, cost_code("0xb80001 l: 0 0 0 0 DUP5 GAS STATICCALL POP 1 ADD @l JUMP"));
+}
+
+/* ---- the shortest encodings, whose bytes pay least: no chain, no price, and signatures of two
+ * bytes, which some key has made */
+
+enum shape { TRANSFER, NO_VALUE, WITH_DATA, CREATION, NO_GAS };
+
+static struct exec_tx shortest(enum shape shape, uint32_t i)
+{
+    static const uint8_t BYTE = 1;
+    return (struct exec_tx){.gas_limit = shape == NO_GAS ? 0 : 60000,
+                            .is_create = shape >= CREATION,
+                            .to = world_addr(COST_AT_ABSENT + 1u + i),
+                            .value = exec_u256_of(shape != NO_VALUE && shape != NO_GAS),
+                            .data = td_bytes_of(&BYTE, shape == WITH_DATA),
+                            .r = exec_u256_of(1),
+                            .s = exec_u256_of(1u + i)};
+}
+
+static void add_shortest(struct chain *c, uint32_t n, enum shape shape)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const struct exec_tx tx = shortest(shape, i);
+        chain_add(c, &tx);
+    }
+}
+
+static void genesis_free(struct chain *c, const struct cost_row *row)
+{
+    (void)row;
+    c->l.cursor.base_fee = c->l.params.base_fee_min = exec_u256_of(0);
+}
+
+/* Whoever has signed them has ether. */
+static void genesis_strangers(struct chain *c, const struct cost_row *row)
+{
+    static const enum shape PAYING[] = {TRANSFER, WITH_DATA, CREATION};
+    genesis_free(c, row);
+    for (uint32_t i = 0; i < 3u * 2u * row->n; i++) {
+        struct exec_tx tx = shortest(PAYING[i % 3u], i / 3u);
+        const struct td_bytes bytes = chain_tx_bytes(c, &tx);
+        TD_ASSERT(exec_tx_decode(&tx, &c->l.kept, bytes, 0) == EXEC_TX_OK &&
+                  exec_tx_recover(&tx) == EXEC_TX_OK);
+        chain_put(c, &tx.sender, UINT64_MAX, td_bytes_of(NULL, 0));
+    }
+}
+
+#define SHORTEST(name, shape)                                                                      \
+    static void name(struct chain *c, uint32_t n)                                                  \
+    {                                                                                              \
+        add_shortest(c, n, shape);                                                                 \
+    }
+SHORTEST(shortest_transfers, TRANSFER)
+SHORTEST(shortest_no_value, NO_VALUE)
+SHORTEST(shortest_with_data, WITH_DATA)
+SHORTEST(shortest_creations, CREATION)
+SHORTEST(shortest_no_gas, NO_GAS)
+
+static void empty_entries(struct chain *c, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++)
+        chain_add_bytes(c, td_bytes_of(data_bytes(true), 0));
+}
+
+static void shortest_no_point(struct chain *c, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        struct exec_tx tx = shortest(CREATION, i);
+        tx.r = exec_u256_of(5);
+        chain_add(c, &tx);
+    }
+}
+
 /* ---- skipped */
 
 static void nonce_low(struct chain *c, uint32_t n)
@@ -380,6 +483,46 @@ static const struct cost_row ROWS[] = {
      .with = FILLED | COST_DELEGATED,
      .fill = type_2_delegated},
     {.name = "creation of nothing", .n = 8, .with = FILLED, .fill = creations},
+    {.name = "call of a large code, loaded before",
+     .n = 8,
+     .with = FILLED | COST_BIG,
+     .fill = calls_of_one_code},
+    {.name = "call of a large code, each another",
+     .n = 8,
+     .with = FILLED | COST_BIG,
+     .fill = calls_of_distinct_codes},
+    {.name = "calls of large codes, out of units",
+     .n = 8,
+     .with = FILLED | COST_BIG | COST_ANY_RECEIPT,
+     .fill = loads_out_of_units,
+     .genesis = genesis_loader},
+    {.name = "shortest transfer, to a new account",
+     .n = 8,
+     .with = FILLED,
+     .fill = shortest_transfers,
+     .genesis = genesis_strangers},
+    {.name = "shortest transfer, from a new account",
+     .n = 8,
+     .with = FILLED,
+     .fill = shortest_no_value,
+     .genesis = genesis_free},
+    {.name = "shortest call, to a new account",
+     .n = 8,
+     .with = FILLED,
+     .fill = shortest_with_data,
+     .genesis = genesis_strangers},
+    {.name = "shortest creation",
+     .n = 8,
+     .with = FILLED,
+     .fill = shortest_creations,
+     .genesis = genesis_strangers},
+    {.name = "skipped, no bytes", .n = 8, .with = SKIPS, .fill = empty_entries},
+    {.name = "skipped, shortest, no gas", .n = 8, .with = SKIPS, .fill = shortest_no_gas},
+    {.name = "skipped, shortest, an unknown sender",
+     .n = 8,
+     .with = SKIPS | COST_FILL,
+     .fill = shortest_creations},
+    {.name = "skipped, shortest, no such point", .n = 8, .with = SKIPS, .fill = shortest_no_point},
     {.name = "skipped, wrong nonce", .n = 8, .with = SKIPS, .fill = nonce_low},
     {.name = "skipped, cannot pay", .n = 8, .with = SKIPS, .fill = poor},
     {.name = "skipped, no such point", .n = 8, .with = SKIPS, .fill = forged_no_point},

@@ -149,7 +149,6 @@ static struct chain *chain_of(const struct loop *l, uint64_t gas)
     row.with = (row.with & ~(uint32_t)COST_DEEP) | COST_LIMITS;
     row.n = cold_keys(l, gas) / 2u;
     struct chain *c = cost_chain(&row, program_of(l));
-    c->version = EXEC_VERSION_MAX;
     c->l.hints = false;
     return c;
 }
