@@ -8,7 +8,7 @@ import shutil
 import sys
 import unittest
 
-from tests.lib.abi import BATCH, topic
+from tests.lib.abi import BATCH, address_of, topic
 from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted
 from tests.lib.endpoint import Server
@@ -18,7 +18,7 @@ from tests.lib.portal import Portal
 from tests.lib.process import run
 from tests.lib.settlement import PROVEN
 from tests.lib.waiting import until
-from tests.lib.wallet import FRIEND
+from tests.lib.wallet import CHAIN_ID, FRIEND, PAYEE, cast
 
 TANDEM = sys.argv.pop()
 MARKUP = "<img src=x onerror=broken=1>"
@@ -210,6 +210,28 @@ class Page(unittest.TestCase):
         for cost, paid, gwei in zip(re.findall(r"about ([\d.]+) ETH", said), (sent, receipt), (1, 10), strict=True):
             self.assertAlmostEqual(float(cost) * 1e9 / gwei / int(paid["gasUsed"], 16), 1.15, delta=0.15)
         page.photograph("claimed")
+
+    def test_what_a_search_finds_is_listed_newest_first(self):
+        net, page = self.net, self.page
+        self.addCleanup(page.value, "localStorage.clear()")
+        sent = []
+        for ether, to in ((5, page.user.address), (6, PAYEE), (7, page.user.address), (8, PAYEE)):
+            receipt = net.accounts[3].send(net.l2, "--value", f"{ether}ether", address_of(0x64),
+                                           "withdrawEth(address)", to)
+            sent.append(receipt["transactionHash"])
+            second = int(net.l2.block(int(receipt["blockNumber"], 16))["timestamp"], 16)
+            until("a block of the next second", lambda: net.l2.time() > second)
+        stored = [{"type": "withdrawal", "chain": CHAIN_ID, "id": {"hash": sent[3]}}]  # as by release 0.4
+        name = f"tandem {CHAIN_ID} {cast('to-check-sum-address', page.user.address)}"
+        page.value(f"localStorage.setItem('{name}', '{json.dumps(stored)}')")
+        page.install_wallet()
+        for sought, outcome in (("", "Found 2"), (sent[1], "Found it")):
+            page.fill("hash", sought)
+            page.click("#find")
+            page.finishes("#activity", outcome)
+        amounts = until("four amounts", lambda: len(read := list(filter(None, page.read(".item strong")))) == 4 and read)
+        self.assertEqual(amounts, ["8 ETH", "7 ETH", "6 ETH", "5 ETH"])
+        page.photograph("found")
 
 
 if __name__ == "__main__":

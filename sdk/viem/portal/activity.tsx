@@ -2,6 +2,7 @@ import { NotInBlockError, type TokenMetadata, followTransaction, formatDuration,
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { getAddress, isAddressEqual, isHash, zeroAddress } from "viem";
+import { getBlock, getTransactionReceipt } from "viem/actions";
 import { type History, type Item, keyOf } from "./history.js";
 import { once, useLoaded, useTask } from "./hooks.js";
 import { AddressOn, Button, Explored, Facts, Field, Notice, Outcome, userOf } from "./parts.js";
@@ -16,12 +17,23 @@ const PAGE_ROWS = 10;
 /** Estimates age, and an endpoint may have lacked a log. */
 const TIMELINE_MS = 60_000;
 
+/** The chain that has the item's transaction. */
+const sourceOf = ({ client, others }: Session, item: Item) =>
+  item.type === "deposit" ? client.l1 : [client, ...others].find(({ chain }) => chain.id === item.chain);
+
+/** With the time of its transaction's block. It counts as the oldest if the endpoint does not give that. */
+async function dated(session: Session, item: Item): Promise<Item> {
+  const source = sourceOf(session, item),
+    receipt = source && "hash" in item.id && (await getTransactionReceipt(source, item.id).catch(() => undefined)),
+    block = receipt && (await getBlock(source, { blockNumber: receipt.blockNumber }).catch(() => undefined));
+  return { ...item, timeMs: block ? 1000 * Number(block.timestamp) : 0 };
+}
+
 /** Until a block has the item's transaction, which may have been sent before the page was opened. Returns its fate. */
 function useFate({ session, history }: Props, item: Item, isMissing: boolean): string | undefined {
   const [fate, setFate] = useState<string>();
   useEffect(() => {
-    const { client, others } = session,
-      source = item.type === "deposit" ? client.l1 : [client, ...others].find(({ chain }) => chain.id === item.chain);
+    const source = sourceOf(session, item);
     if (!isMissing || !source || !("hash" in item.id)) return;
     const { id } = item,
       leaving = new AbortController();
@@ -161,7 +173,7 @@ async function findByHash({ session, history }: Props, hash: string): Promise<st
     { type: "withdrawal", chain, id },
     ...sources.map((source) => ({ type: "transfer" as const, chain: source.chain.id, id })),
   ];
-  const found = await Promise.any(guesses.map((item) => viewOf(session, item).then(() => item))).catch(
+  const found = await Promise.any(guesses.map((item) => viewOf(session, item).then(() => dated(session, item)))).catch(
     ({ errors }: AggregateError) => {
       throw new Error(`Nothing was found. ${errors.slice(0, 2).map(explain).join(" ")}`);
     },
@@ -184,7 +196,7 @@ async function findByRecipient({ session, history }: Props): Promise<string> {
   for (const source of [session.client, ...session.others]) {
     for (const type of source === session.client ? (["withdrawal", "transfer"] as const) : (["transfer"] as const)) {
       for await (const id of source.listMessages({ type, to })) {
-        history.add({ type, chain: source.chain.id, id });
+        history.add(await dated(session, { type, chain: source.chain.id, id }));
         count++;
       }
     }
@@ -193,25 +205,32 @@ async function findByRecipient({ session, history }: Props): Promise<string> {
 }
 
 export function Activity(props: Props): JSX.Element {
-  const { items } = props.history,
+  const { session, history } = props,
+    { items } = history,
     task = useTask(),
     [hash, setHash] = useState(""),
     [rows, setRows] = useState(PAGE_ROWS);
-  const find = () => (hash.trim() ? findByHash(props, hash.trim()) : findByRecipient(props));
+  const sought = hash.trim().toLowerCase(),
+    shown = items.filter(({ id }, i) => i < rows || ("hash" in id && id.hash.toLowerCase() === sought));
+  async function find(): Promise<string> {
+    for (const item of items.filter(({ timeMs }) => timeMs === undefined).reverse())
+      history.add(await dated(session, item));
+    return sought ? findByHash(props, sought) : findByRecipient(props);
+  }
   return (
     <section class="card" id="activity">
       <h2>Activity</h2>
       {items.length === 0 && (
         <p class="empty">
-          {props.session.user ? "What you send appears here." : "Connect a wallet to see what you have sent."}
+          {session.user ? "What you send appears here." : "Connect a wallet to see what you have sent."}
         </p>
       )}
       <ul>
-        {items.slice(0, rows).map((item) => (
+        {shown.map((item) => (
           <Row key={keyOf(item)} item={item} {...props} />
         ))}
       </ul>
-      {items.length > rows && <button onClick={() => setRows(rows + PAGE_ROWS)}>Show older ones</button>}
+      {items.length > shown.length && <button onClick={() => setRows(rows + PAGE_ROWS)}>Show older ones</button>}
       <form
         onSubmit={(event) => {
           event.preventDefault();

@@ -1,15 +1,17 @@
-// The account's deposits, withdrawals and transfers, in the browser's storage. Only their ids are kept: amounts and
+// The account's deposits, withdrawals and transfers, in the browser's storage. Only ids and times are kept: amounts and
 // stages always come from the chains.
 import type { MessageId, RequestId, Step, StepName } from "@tandem/viem";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Session } from "./settings.js";
 
-/** `chain` is a transfer's source. */
-export type Item = { chain: number } & (
+/** `chain` is a transfer's source. `timeMs` says when it was sent, and is missing in what release 0.4 stored. */
+export type Item = { chain: number; timeMs?: number } & (
   { type: "deposit"; id: RequestId } | { type: "withdrawal" | "transfer"; id: MessageId }
 );
 export type History = {
+  /** The newest first. */
   items: Item[];
+  /** An item without a time counts as the newest. One that is listed already gains only a time that it lacks. */
   add: (item: Item) => void;
   remove: (item: Item) => void;
   /** An `onStep` that adds the transaction as soon as it is sent, so that closing the page loses nothing. */
@@ -18,6 +20,16 @@ export type History = {
 
 export const keyOf = ({ type, chain, id }: Item): string =>
   [type, chain, "batch" in id ? id.batch : id.hash.toLowerCase(), id.index ?? 0].join();
+
+function withItem(items: Item[], item: Item): Item[] {
+  const listed = items.find((other) => keyOf(other) === keyOf(item));
+  if (listed && (listed.timeMs !== undefined || item.timeMs === undefined)) return items;
+  // A chain's clock may be ahead of the browser's.
+  const timeMs = item.timeMs ?? Math.max(Date.now(), items[0]?.timeMs ?? 0);
+  return [{ ...item, timeMs }, ...items.filter((other) => other !== listed)].sort(
+    (a, b) => (b.timeMs ?? 0) - (a.timeMs ?? 0),
+  );
+}
 
 export function useHistory({ site: { chain }, user }: Session): History {
   const name = `tandem ${chain.id} ${user?.address}`,
@@ -40,7 +52,7 @@ export function useHistory({ site: { chain }, user }: Session): History {
     addEventListener("storage", read);
     return () => removeEventListener("storage", read);
   }, [name]);
-  const add = (item: Item) => update((items) => (items.map(keyOf).includes(keyOf(item)) ? items : [item, ...items]));
+  const add = (item: Item) => update((items) => withItem(items, item));
   const remove = (item: Item) => update((items) => items.filter((other) => keyOf(other) !== keyOf(item)));
   return {
     items: memory.items,
