@@ -25,7 +25,7 @@ bench-fast: programs ## the time and gas of fast transfers and withdrawals (six 
 	@tools/npm.sh bench-fast . && tools/npm.sh bench-fast tests/e2e
 	@python3 -m tests.bench.fast $(ARGS) $(BUILD)/tandem
 
-bench-light: ## the light client's processor time for a slot; ARGS names numbers of validators
+bench-light: ## the light client's processor time for a slot and a receipt; ARGS names numbers of validators
 	@python3 -m tests.bench.light $(ARGS)
 
 bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swaps and a Groth16 pairing

@@ -1,4 +1,4 @@
-"""The light client's processor time for a slot, in Node.js, with a node and an L1 in memory.
+"""The light client's processor time for a slot and for a receipt, in Node.js, with a node and an L1 in memory.
 
 The first read of a block also verifies its certificate, which the further ones share."""
 import argparse
@@ -24,6 +24,9 @@ def main() -> None:
             for kind in ("first", "further"):
                 at_most(f"set of {size}: {kind} read of a block, 95th percentile, ms", percentile(times[kind], 95),
                         TARGET_MS, 1)
+        for one in json.loads(run("node", bench).stdout):
+            row(f"a receipt among {one['size']}, {one['depth']} blocks back: requests, ms",
+                f"{one['requests']}, {one['ms']:.0f}")
 
 
 if __name__ == "__main__":

@@ -40,12 +40,14 @@ def script(name: str, folder: pathlib.Path) -> pathlib.Path:
 
 
 def check_light_client(net: Network, accounts: Sequence[str], tokens: Sequence[str] = (), node: int = 0,
-                       lies: bool = True) -> str:
+                       lies: bool = True, transactions: Sequence[str] = ()) -> str:
     """Verified reads of these accounts, and of their balances in `tokens` (bridged ones or twins, by their addresses on
-    L2), must equal that node's answers. With `lies`, a proxy then falsifies each field of each answer, and each lie
-    must be refused. The chain must run, and those accounts and tokens must not change. Returns a sentence to log."""
+    L2), must equal that node's answers, and so must the blocks of `transactions`. With `lies`, a proxy then falsifies
+    each field of the answers about state and the first transaction, and each lie must be refused. The chain must run,
+    and those accounts and tokens must not change. Returns a sentence to log."""
     rpc, genesis = net.rpc(node), json.loads((net.home(node) / "genesis.json").read_text())
     settings: dict[str, Any] = {"rpc": str(rpc), "accounts": accounts, "tokens": tokens, "lies": lies,
+                                "transactions": transactions,
                                 "aheadMs": 1000 * max(rpc.time() - int(time.time()), 0)}  # after net.warp()
     if rpc("tandem_l1Contracts"):
         settings |= {"l1": str(net.l1), "contract": net.chain}
@@ -53,4 +55,5 @@ def check_light_client(net: Network, accounts: Sequence[str], tokens: Sequence[s
         settings["validators"] = genesis["validators"]
     program = script("node.mjs", net.folder)
     said = run("node", program, env={"SETTINGS": json.dumps(settings)}, timeout=PATIENCE_S).json()
-    return f"the light client agreed with the node in {said['reads']} reads, and refused {said['lies']} lies"
+    return (f"the light client agreed with the node in {said['reads']} reads and {len(transactions)} blocks, "
+            f"and refused {said['lies']} lies")

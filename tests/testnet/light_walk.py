@@ -6,7 +6,7 @@ import json
 import re
 
 from tests.lib.abi import ETHER, ZERO
-from tests.lib.bridge import deposit
+from tests.lib.bridge import deposit, failing_deposit, submit
 from tests.lib.browser import Browser
 from tests.lib.committee import volition
 from tests.lib.counted import check, expect, passed
@@ -18,7 +18,7 @@ from tests.lib.process import Process, run
 from tests.lib.validators import validator
 from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE, Key, pay, sign_many
+from tests.lib.wallet import FRIEND, PAYEE, Key, pay, sign_many, unsigned
 
 EXAMPLE = re.findall(r"```js\n(.*?)```", (ROOT / "docs/use/light-client.md").read_text(), re.S)[0]
 JOINER = NODES
@@ -111,6 +111,23 @@ class Sequencer:
         expect([net.l2.balance(user.address, token=one) // ETHER for one in tokens], [2, 3, 3], "the balances")
         passed(f"with a bridged token and two twins, {check_light_client(net, [user.address, FRIEND], tokens)}")
 
+    def requests(self):
+        """Deposits of each kind, which succeed or fail, and a forced transaction."""
+        net, user, key = self.net, self.net.accounts[4], Key(self.net.keys[5])
+        start = net.height()
+        deposit(user, 5, "--token", net.token)
+        for code in ("3360205fa1", "fe"):
+            submit(user, 2, data=bytes(32) + b"\1" + bytes.fromhex(code))
+        failing_deposit(user, ETHER)
+        forced = key.signed(unsigned(0, PAYEE, 1))
+        user.run("force", forced)
+        blocks = net.l2.many("eth_getBlockReceipts", [[hex(height)] for height in range(start, net.height() + 1)])
+        receipts = [receipt for block in blocks for receipt in block]
+        expect([(one["type"], one["status"]) for one in receipts],
+               [("0x7e", "0x1")] * 2 + [("0x7e", "0x0")] * 2 + [("0x2", "0x1")], "the requests' receipts")
+        hashes = [one["tandem"].get("signedHash", one["transactionHash"]) for one in receipts]
+        passed(f"with deposits and a forced transaction, {check_light_client(net, [FRIEND], transactions=hashes)}")
+
     def busy(self):
         net, key = self.net, Key(self.net.keys[3])
         transfers = sign_many(net.l2, [(key, PAYEE, 1, 21000, b"")] * BUSY_BLOCKS)
@@ -135,6 +152,7 @@ def main():
         with network(options, proves=False) as net:
             walk = Sequencer(net)
             walk.tokens()
+            walk.requests()
             walk.busy()
 
     play(*(part for part in (validators, sequencer) if options.only in (None, part.__name__)))

@@ -53,7 +53,7 @@ const VERSION_2 = {
 };
 const VERSION_3 = { ...VERSION_2, offChainRoot: DIGEST_BYTES, offChainLeafCount: 4, open: 1 };
 const LAYOUTS: Record<string, number>[] = [members(32, 32), VERSION_2, VERSION_3, { ...VERSION_3, executionHash: 32 }];
-const ONLY_ENCODED = ["tag", "feesAndHistory", "open", "executionHash"];
+const ONLY_ENCODED = ["tag", "feesAndHistory", "open"];
 
 /** viem's `slice` would check the whole string again each time. */
 const slice = (bytes: Hex, from: number, to: number): Hex => `0x${bytes.slice(2 + 2 * from, 2 + 2 * to)}`;

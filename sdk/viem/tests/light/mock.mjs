@@ -326,6 +326,7 @@ export class MockChain {
       stateRoot: keccak256(cursor),
       protocolVersion: toHex(version),
       ...Object.fromEntries(shown),
+      ...(version >= 4 && { executionHash: ledger.header.hash }),
     };
     return { height, epoch, state, tandem, ledger };
   }
