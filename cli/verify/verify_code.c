@@ -355,10 +355,11 @@ static void check_rival_guests(struct verifying *v, const enum node_l1_release *
 static void check_wanted_version(struct verifying *v)
 {
     const int64_t wanted = node_config_number(&v->c->cli->config, NODE_OPT_UPGRADE_VERSION);
-    uint64_t entry = 0;
-    if (!v->upgraded || wanted <= NODE_L1_PROVEN_VERSION)
-        return;
-    verify_view(v, &v->is.council, abi_council_entry_of((uint64_t)wanted, &entry));
+    uint64_t entry = NODE_L1_PROVEN_VERSION;
+    /* A chain raises its version by one at a time. */
+    for (int64_t version = wanted; v->upgraded && version > NODE_L1_PROVEN_VERSION && entry != 0;
+         version--)
+        verify_view(v, &v->is.council, abi_council_entry_of((uint64_t)version, &entry));
     if (entry == 0)
         verify_say(v, NODE_L1_NOTICE,
                    "L1 does not list upgrade.version, so the chain cannot activate it\nList it: "

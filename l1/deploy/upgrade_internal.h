@@ -43,7 +43,7 @@ struct upgrade_survey {
     struct node_l1_addresses at; /* what stays; under `previous`, what is replaced */
     struct abi_delays delays;    /* of the chain, with `old_code` */
     bool migrates;               /* the chain has no council */
-    uint32_t unlisted;           /* its council lists no version from this one on; or 0 */
+    uint32_t unlisted;           /* a bit for each version from 3 on that its council lacks */
     bool old_code;               /* some proxy has an earlier release's; only then: */
     bool old_council, old_bridge, old_factory;
 };

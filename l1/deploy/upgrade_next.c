@@ -313,12 +313,10 @@ static enum td_error next_of_new_code(struct upgrading *u)
     return upgrade_is_undecided(u, err) ? next_of_migration(u, since) : err;
 }
 
-_Static_assert(EXEC_VERSION_MAX == 4u, "the name of the operation below");
-
 /* A step, if a version is not listed or governance lacks something. */
 static enum td_error next_of_rest(struct upgrading *u)
 {
-    const char *what = u->survey.unlisted != 0 ? "the verifier of version 4"
+    const char *what = u->survey.unlisted != 0 ? "the new guest"
                        : td_addr_is_zero(&u->relisted[NODE_L1_PROVEN_VERSION].verifier)
                            ? "the change of governance"
                            : "the change of proofs";
@@ -417,10 +415,10 @@ static enum td_error check_listed(struct upgrading *u, uint32_t version,
     enum td_error err = node_l1_read_entry(&u->latest, &u->c->genesis->contract, version, entry);
     if (err != TD_OK || (version > NODE_L1_PROVEN_VERSION && td_addr_is_zero(&entry->verifier)))
         return err;
-    /* It may pin any image of an earlier guest, since the upgrade needs only its verifier. */
-    err = version == NODE_L1_PROVEN_VERSION
-              ? upgrade_judge_verifier(u, entry, &is)
-              : node_l1_judge_entry(&u->latest, entry, u->c->keys, &is);
+    /* An earlier version may pin any image of its guest, since the upgrade needs only its verifier.
+     */
+    err = version < EXEC_VERSION_MAX ? upgrade_judge_verifier(u, entry, &is)
+                                     : node_l1_judge_entry(&u->latest, entry, u->c->keys, &is);
     if (err != TD_OK || is == NODE_L1_VERIFIER_USABLE)
         return err;
     if (is == NODE_L1_VERIFIER_FOREIGN)
@@ -438,14 +436,16 @@ static enum td_error check_listed(struct upgrading *u, uint32_t version,
 
 static enum td_error next_with_council(struct upgrading *u)
 {
-    struct node_l1_program entry, newest;
+    struct node_l1_program entry;
     enum td_error err = upgrade_next_of_succession(u);
     if (upgrade_is_undecided(u, err))
         err = check_listed(u, NODE_L1_PROVEN_VERSION, &entry);
     if (!upgrade_is_undecided(u, err))
         return err;
     u->verifier = entry.verifier;
-    err = check_listed(u, EXEC_VERSION_MAX, &newest);
+    for (uint32_t version = NODE_L1_PROVEN_VERSION + 1u;
+         version <= EXEC_VERSION_MAX && upgrade_is_undecided(u, err); version++)
+        err = check_listed(u, version, &entry);
     if (upgrade_is_undecided(u, err))
         err = next_of_backing(u);
     if (upgrade_is_undecided(u, err))

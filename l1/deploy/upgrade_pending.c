@@ -29,7 +29,7 @@ struct others {
     /* The operation being read, whose calls follow one another. */
     struct other {
         struct td_hash id;
-        bool is_upgrade, installs_other_code, calls_council, changes_roles, repairs;
+        bool is_upgrade, installs_other_code, calls_council, changes_roles, repairs, adds_entry;
     } op;
 };
 
@@ -68,12 +68,15 @@ static enum td_error judge(const struct others *o)
         return TD_OK;
     /* After the upgrade, a repair would list its entry in the old table and resume the chains; or
      * anybody could cancel it with the old scheduler's operations, and keep them frozen. */
-    if ((o->op.calls_council && (o->op.repairs || o->frozen)) ||
-        (o->op.repairs && !td_addr_is_zero(&u->to.previous_scheduler)))
+    const bool needs_replaced = (o->op.calls_council && (o->op.repairs || o->frozen)) ||
+                                (o->op.repairs && !td_addr_is_zero(&u->to.previous_scheduler));
+    /* Both would add the hub's first free entry, and the second to run would revert. */
+    if (needs_replaced || (o->op.repairs && o->op.adds_entry && u->survey.unlisted != 0))
         return upgrade_next_is(
             u, STEP_FAIL,
-            "a pending operation needs the council or the scheduler that the "
-            "upgrade replaces\nDuring a freeze, repair first: tandem gov execute %.18s",
+            "a pending operation needs %s\nDuring a freeze, repair first: tandem gov execute %.18s",
+            needs_replaced ? "the council or the scheduler that the upgrade replaces"
+                           : "the entry of the hub that the upgrade adds",
             id);
     /* The new scheduler would get the holders from before a change of roles. */
     if (o->op.calls_council || (o->op.changes_roles && o->moves_roles))
@@ -121,6 +124,7 @@ static enum td_error see_call(void *ctx, const struct abi_timelock_call_schedule
                            l1_abi_is_call(&ABI_TIMELOCK_REVOKE_ROLE, call->data);
     o->op.repairs |= l1_abi_is_call(&ABI_CHAIN_RESUME, call->data) ||
                      l1_abi_is_call(&ABI_CHAIN_REVERT_TO, call->data);
+    o->op.adds_entry |= l1_abi_is_call(&ABI_VERIFIER_HUB_ADD, call->data);
     if (upgrade_is_undecided(u, err) && u->survey.migrates &&
         td_addr_eq(target, &u->to.message_hub) && td_addr_eq(&o->hub_owner, &u->to.timelock) &&
         abi_proxy_admin_transfer_ownership_decode(&hub, call->data))
@@ -152,7 +156,8 @@ enum td_error upgrade_check_pending(struct upgrading *u, enum upgrade_phase phas
     if (u->checked_pending >= phase)
         return TD_OK;
     enum td_error err = read_circumstances(&o);
-    if (!upgrade_is_undecided(u, err) || !(o.moves_roles || upgrade_replaces_code(&u->survey)))
+    if (!upgrade_is_undecided(u, err) ||
+        !(o.moves_roles || upgrade_replaces_code(&u->survey) || u->survey.unlisted != 0))
         return err;
     err = node_l1_each_pending(&u->latest, &u->to.chain, 0, see_call, &o);
     if (err == TD_OK)

@@ -75,9 +75,10 @@ static enum td_error call_listing(struct upgrading *u)
     while (err == TD_OK && !td_addr_is_zero(&there.verifier));
     node_l1_operation_add(node_l1_migration_add(&u->migration), &u->hub, entry, &u->verifier,
                           &u->c->keys->whitelist, &u->c->keys->program);
-    for (uint64_t version = u->survey.unlisted; version <= EXEC_VERSION_MAX; version++)
-        node_l1_operation_set_version(node_l1_migration_add(&u->migration), &u->council, version,
-                                      entry);
+    for (uint32_t version = 0; version <= EXEC_VERSION_MAX; version++)
+        if ((u->survey.unlisted >> version & 1u) != 0)
+            node_l1_operation_set_version(node_l1_migration_add(&u->migration), &u->council,
+                                          version, entry);
     return err;
 }
 
@@ -289,12 +290,12 @@ enum td_error upgrade_survey(struct upgrading *u)
         node_l1_view(&u->latest, &s->at.chain, abi_chain_message_hub(&s->at.message_hub));
     if (err != TD_OK || td_addr_is_zero(&u->council))
         return err == TD_OK ? first_release_survey(u) : err;
-    for (uint32_t version = EXEC_VERSION_MAX; version > NODE_L1_PROVEN_VERSION; version--) {
+    for (uint32_t version = NODE_L1_PROVEN_VERSION + 1u;
+         version <= EXEC_VERSION_MAX && err == TD_OK; version++) {
         struct node_l1_program entry;
         err = node_l1_read_entry(&u->latest, &s->at.chain, version, &entry);
-        if (err != TD_OK || !td_addr_is_zero(&entry.verifier))
-            break;
-        s->unlisted = version;
+        if (err == TD_OK && td_addr_is_zero(&entry.verifier))
+            s->unlisted |= UINT32_C(1) << version;
     }
     if (err == TD_OK)
         err = read_outdated(u);
