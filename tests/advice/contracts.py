@@ -157,7 +157,7 @@ class Contracts(Walk):
              "The governor declares it", "Execute it before the upgrade", "one key decides after a fault, until",
              "an upgrade has replaced this factory", "it creates registries only after", "is no successor of",
              "A proposer runs: ", "Each validator runs: tandem validator join",
-             "find its number with", "--guest 0.3 shows the other", "Name it with --guest")
+             "find its number with", "--guest … shows the newest", "Name it with --guest")
     def test_contracts_of_release_0_2(self):
         net = self.enterContext(Stored(BINARY, "rollup", self.folder))
         self.l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json"))
@@ -210,7 +210,7 @@ class Contracts(Walk):
         keys, offline = "tandem prover keys ", f"--l1.endpoints=http://{free_address()} "
         pinned, option = self.type(keys), self.quote(self.type(keys + offline, 69), "--guest")
         self.assertIn(self.type(f"{keys}{offline}{option} 0.2"), pinned)
-        self.assertNotIn(self.type(keys + "--guest 0.3"), pinned)
+        self.assertNotIn(self.type(keys + re.search(r"--guest \S+", pinned)[0]), pinned)
 
     def replace_registry(self):
         new, = {self.quote(self.type(f"tandem {wrong} {BOB} --sender key", 1), "tandem gov new-registry")

@@ -18,7 +18,7 @@ class Versions(OnL1):
         self.type(upgrade)
         self.assertEqual(net.l1.read(net.contracts["council"], "entryOf(uint64)", 3), [3])
         self.type(START)
-        self.sees('"protocol":…"version":3')
+        self.sees('"protocol":…"version":4')
 
     @follows("would have no verifier")
     def test_a_repair(self):

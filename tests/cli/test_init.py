@@ -35,7 +35,11 @@ class Init(Case):
         self.assertFalse((self.folder / "v/genesis.json").exists(), "a draft is not stored")
         self.assertExit(0, "init", "--home", "earlier")
         self.register("earlier")
-        self.assertEqual([self.options(home)["upgrade.version"] for home in ("v", "earlier")], ["3", "3"])
+        self.assertEqual([self.options(home)["upgrade.version"] for home in ("v", "earlier")], ["4", "4"])
+        for flags in (["--protocol", "3"], []):
+            self.register("stays", *flags)
+            self.assertEqual(self.options("stays")["upgrade.version"], "3")
+        self.assertExit(64, "init", "--home", "stays", "--protocol", "5", says="--protocol")
         files = {p: p.read_bytes() for p in (self.folder / "v").rglob("*") if p.is_file()}
         self.assertEqual(self.register("v"), made, "the owner too stays")
         self.assertEqual({p: p.read_bytes() for p in files}, files)

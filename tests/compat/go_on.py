@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """`make upgrade-stored`: a stored network of each release goes on with this build. A worker does the jobs that it
-left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed."""
+left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed. Then the contracts are
+upgraded, and the chain raises to protocol version 4."""
 import functools
 
+from tests.compat.upgrade import CAPACITY, activate
 from tests.lib.abi import ETHER
 from tests.lib.anvil import build_contracts
 from tests.lib.bridge import collect
-from tests.lib.counted import check, skip_unless
+from tests.lib.counted import check, passed, skip_unless
+from tests.lib.governance import upgrade_contracts
 from tests.lib.proofs import prove
 from tests.lib.stored import Stored
 from tests.lib.walk import arguments, play
@@ -24,6 +27,9 @@ def go_on(options, release, name):
         check(net.wait_finalized(int(withdrawal["blockNumber"], 16)), "L1 accepted its proof, and finalized it")
         collect(net.accounts[1], net.expected["withdrawal"], 2 * ETHER)
         check(net.await_commit(net.expected["head"] + 1), "the withdrawal is claimed, and new blocks are committed")
+        upgrade_contracts(net, *["--capacity", CAPACITY] * (release == "0.2"))
+        activate(net)
+        passed("one upgrade has taken it to version 4")
 
 
 if __name__ == "__main__":

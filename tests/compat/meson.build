@@ -27,7 +27,7 @@ executable('record_blocks', 'record_blocks.c', '../executor/block/random_v3.c', 
   dependencies: chain_fixture)
 # The layouts are the compiler's, so that test waits for it, as all do after an edit of a contract.
 foreach name, args : {
-  'guest': [files('test_guest.py'), tandem, guest_released['2'], guest_released['3']],
+  'guest': [files('test_guest.py'), tandem, guest_released['2'], guest_released['3'], guest_released['4']],
   'layouts': [files('test_layouts.py'), tandem],
   'released': [files('test_released.py'), tandem],
   'upgrade': [files('test_upgrade.py'), tandem],

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The shipped guest images are the releases', with their keys, and a worker takes jobs of both. `doctor` and
-`l1 verify` say when an image is another. Usage: test_guest.py TANDEM IMAGE_OF_0_2 IMAGE_OF_0_3"""
+"""The shipped guest images are the releases', with their keys, and a worker takes jobs of each. `doctor` and
+`l1 verify` say when an image is another. Usage: test_guest.py TANDEM IMAGE_OF_0_2 IMAGE_OF_0_3 NEWEST_IMAGE"""
 import hashlib
 import os
 import pathlib
@@ -14,6 +14,7 @@ from tests.lib import abi
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.blocks import write_witness
 from tests.lib.counted import run_counted
+from tests.lib.network import UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch
 from tests.lib.process import Process, run
 from tests.lib.stored import Stored, key_of
@@ -23,7 +24,9 @@ MANIFESTS = ROOT / "executor/guest/released"
 SHA256_CONSTANT = (0x428a2f98).to_bytes(4, "little")  # in the data of every image
 # By release: protocol version, installed file, make's variable, doctor's row, a stored network.
 GUESTS = {"0.2": (2, "tandem-guest-0.2.elf", "GUEST_0_2", "guest of 0.2", "rollup"),
-          "0.3": (3, "tandem-guest.elf", "GUEST", "guest image", "volition")}
+          "0.3": (3, "tandem-guest-0.3.elf", "GUEST_0_3", "guest of 0.3", "volition"),
+          "0.5": (4, "tandem-guest.elf", "GUEST", "guest image", "volition")}
+EARLIER = ("0.2", "0.3")
 IMAGES = dict(zip(GUESTS, FILES))
 
 
@@ -46,32 +49,48 @@ class Guest(unittest.TestCase):
         return run(sys.executable, ROOT / "tools/guest_image.py", *words, self.folder / "out", code=code).stderr
 
     def test_the_images_and_all_keys_are_the_releases(self):
-        for release, flags in zip(GUESTS, (["--guest", "0.2"], [])):
+        for release, name in (("0.2", "0.2"), ("0.3", "0.3"), ("0.3", "0.4")):
             stored = FIXTURES / f"release-{release}"
             digest, keys = (stored / "guest.sha256").read_text(), (stored / "keys.txt").read_text()
             self.assertEqual(hashlib.sha256(IMAGES[release].read_bytes()).hexdigest(), digest.split()[0])
-            self.assertEqual(run(self.installed(), "prover", "keys", *flags).stdout, keys)
+            self.assertEqual(run(self.installed(), "prover", "keys", "--guest", name).stdout, keys)
             self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", keys)[1],
                           (MANIFESTS / f"version-{GUESTS[release][0]}.txt").read_text())
 
-    def begins_to_prove(self, home, *flags):
+    def test_the_newest_guest_differs_from_that_of_0_3_only_in_its_program(self):
+        keys, before = run(self.installed(), "prover", "keys").stdout, (FIXTURES / "release-0.3/keys.txt").read_text()
+        changed, = set(keys.splitlines()) - set(before.splitlines())
+        self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", changed)[1],
+                      (MANIFESTS / "version-4.txt").read_text())
+
+    def begins_to_prove(self, home, *flags, program=None):
         ours, theirs = os.openpty()  # it shows its progress only on a terminal
         with (open(ours, encoding="utf-8") as screen,
-              Process(self.installed(), "prover", "work", "--home", home, *flags, stderr=theirs, cwd=home)):
+              Process(program or self.installed(), "prover", "work", "--home", home, *flags, stderr=theirs,
+                      cwd=home)):
             os.close(theirs)
             self.assertIn("commit to the trace",
                           next(line for line in screen if re.search("trace|attempt|T5003", line)))
 
-    def test_a_worker_begins_to_prove_the_stored_jobs_of_either_guest(self):
-        for release, (*_, name) in GUESTS.items():
-            with Stored(TANDEM, name, release=release) as net:
+    def test_a_worker_begins_to_prove_the_stored_jobs_of_earlier_guests(self):
+        for release in EARLIER:
+            with Stored(TANDEM, GUESTS[release][-1], release=release) as net:
                 self.begins_to_prove(net.home())
 
-    def test_the_guests_name_means_either_guest_to_a_worker(self):
-        with scratch() as home:
-            write_witness(TANDEM, home / "run", 1)
-            run(self.installed(), "prover", "add", home / "run", "--guest", "0.2", "--home", home)
-            self.begins_to_prove(home, "--elf", "tandem-guest.elf")
+    def test_the_guests_name_means_any_guest_to_a_worker(self):
+        for release in EARLIER:
+            with scratch() as home:
+                write_witness(TANDEM, home / "run", 1)
+                run(self.installed(), "prover", "add", home / "run", "--guest", release, "--home", home)
+                self.begins_to_prove(home, "--elf", "tandem-guest.elf")
+
+    def test_a_worker_finds_an_image_that_no_release_has_in_either_place(self):
+        for release in ("0.3", "0.5"):
+            with scratch() as home:
+                write_witness(TANDEM, home / "run", 1)
+                other = self.installed(changed=release)
+                run(other, "prover", "batch", home / "run", "--guest", release, "--home", home)
+                self.begins_to_prove(home, program=other)
 
     def test_the_build_refuses_a_damaged_file(self):
         packed = MANIFESTS / "version-2.elf.xz"
@@ -80,7 +99,7 @@ class Guest(unittest.TestCase):
         self.assertFalse((self.folder / "out").exists())
 
     def compare_with_the_release_and_with_l1(self, release):
-        _, file, variable, check, name = GUESTS[release]
+        version, file, variable, check, name = GUESTS[release]
         build_contracts(TANDEM)
         net = self.enterContext(Stored(TANDEM, name, release=release))
         l1 = self.enterContext(Anvil(*ETHEREUM, "--load-state", net.dir / "l1/state.json", port=net.base + 9))
@@ -93,7 +112,7 @@ class Guest(unittest.TestCase):
         run(released, "prover", "keys", "--home", net.home(), f"--l1.endpoints=http://127.0.0.1:{net.base + 8}",
             code=69)
         said = run(other, "l1", "verify", *where, code=1)
-        self.assertEqual(warning in said.stderr, release == max(GUESTS))
+        self.assertNotIn(warning, said.stderr)
         self.assertRegex(said.stdout, rf"✗ verifiers .* {release}, not of the one in use\n.*without {variable}\b")
         rows = run(other, "doctor", "--json", *where, code=1).json()
         self.assertEqual([row["check"] for row in rows if row.get("warning") and warning in row["text"]], [check])
@@ -112,16 +131,31 @@ class Guest(unittest.TestCase):
         fails_after("verifierHub", ("add(uint64,address,uint32[9],uint32[9])", 4, verifier,
                                     *key_of(release, "whitelist W"), *[1] * 9),
                     f"entry 4 .* a guest image that no release has\n.*{variable}=FILE")
-        if release == "0.2":
-            fails_after("council", ("setVersion(uint64,uint64)", 3, 2), "version 3 has the guest of release 0.2")
-            shutil.copy(IMAGES[release], other.with_name("tandem-guest.elf"))
-            said = run(other, "l1", "upgrade", "--capacity", CAPACITY, "--sender", net.dir / "l1/deployer", *where,
-                       code=78)
-            self.assertIn(variable, said.stderr)
+        fails_after("council", ("setVersion(uint64,uint64)", version + 1, 2),
+                    f"version {version + 1} has the guest of release {release}")
+        upgrade = "l1", "upgrade", "--sender", net.dir / "l1/deployer", *["--capacity", CAPACITY] * (version == 2), *where
+        shutil.copy(other.with_name(file), other.with_name("tandem-guest.elf"))
+        self.assertIn(f"installed with {variable}, not GUEST", run(other, *upgrade, code=78).stderr)
+        if release == "0.3":
+            run(released, *upgrade)
+            l1.pass_time(UPGRADE_S)
+            run(released, *upgrade)
+            self.compare_the_newest(where)
+
+    def compare_the_newest(self, where):
+        other, warning = self.installed(changed="0.5"), "tandem-guest.elf is not the guest image of release 0.5"
+        said = run(other, "l1", "verify", *where, code=1)
+        self.assertIn(warning, said.stderr)
+        self.assertRegex(said.stdout, r"✗ verifiers .* 0.5, not of the one in use\n.*without GUEST\b")
+        rows = run(other, "doctor", "--json", *where, code=1).json()
+        self.assertEqual([row["check"] for row in rows if row.get("warning") and warning in row["text"]],
+                         ["guest image"])
+        self.assertEqual(run(self.installed(), "prover", "keys", "--upgrade.version=4", *where).stdout,
+                         run(self.installed(), "prover", "keys").stdout, "the faster guest")
 
     @unittest.skipUnless(ANVIL and FORGE, NO_FOUNDRY)
     def test_doctor_and_verify(self):
-        for release in GUESTS:
+        for release in EARLIER:
             with self.subTest(release):
                 self.compare_with_the_release_and_with_l1(release)
 

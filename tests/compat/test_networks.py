@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""A release's stored network opens whole, answers as it did and goes on, until its withdrawals are claimed.
+"""A release's stored network opens whole, answers as it did and goes on, until its withdrawals are claimed and
+its first chain is at protocol version 4.
 The contracts are upgraded while batches are unproven, and the validium's at the end.
 The verifier is a mock, so this shows nothing about proofs; go_on.py does.
 Usage: test_networks.py RELEASE NAME TANDEM"""
@@ -64,8 +65,9 @@ class Network(unittest.TestCase):
             self.assertTrue(net.chains[1].accounts[8].run("gov", "tee")["on"])
             self.check_the_change_of_guest(net, jobs)
             upgrade.check_forged_history(net, old)
-        if RELEASE == "0.3":
+        if NAME == "volition":
             upgrade.upgrade_running(net)
+            self.check_the_faster_guest(net, jobs)
         verifier = net.mock_verifier()
         for chain in net.chains:
             chain.mock_prove()
@@ -76,13 +78,14 @@ class Network(unittest.TestCase):
         if "mirror" in net.expected:
             self.check_orders_and_the_mirror(net)
             self.check_the_dump_of_dev()
+        net.l1.set_code(*verifier)
         if NAME == "validium":
-            net.l1.set_code(*verifier)
             third = upgrade.create_chain(net, 77)
             upgrade.upgrade(net, *reversed(net.chains))
             for chain, old in ((third, True), (upgrade.create_chain(net, 78), False)):
                 said = upgrade.tandem(net, "l1", "verify", *chain).stdout
                 self.assertEqual(("capacity undeclared" in said, "not slashable" in said), (old, old))
+        upgrade.activate(net)
 
     def check_files(self, chain):
         for home in chain.dir.glob("n[0-9]"):
@@ -153,9 +156,18 @@ class Network(unittest.TestCase):
         """`tandem settle` chooses at its start and at each commit."""
         self.assertEqual(net.restart_settle(0).says(r"guest chosen.* release=(\S+)")[1], "0.2")
         govern(net, ["set-version", 2, 3], ["disable-verifier", 2], meanwhile=lambda: self.check_jobs(net, stored))
-        until("a chain plans for the new guest", lambda: "0.3" in net.jobs().values(), PATIENCE_S, 0.5)
+        until("a chain plans for the new guest", lambda: "0.5" in net.jobs().values(), PATIENCE_S, 0.5)
         self.assertTrue(stored.keys() - net.jobs().keys(), "its old jobs are dropped")
         self.assertNotIn("two guests", upgrade.tandem(net, "l1", "verify").stdout)
+
+    def check_the_faster_guest(self, net, stored):
+        """Only the option changes it, and only a validator's option raises the version."""
+        self.assertEqual(net.restart_settle(0).says(r"guest chosen.* release=(\S+)")[1], "0.3")
+        self.check_jobs(net, stored)
+        net.restart_settle(0, "--upgrade.version=4")
+        until("a chain plans for the new guest", lambda: "0.5" in net.jobs().values(), PATIENCE_S, 0.5)
+        self.assertEqual((net.protocol(), net.node_status()["protocol"]["waits"]), (3, None))
+        self.assertIn("two guests prove version 2, in entries 2 and 3", upgrade.tandem(net, "l1", "verify").stdout)
 
     def check_orders_and_the_mirror(self, net):
         """The filler knows of its fill from its store, and collects it."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`tandem l1 upgrade` and `verify` on the stored L1 of release 0.3, with its two chains. No node runs.
+"""`tandem l1 upgrade` and `verify` on the stored L1s of releases 0.3 and 0.4, with their two chains. No node runs.
 
     test_upgrade.py TANDEM [--all]
 
@@ -93,10 +93,11 @@ class Case(unittest.TestCase):
 
 class Stored(Case):
     """Each test begins where the new contracts are created and nothing is scheduled."""
+    RELEASE = "0.3"
 
     @classmethod
     def setUpClass(cls):
-        cls.start_l1(unpack_l1(cls.enterClassContext(scratch()), "0.3", "volition"), cls.enterClassContext)
+        cls.start_l1(unpack_l1(cls.enterClassContext(scratch()), cls.RELEASE, "volition"), cls.enterClassContext)
         home = cls.enterClassContext(scratch())
         said = run(TANDEM, "l1", "upgrade", "--json", "--genesis", cls.genesis[0], "--home", home, "--l1", cls.l1,
                    "--l1.confirmations", "latest", "--sender", secret(home / "key", DEV_KEYS[1][2:]),
@@ -121,7 +122,32 @@ class Stored(Case):
         self.l1.send(self.peer("council"), self.scheduler(), calldata("approve(bytes32)", operation))
 
 
-class FromTheLastRelease(Stored):
+class FromRelease4(Stored):
+    RELEASE = "0.4"
+
+    def test_one_operation_lists_the_new_guest_and_warns_a_chain_with_the_tee_factor(self):
+        factor, told = self.l1.address(self.council, "teeFactor()"), "only this release's attester"
+        self.l1.send(self.timelock, factor, calldata("setRequired(address,bool)", self.chains[1], 1))
+        self.assertNotIn(told, self.upgrade("timelock"))
+        self.assertIn(told, self.upgrade("timelock", chain=1))
+        operation, = self.operations()
+        self.assertEqual([call["function"].split("(")[0] for call in operation["calls"]], ["add", "setVersion"])
+        self.l1.pass_time(UPGRADE_S)
+        self.upgrade("nothing", chain=1)
+        self.assertEqual([self.l1.read(self.council, "entryOf(uint64)", version)[0] for version in (2, 3, 4)], [2, 2, 3])
+        self.assertIn("versions    2; also 3 and 4", self.tandem("l1", "status").stdout)
+        self.assertEqual(self.verify().count("two guests prove version 2"), 1)
+
+    def test_a_repair_and_the_upgrade_never_compete_for_an_entry(self):
+        self.freeze(self.chain)
+        self.govern("gov", "repair", 2, self.chain)
+        self.assertIn("repair first", self.refusal())
+        self.govern("gov", "cancel", self.operations()[0]["id"])
+        self.upgrade("timelock")
+        self.assertIn("could make this repair revert", self.govern("gov", "repair", 2, self.chain, code=1).stderr)
+
+
+class FromRelease3(Stored):
     def test_one_operation_replaces_everything_during_a_freeze_and_a_round(self):
         l1, kept = self.l1, [(self.chain, "round()"), (self.chain, "provingCapacity()"), (self.chain, "status()")]
         self.assertIn("Upgrade the contracts: tandem l1 upgrade", self.verify())
@@ -192,7 +218,7 @@ class Further(Stored):
 
     def test_operations_on_what_is_replaced_exclude_the_upgrade(self):
         factor = self.l1.address(self.council, "teeFactor()")
-        calls = [(self.council, "setVersion(uint64,uint64)", 4, 2), (factor, "revoke(uint64)", 1),
+        calls = [(self.council, "setVersion(uint64,uint64)", 5, 2), (factor, "revoke(uint64)", 1),
                  (self.old_scheduler, "grantRole(bytes32,address)", ROLES[0], STRANGER)]
         for call in calls:
             self.schedule(*call)
@@ -206,7 +232,7 @@ class Further(Stored):
     def test_the_upgrade_excludes_them_in_turn(self):
         self.upgrade("timelock")
         self.freeze(self.chain)
-        for line in (["set-version", 4, 2], ["tee-platform", "software"], ["resume"]):
+        for line in (["set-version", 5, 2], ["tee-platform", "software"], ["resume"]):
             said = self.govern("gov", "schedule", *line, code=1).stderr
             self.assertIn("a pending upgrade replaces", said)
         self.cancel_as_advised(said)

@@ -1,10 +1,11 @@
-"""`tandem l1 upgrade` and `verify` on the contracts of a stored network of release 0.2 or 0.3."""
+"""`tandem l1 upgrade` and `verify` on the contracts of a stored network of an earlier release."""
 from tests.lib.abi import calldata
 from tests.lib.counted import expect
 from tests.lib.governance import upgrade_contracts
 from tests.lib.network import PATIENCE_S, UPGRADE_S
 from tests.lib.paths import secret
 from tests.lib.process import run
+from tests.lib.waiting import until
 
 CAPACITY, INBOX_RATE = 2_000_000, 15_625
 RISKS = {"0.2": ["Chain is that of release 0.2", "Bridge is that of release 0.2",
@@ -50,7 +51,8 @@ def upgrade(net, own, other):
     operation, = tandem(own, "gov", "list", "--json").json()["operations"]
     expect(sorted(call["function"].split("(")[0] for call in operation["calls"]),
            ["add", *["grantRole"] * 4, "releaseHub", "revokeRole", "revokeRole", "setCapacity", "setMembers",
-            "setScheduler", "setTeeFactor", "setVersion", "takeOver", "upgradeAndCall", "upgradeAndCall", "upgradeTo"],
+            "setScheduler", "setTeeFactor", "setVersion", "setVersion", "takeOver", "upgradeAndCall", "upgradeAndCall",
+            "upgradeTo"],
            "its calls")
     second = tandem(other, "gov", "schedule", "set-capacity", 2 * CAPACITY, *governor).json()["id"]
     expect(risks(own), RISKS["0.2"], "the risks while it waits")
@@ -68,9 +70,18 @@ def upgrade(net, own, other):
 
 
 def upgrade_running(net):
-    """Release 0.3's contracts, under daemons that go on."""
+    """The contracts of release 0.3 or 0.4, under daemons that go on."""
     net.other.contracts["council"] = upgrade_contracts(net)["contracts"]["council"]
     expect(risks(net.other), [], "the risks afterwards")
+
+
+def activate(net):
+    """Version 4, until L1 has a batch of it."""
+    for node in range(len(net.pids())):
+        net.restart_node(node, "--upgrade.version=4")
+    until("n0 is back", lambda: net.head() >= 0, PATIENCE_S)
+    net.await_l1("version 4", lambda: net.protocol() == 4)
+    net.await_commit(net.height())
 
 
 def check_forged_history(net, old):

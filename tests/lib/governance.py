@@ -47,10 +47,11 @@ def council_sends(user, *action):
     user.run("council", "send", file)
 
 
-def upgrade_contracts(net, *options):
+def upgrade_contracts(net, *options, meanwhile=lambda: None):
     """`tandem l1 upgrade`, before and after the delay. Returns the result of `tandem l1 verify`."""
     upgrade = "l1", "upgrade", *options, "--sender", net.dir / "l1/deployer", "--json"
     expect(net.run_at(0, *upgrade).result()["next"], "timelock", "the next step")
+    meanwhile()
     net.warp(UPGRADE_S)
     done = net.run_at(0, *upgrade).result()
     expect(done["next"], "nothing", "the next step after the delay")

@@ -6,16 +6,22 @@ import sqlite3
 import struct
 
 from tests.lib import ports
-from tests.lib.paths import FIXTURES, unpack
+from tests.lib.paths import FIXTURES, ROOT, unpack
 from tests.lib.two_chains import Pair
 
 RELEASES = ("0.2", "0.3", "0.4")
-GUESTS = ("0.2", "0.3")  # the releases that brought a guest image
+GUESTS = {"0.2": 2, "0.3": 3, "0.5": 4}  # the releases that brought a guest image, and its protocol version
 
 
 def key_of(release, name) -> list[int]:
     """The words of a line of its `tandem prover keys`."""
     line = re.search(name + r" +0x(\w+)", (FIXTURES / f"release-{release}/keys.txt").read_text())[1]
+    return list(struct.unpack(">9I", bytes.fromhex(line)))
+
+
+def program_of(version) -> list[int]:
+    """The words by which L1 and jobs name the released guest of that protocol version."""
+    line = re.search(r"PROGRAM=0x(\w+)", (ROOT / f"executor/guest/released/version-{version}.txt").read_text())[1]
     return list(struct.unpack(">9I", bytes.fromhex(line)))
 
 
@@ -42,8 +48,8 @@ class Stored(Pair):
                 forget_ports(home, chain.base)
 
     def jobs(self) -> dict[int, str]:
-        """Of both chains, by id: the release with whose W the input begins."""
-        releases = {struct.pack("<9I", *key_of(release, "whitelist W")): release for release in GUESTS}
+        """Of both chains, by id: the release whose program follows W in the input."""
+        releases = {struct.pack("<9I", *program_of(version)): release for release, version in GUESTS.items()}
         with contextlib.closing(sqlite3.connect(self.home() / "data/jobs.db")) as store:
             return {job: releases[start] for job, start in store.execute(
-                "SELECT id, substr(bytes, 1, 36) FROM jobs JOIN artefacts ON hash = input")}
+                "SELECT id, substr(bytes, 37, 36) FROM jobs JOIN artefacts ON hash = input")}

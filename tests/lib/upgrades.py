@@ -1,14 +1,30 @@
-"""Stages in which a running network of release 0.2 or 0.3 changes to this release."""
+"""Stages in which a running network of release 0.2, 0.3 or 0.4 changes to this release."""
 import json
+import re
 
-from tests.lib.counted import check
+from tests.lib.abi import calldata
+from tests.lib.bridge import force_withdrawal
+from tests.lib.counted import check, expect
+from tests.lib.exits import escape, rebuild, rebuild_anew, serve
+from tests.lib.geth_l1 import GethL1
 from tests.lib.governance import upgrade_contracts
 from tests.lib.network import SETTLE
 from tests.lib.proofs import finalize
+from tests.lib.validators import start_era
 from tests.lib.waiting import wait_for
 from tests.lib.wallet import PAYEE
 
 CAPACITY, INTERVAL_MS = 4_000_000, 1000
+FEE_HISTORY = 10  # blocks that `cast send` asks for; a node that was away during an escape lacks those before it
+
+
+def begin(net, l1, *options):
+    """Release 0.3 cannot start geth, and 0.4 finds none beside itself."""
+    if l1 == "geth":
+        net.enter_context(GethL1(port=net.base + 9, control_port=net.base + 19))
+        for chain in net.chains:
+            chain.l1_options = ["--l1", net.l1.url]
+    net.begin("--prover", "cpu", *options, waits=True)
 
 
 class Rehearsal:
@@ -30,31 +46,49 @@ class Rehearsal:
         """Until its batch is committed."""
         self.net.await_commit(int(next(self.payers).send(self.net.l2, PAYEE, "--value", 1)["blockNumber"], 16))
 
+    def pay_backing(self):
+        """A release pays it only on an L1 of its own."""
+        net = self.net
+        if missing := net.read("bridge", "unbacked(uint64)", net.chain_id):
+            net.l1.send(net.governor.address, net.bridge, calldata("payIn(uint64)", net.chain_id), missing)
+
     def separate_provers(self):
-        """Release 0.2's worker fails at the new guest's jobs."""
+        """So that a worker proves only its own chain's batches."""
         for chain in reversed(self.net.chains):
             chain.stop("services", SETTLE)
             for file in chain.home().glob("data/jobs.db*"):
                 file.unlink()
         self.net.other.restart_settle(0)
 
-    def list_version_3(self):
-        assert "L1 does not list upgrade.version" in self.net.run_at(0, "l1", "verify", "--upgrade.version=3").text()
+    def list_versions(self):
+        assert "L1 does not list upgrade.version" in self.net.run_at(0, "l1", "verify", "--upgrade.version=4").text()
         upgrade_contracts(self.net, "--capacity", CAPACITY)
-        check(self.net.run_at(0, "l1", "status", "--json").result()["versions"] == [2, 3],
-              "one operation has replaced the contracts and listed version 3")
+        check(self.net.run_at(0, "l1", "status", "--json").result()["versions"] == [2, 3, 4],
+              "one operation has replaced the contracts and listed versions 3 and 4")
 
-    def install(self):
+    def await_back(self, node):
+        head = self.net.height((node + 1) % len(self.nodes))
+        wait_for(f"n{node} is back", lambda: self.net.head(node) > head + 1)
+
+    def update(self, edit=lambda config: config):
+        """Node by node, with this change of its tandem.toml."""
         for node in self.nodes:
             self.net.stop_nodes(node)
-            with open(self.net.home(node) / "tandem.toml", "a") as config:
-                config.write("\n[upgrade]\nversion = 3\nheight = 1000000\n")
+            config = self.net.home(node) / "tandem.toml"
+            config.write_text(edit(config.read_text()))
             self.start(node)
-            head = self.net.height((node + 1) % len(self.nodes))
-            wait_for(f"n{node} is back", lambda: self.net.head(node) > head + 1)
+            self.await_back(node)
+
+    def install(self):
+        """From release 0.2."""
+        self.update(lambda config: config + "\n[upgrade]\nversion = 4\nheight = 1000000\n")
+
+    def consent(self):
+        """In homes of release 0.3 or 0.4."""
+        self.update(lambda config: re.sub(r"(?m)^version = 3$", "version = 4", config))
 
     def await_raise(self):
-        wait_for("version 3", lambda: self.net.protocol() == 3)
+        wait_for("version 4", lambda: self.net.protocol() == 4)
         wait_for("the target", lambda: self.net.protocol("nativeTarget") == CAPACITY * INTERVAL_MS // 2000)
 
     def raise_version(self):
@@ -72,10 +106,31 @@ class Rehearsal:
         check(self.net.other.l2("tandem_getProtocol")["protocolVersion"] == "0x2",
               "the factory's chain is finalized at version 2, by release 0.2")
 
+    def escape_and_restart(self, version):
+        """The validators stop, a user escapes with an ether in the batch `escaped`, and they start an era."""
+        self.net.stop_nodes(*self.nodes[1:])
+        force_withdrawal(self.user, "1ether")
+        self.net.stop_nodes(0)
+        rebuild_anew(self.user)
+        escape(self.user)
+        self.escaped = self.net.status()["proven"] - 1
+        start_era(self.net, range(3))
+        self.enter_era(version)
+
+    def check_rebuild(self):
+        net, home = self.net, self.net.dir / "rebuilt"
+        rebuild(net, home)
+        with serve(net, home, "--p2p.peers=", node=7):
+            cursor = net.rpc(7)("tandem_getProtocol")
+            expect(cursor, net.l2("tandem_getProtocol", cursor["blockNumber"]), "the rebuilt cursor")
+            height = int(cursor["blockNumber"], 16)
+            expect(net.rpc(7).block(height)["hash"], net.l2.block(height)["hash"], "the rebuilt head's hash")
+            check(cursor["protocolVersion"] == "0x4" and net.rpc(7).balance(PAYEE) > 0, "a rebuild crosses the raise")
+
     def enter_era(self, version):
         """The one that has just been started on L1."""
         net, era, base = self.net, self.net.read("chain", "era()"), self.net.status()["lastBlock"]
         self.start_all()
         wait_for("the era", lambda: json.loads((net.home() / "era.json").read_text())["era"] == hex(era))
-        wait_for("its blocks", lambda: net.head() > base + 3)
+        wait_for("its blocks", lambda: net.head() > base + FEE_HISTORY)
         check(net.protocol(block=hex(base)) == version, f"era {era} begins at version {version}")

@@ -20,7 +20,7 @@ BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 LOCKED = json.loads((ROOT / "package-lock.json").read_text())["packages"]
 VERSION = LOCKED["node_modules/@foundry-rs/anvil"]["version"]
 EXPECTED = ["bin/tandem", "bin/tandem-byz", "bin/tandem-js",
-            "lib/tandem/tandem-guest.elf", "lib/tandem/tandem-guest-soft.elf",
+            *(f"lib/tandem/tandem-guest{name}.elf" for name in ("", "-0.3", "-0.2", "-soft")),
             *["lib/tandem/libtandem-sim.so"] * (os.uname().machine == "x86_64"),
             "lib/systemd/system/tandem.service", "lib/systemd/system/tandem-settle.service",
             "lib/systemd/system/tandem-prover.service", "share/tandem/contracts/Chain.sol/Chain.json",

@@ -497,18 +497,18 @@ class NewChain(Case):
         self.tandem("l1", "deploy", *chain, "--back")
         self.expect(self.verify(*chain[:2]), "roles: the registry is closed")
         hub, council, timelock = self.at["verifierHub"], self.at["council"], self.at["timelock"]
-        self.assertEqual([self.read(council, "entryOf(uint64)", version) for version in (2, 3)], [2, 2])
+        self.assertEqual([self.read(council, "entryOf(uint64)", version) for version in (2, 3, 4)], [2, 2, 2])
         self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1001,
                                              self.l1.address(hub, "programOf(uint64)", 2), *[1] * 18))
-        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 1001))
-        self.assertIn("version 3 has other keys", self.tandem("l1", "upgrade", *chain, code=1))
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 4, 1001))
+        self.assertIn("version 4 has other keys", self.tandem("l1", "upgrade", *chain, code=1))
         self.l1.send(timelock, hub, calldata("add(uint64,address,uint32[9],uint32[9])", 1002,
                                              self.l1.address(hub, "programOf(uint64)", 2), *[2] * 18))
         self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 2, 1002))
         self.l1.send(council, self.at["chain"], calldata("faultFreeze()"))
         repair = "gov", "repair", 1002, self.at["chain"], "--contract", self.at["chain"], "--print"
         self.assertIn(calldata("disable(uint64)", 1001)[2:], self.tandem(*repair), "it may have the same flaw")
-        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 3, 2))
+        self.l1.send(timelock, council, calldata("setVersion(uint64,uint64)", 4, 2))
         self.assertNotIn(calldata("disable(uint64)", 2)[2:], self.tandem(*repair), "a fault may rest on it")
         for other, code in ((2, 1), (1002, 0)):
             self.l1("anvil_setStorageAt", self.at["chain"], FAULT_SLOT, f"0x{other << 64 | 2:064x}")
@@ -730,7 +730,7 @@ class UpgradedChain(Case):
         self.assertEqual(self.upgrade()["next"], "activate", "this command would strand batches of version 1")
         ending, = self.govern("list", "--json")["operations"]
         self.govern("execute", ending["id"])
-        self.assertEqual(self.tandem("l1", "status", "--json")["versions"], [2, 3])
+        self.assertEqual(self.tandem("l1", "status", "--json")["versions"], [2, 3, 4])
 
     def test_the_upgrade_heeds_other_operations_and_chains(self):
         self.start_old_l1()

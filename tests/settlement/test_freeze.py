@@ -16,7 +16,7 @@ from tests.lib.crypto import keccak
 from tests.lib.network import PROOF_S, UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS
 from tests.lib.process import Process, run
-from tests.lib.stored import Stored, key_of
+from tests.lib.stored import Stored, key_of, program_of
 from tests.lib.wallet import Key
 
 TANDEM, *CHOSEN = (word for word in sys.argv[1:] if word != "--prove")
@@ -100,7 +100,7 @@ class Release2(Case):
         self.settle()
         self.daemon.says("guest chosen.*0.2")
         hub = self.peer("verifierHub")
-        add = calldata("add(uint64,address,uint32[9],uint32[9])", 9, hub, *key_of("0.3", "whitelist W"), *[1] * 9)
+        add = calldata("add(uint64,address,uint32[9],uint32[9])", 9, hub, *key_of("0.3", "whitelist W"), *program_of(4))
         calls = [bytes.fromhex(call[2:]) for call in (add, calldata("resume()"))]
         batch = calldata("scheduleBatch(address[],uint256[],bytes[],bytes32,bytes32,uint256)",
                          [hub, self.chain], [0, 0], calls, 0, 0, UPGRADE_S)

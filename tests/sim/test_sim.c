@@ -262,7 +262,7 @@ static void test_cli(void)
         {"more validators than the protocol has are refused", 64, {"--nodes", "257"}},
         {"an unknown fault is a usage error", 64, {"--faults", "loss,rain"}},
         {"an unknown protocol version is refused", 64, {"--protocol", "16"}},
-        {"nobody can be ready beyond the newest version", 64, {"--protocol", "3", "--ready", "1"}},
+        {"nobody can be ready beyond the newest version", 64, {"--protocol", "4", "--ready", "1"}},
         {"the threshold for large sets cannot be raised", 64, {"--large-set", "65"}},
         {"twins run above a lowered threshold",
          0,

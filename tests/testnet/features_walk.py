@@ -44,8 +44,8 @@ class Walk:
         net.await_l1("off-chain storage opens", lambda: volition(net).get("open"))
         net.await_l1("the target", lambda: net.protocol("nativeTarget") == CAPACITY * INTERVAL_MS // 2000)
         wait_for("a key list", lambda: not net.l2.refusal("tandem_getEnvelopeKeys"))
-        check(net.protocol() == 3 and "takes pairing proofs" in net.run_at(0, "l1", "verify").text(),
-              "the chain has raised to version 3, and its target follows the capacity that the timelock set")
+        check(net.protocol() == 4 and "takes pairing proofs" in net.run_at(0, "l1", "verify").text(),
+              "the chain has raised to version 4, and its target follows the capacity that the timelock set")
 
     def package(self):
         net = self.net

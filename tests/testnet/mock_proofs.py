@@ -52,7 +52,7 @@ class MockProofs(unittest.TestCase):
         self.assertEqual((said["chainId"], said["l1"]["chainId"], said["prover"], said["running"], said["secondChain"]),
                          (4242, 31337, "mock", True, None))
         self.assertEqual([Client(node["rpc"])("eth_chainId") for node in said["nodes"]], [hex(4242)] * 4)
-        self.assertEqual(net.protocol(), 3)
+        self.assertEqual(net.protocol(), 4)
         for name in ("chain", "bridge", "testToken"):
             self.assertNotEqual(net.l1("eth_getCode", said["contracts"][name], "latest"), "0x", name)
         addresses = [account["address"] for account in said["accounts"]]

@@ -104,7 +104,7 @@ def main():
     with network(arguments(__doc__)) as net:
         walk = Walk(net)
         net.begin("--prover", "cpu")
-        wait_for("version 3", lambda: net.protocol() == 3)
+        wait_for("version 4", lambda: net.protocol() == 4)
         play(walk.tutorial, walk.largest, walk.token, walk.book, walk.fault, walk.signature, walk.settle)
 
 

@@ -75,7 +75,7 @@ class OldFolder(unittest.TestCase):
         said = self.upgrade()
         self.assertEqual((said["calldata"], said["due"]), (None, self.l1.time() + UPGRADE_S))
         self.assertEqual((said["next"], said["height"], said["verifier"]), ("activate", 101, asked["verifier"]))
-        self.assertEqual(self.command("status")["versions"], [1, 2, 3])
+        self.assertEqual(self.command("status")["versions"], [1, 2, 3, 4])
 
         self.l1.set_code(said["verifier"], answering("programHash()", 1, 1))
         self.assertIn("other keys than this program", self.upgrade(code=1))
@@ -143,7 +143,7 @@ class OldFolder(unittest.TestCase):
         self.l1.set_code(other, answering("verifierHub()", 1, None))
         self.pass_time(UPGRADE_S)
         self.assertEqual(self.upgrade()["next"], "nothing", "a chain on another hub does not count")
-        self.assertEqual(self.command("status")["versions"], [2, 3])
+        self.assertEqual(self.command("status")["versions"], [2, 3, 4])
 
 
 if __name__ == "__main__":

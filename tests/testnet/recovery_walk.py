@@ -133,7 +133,7 @@ class Walk(Rehearsal):
             wait_for("its blocks", lambda: {net.head(node) for node in range(3)} == {net.status()["lastBlock"]})
             files = files or signatures(net, self.nodes, "restart", "--yes")
         validator(net, 0, "restart", "--send", *files)
-        self.enter_era(3)
+        self.enter_era(4)
         self.books.count(-2 * ETHER)
         check(claim(self.user) == [ETHER] * 2, "an escape after the signatures has not voided them; both are paid")
         self.receipts.append(self.receipt(self.pay()[0]))
@@ -144,7 +144,7 @@ class Walk(Rehearsal):
         net.await_commit(net.height())
         flawed = self.stranger.create(net.l1, creation(RETURNS_TRUE))
         as_timelock(net, "verifierHub", "add(uint64,address,uint32[9],uint32[9])", FLAWED_ENTRY, flawed, *[1] * 18)
-        as_timelock(net, "council", "setVersion(uint64,uint64)", 3, FLAWED_ENTRY)
+        as_timelock(net, "council", "setVersion(uint64,uint64)", 4, FLAWED_ENTRY)
         parent, true = (net.batch(net.status()["proven"] + offset) for offset in (-1, 0))
         false = dict(zip(BATCH_FIELDS, true), postState=0xbad)
         fault = calldata(f"proveFault({BATCH},{BATCH},{BATCH})", *parent, *true, *false.values())
@@ -207,7 +207,7 @@ def main():
     with network(options, Pair) as net:
         net.begin("-n", 5, "--prover", "cpu", "--second-profile", "single", waits=True, without=[PROVER, RELAYER])
         walk = Walk(net, options.tandem)
-        play(walk.separate_provers, walk.list_version_3, walk.install, walk.raise_version, walk.replace_registry,
+        play(walk.separate_provers, walk.list_versions, walk.install, walk.raise_version, walk.replace_registry,
              walk.finalize_other, walk.outrun_the_prover, walk.free_old_stake, walk.lose_two,
              walk.restart_during_escapes, walk.repair, walk.slash, after_each=walk.check_books)
 

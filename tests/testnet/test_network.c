@@ -132,6 +132,17 @@ Test(state, is_read_back)
     cr_assert_eq(testnet_save(&got), 0);
 }
 
+Test(state, keeps_its_protocol_version)
+{
+    for (net.protocol = 2; net.protocol <= 4; net.protocol++) {
+        struct testnet got = {0};
+        strcpy(got.dir, net.dir);
+        cr_assert_eq(testnet_save(&net), 0);
+        cr_assert_eq(testnet_load(&got), TD_OK);
+        cr_expect_eq(got.protocol, net.protocol);
+    }
+}
+
 Test(state, knows_what_serves_l1)
 {
     struct testnet got = {0};

@@ -78,7 +78,7 @@ class Up(unittest.TestCase):
     def test_ctrl_c_leaves_nothing(self):
         up = self.net.supervise("--l1", "off", "-n", NODES, short_batches=True)
         self.assertEqual(json.loads((self.net.home() / "genesis.json").read_text())["batch"]["blocksMin"], 1)
-        up.until("protocol version 3", lambda: self.net.protocol() == 3)
+        up.until("protocol version 4", lambda: self.net.protocol() == 4)
         self.assertIn("faults 0", up.says("(?m)^final .*\n")[0])
         self.pids = self.net.pids()
         self.assertTrue(all(map(is_alive, self.pids)))

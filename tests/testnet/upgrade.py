@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`make upgrade`: a running network of release 0.1 with unproven batches is upgraded node by node, as
-docs/operate/upgrade.md tells operators to. No block is lost, a new node replays the chain from genesis to the same
-hashes, and one proof takes all batches of version 1 and the first of version 2 to L1."""
+docs/operate/upgrade.md tells operators to, and ends on protocol version 4. No block is lost, a new node replays the
+chain from genesis to the same hashes, and one proof takes all batches of version 1 and the first of version 2 to L1."""
 import pathlib
 from typing import Any
 
@@ -78,6 +78,13 @@ class Walk:
         wait_for("its batch on L1", lambda: self.net.reached("committed") >= self.height)
         check(self.l1_upgrade()["next"] == "activate", "version 1 stays usable until version 2 is finalized")
 
+    def raise_again(self) -> None:
+        for node in range(NODES):
+            self.restart(node, "--upgrade.version=4")
+        wait_for("version 4", lambda: self.protocol(0)["version"] == 4)
+        height = int(self.transfer(0)["blockNumber"], 16)
+        check(self.net.await_commit(height), "the same upgrade has let the chain go on to version 4")
+
     def replay(self) -> None:
         home = self.net.dir / "replay"
         self.net.run("init", "--home", home, "--genesis", self.net.home() / "genesis.json")
@@ -97,7 +104,7 @@ class Walk:
         state = self.net.wait_finalized(self.height)
         check(self.l1("status")["finalized"] >= 3, f"L1 has finalized both versions, up to the state {state}")
         wait_for("version 1 is disabled", lambda: self.l1_upgrade()["next"] == "nothing")
-        check(self.l1("status")["versions"] == [2, 3], "the hub no longer takes version 1")
+        check(self.l1("status")["versions"] == [2, 3, 4], "the hub no longer takes version 1")
 
 
 def main() -> None:
@@ -106,7 +113,7 @@ def main() -> None:
         net.up("--epoch-length", EPOCH, waits=True)  # release 0.1 has no --no-wait
         net.stop("services", PROVER)
         walk = Walk(net, options.tandem)
-        play(walk.install, walk.activate, walk.replay, *([walk.end_version_1] if net.proves else []))
+        play(walk.install, walk.activate, walk.raise_again, walk.replay, *([walk.end_version_1] if net.proves else []))
 
 
 if __name__ == "__main__":

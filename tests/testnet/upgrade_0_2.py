@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Two running chains of release 0.2 get this release's contracts. One raises to protocol version 3, falls back to
+"""Two running chains of release 0.2 get this release's contracts. One raises to protocol version 4, falls back to
 version 2 by an escape, and raises again; the factory's chain goes on with the old program."""
 from tests.lib.abi import ETHER
-from tests.lib.bridge import claim, fees_paid, force_withdrawal
-from tests.lib.counted import check, expect
-from tests.lib.exits import escape, rebuild, rebuild_anew, serve
+from tests.lib.bridge import claim, fees_paid
+from tests.lib.counted import check
 from tests.lib.governance import as_timelock, govern
 from tests.lib.proofs import finalize
 from tests.lib.two_chains import Pair
@@ -12,18 +11,11 @@ from tests.lib.upgrades import Rehearsal
 from tests.lib.validators import start_era
 from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import PAYEE
 
 
 class Walk(Rehearsal):
     def fall_back(self):
-        self.net.stop_nodes(*self.nodes[1:])
-        force_withdrawal(self.user, "1ether")
-        self.net.stop_nodes(0)
-        rebuild_anew(self.user)
-        escape(self.user)
-        start_era(self.net, range(3))
-        self.enter_era(2)
+        self.escape_and_restart(2)
 
     def raise_again(self):
         self.await_raise()
@@ -37,22 +29,14 @@ class Walk(Rehearsal):
         fees = sum(int(receipt["gasUsed"], 16) * int(block["baseFeePerGas"], 16) for block in blocks
                    for receipt in map(self.net.l2.receipt, block["transactions"]) if receipt["type"] != "0x7e")
         wait_for("the rewards", lambda: fees_paid(self.net) >= fees)
-        check(fees_paid(self.net) == fees > 0, f"a cursor of version 3 has paid exactly the base fees, {fees:,} wei")
+        check(fees_paid(self.net) == fees > 0, f"a cursor of version 4 has paid exactly the base fees, {fees:,} wei")
 
-    def check_rebuild(self):
-        net, home = self.net, self.net.dir / "rebuilt"
-        rebuild(net, home)
-        with serve(net, home, "--p2p.peers=", node=7):
-            cursor = net.rpc(7)("tandem_getProtocol")
-            expect(cursor, net.l2("tandem_getProtocol", cursor["blockNumber"]), "the rebuilt cursor")
-            check(cursor["protocolVersion"] == "0x3" and net.rpc(7).balance(PAYEE) > 0, "a rebuild crosses the raise")
-
-    def restart_at_version_3(self):
+    def restart_at_version_4(self):
         as_timelock(self.net, "chain", "closeEra()")
         if self.net.status()["committed"] > self.net.status()["proven"]:  # only n0 could prove them
             finalize(self.net)
         start_era(self.net, range(3))
-        self.enter_era(3)
+        self.enter_era(4)
         self.transfer()
 
     def retire_old_guest(self):
@@ -66,8 +50,8 @@ def main():
     with network(options, Pair) as net:
         net.begin("--prover", "cpu", "--second-profile", "single", waits=True)  # release 0.2 has no --no-wait
         walk = Walk(net, options.tandem)
-        play(walk.separate_provers, walk.list_version_3, walk.install, walk.raise_version, walk.finalize_other,
-             walk.fall_back, walk.raise_again, walk.check_rewards, walk.check_rebuild, walk.restart_at_version_3,
+        play(walk.separate_provers, walk.list_versions, walk.install, walk.raise_version, walk.finalize_other,
+             walk.fall_back, walk.raise_again, walk.check_rewards, walk.check_rebuild, walk.restart_at_version_4,
              walk.retire_old_guest)
 
 

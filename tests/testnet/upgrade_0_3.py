@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
-"""A running network of release 0.3 gets this release's contracts, and then its programs node by node. Withdrawals from
-before and after the upgrade are proven and paid, as is an order on the equipped chain. With --convert, the nodes change
-to the page log before the second withdrawal, and release 0.3 runs on a backup of one."""
+"""A running network of release 0.3 gets this release's contracts, then its programs node by node, and raises to
+protocol version 4. Withdrawals from before and after the upgrade are proven and paid, as is an order on the equipped
+chain. With --convert, the nodes change to the page log before the raise, and release 0.3 runs on a backup of one."""
 import signal
 
-from tests.lib.abi import ETHER, calldata
+from tests.lib.abi import ETHER
 from tests.lib.bridge import collect, deposit, withdraw
 from tests.lib.counted import check, passed
-from tests.lib.geth_l1 import GethL1
 from tests.lib.governance import schedule, upgrade_contracts
 from tests.lib.orders import FILL_S
 from tests.lib.process import Process, run
 from tests.lib.proofs import finalize
-from tests.lib.upgrades import Rehearsal
+from tests.lib.upgrades import Rehearsal, begin
 from tests.lib.waiting import wait_for
 from tests.lib.walk import SWITCH, arguments, network, play
 from tests.lib.wallet import FRIEND, PAYEE
@@ -20,10 +19,7 @@ from tests.lib.wallet import FRIEND, PAYEE
 
 class Walk(Rehearsal):
     def begin_withdrawal(self):
-        """Release 0.3 pays the backing only on an L1 of its own."""
-        net = self.net
-        if missing := net.read("bridge", "unbacked(uint64)", net.chain_id):
-            net.l1.send(net.governor.address, net.bridge, calldata("payIn(uint64)", net.chain_id), missing)
+        self.pay_backing()
         self.withdrawals = [withdraw(self.user, "1ether", "--to", FRIEND)]
 
     def upgrade(self):
@@ -34,16 +30,6 @@ class Walk(Rehearsal):
               "one operation has replaced the contracts, and the old scheduler's other one is cancelled")
         self.transfer()
         check(net.status()["proven"] == 0, "release 0.3's daemons commit to the new contracts")
-
-    def install(self):
-        for node in self.nodes:
-            self.net.stop_nodes(node)
-            self.start(node)
-            self.await_back(node)
-
-    def await_back(self, node):
-        head = self.net.height((node + 1) % len(self.nodes))
-        wait_for(f"n{node} is back", lambda: self.net.head(node) > head + 1)
 
     def convert(self):
         """One node at a time, so that the chain goes on. n0, which serves the users and the proof, is killed after."""
@@ -83,6 +69,10 @@ class Walk(Rehearsal):
         self.await_back(node)
         check(self.is_converted(node), "storage.form has converted it again")
 
+    def raise_version(self):
+        self.consent()
+        self.net.await_l1("version 4", lambda: self.net.protocol() == 4)
+
     def equip(self):
         self.user.run("chain", "equip")
         self.order = withdraw(self.user, "3ether", "--to", PAYEE, "--fast", "--fee", "1wei", "--no-wait")
@@ -103,13 +93,10 @@ class Walk(Rehearsal):
 def main():
     options = arguments(__doc__, "old", "tandem", starts_geth=True, convert=SWITCH)
     with network(options) as net:
-        if options.l1 == "geth":  # which release 0.3 cannot start
-            net.enter_context(GethL1(port=net.base + 9, control_port=net.base + 19))
-            net.l1_options = ["--l1", net.l1.url]
-        net.begin("--prover", "cpu", waits=True)
+        begin(net, options.l1)
         walk = Walk(net, options.tandem)
         conversion = [walk.convert, lambda: walk.restore(options.old)] if options.convert else []
-        play(walk.begin_withdrawal, walk.upgrade, walk.install, *conversion, walk.equip, walk.pay_out)
+        play(walk.begin_withdrawal, walk.upgrade, walk.update, *conversion, walk.raise_version, walk.equip, walk.pay_out)
 
 
 if __name__ == "__main__":

@@ -14,9 +14,11 @@ contract RewardsTest is System {
     address private constant PROVER = address(0xb0b);
     address private constant RIVAL = address(0xeb0b);
 
-    /// executor/chain.h: 340 bytes, with `burned` at 256.
-    function _cursor(uint256 burned) private pure returns (bytes memory) {
-        return bytes.concat("TandemState2", new bytes(244), bytes32(burned), new bytes(52));
+    uint256 private cursorBytes = 340;
+
+    /// executor/chain.h: `burned` is at 256 in each version from 2 on.
+    function _cursor(uint256 burned) private view returns (bytes memory) {
+        return bytes.concat("TandemState2", new bytes(244), bytes32(burned), new bytes(cursorBytes - 288));
     }
 
     /// Ten ether on the chain, and no earlier proof or request fee to pay.
@@ -47,6 +49,17 @@ contract RewardsTest is System {
         _wait(DAY / 2);
         _finalize(b);
         rewards.distribute(CHAIN_ID, _cursor(burned));
+    }
+
+    function test_a_batch_of_version_4_is_settled_and_pays_by_its_longer_cursor() external onBoth {
+        _prepare();
+        for (uint64 listed = 3; listed <= 4; ++listed) {
+            CHEATS.prank(GOVERNOR);
+            council.setVersion(listed, 2);
+        }
+        (version, cursorBytes) = (4, 413);
+        _pay(_proven(1 ether, PROVER), 1 ether);
+        require(chain.provenVersion() == 4 && rewards.burned(CHAIN_ID) == 1 ether, "not paid");
     }
 
     function test_half_for_the_prover_and_half_by_weight() external onBoth {
