@@ -286,7 +286,8 @@ static int measure_two(struct bench *b, const struct td_bytes witnesses[2])
 static int measure_sample(struct bench *b, struct td_arena *arena)
 {
     struct td_bytes witnesses[2];
-    enum td_error err = node_sample_runs(witnesses, 2, TRANSFERS, arena);
+    enum td_error err = node_sample_runs(
+        witnesses, 2, TRANSFERS, prover_sample_version(b->programs->aggregator.prover), arena);
     b->f.transfers = 2 * TRANSFERS;
     return err == TD_OK ? measure_two(b, witnesses) : no_figures(b->c, td_error_text(err));
 }

@@ -46,3 +46,9 @@ TD_MUST_CHECK enum td_error prover_bench_plan(struct prover_figures *f, const st
 /* Exit codes. */
 int prover_bench(struct prover_command *c);
 int prover_figures_print(const struct prover_command *c, const struct prover_figures *f);
+
+/* Returns the protocol version of the transfers that measure this prover. */
+static inline uint32_t prover_sample_version(const struct node_prover *p)
+{
+    return p->knows_version_4 ? TD_PROTOCOL_EXECUTION_HASH : TD_PROTOCOL_CHUNKS;
+}

@@ -79,7 +79,8 @@ enum td_error prover_bench_plan(struct prover_figures *f, const struct node_prov
     text[0] = '\0';
     td_arena_reset(arena);
     f->block.transfers = BLOCK_TRANSFERS;
-    enum td_error err = node_sample_runs(&witness, 1, BLOCK_TRANSFERS, arena);
+    enum td_error err =
+        node_sample_runs(&witness, 1, BLOCK_TRANSFERS, prover_sample_version(p), arena);
     if (err == TD_OK)
         err = plan(&f->block, p, witness, text);
     for (uint32_t i = 0; i < PROVER_BENCH_LOOPS && err == TD_OK; i++) {

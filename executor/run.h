@@ -55,6 +55,7 @@
 #define EXEC_RUN_BENEFICIARY 0x100u
 #define EXEC_RUN_DEPTH_FIRST 0x200u
 #define EXEC_RUN_BLOCKS_MAX 4096u
+#define EXEC_RUN_HEADER_PAD 1u /* bytes before a header */
 
 struct exec_run_start {
     struct td_p2_digest whitelist, program;
@@ -69,6 +70,12 @@ struct exec_run_start {
  * TD_E_CORRUPT: no start of a run, or word 2 is not word_count. */
 TD_MUST_CHECK enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words,
                                                const uint32_t *words, size_t word_count);
+
+/* Returns the byte at which the header of a run's first block begins. */
+static inline size_t exec_run_header_at(size_t start_words)
+{
+    return 4u * (start_words + 1u + EXEC_WITNESS_HEADER_WORDS) + EXEC_RUN_HEADER_PAD;
+}
 
 /* Verify and execute; fill the statement.  Borrows words (word aligned).  memory is reset
  * first.  TD_E_CORRUPT, TD_E_NOSPACE, or as exec_block. */

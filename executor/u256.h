@@ -14,6 +14,10 @@ struct exec_u256 {
     uint64_t w[4];
 };
 
+/* Reads a word of any object.  The attribute counts only in a typedef: in a cast or a declaration
+ * gcc ignores it, and then drops the stores that such a read needs. */
+typedef uint32_t __attribute__((may_alias)) exec_word32;
+
 static inline struct exec_u256 exec_u256_of(uint64_t v)
 {
     return (struct exec_u256){{v, 0, 0, 0}};
@@ -42,8 +46,7 @@ static inline bool exec_u256_is_u64(const struct exec_u256 *a)
 
 /* A branch costs the guest less than an OR, and may end the comparison.  `volatile` keeps the
  * compiler from merging the branches. */
-#define EXEC_U256_WORD32(a, i)                                                                     \
-    (((const volatile uint32_t __attribute__((may_alias)) *)(const void *)(a))[i])
+#define EXEC_U256_WORD32(a, i) (((const volatile exec_word32 *)(const void *)(a))[i])
 
 static inline bool exec_u256_zero_from(const struct exec_u256 *a, uint32_t first_word32)
 {

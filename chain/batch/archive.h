@@ -96,6 +96,10 @@ TD_MUST_CHECK enum td_error node_archive_block(const char *dir, uint64_t height,
 /* The same without reading run and data: their views are NULL, with their lengths. */
 TD_MUST_CHECK enum td_error node_archive_block_head(const char *dir, uint64_t height,
                                                     struct node_archive_block *out);
+/* Does that, and reads the block's header out of its run.  TD_E_NOTFOUND also if it has no run. */
+TD_MUST_CHECK enum td_error node_archive_block_header(const char *dir, uint64_t height,
+                                                      struct node_archive_block *out,
+                                                      struct exec_header *header);
 TD_MUST_CHECK enum td_error node_archive_batch(const char *dir, uint64_t number,
                                                struct node_archive_batch *out);
 /* TD_E_CORRUPT, too, unless it hashes to the batch's post-state.  Release 0.1 wrote none. */

@@ -262,6 +262,27 @@ enum td_error node_archive_block_head(const char *dir, uint64_t height,
     return err;
 }
 
+enum td_error node_archive_block_header(const char *dir, uint64_t height,
+                                        struct node_archive_block *out, struct exec_header *header)
+{
+    uint8_t bytes[EXEC_HEADER_BYTES];
+    struct place at;
+    enum td_error err = find(&at, dir, height);
+    if (err != TD_OK)
+        return err;
+    err = read_head(out, &at);
+    const size_t offset = err == TD_OK ? exec_run_header_at(out->start_words) : 0;
+    if (err == TD_OK && offset + sizeof bytes > out->run.len)
+        err = out->run.len == 0 ? TD_E_NOTFOUND : TD_E_CORRUPT;
+    if (err == TD_OK)
+        err =
+            read_at(at.fd, bytes, sizeof bytes, at.offset + NODE_ARCHIVE_BLOCK_HEAD_BYTES + offset);
+    if (err == TD_OK && exec_header_read(header, td_bytes_of(bytes, sizeof bytes)) != TD_OK)
+        err = TD_E_CORRUPT;
+    (void)close(at.fd);
+    return err;
+}
+
 /* ---- splitting */
 
 static enum td_error put_prefix(const char *dir, uint64_t height, const struct place *at)

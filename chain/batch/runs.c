@@ -34,22 +34,31 @@ enum td_error node_runs_units(uint64_t *units, const char *archive, uint64_t fir
     return TD_OK;
 }
 
+static enum td_error estimate(struct node_archive_block *out, uint64_t *cells, const char *archive,
+                              uint64_t height)
+{
+    struct exec_header h;
+    const enum td_error err = node_archive_block_header(archive, height, out, &h);
+    if (err != TD_OK)
+        return err;
+    *cells += node_runs_cells(h.version, h.tx_count, out->native_used);
+    return out->start_words <= RUN_BLOCKS ? TD_E_CORRUPT : TD_OK;
+}
+
 /* How many blocks the run from `first` on has, and how many bytes behind its length. */
 static enum td_error measure(uint32_t *blocks, size_t *bytes, const char *archive, uint64_t first,
                              uint64_t last)
 {
     struct node_archive_block b;
-    enum td_error err = head_of(&b, archive, first);
+    uint64_t cells = 0;
+    enum td_error err = estimate(&b, &cells, archive, first);
     if (err != TD_OK)
         return err;
-    uint64_t units = b.native_used;
     *bytes = b.run.len;
     for (*blocks = 1; *blocks <= last - first && *blocks < EXEC_RUN_BLOCKS_MAX; ++*blocks) {
-        err = head_of(&b, archive, first + *blocks);
-        if (err != TD_OK || units + b.native_used > NODE_RUN_UNITS ||
-            *bytes + part_bytes(&b) > NODE_RUN_BYTES)
+        err = estimate(&b, &cells, archive, first + *blocks);
+        if (err != TD_OK || cells > NODE_RUN_CELLS || *bytes + part_bytes(&b) > NODE_RUN_BYTES)
             break;
-        units += b.native_used;
         *bytes += part_bytes(&b);
     }
     return err;
@@ -140,20 +149,23 @@ enum td_error node_runs_set_beneficiary(struct td_bytes *run, const struct td_ad
     return replace(run, words, w.need, err);
 }
 
-enum td_error node_runs_rewrite(struct td_bytes *run)
+enum td_error node_runs_rewrite(struct td_bytes *out, struct td_bytes input)
 {
-    const uint32_t *old = (const uint32_t *)(const void *)run->ptr + 1;
-    const size_t count = run->len / 4u - 1u;
-    struct exec_run_writer w = {.need = count + count / 8u}; /* mostly enough */
+    const uint32_t *old = (const void *)input.ptr;
+    *out = td_bytes_of(NULL, 0);
+    if (input.len < 4u || old[0] % 4u != 0 || old[0] > input.len - 4u)
+        return TD_E_CORRUPT;
+    const size_t count = *old++ / 4u;
+    struct exec_run_writer w = {.need = count + count / 8u + 1u}; /* mostly enough */
     uint32_t *words = NULL;
     enum td_error err = TD_E_NOSPACE;
     while (err == TD_E_NOSPACE && w.need > w.cap) {
         free(words);
         words = malloc(4u * (1u + w.need));
         if (words == NULL)
-            return replace(run, NULL, 0, TD_E_NOMEM);
+            return TD_E_NOMEM;
         exec_run_writer_init(&w, words + 1, w.need);
         err = exec_run_rewrite(&w, old, count, false);
     }
-    return replace(run, words, w.need, err);
+    return replace(out, words, w.need, err);
 }

@@ -5,10 +5,19 @@
 
 #include "chain/batch/archive.h"
 
-/* About 16 segments: enough that the padding of a run's last one weighs little, and few enough that
- * a proof has runs for many threads to plan: one run is planned by one thread. */
-#define NODE_RUN_UNITS UINT64_C(60000000)
+/* Of node_runs_cells.  That is about 16 segments: enough that the padding of a run's last one
+ * weighs little, and few enough that a proof has runs for many threads to plan: one run is planned
+ * by one thread.  The worst run has about ten times its estimate. */
+#define NODE_RUN_CELLS UINT64_C(10000000000)
 #define NODE_RUN_BYTES ((size_t)64 << 20)
+
+/* Estimates the cells of a block's proof.  Units price the worst case, at 100 cells each, and most
+ * of what contracts do costs a tenth of that.  Version 4 counts fewer units for the same work. */
+static inline uint64_t node_runs_cells(uint32_t version, uint32_t entries, uint64_t units)
+{
+    const uint64_t per_unit = td_protocol_has_shared_reads(version) ? 15 : 10;
+    return 400000u + UINT64_C(700000) * entries + per_unit * units;
+}
 
 /* The run that begins with block *height and ends at `last` or before; *height <= last.  *run: a
  * guest's input region, its length first (executor/run.h), which the caller frees.  *height becomes
@@ -26,6 +35,6 @@ TD_MUST_CHECK enum td_error node_runs_units(uint64_t *units, const char *archive
 TD_MUST_CHECK enum td_error node_runs_set_beneficiary(struct td_bytes *run,
                                                       const struct td_addr *beneficiary);
 
-/* Replace a run, which is malloc'ed, by what exec_run_rewrite makes of it for the newest guest.
- * Errors as above. */
-TD_MUST_CHECK enum td_error node_runs_rewrite(struct td_bytes *run);
+/* Sets *out to what exec_run_rewrite makes of a guest's input, for the caller to free.
+ * TD_E_CORRUPT: the input is no run; TD_E_NOMEM.  *out is then empty. */
+TD_MUST_CHECK enum td_error node_runs_rewrite(struct td_bytes *out, struct td_bytes input);

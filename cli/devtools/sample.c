@@ -60,7 +60,7 @@ static enum td_error run_block(struct td_bytes *out, const struct node_blockfile
 
 /* Takes `document`.  *units: of the last block. */
 static enum td_error run_all(struct td_bytes *out, uint64_t *units, json_t *document,
-                             uint32_t blocks, struct td_arena *arena)
+                             uint32_t blocks, uint32_t version, struct td_arena *arena)
 {
     struct node_blockfile file;
     struct node_ledger ledger;
@@ -70,6 +70,8 @@ static enum td_error run_all(struct td_bytes *out, uint64_t *units, json_t *docu
         return TD_E_NOMEM;
     node_json_init(&j, arena);
     node_blockfile_open(&file, &j, document);
+    while (node_json_ok(&j) && exec_cursor_version(&file.start) < version)
+        exec_cursor_upgrade(&file.start, &file.chain);
     const struct node_ledger_limits limits = node_blockfile_limits(&file);
     enum td_error err = node_json_ok(&j) ? node_ledger_new(&ledger, &limits) : TD_E_NOMEM;
     if (err == TD_OK) {
@@ -84,10 +86,10 @@ static enum td_error run_all(struct td_bytes *out, uint64_t *units, json_t *docu
 }
 
 enum td_error node_sample_runs(struct td_bytes *out, uint32_t blocks, uint32_t transfers,
-                               struct td_arena *arena)
+                               uint32_t version, struct td_arena *arena)
 {
     uint64_t units;
-    return run_all(out, &units, transfers_of(blocks, transfers), blocks, arena);
+    return run_all(out, &units, transfers_of(blocks, transfers), blocks, version, arena);
 }
 
 enum td_error node_sample_call(struct td_bytes *out, uint64_t *units, const char *code,
@@ -103,5 +105,5 @@ enum td_error node_sample_call(struct td_bytes *out, uint64_t *units, const char
         json_decref(document);
         return TD_E_NOMEM;
     }
-    return run_all(out, units, document, 1, arena);
+    return run_all(out, units, document, 1, TD_PROTOCOL_CHUNKS, arena);
 }

@@ -502,7 +502,7 @@ static enum td_error begin(struct run *r)
     } else {
         exec_block_v2_begin(r, within);
         if (r->header.version >= 3)
-            exec_block_v3_begin(r, raises);
+            exec_block_v3_begin(r, raises && r->header.version == TD_PROTOCOL_ENVELOPES);
         exec_block_history_begin(r, first && (r->header.escape || r->header.era_start));
     }
     exec_system_begin(r->out->state, r->header.version < 2 ? &r->cursor->block_hash : NULL,

@@ -63,7 +63,7 @@ void exec_block_v1_end(struct run *r);
 void exec_block_v2_begin(struct run *r, bool within);
 enum exec_tx_verdict exec_block_v2_entry(struct run *r, uint32_t index);
 void exec_block_v2_end(struct run *r);
-/* After exec_block_v2_begin.  `raises`: the block before was of an earlier version. */
+/* After exec_block_v2_begin.  `raises`: the block before was of version 2. */
 void exec_block_v3_begin(struct run *r, bool raises);
 
 /* Version 2's data.  frame: before the base fee moves, which sees its cost; publish: after. */

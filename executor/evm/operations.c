@@ -47,7 +47,7 @@ enum exec_status exec_op_exp(struct exec_frame *f, struct exec_u256 *sp)
 #if !__STDC_HOSTED__
 /* A mapping's slot is the hash of 64 bytes, and contracts compute most of them more than once.  The
  * guest is one thread and one run, so its cache can be static.  No charge depends on it. */
-static void hash_64_cached(struct exec_u256 *out, const uint32_t __attribute__((may_alias)) * in)
+static void hash_64_cached(struct exec_u256 *out, const exec_word32 *in)
 {
     static struct cached {
         uint32_t used, in[16];

@@ -5,7 +5,7 @@
 #include "executor/run.h"
 
 /* Before the header. */
-#define HEADER_PAD 1u
+#define HEADER_PAD EXEC_RUN_HEADER_PAD
 _Static_assert((HEADER_PAD + EXEC_HEADER_BYTES) % 4u == 0, "whole words");
 
 /* What may follow a block's witness. */

@@ -71,7 +71,7 @@ static inline struct exec_addr_words exec_addr_load(const struct td_addr *a)
 static inline bool exec_addr_same(const struct exec_addr_words *a, const struct td_addr *aligned)
 {
 #if !__STDC_HOSTED__ /* branches, as in exec_u256_eq */
-    const volatile uint32_t __attribute__((may_alias)) *w = (const void *)aligned;
+    const volatile exec_word32 *w = (const void *)aligned;
     return a->w[4] == w[4] && a->w[3] == w[3] && a->w[2] == w[2] && a->w[1] == w[1] &&
            a->w[0] == w[0];
 #else

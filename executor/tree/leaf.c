@@ -29,11 +29,9 @@ const struct td_p2_digest EXEC_EMPTY_CODE_DIGEST = {{{0x483B6F15},
                                                      {0x4BEEE352},
                                                      {0x770E0AAA}}};
 
-typedef uint32_t __attribute__((may_alias)) word32;
-
 /* Limb i of `words` words of a little-endian bit stream; unrolled, all shifts are constants. */
-static inline __attribute__((always_inline)) void pack(struct td_kb *restrict out, unsigned limbs,
-                                                       const word32 *restrict w, unsigned words)
+static inline __attribute__((always_inline)) void
+pack(struct td_kb *restrict out, unsigned limbs, const exec_word32 *restrict w, unsigned words)
 {
 #pragma GCC unroll 32
     for (unsigned i = 0; i < limbs; i++) {

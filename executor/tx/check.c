@@ -74,10 +74,9 @@ uint64_t exec_tx_longest_bytes(const struct exec_tx *tx)
 }
 
 #if !__STDC_HOSTED__
-typedef uint32_t __attribute__((may_alias)) word;
-
 /* Of fewer than 64 words, so that the four counts of bytes that are not zero add up in one byte. */
-static inline __attribute__((always_inline)) uint32_t zeros_in_words(const word *w, uint32_t count)
+static inline __attribute__((always_inline)) uint32_t zeros_in_words(const exec_word32 *w,
+                                                                     uint32_t count)
 {
     const uint32_t low = 0x7f7f7f7f, ones = 0x01010101;
     uint32_t others = 0;

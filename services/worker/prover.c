@@ -8,6 +8,7 @@
 
 #include "base/host/clock.h"
 #include "base/host/mem.h"
+#include "executor/rv32/symbols.h"
 #include "prover/air/build.h"
 #include "prover/segment/run_tree.h"
 #include "services/worker/mappings.h"
@@ -28,6 +29,17 @@ const char *node_prover_step_text(enum node_prover_step step)
 
 /* ---- the program */
 
+/* Any file may stand in for a guest, so the image itself is asked.  One without symbols gets runs
+ * as the archive has them, which every guest takes. */
+static bool knows_version_4(const struct rv32_program *program)
+{
+    struct rv32_sized_symbol symbol;
+    for (uint32_t i = 0; rv32_symbol_at(&symbol, program, i); i++)
+        if (strcmp(symbol.name, "exec_secp_batch_check") == 0)
+            return true;
+    return false;
+}
+
 static enum td_error load(struct node_prover *p, struct td_bytes elf, const struct prv_set *set,
                           char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -42,6 +54,7 @@ static enum td_error load(struct node_prover *p, struct td_bytes elf, const stru
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", prv_riscv_refusal(&p->program));
         return TD_E_RANGE;
     }
+    p->knows_version_4 = knows_version_4(&p->program);
     struct td_arena scratch;
     if (td_mem_arena_new(&scratch, AIR_BUILD_BYTES) != TD_OK)
         return TD_E_NOMEM;

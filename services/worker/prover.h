@@ -50,6 +50,7 @@ struct node_prover {
     struct prv_program key;         /* of segments; key.key has the id and the fixed root */
     struct td_p2_digest image_root; /* the first low root of every run */
     struct td_arena keep;           /* mapped: all of the above */
+    bool knows_version_4;           /* it is the executor's guest, and takes rewritten runs */
     struct td_pool *pool;
     uint64_t memory_bytes;
     /* NULL after init; borrowed until node_prover_free. */
@@ -149,7 +150,8 @@ node_proof_verify(const struct prv_key *key, const struct td_kb *publics, struct
 /* ---- segments */
 
 /* prv_planner_new and prv_planner_next with texts; prv_planner_free ends it.  input: as the guest
- * sees it, a multiple of 4 bytes.  budget_bytes: the least memory_bytes of those who will prove. */
+ * sees it, a multiple of 4 bytes.  budget_bytes: the least memory_bytes of those who will prove.  A
+ * run is first rewritten (exec_run_rewrite) if the guest takes that. */
 TD_MUST_CHECK enum td_error node_prover_plan(struct prv_planner **out, const struct node_prover *p,
                                              struct td_bytes input, uint64_t budget_bytes,
                                              char text[NODE_PROVER_TEXT_BYTES]);

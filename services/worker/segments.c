@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/host/mem.h"
+#include "chain/batch/runs.h"
 #include "prover/segment/chain.h"
 #include "prover/segment/encoding.h"
 #include "prover/stark/memory.h"
@@ -16,7 +17,14 @@ enum td_error node_prover_plan(struct prv_planner **out, const struct node_prove
 {
     const struct prv_plan_options options = {.budget_bytes = budget_bytes,
                                              .clk_end = NODE_PROVER_CLK_END};
-    enum td_error err = prv_planner_new(out, &p->riscv.machine, &p->program, input, &options);
+    /* What is no run goes to the guest as it is, and is refused there. */
+    struct td_bytes run = {.ptr = NULL};
+    enum td_error err = p->knows_version_4 ? node_runs_rewrite(&run, input) : TD_E_CORRUPT;
+    *out = NULL;
+    if (err != TD_E_NOMEM)
+        err = prv_planner_new(out, &p->riscv.machine, &p->program, err == TD_OK ? run : input,
+                              &options);
+    free((void *)(uintptr_t)run.ptr);
     if (err == TD_E_LIMIT) {
         snprintf(text, NODE_PROVER_TEXT_BYTES,
                  "%" PRIu64

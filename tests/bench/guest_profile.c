@@ -129,7 +129,7 @@ int main(int argc, char **argv)
     p.symbol_count = rv32_symbols_decode(p.symbols, SYMBOLS_MAX, &program);
     struct td_bytes run = files_read_input(argv[2]);
     if (!as_is)
-        err = node_runs_rewrite(&run);
+        err = node_runs_rewrite(&run, run);
     if (err == TD_OK)
         err = prv_riscv_count(&counted, &program, run, RV32_CLK_NEVER, &watch);
     if (err != TD_OK) {

@@ -106,7 +106,7 @@ int main(int argc, char **argv)
     if (argc != 3)
         return 64;
     MUST(td_mem_arena_new(&arena, MEMORY_BYTES));
-    MUST(node_sample_runs(&witness, 1, 40, &arena));
+    MUST(node_sample_runs(&witness, 1, 40, TD_PROTOCOL_CHUNKS, &arena));
     bench_head();
     rows_of("the host's share of the standard segment", argv[2],
             td_bytes_of(STANDARD, sizeof STANDARD), false);

@@ -128,6 +128,23 @@ Test(node_chain_archive, a_beneficiary_changes_only_the_statements_chain)
     end();
 }
 
+Test(node_chain_archive, a_rewritten_run_states_the_same)
+{
+    uint64_t first = 1;
+    struct td_bytes run, rewritten;
+    begin();
+    execute_all();
+    cr_assert_eq(node_runs_next(&run, folder, &first, BLOCKS), TD_OK);
+    cr_assert_eq(node_runs_rewrite(&rewritten, run), TD_OK);
+    const struct exec_statement plain = state(run), other = state(rewritten);
+    cr_expect(!td_bytes_eq(run, rewritten) && memcmp(&plain, &other, sizeof plain) == 0);
+    free((void *)(uintptr_t)rewritten.ptr);
+    for (size_t len = 0; len < run.len; len = 2 * len + 4)
+        cr_expect_eq(node_runs_rewrite(&rewritten, td_bytes_of(run.ptr, len)), TD_E_CORRUPT);
+    free((void *)(uintptr_t)run.ptr);
+    end();
+}
+
 Test(node_chain_archive, a_batchs_cursor_is_kept_or_else_found_in_the_next_run)
 {
     uint8_t kept[NODE_ARCHIVE_CURSOR_BYTES_MAX], found[NODE_ARCHIVE_CURSOR_BYTES_MAX];
@@ -159,10 +176,13 @@ static void rewrite(uint64_t height, uint64_t units, const struct td_bytes *run)
     free(room);
 }
 
-Test(node_chain_archive, a_run_has_one_block_at_least_and_ends_at_its_units_or_bytes)
+Test(node_chain_archive, a_run_has_one_block_at_least_and_ends_at_its_cells_or_bytes)
 {
-    const uint64_t units[BLOCKS] = {1, 5 * NODE_RUN_UNITS, NODE_RUN_UNITS - 1, 1, 1};
-    struct td_bytes run, other = td_bytes_of(calloc(1, NODE_RUN_BYTES), NODE_RUN_BYTES);
+    /* Block i has i entries, so the estimates of blocks 3 and 4 add up to the bound exactly. */
+    const uint64_t filling = (NODE_RUN_CELLS - 2 * 400000 - 7 * 700000) / 10;
+    const uint64_t units[BLOCKS] = {1, 5 * filling, filling - 1, 1, 1};
+    uint8_t *padded = calloc(1, NODE_RUN_BYTES);
+    struct td_bytes run, other = td_bytes_of(padded, NODE_RUN_BYTES);
     uint64_t height = 5, sum;
     begin();
     execute_all();
@@ -172,13 +192,18 @@ Test(node_chain_archive, a_run_has_one_block_at_least_and_ends_at_its_units_or_b
     expect_run(2, BLOCKS, 2);
     expect_run(3, BLOCKS, 4);
     expect_run(4, BLOCKS, 5);
+    rewrite(4, 2, NULL);
+    expect_run(3, BLOCKS, 3);
+    cr_assert_eq(node_runs_next(&run, folder, &(uint64_t){5}, BLOCKS), TD_OK);
+    memcpy(padded, run.ptr + 4, run.len - 4);
+    free((void *)(uintptr_t)run.ptr);
     cr_expect_eq(node_runs_next(&run, folder, &height, BLOCKS + 1), TD_E_NOTFOUND);
     cr_expect(height == 5 && run.ptr == NULL);
     rewrite(5, 1, &other);
     expect_run(4, BLOCKS, 4);
     free((void *)(uintptr_t)other.ptr);
     cr_expect_eq(node_runs_units(&sum, folder, 1, BLOCKS), TD_OK);
-    cr_expect_eq(sum, 6 * NODE_RUN_UNITS + 2);
+    cr_expect_eq(sum, 6 * filling + 3);
     other = td_bytes_of(NULL, 0); /* as a node without provers keeps it */
     rewrite(5, 1, &other);
     cr_expect_eq(node_runs_units(&sum, folder, 1, BLOCKS), TD_E_NOTFOUND);

@@ -120,7 +120,7 @@ static void expect_equal_jobs(uint32_t count, uint32_t transfers)
 {
     static const uint32_t THREADS[] = {1, 2, 16};
     struct td_bytes runs[RUNS];
-    cr_assert_eq(node_sample_runs(runs, count, transfers, &arena), TD_OK);
+    cr_assert_eq(node_sample_runs(runs, count, transfers, EXEC_VERSION_MAX, &arena), TD_OK);
     const struct planning reference = plan(runs, count, 0);
     cr_assert_eq(reference.err, TD_OK, "%s", reference.text);
     cr_expect_eq(reference.segments > count, transfers == LONG_TRANSFERS);
@@ -161,7 +161,7 @@ static struct td_bytes for_a_beneficiary(struct td_bytes run)
 Test(graph, a_wrong_run_or_successor_is_named_and_gets_no_last_job)
 {
     struct td_bytes r[RUNS];
-    cr_assert_eq(node_sample_runs(r, RUNS, TRANSFERS, &arena), TD_OK);
+    cr_assert_eq(node_sample_runs(r, RUNS, TRANSFERS, EXEC_VERSION_MAX, &arena), TD_OK);
     const struct td_bytes cut = td_bytes_of(r[1].ptr, 8), damaged = changed(r[1]);
     const struct {
         struct td_bytes runs[3];

@@ -55,6 +55,14 @@ Test(version_3, the_raise_appends_to_the_cursor_and_keeps_what_rewards_reads)
     cr_expect_neq(exec_cursor_decode(&c, td_bytes_of(three, len)), TD_OK);
 }
 
+Test(version_3, only_its_own_raise_installs_the_factory)
+{
+    for (bed->version = 3; bed->version <= EXEC_VERSION_MAX; bed->version++) {
+        bed_block(true);
+        cr_expect_eq(exec_state_account_count(bed->l.result.state), bed->version == 3 ? 1 : 0);
+    }
+}
+
 Test(version_3, data_and_runs_name_it)
 {
     size_t count;

@@ -93,7 +93,7 @@ static void prove_run(void)
     bed.most_clks = clks > bed.most_clks ? clks : bed.most_clks;
     bed.most_words = bed.c->l.writer.need > bed.most_words ? bed.c->l.writer.need : bed.most_words;
     bed.c->running = false;
-    bed.run_units = 0;
+    bed.run_cells = 0;
 }
 
 void bed_close(void)
@@ -145,8 +145,9 @@ static uint32_t end_block(uint64_t first_index)
     const uint32_t consumed = (uint32_t)(l->cursor.inbox_index - first_index);
     bed_expect(consumed > 0, "the request is not consumed");
     bed.requests += consumed;
-    bed.run_units += l->result.native_used;
-    if (bed.run_units >= NODE_RUN_UNITS || 4u * l->writer.need >= NODE_RUN_BYTES ||
+    bed.run_cells += node_runs_cells(exec_cursor_version(&l->cursor), l->block.payload_count,
+                                     l->result.native_used);
+    if (bed.run_cells >= NODE_RUN_CELLS || 4u * l->writer.need >= NODE_RUN_BYTES ||
         l->run_blocks == EXEC_RUN_BLOCKS_MAX)
         prove_run();
     return consumed;

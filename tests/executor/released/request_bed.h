@@ -33,7 +33,7 @@ struct bed {
     const char *name;        /* of the case at hand */
     struct td_rng rng;
     uint64_t share; /* the test is to take one in so many of its cases, or of its gas */
-    uint64_t run_units;
+    uint64_t run_cells;
     uint64_t requests, most_clks, most_words; /* in all; of any run */
     uint32_t passed, failed;
 };
