@@ -78,7 +78,7 @@ FOR_THE_PROTOCOL = [
     Rule("the node's identity", "eth_config", ANY,
          "result.current.(activationTime|forkId|blobSchedule|systemContracts).*", bool),
     Rule("a block's roots", BLOCKS, ANY, "result.stateRoot"),
-    Rule("a block's roots", STORED, ANY, "result.transactionsRoot"),
+    Rule("`extraData`", STORED, ANY, "result.extraData", lambda found: len(found.ours) == 66),
     Rule("blobs and the beacon chain", BLOCKS, ANY,
          "result.(blobGasUsed|excessBlobGas|withdrawals|withdrawalsRoot|parentBeaconBlockRoot|requestsHash|"
          "blockAccessListHash|slotNumber)", lambda found: found.ours == ABSENT),

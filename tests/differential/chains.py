@@ -77,6 +77,7 @@ class Chains(contextlib.ExitStack):
                                             "--verbosity=1", archive=True))
         first, self.second = net.start_node(0), net.start_node(1)
         first.until("the node", lambda: net.head() >= 0, PATIENCE_S)
+        first.until("version 4", lambda: net.protocol() == 4, PATIENCE_S)  # earlier blocks stay empty
         self.nodes, self.sockets = (self.tandem, self.geth), (Socket(self, net.base + 1), Socket(self, self.geth.port))
         self.blocks = []  # Tandem's
         self.hashes = []  # a pair for each block, in hex digits
