@@ -79,6 +79,7 @@ FOR_THE_PROTOCOL = [
          "result.current.(activationTime|forkId|blobSchedule|systemContracts).*", bool),
     Rule("a block's roots", BLOCKS, ANY, "result.stateRoot"),
     Rule("`extraData`", STORED, ANY, "result.extraData", lambda found: len(found.ours) == 66),
+    Rule("`extraData`", STORED, ANY, "result.size", lambda found: int(found.ours, 16) - int(found.theirs, 16) == 32),
     Rule("blobs and the beacon chain", BLOCKS, ANY,
          "result.(blobGasUsed|excessBlobGas|withdrawals|withdrawalsRoot|parentBeaconBlockRoot|requestsHash|"
          "blockAccessListHash|slotNumber)", lambda found: found.ours == ABSENT),

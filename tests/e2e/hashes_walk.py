@@ -6,7 +6,7 @@ proven    a local network with every kind of entry; it loses its validators, a u
 unproven  the same loss while version 4 is committed but not proven, which returns the chain to version 3"""
 import copy
 
-from tests.e2e import hashes
+from tests.lib import hashes
 from tests.lib.abi import BATCH_FIELDS, ETHER
 from tests.lib.bridge import await_request, failing_deposit, force_withdrawal, submit
 from tests.lib.bytecode import NOTE, PLACE, creation, data, deploy, send

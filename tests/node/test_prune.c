@@ -88,7 +88,7 @@ Test(prune, history_goes_and_the_node_starts_again, .fini = tear_down)
     shell_bed_stop(&bed, 0);
     cr_expect_eq(number("SELECT (SELECT count(*) FROM txs) + (SELECT count(*) FROM payloads)"), 0);
     cr_expect_eq(left_behind("executed", "height") + left_behind("receipts", "height"), 0);
-    cr_expect_eq(left_behind("certs", "number"), 0);
+    cr_expect_eq(left_behind("certs", "kind != 25 AND number"), 0); /* leaders are by epoch */
     bed.node[0].prune = 0;
     shell_bed_start(&bed, 0);
     cr_expect_eq((int64_t)status(0).oldest, number("SELECT min(height) FROM blocks"));

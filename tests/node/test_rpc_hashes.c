@@ -1,5 +1,5 @@
 /* The execution hash over JSON-RPC.  Method: a chain that is raised to version 3 in block 1 and to
- * version 4 in block 3.  tests/e2e/hashes.py has other implementations recompute its like. */
+ * version 4 in block 3.  tests/lib/hashes.py has other implementations recompute its like. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <jansson.h>

@@ -5,7 +5,7 @@ spans both versions and pays a withdrawal. Then come an escape at version 4, a r
 libraries recompute the blocks' hashes."""
 import re
 
-from tests.e2e import hashes
+from tests.lib import hashes
 from tests.lib.abi import BATCH_FIELDS, ETHER
 from tests.lib.blocks import write_witness
 from tests.lib.bridge import claim, collect, deposit, withdraw

@@ -4,35 +4,20 @@ A program gets RPC_URL, PRIVATE_KEY, PAYEE, WEI and the number of a BLOCK that d
 payment's hash, the block's hash, and the hash and sender of each of the block's transactions. It also fails if its
 library no longer stumbles where docs/use/libraries.md says so.
 """
-import fcntl
 import functools
-import os
-import pathlib
 import re
-import shutil
-import sys
 import typing
 
 from tests.lib import abi
 from tests.lib.bridge import await_request, submit
-from tests.lib.counted import expect, say
+from tests.lib.clients import CACHE, SOURCES, build
+from tests.lib.counted import expect
 from tests.lib.paths import ROOT
 from tests.lib.process import run
 from tests.lib.wallet import Key, unsigned
 
-SOURCES = ROOT / "tests/tools/clients"
-CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "tandem/clients"
 MANUAL = ROOT / "docs/use/libraries.md"
 WEI = 12345
-# By folder. The linters that need the libraries run here; Clippy stands in for rustc, so nothing is compiled twice.
-BUILDS = {
-    "python": ["python3 -m venv venv", "venv/bin/pip install --no-compile --requirement requirements.txt"],
-    "java": ["rm -rf lib",
-             "mvn -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies -DoutputDirectory=lib",
-             "javac -Xlint:all,-path -Werror -cp lib/* Client.java"],
-    "rust": ["cargo build --target-dir target --config build.rustc-workspace-wrapper='clippy-driver'"],
-    "go": ["go build -o client", "go build -C hashes", "go vet ./..."],
-}
 
 
 class Library(typing.NamedTuple):
@@ -53,26 +38,6 @@ LIBRARIES = {
 
 def install(name: str) -> None:
     build(LIBRARIES[name].folder)
-
-
-def build(folder: str) -> None:
-    """Builds a copy of the folder in the cache, unless that was built from the same files and commands."""
-    copy, stamp = CACHE / folder, CACHE / folder / "built-from"
-    inputs = repr(BUILDS[folder] + [path.read_text() for path in sorted((SOURCES / folder).rglob("*"))
-                                    if path.is_file() and path.suffix != ".pyc"])
-    copy.mkdir(parents=True, exist_ok=True)
-    with open(copy / "lock", "w") as lock:  # another checkout may be at it
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if stamp.exists() and stamp.read_text() == inputs:
-            return
-        say(f"installing the libraries in {copy}")
-        stamp.unlink(missing_ok=True)
-        shutil.copytree(SOURCES / folder, copy, copy_function=shutil.copy, dirs_exist_ok=True)
-        for words in map(str.split, BUILDS[folder]):
-            if not shutil.which(words[0]) and not (copy / words[0]).exists():
-                sys.exit(f"{SOURCES / folder} needs `{words[0]}`: install that, or name only other tools")
-            run("nice", *words, cwd=copy, timeout=None)
-        stamp.write_text(inputs)
 
 
 def check_recipe(library: Library) -> None:

@@ -1,4 +1,4 @@
-"""Recomputes blocks with py-evm, for tests/e2e/hashes.py."""
+"""Recomputes blocks with py-evm, for tests/lib/hashes.py."""
 import json
 import sys
 

@@ -1,4 +1,4 @@
-// Command hashes recomputes blocks with go-ethereum, for tests/e2e/hashes.py.
+// Command hashes recomputes blocks with go-ethereum, for tests/lib/hashes.py.
 package main
 
 import (

@@ -1,4 +1,4 @@
-//! Recomputes blocks with alloy, for tests/e2e/hashes.py.
+//! Recomputes blocks with alloy, for tests/lib/hashes.py.
 use alloy_consensus::proofs::ordered_trie_root_with_encoder;
 use alloy_consensus::{Receipt, TxEnvelope, TxReceipt};
 use alloy_eips::Encodable2718;

@@ -1,6 +1,6 @@
 """Has go-ethereum, alloy and py-evm recompute every block of protocol version 4 that a node serves, but escape blocks.
 
-    python3 -m tests.e2e.hashes URL
+    python3 -m tests.lib.hashes URL
 
 Their programs are in tests/tools/clients. Each reads a line of JSON for each block, with the block and its receipts as
 they are served, and prints the block's FIELDS. They encode deposits as the OP Stack does.
@@ -9,9 +9,9 @@ import itertools
 import json
 import sys
 
+from tests.lib import clients
 from tests.lib.process import run
 from tests.lib.rpc import Client
-from tests.tools import libraries
 
 FIELDS = ("hash", "transactionsRoot", "receiptsRoot", "logsBloom")
 PROGRAMS = {
@@ -25,13 +25,13 @@ FIRST_VERSION = 4
 def install() -> None:
     """The first time takes minutes, so a test may call this before it starts a network."""
     for folder, _ in PROGRAMS.values():
-        libraries.build(folder)
+        clients.build(folder)
 
 
 def compare(lines: list[dict], library: str) -> None:
     """Raises AssertionError at the first field that the library computes otherwise."""
     folder, command = PROGRAMS[library]
-    done = run(*command.split(), cwd=libraries.CACHE / folder, input="".join(json.dumps(line) + "\n" for line in lines))
+    done = run(*command.split(), cwd=clients.CACHE / folder, input="".join(json.dumps(line) + "\n" for line in lines))
     for line, results in zip(lines, done.stdout.splitlines(), strict=True):
         block = line["block"]
         for name, result in zip(FIELDS, results.split(), strict=True):
