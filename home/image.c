@@ -1,4 +1,4 @@
-#define _GNU_SOURCE /* memmem */
+#define _POSIX_C_SOURCE 200809L
 #include "home/image.h"
 
 #include <errno.h>
@@ -91,16 +91,6 @@ struct td_p2_digest node_guest_released_program(enum node_guest guest)
     for (size_t i = 0; i < TD_P2_DIGEST; i++)
         program.e[i].v = td_get_u32(&r);
     return program;
-}
-
-uint32_t node_image_version(enum node_guest guest, const uint8_t *image, size_t len)
-{
-    static const char SYMBOL[] = "tandem_protocol_4"; /* of executor/guest/link.ld */
-    char text[NODE_IMAGE_TEXT_BYTES];
-    const bool is_earlier = guest == NODE_GUEST_NEWEST &&
-                            memmem(image, len, SYMBOL, sizeof SYMBOL) == NULL &&
-                            !node_image_is_released(text, guest, image, len);
-    return NODE_GUESTS[is_earlier ? NODE_GUEST_0_3 : guest].version;
 }
 
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)

@@ -46,10 +46,6 @@ bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], enum node_guest gu
 /* The program of the guest's released image, as statements and L1 name it. */
 struct td_p2_digest node_guest_released_program(enum node_guest guest);
 
-/* The newest protocol version that `image`, the installed file of `guest`, proves.  GUEST may name
- * an image of release 0.3 or 0.4, as it did in those. */
-uint32_t node_image_version(enum node_guest guest, const uint8_t *image, size_t len);
-
 /* A file as a guest finds it in its input region: its length, its bytes, zeros up to a word; *len:
  * all of that.  As above. */
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len);

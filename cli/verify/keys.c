@@ -25,6 +25,7 @@ static enum td_error take_keys(struct l1_keys *out, struct programs *p)
         return err;
     out->pinned.whitelist = p->aggregator.circuits.whitelist;
     out->pinned.program = p->aggregator.program;
+    out->knows_version_4 = p->guest.knows_version_4;
     err = td_mem_arena_new(&out->arena, KEY_BYTES);
     if (err == TD_OK)
         err = prv_contract_encode(&out->encoded, &p->aggregator.circuits.keys[PRV_CIRCUIT_FINAL],
@@ -47,7 +48,6 @@ static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, enum
         return NODE_EXIT_NO_INPUT;
     if (warn && !node_image_is_released(warning, guest, elf, len))
         fprintf(err, "tandem %s: warning: %s\n", cli->spec->command, warning);
-    out->version = node_image_version(guest, elf, len);
     struct programs *p = calloc(1, sizeof *p);
     enum td_error e = p == NULL ? TD_E_NOMEM
                                 : node_prover_init(&p->guest, td_bytes_of(elf, len),
@@ -70,7 +70,7 @@ int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 int l1_keys_init_to_list(struct l1_keys *out, const struct node_cli *cli, FILE *err)
 {
     const int code = l1_keys_init(out, cli, err);
-    if (code != NODE_EXIT_OK || out->version == NODE_GUESTS[NODE_GUEST_NEWEST].version)
+    if (code != NODE_EXIT_OK || out->knows_version_4)
         return code;
     const struct node_guest_info *earlier =
         &NODE_GUESTS[node_is_base_machine(&out->pinned.whitelist) ? NODE_GUEST_0_2

@@ -8,7 +8,7 @@
 
 struct l1_keys {
     struct node_l1_keys pinned; /* of the newest guest */
-    uint32_t version;           /* the newest that its image proves */
+    bool knows_version_4;       /* false: its image is an earlier release's */
     struct td_bytes encoded; /* the final verifying key as prv_contract_encode has it; in `arena` */
     struct td_arena arena;
 };

@@ -30,7 +30,6 @@ SECTIONS
     .bss (NOLOAD) : { *(.sbss .sbss.* .bss .bss.* COMMON) . = ALIGN(16); } :zero
     __bss_end = .;
     __stack_top = 0x20000000;
-    tandem_protocol_4 = 1; /* tells a compiled image from an earlier release's (home/image.c) */
     ASSERT(__bss_end <= 0x02000000, "bss leaves too little room for arenas and stack")
     ASSERT(!DEFINED(__global_pointer$), "a native program leaves its own value in gp")
 

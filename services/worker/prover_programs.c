@@ -25,7 +25,7 @@ int prover_programs_switch(struct node_worker *c, struct prover_programs **out,
         return NODE_EXIT_OK;
     const bool shared = c->loaded && c->config.elf_path == NULL && c->config.guest == which;
     struct prover_programs *p = calloc(1, sizeof *p);
-    size_t len = c->elf_bytes;
+    size_t len;
     if (p == NULL)
         return NODE_EXIT_INTERNAL;
     int code = shared ? NODE_EXIT_OK : prover_load_image(c, &p->guest, &p->elf, &len, NULL, which);
@@ -34,8 +34,10 @@ int prover_programs_switch(struct node_worker *c, struct prover_programs **out,
         code = prover_fail(c, NODE_EXIT_INTERNAL, "no memory for the circuits");
     p->aggregator.setup = c->config.setup;
     p->which = which;
-    if (code == NODE_EXIT_OK)
-        p->version = node_image_version(which, shared ? c->elf : p->elf, len);
+    /* GUEST may name an image of release 0.3 or 0.4, as it did in those. */
+    const bool is_earlier = code == NODE_EXIT_OK && which == NODE_GUEST_NEWEST &&
+                            !p->aggregator.prover->knows_version_4;
+    p->version = NODE_GUESTS[is_earlier ? NODE_GUEST_0_3 : which].version;
     prover_programs_close(code == NODE_EXIT_OK ? *out : p);
     if (code == NODE_EXIT_OK)
         *out = p;

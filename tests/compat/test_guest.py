@@ -59,8 +59,9 @@ class Guest(unittest.TestCase):
 
     def test_the_newest_guest_differs_from_that_of_0_3_only_in_its_program(self):
         keys, before = run(self.installed(), "prover", "keys").stdout, (FIXTURES / "release-0.3/keys.txt").read_text()
-        changed, = set(keys.splitlines()) - set(before.splitlines())
-        self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", changed)[1],
+        self.assertEqual(*([line for line in text.splitlines() if not line.startswith("exec, B ")]
+                           for text in (keys, before)))
+        self.assertIn("PROGRAM=" + re.search(r"exec, B +key +(\w+)", keys)[1],
                       (MANIFESTS / "version-4.txt").read_text())
 
     def begins_to_prove(self, home, *flags, program=None):

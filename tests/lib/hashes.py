@@ -42,9 +42,8 @@ def fetch(url) -> list[dict]:
     """Returns the programs' input. All blocks that the node has, of any version, must name their parents."""
     rpc = Client(url)
     replies = rpc.replies("eth_getBlockByNumber", [(hex(number), True) for number in range(rpc.height() + 1)])
-    # A node that is pruned, rebuilt or began with a snapshot lacks the blocks between the genesis and some later one.
-    kept = itertools.dropwhile(lambda reply: "pruned" in str(reply.get("error")), replies[1:])
-    blocks = [reply["result"] for reply in (replies[0], *kept)]
+    # A node that is pruned, rebuilt or began with a snapshot lacks a range of blocks.
+    blocks = [reply["result"] for reply in replies if "pruned" not in str(reply.get("error"))]
     for parent, block in itertools.pairwise(blocks):
         number = int(block["number"], 16)
         assert int(parent["number"], 16) + 1 < number or block["parentHash"] == parent["hash"], \

@@ -128,7 +128,7 @@ class Walk(Rehearsal):
         self.transfer()
 
     def check_hashes(self):
-        """In each era, since a node that was away during an escape has no blocks before it."""
+        """In each era, since a node that was away during an escape lacks blocks before it."""
         count = hashes.check(self.net.l2.url)
         check(count > 0, f"go-ethereum, alloy and py-evm recompute the hashes of {count} blocks")
 
