@@ -220,9 +220,9 @@ void verify_note_entry(struct verifying *v, uint64_t entry)
 static enum node_guest place_of(struct verifying *v, uint64_t entry,
                                 const struct node_l1_keys *there)
 {
-    const struct td_p2_digest newest = node_guest_released_program(NODE_GUEST_NEWEST),
-                              before = node_guest_released_program(NODE_GUEST_0_3);
-    const enum node_guest guest = node_guest_of(&there->whitelist, &there->program, &newest);
+    const struct td_p2_digest before = node_guest_released_program(NODE_GUEST_0_3);
+    const enum node_guest guest =
+        node_guest_of(&there->whitelist, &there->program, &v->c->keys->pinned.program);
     uint64_t last = 0;
     if (guest != NODE_GUEST_0_3 || td_p2_digest_eq(&there->program, &before) || !v->upgraded)
         return guest;

@@ -11,9 +11,12 @@ bool node_is_base_machine(const struct td_p2_digest *whitelist)
 enum node_guest node_guest_of(const struct td_p2_digest *whitelist,
                               const struct td_p2_digest *program, const struct td_p2_digest *newest)
 {
-    return node_is_base_machine(whitelist)    ? NODE_GUEST_0_2
-           : td_p2_digest_eq(program, newest) ? NODE_GUEST_NEWEST
-                                              : NODE_GUEST_0_3;
+    const struct td_p2_digest released = node_guest_released_program(NODE_GUEST_NEWEST);
+    if (node_is_base_machine(whitelist))
+        return NODE_GUEST_0_2;
+    return td_p2_digest_eq(program, newest) || td_p2_digest_eq(program, &released)
+               ? NODE_GUEST_NEWEST
+               : NODE_GUEST_0_3;
 }
 
 enum td_error node_l1_choose_guest(const struct node_l1_at *at, const struct td_addr *chain,

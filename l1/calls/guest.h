@@ -1,8 +1,8 @@
 /* Which of Tandem's guests an entry on L1 or a job names.
  *
  * The two newer guests share a machine, and either may be replaced by another image.  So callers
- * pass `newest`, the program of the installed newest guest, and any other program of that machine
- * counts as release 0.3's. */
+ * pass `newest`, the program of the installed newest guest, and a program of that machine that is
+ * neither this nor the released one counts as release 0.3's. */
 #pragma once
 
 #include "common/config/options.h"

@@ -14,13 +14,21 @@ test('compat-answers', find_program('python3'), args: [files('test_answers.py'),
 test('compat-convert', find_program('python3'), args: [files('test_convert.py'), tandem],
   suite: ['unit', 'compat'], timeout: 300, env: test_env)
 
-compat_blocks = executable('test_compat_blocks', 'test_blocks.c', dependencies: [chain_fixture, criterion])
+compat_guests = []
+foreach version, image : guest_released
+  compat_guests += '"' + image.full_path() + '"'
+endforeach
+compat_emulates = is_variable('released_fixture')
+compat_blocks = executable('test_compat_blocks', 'test_blocks.c',
+  c_args: compat_emulates ? ['-DTD_GUESTS=' + ','.join(compat_guests)] : [],
+  dependencies: [compat_emulates ? released_fixture : chain_fixture, criterion])
 foreach release : ['0.2', '0.3']
   blocks = custom_target(input: f'../fixtures/release-@release@/blocks.xz', output: 'blocks-' + release,
     command: [find_program('python3'), '-c', 'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())',
       '@INPUT@', '@OUTPUT@'], build_by_default: true)
   test('compat-blocks-' + release, compat_blocks,
-    suite: ['unit', 'compat'], timeout: 120, env: test_env + {'TD_BLOCKS': blocks.full_path()}, depends: blocks)
+    suite: ['unit', 'compat'], timeout: 120, env: test_env + {'TD_BLOCKS': blocks.full_path()},
+    depends: [blocks, guest_released['2'], guest_released['3'], guest_released['4']])
 endforeach
 # For record.py.
 executable('record_blocks', 'record_blocks.c', '../executor/block/random_v3.c', '../executor/program/assemble.c',

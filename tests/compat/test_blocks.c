@@ -1,5 +1,6 @@
 /* A version stays what its release executed: 400 stored random blocks give the same points,
- * receipts and witnesses.  The witnesses matter because the released guest has to accept them.
+ * receipts and witnesses.  The witnesses matter because the released guests have to accept them,
+ * and each that knows a block's version states the same of it.
  *
  * TD_BLOCKS names the file.  Numbers are u32, big-endian; `bytes` is a length and as many bytes.
  *
@@ -12,6 +13,10 @@
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "tests/executor/block/chain.h"
+
+#ifdef TD_GUESTS
+#include "tests/executor/released/released.h"
+#endif
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 
@@ -67,6 +72,9 @@ Test(blocks, are_bit_for_bit_what_the_release_executed)
     cr_assert_not_null(file);
     td_reader_init(&r, file, len);
     struct chain *c = genesis(&r);
+#ifdef TD_GUESTS
+    released_load(1 + RELEASED_COUNT, (char *[]){NULL, TD_GUESTS});
+#endif
     for (uint32_t block = 1; block <= 400; block++) {
         struct td_hash witness;
         size_t count;
@@ -77,7 +85,15 @@ Test(blocks, are_bit_for_bit_what_the_release_executed)
         cr_assert(is_next(&r, &statement.after), "the point after block %u", block);
         cr_assert(is_next(&r, &c->l.result.receipts_root), "the receipts of block %u", block);
         cr_assert(is_next(&r, &witness), "the witness of block %u", block);
+#ifdef TD_GUESTS
+        struct guest_outcome outcome;
+        uint64_t clks;
+        cr_assert(released_agree(&outcome, &clks, c), "the guests on block %u", block);
+#endif
     }
+#ifdef TD_GUESTS
+    released_free();
+#endif
     cr_expect_eq(td_reader_finish(&r), TD_OK);
     chain_free(c);
     free(file);

@@ -6,7 +6,6 @@ from tests.lib.abi import calldata
 from tests.lib.bridge import force_withdrawal
 from tests.lib.counted import check, expect
 from tests.lib.exits import escape, rebuild, rebuild_anew, serve
-from tests.lib.geth_l1 import GethL1
 from tests.lib.governance import upgrade_contracts
 from tests.lib.network import SETTLE
 from tests.lib.proofs import finalize
@@ -16,15 +15,6 @@ from tests.lib.wallet import PAYEE
 
 CAPACITY, INTERVAL_MS = 4_000_000, 1000
 FEE_HISTORY = 10  # blocks that `cast send` asks for; a node that was away during an escape lacks those before it
-
-
-def begin(net, l1, *options):
-    """Release 0.3 cannot start geth, and 0.4 finds none beside itself."""
-    if l1 == "geth":
-        net.enter_context(GethL1(port=net.base + 9, control_port=net.base + 19))
-        for chain in net.chains:
-            chain.l1_options = ["--l1", net.l1.url]
-    net.begin("--prover", "cpu", *options, waits=True)
 
 
 class Rehearsal:

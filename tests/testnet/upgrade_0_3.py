@@ -7,11 +7,12 @@ import signal
 from tests.lib.abi import ETHER
 from tests.lib.bridge import collect, deposit, withdraw
 from tests.lib.counted import check, passed
+from tests.lib.geth_l1 import GethL1
 from tests.lib.governance import schedule, upgrade_contracts
 from tests.lib.orders import FILL_S
 from tests.lib.process import Process, run
 from tests.lib.proofs import finalize
-from tests.lib.upgrades import Rehearsal, begin
+from tests.lib.upgrades import Rehearsal
 from tests.lib.waiting import wait_for
 from tests.lib.walk import SWITCH, arguments, network, play
 from tests.lib.wallet import FRIEND, PAYEE
@@ -93,7 +94,10 @@ class Walk(Rehearsal):
 def main():
     options = arguments(__doc__, "old", "tandem", starts_geth=True, convert=SWITCH)
     with network(options) as net:
-        begin(net, options.l1)
+        if options.l1 == "geth":  # which release 0.3 cannot start
+            net.enter_context(GethL1(port=net.base + 9, control_port=net.base + 19))
+            net.l1_options = ["--l1", net.l1.url]
+        net.begin("--prover", "cpu", waits=True)
         walk = Walk(net, options.tandem)
         conversion = [walk.convert, lambda: walk.restore(options.old)] if options.convert else []
         play(walk.begin_withdrawal, walk.upgrade, walk.update, *conversion, walk.raise_version, walk.equip, walk.pay_out)

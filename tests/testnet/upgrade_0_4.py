@@ -3,6 +3,7 @@
 The other is updated and raises to protocol version 4, falls back to version 3 by an escape, and raises again. One proof
 spans both versions and pays a withdrawal. Then come an escape at version 4, a rebuild from L1 and a new era, and three
 libraries recompute the blocks' hashes."""
+import os
 import re
 
 from tests.lib import hashes
@@ -12,10 +13,11 @@ from tests.lib.bridge import claim, collect, deposit, withdraw
 from tests.lib.counted import check, expect, passed
 from tests.lib.governance import as_timelock, upgrade_contracts
 from tests.lib.network import SETTLE
+from tests.lib.paths import GETH
 from tests.lib.process import run
 from tests.lib.proofs import NO_PROVER, finalize, plan, planner
 from tests.lib.two_chains import Pair
-from tests.lib.upgrades import Rehearsal, begin
+from tests.lib.upgrades import Rehearsal
 from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
 from tests.lib.wallet import FRIEND, PAYEE, cast
@@ -141,9 +143,11 @@ class Walk(Rehearsal):
 def main():
     options = arguments(__doc__, "old", "tandem", starts_geth=True)
     hashes.install()
+    if options.l1 == "geth":  # of which release 0.4 has none in its own tree
+        os.environ["GETH"] = str(GETH)
     with network(options, Pair) as net:
-        begin(net, options.l1, "--second-profile", "single", "--filler", "off",
-              *([] if net.proves else ["--block-interval", 250]))
+        net.begin("--prover", "cpu", "--second-profile", "single", "--filler", "off",
+                  *([] if net.proves else ["--block-interval", 250]), waits=True)
         walk = Walk(net, options.tandem)
         play(walk.share_jobs, walk.separate_provers, walk.begin_withdrawal, walk.list_version_4, walk.finalize_other,
              walk.stay_at_version_3, walk.refuse_the_old_entry, walk.await_version_4, walk.fall_back,
