@@ -110,11 +110,11 @@ class Case(unittest.TestCase):
     def check_planted_faults(self):
         at, timelock = self.at, self.at["timelock"]
         grant = calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER)
-        with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 4"):
+        with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 5"):
             self.l1("anvil_setCode", STRANGER, RETURNS_TRUE)
             self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 77, STRANGER,
                                                                *[1] * 18))
-            self.l1.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 4, 77))
+            self.l1.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 5, 77))
         verifier = self.l1.address(at["verifierHub"], "programOf(uint64)", 2)
         with self.planted("verifiers: entry 3 of the hub has other keys"):
             self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 3, verifier,
