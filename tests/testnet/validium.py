@@ -247,10 +247,13 @@ class Walk:
 
 
 def main():
-    with network(arguments(__doc__, "tandem", "folder"), proves=False) as net:
-        net.begin("--prover", "cpu", "--data", "validium", "--profile", "single")
-        net.mock_verifier()
+    options = arguments(__doc__, "tandem", "folder", protocol={"type": int, "default": 4})
+    with network(options, proves=False) as net:
+        net.begin("--prover", "cpu", "--data", "validium", "--profile", "single", "--protocol",
+                  options.protocol)
         net.restart_node(0, "--mempool.idle_wait", "80ms").says("node ready")  # a batch in seconds
+        net.await_l1("its version", lambda: net.protocol() == options.protocol)  # a mock verifier would prevent a raise
+        net.mock_verifier()
         walk = Walk(net)
         play(walk.mode, lambda: committee_stops(net), walk.attested, walk.attester_keys, walk.member, walk.rewind,
              walk.new_committee, walk.snapshot, walk.verify, walk.lose_sequencer, walk.snapshot_after_escape)
