@@ -144,7 +144,7 @@ def with_version_4_unproven(walk):
 
     def raise_again():
         version, count = walk.new_era("--upgrade.version=4")
-        check(version == 3 and count > 0, f"an era at version 3 raises again, and the libraries agree on {count} blocks")
+        check(version == 3 and count > 0, f"an era raises from 3 again, and the libraries agree on {count} blocks")
     return prove_version_3, lambda: walk.escape(3), raise_again
 
 

@@ -52,6 +52,7 @@ def check_recipe(library: Library) -> None:
 @functools.cache
 def deposit_block(net) -> dict:
     """It also has a forced transaction, unless L1's finality happens to fall between the two."""
+    net.await_l1("version 4", lambda: net.protocol() == 4)
     user = net.accounts[5]
     forced = Key(user.key).signed(unsigned(net.l2.nonce(user.address), user.address, 1))
     submit(user, 1, gas=0, data=bytes.fromhex(forced[2:]))
