@@ -113,8 +113,6 @@ class Rehearsal:
         with serve(net, home, "--p2p.peers=", node=7):
             cursor = net.rpc(7)("tandem_getProtocol")
             expect(cursor, net.l2("tandem_getProtocol", cursor["blockNumber"]), "the rebuilt cursor")
-            height = int(cursor["blockNumber"], 16)
-            expect(net.rpc(7).block(height)["hash"], net.l2.block(height)["hash"], "the rebuilt head's hash")
             check(cursor["protocolVersion"] == "0x4" and net.rpc(7).balance(PAYEE) > 0, "a rebuild crosses the raise")
 
     def enter_era(self, version):

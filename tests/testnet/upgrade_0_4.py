@@ -42,9 +42,9 @@ class Walk(Rehearsal):
         new, old = (re.match(r"job \d+", run(net.tandem, "prover", "batch", home / "run", "--home", home, *flags).stdout)[0]
                     for flags in ([], ["--guest", "0.4"]))
         worker = net.other.start("prover", "work", "--home", home)
-        taken = worker.says(r"job \d+")[0]
+        worker.says(rf"{old}\b")
         worker.stop()
-        check(taken == old != new, "a worker of release 0.4 leaves the new guest's jobs to others")
+        check(not re.search(rf"{new}\b", worker.text()), "a worker of release 0.4 leaves the new guest's jobs to others")
 
     def begin_withdrawal(self):
         self.pay_backing()
