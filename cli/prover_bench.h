@@ -4,6 +4,7 @@
  * what a gas rate needs.  Planned loops tell the proving capacity. */
 #pragma once
 
+#include "base/core/versions.h"
 #include "cli/prover_internal.h"
 
 #define PROVER_BENCH_TRANSFER_GAS 21000u

@@ -92,9 +92,11 @@ static bool calls(const json_t *call, const char *function)
 
 static bool own_keys(void *ctx, enum node_guest guest, struct node_l1_keys *out)
 {
-    cr_expect_eq(guest, NODE_GUEST_NEWEST);
+    cr_expect_neq(guest, NODE_GUEST_0_2);
     (void)ctx;
     *out = (struct node_l1_keys){.whitelist.e[8].v = 7, .program.e[8].v = 7, .key_hash.b[31] = 7};
+    if (guest == NODE_GUEST_0_3)
+        out->program.e[8].v = 6;
     atomic_fetch_add(&key_computations, 1u);
     return true;
 }
@@ -312,8 +314,12 @@ Test(l1_watch, an_entry_is_usable_only_with_all_of_the_nodes_keys)
     change_entry(&listed_entry, 5, NODE_L1_VERIFIER_USABLE);
     change_entry(&council, 0, NODE_L1_VERIFIER_MISSING); /* release 0.1's contract */
     change_entry(&council, 1, NODE_L1_VERIFIER_USABLE);
+    change_entry(&entry_program, 8, NODE_L1_VERIFIER_FOREIGN);
+    change_entry(&entry_program, 6, NODE_L1_VERIFIER_USABLE);
+    UNTIL(l1->verifier(l1->ctx, 4) ==
+          NODE_L1_VERIFIER_FOREIGN); /* which 0.3's guest cannot prove */
     change_entry(&entry_disabled, 1, NODE_L1_VERIFIER_DISABLED);
-    cr_expect_eq(atomic_load(&key_computations), 1);
+    cr_expect_eq(atomic_load(&key_computations), 2, "once for each guest");
 }
 
 Test(l1_watch, a_final_block_that_changes_is_reported)

@@ -35,7 +35,8 @@ def refuse_jobs(condition):
 
 
 def last_jobs():
-    return sql("SELECT to_regclass('jobs')") and sql(f"SELECT id FROM jobs WHERE kind = {FOR_L1} ORDER BY id").split()
+    return sql("SELECT to_regclass('jobs')") and sql(
+        f"SELECT id FROM jobs WHERE kind & 255 = {FOR_L1} ORDER BY id").split()
 
 
 @unittest.skipUnless(ANVIL, NO_ANVIL)

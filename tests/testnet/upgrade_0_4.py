@@ -39,12 +39,13 @@ class Walk(Rehearsal):
         net, home = self.net, self.net.folder / "jobs"
         home.mkdir()
         write_witness(net.tandem, home / "run", 1)
-        new, old = (re.match(r"job \d+", run(net.tandem, "prover", "batch", home / "run", "--home", home, *flags).stdout)[0]
-                    for flags in ([], ["--guest", "0.4"]))
+        batch = net.tandem, "prover", "batch", home / "run", "--home", home
+        new, old = (re.match(r"job \d+", run(*batch, *flags).stdout)[0] for flags in ([], ["--guest", "0.4"]))
         worker = net.other.start("prover", "work", "--home", home)
         worker.says(rf"{old}\b")
         worker.stop()
-        check(not re.search(rf"{new}\b", worker.text()), "a worker of release 0.4 leaves the new guest's jobs to others")
+        check(not re.search(rf"{new}\b", worker.text()),
+              "a worker of release 0.4 leaves the new guest's jobs to others")
 
     def begin_withdrawal(self):
         self.pay_backing()
