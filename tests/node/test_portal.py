@@ -229,7 +229,7 @@ class Page(unittest.TestCase):
             page.fill("hash", sought)
             page.click("#find")
             page.finishes("#activity", outcome)
-        amounts = until("four amounts", lambda: len(read := list(filter(None, page.read(".item strong")))) == 4 and read)
+        amounts = until("four amounts", lambda: len(read := page.read(".item strong")) == 4 and all(read) and read)
         self.assertEqual(amounts, ["8 ETH", "7 ETH", "6 ETH", "5 ETH"])
         page.photograph("found")
 

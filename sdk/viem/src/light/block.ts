@@ -42,9 +42,9 @@ function createdBy({ members: { type, from, to, nonce } }: Transaction, status: 
 }
 
 /** Throws unless the node's answer is that receipt, under the node's name for its transaction. */
-export function checkReceipt(answer: unknown, { tandem: _, ...receipt }: Receipt, { alias }: Transaction): void {
+export function checkReceipt(answer: unknown, receipt: Receipt, { alias }: Transaction): void {
   const renamed = <T>(one: T) => ({ ...one, transactionHash: alias });
-  checkSame(answer, { ...renamed(receipt), logs: receipt.logs.map(renamed) }, "receipt");
+  checkSame(answer, { ...renamed(receipt), logs: receipt.logs.map(renamed), tandem: undefined }, "receipt");
 }
 
 export class Block {

@@ -35,7 +35,7 @@ export function check(condition: unknown, fault: string): asserts condition {
   if (!condition) throw invalid(fault);
 }
 
-/** Returns `verified`, whose strings are in lower case, and throws unless the answer has all its members alike. */
+/** Returns `verified`, whose strings are in lower case, and throws unless the answer has its defined members alike. */
 export function checkSame<const T>(answer: unknown, verified: T, name: string): T {
   if (typeof verified !== "object" || verified === null) {
     check((typeof answer === "string" ? answer.toLowerCase() : answer) === verified, `${name} is not the verified one`);
@@ -43,7 +43,8 @@ export function checkSame<const T>(answer: unknown, verified: T, name: string): 
   }
   if (Array.isArray(verified)) readList(answer, name, verified.length);
   const members = readObject(answer, name);
-  for (const [key, member] of Object.entries(verified)) checkSame(members[key], member, `${name}.${key}`);
+  for (const [key, member] of Object.entries(verified))
+    if (member !== undefined) checkSame(members[key], member, `${name}.${key}`);
   return verified;
 }
 

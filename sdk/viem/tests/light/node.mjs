@@ -67,8 +67,7 @@ async function compareBlock(client, hash) {
   const entries = without(derived, receipts).map(({ status, gasUsed, logs, contractAddress: created }, i) => {
     return { tx: without(derived, block.transactions[i]), status, gasUsed, logs, created };
   });
-  const { hash: _, transactions: __, ...header } = block,
-    mock = seal(header, entries),
+  const mock = seal(block, entries),
     unbound = ["size", "tandem", "effectiveGasPrice"];
   assert.deepEqual(without(unbound, [mock.block, mock.receipts]), without(unbound, [block, receipts]));
 }
