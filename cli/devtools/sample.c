@@ -70,12 +70,13 @@ static enum td_error run_all(struct td_bytes *out, uint64_t *units, json_t *docu
         return TD_E_NOMEM;
     node_json_init(&j, arena);
     node_blockfile_open(&file, &j, document);
-    while (node_json_ok(&j) && exec_cursor_version(&file.start) < version)
-        exec_cursor_upgrade(&file.start, &file.chain);
     const struct node_ledger_limits limits = node_blockfile_limits(&file);
     enum td_error err = node_json_ok(&j) ? node_ledger_new(&ledger, &limits) : TD_E_NOMEM;
     if (err == TD_OK) {
         err = node_blockfile_genesis(&file, &j, &ledger);
+        while (exec_cursor_version(&ledger.cursor) < version)
+            exec_cursor_upgrade(&ledger.cursor, &ledger.params);
+        exec_batch_init(&ledger.batch, &ledger.cursor);
         for (uint32_t i = 0; i < blocks && err == TD_OK; i++)
             err = run_block(&out[i], &file, &j, &ledger, i);
         *units = ledger.result.native_used;
