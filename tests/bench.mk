@@ -7,6 +7,11 @@ OLD ?=
 scale: test-build ## many cores, a large state, a long history and provers, beside release 0.3 (an hour); ARGS names parts
 	@old=$(or $(OLD),$$(tools/old_release.sh 0.3)); python3 -m tests.bench.scale $(BUILD) "$$old" $(ARGS)
 
+bench-guest: deps npm-protocols ## cells and units of the corpus beside release 0.4; ARGS=--prove adds core-seconds
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) network executor/guest/tandem-guest.elf tests/bench/guest_profile
+	@old=$(or $(OLD),$$(tools/old_release.sh 0.4)); python3 -m tests.bench.guest $(BUILD) "$$old" $(ARGS)
+
 bench-programs: deps build npm-dapps ## gas, cells and speed of native programs (minutes)
 	@ninja -C $(BUILD) tests/prover/segment/show_plans
 	@python3 -m tests.bench.programs $(BUILD) $(ARGS)

@@ -9,7 +9,7 @@
 // the pre state of the others.  The workloads of `make real-job` are recorded on anvil; they draw random addresses,
 // so compare two builds on one NAME.json, by `tandem exec block NAME.json --witness OUT`.
 //
-// With --per-gas it prints instead what swaps and a Groth16 pairing are charged, in native units a gas.
+// With --per-gas it prints instead what swaps and a Groth16 pairing are charged in version 4, in native units a gas.
 import { execFile, execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -177,7 +177,8 @@ function printPerGas() {
   console.log("| transaction | mean gas | mean native units | units a gas | of the dearest |\n| --- | --: | --: | --: | --: |");
   for (const [name, make] of Object.entries(PER_GAS)) {
     nonces = [...noncesAfterSetup];
-    const used = execute("per-gas", [make()]).receipts.map((r) => [Number(r.gasUsed), Number(r.nativeUsed)]);
+    const raises = ["0x3", "0x4"].map((version) => ({ version, endBatch: true }));
+    const used = execute("per-gas", [[], [], make()], pre, raises).receipts.map((r) => [Number(r.gasUsed), Number(r.nativeUsed)]);
     const [gas, units] = [0, 1].map((k) => used.reduce((sum, one) => sum + one[k], 0) / used.length);
     const dearest = Math.max(...used.map(([g, u]) => u / g));
     console.log(`| ${[name, gas.toFixed(0), units.toFixed(0), (units / gas).toFixed(1), dearest.toFixed(1)].join(" | ")} |`);
