@@ -145,6 +145,7 @@ PLANTED = {
     "clock_gettime": ("purity", "base/core/bad.c", "void f(void) { clock_gettime(0, 0); }\n"),
     "threads": ("purity", "consensus/bad.c", "void f(void) { pthread_mutex_lock(0); }\n"),
     "printing": ("purity", "consensus/bad.c", 'void f(void) { snprintf(0, 0, "x"); }\n'),
+    "loose_alias": ("purity", "executor/bad.c", "int f(const int __attribute__((may_alias)) *p);\n"),
     "float_type": ("purity", "executor/bad.c", "static float x;\n"),
     "double_type": ("purity", "consensus/bad.c", "static long double x;\n"),
     "float_constant": ("purity", "consensus/bad.c", "int f(int a) { return a > 1e3; }\n"),

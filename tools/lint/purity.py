@@ -26,6 +26,8 @@ WORDS = re.compile(
 CALLS = re.compile(r"\b(free|time|clock|rand|random|srand|read|write|open|close|socket|send|recv"
                    r"|sleep|abort|exit|system|fork|signal|qsort)\s*\(")
 FLOATS = re.compile(r"(?<![\w.])(?:\d+\.\d*(?:[eE][+-]?\d+)?|\.\d+|\d+[eE][+-]?\d+)[fFlL]?(?!\w)")
+# gcc ignores the attribute anywhere else, and then drops the stores that a read through the pointer needs.
+LOOSE_ALIAS = re.compile(r"^(?![ \t]*typedef\b).*\bmay_alias\b", re.M)
 SYSTEM_INCLUDE = re.compile(r"^[ \t]*#[ \t]*include[ \t]*<([^>\n]*)>", re.M)
 
 
@@ -49,6 +51,7 @@ def check(tree):
                   for m in CALLS.finditer(code) if _called(code, m)]
         found += [(m.start(), f"floating-point constant `{m[0]}` in a pure module")
                   for m in FLOATS.finditer(code)]
+        found += [(m.start(), "`may_alias` outside a typedef") for m in LOOSE_ALIAS.finditer(code)]
         found += [(m.start(), f"<{m[1]}> in a pure module")
                   for m in SYSTEM_INCLUDE.finditer(without_comments(text))
                   if m[1] not in HEADERS and (path, m[1]) not in GRANTED]
