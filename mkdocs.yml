@@ -20,33 +20,36 @@ markdown_extensions:
 plugins:
   - search: {separator: '[\s\-.,:=/()`]+'}
 nav:
-  - Home: index.md
-  - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
-  - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/fast.md,
-          use/own-tokens.md, use/ordering.md, use/encrypted.md, use/volition.md,
-          use/programs.md, use/dev.md, use/tools.md, use/portal.md, use/typescript.md, use/light-client.md,
-          use/other-rollups.md, use/libraries.md, use/exchanges.md, use/simulator.md]
-  - Operate:
-      - operate/operations.md
+  - Home: [index.md, start/install.md]
+  - Run a validator:
       - operate/run-a-validator.md
-      - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/tokens.md, operate/signer.md,
-                 operate/peers.md, operate/systemd.md, operate/containers.md, operate/proxy.md]
-      - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
-                               operate/validators.md, operate/filler.md]
-      - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/capacity.md, operate/proving.md,
-                           operate/pairing.md, operate/fleet.md, operate/gpu.md, operate/validium.md, operate/volition.md,
-                           operate/tee.md]
-      - Keep it running: [operate/watch.md, operate/alerts.md, operate/report.md, operate/dashboard.md, operate/explorer.md,
-                          {Metrics and alerts: monitoring/README.md},
-                          operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/large-state.md,
-                          operate/move.md,
-                          operate/upgrade.md, operate/troubleshooting.md]
+      - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/peers.md, operate/l1-endpoints.md,
+                 operate/services.md, operate/join.md, operate/follow.md]
+      - Keep it running: [operate/watch.md, operate/dashboard.md, operate/move.md, operate/pruning.md,
+                          operate/large-state.md, operate/upgrade.md, operate/troubleshooting.md]
+  - Local network: [start/local-network.md, start/tutorial.md, start/local-l1.md]
+  - Inject faults: [use/simulator.md, reference/scenarios.md]
+  - Build a dapp:
+      - use/dev.md
+      - Tools: [use/tools.md, use/typescript.md, use/libraries.md, use/light-client.md, use/programs.md]
+      - Move money: [use/bridge.md, use/portal.md, use/chains.md, use/fast.md, use/own-tokens.md, use/volition.md,
+                     use/exchanges.md, use/other-rollups.md]
+      - Transactions: [use/fees.md, use/ordering.md, use/encrypted.md]
+  - Launch a chain:
+      - operate/found.md
+      - Modes: [start/modes.md, operate/sequencer.md, operate/validium.md, operate/volition.md, operate/pairing.md,
+                operate/tee.md]
+      - Provers: [operate/capacity.md, operate/proving.md, operate/gpu.md]
+      - Services for users: [operate/explorer.md, operate/filler.md]
+      - Govern and recover: [use/verify.md, use/governance.md, use/escape.md, operate/rebuild.md]
   - Reference:
       - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
-                     reference/rpc.md, reference/tracing.md, reference/scenarios.md, reference/codes.md]
+                     reference/rpc.md, reference/tracing.md, {Metrics and alerts: monitoring/README.md},
+                     reference/codes.md, reference/l1-sending.md]
       - Costs and limits: [reference/limits.md, reference/native_costs.md, tests/executor/costs/prices.md,
                            reference/benchmarks.md]
-      - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, SECURITY.md]
+      - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, reference/earlier-releases.md,
+                     SECURITY.md]
   - Internals:
       - internals/architecture.md
       - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-snapshots.md,
@@ -57,8 +60,8 @@ nav:
                     internals/volition.md, internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/user-mode.md, internals/evm-tables.md,
                         internals/segments.md, internals/packing.md,
-                        internals/aggregation.md,
+                        internals/aggregation.md, internals/gpu.md,
                         internals/wrap.md, internals/checked.md, internals/settlement.md, internals/transfers.md,
                         internals/audit.md]
-      - Development: [CONTRIBUTING.md, internals/testing.md, internals/simulator.md, internals/style.md]
+      - Development: [CONTRIBUTING.md, internals/testing.md, internals/simulator.md, internals/geth.md, internals/style.md]
   - Decisions: adr/

@@ -12,7 +12,7 @@
 
 /* What the four commands ask for; each fills its own part. */
 #define IN_TOKEN                                                                                   \
-    "a key in a token stays there\nCopy it with the token's own tools; see docs/operate/tokens.md"
+    "a key in a token stays there\nCopy it with the token's own tools; see docs/operate/keys.md"
 
 struct flags {
     const char *password_file, *source_password_file;

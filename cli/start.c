@@ -98,7 +98,7 @@ static int open_key(struct starting *s, FILE *err)
         return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
                              "signer.keystore names a token, which would block the node\nRun "
                              "`tandem signer` with it, and set signer.remote here; see "
-                             "docs/operate/tokens.md");
+                             "docs/operate/keys.md");
     int code = node_home_signer(&s->cli, err, NULL, &file);
     if (code == NODE_EXIT_OK)
         code = node_home_signer_open(&s->cli, err, &file, &s->key);

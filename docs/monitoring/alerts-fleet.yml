@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "No metrics of the fleet arrive"
           description: See whether `tandem prover fleet serve` runs, and whether its job store hangs.
-          runbook: docs/operate/fleet.md#watching-it
+          runbook: docs/operate/proving.md#watch-the-fleet
       - alert: TandemFleetStoreDown
         expr: tandem_fleet_up == 0
         for: 2m
@@ -17,7 +17,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the job store cannot be read"
           description: Nothing is proven meanwhile. `tandem prover fleet status` names the cause.
-          runbook: docs/operate/fleet.md#watching-it
+          runbook: docs/operate/proving.md#watch-the-fleet
       - alert: TandemFleetNoWorkers
         expr: sum without (state) (tandem_fleet_workers{state!="gone"}) == 0
         for: 5m
@@ -25,7 +25,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: no worker is alive"
           description: Start `tandem prover work`; the exit code of the last one says why it ended.
-          runbook: docs/operate/fleet.md#keeping-it-busy
+          runbook: docs/operate/proving.md#keep-the-fleet-busy
       - alert: TandemFleetBacklog
         expr: tandem_fleet_oldest_job_seconds > 3600
         for: 5m
@@ -33,7 +33,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a job has been open for {{ $value | humanizeDuration }}"
           description: Look at `tandem prover list`. While jobs wait for a worker, more machines help.
-          runbook: docs/operate/fleet.md#keeping-it-busy
+          runbook: docs/operate/proving.md#keep-the-fleet-busy
       - alert: TandemFleetJobFailed
         expr: tandem_fleet_jobs{state="failed"} > 0
         for: 15m
@@ -48,14 +48,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a worker made a proof that does not verify"
           description: It was thrown away. `tandem prover fleet status` shows who fails; check that machine.
-          runbook: docs/operate/fleet.md#leases-and-failures
+          runbook: docs/operate/proving.md#leases-and-failures
       - alert: TandemFleetAttemptsFail
         expr: tandem_fleet_last_hour_failures{fault!="proof"} > 5
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} attempts failed in an hour ({{ $labels.fault }})"
           description: Workers die, lack memory, or run another release. Look at `tandem prover list`.
-          runbook: docs/operate/fleet.md#leases-and-failures
+          runbook: docs/operate/proving.md#leases-and-failures
       - alert: TandemFleetGpuUnusable
         expr: tandem_fleet_gpu_workers{state="unusable"} > 0
         for: 5m

@@ -23,7 +23,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has had no block for {{ $value | humanizeDuration }}"
           description: Others may go on. Look at its /readyz, then at its peers and its disk.
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemNodeSyncing
         expr: tandem_syncing == 1 unless on (instance) sum by (instance) (tandem_peers) == 0
         for: 5m
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not at a head that its peers confirm"
           description: Compare its tandem_head_height with tandem_highest_known_height, and look at its /readyz.
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemNodeDown
         # A target counts as a node if it has been one within a day, if its job is named so, or while this rule holds.
         # A node is also down if something else answers in its place.
@@ -44,7 +44,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: See whether the process runs; its exit code says why it ended.
-          runbook: docs/operate/alerts.md#a-node-does-not-answer
+          runbook: docs/operate/watch.md#a-node-does-not-answer
       - alert: TandemNodeFlaps
         # Each answer in between restarts the wait of every other rule.
         expr: changes(up[10m]) > 5 and on (job, instance) last_over_time(tandem_build_info[1h])
@@ -52,7 +52,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stopped answering three times in ten minutes"
           description: It may be restarting in a loop. Read its log.
-          runbook: docs/operate/alerts.md#a-node-does-not-answer
+          runbook: docs/operate/watch.md#a-node-does-not-answer
       - alert: TandemNodeUnlisted
         expr: last_over_time(tandem_build_info[1h]) unless on (job, instance) up
         for: 30s
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has left Prometheus's targets within the last hour"
           description: No rule watches it any more. Unless that was meant, look at the service discovery.
-          runbook: docs/operate/alerts.md#a-node-does-not-answer
+          runbook: docs/operate/watch.md#a-node-does-not-answer
       - alert: TandemNotScraped
         expr: absent(tandem_build_info)
         for: 30s
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: No node is scraped, so the other rules check nothing
           description: Add each node's ops port to Prometheus's targets.
-          runbook: docs/operate/alerts.md#a-node-does-not-answer
+          runbook: docs/operate/watch.md#a-node-does-not-answer
       - alert: TandemQuorumLost
         expr: tandem_quorum_margin < 0 unless on (instance) sum by (instance) (tandem_peers) == 0
         for: 10s
@@ -94,7 +94,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} executes {{ $value }} blocks behind what is ordered"
           description: Ordering waits at 3. The machine is too slow, or its disk is.
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemHeightsDiffer
         expr: >-
           max by (chain_id) (tandem_head_height * on (job, instance) group_left (chain_id) tandem_chain_info)
@@ -106,7 +106,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} blocks behind another node of its chain"
           description: It catches up, or cannot. Look at its /readyz.
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemRoundsTimeOut
         # A leader that is gone is skipped, which costs almost no time.  A node without its signer loses its own rounds.
         expr: >-
@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: rounds end by timeout"
           description: Leaders are slow, or links are worse than delta_ms allows.
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemNotSigning
         # Other rules cover a missing signer, and a node that gets no blocks.
         expr: >-
@@ -147,7 +147,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} missed {{ $value }} of its turns to propose"
-          runbook: docs/operate/report.md#why-a-turn-was-missed
+          runbook: docs/operate/watch.md#why-a-turn-was-missed
       - alert: TandemEquivocation
         expr: increase(tandem_equivocations_seen_total[1h]) > 0
         labels: {severity: critical}
@@ -168,7 +168,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: one block in a hundred takes over 2.5 s to become final"
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
   - name: tandem-machine
     rules:
       - alert: TandemSignerAway
@@ -180,7 +180,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is without its remote signer and signs nothing"
           description: Its /healthz says why.
-          runbook: docs/operate/signer.md#while-the-signer-is-away
+          runbook: docs/operate/keys.md#while-the-signer-is-away
       - alert: TandemDiskLow
         expr: tandem_disk_free_bytes < 4294967296
         for: 1m
@@ -202,7 +202,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: commits to disk take over 250 ms"
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemClockOff
         expr: abs(tandem_clock_skew_seconds) > 0.5
         for: 1m
@@ -210,7 +210,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: its clock is {{ $value }} s from the others'"
           description: See whether time synchronization runs.
-          runbook: docs/operate/alerts.md#a-node-is-slow-or-behind
+          runbook: docs/operate/watch.md#a-node-is-slow-or-behind
       - alert: TandemNoPeers
         # A sole sequencer that makes blocks needs none.
         expr: >-
@@ -220,7 +220,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no peers"
-          runbook: docs/operate/alerts.md#peers-and-relays
+          runbook: docs/operate/watch.md#peers-and-relays
       - alert: TandemRelayDown
         expr: tandem_p2p_relay_silence_seconds > 20
         for: 30s
@@ -228,7 +228,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not heard from its relay {{ $labels.relay }}"
           description: No peer and no health check comes from there. Look at that machine and its proxy.
-          runbook: docs/operate/alerts.md#peers-and-relays
+          runbook: docs/operate/watch.md#peers-and-relays
       - alert: TandemFramesRejected
         expr: rate(tandem_p2p_frames_rejected_total[5m]) > 1
         for: 5m
@@ -236,14 +236,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} turns away frames ({{ $labels.reason }})"
           description: A peer runs another version, or attacks.
-          runbook: docs/operate/alerts.md#peers-and-relays
+          runbook: docs/operate/watch.md#peers-and-relays
       - alert: TandemFaultsActive
         expr: sum by (instance, kind) (tandem_fault_active) > 0
         for: 1h
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }}: fault {{ $labels.kind }} has been injected for an hour"
-          runbook: docs/operate/alerts.md#peers-and-relays
+          runbook: docs/operate/watch.md#peers-and-relays
   - name: tandem-l1
     rules:
       - alert: TandemL1OriginOld
@@ -293,14 +293,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the L1 account has {{ $value | humanize }} ETH left"
           description: A proof costs about 0.3 ETH at 30 gwei. `tandem l1 status` names the account.
-          runbook: docs/operate/l1-sending.md#an-account-with-too-little-ether
+          runbook: docs/reference/l1-sending.md#an-account-with-too-little-ether
       - alert: TandemL1BalanceRunsOut
         expr: predict_linear(tandem_l1_balance_ether[6h], 172800) < 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: the L1 account is empty within two days at this rate"
-          runbook: docs/operate/l1-sending.md#an-account-with-too-little-ether
+          runbook: docs/reference/l1-sending.md#an-account-with-too-little-ether
       - alert: TandemL1Silent
         expr: tandem_l1_head_age_seconds > 300
         for: 5m

@@ -55,7 +55,7 @@ struct node_stake {
     } present, previous;
 };
 
-/* Weight that may join (docs/operate/validators.md). */
+/* Weight that may join (docs/operate/join.md). */
 struct node_allowance {
     uint64_t available, capacity; /* now; when it is full */
     uint64_t refill_s;            /* from empty to full */

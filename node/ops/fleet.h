@@ -1,4 +1,4 @@
-/* The prover fleet for scripts and for Prometheus; docs/operate/fleet.md explains each figure. */
+/* The prover fleet for scripts and for Prometheus; docs/operate/proving.md explains each figure. */
 #pragma once
 
 #include "node/ops/ops.h"

@@ -1,4 +1,4 @@
-# Tandem's Debian packages as an image; docs/operate/containers.md explains it.  The context is a checkout, or the
+# Tandem's Debian packages as an image; docs/operate/services.md explains it.  The context is a checkout, or the
 # folder in which `make deb` has left the packages:
 #
 #     docker build -t tandem -f packaging/docker/Dockerfile .

@@ -1,4 +1,4 @@
-# Gives the prover all of the host's GPUs; docs/operate/containers.md explains it.
+# Gives the prover all of the host's GPUs; docs/operate/services.md explains it.
 services:
   prover:
     environment:

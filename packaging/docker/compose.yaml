@@ -1,4 +1,4 @@
-# A validator with settlement and a prover; docs/operate/containers.md explains it.
+# A validator with settlement and a prover; docs/operate/services.md explains it.
 name: tandem
 
 x-tandem: &tandem

@@ -135,8 +135,8 @@ class Validators(Operator):
     @follows(remedy=DAMAGED)
     def test_damaged_database(self):
         node = self.all_work()
-        self.type_block("Back up", page="backup.md")
-        for heading, page in (("Restore", "backup.md"), (DAMAGED, "troubleshooting.md")):
+        self.type_block("Back up", page="move.md")
+        for heading, page in (("Restore", "move.md"), (DAMAGED, "troubleshooting.md")):
             node.stop()
             damage(self.home / "data/chain.db")
             self.assertIn("docs/operate/troubleshooting.md", self.type("tandem start", 82))

@@ -24,7 +24,7 @@ def skip(reason):
 
 class Postgres:
     """A context manager.  Where no server can be had, the whole test program is skipped.
-    With `tls` it is set up as docs/operate/fleet.md recommends: it takes nothing but TLS, and `queue` is an address that verifies it and has
+    With `tls` it is set up as docs/operate/proving.md recommends: it takes nothing but TLS, and `queue` is an address that verifies it and has
     no password, which children of this process find in a password file. `settings` are options of the server."""
 
     def __init__(self, tls=False, settings="-c fsync=off -c shared_buffers=16MB"):

@@ -82,15 +82,15 @@ class Examples(Reader):
         self.env["GOVERNOR"] = self.net.governor.address
         shutil.copy(self.net.home() / "genesis.json", self.folder)
         self.follow("use/verify.md#Verify a deployment")
-        for name in ("operate/upgrade.md#Upgrade the contracts", "operate/upgrade.md#Equip the chain"):
+        for name in ("operate/upgrade.md#Upgrade the contracts", "reference/earlier-releases.md#Equip the chain"):
             self.follow(name)
         self.env["ETH_RPC_URL"] = self.net.l1
-        self.assertRegex(self.follow("operate/upgrade.md#Where proposers send"), r"^0x\w{40}\n")
+        self.assertRegex(self.follow("reference/earlier-releases.md#Where proposers send"), r"^0x\w{40}\n")
         self.follow("use/governance.md#Schedule an operation", {ID: self.ready},
                     {"gov cancel": lambda: self.follow("operate/capacity.md#Change it")})
         self.enter(f"tandem gov schedule set-gatekeeper {self.net.governor.address} --sender proposer.json")
         self.enter(f"tandem gov execute {self.ready()} --sender payer.json")
-        self.follow("operate/validators.md#Joining", {"$VALIDATOR": ALICE})
+        self.follow("operate/join.md#Joining", {"$VALIDATOR": ALICE})
         self.assertEqual(self.net.read("registry", "admitted(address,address)", self.net.governor.address, ALICE), 1)
 
         def others_sign():

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """JSON-RPC of a real node: host names, paths, batches, binary frames, the mempool over a restart, and nginx with the
-configuration of docs/operate/proxy.md. Usage: test_rpc_served.py TANDEM"""
+configuration of docs/operate/follow.md. Usage: test_rpc_served.py TANDEM"""
 import itertools
 import json
 import os
@@ -233,7 +233,7 @@ class Served(unittest.TestCase):
 
     @unittest.skipIf(NGINX is None, "no nginx (Debian: apt-get install nginx)")
     def test_nginx_as_the_manual_configures_it(self):
-        page = (ROOT / "docs/operate/proxy.md").read_text()
+        page = (ROOT / "docs/operate/follow.md").read_text()
         toml, site = (re.search(f"```{language}\n(.*?)```", page, re.S)[1] for language in ("toml", "nginx"))
         (self.home / "tandem.toml").write_text(toml)
         self.start(*self.make_validator())

@@ -1,5 +1,5 @@
 """A model of a card's time for the commands that gpu_record has noted. No device has confirmed it.
-docs/operate/gpu.md explains its assumptions."""
+docs/internals/gpu.md explains its assumptions."""
 import collections
 import dataclasses
 import math
