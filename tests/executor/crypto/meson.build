@@ -17,7 +17,7 @@ endforeach
 # What a guest with chips has, with the emulator's arithmetic for its calls.
 crypto_as_guest = declare_dependency(compile_args: ['-O2', '-DTD_PORTABLE_ONLY', '-DTD_CHIPS'],
   link_whole: static_library('crypto_as_guest', 'modular_calls.c', '../../../executor/rv32/modular.c',
-    chips_src, crypto_curves, crypto_modexp,
+    modular_chips_src, crypto_curves, crypto_modexp,
     c_args: ['-O2', '-DTD_PORTABLE_ONLY', '-DTD_CHIPS'], include_directories: root, build_by_default: false))
 foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
   programs = [executable('test_executor_' + unit, 'test_' + unit + '.c',
