@@ -144,6 +144,7 @@ static void ask_payload(struct bft_replica *r, const struct plan *plan)
     fx->u.make.prev_hash = p->filler ? p->prev_hash : plan->parent->hash;
     fx->u.make.stale = origin_stale(r, plan->parent);
     fx->u.make.after_timeout = r->entry.kind == BFT_ENTRY_TC;
+    fx->u.make.raises = plan->raise;
     fx->u.make.empty = plan->raise || fx->u.make.stale;
     fx->u.make.origin_age_ms = timestamp_after(r, plan->parent) - plan->parent->state.origin_ts;
     fx->u.make.advance_origin = r->cfg.has_l1 && !plan->with_tc && h % TD_ORIGIN_INTERVAL == 0;

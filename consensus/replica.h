@@ -275,9 +275,10 @@ struct bft_effect {
             uint64_t epoch, round, height;
             struct td_hash prev_hash;
             uint32_t version; /* of the block: its payload is judged by these rules */
-            bool empty; /* no entries: the L1 origin is too old, or the block is a raise  [P-7.4,
-                           P-16.4] */
-            bool stale; /* ... for the first of these reasons */
+            bool empty;  /* no entries: the L1 origin is too old, or the block is a raise  [P-7.4,
+                            P-16.4] */
+            bool stale;  /* ... for the first of these reasons */
+            bool raises; /* ... for the second, unless it has to open envelopes */
             bool after_timeout;     /* the round was entered by a TC */
             uint64_t origin_age_ms; /* now, unless it advances */
             bool advance_origin;    /* the origin may advance in this block */

@@ -515,8 +515,11 @@ static bool make(struct node_shell *s, const struct bft_effect *fx, bool wait)
     const bool opens = l->u.built.opens = duty == BFT_DUTY_OPEN;
     if (opens && !shell_l1_admits(s, l->u.built.origin.deposit_count))
         l->u.built.origin = fx->u.make.parent_origin; /* by which the duty was judged */
+    struct bft_effect asked = *fx;
+    if (opens && fx->u.make.raises) /* the raise waits, so the block has its parent's version */
+        asked.u.make.version--;
     if (opens || (duty != BFT_DUTY_WAIT && !fx->u.make.empty && a.known))
-        take(s, &a, fx, duty, &l->u.built);
+        take(s, &a, &asked, duty, &l->u.built);
     l->u.built.filler = duty == BFT_DUTY_WAIT || (opens && l->u.built.tx_count == 0);
     if (wait && l->u.built.tx_count == 0) {
         free(l);

@@ -273,6 +273,25 @@ Test(shell_envelopes, only_the_due_plaintexts_follow_also_after_a_restart_and_ov
     cr_expect(status(0).opened == 2 && status(0).voided == 1 && status(0).lapsed == 0);
 }
 
+Test(shell_envelopes, a_block_that_opens_instead_of_raising_has_its_parent_s_payload_root)
+{
+    stall();
+    whisper(2);
+    whisper(3);
+    UNTIL(vote_on("2ab") == BFT_CONSENT_GIVEN);
+    struct node_shell *s = node(0);
+    const struct bft_effect fx = {.u.make = {.epoch = s->view.epoch,
+                                             .height = s->final + 1u,
+                                             .prev_hash = s->view.final_hash,
+                                             .version = 4,
+                                             .empty = true,
+                                             .raises = true}};
+    cr_assert(shell_make_now(s, &fx, false));
+    const struct shell_payload *built = shell_payload_of(s, &s->built_root);
+    cr_expect_eq(built->count, 3);
+    cr_expect_eq(built->root_version, 3);
+}
+
 Test(shell_envelopes, shares_that_have_left_are_sent_again_however_old_the_origin_is)
 {
     stall();
