@@ -23,7 +23,7 @@
 #define CATCH_UP_SYNCS 64u   /* about so many does it make until then */
 #define CATCH_UP_READS 2048u /* and so many reads, after a restart on the way */
 #define FAILING_READS 16u
-#define OLD_NODES 0xCu /* n2 and n3 */
+#define RAISE_SYNCS 256u /* about so many does a node make until a batch has the new version */
 #define SECOND_CHAIN "chain = 2\nnodes = \"n0\"\n"
 #define NO_SERVICE UINT32_MAX
 
@@ -42,6 +42,7 @@ struct generator {
     bool needs_n0;        /* no quorum forms without it */
     uint32_t epoch;       /* its blocks; 0: no run reaches its end */
     struct target target; /* of the latest fault that had one */
+    uint32_t old_nodes;   /* which begin with another release */
     uint32_t spared;      /* nodes that the fault which is being written leaves out */
     bool keeps_target;    /* for the fault that is being written */
     bool aims_at_second;  /* faults of nodes hit the second chain's sequencer */
@@ -49,15 +50,22 @@ struct generator {
 
 const char *hunt_mode_name(enum hunt_mode mode)
 {
-    static const char *const NAMES[HUNT_MODES] = {"plain",     "single", "validium", "volition",
-                                                  "encrypted", "chains", "log",      "prune",
-                                                  "join",      "old"};
+    static const char *const NAMES[HUNT_MODES] = {"plain",     "single",     "validium", "volition",
+                                                  "encrypted", "chains",     "log",      "prune",
+                                                  "join",      "activation", "old"};
     return NAMES[mode];
 }
 
 static uint32_t below(struct generator *g, uint32_t bound)
 {
     return (uint32_t)td_rng_below(&g->rng, bound);
+}
+
+static void write_set(struct generator *g, const char *key, uint32_t set)
+{
+    fprintf(g->out, "%s = \"", key);
+    for (; set != 0; set &= set - 1u)
+        fprintf(g->out, "n%d%s", __builtin_ctz(set), (set & (set - 1u)) != 0 ? "," : "\"\n");
 }
 
 /* ---- the network and its users */
@@ -84,7 +92,13 @@ static void write_network(struct generator *g)
     g->needs_n0 = mode == HUNT_SINGLE || (mode != HUNT_JOIN && below(g, 3) == 0);
     if (g->needs_n0 && mode != HUNT_SINGLE)
         fputs("stake = \"2,1,1,1\"\n", g->out);
-    if (mode != HUNT_SINGLE && mode != HUNT_OLD && below(g, 2) == 0) {
+    if (mode == HUNT_OLD)
+        g->old_nodes = 1u << 2 | 1u << 3;
+    if (mode == HUNT_ACTIVATION && g->recipe->old[0] != '\0')
+        g->old_nodes = 1u << 3;
+    if (mode == HUNT_OLD || mode == HUNT_ACTIVATION)
+        fputs("protocol = 3\n", g->out);
+    if (mode != HUNT_SINGLE && g->old_nodes == 0 && below(g, 2) == 0) {
         fputs("signers = \"n3\"\n", g->out);
         add_service(g, "signer3");
     }
@@ -105,8 +119,10 @@ static void write_network(struct generator *g)
         fputs("followers = 1\n\n[[node]]\noptions = [\"storage.snapshot_blocks=16\"]\n"
               "\n[[node]]\nnodes = \"n1,n2,n3,n4\"\noptions = [\"storage.prune=32\"]\n",
               g->out);
-    if (mode == HUNT_OLD)
-        fprintf(g->out, "\n[[node]]\nnodes = \"n2,n3\"\nprogram = '%s'\n", g->recipe->old);
+    if (g->old_nodes != 0) {
+        fprintf(g->out, "\n[[node]]\nprogram = '%s'\n", g->recipe->old);
+        write_set(g, "nodes", g->old_nodes);
+    }
 }
 
 static void write_user(struct generator *g, const char *does)
@@ -135,14 +151,7 @@ static void begin_fault(struct generator *g, const char *kind, uint32_t at_ms, u
     fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nfor = \"%" PRIu32 "ms\"\nkind = \"%s\"\n",
             at_ms, for_ms, kind);
     /* Another release's mistakes with failing calls are known, and cannot be mended. */
-    g->spared = g->recipe->mode == HUNT_OLD && strcmp(kind, "io") == 0 ? OLD_NODES : 0;
-}
-
-static void write_set(struct generator *g, const char *key, uint32_t set)
-{
-    fprintf(g->out, "%s = \"", key);
-    for (; set != 0; set &= set - 1u)
-        fprintf(g->out, "n%d%s", __builtin_ctz(set), (set & (set - 1u)) != 0 ? "," : "\"\n");
+    g->spared = strcmp(kind, "io") == 0 ? g->old_nodes : 0;
 }
 
 /* One node, all of them, or any set. */
@@ -541,6 +550,34 @@ static void write_ending(struct generator *g, uint32_t end_ms)
         write_lost_chain(g, end_ms);
 }
 
+static void write_upgrade(struct generator *g, uint32_t node, uint32_t at_ms)
+{
+    fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nkind = \"upgrade\"\n", at_ms);
+    write_set(g, "nodes", 1u << node);
+}
+
+/* Three validators consent to protocol version 4 when they next start, the last by `at_ms`.  The
+ * power fails while the chain changes over, and the fourth is updated only afterwards. */
+static void write_activation(struct generator *g, uint32_t at_ms, uint32_t end_ms)
+{
+    static const char *const HAS_VERSION =
+        "tandem status --json | grep -q '\"protocol\": *{ *\"version\": *";
+    fprintf(g->out,
+            "\n[[command]]\nname = \"consent\"\nat = \"setup\"\ntimeout = \"3m\"\nrun = \"\"\"\n"
+            "until %s3'; do sleep 1; done\n"
+            "cd $TANDEM_TESTNET && sed -i 's/^version = 3$/version = 4/' n[012]/tandem.toml\n"
+            "sync n[012] n[012]/tandem.toml\"\"\"\n"
+            "\n[[command]]\nname = \"version-4\"\nnode = \"n3\"\nat = \"end\"\n"
+            "run = \"\"\"%s4'\"\"\"\n",
+            HAS_VERSION, HAS_VERSION);
+    for (uint32_t node = 0; node < VALIDATORS - 1u; node++)
+        write_upgrade(g, node, node == 0 ? at_ms : below(g, at_ms + 1u));
+    begin_fault(g, "power", at_ms + 1000u, 3u * LONGEST_MS);
+    write_nodes(g);
+    write_call(g, "sync", RAISE_SYNCS);
+    write_upgrade(g, VALIDATORS - 1u, at_ms + below(g, end_ms - at_ms));
+}
+
 /* What makes a mode's special code run. */
 static void write_mode_steps(struct generator *g)
 {
@@ -556,8 +593,9 @@ static void write_mode_steps(struct generator *g)
         fputs("nodes = \"n4\"\n", g->out);
         write_call(g, "sync", EPOCH_SYNCS);
     } else if (g->recipe->mode == HUNT_OLD) {
-        fprintf(g->out, "\n[[fault]]\nat = \"%" PRIu32 "ms\"\nkind = \"upgrade\"\nnodes = \"n2\"\n",
-                below(g, ms));
+        write_upgrade(g, 2, below(g, ms));
+    } else if (g->recipe->mode == HUNT_ACTIVATION) {
+        write_activation(g, below(g, ms / 2u), ms);
     }
 }
 

@@ -11,7 +11,8 @@
 #define HUNT_CHECK_BYTES 96u
 #define HUNT_FAILURES_MAX 24u
 #define HUNT_STRIKES_MAX 64u
-#define HUNT_MODE_NAMES "plain single validium volition encrypted chains log prune join old"
+#define HUNT_MODE_NAMES                                                                            \
+    "plain single validium volition encrypted chains log prune join activation old"
 
 enum hunt_mode {
     HUNT_PLAIN,
@@ -23,6 +24,7 @@ enum hunt_mode {
     HUNT_LOG,
     HUNT_PRUNE,
     HUNT_JOIN,
+    HUNT_ACTIVATION,
     HUNT_OLD, /* last, since it needs another release's program */
     HUNT_MODES,
 };
@@ -33,7 +35,7 @@ struct hunt_recipe {
     uint64_t seed;
     enum hunt_mode mode;
     uint32_t faults, seconds; /* so many in so long */
-    const char *old;          /* for HUNT_OLD: the absolute path of that program */
+    const char *old;          /* the absolute path of another release's program, or "" */
 };
 
 const char *hunt_mode_name(enum hunt_mode mode);
