@@ -50,7 +50,7 @@ def compare_with_anvil(network: Network, results: list[Any]) -> None:
 
 
 def main() -> None:
-    options = arguments(__doc__, "tandem", "folder", protocol={"type": int, "choices": (2, 3), "default": 3},
+    options = arguments(__doc__, "tandem", "folder", protocol={"type": int, "choices": (2, 3, 4), "default": 4},
                         only={"choices": REQUIRED, "help": "run one suite"})
     suites = [options.only] if options.only else list(REQUIRED)
     network = Network(options.tandem, options.folder, l1=options.l1)

@@ -47,11 +47,11 @@ def with_old_nodes(name, folder) -> pathlib.Path:
 class Scenarios(unittest.TestCase):
     """One case per file."""
 
-    def play(self, name, *flags):
+    def play(self, file, *flags):
+        name = file.stem
         with tempfile.TemporaryDirectory() as folder:
             junit = pathlib.Path(folder) / "out.xml"
             began = time.monotonic()
-            file = with_old_nodes(name, pathlib.Path(folder)) if OLD else SCENARIOS / f"{name}.toml"
             done = tandem("testnet", "run", file, *flags, "--junit", junit,
                           *["--l1", L1] * (L1 == "geth"), timeout=2400 if name in GROUPS["l1"] else 300)
             print(f"{name}: exit {done.returncode} in {time.monotonic() - began:.1f} s;",
@@ -75,10 +75,11 @@ def add(name):
             self.skipTest("its faults need the simulator")
         if name == "l1_repriced" and not (ROOT / "tests/hardhat/node_modules/hardhat").exists():
             self.skipTest("no Hardhat here (make npm-hardhat)")
+        file = with_old_nodes(name, self.enterContext(scratch())) if OLD else SCENARIOS / f"{name}.toml"
         for seed in range(1, SEEDS + 1):
-            self.assertEqual(*(digest(self.play(name, "--virtual", "--seed", seed)) for _ in range(2)), f"seed {seed}")
+            self.assertEqual(*(digest(self.play(file, "--virtual", "--seed", seed)) for _ in range(2)), f"seed {seed}")
         if not SEEDS:
-            self.play(name, "--seed", 7)
+            self.play(file, "--seed", 7)
     setattr(Scenarios, f"test_{name}", case)
 
 
