@@ -66,8 +66,8 @@ static inline uint32_t exec_time_units_skipped(uint32_t version)
 #define EXEC_DATA_TARGET_MIN (UINT64_C(1) << 10)   /* likewise */
 #define EXEC_TARGET_MAX (UINT64_C(1) << 40)        /* no sum or product of the rules wraps */
 #define EXEC_DATA_TARGET_UPGRADED (UINT64_C(32) << 10)
-/* A new chain's: 1,000 plain transfers to new accounts (at most 28,000 units, 132 bytes) stay below both,
- * and so do 40 Uniswap swaps; 30 M gas of transfers stay below the threshold. */
+/* A new chain's: 1,000 plain transfers to new accounts (at most 28,000 units, 132 bytes) stay below
+ * both, and so do 40 Uniswap swaps; 30 M gas of transfers stay below the threshold. */
 #define EXEC_NATIVE_TARGET_DEFAULT UINT64_C(80000000)
 #define EXEC_DATA_TARGET_DEFAULT (UINT64_C(192) << 10)
 

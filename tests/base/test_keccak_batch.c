@@ -41,5 +41,9 @@ Test(keccak_batch, the_payload_root_is_that_of_the_scalar_code)
         memcpy(scratch, hashes, sizeof scratch);
         td_payload_root_batch(&in_place, scratch, scratch, count, TD_PROTOCOL_FIRST);
         cr_assert(td_hash_eq(&got, &want) && td_hash_eq(&in_place, &want), "%u", count);
+        td_payload_root(&want, scratch, hashes, count, TD_PROTOCOL_EXECUTION_HASH);
+        memcpy(scratch, hashes, sizeof scratch);
+        td_payload_root_batch(&got, scratch, scratch, count, TD_PROTOCOL_EXECUTION_HASH);
+        cr_assert(td_hash_eq(&got, &want), "%u, flat", count);
     }
 }

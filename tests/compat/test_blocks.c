@@ -88,7 +88,8 @@ Test(blocks, are_bit_for_bit_what_the_release_executed)
 #ifdef TD_GUESTS
         struct guest_outcome outcome;
         uint64_t clks;
-        cr_assert(released_agree(&outcome, &clks, c), "the guests on block %u", block);
+        const struct released_run run = released_run_of(c);
+        cr_assert(released_agree(&outcome, &clks, &run), "the guests on block %u", block);
 #endif
     }
 #ifdef TD_GUESTS

@@ -160,8 +160,12 @@ Test(header, payload_root_matches_the_reference)
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         for (uint32_t k = 0; k < 1000; k++)
             txs[k] = fx_hash("tx", k);
-        bft_payload_root(&got, scratch, txs, CASES[i].count, TD_PROTOCOL_FIRST);
-        reference_expect(CASES[i].name, &got);
+        for (uint32_t version = 1; version <= BFT_VERSION_KNOWN; version++) {
+            char name[32];
+            snprintf(name, sizeof name, "%s%s", version < 4 ? "" : "flat_", CASES[i].name);
+            bft_payload_root(&got, scratch, txs, CASES[i].count, version);
+            reference_expect(name, &got);
+        }
         bft_payload_root(&got, txs, txs, CASES[i].count, TD_PROTOCOL_FIRST); /* in place */
         reference_expect(CASES[i].name, &got);
     }

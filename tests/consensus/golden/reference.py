@@ -107,6 +107,10 @@ def payload_root(hashes):
     return keccak(b"\2", u(len(hashes), 4), row[0])
 
 
+def flat_payload_root(hashes):
+    return keccak(b"\3", u(len(hashes), 4), *hashes) if hashes else bytes(32)
+
+
 def entries(count):
     """(address, key, stake) of the fixture's validators, by address."""
     return sorted((h("validator", i)[:20], b"\2" + h("key", i), 100 + i) for i in range(count))
@@ -164,6 +168,7 @@ def lines():
         yield f"header_{filler}{end_batch}", keccak(b"TandemHeader1", header(filler, end_batch))
     for count in (0, 1, 2, 3, 5, 8, 1000):
         yield f"payload_{count}", payload_root([h("tx", i) for i in range(count)])
+        yield f"flat_payload_{count}", flat_payload_root([h("tx", i) for i in range(count)])
     yield "result", keccak(u(68, 8), block, *(h(n, 68) for n in ("state", "receipts", "messages", "da", "priority")),
                            u(123456789, 8))
     for count in (1, 7, 256):

@@ -1,5 +1,6 @@
 #include "tests/executor/block/bed_v2.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/host/mem.h"
@@ -39,6 +40,14 @@ void bed_start(void)
     bed_send(6, 0x51, 50000);
     bed_block(true);
     bed->version = 2;
+}
+
+void bed_raise_to_newest(void)
+{
+    while (exec_cursor_version(&bed->l.cursor) < EXEC_VERSION_MAX) {
+        bed->version = exec_cursor_version(&bed->l.cursor) + 1u;
+        bed_block(true);
+    }
 }
 
 struct td_addr bed_contract(uint64_t at, const char *text)
@@ -85,6 +94,11 @@ enum td_error bed_replay(void)
     struct exec_statement got, want = chain_run_statement(bed);
     enum td_error err = exec_run(&got, words, count, &memory);
     cr_expect(err != TD_OK || memcmp(&got, &want, sizeof got) == 0);
+    uint32_t *rewritten = chain_rewrite(words, &count, true);
+    const bool accepted = rewritten != NULL && exec_run(&got, rewritten, count, &memory) == TD_OK;
+    cr_expect_eq(accepted, err == TD_OK, "rewritten");
+    cr_expect(!accepted || memcmp(&got, &want, sizeof got) == 0, "rewritten");
+    free(rewritten);
     return err;
 }
 

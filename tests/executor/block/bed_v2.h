@@ -16,7 +16,11 @@ void bed_close(void);
 /* Genesis; a chain of version 1 then runs one batch, and its next block raises the version. */
 void bed_start(void);
 
-/* A test on a new chain and on an upgraded one, which the file's open_bed(bool upgraded) opens. */
+/* Raises a chain that has started to the newest version, in empty batches. */
+void bed_raise_to_newest(void);
+
+/* A test on a new chain, on an upgraded one, and on one of the newest version.  The file's
+ * open_bed(bool upgraded) opens them. */
 #define BED_TEST(suite, name)                                                                      \
     static void suite##_##name(void);                                                              \
     Test(suite, name##_on_a_new_chain, .fini = bed_close)                                          \
@@ -27,6 +31,12 @@ void bed_start(void);
     Test(suite, name##_after_an_upgrade, .fini = bed_close)                                        \
     {                                                                                              \
         open_bed(true);                                                                            \
+        suite##_##name();                                                                          \
+    }                                                                                              \
+    Test(suite, name##_in_the_newest_version, .fini = bed_close)                                   \
+    {                                                                                              \
+        open_bed(false);                                                                           \
+        bed_raise_to_newest();                                                                     \
         suite##_##name();                                                                          \
     }                                                                                              \
     static void suite##_##name(void)
@@ -44,6 +54,7 @@ void bed_inbox(struct exec_inbox_op op);
 
 /* Execute and keep the payload.  The run since genesis or the last call must state the same. */
 void bed_block(bool end_batch);
+/* Runs that run as it is and rewritten, which must come to the same. */
 enum td_error bed_replay(void);
 /* Takes its place, unless NULL. */
 extern enum td_error (*bed_replayer)(void);

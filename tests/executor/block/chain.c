@@ -232,6 +232,8 @@ static void keep(struct chain *c)
 
 void chain_block(struct chain *c, bool end_batch)
 {
+    if (c->before_block != NULL)
+        c->before_block(c);
     must(chain_try(c, end_batch));
     keep(c);
 }
@@ -271,16 +273,25 @@ const uint32_t *chain_run_words(struct chain *c, size_t *count)
     return c->l.writer.words;
 }
 
-uint32_t *chain_run_rewritten(struct chain *c, size_t *count, bool always_batch)
+uint32_t *chain_rewrite(const uint32_t *words, size_t *count, bool always_batch)
 {
-    const uint32_t *words = chain_run_words(c, count);
     struct exec_run_writer w;
     exec_run_writer_init(&w, NULL, 0);
-    TD_ASSERT(exec_run_rewrite(&w, words, *count, always_batch) == TD_E_NOSPACE);
+    const enum td_error err = exec_run_rewrite(&w, words, *count, always_batch);
+    if (err == TD_E_CORRUPT)
+        return NULL;
+    TD_ASSERT(err == TD_E_NOSPACE);
     exec_run_writer_init(&w, malloc(4u * w.need), w.need);
     must(exec_run_rewrite(&w, words, *count, always_batch));
     *count = w.need;
     return w.words;
+}
+
+uint32_t *chain_run_rewritten(struct chain *c, size_t *count, bool always_batch)
+{
+    uint32_t *words = chain_rewrite(chain_run_words(c, count), count, always_batch);
+    TD_ASSERT(words != NULL);
+    return words;
 }
 
 struct exec_statement chain_run_statement(struct chain *c)

@@ -20,6 +20,8 @@ struct chain {
     bool era_start;        /* the next header has that flag */
     uint8_t hint_salt;     /* versioned hashes are made up from the chunk and this */
     bool running;          /* blocks are collected into a run */
+    /* Or NULL.  chain_block calls it first, when the payload is complete. */
+    void (*before_block)(struct chain *c);
 };
 
 struct chain *chain_new(void);
@@ -73,6 +75,8 @@ void chain_run_begin(struct chain *c);
 const uint32_t *chain_run_words(struct chain *c, size_t *count);
 /* The same words after exec_run_rewrite; the caller frees them. */
 uint32_t *chain_run_rewritten(struct chain *c, size_t *count, bool always_batch);
+/* Does the same for any words, or returns NULL if they are no run. */
+uint32_t *chain_rewrite(const uint32_t *words, size_t *count, bool always_batch);
 /* What the run must state. */
 struct exec_statement chain_run_statement(struct chain *c);
 

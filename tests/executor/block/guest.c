@@ -102,6 +102,25 @@ struct guest_outcome guest_run(const struct guest *g, const uint32_t *words, siz
     return o;
 }
 
+struct guest_outcome guest_run_both_forms(const struct guest *g, struct chain *c, bool scan)
+{
+    size_t count;
+    const uint32_t *words = chain_run_words(c, &count);
+    const struct exec_statement want = chain_run_statement(c);
+    const struct guest_outcome archived = guest_run(g, words, count, scan);
+    if (!guest_states(&archived, &want))
+        return archived;
+    uint32_t *rewritten = chain_run_rewritten(c, &count, true);
+    struct guest_outcome o = guest_run(g, rewritten, count, scan);
+    free(rewritten);
+    if (archived.ram_top > o.ram_top)
+        o.ram_top = archived.ram_top;
+    if (archived.units > o.units &&
+        !td_protocol_has_signature_batches(exec_cursor_version(&c->l.cursor)))
+        o.units = archived.units;
+    return o;
+}
+
 bool guest_refuses(const struct guest_outcome *o)
 {
     /* The program traps; a chip refuses a word that is no element, or a point that is none. */

@@ -31,6 +31,10 @@ void guest_load(struct guest *g, const char *path);
 void guest_free(struct guest *g);
 struct guest_outcome guest_run(const struct guest *g, const uint32_t *words, size_t count,
                                bool scan);
+/* Runs the chain's run as the archive has it, and rewritten with a batch of signatures.  Returns
+ * an outcome that lacks the chain's statement if there is one.  Otherwise `ram_top` is the greater
+ * of the two, and so are the units, except that version 4's prices are for rewritten runs alone. */
+struct guest_outcome guest_run_both_forms(const struct guest *g, struct chain *c, bool scan);
 /* Did it stop as on a false input, rather than by a fault of its own? */
 bool guest_refuses(const struct guest_outcome *o);
 /* Did it halt, with the digest of this statement? */

@@ -29,10 +29,19 @@ if guest_images.has_key('tandem-guest')
   test('executor_guest_volition', volition, suite: ['unit', 'executor', 'once'], timeout: 120,
     env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])
 
+  test('executor_guest_volition_newest', volition, suite: ['unit', 'executor', 'once'], timeout: 120,
+    env: {'TD_GUEST': guest_images['tandem-guest'].full_path(), 'TD_NEWEST': '1'}, depends: guest_images['tandem-guest'])
+
   run_codes = executable('test_executor_run_codes', 'test_run_codes.c', 'bed_v2.c', link_with: evm_world,
     dependencies: [guest_fixture, criterion])
   test('executor_run_codes', run_codes, suite: ['unit', 'executor'], env: test_env, timeout: 120)
   test('executor_guest_run_codes', run_codes, suite: ['unit', 'executor', 'once'], timeout: 120,
+    env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])
+
+  test('executor_guest_version_4',
+    executable('test_executor_version_4', 'test_execution_hash.c', 'test_hints.c', 'test_shared_reads.c',
+      'edited_run.c', 'bed_v2.c', link_with: evm_world, dependencies: [guest_fixture, criterion]),
+    suite: ['unit', 'executor', 'once'], timeout: 120,
     env: {'TD_GUEST': guest_images['tandem-guest'].full_path()}, depends: guest_images['tandem-guest'])
 
   # Each meter's worst case, in blocks of 2 M gas; `make worst-cases` has 100 M.
@@ -58,7 +67,7 @@ if guest_images.has_key('tandem-guest')
   # 1,000 blocks natively and in the emulator, in runs of ten.
   guest_blocks = executable('test_guest_blocks', 'test_guest_blocks.c', dependencies: guest_fixture)
   test('executor_guest_blocks', guest_blocks,
-    args: [guest_images['tandem-guest'], '1000', '10', '1', '3'], suite: ['unit', 'executor'],
+    args: [guest_images['tandem-guest'], '1000', '10', '1', '4'], suite: ['unit', 'executor'],
     env: test_env, timeout: 300)
   # Two listed guests that differ on a version would let anybody freeze a chain.
   foreach version, image : guest_released

@@ -8,6 +8,8 @@
 #include "tests/executor/block/bed_v2.h"
 
 #define CHUNKS_MAX 4u
+#define VERSION (bed->version != 0 ? bed->version : 2u)
+#define CURSOR_BYTES exec_cursor_bytes(VERSION)
 
 /* All that the open batch has published. */
 static uint8_t data[CHUNKS_MAX * EXEC_CHUNK_BYTES];
@@ -123,12 +125,12 @@ static void expect_records(size_t bytes)
     }
     cr_expect(td_hash_eq(&da_on, &bed->l.result.da_on));
     struct td_hash state;
-    td_keccak256(&state, data + bytes - exec_cursor_bytes(2), exec_cursor_bytes(2));
+    td_keccak256(&state, data + bytes - CURSOR_BYTES, CURSOR_BYTES);
     cr_expect(td_hash_eq(&state, &bed->l.batch.post_state), "the data ends with the cursor");
 }
 
 /* The last block is empty: one byte and the cursor. */
-#define LAST_BLOCK_BYTES (1u + exec_cursor_bytes(2))
+#define LAST_BLOCK_BYTES (1u + CURSOR_BYTES)
 
 static void batch_of(size_t bytes)
 {
@@ -173,15 +175,15 @@ BED_TEST(data, one_block_closes_several_chunks_and_its_messages_can_be_read_back
 
     struct exec_messages tree = {.count = 0};
     struct td_hash hash;
-    td_reader_init(&r, data, data_bytes - exec_cursor_bytes(2));
-    cr_expect_eq(td_get_u8(&r), 2);
+    td_reader_init(&r, data, data_bytes - CURSOR_BYTES);
+    cr_expect_eq(td_get_u8(&r), VERSION);
     for (uint32_t b = 0; b < 3; b++) {
-        exec_data_frame(&r, 2, &frame);
+        exec_data_frame(&r, VERSION, &frame);
         cr_expect_eq(frame.diff.len > EXEC_DIFF_NOTHING_BYTES, b == 1);
         td_reader_init(&list, frame.messages.ptr, frame.messages.len);
         for (uint32_t i = 0; i < frame.message_count; i++) {
             struct exec_l1_message m;
-            exec_data_message(&list, 2, &m);
+            exec_data_message(&list, VERSION, &m);
             exec_message_leaf(&hash, bed->l.params.chain_id, batch, i, &m.sender, m.payload);
             cr_assert(exec_messages_add(&tree, &hash));
         }
@@ -197,8 +199,7 @@ BED_TEST(data, the_cursor_is_enough_to_go_on_from)
     uint8_t again[EXEC_CURSOR_BYTES_MAX];
     bed_send(0, 0x61, 21000);
     block(true);
-    const struct td_bytes bytes =
-        td_bytes_of(data + data_bytes - exec_cursor_bytes(2), exec_cursor_bytes(2));
+    const struct td_bytes bytes = td_bytes_of(data + data_bytes - CURSOR_BYTES, CURSOR_BYTES);
     cr_assert_eq(exec_cursor_decode(&read, bytes), TD_OK);
     cr_expect_eq(read.ts_ms, bed->l.cursor.ts_ms);
     cr_expect(exec_u256_eq(&read.base_fee, &bed->l.cursor.base_fee));
@@ -215,7 +216,7 @@ Test(data, a_cursor_has_one_encoding_in_each_version)
 {
     struct exec_cursor c = {.leaf_count = 3, .number = 9, .epoch = 1}, read;
     uint8_t bytes[EXEC_CURSOR_BYTES_MAX], again[EXEC_CURSOR_BYTES_MAX];
-    for (uint32_t version = 1; version <= 2; version++) {
+    for (uint32_t version = 1; version <= EXEC_VERSION_MAX; version++) {
         const size_t len = exec_cursor_encode(bytes, &c);
         cr_assert_eq(exec_cursor_decode(&read, td_bytes_of(bytes, len)), TD_OK);
         cr_expect(read.number == 9 && exec_cursor_version(&read) == version);
@@ -228,7 +229,10 @@ Test(data, a_cursor_has_one_encoding_in_each_version)
                 cr_expect_eq(read.number, 0);
             bytes[i] ^= 0x80;
         }
-        exec_cursor_start_v2(&c, 1u << 20, 1u << 20);
+        if (version == 1)
+            exec_cursor_start_v2(&c, 1u << 20, 1u << 20);
+        else if (version < EXEC_VERSION_MAX)
+            exec_cursor_upgrade(&c, &(struct exec_chain){0});
     }
 }
 

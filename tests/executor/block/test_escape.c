@@ -55,10 +55,11 @@ BED_TEST(escape, a_batch_takes_the_rounds_entries_and_publishes_nothing)
     const struct exec_round round = {ROUND_TIME, 3};
     const struct exec_result *r = &bed->l.result;
     const uint64_t first = bed->l.cursor.number + 1u, batch = bed->l.batch.number;
+    const uint32_t version = bed->version != 0 ? bed->version : 2u;
     for (uint64_t i = 0; i < 3; i++) {
         escape(&round, deposit(i));
         const uint8_t *h = bed->l.header;
-        cr_expect_eq(h[24], i < 2 ? 0x14 : 0x16);
+        cr_expect_eq(h[24], (version - 1u) << 4 | (i < 2 ? 0x04 : 0x06));
         cr_expect_eq(number_at(h + 16, 8), first + i);
         cr_expect_eq(number_at(h + 97, 8), ROUND_TIME * 1000u + i);
         cr_expect_eq(number_at(h + 187, 8), i + 1u);
@@ -70,7 +71,7 @@ BED_TEST(escape, a_batch_takes_the_rounds_entries_and_publishes_nothing)
     cr_expect(td_hash_eq(&r->inputs, &inputs));
     cr_expect(td_hash_is_zero(&r->da_on) && td_hash_is_zero(&r->da_off));
     cr_expect_eq(bed->l.batch.number, batch + 1u);
-    cr_expect_eq(exec_cursor_version(&bed->l.cursor), 2);
+    cr_expect_eq(exec_cursor_version(&bed->l.cursor), version);
     cr_expect_eq(bed_balance(0x61), 15);
 }
 
@@ -171,10 +172,10 @@ static struct td_hash hashes[EXEC_HISTORY_WINDOW + 100u];
 
 static void blocks_until(uint64_t number)
 {
-    hashes[bed->l.cursor.number] = bed->l.cursor.block_hash;
+    hashes[bed->l.cursor.number] = *exec_cursor_hash(&bed->l.cursor);
     while (bed->l.cursor.number < number) {
         chain_block(bed, bed->l.cursor.number + 1u == number);
-        hashes[bed->l.cursor.number] = bed->l.cursor.block_hash;
+        hashes[bed->l.cursor.number] = *exec_cursor_hash(&bed->l.cursor);
     }
 }
 
@@ -199,7 +200,7 @@ static void expect_answer(uint64_t contract, uint64_t number, bool known)
     cr_expect(known ? td_hash_eq(&got, &hashes[number]) && !td_hash_is_zero(&got)
                     : td_hash_is_zero(&got),
               "block %lu asks 0x%lx for %lu", bed->l.cursor.number, contract, number);
-    hashes[bed->l.cursor.number] = bed->l.cursor.block_hash;
+    hashes[bed->l.cursor.number] = *exec_cursor_hash(&bed->l.cursor);
 }
 
 static void ask(uint64_t contract, uint64_t number, bool known)
@@ -232,6 +233,24 @@ Test(history, reaches_back_over_an_upgrade, .fini = bed_close)
     bed->version = 2;
     for (uint64_t number = 0; number < 6; number++)
         ask(number % 2u == 0 ? READS_HASH : READS_HISTORY, number, true);
+}
+
+Test(history, has_execution_hashes_from_the_raise_to_version_4_on, .fini = bed_close)
+{
+    bed_open(chain_new_at(3));
+    put_contracts();
+    chain_genesis(bed);
+    blocks_until(3);
+    cr_expect(td_hash_eq(&hashes[3], &bed->l.result.block_hash));
+    bed->version = TD_PROTOCOL_EXECUTION_HASH;
+    ask(READS_HASH, 3, true);
+    cr_expect(td_hash_eq(&hashes[4], &bed->l.result.execution_hash));
+    cr_expect_not(td_hash_eq(&hashes[4], &bed->l.result.block_hash));
+    for (uint64_t number = 0; number < 7; number++) {
+        ask(READS_HASH, number, true);
+        ask(READS_HISTORY, number, true);
+        ask(number % 2u == 0 ? READS_HASH : READS_HISTORY, bed->l.cursor.number, true);
+    }
 }
 
 BED_TEST(history, a_proof_cannot_state_other_hashes)

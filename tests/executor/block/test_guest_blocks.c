@@ -1,6 +1,7 @@
 /* The node and the proven program agree: random blocks executed natively, then as a guest in the
  * emulator; the nine words must be the statement's digest.  The chain begins in protocol version 1
- * and is raised up to VERSION at equal distances, in the middle of runs.
+ * and is raised up to VERSION at equal distances, in the middle of runs.  A guest that knows
+ * version 4 gets each run in both forms.
  *
  *     test_guest_blocks GUEST.elf BLOCKS PER_RUN SEED VERSION
  *
@@ -92,7 +93,9 @@ int main(int argc, char **argv)
         size_t count;
         const uint32_t *words = chain_run_words(r.c, &count);
         struct exec_statement want = chain_run_statement(r.c);
-        struct guest_outcome o = guest_run(&guest, words, count, false);
+        struct guest_outcome o = td_protocol_has_signature_batches(last)
+                                     ? guest_run_both_forms(&guest, r.c, false)
+                                     : guest_run(&guest, words, count, false);
         instructions += o.instructions;
         if (!guest_states(&o, &want)) {
             printf("guest stopped at 0x%08x: %s\n", o.pc, rv32_stop_text(o.stop));

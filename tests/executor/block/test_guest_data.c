@@ -16,14 +16,12 @@ static uint32_t passed, failed;
 /* Of a run of the last block alone. */
 static void check(struct chain *c, const char *name)
 {
-    size_t count;
-    const uint32_t *words = chain_run_words(c, &count);
     const struct exec_statement want = chain_run_statement(c);
-    const struct guest_outcome o = guest_run(&guest, words, count, false);
+    const struct guest_outcome o = guest_run_both_forms(&guest, c, false);
     const uint64_t price = c->l.result.native_used + EXEC_NATIVE_RUN;
     const bool good = guest_states(&o, &want) && o.units <= price;
-    printf("%-40s %9lu of %9lu units%s\n", name, (unsigned long)o.units, (unsigned long)price,
-           good ? "" : "  FAILED");
+    printf("version %u, %-40s %9lu of %9lu units%s\n", exec_cursor_version(&c->l.cursor), name,
+           (unsigned long)o.units, (unsigned long)price, good ? "" : "  FAILED");
     *(good ? &passed : &failed) += 1u;
     c->running = false;
 }
@@ -100,12 +98,15 @@ int main(int argc, char **argv)
         return 64;
     struct world *assembler = world_new();
     guest_load(&guest, argv[1]);
-    struct chain *c = open_chain(chain_new_v2(), assembler);
-    chunks(c);
-    history(c);
-    escape(c, "an escape batch");
-    chain_free(c);
-    c = open_chain(chain_new(), assembler);
+    static const uint32_t VERSIONS[] = {2, EXEC_VERSION_MAX};
+    for (size_t i = 0; i < sizeof VERSIONS / sizeof VERSIONS[0]; i++) {
+        struct chain *c = open_chain(chain_new_at(VERSIONS[i]), assembler);
+        chunks(c);
+        history(c);
+        escape(c, "an escape batch");
+        chain_free(c);
+    }
+    struct chain *c = open_chain(chain_new(), assembler);
     escape(c, "an escape batch after version 1");
     chain_free(c);
     guest_free(&guest);

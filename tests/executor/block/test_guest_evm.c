@@ -3,6 +3,7 @@
  *
  *     test_guest_evm GUEST.elf */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
@@ -21,7 +22,7 @@ static struct td_rng rng;
 
 static struct chain *begin(uint32_t version)
 {
-    struct chain *c = version == 1 ? chain_new() : chain_new_v2();
+    struct chain *c = version == 1 ? chain_new() : chain_new_at(version);
     c->l.slopes = false; /* the image has chips */
     c->l.params.native_limit = UINT64_C(1) << 27;
     c->l.params.prices.tx_native_max = UINT64_C(1) << 26;
@@ -33,7 +34,6 @@ static struct chain *begin(uint32_t version)
 static bool agree(struct chain *c, const char *program, struct td_bytes data)
 {
     const struct td_addr to = world_addr(PROGRAM);
-    size_t count;
     chain_put(c, &to, 0, world_code(assembler, program));
     chain_genesis_any(c);
     chain_run_begin(c);
@@ -45,15 +45,18 @@ static bool agree(struct chain *c, const char *program, struct td_bytes data)
     chain_add(c, &tx);
     chain_block(c, true);
     const struct exec_tx_result *x = &c->l.result.txs[0];
-    const uint32_t *words = chain_run_words(c, &count);
     const struct exec_statement want = chain_run_statement(c);
+    size_t counts[2];
+    uint32_t *rewritten = chain_run_rewritten(c, &counts[1], true);
+    const uint32_t *forms[2] = {chain_run_words(c, &counts[0]), rewritten};
     bool same = x->verdict == EXEC_TX_OK && x->receipt.success;
     for (uint32_t tables = 0; tables < 2;
          tables++) { /* a prover may leave any opcode to software */
         guest.evm_steps = tables * RV32_EVM_STEPS_MAX;
-        const struct guest_outcome got = guest_run(&guest, words, count, false);
+        const struct guest_outcome got = guest_run(&guest, forms[tables], counts[tables], false);
         same = same && guest_states(&got, &want);
     }
+    free(rewritten);
     chain_free(c);
     return same;
 }
@@ -162,6 +165,20 @@ static bool callee_agrees(const char *body)
     return agree(c, "0 0 0 0 0 0xb00000 50000 CALL GAS ADD 0 SSTORE", td_bytes_of(NULL, 0));
 }
 
+/* The guest has a cache for hashes of 64 bytes.  Its first input here is 64 zeros, which an unused
+ * entry holds too.  Then each bit is set alone, which mostly keeps the entry, and cleared again,
+ * at each alignment and with a byte more and less.  The sum of all hashes goes into slot 0. */
+static bool cached_hashes_agree(uint32_t version)
+{
+#define ADD_HASH(len) " 3 MUL " #len " 256 MLOAD KECCAK256 ADD "
+#define SET_BIT(bit) " " bit " DUP3 7 AND SHL DUP3 3 SHR 256 MLOAD ADD MSTORE8 "
+    return agree(begin(version),
+                 "0 a: 0 SWAP1 b:" ADD_HASH(64) SET_BIT("1") ADD_HASH(64) ADD_HASH(64)
+                     SET_BIT("0") "SWAP1 1 ADD SWAP1 DUP2 512 GT @b JUMPI SWAP1 POP" ADD_HASH(63)
+                         ADD_HASH(65) "256 MLOAD 1 ADD DUP1 256 MSTORE 5 GT @a JUMPI 0 SSTORE",
+                 td_bytes_of(NULL, 0));
+}
+
 static uint32_t passed, failed;
 
 static void count(bool ok, const char *name)
@@ -189,13 +206,16 @@ int main(int argc, char **argv)
     assembler = world_new();
     td_rng_init(&rng, 1);
     for (size_t i = 0; i < sizeof OPS / sizeof OPS[0]; i++)
-        count(opcode_agrees(OPS[i], 1) && opcode_agrees(OPS[i], 2), OPS[i]);
+        count(opcode_agrees(OPS[i], 1) && opcode_agrees(OPS[i], 2) &&
+                  opcode_agrees(OPS[i], EXEC_VERSION_MAX),
+              OPS[i]);
     for (size_t i = 0; i < sizeof HUGE / sizeof HUGE[0]; i++)
         count(callee_agrees(HUGE[i]), HUGE[i]);
     for (size_t i = 0; i < sizeof DEEP / sizeof DEEP[0]; i++)
         count(callee_agrees(DEEP[i]), DEEP[i]);
     count(callee_agrees("1 l: DUP1 DUP1 MSTORE 177 ADD DUP1 30000 GT @l JUMPI"), "memory grows");
     count(callee_agrees("l: MSIZE 500 ADD MLOAD POP @l JUMP"), "memory grows until gas ends");
+    count(cached_hashes_agree(1) && cached_hashes_agree(EXEC_VERSION_MAX), "hashes of 64 bytes");
     count(jumps_agree(), "jump destinations");
     count(pushes_agree(), "PUSH1 to PUSH32");
     printf("%u passed, %u failed, 0 skipped\n", passed, failed);

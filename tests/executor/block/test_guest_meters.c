@@ -1,4 +1,4 @@
-/* No block is unprovable, at the newest caps.  Method: blocks of nothing but the worst thing for
+/* No block is unprovable, from version 3 on.  Method: blocks of nothing but the worst thing for
  * one meter, in a tree of three thousand million leaves, run in the guest.  It must halt with the
  * node's statement, and the RAM and input that it took must be within what the memory meter
  * counted.
@@ -145,18 +145,17 @@ static void run_program(struct chain *c, uint64_t gas)
     }
 }
 
-static struct chain *block_of(const struct worst *w, uint64_t gas)
+static struct chain *block_of(const struct worst *w, uint64_t gas, uint32_t version)
 {
-    struct chain *c = chain_new_v2();
+    struct chain *c = chain_new_at(version - 1u);
     struct td_addr program = world_addr(PROGRAM);
     bool of_units = w->bound == EXEC_TX_BLOCK_NATIVE;
     const uint64_t target = EXEC_NATIVE_TARGET_DEFAULT / (w->fill == most_units ? 1u : 2u);
     c->l.slopes = false; /* the image has chips */
     c->l.params.gas_limit = gas;
     c->l.params.prices.native_per_gas *= 2u; /* so that gas pays for more than the cap */
-    c->version = EXEC_VERSION_MAX;
-    exec_cursor_start_v2(&c->l.cursor, of_units ? target : EXEC_TARGET_MAX,
-                         EXEC_DATA_TARGET_DEFAULT);
+    c->version = version;
+    c->l.cursor.native_target = of_units ? target : EXEC_TARGET_MAX;
     chain_put(c, &c->addr[0], 1000, td_bytes_of(NULL, 0));
     chain_put(c, &program, 1, world_code(assembler, w->program));
     if (w->genesis != NULL)
@@ -180,14 +179,14 @@ static bool reaches_bound(const struct worst *w, const struct exec_result *r, ui
            r->txs[w->fill == most_units].receipt.cap == w->cap;
 }
 
-static bool holds(const struct guest *g, const struct worst *w, uint64_t gas)
+static bool holds(const struct guest *g, const struct worst *w, uint64_t gas, uint32_t version)
 {
-    struct chain *c = block_of(w, gas);
+    struct chain *c = block_of(w, gas, version);
     const struct exec_result *r = &c->l.result;
     size_t count;
-    const uint32_t *words = chain_run_words(c, &count);
+    (void)chain_run_words(c, &count);
     const struct exec_statement want = chain_run_statement(c);
-    const struct guest_outcome o = guest_run(g, words, count, true);
+    const struct guest_outcome o = guest_run_both_forms(g, c, true);
     uint64_t meter = exec_state_memory(r->state);
     uint64_t took = o.ram_top - GUEST_FRAME_BYTES + 4u * count;
     const char *fault = NULL;
@@ -199,9 +198,10 @@ static bool holds(const struct guest *g, const struct worst *w, uint64_t gas)
         fault = "more units than it is charged";
     else if (gas >= FULL_GAS && !reaches_bound(w, r, c->l.block.payload_count))
         fault = "does not reach its bound";
-    printf("%s %s: %u run, %u skipped; %llu gas; %llu of %llu units; %llu of %llu KiB metered, "
+    printf("%s version %u, %s: %u run, %u skipped; %llu gas; %llu of %llu units; %llu of %llu KiB "
+           "metered, "
            "%zu KiB of them input; %zu MiB natively%s%s\n",
-           fault == NULL ? "ok" : "FAIL", w->name, r->tx_count, r->skipped,
+           fault == NULL ? "ok" : "FAIL", version, w->name, r->tx_count, r->skipped,
            (unsigned long long)r->gas_used, (unsigned long long)o.units,
            (unsigned long long)r->native_used, (unsigned long long)took >> 10,
            (unsigned long long)meter >> 10, count >> 8, c->l.work.used >> 20,
@@ -227,9 +227,11 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         if (argc > 3 && strstr(CASES[i].name, argv[3]) == NULL)
             continue;
-        bool ok = holds(&guest, &CASES[i], strtoull(argv[2], NULL, 10));
-        passed += ok;
-        failed += !ok;
+        for (uint32_t version = TD_PROTOCOL_ENVELOPES; version <= EXEC_VERSION_MAX; version++) {
+            bool ok = holds(&guest, &CASES[i], strtoull(argv[2], NULL, 10), version);
+            passed += ok;
+            failed += !ok;
+        }
     }
     world_free(assembler);
     guest_free(&guest);

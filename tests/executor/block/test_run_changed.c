@@ -1,5 +1,5 @@
 /* The fuzz target of whole runs (changed_run.h) without a fuzzer: its corpus, then random scripts.
- * Natively no run may state another end, nor trip a sanitizer.  In the guest, where sizes have 32
+ * No run may state another end, nor trip a sanitizer.  In the guest, where sizes have 32
  * bits, a run halts or is refused; it never touches memory that is not there.
  *
  *     test_run_changed GUEST.elf CORPUS RANDOM_SCRIPTS */
@@ -22,17 +22,15 @@ static uint32_t accepted, refused, failed;
 
 static void natively(struct td_bytes script)
 {
-    struct exec_statement s;
-    size_t count;
-    uint32_t *words = changed_run_words(&count, script);
-    bool ok = exec_run(&s, words, count, &memory) == TD_OK;
+    bool ok;
+    const char *fault = changed_run_natively(&ok, script, &memory);
     accepted += ok;
     refused += !ok;
-    if (ok ? !changed_run_may_state(script, words, &s) : script.len <= 1) {
-        printf("script %u: %s\n", accepted + refused, ok ? "another end" : "an honest run fails");
+    if (fault != NULL || (!ok && script.len <= 1)) {
+        printf("script %u: %s\n", accepted + refused,
+               fault != NULL ? fault : "an honest run fails");
         failed++;
     }
-    free(words);
 }
 
 static void in_the_guest(struct td_bytes script)
@@ -43,7 +41,8 @@ static void in_the_guest(struct td_bytes script)
     bool refusal = guest_refuses(&o);
     accepted += o.stop == RV32_STOP_HALT;
     refused += refusal;
-    if (o.stop != RV32_STOP_HALT && (!refusal || script.len <= 1)) {
+    if (o.stop == RV32_STOP_HALT ? !changed_run_may_output(script, words, o.output)
+                                 : !refusal || script.len <= 1) {
         printf("script %u: guest stopped at 0x%08x: %s\n", accepted + refused, o.pc,
                rv32_stop_text(o.stop));
         failed++;
@@ -94,7 +93,10 @@ int main(int argc, char **argv)
     guest_load(&guest, argv[1]);
     for (uint32_t native = 0; native < 2; native++) {
         changed_run_open(native == 1);
-        all_scripts(argv[2], random, native == 1 ? natively : in_the_guest);
+        for (uint32_t variant = 0; variant < CHANGED_RUN_VARIANTS; variant++) {
+            changed_run_choose(variant);
+            all_scripts(argv[2], random, native == 1 ? natively : in_the_guest);
+        }
         changed_run_close();
     }
     guest_free(&guest);

@@ -54,10 +54,8 @@ static bool is_accepted(void)
 {
     if (guest.elf == NULL)
         return bed_replay() == TD_OK;
-    size_t count;
-    const uint32_t *words = chain_run_words(bed, &count);
     const struct exec_statement want = chain_run_statement(bed);
-    const struct guest_outcome got = guest_run(&guest, words, count, false);
+    const struct guest_outcome got = guest_run_both_forms(&guest, bed, false);
     cr_expect(got.stop == RV32_STOP_BREAK || guest_states(&got, &want));
     return got.stop == RV32_STOP_HALT;
 }

@@ -84,7 +84,10 @@ Test(upgrade, a_lower_or_unknown_version_is_refused)
     cr_expect_eq(chain_try(bed, true), TD_E_CORRUPT);
     bed->version = 3;
     chain_block(bed, true);
-    bed->version = 4;
+    bed_raise_to_newest();
+    bed->version = EXEC_VERSION_MAX - 1u;
+    cr_expect_eq(chain_try(bed, true), TD_E_CORRUPT);
+    bed->version = EXEC_VERSION_MAX + 1u;
     cr_expect_eq(chain_try(bed, true), TD_E_CORRUPT);
 }
 
@@ -156,7 +159,7 @@ Test(version_2_cursor, the_extension_has_one_encoding)
     cr_assert_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)), TD_OK);
     cr_expect(d.number == 9 && d.upgrades == 1 && d.native_target == 1u << 17 &&
               d.data_target == 1024 && d.native_excess == 5 && d.data_excess == UINT64_MAX);
-    for (uint8_t version = 0; version <= 4; version += 4) {
+    for (uint8_t version = 0; version <= EXEC_VERSION_MAX + 1u; version += EXEC_VERSION_MAX + 1u) {
         bytes[3] = version;
         cr_expect_eq(exec_cursor_extension_decode(&d, td_bytes_of(bytes, sizeof bytes)),
                      TD_E_UNSUPPORTED);

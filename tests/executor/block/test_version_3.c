@@ -133,11 +133,12 @@ Test(version_3, version_2_has_no_control_entries)
 
 Test(version_3, an_escape_keeps_the_version)
 {
-    for (uint32_t version = 2; version <= 3; version++) {
+    for (uint32_t version = 2; version <= EXEC_VERSION_MAX; version++) {
         const struct exec_inbox_op op = {.index = bed->l.cursor.inbox_index, .gas_limit = 21000};
         bed->inbox_ready = op.index + 1u;
         chain_escape(bed, &(struct exec_round){bed->l.cursor.ts_ms / 1000u, op.index + 1u}, &op);
         cr_expect_eq(exec_cursor_version(&bed->l.cursor), version);
+        bed->version = version < EXEC_VERSION_MAX ? version + 1u : version;
         chain_block(bed, true);
     }
 }

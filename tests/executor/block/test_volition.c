@@ -1,5 +1,6 @@
 /* Off-chain storage and its rebate.  Every block also runs from its witnesses: natively, or in the
- * guest if TD_GUEST names one, where its native units must cover what it takes. */
+ * guest if TD_GUEST names one, where its native units must cover what it takes.
+ * With TD_NEWEST set, the storage opens in the newest protocol version instead of version 3. */
 #include <stdlib.h>
 
 #include "base/core/rng.h"
@@ -42,10 +43,8 @@ static struct exec_cursor *cursor;
 
 static enum td_error run_guest(void)
 {
-    size_t count;
-    const uint32_t *words = chain_run_words(bed, &count);
     const struct exec_statement want = chain_run_statement(bed);
-    const struct guest_outcome got = guest_run(&guest, words, count, false);
+    const struct guest_outcome got = guest_run_both_forms(&guest, bed, false);
     if (got.stop != RV32_STOP_HALT)
         return TD_E_CORRUPT;
     cr_expect(guest_states(&got, &want));
@@ -193,6 +192,8 @@ static void open_bed(void)
 static void open_storage(void)
 {
     open_bed();
+    if (getenv("TD_NEWEST") != NULL)
+        bed_raise_to_newest();
     add_opening();
     send_order(0, writer, (struct order){.count = 2, .value = 1});
     bed_block(true);

@@ -65,10 +65,8 @@ static void send(struct chain *c, uint32_t key, const struct td_addr *to, struct
 
 static bool guest_agrees(const struct guest *g, struct chain *c)
 {
-    size_t count;
-    const uint32_t *words = chain_run_words(c, &count);
     const struct exec_statement want = chain_run_statement(c);
-    const struct guest_outcome got = guest_run(g, words, count, false);
+    const struct guest_outcome got = guest_run_both_forms(g, c, false);
     chain_run_begin(c);
     return guest_states(&got, &want) && got.user_instructions > 0;
 }
@@ -170,31 +168,40 @@ static bool a_false_copy_is_refused(const struct guest *g, struct chain *c)
     return refuses_other_code(g, c) && when_made;
 }
 
-int main(int argc, char **argv)
+/* Returns how many of the four parts pass. */
+static int parts_passed(struct guest *g, uint32_t version, size_t blocks)
 {
     const struct td_addr factory = world_addr(FACTORY);
-    struct guest g;
-    if (argc != 3)
-        return 64;
     struct world *assembler = world_new();
-    struct chain *c = chain_new_v2();
-    guest_load(&g, argv[1]);
-    td_rng_init(&rng, 3);
+    struct chain *c = chain_new_at(version - 1u);
     c->l.slopes = false; /* the image has chips */
     for (uint32_t key = 0; key < CHAIN_KEYS; key++)
         chain_put(c, &c->addr[key], 1000, (struct td_bytes){0});
     chain_put(c, &factory, 0, world_code(assembler, FACTORY_CODE));
     chain_genesis(c);
     chain_block(c, true);
-    c->version = 3;
+    c->version = version;
     chain_run_begin(c);
-    int passed = random_programs_agree(&g, c, strtoul(argv[2], NULL, 10));
-    passed += loops_and_jumps_out_agree(&g, c);
-    passed += a_false_copy_is_refused(&g, c);
-    passed += an_old_program_agrees(&g, c);
-    printf("%d passed, %d failed, 0 skipped\n", passed, 4 - passed);
+    int passed = random_programs_agree(g, c, blocks);
+    passed += loops_and_jumps_out_agree(g, c);
+    passed += a_false_copy_is_refused(g, c);
+    passed += an_old_program_agrees(g, c);
     chain_free(c);
     world_free(assembler);
+    return passed;
+}
+
+int main(int argc, char **argv)
+{
+    struct guest g;
+    int passed = 0, all = 0;
+    if (argc != 3)
+        return 64;
+    guest_load(&g, argv[1]);
+    td_rng_init(&rng, 3);
+    for (uint32_t version = TD_PROTOCOL_ENVELOPES; version <= EXEC_VERSION_MAX; version++, all += 4)
+        passed += parts_passed(&g, version, strtoul(argv[2], NULL, 10));
+    printf("%d passed, %d failed, 0 skipped\n", passed, all - passed);
     guest_free(&g);
-    return passed != 4;
+    return passed != all;
 }

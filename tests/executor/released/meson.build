@@ -12,7 +12,7 @@ if guest_images.has_key('tandem-guest')
   released_images = [guest_released['2'], guest_released['3'], guest_released['4']]
 
   released_fuzz = executable('test_released_fuzz', 'test_fuzz.c', 'random_chain.c', 'random_evm.c', 'reached.c',
-    '../block/changed_run.c', '../block/random_v3.c', dependencies: [released_fixture, chain_twin])
+    'thresholds.c', '../block/changed_run.c', '../block/random_v3.c', dependencies: [released_fixture, chain_twin])
   test('executor_released_fuzz', released_fuzz, args: ['3', released_images],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
   test('executor_released_fuzz_long', released_fuzz, args: ['32', released_images],

@@ -12,10 +12,12 @@
 #include "tests/executor/released/l1_limits.h"
 #include "tests/executor/released/random_evm.h"
 #include "tests/executor/released/reached.h"
+#include "tests/executor/released/thresholds.h"
 
 #define GAS 1500000u
 #define MUCH_GAS 5000000u /* half of the smallest block */
 #define MESSENGER 0x8002u
+#define VAULT_KEY 5u /* most chains have its account as their fee vault */
 
 /* Calldata: an address as a word, then its input.  It stores what came back, and logs a success. */
 #define FORWARDER 0xd000u
@@ -61,9 +63,12 @@ void random_chain_init(struct random_chain *chain, uint64_t seed)
     chain->precompile = below(&chain->r, REACHED_PRECOMPILES);
     if (!old)
         choose_limits(&chain->r, c);
+    if (seed % 3u != 0)
+        c->l.params.fee_vault = c->addr[VAULT_KEY];
     c->epoch = &chain->epoch;
     c->l.slopes = false; /* the images have chips */
     chain_put(c, &forwarder, 0, world_code(assembler, FORWARDER_CODE));
+    thresholds_put(c, assembler);
     random_blocks_init_on(&chain->r, c, seed);
     world_free(assembler);
 }
@@ -169,6 +174,38 @@ static void plain_block(struct random_chain *chain)
 static void program_block(struct random_chain *chain)
 {
     (void)random_block_v3(&chain->r);
+}
+
+/* Each key sends ether without data, and one signature is for an r that is no point's x. */
+static void transfer_block(struct random_chain *chain)
+{
+    struct random_blocks *r = &chain->r;
+    struct chain *c = r->c;
+    const struct td_addr *vault = &c->l.params.fee_vault;
+    struct td_addr to[CHAIN_KEYS];
+    struct exec_tx tx;
+    for (uint32_t key = 0; key < CHAIN_KEYS; key++) {
+        const struct td_addr choices[] = {
+            *vault, c->addr[below(r, CHAIN_KEYS)], world_addr(0xe000u + below(r, 64)),
+            world_addr(below(r, 20)), world_addr(0x8000u + below(r, 7))};
+        tx = chain_tx(c, key, r->nonce[key]);
+        tx.to = to[key] = choices[below(r, 5)];
+        tx.value = exec_u256_of(below(r, 3));
+        tx.tip_cap = exec_u256_of(below(r, 3));
+        tx.gas_limit = below(r, 2) == 0 ? 21000 : GAS;
+        chain_sign(c, &tx, key);
+        chain_add(c, &tx);
+    }
+    tx.r = exec_u256_of(5);
+    chain_add(c, &tx);
+    end_block(r);
+    for (uint32_t key = 0; key < CHAIN_KEYS; key++) {
+        const bool sent = succeeded(c, key) && c->l.result.txs[key].receipt.gas_used == 21000;
+        reached(c, REACHED_TRANSFER, sent);
+        reached(c, REACHED_VAULT_SENDS, sent && td_addr_eq(&c->addr[key], vault));
+        reached(c, REACHED_VAULT_RECEIVES, sent && td_addr_eq(&to[key], vault));
+    }
+    reached(c, REACHED_BAD_SIGNATURE, c->l.result.txs[CHAIN_KEYS].verdict == EXEC_TX_BAD_SIGNATURE);
 }
 
 /* The last key delegates to what a block has created, and is called. */
@@ -354,9 +391,10 @@ static void validators_block(struct random_chain *chain)
 {
     /* What version 3 added also goes into earlier blocks, where every guest must ignore it. */
     static void (*const KINDS[])(struct random_chain *) = {
-        plain_block,   key_block,        program_block,    program_block, code_block,
-        code_block,    precompile_block, precompile_block, request_block, request_block,
-        message_block, envelope_block,   twin_block,       twin_block};
+        plain_block,   key_block,     program_block,    program_block,
+        code_block,    code_block,    precompile_block, precompile_block,
+        request_block, request_block, message_block,    envelope_block,
+        twin_block,    twin_block,    transfer_block,   transfer_block};
     const uint32_t count = sizeof KINDS / sizeof KINDS[0];
     uint32_t kind = below(&chain->r, count);
     while ((chain->drawn >> kind & 1u) != 0)

@@ -1,6 +1,6 @@
 /* A chain with random limits whose blocks are of every kind: those of random.h, and random EVM
- * code, precompiles, envelopes, twins, long messages, requests, escapes, eras and raises.  It
- * begins in protocol version 1 or 2.  Everything follows from the seed. */
+ * code, transfers, precompiles, envelopes, twins, long messages, requests, escapes, eras and
+ * raises.  It begins in protocol version 1 or 2.  Everything follows from the seed. */
 #pragma once
 
 #include "tests/executor/block/random.h"

@@ -93,9 +93,18 @@ bool reached_everything(void)
         {REACHED_PRECOMPILE + REACHED_PRECOMPILES - 1u, 1, 2, 0, "precompile 256"},
         {REACHED_REQUEST, REACHED_REQUEST_KINDS, 2, 0, "a request of kind"},
         {REACHED_ESCAPED_REQUEST, REACHED_REQUEST_KINDS, 2, 0, "in an escape, a request of kind"},
-        {REACHED_LINK, RV32_LINK_KINDS, 2, 0, "EVM table"}};
+        {REACHED_LINK, RV32_LINK_KINDS, 2, 0, "EVM table"},
+#define ROWS_OF(name, version, text)                                                               \
+    {REACHED_THRESHOLD + METER_##name * REACHED_OFFSETS, 1, version, 0,                            \
+     text ": one below the threshold"},                                                            \
+        {REACHED_THRESHOLD + METER_##name * REACHED_OFFSETS + 1u, 1, version, 0, text ": at it"},  \
+        {REACHED_THRESHOLD + METER_##name * REACHED_OFFSETS + 2u, 1, version, 0,                   \
+         text ": one above"},
+        REACHED_METER_LIST(ROWS_OF)
+#undef ROWS_OF
+    };
     bool all = true;
-    printf("in version 1, 2, 3\n");
+    printf("in versions 1 to %u\n", EXEC_VERSION_MAX);
     for (size_t i = 0; i < sizeof ROWS / sizeof ROWS[0]; i++) {
         for (uint32_t k = 0; k < ROWS[i].count; k++) {
             char text[80];

@@ -25,6 +25,13 @@
     X(BENEFICIARY, 2, "a run names a beneficiary")                                                 \
     X(DAMAGE_REFUSED, 2, "a damaged run has no output")                                            \
     X(DAMAGE_ACCEPTED, 2, "a damaged run has another output, in every guest")                      \
+    X(REWRITTEN_REFUSED, 2, "a damaged rewritten run has no output")                               \
+    X(REWRITTEN_ACCEPTED, 2, "a damaged rewritten run has another output")                         \
+    X(JOINED_RUN, 2, "several runs are proven as one")                                             \
+    X(TRANSFER, 2, "ether goes to an account without code")                                        \
+    X(VAULT_SENDS, 2, "the fee vault sends ether")                                                 \
+    X(VAULT_RECEIVES, 2, "the fee vault receives ether")                                           \
+    X(BAD_SIGNATURE, 2, "a signature in range has no key")                                         \
     X(PROGRAM, 3, "a native program runs in user mode")                                            \
     X(ENVELOPE, 3, "an envelope is posted")                                                        \
     X(ENVELOPE_KEY, 3, "an envelope key is registered")                                            \
@@ -39,6 +46,21 @@
 #define REACHED_PRECOMPILES 18u /* 1 to 0x11, and 0x100 */
 #define REACHED_REQUEST_KINDS (EXEC_INBOX_FEE_FLOOR + 1u)
 
+/* The same for the meters of thresholds.h. */
+#define REACHED_METER_LIST(X)                                                                      \
+    X(GAS, 1, "gas")                                                                               \
+    X(UNITS, 1, "native units")                                                                    \
+    X(TIME, 3, "time units")                                                                       \
+    X(MEMORY, 2, "memory")                                                                         \
+    X(MESSAGES, 2, "messages")                                                                     \
+    X(FULL_TREE, 2, "leaves for transactions")                                                     \
+    X(LAST_LEAVES, 2, "leaves for mints")
+#define REACHED_OFFSETS 3u /* one below the threshold, at it, and one above */
+
+#define METER_ENUM(name, version, text) METER_##name,
+enum meter { REACHED_METER_LIST(METER_ENUM) METER_COUNT };
+#undef METER_ENUM
+
 #define REACHED_ENUM(name, version, text) REACHED_##name,
 enum reached {
     REACHED_LIST(REACHED_ENUM)
@@ -47,7 +69,8 @@ enum reached {
     REACHED_REQUEST = REACHED_PRECOMPILE + REACHED_PRECOMPILES,
     REACHED_ESCAPED_REQUEST = REACHED_REQUEST + REACHED_REQUEST_KINDS,
     REACHED_LINK = REACHED_ESCAPED_REQUEST + REACHED_REQUEST_KINDS, /* by enum rv32_link_kind */
-    REACHED_COUNT = REACHED_LINK + RV32_LINK_KINDS
+    REACHED_THRESHOLD = REACHED_LINK + RV32_LINK_KINDS,             /* by meter, then by offset */
+    REACHED_COUNT = REACHED_THRESHOLD + METER_COUNT * REACHED_OFFSETS
 };
 #undef REACHED_ENUM
 

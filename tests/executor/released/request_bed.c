@@ -89,7 +89,8 @@ static void prove_run(void)
     uint64_t clks;
     if (!bed.c->running)
         return;
-    bed_expect(released_agree(&outcome, &clks, bed.c), "it has no proof");
+    const struct released_run run = released_run_of(bed.c);
+    bed_expect(released_agree(&outcome, &clks, &run), "it has no proof");
     bed.most_clks = clks > bed.most_clks ? clks : bed.most_clks;
     bed.most_words = bed.c->l.writer.need > bed.most_words ? bed.c->l.writer.need : bed.most_words;
     bed.c->running = false;

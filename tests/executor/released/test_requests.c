@@ -18,8 +18,8 @@ int main(int argc, char **argv)
     static const struct {
         enum bed_limits limits;
         uint32_t version;
-    } CHAINS[] = {
-        {BED_VERSION_1, 1}, {BED_TIGHT, 2}, {BED_LOOSE, 2}, {BED_TIGHT, 3}, {BED_LOOSE, 3}};
+    } CHAINS[] = {{BED_VERSION_1, 1}, {BED_TIGHT, 2}, {BED_LOOSE, 2}, {BED_TIGHT, 3},
+                  {BED_LOOSE, 3},     {BED_TIGHT, 4}, {BED_LOOSE, 4}};
     if (argc < 2)
         return 64;
     bed.share = released_setting("TD_SHARE", strtoull(argv[1], NULL, 10));

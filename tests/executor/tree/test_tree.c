@@ -242,6 +242,9 @@ static void prepare_and_apply(void)
         TD_OK);
 }
 
+/* The order in which `verify` takes siblings. */
+static bool depth_first;
+
 static enum exec_tree_verdict verify(struct exec_tree_batch *b, const struct td_p2_digest *siblings,
                                      uint32_t count, struct exec_tree_head *now)
 {
@@ -250,10 +253,63 @@ static enum exec_tree_verdict verify(struct exec_tree_batch *b, const struct td_
     memset(now, 0, sizeof *now);
     enum exec_tree_verdict v = exec_tree_link(&changes, b, &bed.work);
     if (v == EXEC_TREE_OK)
-        v = exec_tree_verify(now, b, changes, siblings, count, &bed.work);
+        v = depth_first ? exec_tree_verify_depth_first(now, b, changes, siblings, count)
+                        : exec_tree_verify(now, b, changes, siblings, count, &bed.work);
     td_arena_rewind(&bed.work, mark);
     return v;
 }
+
+static bool touches(uint32_t level, uint32_t index)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < bed.batch.place_count; i++)
+        any |= bed.batch.places[i].index >> level == index;
+    for (uint32_t i = 0; i < bed.batch.insert_count; i++)
+        any |= (bed.head.leaf_count + i) >> level == index;
+    return any;
+}
+
+/* Appends the siblings below a node that the batch touches, from the old tree's nodes. */
+static void descend(struct td_p2_digest *out, uint32_t *count, uint32_t level, uint32_t index)
+{
+    if (level-- == 0)
+        return;
+    for (uint32_t child = 2u * index; child < 2u * index + 2u; child++)
+        if (touches(level, child))
+            descend(out, count, level, child);
+    for (uint32_t child = 2u * index; child < 2u * index + 2u; child++)
+        if (!touches(level, child))
+            out[(*count)++] = child << level < bed.head.leaf_count ? bed.memory.nodes[level][child]
+                                                                   : *exec_tree_empty(level);
+}
+
+/* Fills `out` with the batch's siblings in the order at hand, and returns their number. */
+static uint32_t honest_siblings(struct td_p2_digest *out)
+{
+    uint32_t count = 0, height = 0;
+    if (!depth_first) {
+        memcpy(out, bed.update.siblings, bed.update.sibling_count * sizeof *out);
+        return bed.update.sibling_count;
+    }
+    while (1u << height < bed.update.now.leaf_count)
+        height++;
+    descend(out, &count, height, 0);
+    return count;
+}
+
+/* A test in each order of siblings. */
+#define IN_BOTH_ORDERS(name)                                                                       \
+    static void name(void);                                                                        \
+    Test(exec_tree, name)                                                                          \
+    {                                                                                              \
+        name();                                                                                    \
+    }                                                                                              \
+    Test(exec_tree, name##_depth_first)                                                            \
+    {                                                                                              \
+        depth_first = true;                                                                        \
+        name();                                                                                    \
+    }                                                                                              \
+    static void name(void)
 
 static void naive_take(void)
 {
@@ -272,12 +328,12 @@ static void naive_take(void)
 
 static void step(uint32_t count)
 {
+    static struct td_p2_digest siblings[4096];
     struct exec_tree_head now;
     struct td_p2_digest root;
     random_accesses(count);
     prepare_and_apply();
-    cr_assert_eq(verify(&bed.batch, bed.update.siblings, bed.update.sibling_count, &now),
-                 EXEC_TREE_OK);
+    cr_assert_eq(verify(&bed.batch, siblings, honest_siblings(siblings), &now), EXEC_TREE_OK);
     cr_assert(same(&now.root, &bed.update.now.root));
     cr_assert_eq(now.leaf_count, bed.update.now.leaf_count);
     cr_assert_eq(exec_tree_memory_put(&bed.memory, &bed.update), TD_OK);
@@ -291,7 +347,7 @@ static void step(uint32_t count)
         0);
 }
 
-Test(exec_tree, random_batches_equal_the_naive_tree)
+IN_BOTH_ORDERS(random_batches_equal_the_naive_tree)
 {
     bed_make(1);
     for (unsigned i = 0; i < 60 && bed.naive.count < 1800; i++)
@@ -373,7 +429,7 @@ Test(exec_tree, leaves_that_are_no_tree_are_refused)
     free(arena.base);
 }
 
-Test(exec_tree, empty_batch)
+IN_BOTH_ORDERS(empty_batch)
 {
     struct exec_tree_head now;
     bed_make(2);
@@ -406,8 +462,7 @@ static void lie_reset(void)
     memcpy(lie.places, bed.batch.places, bed.batch.place_count * sizeof lie.places[0]);
     memcpy(lie.accesses, bed.batch.accesses, bed.batch.access_count * sizeof lie.accesses[0]);
     memcpy(lie.inserts, bed.batch.inserts, bed.batch.insert_count * sizeof lie.inserts[0]);
-    memcpy(lie.siblings, bed.update.siblings, bed.update.sibling_count * sizeof lie.siblings[0]);
-    lie.sibling_count = bed.update.sibling_count;
+    lie.sibling_count = honest_siblings(lie.siblings);
     lie.batch.places = lie.places;
     lie.batch.accesses = lie.accesses;
     lie.batch.inserts = lie.inserts;
@@ -435,7 +490,7 @@ static void honest_batch(uint64_t seed)
     cr_assert_eq(lie_told(), EXEC_TREE_OK);
 }
 
-Test(exec_tree, every_word_of_the_leaves_counts)
+IN_BOTH_ORDERS(every_word_of_the_leaves_counts)
 {
     honest_batch(5);
     for (uint32_t i = 0; i < bed.batch.place_count; i++) {
@@ -451,10 +506,10 @@ Test(exec_tree, every_word_of_the_leaves_counts)
     bed_free();
 }
 
-Test(exec_tree, stale_sibling)
+IN_BOTH_ORDERS(stale_sibling)
 {
     honest_batch(6);
-    for (uint32_t i = 0; i < bed.update.sibling_count; i++) {
+    for (uint32_t i = 0; i < lie.sibling_count; i++) {
         lie_reset();
         lie.siblings[i].e[i % 9].v ^= 1u;
         cr_assert_eq(lie_told(), EXEC_TREE_ROOT, "sibling %u", i);
@@ -472,10 +527,10 @@ Test(exec_tree, stale_sibling)
     bed_free();
 }
 
-Test(exec_tree, siblings_missing_and_extra)
+IN_BOTH_ORDERS(siblings_missing_and_extra)
 {
     honest_batch(7);
-    for (uint32_t n = 0; n < bed.update.sibling_count; n++) {
+    for (uint32_t n = 0, all = lie.sibling_count; n < all; n++) {
         lie_reset();
         lie.sibling_count = n;
         cr_assert_eq(lie_told(), EXEC_TREE_MISSING, "%u siblings", n);
@@ -486,7 +541,7 @@ Test(exec_tree, siblings_missing_and_extra)
     bed_free();
 }
 
-Test(exec_tree, places_missing_extra_and_out_of_order)
+IN_BOTH_ORDERS(places_missing_extra_and_out_of_order)
 {
     honest_batch(8);
     lie.places[1] = lie.places[0];
@@ -515,7 +570,7 @@ Test(exec_tree, places_missing_extra_and_out_of_order)
     bed_free();
 }
 
-Test(exec_tree, leaf_moved_to_another_index)
+IN_BOTH_ORDERS(leaf_moved_to_another_index)
 {
     honest_batch(9);
     for (uint32_t i = 0; i + 1u < lie.batch.place_count; i++) {
@@ -608,7 +663,7 @@ Test(exec_tree, insert_lists_that_lie)
 /* The append position follows from the leaf count alone, so a lie about it is one about the old
  * tree: below, the position is not empty; above, siblings that exist are taken for empty, or the
  * head no longer is the committed one. */
-Test(exec_tree, leaf_counts_that_lie)
+IN_BOTH_ORDERS(leaf_counts_that_lie)
 {
     honest_batch(13);
     for (uint32_t less = 1; less <= 5; less++) {
@@ -627,7 +682,43 @@ Test(exec_tree, leaf_counts_that_lie)
     bed_free();
 }
 
-Test(exec_tree, wrong_old_root)
+/* exec_tree_link refuses these too, but the walk's stack must not rest on that. */
+Test(exec_tree, the_depth_first_walk_refuses_indexes_that_do_not_increase)
+{
+    struct exec_tree_change *changes;
+    struct exec_tree_head now;
+    depth_first = true;
+    honest_batch(15);
+    cr_assert_eq(exec_tree_link(&changes, &lie.batch, &bed.work), EXEC_TREE_OK);
+    const uint32_t count = lie.batch.place_count + lie.batch.insert_count;
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t kept = changes[i].index;
+        const uint32_t next = i + 1u < count ? changes[i + 1u].index : bed.update.now.leaf_count;
+        const uint32_t wrong[] = {next, next + 1u, UINT32_MAX};
+        for (size_t k = 0; k < sizeof wrong / sizeof wrong[0]; k++) {
+            changes[i].index = wrong[k];
+            const enum exec_tree_verdict v =
+                exec_tree_verify_depth_first(&now, &lie.batch, changes, lie.siblings,
+                                             sizeof lie.siblings / sizeof lie.siblings[0]);
+            cr_assert_eq(v, EXEC_TREE_ORDER, "leaf %u at %u", i, wrong[k]);
+        }
+        changes[i].index = kept;
+    }
+    bed_free();
+}
+
+Test(exec_tree, each_order_refuses_the_siblings_of_the_other)
+{
+    honest_batch(16);
+    for (uint32_t i = 0; i < 2; i++) {
+        lie_reset();
+        depth_first = !depth_first;
+        cr_expect_neq(lie_told(), EXEC_TREE_OK);
+    }
+    bed_free();
+}
+
+IN_BOTH_ORDERS(wrong_old_root)
 {
     honest_batch(14);
     lie.batch.old.root.e[8].v ^= 1u;

@@ -2,7 +2,6 @@
 
 #include "base/core/keccak.h"
 #include "executor/evm/code.h"
-#include "executor/receipt.h"
 
 #define UNITS ((UINT64_C(1) << 30) - 1) /* the most with which evm_run takes a step */
 #define ABSORB(k, value) td_keccak_update(k, &(value), sizeof(value))
@@ -54,15 +53,12 @@ static enum td_error read_code(void *self, const struct td_hash *hash, struct td
 static void sum_up(struct guest_result *out, enum exec_tx_verdict verdict,
                    const struct exec_receipt *r, const struct exec_state *state)
 {
-    const uint64_t figures[] = {verdict, r->status, r->err, r->native_used,
-                                exec_state_error(state)};
-    struct td_hash logs;
+    const uint64_t figures[] = {verdict, r->status, r->err, r->gas_used, exec_state_error(state)};
+    const uint64_t meters[] = {r->native_used, exec_state_memory(state)};
     struct td_keccak k;
 
-    exec_logs_hash(&logs, r->logs, r->log_count);
     td_keccak_init(&k);
     ABSORB(&k, figures);
-    ABSORB(&k, logs);
     td_keccak_update(&k, r->output.ptr, r->output.len);
     for (uint32_t i = 0; i < exec_state_account_count(state); i++) {
         const struct exec_state_account *a = exec_state_account_at(state, i);
@@ -75,6 +71,10 @@ static void sum_up(struct guest_result *out, enum exec_tx_verdict verdict,
         ABSORB(&k, s->slot);
         ABSORB(&k, s->now);
     }
+    td_keccak_final(&k, &out->effects);
+    td_keccak_init(&k);
+    ABSORB(&k, out->effects);
+    ABSORB(&k, meters);
     td_keccak_final(&k, &out->digest);
     out->gas_used = (uint32_t)r->gas_used;
 }

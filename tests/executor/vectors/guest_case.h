@@ -27,8 +27,9 @@ struct guest_case {
 };
 
 struct guest_result {
-    struct td_hash digest; /* of verdict, receipt, units, logs, and every account and slot seen */
+    struct td_hash digest; /* of verdict, receipt, both meters, and every account and slot seen */
     uint32_t gas_used;
+    struct td_hash effects; /* the same without the meters; the guest does not output it */
 };
 
 /* memory: scratch, of which the state and the frames get half each. */

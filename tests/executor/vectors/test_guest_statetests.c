@@ -1,4 +1,5 @@
 /* A state test has the same result in the guest as natively, wherever the calls of evm_run stop.
+ * Each also runs in version 4.
  *
  *     test_guest_statetests GUEST.elf FOLDER N
  *
@@ -36,7 +37,7 @@ static struct guest_span put(const struct guest_case *c, const void *bytes, size
 }
 
 /* Into `input`, from byte 8 on. */
-static const struct guest_case *encode(const struct node_statetest_case *from)
+static struct guest_case *encode(const struct node_statetest_case *from)
 {
     const struct exec_reader reader = node_world_reader(&from->pre);
     const struct exec_block_env *e = &from->env;
@@ -68,6 +69,34 @@ static const struct guest_case *encode(const struct node_statetest_case *from)
     return c;
 }
 
+/* Runs the case in `input`, and adds the steps that tables took to *taken. */
+static bool guest_gives(const struct guest_result *want, uint32_t steps_a_call, uint64_t *taken)
+{
+    guest.evm_steps = steps_a_call;
+    const struct guest_outcome got =
+        guest_run(&guest, (const void *)(input.base + 4), input.used / 4 - 1, false);
+    *taken += got.evm_steps;
+    if (got.stop == RV32_STOP_HALT && memcmp(got.output, want, sizeof got.output) == 0)
+        return true;
+    printf("calls of %u steps: %s at 0x%x\n", steps_a_call, rv32_stop_text(got.stop), got.pc);
+    return false;
+}
+
+/* Version 4 changes only the meters of version 3, whose native programs some cases meet. */
+static bool holds_in_version_4(struct guest_case *c)
+{
+    struct guest_result before, now;
+    uint64_t taken = 0;
+    c->upgrades = TD_PROTOCOL_ENVELOPES - 1u;
+    guest_case_run(&before, c, scratch.base, RV32_RAM_BYTES_MAX);
+    c->upgrades++;
+    guest_case_run(&now, c, scratch.base, RV32_RAM_BYTES_MAX);
+    const bool same = td_hash_eq(&before.effects, &now.effects);
+    if (!same)
+        printf("version 4 has other effects than version 3\n");
+    return same && guest_gives(&now, RV32_EVM_STEPS_MAX, &taken);
+}
+
 static bool on_case(void *self, const struct node_statetest_case *c,
                     const struct node_statetest_outcome *o)
 {
@@ -80,17 +109,12 @@ static bool on_case(void *self, const struct node_statetest_case *c,
         skipped++;
         return true;
     }
-    guest_case_run(&want, encode(c), scratch.base, RV32_RAM_BYTES_MAX);
+    struct guest_case *encoded = encode(c);
+    guest_case_run(&want, encoded, scratch.base, RV32_RAM_BYTES_MAX);
     bool same = o->result == NODE_STATETEST_PASSED && want.gas_used == (uint32_t)o->gas_used;
-    for (size_t i = 0; i < WAYS && same; i++) {
-        guest.evm_steps = STEPS[i];
-        const struct guest_outcome got =
-            guest_run(&guest, (const void *)(input.base + 4), input.used / 4 - 1, false);
-        same = got.stop == RV32_STOP_HALT && memcmp(got.output, &want, sizeof got.output) == 0;
-        steps[i] += got.evm_steps;
-        if (!same)
-            printf("calls of %u steps: %s at 0x%x\n", STEPS[i], rv32_stop_text(got.stop), got.pc);
-    }
+    for (size_t i = 0; i < WAYS && same; i++)
+        same = guest_gives(&want, STEPS[i], &steps[i]);
+    same = same && holds_in_version_4(encoded);
     if (!same)
         printf("FAIL %s %s\n", c->name, o->text);
     passed += same;
