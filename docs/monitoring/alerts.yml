@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has seen a validator sign twice"
           description: Evidence is kept. Find out whose key runs on two machines.
-          runbook: docs/operate/join.md#report-equivocation
+          runbook: docs/operate/join.md#slashing
       - alert: TandemSignatureRefused
         expr: increase(tandem_sign_refused_total[10m]) > 0
         labels: {severity: critical}
