@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Public libraries run unchanged as native programs, and solc agrees with the generated files: `make kit-walk`.
-It gets cJSON and LZ4 from Debian's source packages, and two crates from crates.io.  Usage: libraries.py TANDEM"""
+It gets cJSON and LZ4 from Debian's source packages, and two crates with Cargo.  Usage: libraries.py TANDEM"""
 import hashlib
 import json
 import pathlib
