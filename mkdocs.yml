@@ -20,7 +20,8 @@ markdown_extensions:
 plugins:
   - search: {separator: '[\s\-.,:=/()`]+'}
 nav:
-  - Home: [index.md, start/install.md]
+  - Home: index.md
+  - Install: start/install.md
   - Run a validator:
       - operate/run-a-validator.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/peers.md, operate/l1-endpoints.md,
