@@ -17,7 +17,7 @@
 
 #define RUNS 5u
 #define TRANSFERS 2u
-#define LONG_TRANSFERS 150u /* several segments */
+#define LONG_TRANSFERS 300u /* several segments */
 
 static struct node_prover prover;
 static struct node_aggregator aggregator;

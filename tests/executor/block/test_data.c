@@ -220,7 +220,8 @@ Test(data, a_cursor_has_one_encoding_in_each_version)
         const size_t len = exec_cursor_encode(bytes, &c);
         cr_assert_eq(exec_cursor_decode(&read, td_bytes_of(bytes, len)), TD_OK);
         cr_expect(read.number == 9 && exec_cursor_version(&read) == version);
-        cr_expect_eq(exec_cursor_decode(&read, td_bytes_of(bytes, len - 1u)), TD_E_MALFORMED);
+        cr_expect_eq(exec_cursor_decode(&read, td_bytes_of(bytes, len - 1u)),
+                     version <= 2 ? TD_E_MALFORMED : TD_E_RANGE);
         for (size_t i = 0; i < len; i++) {
             bytes[i] ^= 0x80;
             if (exec_cursor_decode(&read, td_bytes_of(bytes, len)) == TD_OK)

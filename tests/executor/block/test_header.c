@@ -67,7 +67,7 @@ Test(exec_header, other_lengths_and_flags_are_malformed)
         cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, n)), want, "%zu bytes", n);
     }
     for (uint32_t flags = 0; flags < 256; flags++) { /* 4 and 8 come with 0x10, version 2 */
-        bool known = flags <= 3 || (flags >= 0x10 && flags <= 0x2f);
+        bool known = flags <= 3 || (flags >= 0x10 && flags <= 0x3f);
         bytes[24] = (uint8_t)flags;
         cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, BFT_HEADER_BYTES)),
                      known ? TD_OK : TD_E_MALFORMED, "flags 0x%02x", flags);

@@ -4,7 +4,7 @@
  * 1. Each image that may prove a run halts with the node's statement, however a prover uses the EVM
  *    tables, cuts slices and rewrites the run.  Several runs are also proven as one.
  * 2. With damage to either form (changed_run.h), an image refuses or halts.  All that halt have one
- * output, and it has the honest end unless the damage was to what a proof takes as given.
+ *    output, and it has the honest end unless the damage was to what a proof takes as given.
  * 3. In each version, blocks are also tried at the threshold of each meter (thresholds.h).
  * 4. The chains reach everything in reached.h.
  *
@@ -195,10 +195,13 @@ static bool chain_holds(uint64_t seed)
     td_rng_init(&slices, seed);
     thresholds_begin(chain.r.c, seed);
     joined.count = 0;
+    /* With draws of their own, the checks cannot change the chain that a seed gives. */
+    struct random_blocks checks = {.c = chain.r.c};
+    td_rng_init(&checks.rng, ~seed);
     const struct exec_cursor *at = &chain.r.c->l.cursor;
     while (holds && at->number < BLOCKS) {
         make_run(&chain);
-        holds = run_holds(&chain.r) && thresholds_hold();
+        holds = run_holds(&checks) && thresholds_hold();
     }
     if (!holds)
         printf(
