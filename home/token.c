@@ -28,8 +28,8 @@ int node_home_token_fail(const struct node_cli *cli, FILE *err, const char *uri,
     const int code = e == TD_E_BUSY        ? NODE_EXIT_UNAVAILABLE
                      : e == TD_E_MALFORMED ? NODE_EXIT_CONFIG
                                            : NODE_EXIT_KEY_ACCESS;
-    return node_cli_fail(cli, err, code, "%.*s: %s\nSee docs/operate/keys.md", shown_len(uri),
-                         uri, why);
+    return node_cli_fail(cli, err, code, "%.*s: %s\nSee docs/operate/keys.md", shown_len(uri), uri,
+                         why);
 }
 
 void node_home_token_look(struct node_key_file *out, const char *uri)
