@@ -24,16 +24,19 @@ class NewCode(unittest.TestCase):
         (self.root / "old.py").write_text(UNUSED + UNTYPED)
         self.git("init")
         self.git("add", ".")
-        self.git("-c", "user.name=test", "-c", "user.email=test@example.org", "commit", "-m", "release")
+        self.git("commit", "-m", "release")
+        self.git("tag", "release")
 
     def git(self, *words):
-        subprocess.run(["git", *words], cwd=self.root, capture_output=True, check=True)
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *words], cwd=self.root,
+                       capture_output=True, check=True)
 
     def failures(self, files, *flags):
         for name, text in files.items():
             (self.root / name).write_text(text)
         done = subprocess.run([sys.executable, REPOSITORY / "tools/lint/new_code.py", "--root", self.root,
-                               "--build", ".", "--since", "HEAD", *flags], capture_output=True, text=True, check=False)
+                               "--build", ".", "--since", "release", *flags],
+                              capture_output=True, text=True, check=False)
         failed = [line.split()[1] for line in done.stdout.splitlines() if line.startswith("FAIL ")]
         self.assertEqual(done.returncode, int(bool(failed)), done.stdout + done.stderr)
         return failed
@@ -41,6 +44,15 @@ class NewCode(unittest.TestCase):
     def test_a_moved_file_is_exempt_and_tests_need_no_types(self):
         self.git("mv", "old.py", "moved.py")
         self.assertEqual(self.failures({"tests/new.py": UNTYPED}), [])
+
+    def test_a_file_that_was_rewritten_and_then_moved_is_exempt(self):
+        (self.root / "old.py").write_text("import json\n")
+        self.git("commit", "-qam", "rewrite")
+        self.git("mv", "old.py", "moved.py")
+        self.assertEqual(self.failures({}), [])
+        self.git("commit", "-qm", "move")
+        self.assertEqual(self.failures({}), [])
+        self.assertEqual(self.failures({"new.py": UNTYPED}), ["mypy"])
 
     def test_tests_are_linted(self):
         self.assertEqual(self.failures({"tests/new.py": UNUSED}), ["flake8"])

@@ -19,6 +19,8 @@ RELEASE = "ebb0fcd"
 HERE = pathlib.Path(__file__).resolve().parent
 # A moved file stays exempt while git still knows it for the same one.
 SIMILARITY = "30%"
+# Within one commit.  A part that is split off a file is less like it.
+MOVE_SIMILARITY = "80%"
 # Left to --analyzer: the path-sensitive analyzer, which takes ten times as long as the other checks, and the check of a
 # literal's lower-case suffix, which takes a fifth of the rest.
 FAST_CHECKS = "-clang-analyzer-*,-cert-dcl16-c"
@@ -43,8 +45,16 @@ def git(root: pathlib.Path, *words: str) -> list[str]:
 
 
 def new_files(root: pathlib.Path, since: str) -> list[str]:
+    """Moves are followed commit by commit, since a file may have changed beyond recognition before it moved."""
+    old = set(git(root, "ls-tree", "-rz", "--name-only", since))
+    moves = ("-z", "--name-status", f"--find-renames={MOVE_SIMILARITY}", "-l0", "--diff-filter=R")
+    words = git(root, "log", "--reverse", "--format=", *moves, f"{since}..") + git(root, "diff", *moves, "HEAD")
+    for source, target in zip(words[1::3], words[2::3]):
+        if source in old:
+            old.remove(source)
+            old.add(target)
     added = git(root, "diff", "-z", "--name-only", f"--find-renames={SIMILARITY}", "-l0", "--diff-filter=A", since)
-    return sorted(added + git(root, "ls-files", "-z", "--others", "--exclude-standard"))
+    return sorted({*added, *git(root, "ls-files", "-z", "--others", "--exclude-standard")} - old)
 
 
 def compiled(root: pathlib.Path, build: pathlib.Path) -> set[pathlib.Path]:
