@@ -1,4 +1,4 @@
-/* The text that `tandem guard export` writes, read back; cli/guard.h has its form.
+/* The text that `tandem guard export` writes, read back; cli/home/guard.h has its form.
  *
  * It comes from another machine, so anything may be in it: what is taken is of the key and chain
  * asked for, names each slot once, and has a record that decodes. */

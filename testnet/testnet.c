@@ -4,7 +4,7 @@
 
 #include "common/exit_codes.h"
 #include "home/options.h"
-#include "testnet/commands.h"
+#include "testnet/commands/commands.h"
 #include "testnet/virtual/hunt.h"
 #include "testnet/virtual/virtual.h"
 

@@ -17,7 +17,7 @@
 #include "executor/block.h"
 #include "executor/evm/opcodes.h"
 #include "executor/program/format.h"
-#include "node/rpc/revert.h"
+#include "node/rpc/evm/revert.h"
 
 /* sdk/runtime.c prints by the host call ADDMOD, with this mark, an address and a length. */
 #define PRINT_MARK UINT64_C(0x746e697270206474)

@@ -1,4 +1,4 @@
-/* tandem-js: runs one call's JavaScript tracer for the node (node/rpc/js_trace.h).
+/* tandem-js: runs one call's JavaScript tracer for the node (node/rpc/tracers/js_trace.h).
  *
  * Before it reads the script it limits its memory and gives up all system calls but those for
  * memory, the time, and its socket.  A fault in the engine therefore reaches nothing of the node's.

@@ -1,4 +1,4 @@
-// go-ethereum's API for JavaScript tracers, over the events of node/rpc/js_trace.c.  ES5, for Duktape.
+// go-ethereum's API for JavaScript tracers, over the events of node/rpc/tracers/js_trace.c.  ES5, for Duktape.
 //
 // The node sends arrays of events.  An instruction is an array, with the fields below; any other event is an object.
 // The first byte of a reply says what it is:

@@ -201,7 +201,7 @@ enum node_sync {
     NODE_SYNC_UNCONFIRMED, /* too few peers have reported their head */
 };
 
-/* The address index (node/rpc/indexer.h). */
+/* The address index (node/rpc/index/indexer.h). */
 struct node_ops_index {
     bool on;
     uint64_t first, last; /* blocks that it covers */

@@ -5,11 +5,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "node/rpc/indexer.h"
-#include "node/rpc/lookups.h"
-#include "node/rpc/source.h"
-#include "node/rpc/stamps.h"
-#include "node/rpc/wait.h"
+#include "node/rpc/blocks/source.h"
+#include "node/rpc/dispatch/stamps.h"
+#include "node/rpc/dispatch/wait.h"
+#include "node/rpc/index/indexer.h"
+#include "node/rpc/index/lookups.h"
 
 /* From so many calls on, a reply costs the loop more than handing it to a worker does.  Only
  * an idle one gets it, since the others may be in slow calls. */

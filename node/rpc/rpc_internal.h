@@ -18,9 +18,9 @@
 #include "base/core/arena.h"
 #include "executor/call.h"
 #include "node/ops/ops.h"
+#include "node/rpc/dispatch/scan.h"
+#include "node/rpc/dispatch/text.h"
 #include "node/rpc/rpc.h"
-#include "node/rpc/scan.h"
-#include "node/rpc/text.h"
 
 #define NODE_RPC_LOG_BLOCKS_MAX 10000u
 #define NODE_RPC_LOGS_MAX 20000u
@@ -88,7 +88,7 @@ struct node_rpc_method {
     node_rpc_part_fn *replied;
 };
 
-/* What a call's finish part waits for (node/rpc/wait.h). */
+/* What a call's finish part waits for (node/rpc/dispatch/wait.h). */
 struct node_rpc_wait {
     bool on, expired;
     bool pooled;     /* `hash` was in the mempool at the last look */

@@ -13,7 +13,7 @@
 #include "common/codes.h"
 #include "common/exit_codes.h"
 #include "home/notify.h"
-#include "node/rpc/lookups.h"
+#include "node/rpc/index/lookups.h"
 #include "node/run/latency.h"
 #include "node/run/peers.h"
 #include "node/run/run_internal.h"

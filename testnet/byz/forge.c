@@ -16,10 +16,10 @@
 #include "l1/data/chunks.h"
 #include "l1/deploy/plan.h"
 #include "l1/session/client.h"
-#include "testnet/accounts.h"
 #include "testnet/byz/attacks.h"
-#include "testnet/rpc.h"
-#include "testnet/services.h"
+#include "testnet/network/accounts.h"
+#include "testnet/network/rpc.h"
+#include "testnet/services/services.h"
 
 #define ACCOUNT 8u /* of the development accounts: pays */
 #define GAS 8000000u

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/start.h"
+#include "cli/daemons/start.h"
 #include "common/exit_codes.h"
 #include "node/shell/byz.h"
 #include "testnet/byz/attacks.h"

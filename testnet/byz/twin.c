@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "base/host/secret.h"
-#include "cli/start.h"
+#include "cli/daemons/start.h"
 #include "common/exit_codes.h"
 #include "node/shell/byz.h"
 #include "storage/files.h"

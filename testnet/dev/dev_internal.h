@@ -1,10 +1,10 @@
 /* What the parts of `tandem dev` share.  Errors are those of chain.h. */
 #pragma once
 
-#include "node/rpc/replay.h"
+#include "node/rpc/evm/replay.h"
 #include "testnet/dev/chain.h"
 #include "testnet/dev/numbers.h"
-#include "testnet/predeploys.h"
+#include "testnet/network/predeploys.h"
 
 #define DEV_ACCOUNTS_MAX 1000u
 #define DEV_POOL_TXS TD_TXS_PER_BLOCK_MAX

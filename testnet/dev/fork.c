@@ -12,7 +12,7 @@
 #include "common/json/json.h"
 #include "settlement/client/cause.h"
 #include "testnet/dev/numbers.h"
-#include "testnet/rpc.h"
+#include "testnet/network/rpc.h"
 
 #define TIMEOUT_MS 45000u /* more than a node gives a request */
 #define ANSWER_BYTES ((size_t)64 << 20)

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "common/http/client.h"
-#include "node/rpc/logs.h"
+#include "node/rpc/filters/logs.h"
 
 #define DEV_FORK_LATEST UINT64_MAX
 #define DEV_WHY_BYTES 480u

@@ -7,7 +7,7 @@
 #include "executor/precompiles.h"
 #include "executor/system.h"
 #include "l1/calls/calls.h"
-#include "node/rpc/stage.h"
+#include "node/rpc/evm/stage.h"
 #include "testnet/dev/dev_internal.h"
 
 #define WORD_BYTES 32u

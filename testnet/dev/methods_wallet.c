@@ -5,9 +5,9 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "common/json/json.h"
-#include "node/rpc/arguments.h"
-#include "node/rpc/loss.h"
-#include "node/rpc/revert.h"
+#include "node/rpc/evm/arguments.h"
+#include "node/rpc/evm/revert.h"
+#include "node/rpc/methods/loss.h"
 #include "testnet/dev/dev_internal.h"
 #include "testnet/dev/typed_data.h"
 

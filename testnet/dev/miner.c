@@ -12,7 +12,7 @@
 #include "executor/evm/code.h"
 #include "executor/system.h"
 #include "executor/volition.h"
-#include "node/rpc/recover.h"
+#include "node/rpc/evm/recover.h"
 #include "testnet/dev/dev_internal.h"
 
 /* ---- time */

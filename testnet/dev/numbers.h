@@ -1,7 +1,7 @@
 /* Numbers as test tools send them: JSON numbers, decimal strings, and hex with leading zeros. */
 #pragma once
 
-#include "node/rpc/params.h"
+#include "node/rpc/dispatch/params.h"
 
 /* The greatest block number, time in seconds and gas limit: JSON has it exactly, and as
  * milliseconds it fits 64 bits. */

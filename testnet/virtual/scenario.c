@@ -8,9 +8,9 @@
 
 #include "base/host/folder.h"
 #include "common/exit_codes.h"
-#include "testnet/folder.h"
-#include "testnet/process.h"
-#include "testnet/scenario_run.h"
+#include "testnet/network/folder.h"
+#include "testnet/network/process.h"
+#include "testnet/runner/scenario_run.h"
 
 #define JUNIT SIMK_DISK "/junit.xml"
 

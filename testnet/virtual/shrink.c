@@ -13,8 +13,8 @@
 #include "base/host/folder.h"
 #include "common/config/toml.h"
 #include "common/exit_codes.h"
-#include "testnet/fault.h"
-#include "testnet/process.h"
+#include "testnet/faults/fault.h"
+#include "testnet/network/process.h"
 #include "testnet/virtual/hunt.h"
 
 #define SEEDS 3u

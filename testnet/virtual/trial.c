@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "testnet/process.h"
+#include "testnet/network/process.h"
 #include "testnet/virtual/hunt.h"
 
 #define LINE_BYTES 512u

@@ -17,7 +17,7 @@
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "home/assets.h"
-#include "testnet/launch.h"
+#include "testnet/services/launch.h"
 
 #define MS_NS INT64_C(1000000)
 #define LIMIT_S (UINT64_C(3) * 3600u)

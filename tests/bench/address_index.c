@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "node/rpc/index_keys.h"
-#include "node/rpc/indexer.h"
+#include "node/rpc/index/index_keys.h"
+#include "node/rpc/index/indexer.h"
 #include "tests/bench/timing.h"
 #include "tests/chain/chain_bed.h"
 #include "tests/node/rpc_inline.h"

@@ -10,7 +10,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "executor/u256.h"
-#include "testnet/accounts.h"
+#include "testnet/network/accounts.h"
 #include "testnet/wallet/transfer.h"
 
 #define SENDERS_MAX 512u /* of 18 ether each; the funding account has 10,000 */

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/db.h"
+#include "cli/home/db.h"
 #include "common/exit_codes.h"
 #include "storage/chain.h"
 

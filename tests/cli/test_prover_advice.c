@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/prover_bench.h"
+#include "cli/prover/prover_bench.h"
 
 static void expect_said(const struct prover_figures *f, bool json, const char *words)
 {

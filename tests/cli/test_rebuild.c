@@ -9,7 +9,7 @@
 
 #include "base/host/file.h"
 #include "base/host/folder.h"
-#include "cli/rebuild.h"
+#include "cli/home/rebuild.h"
 #include "common/exit_codes.h"
 #include "l1/era/home.h"
 #include "l1/era/swap.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/top_frame.h"
+#include "cli/monitor/top_frame.h"
 
 #define WHOLE                                                                                      \
     "{\"name\":\"n0\",\"role\":\"validator\",\"version\":\"0.1.0\",\"mode\":\"active\","           \

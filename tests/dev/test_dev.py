@@ -28,7 +28,7 @@ BRIDGE = "0x" + "00" * 18 + "8001"
 
 def methods(folder):
     """The names in a folder's tables of methods."""
-    text = "".join(file.read_text() for file in (ROOT / folder).glob("*.c"))
+    text = "".join(file.read_text() for file in (ROOT / folder).rglob("*.c"))
     return {*re.findall(r'\.name = "([a-z0-9]+_\w+)"', text),
             *(f"{prefix}_{name}" for name in re.findall(r'DEV_METHOD\("(\w+)"', text)
               for prefix in ("anvil", "hardhat", "evm"))}

@@ -23,7 +23,8 @@ NODES = 4  # by default
 EPOCH = 64  # blocks, in up_with_l1()
 PROOF_S = 3 * 3600
 SAY_S = 30
-# Places in testnet.json's "services" (testnet/network.h): SETTLE is node 0's, MEMBER the first of a committee's four.
+# Places in testnet.json's "services" (testnet/network/network.h): SETTLE is node 0's, MEMBER the first of a
+# committee's four.
 DEPLOY, PROVER, SETTLE = 1, 2, 5
 MEMBER, RELAYER, FILLER = SETTLE + 64, SETTLE + 64 + 5, SETTLE + 64 + 6
 ALL_SETTLE = range(SETTLE, SETTLE + NODES)

@@ -3,7 +3,7 @@ import collections
 import contextlib
 import socket
 
-# A node's servers, by their distance from its RPC port in a local network (testnet/network.h).
+# A node's servers, by their distance from its RPC port in a local network (testnet/network/network.h).
 SERVERS = {"p2p.listen": 22000, "rpc.http": 0, "rpc.ws": 1, "ops.listen": 1000}
 NODES_A_BASE = 10
 FIRST_NODES = 64  # of a network have ten ports each; three later ones fit between two of them

@@ -69,7 +69,7 @@ def filled(arguments, block):
 
 class BlockArguments(unittest.TestCase):
     def test_each_method_is_in_the_table_or_takes_no_block(self):
-        sources = "".join(file.read_text() for file in (ROOT / "node/rpc").glob("*.c"))
+        sources = "".join(file.read_text() for file in (ROOT / "node/rpc").rglob("*.c"))
         methods = {name for name in re.findall(r'\.name = "([a-z0-9]+_\w+)"', sources) if not OTHERS.search(name)}
         self.assertEqual(methods, {method for _, methods in KINDS.values() for method in methods})
 

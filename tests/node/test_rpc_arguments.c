@@ -1,6 +1,6 @@
 /* Each argument and option has its effect, or is refused or skipped as in go-ethereum.  Method: a
  * table of calls, each with a part that its answer must have and one that it must not. */
-#include "node/rpc/filters.h"
+#include "node/rpc/filters/filters.h"
 #include "tests/node/rpc_table.h"
 
 /* Code: returns what an instruction pushes; 26 gas a round; calls B and reverts. */

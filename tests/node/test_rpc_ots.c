@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "chain/state/callees.h"
-#include "node/rpc/indexer.h"
+#include "node/rpc/index/indexer.h"
 #include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 

@@ -12,7 +12,7 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/host/clock.h"
-#include "cli/bridge.h"
+#include "cli/bridge/command.h"
 #include "l1/session/message.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/outbox_file.h"

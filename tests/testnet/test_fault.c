@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "testnet/fault.h"
-#include "testnet/links.h"
+#include "testnet/faults/fault.h"
+#include "testnet/faults/links.h"
 
 Test(fault, nodes_are_a_set)
 {

@@ -7,9 +7,9 @@
 #include "base/core/hex.h"
 #include "base/host/secp.h"
 #include "settlement/client/tx.h"
-#include "testnet/accounts.h"
-#include "testnet/gateway_endpoint.h"
-#include "testnet/rpc.h"
+#include "testnet/gateway/gateway_endpoint.h"
+#include "testnet/network/accounts.h"
+#include "testnet/network/rpc.h"
 
 #define HEAD 1000u
 #define GWEI UINT64_C(1000000000)

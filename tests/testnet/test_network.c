@@ -10,11 +10,11 @@
 
 #include "base/core/hex.h"
 #include "chain/genesis/genesis.h"
-#include "testnet/accounts.h"
-#include "testnet/committee.h"
-#include "testnet/network.h"
-#include "testnet/process.h"
-#include "testnet/services.h"
+#include "testnet/network/accounts.h"
+#include "testnet/network/network.h"
+#include "testnet/network/process.h"
+#include "testnet/services/committee.h"
+#include "testnet/services/services.h"
 
 /* What every tool prints for the phrase. */
 static const char *const ADDRESSES[TESTNET_DEV_ACCOUNTS] = {

@@ -6,7 +6,7 @@
 
 #include "base/host/file.h"
 #include "common/fault/fault.h"
-#include "testnet/scenario.h"
+#include "testnet/runner/scenario.h"
 
 static struct scenario s;
 static struct node_toml_error why;

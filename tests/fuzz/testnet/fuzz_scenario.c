@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "testnet/accounts.h"
-#include "testnet/scenario.h"
+#include "testnet/network/accounts.h"
+#include "testnet/runner/scenario.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -1,0 +1,49 @@
+/* `tandem l1 upgrade`: the command's arguments for l1/deploy/upgrade.h. */
+#include "cli/l1/subcommands.h"
+#include "common/exit_codes.h"
+#include "l1/deploy/upgrade.h"
+
+static int find_contracts(void *command, char out[NODE_PATH_BYTES])
+{
+    return l1_find_contracts(command, out);
+}
+
+int l1_upgrade(struct l1_command *c)
+{
+    struct l1_keys keys = {.encoded.len = 0};
+    struct node_l1_choices choices;
+    const struct plonk_key *wrap_key = NULL;
+    int code = l1_genesis(c);
+    if (code == NODE_EXIT_OK && c->choices.admission != NULL && !c->upgrade)
+        code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
+                             "--admission goes with deploy only: an upgrade keeps joining open");
+    if (code == NODE_EXIT_OK)
+        code =
+            node_l1_choices_read(&choices, &c->prover.cli, c->prover.err, &c->choices, &c->genesis);
+    choices.gatekeeper = (struct td_addr){{0}};
+    if (code == NODE_EXIT_OK)
+        code = l1_open_to_sign(c);
+    if (code == NODE_EXIT_OK)
+        code = l1_wrap_key(c, &choices, &wrap_key);
+    if (code == NODE_EXIT_OK)
+        code = l1_keys_init_to_list(&keys, &c->prover.cli, c->prover.err);
+    if (code == NODE_EXIT_OK)
+        code = node_l1_upgrade(
+            &(struct node_l1_upgrade){.cli = &c->prover.cli,
+                                      .out = c->prover.out,
+                                      .err = c->prover.err,
+                                      .rpc = c->rpc,
+                                      .genesis = &c->genesis,
+                                      .keys = &keys.pinned,
+                                      .choices = choices,
+                                      .key = keys.encoded,
+                                      .wrap_key = wrap_key,
+                                      .sender = c->sender,
+                                      .cold = c->cold.file != NULL ? &c->cold : NULL,
+                                      .names_capacity = c->choices.capacity != NULL,
+                                      .wait = c->wait,
+                                      .find_contracts = find_contracts,
+                                      .ctx = c});
+    l1_keys_free(&keys);
+    return code;
+}

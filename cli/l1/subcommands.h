@@ -1,0 +1,63 @@
+/* Shared by the commands of `tandem l1`. */
+#pragma once
+
+#include "chain/genesis/genesis.h"
+#include "cli/prover/subcommands.h"
+#include "cli/verify/keys.h"
+#include "l1/deploy/plan.h"
+#include "l1/session/client.h"
+#include "l1/session/unsigned.h"
+
+struct l1_command {
+    struct prover_command prover; /* cli, out and err are everybody's */
+    const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
+    struct node_l1_choice_flags choices;
+    const char *deposit, *deposit_for;
+    bool upgrade, wait, dry_run, no_council, open, provisional;
+    struct plonk_key wrap_key;
+    bool by_factory;          /* the command is `tandem chain create` */
+    const char *genesis_file; /* NULL: the home's */
+    struct node_genesis genesis;
+    bool has_genesis;
+    struct l1_rpc *rpc;
+    struct l1_unsigned cold;
+};
+
+/* Each returns an exit code. */
+int l1_deploy(struct l1_command *c);
+int l1_upgrade(struct l1_command *c);
+int l1_verify(struct l1_command *c);
+int l1_build(struct l1_command *c);
+int l1_account(struct l1_command *c);
+int l1_register(struct l1_command *c);
+int l1_status(struct l1_command *c);
+int l1_resubmit(struct l1_command *c);
+
+/* Run a command whose line was parsed with `code`, and release what it holds. */
+int l1_execute(struct l1_command *c, int code, int (*run)(struct l1_command *c));
+/* c->genesis, unless it is there. */
+int l1_genesis(struct l1_command *c);
+/* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'.  After
+ * it has succeeded, it does nothing. */
+int l1_open(struct l1_command *c);
+/* The same, and then node_l1_await_fresh. */
+int l1_open_to_sign(struct l1_command *c);
+
+/* The folder of the compiled contracts.  With --source, or in a checkout whose committed artifacts
+ * are stale, forge runs first, which takes minutes unless it has compiled these sources before. */
+int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
+
+/* After l1_open: c->wrap_key if pairing proofs are chosen and possible; for hash proofs NULL. */
+int l1_wrap_key(struct l1_command *c, const struct node_l1_choices *choices,
+                const struct plonk_key **out);
+
+/* With the validator key of `home`. */
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_addr *registry,
+            struct node_l1_registration *r);
+
+/* Fill registrations[c->genesis.set.count] from the command's words: homes of validators, or files
+ * that `tandem l1 register` wrote.  *missing: how many there are none for.  With --fund, homes of
+ * keys that the genesis lacks are added to *others. */
+int l1_registrations(struct l1_command *c, const struct td_addr *registry,
+                     struct node_l1_registration *registrations, uint32_t *missing,
+                     struct node_l1_candidates *others);

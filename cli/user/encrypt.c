@@ -1,0 +1,234 @@
+#include "cli/user/encrypt.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "chain/envelope/enclose.h"
+#include "common/exit_codes.h"
+#include "common/json/json.h"
+#include "common/keys/keystore.h"
+#include "home/argument.h"
+#include "l1/session/client.h"
+#include "settlement/client/any_method.h"
+
+static const char USAGE[] =
+    "usage: tandem encrypt SIGNED_TRANSACTION --sender FILE --rpc URL [--keys HASH]\n"
+    "                      [--last-height N]\n\n"
+    "Encrypts a transaction to the validators' keys, and prints a signed transaction with the\n"
+    "envelope.  Send that within a minute, as by `cast publish`.  The node sees no plaintext.\n"
+    "With - for the transaction it is read from standard input, hidden from `ps`.\n\n"
+    "  --sender FILE    keystore or hex key of the account that pays for the envelope in public\n"
+    "  --rpc URL        a node of L2\n"
+    "  --keys HASH      refuse any other key list; else the node is trusted to name the right one\n"
+    "  --last-height N  the last block that may include the envelope; else the node's suggestion";
+
+struct encrypting {
+    struct node_cli cli;
+    FILE *err;
+    const char *sender, *url, *keys, *last_height;
+    struct l1_rpc *rpc;
+    struct td_secp_key key;
+    struct td_addr payer;
+    uint64_t chain_id, nonce;
+    struct envelope_list list;
+    struct envelope_offer offer;
+    struct td_arena arena; /* for the members' keys, and the plaintext's lists */
+    _Alignas(16) uint8_t room[2u * EXEC_TX_ARENA_BYTES(ENVELOPE_PADDED_MAX)];
+    uint8_t raw[ENVELOPE_PADDED_MAX], sealed[ENVELOPE_TX_BYTES_MAX];
+    char text[2u * ENVELOPE_TX_BYTES_MAX + 3u];
+};
+
+static void read_chain_id(struct encrypting *e, struct node_json *j, const json_t *answer)
+{
+    e->chain_id = node_json_u64(j, answer, "result");
+}
+
+static void read_nonce(struct encrypting *e, struct node_json *j, const json_t *answer)
+{
+    e->nonce = node_json_u64(j, answer, "result");
+}
+
+/* Reads the tip that a node's offer asks for, in wei.  A node of release 0.3 asks none. */
+static uint64_t encrypt_backlog_tip(struct node_json *j, const json_t *offer)
+{
+    return node_json_opt_u64(j, offer, "backlogTip", 0);
+}
+
+static void read_offer(struct encrypting *e, struct node_json *j, const json_t *answer)
+{
+    const json_t *result = node_json_object(j, answer, "result");
+    const json_t *members = node_json_array(j, result, "members");
+    struct bft_sharing *sharing = &e->list.sharing;
+    e->offer = (struct envelope_offer){.list = &e->list,
+                                       .gas_max = node_json_u64(j, result, "gasMax"),
+                                       .base_fee = node_json_u64(j, result, "baseFeeNext"),
+                                       .last_height = node_json_u64(j, result, "lastHeight")};
+    e->offer.tip = encrypt_backlog_tip(j, result);
+    node_json_hash(j, result, "domain", &e->list.domain);
+    for (uint32_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const struct td_bytes key = node_json_bytes(j, member, "key");
+        const uint64_t shares = node_json_u64(j, member, "shares");
+        struct td_addr addr;
+        node_json_addr(j, member, "address", &addr);
+        if (i == BFT_SIGNERS_MAX || shares > BFT_SHARES_MAX - sharing->total ||
+            key.len != ENVELOPE_POINT_BYTES ||
+            !envelope_member_init(&e->list.members[i], &addr, key.ptr))
+            break;
+        sharing->shares[sharing->count++] = (uint16_t)shares;
+        sharing->total += (uint32_t)shares;
+    }
+    if (sharing->count < json_array_size(members) || sharing->total < 2u)
+        node_json_fail(j, "members", "no valid key list");
+    envelope_list_hash(&e->list);
+}
+
+static int ask(struct encrypting *e, const char *method, const char *params,
+               void (*read)(struct encrypting *, struct node_json *, const json_t *))
+{
+    struct node_json j;
+    json_t *answer;
+    if (l1_rpc_any(e->rpc, method, params, &answer) != TD_OK)
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_UNAVAILABLE, "--rpc: %s",
+                             l1_rpc_why(e->rpc));
+    const char *refusal =
+        json_string_value(json_object_get(json_object_get(answer, "error"), "message"));
+    node_json_init(&j, &e->arena);
+    read(e, &j, answer);
+    const int code = node_json_ok(&j)
+                         ? NODE_EXIT_OK
+                         : node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, "%s: %.300s",
+                                         method, refusal != NULL ? refusal : j.error);
+    json_decref(answer);
+    return code;
+}
+
+static int ask_node(struct encrypting *e)
+{
+    char text[TD_HASH_TEXT_BYTES], params[96];
+    struct td_hash wanted;
+    td_addr_print(text, &e->payer);
+    (void)snprintf(params, sizeof params, "[\"%s\",\"pending\"]", text);
+    int code = node_l1_connect(&e->cli, e->err, e->url, &e->rpc);
+    if (code == NODE_EXIT_OK)
+        code = ask(e, "eth_chainId", "[]", read_chain_id);
+    if (code == NODE_EXIT_OK)
+        code = ask(e, "eth_getTransactionCount", params, read_nonce);
+    if (code == NODE_EXIT_OK)
+        code = ask(e, "tandem_getEnvelopeKeys", "[]", read_offer);
+    if (code != NODE_EXIT_OK || e->keys == NULL)
+        return code;
+    td_hash_print(text, &e->list.hash);
+    if (td_hex_decode_fixed(wanted.b, TD_HASH_BYTES, TD_HEX_EITHER, e->keys, strlen(e->keys)) !=
+            TD_OK ||
+        !td_hash_eq(&wanted, &e->list.hash))
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED,
+                             "the node has another key list, %s\nThe validators may have changed; "
+                             "compare with a node that you trust",
+                             text);
+    return NODE_EXIT_OK;
+}
+
+static int enclose(struct encrypting *e, FILE *out, const struct td_secp *secp, struct td_bytes raw)
+{
+    struct envelope_plan plan;
+    struct exec_tx tx;
+    char why[ENVELOPE_WHY_BYTES], hash[TD_HASH_TEXT_BYTES];
+    enum exec_tx_verdict v = exec_tx_decode(&tx, &e->arena, raw, e->chain_id);
+    if (v == EXEC_TX_OK)
+        v = exec_tx_check_uncapped(&tx, e->chain_id, EXEC_VERSION_MAX);
+    if (v == EXEC_TX_OK)
+        v = exec_tx_recover(&tx);
+    if (v != EXEC_TX_OK)
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE,
+                             "that is no valid transaction of this chain: %s",
+                             exec_tx_verdict_text(v));
+    if (td_addr_eq(&tx.sender, &e->payer) && tx.nonce != e->nonce + 1u)
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED,
+                             "the envelope takes nonce %" PRIu64
+                             " of the transaction's own account\nSign it with the next one, or let "
+                             "another account pay",
+                             e->nonce);
+    if (!envelope_plan(&plan, why, &e->offer, &tx))
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_CHECK_FAILED, "%s", why);
+    plan.terms.payer = e->payer;
+    plan.terms.nonce = e->nonce;
+    const size_t len = envelope_enclose(e->sealed, &(struct l1_signer){secp, &e->key, e->chain_id},
+                                        &e->list, &plan, raw);
+    TD_ASSERT(td_hex_encode(e->text, sizeof e->text, TD_HEX_PREFIXED, e->sealed, len) == TD_OK);
+    td_hash_print(hash, &tx.hash);
+    if (e->cli.json)
+        (void)fprintf(out, "{\"raw\":\"%s\",\"transactionHash\":\"%s\"}\n", e->text, hash);
+    else
+        (void)fprintf(out, "%s\n", e->text);
+    return NODE_EXIT_OK;
+}
+
+static bool read_plaintext(struct encrypting *e, size_t *len)
+{
+    const char *hex = e->cli.words[0];
+    if (strcmp(hex, "-") != 0)
+        return td_hex_decode(e->raw, sizeof e->raw, len, TD_HEX_EITHER, hex, strlen(hex)) == TD_OK;
+    size_t chars = fread(e->text, 1, sizeof e->text, stdin);
+    while (chars > 0 && isspace((unsigned char)e->text[chars - 1u]))
+        chars--;
+    return td_hex_decode(e->raw, sizeof e->raw, len, TD_HEX_EITHER, e->text, chars) == TD_OK;
+}
+
+static int run(struct encrypting *e, FILE *out, const struct td_secp *secp)
+{
+    size_t len;
+    uint64_t last_height = 0;
+    if (e->sender == NULL || e->url == NULL)
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE, "--sender and --rpc are required");
+    if (e->last_height != NULL && !node_cli_number(&last_height, e->last_height, 1, UINT64_MAX))
+        return node_cli_fail(&e->cli, e->err, NODE_EXIT_USAGE,
+                             "--last-height takes a block's number");
+    if (!read_plaintext(e, &len))
+        return node_cli_fail(
+            &e->cli, e->err, NODE_EXIT_USAGE,
+            "the transaction must be less than 8 KiB in hex, as `cast mktx` prints it");
+    int code = node_l1_secret(&e->cli, e->err, e->sender, &e->key);
+    if (code != NODE_EXIT_OK)
+        return code;
+    e->payer = node_key_account(&e->key);
+    td_arena_init(&e->arena, e->room, sizeof e->room);
+    code = ask_node(e);
+    if (last_height != 0)
+        e->offer.last_height = last_height;
+    return code == NODE_EXIT_OK ? enclose(e, out, secp, td_bytes_of(e->raw, len)) : code;
+}
+
+int node_encrypt_run(FILE *out, FILE *err, int argc, char **argv)
+{
+    struct encrypting *e = calloc(1, sizeof *e);
+    if (e == NULL)
+        return NODE_EXIT_INTERNAL;
+    const struct node_cli_flag flags[] = {{"--sender", NULL, &e->sender},
+                                          {"--rpc", NULL, &e->url},
+                                          {"--keys", NULL, &e->keys},
+                                          {"--last-height", NULL, &e->last_height}};
+    const struct node_cli_spec spec = {.command = "encrypt",
+                                       .usage = USAGE,
+                                       .flags = flags,
+                                       .flag_count = sizeof flags / sizeof flags[0],
+                                       .words_min = 1,
+                                       .words_max = 1};
+    struct td_secp *secp = td_secp_new();
+    e->err = err;
+    int code = node_cli_parse(&e->cli, &spec, out, err, argc, argv);
+    if (code == NODE_EXIT_OK && !e->cli.help)
+        code = node_cli_load(&e->cli, err);
+    if (code == NODE_EXIT_OK && !e->cli.help)
+        code = secp != NULL ? run(e, out, secp) : NODE_EXIT_INTERNAL;
+    l1_rpc_free(e->rpc);
+    td_secp_key_reset(&e->key);
+    td_secp_free(secp);
+    node_cli_free(&e->cli);
+    free(e);
+    return code;
+}

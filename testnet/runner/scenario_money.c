@@ -1,0 +1,340 @@
+/* Holds the network to what a scenario's users were told, once the faults are over. */
+#define _POSIX_C_SOURCE 200809L
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/host/file.h"
+#include "testnet/runner/scenario_run.h"
+#include "testnet/services/chains.h"
+
+#define SETTLEMENT_MS 240000
+/* For what follows settlement: L1's finality, claims, and the filler's own. */
+#define ARRIVAL_MS 180000
+#define ORDER_S 600u /* for which `tandem bridge` offers one */
+#define LOOK_STEPS 20u
+#define TIMEOUT_MS 5000u
+#define LINE_BYTES 256u
+#define ETHER UINT64_C(1000000000000000000)
+#define FAST_FEE_MAX (ETHER / 100u) /* the command's default */
+
+/* Calls `take` with each line of each ledger, until that returns false. */
+static bool each_line(struct scenario_run *r,
+                      bool (*take)(struct scenario_run *r, uint32_t user, const char *line,
+                                   void *ctx),
+                      void *ctx)
+{
+    char path[NODE_PATH_BYTES], line[LINE_BYTES];
+    bool goes_on = true;
+    for (uint32_t i = 0; i < r->s.user_count && goes_on; i++) {
+        scenario_user_path(path, r, i, "/ledger");
+        FILE *ledger = fopen(path, "re");
+        while (ledger != NULL && goes_on && fgets(line, sizeof line, ledger) != NULL)
+            goes_on = take(r, i, line, ctx);
+        if (ledger != NULL)
+            (void)fclose(ledger);
+    }
+    return goes_on;
+}
+
+/* Returns false if `holds` is still false after so long. */
+static bool await(struct scenario_run *r,
+                  bool (*holds)(struct scenario_run *r, struct scenario_check *c),
+                  struct scenario_check *c, int64_t ms)
+{
+    const int64_t end = scenario_now_ms(r) + ms;
+    while (!holds(r, c)) {
+        if (r->stop || scenario_now_ms(r) >= end)
+            return false;
+        for (uint32_t i = 0; i < LOOK_STEPS; i++)
+            scenario_wait_step(r);
+        scenario_look(r);
+        if (r->s.l1)
+            scenario_l1_look(r);
+    }
+    return true;
+}
+
+/* ---- liveness */
+
+static bool has_settled(struct scenario_run *r, struct scenario_check *c)
+{
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++)
+        if (scenario_honest(r, i) && r->l1.tags[i][1] < r->healed_height)
+            return scenario_result(c, "liveness", false,
+                                   "n%" PRIu32 " has block %" PRIu64
+                                   " finalized on L1, and not yet %" PRIu64,
+                                   i, r->l1.tags[i][1], r->healed_height);
+    return true;
+}
+
+static bool may_wait_for_order(const struct scenario_run *r, uint32_t user)
+{
+    return r->s.users[user].does == SCENARIO_WITHDRAWS_FAST && !r->orders_have_expired;
+}
+
+static bool note_served(struct scenario_run *r, uint32_t user, const char *line, void *served)
+{
+    (void)r;
+    ((bool *)served)[user] |= strcmp(line, SCENARIO_SERVED) == 0;
+    return true;
+}
+
+static bool have_users_ended(struct scenario_run *r, struct scenario_check *c)
+{
+    bool served[SCENARIO_USERS_MAX] = {false};
+    (void)each_line(r, note_served, served);
+    for (uint32_t i = 0; i < r->s.user_count; i++) {
+        struct scenario_user_state *u = &r->users[i];
+        if (u->pid > 0 && waitpid(u->pid, &u->status, WNOHANG) == u->pid)
+            u->pid = 0;
+        if (u->pid > 0 && !(served[i] && may_wait_for_order(r, i)))
+            return scenario_result(
+                c, "liveness", false, "the user of line %" PRIu32 " %s; see users/%" PRIu32 "/log",
+                r->s.users[i].line, served[i] ? "still waits" : "is not served", i);
+    }
+    return true;
+}
+
+static void check_liveness(struct scenario_run *r, struct scenario_check *c)
+{
+    const bool settles = r->net.mock || r->net.proves;
+    if (!r->recovered) {
+        scenario_result(c, "liveness", false, "not every node has new blocks");
+        return;
+    }
+    if ((settles && !await(r, has_settled, c, SETTLEMENT_MS)) ||
+        !await(r, have_users_ended, c, ARRIVAL_MS))
+        return;
+    scenario_result(c, "liveness", true, "the users have finished%s",
+                    settles ? ", and L1 has settled all blocks of the faults" : "");
+    for (uint32_t i = 0; i < r->s.user_count; i++)
+        if (r->users[i].status != 0)
+            scenario_result(c, "liveness", false,
+                            "a command of line %" PRIu32
+                            " has crashed or is wrong; see users/%" PRIu32 "/log",
+                            r->s.users[i].line, i);
+}
+
+/* ---- receipts */
+
+struct receipts {
+    struct scenario_check *check;
+    uint64_t count, answers;
+};
+
+/* A node that has pruned that block, or begun after it, must say so. */
+static bool lacks_block(struct node_http_client *node, uint64_t height)
+{
+    char params[48];
+    (void)snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", height);
+    json_t *block = testnet_rpc_call(node, "eth_getBlockByNumber", params);
+    json_decref(block);
+    return block == NULL && strstr(node->why, "pruned") != NULL;
+}
+
+static bool take_receipt(struct scenario_run *r, uint32_t user, const char *line, void *ctx)
+{
+    struct receipts *all = ctx;
+    char tx[TD_HASH_TEXT_BYTES], block[TD_HASH_TEXT_BYTES], number[24], params[sizeof tx + 4u];
+    (void)user;
+    if (sscanf(line, "receipt %66s %23s %66s", tx, number, block) != 3)
+        return true;
+    const uint64_t height = strtoull(number, NULL, 10);
+    all->count++;
+    (void)snprintf(params, sizeof params, "[\"%s\"]", tx);
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
+        struct node_http_client *node = &r->nodes[i].rpc;
+        if (!scenario_honest(r, i))
+            continue;
+        json_t *receipt = testnet_rpc_call(node, "eth_getTransactionReceipt", params);
+        const char *now = json_string_value(json_object_get(receipt, "blockHash"));
+        const bool stands = now != NULL && strcmp(now, block) == 0,
+                   has_other = now != NULL && !stands;
+        json_decref(receipt);
+        all->answers += stands;
+        if (has_other || (!stands && !lacks_block(node, height)))
+            return scenario_result(all->check, "receipts", false,
+                                   "n%" PRIu32 " has %s of %.18s…, which was in block %" PRIu64, i,
+                                   has_other ? "another" : "none", tx, height);
+    }
+    return true;
+}
+
+static void check_receipts(struct scenario_run *r, struct scenario_check *c)
+{
+    struct receipts all = {.check = c};
+    if (each_line(r, take_receipt, &all))
+        scenario_result(c, "receipts", true,
+                        "%" PRIu64 " were given, and stand in %" PRIu64 " answers", all.count,
+                        all.answers);
+}
+
+/* ---- money */
+
+/* What the bridge holds for the chains, and has paid out of that as rewards. */
+static bool read_held(struct scenario_run *r, struct td_wei *out)
+{
+    struct node_l1_addresses contracts;
+    struct node_l1_at at = {.rpc = r->l1.at.rpc};
+    struct td_wei balance, burned;
+    testnet_contracts(&contracts, &r->net);
+    *out = td_wei_of_u64(0);
+    bool good = l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK;
+    for (uint64_t id = r->net.chain_id; good && id <= r->net.chain_id + r->net.two_chains; id++)
+        good = node_l1_view(&at, &contracts.bridge,
+                            abi_bridge_balance(id, (struct td_addr){{0}}, &balance)) == TD_OK &&
+               node_l1_view(&at, &contracts.rewards, abi_rewards_burned(id, &burned)) == TD_OK &&
+               td_wei_add(out, out, &balance) == TD_OK && td_wei_add(out, out, &burned) == TD_OK;
+    return good;
+}
+
+void scenario_money_begin(struct scenario_run *r)
+{
+    r->knows_held = r->s.l1 && read_held(r, &r->held);
+}
+
+struct moves {
+    struct scenario_check *check;
+    struct node_http_client l1, second;
+    uint64_t count, deposits, withdrawals; /* that have arrived */
+};
+
+static bool take_move(struct scenario_run *r, uint32_t user, const char *line, void *ctx)
+{
+    struct moves *all = ctx;
+    const enum scenario_activity does = r->s.users[user].does;
+    char to[TD_ADDR_TEXT_BYTES], answer[16];
+    struct td_addr address;
+    struct td_wei got;
+    if (sscanf(line, "move %42s %15s", to, answer) != 2 ||
+        td_addr_parse(&address, to, strlen(to)) != TD_OK)
+        return true;
+    struct node_http_client *layer = does == SCENARIO_DEPOSITS
+                                         ? &r->nodes[scenario_first_honest(r)].rpc
+                                     : does == SCENARIO_TRANSFERS ? &all->second
+                                                                  : &all->l1;
+    if (!testnet_rpc_balance(&got, layer, &address, "latest"))
+        return scenario_result(all->check, "money", false, "a balance cannot be read: %s",
+                               layer->why);
+    const bool has_arrived = !td_wei_is_zero(&got);
+    const uint64_t least = ETHER - (does == SCENARIO_WITHDRAWS_FAST ? FAST_FEE_MAX : 0);
+    if (has_arrived ? !td_wei_is_u64(&got) || got.limb[0] > ETHER || got.limb[0] < least
+                    : strcmp(answer, "accepted") == 0 && !may_wait_for_order(r, user))
+        return scenario_result(all->check, "money", false, "%s of line %" PRIu32 " has got %s", to,
+                               r->s.users[user].line,
+                               !has_arrived                                 ? "nothing"
+                               : td_wei_is_u64(&got) && got.limb[0] < least ? "too little"
+                                                                            : "too much");
+    r->users[user].arrived += has_arrived;
+    all->count += has_arrived;
+    all->deposits += has_arrived && does == SCENARIO_DEPOSITS;
+    all->withdrawals += has_arrived && layer == &all->l1;
+    return true;
+}
+
+static bool add_ether(struct td_wei *sum, uint64_t count)
+{
+    const struct td_wei one = td_wei_of_u64(ETHER);
+    bool fits = true;
+    for (uint64_t i = 0; i < count && fits; i++)
+        fits = td_wei_add(sum, sum, &one) == TD_OK;
+    return fits;
+}
+
+/* A fast withdrawal leaves the bridge only when the filler is repaid. */
+static bool is_money_right(struct scenario_run *r, struct scenario_check *c)
+{
+    struct moves all = {.check = c};
+    struct td_wei now, before = r->held;
+    for (uint32_t i = 0; i < r->s.user_count; i++)
+        r->users[i].arrived = 0;
+    testnet_rpc_init_l1(&all.l1, &r->net);
+    node_http_client_init(&all.second, "127.0.0.1", (uint16_t)testnet_chains_other_port(&r->net),
+                          TIMEOUT_MS);
+    const bool have_arrived = each_line(r, take_move, &all);
+    node_http_client_free(&all.second);
+    node_http_client_free(&all.l1);
+    if (!have_arrived)
+        return false;
+    if (r->s.command_count > 0 || r->s.deposits)
+        return scenario_result(
+            c, "money", true,
+            "%" PRIu64 " moves arrived once; the bridge is not examined, since others use it too",
+            all.count);
+    if (!r->knows_held || !read_held(r, &now) || !add_ether(&now, all.withdrawals) ||
+        !add_ether(&before, all.deposits))
+        return scenario_result(c, "money", false, "the bridge's balance cannot be read");
+    const int order = td_wei_cmp(&now, &before);
+    return order == 0 ? scenario_result(c, "money", true,
+                                        "%" PRIu64
+                                        " moves arrived once, and the bridge holds the difference",
+                                        all.count)
+                      : scenario_result(c, "money", false,
+                                        "after %" PRIu64 " deposits and %" PRIu64
+                                        " withdrawals the bridge holds too %s",
+                                        all.deposits, all.withdrawals,
+                                        order > 0 ? "much: is the filler repaid?" : "little");
+}
+
+/* An order that nobody fills can be claimed after ten minutes.  L1's clock skips them, once all
+ * else has arrived. */
+static bool expire_orders(struct scenario_run *r)
+{
+    bool waits = false;
+    for (uint32_t i = 0; i < r->s.user_count; i++)
+        waits |= r->users[i].pid > 0;
+    r->orders_have_expired = true;
+    if (waits) /* if it fails, the users still wait, and the checks say so */
+        (void)testnet_rpc_do(&r->l1.anvil, "evm_increaseTime", "[%u]", ORDER_S);
+    return waits;
+}
+
+/* A withdrawal that a command has sent twice is claimed once, so only its sender misses it. */
+static void check_senders(const struct scenario_run *r, struct scenario_check *c)
+{
+    for (uint32_t i = 0; i < r->s.user_count && c->good; i++) {
+        const enum scenario_activity does = r->s.users[i].does;
+        const struct scenario_user_state *u = &r->users[i];
+        if ((does == SCENARIO_WITHDRAWS || does == SCENARIO_WITHDRAWS_FAST ||
+             does == SCENARIO_TRANSFERS) &&
+            u->sent != u->arrived)
+            scenario_result(c, "money", false,
+                            "the user of line %" PRIu32 " has paid for %" PRIu64
+                            " moves, and %" PRIu64 " arrived",
+                            r->s.users[i].line, u->sent, u->arrived);
+    }
+}
+
+/* A user that misses it is not served, which the check of liveness says. */
+static void tell_healed(const struct scenario_run *r)
+{
+    char path[NODE_PATH_BYTES];
+    const struct td_bytes nothing = td_bytes_of_text("");
+    for (uint32_t i = 0; i < r->s.user_count; i++) {
+        scenario_user_path(path, r, i, SCENARIO_HEALED);
+        (void)td_file_replace(path, 0600, &nothing, 1);
+    }
+}
+
+void scenario_check_users(struct scenario_run *r)
+{
+    struct scenario_check *liveness = scenario_add_check(r);
+    struct scenario_check *money =
+        r->s.l1 && testnet_owns_l1(&r->net) ? scenario_add_check(r) : NULL;
+    tell_healed(r);
+    do {
+        check_liveness(r, liveness);
+        if (money != NULL)
+            (void)await(r, is_money_right, money, liveness->good ? ARRIVAL_MS : 0);
+    } while (money != NULL && money->good && liveness->good && !r->orders_have_expired &&
+             expire_orders(r));
+    check_receipts(r, scenario_add_check(r));
+    struct scenario_check *balances = scenario_add_check(r);
+    scenario_check_balances(r, balances);
+    if (money != NULL && balances->good)
+        check_senders(r, money);
+}

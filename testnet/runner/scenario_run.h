@@ -1,0 +1,301 @@
+/* Inside of `tandem testnet run`.
+ *
+ *     scenario_run.c    the command, and the timeline
+ *     scenario_network.c   choosing, making and starting the network
+ *     scenario_daemons.c   the ends of nodes and services
+ *     scenario_user.c   a user's process, whom scenario_money.c and scenario_balances.c check
+ *     scenario_signatures.c  what the nodes have signed
+ *     scenario_watch.c  what the nodes say meanwhile
+ *     scenario_l1.c     what L1 says, and which faults that begins
+ *     scenario_endpoint.c  what each node's endpoint of L1 and its /healthz say
+ *     scenario_command.c   the user's commands, each run under scenario_keeper.c
+ *     scenario_check.c  what must hold in the end, and how it is told */
+#pragma once
+
+#include "base/host/clock.h"
+#include "testnet/network/restart.h"
+#include "testnet/network/rpc.h"
+#include "testnet/runner/scenario.h"
+#include "testnet/virtual/virtual.h"
+
+/* Heights compared at the end: a day of one-second blocks. */
+#define SCENARIO_HEIGHTS_MAX 100000u
+#define SCENARIO_CHECKS 18u
+/* A file in a user's home, and a line of its ledger; see scenario_user.c. */
+#define SCENARIO_HEALED "/healed"
+#define SCENARIO_SERVED "served\n"
+
+struct scenario_node {
+    struct node_http_client rpc, ops;
+    char address[48]; /* of the validator, as /status says it; "" for a follower */
+    uint64_t height;  /* newest that it told */
+    bool answers;     /* it did when last asked */
+    bool paused;
+    int64_t exit_code; /* -1: has not ended yet */
+};
+
+struct scenario_fault_state {
+    enum { SCENARIO_WAITS, SCENARIO_ACTIVE, SCENARIO_OVER } state;
+    uint32_t id;
+    pid_t child; /* abuse of RPC */
+    uint64_t set;
+    int64_t begun_ms, over_ms;
+    uint64_t begun_block, begun_calls; /* L1's head then, and its count of the calls `until` */
+    uint64_t struck; /* a bit for each of its machines, in their order, where that has been said */
+    bool cut_short;  /* the scenario's limit came before its end on L1 */
+};
+
+struct scenario_command_state {
+    pid_t keeper; /* of the present run; 0: none */
+    /* Why the newest run was stopped.  One whose time was over neither passed nor failed. */
+    enum { SCENARIO_NOT_STOPPED, SCENARIO_TIMED_OUT, SCENARIO_CLOSED } stop;
+    int64_t begun_ms;                 /* of the first run, or its `at` */
+    int64_t started_ms;               /* of the newest run */
+    uint32_t started, runs, failures; /* runs: those that passed or failed */
+    int exit_code;                    /* of the first failure, else 0; -1 before any run's end */
+    bool over;
+};
+
+struct scenario_expect_state {
+    bool begun, done, good, measured;
+    int64_t at_ms;
+    int64_t value;                                                  /* last measured */
+    int64_t before[SCENARIO_NODES_MAX];                             /* gain: when it began */
+    uint64_t height[SCENARIO_NODES_MAX], round[SCENARIO_NODES_MAX]; /* when it began */
+};
+
+struct scenario_check {
+    const char *name;
+    bool good;
+    char text[160];
+};
+
+/* The newest of its kind that has begun no fault. */
+struct scenario_event {
+    bool fresh;
+    uint64_t block;
+    char tx[68];
+};
+
+struct scenario_l1 {
+    struct node_http_client anvil;
+    struct node_l1_at at;
+    struct td_addr contract;
+    struct abi_status status;
+    uint64_t scanned, set, reverted;
+    uint64_t calls[NODE_L1_CALLS];    /* that succeeded */
+    uint64_t slot_gas;                /* l1_rpc_slot_gas; 0: not measured yet */
+    uint64_t gas_percent, proof_gwei; /* the metrics of these names */
+    bool skipped_finality;
+    struct scenario_event events[SCENARIO_EVENTS];
+    bool proving;
+    uint64_t failures;     /* of jobs, as n0 logged them */
+    uint64_t proven_block; /* the highest that L1 ever accepted */
+    uint64_t compared;     /* states that it accepted, with the nodes' */
+    uint64_t tags[SCENARIO_NODES_MAX][2];
+    char bad_state[120], bad_tag[120]; /* the first of each; empty: none */
+};
+
+struct scenario_daemons {
+    pid_t watched[TESTNET_DAEMONS], reaped[TESTNET_DAEMONS];
+    struct testnet_restarts restarts;
+    char bad_node[120], bad_service[120], bad_code[120]; /* the first of each; empty: none */
+    uint32_t forbidden;  /* the first that has ended with a code that forbids a restart, */
+    int forbidding_code; /* and that; 0: none has */
+    bool has_tried_forbidden;
+    bool outdated[SCENARIO_NODES_MAX]; /* it has stopped at a protocol version, until its upgrade */
+    uint32_t late;                     /* those that SIGTERM did not end in time */
+};
+
+struct scenario_user_state {
+    pid_t pid; /* 0: it has ended, with this status of waitpid */
+    int status;
+    uint64_t sent, arrived; /* its moves, by the traces of L2 and by the recipients' balances */
+};
+
+struct scenario_run {
+    struct scenario_up *up; /* owned */
+    struct scenario_daemons daemons;
+    bool stops_daemons;
+    struct scenario_user_state users[SCENARIO_USERS_MAX];
+    bool knows_held, orders_have_expired;
+    struct td_wei held;           /* by the bridge, before the users began */
+    uint64_t healed_height;       /* the highest block when the timeline ended */
+    char folder[NODE_PATH_BYTES]; /* absolute: the file's, from which its paths count */
+    struct testnet_virtual_flags virtual;
+    struct scenario_l1 l1;
+    struct node_cli cli;
+    FILE *out, *err;
+    struct scenario s;
+    struct testnet net, second; /* the second chain's, as last read */
+    uint64_t seed, random;      /* random: the generator's state, from seed */
+    const char *file, *dir, *base, *junit, *seed_text, *l1_node;
+    bool keep;
+    struct td_clock clock;
+    int signals;
+    bool stop;
+    pid_t load;
+    uint64_t begin_ns;
+    struct scenario_node nodes[SCENARIO_NODES_MAX];
+    struct scenario_fault_state faults[SCENARIO_FAULTS_MAX];
+    struct scenario_command_state commands[SCENARIO_COMMANDS_MAX];
+    struct scenario_expect_state expects[SCENARIO_EXPECTS_MAX];
+    bool timeline_over;    /* so background commands end */
+    uint32_t active, over; /* faults */
+    /* Nodes that were Byzantine at any time.  What they say proves nothing: their chains are not
+     * compared, their heights do not count, and proofs against them are as they should be.  All
+     * others are always held to every check. */
+    uint64_t liars;
+
+    /* [height], zero where none was seen: the first hash that any node told */
+    struct td_hash *seen;
+    uint64_t contradiction; /* a height told with two hashes; 0: none */
+    uint64_t highest, highest_ns, stall_ns;
+    bool recovering;
+    uint64_t healed_ns, target, recovery_ns;
+    bool recovered; /* in time, in the end */
+    struct scenario_check checks[SCENARIO_CHECKS];
+    uint32_t check_count;
+};
+
+static inline bool scenario_honest(const struct scenario_run *r, uint32_t node)
+{
+    return (r->liars >> node & 1u) == 0;
+}
+
+/* Returns the first honest node, or 0 if there is none. */
+static inline uint32_t scenario_first_honest(const struct scenario_run *r)
+{
+    const uint32_t node = (uint32_t)__builtin_ctzll(~r->liars);
+    return node < testnet_count(&r->net) ? node : 0;
+}
+
+static inline bool scenario_is_open(const struct scenario_run *r, const struct scenario_gate *gate)
+{
+    return r->highest >= gate->block && r->l1.status.committed >= gate->batch;
+}
+
+/* Since the beginning. */
+int64_t scenario_now_ms(const struct scenario_run *r);
+/* Waits a tenth of a second or for a signal, and sees to the daemons that have ended. */
+void scenario_wait_step(struct scenario_run *r);
+
+/* ---- scenario_network.c.  Those that return int return an exit code. */
+/* Writes the path that the file means by `written`. */
+void scenario_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, const char *written);
+/* Fills r->net, and refuses steps that this network cannot have.  It makes nothing.  The caller
+ * calls scenario_network_free whatever the result. */
+int scenario_network_choose(struct scenario_run *r, bool is_virtual);
+void scenario_network_free(struct scenario_run *r);
+/* Makes a new folder for r->net. */
+int scenario_temporary_folder(struct scenario_run *r);
+int scenario_network_make(struct scenario_run *r);
+/* Starts L1, the nodes and what they need. */
+int scenario_network_start(struct scenario_run *r);
+/* Once there are blocks: starts a second chain and the filler, and waits until all can be used. */
+int scenario_network_complete(struct scenario_run *r);
+
+/* ---- virtual/scenario.c */
+/* Runs the scenario, whose file has this text, in the simulator.  Returns an exit code. */
+int scenario_simulate(struct scenario_run *r, struct td_bytes text);
+
+/* ---- scenario_daemons.c */
+/* Says which have ended, and notes those that no fault explains. */
+void scenario_reap(struct scenario_run *r);
+/* Starts those whose restart is due. */
+void scenario_restart(struct scenario_run *r);
+/* Starts the daemon whose exit code has forbidden that, to see whether the code was true. */
+void scenario_try_forbidden(struct scenario_run *r);
+/* Sends all of them SIGTERM, and waits as long as their units would. */
+void scenario_stop_daemons(struct scenario_run *r);
+
+/* ---- scenario_user.c */
+/* Returns what [network] must say for this user, or NULL if the network fits. */
+const char *scenario_user_lacks(const struct scenario_user *u, const struct testnet *t);
+/* Writes the path of the user's home, followed by `name`. */
+void scenario_user_path(char out[NODE_PATH_BYTES], const struct scenario_run *r, uint32_t user,
+                        const char *name);
+/* Returns the account of that user. */
+struct td_addr scenario_user_address(uint32_t index);
+/* Is that user, in a child process, until it has all its money.  Returns an exit code. */
+int scenario_user_live(const struct scenario_run *r, uint32_t index);
+
+/* ---- scenario_money.c, scenario_balances.c and scenario_signatures.c */
+/* Notes what the bridge holds before the users begin. */
+void scenario_money_begin(struct scenario_run *r);
+/* Waits for the users and their money, and adds the checks of liveness, money, receipts and
+ * balances. */
+void scenario_check_users(struct scenario_run *r);
+void scenario_check_balances(struct scenario_run *r, struct scenario_check *c);
+/* Returns false, and fills `c`, if a node has sent two signed messages for one slot.  *count is the
+ * number of slots that were examined. */
+bool scenario_signed_once(const struct scenario_run *r, struct scenario_check *c, uint64_t *count);
+void scenario_check_durability(const struct scenario_run *r, struct scenario_check *c);
+
+/* ---- scenario_watch.c */
+void scenario_watch_init(struct scenario_run *r);
+void scenario_watch_free(struct scenario_run *r);
+/* Fill addresses. */
+void scenario_identify(struct scenario_run *r);
+/* Ask every node that can answer for its newest block. */
+void scenario_look(struct scenario_run *r);
+/* Proofs of misbehaviour that honest nodes hold, each counted by every node that has it. */
+void scenario_evidence(struct scenario_run *r, uint64_t *against_honest, uint64_t *against_liars);
+/* The index of the leader as the first node that answers sees it; UINT32_MAX: cannot be told. */
+uint32_t scenario_leader(struct scenario_run *r);
+/* Begin, measure and settle what is due.  `end`: those without a time too. */
+void scenario_expect(struct scenario_run *r, bool end);
+#define SCENARIO_EXPECT_TEXT_BYTES 160u
+/* "line 12: blocks >= 1". */
+void scenario_expect_text(char out[SCENARIO_EXPECT_TEXT_BYTES], const struct scenario *s,
+                          const struct scenario_expect *e);
+/* The network is whole from now on. */
+void scenario_healed(struct scenario_run *r);
+
+/* ---- scenario_l1.c */
+/* An exit code; free after any. */
+int scenario_l1_init(struct scenario_run *r);
+void scenario_l1_free(struct scenario_run *r);
+/* During the deployment: once the chain is started on an L1 with real finality, mine the three
+ * epochs that make it final, for which the deployment would wait a quarter of an hour. */
+void scenario_l1_skip_finality(struct scenario_run *r);
+/* Take in L1's new blocks, and hold the nodes against them. */
+void scenario_l1_look(struct scenario_run *r);
+/* Whether the event that `f` waits for is there; it is used up.  Sets a reorg's depth in *one. */
+bool scenario_l1_due(struct scenario_run *r, const struct scenario_fault *f,
+                     struct testnet_fault *one);
+/* After a fault began.  False: a new block came between, and the reorg missed its transaction. */
+bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
+                       const struct testnet_fault *one);
+/* Whether the fault's `blocks` and `until` are met; true if it has neither. */
+bool scenario_l1_lasted(const struct scenario_run *r, uint32_t fault);
+int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_expect *e);
+
+/* ---- scenario_endpoint.c */
+/* l1_requests, l1_refused, l1_unfinalized or l1_unhealthy; false for any other metric. */
+bool scenario_endpoint_metric(const struct scenario_run *r, const struct scenario_expect *e,
+                              int64_t *out);
+
+/* ---- scenario_command.c */
+/* Make the folder of their logs.  An exit code; free after any. */
+int scenario_commands_init(struct scenario_run *r);
+/* End every run, wait until nothing of it is left, and say where the output is. */
+void scenario_commands_free(struct scenario_run *r);
+/* Start, stop and reap what is due, without waiting.  Whether the phase must go on for a command;
+ * the set-up ends at its first failure. */
+bool scenario_commands_step(struct scenario_run *r, enum scenario_phase phase);
+/* After the set-up: an exit code, with a complaint if one of its commands failed. */
+int scenario_commands_setup_result(const struct scenario_run *r);
+int64_t scenario_command_metric(const struct scenario_run *r, const struct scenario_expect *e);
+
+/* ---- scenario_check.c */
+/* Returns the next free line of the table. */
+struct scenario_check *scenario_add_check(struct scenario_run *r);
+/* Fills that line, and returns `good`. */
+__attribute__((format(printf, 4, 5))) bool
+scenario_result(struct scenario_check *c, const char *name, bool good, const char *format, ...);
+void scenario_check(struct scenario_run *r);
+/* Print the table; whether all is well. */
+bool scenario_report(const struct scenario_run *r);
+/* 0, or -1 with errno. */
+int scenario_junit(const struct scenario_run *r, const char *path);
