@@ -2,7 +2,8 @@
 
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
-  'bridge', 'devtools', 'era', 'found', 'user', 'verify',
+  'session',
+  'bridge', 'deploy', 'devtools', 'era', 'found', 'user', 'verify',
   'daemons', 'doctor', 'governance', 'prover',
   'home', 'l1', 'monitor',
   'validator',

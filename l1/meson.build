@@ -1,9 +1,9 @@
-# What Tandem's programs read from L1 and send there.
+# What Tandem's programs read from L1 and send there.  A library: its callers report its errors.
 
 # Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
   'calls',
-  'session', 'data',
+  'data', 'format',
   'deploy', 'rebuild',
   'era',
 ]

@@ -16,7 +16,7 @@
  * 3. Progress goes to `out`, or with --json to `err`, and `out` gets one object at the end. */
 #pragma once
 
-#include "l1/session/session.h"
+#include "cli/session/session.h"
 
 enum node_bridge_command {
     NODE_BRIDGE_DEPOSIT,

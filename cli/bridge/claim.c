@@ -6,7 +6,7 @@
 
 #include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
-#include "l1/session/message.h"
+#include "l1/format/message.h"
 #include "settlement/client/revert.h"
 
 #define METHOD "tandem_getWithdrawal"

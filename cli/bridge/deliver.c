@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "cli/bridge/bridge_internal.h"
-#include "l1/session/message.h"
+#include "l1/format/message.h"
 
 #define LOG_BLOCKS 10000u /* the most that a node serves at once */
 #define OUTCOME_DELIVERED 1u

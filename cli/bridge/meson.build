@@ -1,5 +1,5 @@
 # `tandem bridge` and `tandem force`: a user's way in, across and out.
-cli_bridge_deps = [chain_twin, common_http, l1_deploy, l1_loss]
+cli_bridge_deps = [chain_twin, cli_session, common_http, l1_deploy, l1_loss]
 cli_bridge_lib = static_library('cli_bridge',
   'asset.c', 'claim.c', 'command.c', 'deliver.c', 'deposit.c', 'force.c', 'layers.c', 'lockbox.c', 'offers.c',
   'order.c', 'recipient.c', 'refund.c', 'request.c', 'run.c', 'transfer.c', 'volition.c', 'withdraw.c',

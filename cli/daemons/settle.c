@@ -8,9 +8,9 @@
 
 #include "common/exit_codes.h"
 #include "home/home.h"
+#include "home/l1_client.h"
 #include "home/log.h"
 #include "home/notify.h"
-#include "l1/session/client.h"
 #include "node/signer/home.h"
 #include "services/settle/settle.h"
 

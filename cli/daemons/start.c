@@ -20,9 +20,9 @@
 #include "home/companion.h"
 #include "home/home.h"
 #include "home/image.h"
+#include "home/l1_client.h"
 #include "home/options.h"
 #include "l1/rebuild/keeper.h"
-#include "l1/session/client.h"
 #include "node/run/eras.h"
 
 static const char USAGE[] =

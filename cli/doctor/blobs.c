@@ -4,8 +4,8 @@
 
 #include "base/host/log.h"
 #include "cli/doctor/doctor_internal.h"
+#include "home/l1_client.h"
 #include "l1/data/fetch.h"
-#include "l1/session/client.h"
 #include "settlement/client/history.h"
 #include "settlement/client/scan.h"
 

@@ -10,7 +10,7 @@
 #include "cli/doctor/doctor_internal.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
-#include "l1/session/client.h"
+#include "home/l1_client.h"
 #include "services/filler/offers.h"
 #include "services/filler/store.h"
 

@@ -11,8 +11,8 @@
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "home/assets.h"
+#include "home/l1_client.h"
 #include "l1/calls/committee.h"
-#include "l1/session/client.h"
 
 #define GWEI 1000000000u
 #define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */

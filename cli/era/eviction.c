@@ -7,7 +7,7 @@
 #include "chain/batch/evictions.h"
 #include "cli/era/signatures.h"
 #include "home/home.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 
 static int sign_absence(struct era_session *s, const struct td_addr *validator)
 {

@@ -4,7 +4,7 @@
 
 #include "home/home.h"
 #include "l1/calls/entries.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 
 int era_read_batch(const struct era_session *s, uint64_t count, struct node_archive_batch *out)
 {

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "cli/era/halt.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 
 /* ---- signing */
 

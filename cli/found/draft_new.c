@@ -14,8 +14,8 @@
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "home/home.h"
+#include "home/l1_client.h"
 #include "l1/deploy/factory.h"
-#include "l1/session/client.h"
 
 #define FUNDED 10u /* of the published accounts, on a development chain */
 

@@ -15,10 +15,10 @@
 #include "base/host/list.h"
 #include "cli/found/init.h"
 #include "common/exit_codes.h"
+#include "home/l1_client.h"
 #include "l1/deploy/genesis_file.h"
 #include "l1/era/copy.h"
 #include "l1/rebuild/snapshot.h"
-#include "l1/session/client.h"
 #include "storage/chain_form.h"
 
 #define TELL_NS UINT64_C(2000000000)

@@ -1,10 +1,10 @@
 /* The commands for a deployment's council, its timelock and its rewards (docs/use/governance.md).
- * They find the chain, report and send as those of l1/session/session.h do: an interrupted command
+ * They find the chain, report and send as those of cli/session/session.h do: an interrupted command
  * continues when it is run again. */
 #pragma once
 
+#include "cli/session/session.h"
 #include "l1/deploy/hub.h"
-#include "l1/session/session.h"
 
 enum node_gov_command {
     NODE_GOV_COUNCIL_STATUS,

@@ -1,10 +1,10 @@
-/* What the commands of governance.h share.  Failures are reported as in l1/session/session.h. */
+/* What the commands of governance.h share.  Failures are reported as in cli/session/session.h. */
 #pragma once
 
 #include "cli/governance/governance.h"
+#include "cli/session/session.h"
 #include "l1/deploy/governance.h"
-#include "l1/session/session.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 
 static inline const struct node_gov_options *gov_options(const struct l1_session *s)
 {

@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/list.h"
+#include "cli/deploy/choices.h"
 #include "cli/governance/governance_internal.h"
 #include "home/argument.h"
 #include "home/home.h"

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/deploy/equip.h"
 #include "cli/l1/l1.h"
 #include "cli/l1/subcommands.h"
 #include "common/exit_codes.h"
-#include "l1/deploy/equip.h"
 
 static const char USAGE[] =
     "usage: tandem chain create [HOME|FILE…] [--genesis FILE] [--sender FILE] [--l1 URL]\n\n"

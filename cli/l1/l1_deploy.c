@@ -9,6 +9,7 @@
 
 #include "base/core/hex.h"
 #include "base/core/versions.h"
+#include "cli/deploy/quote.h"
 #include "cli/found/check.h"
 #include "cli/l1/subcommands.h"
 #include "common/exit_codes.h"
@@ -16,7 +17,6 @@
 #include "home/argument.h"
 #include "l1/calls/timelock.h"
 #include "l1/deploy/factory.h"
-#include "l1/deploy/quote.h"
 
 struct deploying {
     struct l1_command *c;

@@ -14,7 +14,7 @@
 #include "common/json/json.h"
 #include "home/home.h"
 #include "l1/calls/mock.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 
 /* A round of `tandem settle` takes a second, and longer when L1 is slow. */
 #define RESUBMIT_SECONDS 30u

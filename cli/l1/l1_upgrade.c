@@ -1,7 +1,7 @@
-/* `tandem l1 upgrade`: the command's arguments for l1/deploy/upgrade.h. */
+/* `tandem l1 upgrade`: the command's arguments for cli/deploy/upgrade.h. */
+#include "cli/deploy/upgrade.h"
 #include "cli/l1/subcommands.h"
 #include "common/exit_codes.h"
-#include "l1/deploy/upgrade.h"
 
 static int find_contracts(void *command, char out[NODE_PATH_BYTES])
 {

@@ -2,11 +2,12 @@
 #pragma once
 
 #include "chain/genesis/genesis.h"
+#include "cli/deploy/choices.h"
 #include "cli/prover/subcommands.h"
+#include "cli/session/unsigned.h"
 #include "cli/verify/keys.h"
+#include "home/l1_client.h"
 #include "l1/deploy/plan.h"
-#include "l1/session/client.h"
-#include "l1/session/unsigned.h"
 
 struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */

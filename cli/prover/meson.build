@@ -1,5 +1,5 @@
 # `tandem prover`.
-cli_prover_deps = [cli_devtools, services_worker, version_dep]
+cli_prover_deps = [cli_devtools, services_txmgr, services_worker, version_dep]
 cli_prover_lib = static_library('cli_prover',
   'legacy/prover.c', 'prover.c', 'prover_bench.c', 'prover_bench_print.c', 'prover_final.c', 'prover_plans.c',
   'prover_post.c', 'prover_security.c', 'prover_wrap.c',

@@ -6,8 +6,8 @@
 #include "chain/genesis/genesis.h"
 #include "cli/prover/subcommands.h"
 #include "common/exit_codes.h"
+#include "home/l1_client.h"
 #include "l1/calls/wrap.h"
-#include "l1/session/client.h"
 #include "settlement/client/revert.h"
 
 #define FORGEABLE "this is the development set-up, whose proofs anybody can forge"

@@ -12,7 +12,7 @@
 #include "common/json/json.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
-#include "l1/session/client.h"
+#include "home/l1_client.h"
 #include "settlement/client/any_method.h"
 
 static const char USAGE[] =

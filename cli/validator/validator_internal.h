@@ -11,8 +11,8 @@
 #include "cli/l1/subcommands.h"
 #include "home/home.h"
 #include "l1/calls/stake.h"
-#include "l1/session/txmgr.h"
 #include "node/signer/home.h"
+#include "services/txmgr/txmgr.h"
 #include "settlement/client/revert.h"
 
 struct validator_command {

@@ -5,10 +5,10 @@
 
 #include "base/host/text.h"
 #include "cli/monitor/ask.h"
+#include "cli/session/session.h"
 #include "cli/validator/validator_internal.h"
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
-#include "l1/session/session.h"
 
 /* Returns the row of this address in `rows`, which is made if there is none. */
 static json_t *row_of(json_t *rows, const struct td_addr *address)

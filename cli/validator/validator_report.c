@@ -9,11 +9,11 @@
 #include "base/core/assert.h"
 #include "chain/batch/settling.h"
 #include "chain/blocks/turns.h"
+#include "cli/session/session.h"
 #include "cli/validator/validator_internal.h"
 #include "common/exit_codes.h"
 #include "home/argument.h"
 #include "l1/calls/earnings.h"
-#include "l1/session/session.h"
 
 #define DAYS_DEFAULT 7u
 #define DAY_S 86400u

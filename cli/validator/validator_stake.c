@@ -10,7 +10,7 @@
 #include "home/argument.h"
 #include "l1/calls/calls.h"
 #include "l1/deploy/factory.h"
-#include "l1/session/funds.h"
+#include "l1/format/funds.h"
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD

@@ -6,8 +6,8 @@
 
 #include "base/host/clock.h"
 #include "base/host/log.h"
+#include "home/l1_client.h"
 #include "l1/calls/calls.h"
-#include "l1/session/client.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/range.h"
 #include "settlement/client/submit.h"

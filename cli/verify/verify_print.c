@@ -3,8 +3,8 @@
 
 #include "cli/verify/verify.h"
 #include "common/exit_codes.h"
+#include "home/l1_client.h"
 #include "l1/deploy/factory.h"
-#include "l1/session/client.h"
 
 struct printing {
     FILE *out;

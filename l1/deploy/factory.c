@@ -6,11 +6,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
-#include "base/host/list.h"
-#include "chain/genesis/reserved.h"
-#include "common/exit_codes.h"
 #include "executor/statement.h"
-#include "home/argument.h"
 #include "l1/deploy/release.h"
 #include "settlement/client/inspect.h"
 
@@ -83,36 +79,6 @@ uint64_t node_l1_factory_inbox_rate(const struct node_genesis *g, uint64_t wante
     return wanted < NODE_L1_FACTORY_INBOX_RATE_MIN ? NODE_L1_FACTORY_INBOX_RATE_MIN
            : wanted < most                         ? wanted
                                                    : most;
-}
-
-int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,
-                          const char *amount, const char *list)
-{
-    out->count = 0;
-    if ((amount == NULL) != (list == NULL))
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
-                             "--deposit AMOUNT and --for LIST go together");
-    int code = amount == NULL ? NODE_EXIT_OK
-                              : node_cli_amount(cli, err, "--deposit", amount, &out->amount);
-    if (code == NODE_EXIT_OK && (out->amount.limb[2] | out->amount.limb[3]) != 0)
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--deposit: no account has so much ether");
-    char word[2u * TD_ADDR_TEXT_BYTES];
-    for (; code == NODE_EXIT_OK && td_list_next(word, sizeof word, &list, TD_LIST_WORDS);
-         out->count++) {
-        if (out->count == NODE_L1_DEPOSITS_MAX)
-            return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: at most %u addresses",
-                                 NODE_L1_DEPOSITS_MAX);
-        code = node_cli_address(cli, err, "--for", word, &out->accounts[out->count]);
-        const struct node_reserved *r =
-            code == NODE_EXIT_OK ? node_reserved_of(&out->accounts[out->count]) : NULL;
-        if (r != NULL)
-            return node_cli_fail(cli, err, NODE_EXIT_USAGE,
-                                 "--for: %s is %s, where a deposit would be lost\nLeave it out",
-                                 word, r->name);
-    }
-    if (code == NODE_EXIT_OK && amount != NULL && out->count == 0)
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: no address is named");
-    return code;
 }
 
 /* ---- L1 */

@@ -38,10 +38,6 @@ TD_MUST_CHECK enum td_error node_l1_is_successor(const struct node_l1_at *at,
 TD_MUST_CHECK enum td_error node_l1_factory_has_file(const struct node_l1_at *at,
                                                      const struct td_addr *chain, bool *out);
 
-/* --deposit AMOUNT --for LIST, as typed or NULL.  An exit code, whose reason is on `err`. */
-int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,
-                          const char *amount, const char *list);
-
 /* The command that puts this chain on L1. */
 static inline const char *node_l1_deploy_command(const struct node_genesis *g)
 {

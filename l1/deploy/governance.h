@@ -38,6 +38,9 @@ uint32_t node_l1_proof_pause(bool development);
 /* All of them for people, on lines that begin with two spaces. */
 void node_l1_delays_print(FILE *out, const struct node_l1_delays *delays);
 
+/* The least capacity that the chain may declare, in native units a second. */
+uint64_t node_l1_capacity_min(const struct node_genesis *g);
+
 /* Weight of inbox entries a second that pays no surcharge: the gas that buys a quarter of the
  * capacity, within the factory's bounds.  For a capacity of 0, that of a fifth of the native
  * target, from 1 to NODE_L1_INBOX_RATE_MAX. */
@@ -74,24 +77,3 @@ struct node_l1_choices {
     bool back;       /* pay the genesis balances into the bridge */
     bool test_token; /* deploy one, held by the ten development accounts */
 };
-
-/* The same as typed; NULL: not given. */
-struct node_l1_choice_flags {
-    const char *council;    /* "none", "development", or twelve addresses with commas between */
-    const char *admission;  /* an address */
-    const char *inbox_rate; /* a number */
-    const char *capacity;   /* a number */
-    bool back, test_token;
-    const char *governance; /* "stage1" or "stage2" */
-    const char *proofs;     /* "hash" or "pairing" */
-    const char *data;       /* "rollup", "validium" or "volition" */
-    const char *committee;  /* "development", or addresses with commas between */
-};
-
-struct node_cli;
-/* An exit code, whose reason is on `err`. */
-int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli, FILE *err,
-                         const struct node_l1_choice_flags *flags, const struct node_genesis *g);
-/* The same for a capacity, typed as the argument `name`. */
-int node_l1_capacity_read(uint64_t *out, const struct node_cli *cli, FILE *err, const char *name,
-                          const char *text, const struct node_genesis *g);

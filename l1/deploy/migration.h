@@ -1,6 +1,6 @@
 /* The one timelock operation that takes a deployment to this release's contracts.  Its calls come
- * from the table in legacy/table.c, and it ends with what was chosen: the kind of proof, stage 2,
- * and the capacity of one chain.
+ * from the table in cli/deploy/legacy/table.c, and it ends with what was chosen: the kind of proof,
+ * stage 2, and the capacity of one chain.
  *
  * It has no value, predecessor or salt, so the same choices give everybody the same operation.
  * Source: scheduleBatch of OpenZeppelin's TimelockController.  Errors of reading are those of

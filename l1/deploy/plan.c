@@ -6,7 +6,7 @@
 #include "base/core/eip712.h"
 #include "base/core/versions.h"
 #include "l1/deploy/hub.h"
-#include "l1/deploy/plan_internal.h"
+#include "l1/deploy/plan_maker.h"
 
 /* The others come last, so that the addresses which users know keep their nonces. */
 #define EARLY_LIBRARIES 2u

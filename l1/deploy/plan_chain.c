@@ -4,7 +4,7 @@
 
 #include "base/core/assert.h"
 #include "executor/inbox.h"
-#include "l1/deploy/plan_internal.h"
+#include "l1/deploy/plan_maker.h"
 
 /* Calldata's floor price of a byte of text (EIP-7623), beyond the usual 16 gas. */
 #define FLOOR_BYTE_GAS 24u

@@ -5,7 +5,7 @@
 #include "base/core/keccak.h"
 #include "l1/calls/wrap.h"
 #include "l1/deploy/hub.h"
-#include "l1/deploy/plan_internal.h"
+#include "l1/deploy/plan_maker.h"
 
 /* settlement/contracts/Program.sol: of the verifying key. */
 #define PAGE_BYTES 24575u

@@ -7,7 +7,7 @@
 #include "base/core/keccak.h"
 #include "base/core/rlp.h"
 #include "base/host/mem.h"
-#include "l1/deploy/plan_internal.h"
+#include "l1/deploy/plan_maker.h"
 #include "l1/deploy/released.h"
 
 /* Contracts, key and validators take less than a MiB; the rest is for the genesis file. */

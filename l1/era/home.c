@@ -8,10 +8,10 @@
 
 #include "chain/snapshot/load.h"
 #include "home/home.h"
+#include "home/l1_client.h"
 #include "l1/calls/eras.h"
 #include "l1/era/swap.h"
 #include "l1/era/unproven.h"
-#include "l1/session/client.h"
 
 /* `tandem rebuild` may have brought it past the start of the era. */
 static bool is_rebuilt(const struct node_era_tip *tip, const struct node_era *era)

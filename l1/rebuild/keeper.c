@@ -13,10 +13,10 @@
 #include "chain/batch/mark.h"
 #include "chain/blocks/chunks.h"
 #include "common/codes.h"
+#include "home/l1_client.h"
 #include "l1/calls/committee.h"
 #include "l1/calls/eras.h"
 #include "l1/data/fetch.h"
-#include "l1/session/client.h"
 
 /* Between looks, and how long after its end a node that catches up may lack a batch.  L1 holds an
  * unproven batch for three days at least, or in development for an hour. */

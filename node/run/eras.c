@@ -3,10 +3,10 @@
 
 #include "common/codes.h"
 #include "common/exit_codes.h"
+#include "home/l1_client.h"
 #include "home/notify.h"
 #include "l1/era/home.h"
 #include "l1/era/unproven.h"
-#include "l1/session/client.h"
 #include "node/run/run_internal.h"
 
 /* Between tries to follow L1, each of which closes the node's servers. */

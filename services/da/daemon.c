@@ -4,9 +4,9 @@
 
 #include "common/exit_codes.h"
 #include "home/home.h"
+#include "home/l1_client.h"
 #include "home/log.h"
 #include "home/ports.h"
-#include "l1/session/client.h"
 #include "services/da/collect.h"
 #include "services/da/member.h"
 

@@ -17,10 +17,10 @@
 #include "home/log.h"
 #include "l1/calls/entries.h"
 #include "l1/era/home.h"
-#include "l1/session/txmgr.h"
 #include "services/escape/batch.h"
 #include "services/escape/proof.h"
 #include "services/escape/stage.h"
+#include "services/txmgr/txmgr.h"
 #include "settlement/client/revert.h"
 
 #define LOOK_NS 500000000L

@@ -1,5 +1,5 @@
 # Escape batches: making and proving one, and `tandem escape`.
-services_escape_deps = [l1_era, services_worker]
+services_escape_deps = [l1_era, services_txmgr, services_worker]
 services_escape_lib = static_library('services_escape',
   'batch.c', 'escape.c', 'proof.c', 'stage.c',
   include_directories: root, dependencies: services_escape_deps, c_args: command_args)

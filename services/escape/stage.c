@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "l1/calls/entries.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 
 enum node_escape_stage node_escape_stage_of(const struct node_escape_facts *f,
                                             const struct node_escape_goal *goal)

@@ -3,7 +3,7 @@
 #include <stdarg.h>
 
 #include "base/host/clock.h"
-#include "l1/session/funds.h"
+#include "l1/format/funds.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/revert.h"
 

@@ -7,7 +7,10 @@
  * Threads: one at a time for each layer. */
 #pragma once
 
-#include "l1/session/message.h"
+#include "base/core/hex.h"
+#include "common/exit_codes.h"
+#include "l1/format/message.h"
+#include "services/txmgr/txmgr.h"
 #include "settlement/client/pace.h"
 
 #define LAYER_TEXT_BYTES 400u

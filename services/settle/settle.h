@@ -8,7 +8,7 @@
 #include "base/host/log.h"
 #include "chain/genesis/genesis.h"
 #include "common/config/options.h"
-#include "l1/session/txmgr.h"
+#include "services/txmgr/txmgr.h"
 
 #define SETTLE_TEXT_BYTES 240u
 

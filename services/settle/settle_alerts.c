@@ -1,7 +1,7 @@
 /* What only governance can mend: a fault anywhere in the deployment, and a batch that the guest
  * cannot prove.  Each shows in the log and in status.json for as long as it holds. */
 #include "base/core/hex.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 #include "services/settle/settle_internal.h"
 
 #define REPEAT_MS 300000u

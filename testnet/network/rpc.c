@@ -8,7 +8,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "home/descriptors.h"
-#include "l1/session/client.h"
+#include "home/l1_client.h"
 
 /* A client takes three descriptors, and waiting for a process another.  With one of each for all
  * nodes, a command needs more than the usual 1,024. */

@@ -14,7 +14,7 @@
 #include "chain/batch/settling.h"
 #include "chain/genesis/genesis.h"
 #include "common/exit_codes.h"
-#include "l1/session/client.h"
+#include "home/l1_client.h"
 #include "testnet/l1/l1_node.h"
 #include "testnet/runner/scenario_run.h"
 #include "testnet/services/services.h"

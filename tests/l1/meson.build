@@ -1,4 +1,4 @@
-l1_fixtures_deps = [chain_fixtures, l1_rebuild, l1_session]
+l1_fixtures_deps = [chain_fixtures, l1_rebuild]
 l1_fixtures = declare_dependency(dependencies: l1_fixtures_deps, link_with: static_library('l1_fixtures',
   'l1_fake.c', 'rebuild_bed.c',
   dependencies: [l1_fixtures_deps, criterion]))

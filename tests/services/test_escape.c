@@ -3,7 +3,7 @@
 
 #include "executor/inbox.h"
 #include "l1/calls/entries.h"
-#include "l1/session/when.h"
+#include "l1/format/when.h"
 #include "services/escape/stage.h"
 #include "tests/l1/l1_fake.h"
 

@@ -17,9 +17,9 @@
 #include "consensus/digest.h"
 #include "consensus/message.h"
 #include "home/home.h"
+#include "home/l1_client.h"
 #include "l1/data/chunks.h"
 #include "l1/data/fetch.h"
-#include "l1/session/client.h"
 #include "node/watch/standing.h"
 
 #define SIGNERS 3u

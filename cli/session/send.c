@@ -1,0 +1,214 @@
+/* A command's transactions, over txmgr.h, whose outbox is held only while one is under way.
+ *
+ * HOME/bridge/HASH.run stands for an unfinished command, by the hash of its description.  It holds
+ * a random name, with which the keys of the command's transactions begin. */
+#define _POSIX_C_SOURCE 200809L
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "base/core/assert.h"
+#include "base/core/keccak.h"
+#include "base/host/file.h"
+#include "base/host/folder.h"
+#include "cli/session/session.h"
+#include "home/home.h"
+#include "l1/format/funds.h"
+
+#define RUN_LETTERS 16u
+#define NAME_BYTES 60u
+
+/* ---- the journal */
+
+/* Unlike rename, link keeps a journal that the same command in another process has just made. */
+static bool new_run(struct l1_session *s)
+{
+    char run[RUN_LETTERS + 1u], draft[sizeof s->journal + sizeof run];
+    uint64_t random;
+    if (getrandom(&random, sizeof random, 0) != sizeof random)
+        return session_fail(s, NODE_EXIT_INTERNAL, "no randomness: %s", strerror(errno));
+    snprintf(run, sizeof run, "%016" PRIx64, random);
+    snprintf(draft, sizeof draft, "%s.%s", s->journal, run);
+    const struct td_bytes content = td_bytes_of(run, RUN_LETTERS);
+    /* A file system without hard links says EPERM. */
+    const bool made = td_file_replace(draft, 0600, &content, 1) == 0 &&
+                      (link(draft, s->journal) == 0 || errno == EEXIST ||
+                       (errno == EPERM && rename(draft, s->journal) == 0));
+    const int cause = errno;
+    (void)unlink(draft);
+    return (made && td_folder_sync(s->journal) == 0) ||
+           session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", s->journal,
+                        strerror(made ? errno : cause));
+}
+
+bool session_begin(struct l1_session *s, const char *format, ...)
+{
+    char text[2u * SESSION_LINE_BYTES] = "", name[TD_HASH_TEXT_BYTES + 16u];
+    struct td_keccak k;
+    struct td_hash hash;
+    size_t len;
+    va_list args;
+    if (s->cold.file != NULL) /* only L1 knows what such an account has sent */
+        return true;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    td_keccak_init(&k);
+    td_keccak_update(&k, s->chain.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, s->account.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, text, strlen(text));
+    td_keccak_final(&k, &hash);
+    td_hash_print(text, &hash);
+    node_cli_home_path(s->journal, s->cli, "bridge");
+    s->code = node_home_folder(s->cli, s->err, s->journal, NULL);
+    if (s->code != NODE_EXIT_OK)
+        return false;
+    snprintf(name, sizeof name, "bridge/%.32s.run", text + 2);
+    node_cli_home_path(s->journal, s->cli, name);
+    if (access(s->journal, F_OK) != 0 && errno == ENOENT && !new_run(s))
+        return false;
+    /* Two processes would take one transaction for the effect of both. */
+    s->journal_lock = open(s->journal, O_RDONLY | O_CLOEXEC);
+    if (flock(s->journal_lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return session_fail(s, NODE_EXIT_RUNNING,
+                            "another process is running the same command\nWait until it has ended");
+    uint8_t *kept = td_file_read(s->journal, RUN_LETTERS, &len);
+    if (kept == NULL && errno != EFBIG)
+        return session_fail(s, NODE_EXIT_IO, "%s cannot be read: %s", s->journal, strerror(errno));
+    const bool good = kept != NULL && strspn((const char *)kept, "0123456789abcdef") == RUN_LETTERS;
+    if (good)
+        memcpy(s->run, kept, RUN_LETTERS);
+    free(kept);
+    return good || session_fail(s, NODE_EXIT_CORRUPT,
+                                "%s cannot be read\nSee whether this command has sent its "
+                                "transaction already, then remove the file",
+                                s->journal);
+}
+
+void session_end(struct l1_session *s)
+{
+    if (s->run[0] != '\0' && unlink(s->journal) != 0 && errno != ENOENT)
+        node_cli_warn(s->cli, s->err, "cannot remove %s: %s\nRemove it before repeating this",
+                      s->journal, strerror(errno));
+}
+
+bool session_afford(struct l1_session *s, struct td_wei value, uint32_t slots)
+{
+    char shortfall[L1_SHORTFALL_BYTES], amount[L1_SHORTFALL_BYTES];
+    struct l1_head head;
+    struct l1_prices prices;
+    struct td_wei has;
+    uint64_t slot_gas;
+    if (l1_rpc_head(s->l1, L1_LATEST, &head) != TD_OK ||
+        l1_rpc_balance(s->l1, &s->account, &head, &has) != TD_OK ||
+        l1_rpc_prices(s->l1, &head, &prices) != TD_OK ||
+        l1_rpc_slot_gas(s->l1, &s->account, &head, &slot_gas) != TD_OK)
+        return true;
+    const uint64_t min_tip = (uint64_t)node_config_number(&s->cli->config, NODE_OPT_L1_MIN_TIP);
+    const struct l1_fees price = {.cap = prices.base_fee +
+                                         (prices.tip > min_tip ? prices.tip : min_tip)};
+    const struct td_wei needs = l1_tx_cost(&value, slots * slot_gas, 0, &price);
+    return td_wei_cmp(&has, &needs) >= 0 ||
+           session_fail(
+               s, NODE_EXIT_CHECK_FAILED,
+               "too little ether, so nothing is sent: %s\nSend it %s on L1, then run this again",
+               l1_shortfall_text(shortfall, &s->account, has, needs),
+               l1_top_up_text(amount, has, needs, needs));
+}
+
+/* ---- one step */
+
+static bool succeeded(struct l1_session *s, const struct l1_txmgr *m, int code)
+{
+    if (code != NODE_EXIT_OK) {
+        s->code = code;
+        session_put_text(s->result, "error", m->error);
+    }
+    return code == NODE_EXIT_OK;
+}
+
+/* Fills `name` with what the keys of the step's tries begin with. */
+static bool open_step(struct l1_session *s, struct l1_txmgr *m, char name[NAME_BYTES],
+                      const struct session_step *step)
+{
+    const struct l1_txmgr_config config = {.cli = s->cli,
+                                           .err = s->err,
+                                           .rpc = step->on_l2 ? s->l2 : s->l1,
+                                           .l2_chain_id = step->on_l2 ? s->chain_id : 0,
+                                           .secret = &s->secret};
+    snprintf(name, NAME_BYTES, "%s %.40s", s->run, step->name);
+    return succeeded(s, m, l1_txmgr_open(m, &config));
+}
+
+bool session_started(struct l1_session *s, const struct session_step *step, bool *started)
+{
+    char name[NAME_BYTES];
+    struct l1_progress p;
+    struct l1_txmgr m;
+    *started = false;
+    if (s->cold.file != NULL)
+        return true;
+    if (!open_step(s, &m, name, step))
+        return false;
+    const enum td_error err = l1_sender_last_try(m.sender, name, &p);
+    *started = err == TD_OK && (p.stage == L1_STAGE_SENT || p.stage == L1_STAGE_MINED ||
+                                p.outcome == L1_DONE || p.outcome == L1_UNKNOWN);
+    const bool good = err == TD_OK || err == TD_E_NOTFOUND ||
+                      session_fail(s, NODE_EXIT_IO, "%s", l1_sender_why(m.sender));
+    l1_txmgr_close(&m);
+    if (*started)
+        session_say(s, "%s: continuing an earlier run, which has sent it", step->name);
+    return good;
+}
+
+bool session_try(struct l1_session *s, struct session_step *step)
+{
+    char name[NAME_BYTES], what[NAME_BYTES], tx[TD_HASH_TEXT_BYTES];
+    struct l1_progress p = {.stage = L1_STAGE_WAITING};
+    struct l1_txmgr m;
+    if (s->cold.file != NULL) {
+        TD_ASSERT(!step->on_l2);
+        s->code = l1_unsigned_add(&s->cold, s->cli, s->err, s->l1, step->name, &step->call,
+                                  &step->refused, step->reason);
+        return s->code == NODE_EXIT_OK && (step->refused || step->preparatory);
+    }
+    step->call.needs_reserve = !step->on_l2; /* other users' requests may go first */
+    snprintf(what, sizeof what, "the %s", step->name);
+    const bool good =
+        open_step(s, &m, name, step) &&
+        succeeded(s, &m,
+                  l1_txmgr_send(&m, name, what, &step->call,
+                                step->preparatory ? L1_STAGE_MINED : L1_STAGE_FINISHED, &p));
+    l1_txmgr_close(&m);
+    /* After a fault of the disk the command may have had its effect, and must stay unfinished. */
+    if (!good && s->code != NODE_EXIT_IO && s->code != NODE_EXIT_CORRUPT &&
+        (p.stage == L1_STAGE_FINISHED || p.too_large))
+        session_end(s);
+    step->refused = p.stage == L1_STAGE_REFUSED;
+    memcpy(step->reason, p.reason, sizeof step->reason);
+    step->tx = p.tx;
+    step->block = p.block;
+    td_hash_print(tx, &p.tx);
+    if (good && !step->refused)
+        session_say(s, "%s: in block %" PRIu64 " of %s, transaction %s", step->name, p.block,
+                    step->on_l2 ? "L2" : "L1", tx);
+    return good;
+}
+
+bool session_send(struct l1_session *s, struct session_step *step)
+{
+    char what[NAME_BYTES];
+    if (!session_try(s, step))
+        return false;
+    if (!step->refused)
+        return true;
+    session_end(s);
+    snprintf(what, sizeof what, "the %s", step->name);
+    return session_refused(s, what, step->reason);
+}
