@@ -4,6 +4,7 @@
 
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "chain/state/json_u256.h"
 #include "cli/devtools/blockfile.h"
 
 struct check {

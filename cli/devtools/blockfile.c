@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "chain/state/json_u256.h"
 #include "executor/genesis.h"
 
 /* ---- defaults: a small chain on a developer's L1 */

@@ -7,6 +7,7 @@
 
 #include "base/core/hex.h"
 #include "base/host/mem.h"
+#include "chain/state/json_u256.h"
 #include "executor/precompiles.h"
 #include "executor/receipt.h"
 #include "executor/tx.h"

@@ -7,6 +7,7 @@
 #include "base/core/keccak.h"
 #include "base/core/rlp.h"
 #include "base/core/trie.h"
+#include "chain/state/json_u256.h"
 
 /* RLP of [nonce, balance, storage root, code hash] at its longest. */
 #define ACCOUNT_RLP_BYTES_MAX 128u

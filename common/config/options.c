@@ -1,7 +1,5 @@
 #include "common/config/options.h"
 
-#include "executor/chain.h"
-
 #include "base/core/assert.h"
 
 #define SECOND INT64_C(1000000000)
@@ -263,7 +261,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
         TEE_QUOTES, "tee", "quotes", "",
         "for `tandem l1 verify`: quotes or PEM files with the certificates of admitted platforms"),
 
-    INTEGER(UPGRADE_VERSION, "upgrade", "version", "0", 0, EXEC_VERSION_MAX,
+    INTEGER(UPGRADE_VERSION, "upgrade", "version", "0", 0, NODE_OPTION_VERSION_MAX,
             "newest protocol version that this validator votes to activate; 0: none.  Its proofs "
             "are of that version's guest as soon as L1 lists it"),
     INTEGER(UPGRADE_HEIGHT, "upgrade", "height", "0", 0, INT64_C(1) << 53,

@@ -18,6 +18,9 @@
 #include "base/core/error.h"
 #include "common/config/toml.h"
 
+/* The highest value of upgrade.version. */
+#define NODE_OPTION_VERSION_MAX 4
+
 #define NODE_OPTION_TEXT_MAX 1024u /* bytes of one string */
 #define NODE_OPTION_ITEMS_MAX NODE_TOML_ITEMS_MAX
 

@@ -146,13 +146,13 @@ static const char *text_of(struct node_json *j, const json_t *in, const char *fi
 }
 
 static void parse_u256(struct node_json *j, const char *field, const char *text, size_t len,
-                       struct exec_u256 *out)
+                       struct td_wei *out)
 {
     char even[DIGITS_MAX + 1];
-    uint8_t bytes[DIGITS_MAX / 2];
+    uint8_t bytes[DIGITS_MAX / 2] = {0};
     size_t count;
 
-    *out = exec_u256_of(0);
+    *out = td_wei_of_u64(0);
     if (len < 3 || text[0] != '0' || text[1] != 'x') {
         node_json_fail(j, field, "not a number like \"0x1f\"");
         return;
@@ -170,27 +170,28 @@ static void parse_u256(struct node_json *j, const char *field, const char *text,
     even[0] = '0';
     memcpy(even + len % 2, text, len);
     len += len % 2;
-    if (td_hex_decode(bytes, sizeof bytes, &count, TD_HEX_BARE, even, len) != TD_OK)
+    if (td_hex_decode(bytes + sizeof bytes - len / 2, len / 2, &count, TD_HEX_BARE, even, len) !=
+        TD_OK)
         node_json_fail(j, field, "not a number like \"0x1f\"");
     else
-        exec_u256_from_be(out, bytes, count);
+        td_wei_decode(out, bytes);
 }
 
-void node_json_u256(struct node_json *j, const json_t *in, const char *field, struct exec_u256 *out)
+void node_json_word(struct node_json *j, const json_t *in, const char *field, struct td_wei *out)
 {
     size_t len;
     const char *text = text_of(j, in, field, &len);
-    *out = exec_u256_of(0);
+    *out = td_wei_of_u64(0);
     if (text != NULL)
         parse_u256(j, field, text, len, out);
 }
 
 uint64_t node_json_u64(struct node_json *j, const json_t *in, const char *field)
 {
-    struct exec_u256 v;
-    node_json_u256(j, in, field, &v);
-    if (exec_u256_is_u64(&v))
-        return v.w[0];
+    struct td_wei v;
+    node_json_word(j, in, field, &v);
+    if (td_wei_is_u64(&v))
+        return v.limb[0];
     node_json_fail(j, field, "exceeds 64 bits");
     return 0;
 }
@@ -199,13 +200,6 @@ uint64_t node_json_opt_u64(struct node_json *j, const json_t *in, const char *fi
                            uint64_t otherwise)
 {
     return json_object_get(in, field) == NULL ? otherwise : node_json_u64(j, in, field);
-}
-
-void node_json_opt_u256(struct node_json *j, const json_t *in, const char *field,
-                        struct exec_u256 *out)
-{
-    if (json_object_get(in, field) != NULL)
-        node_json_u256(j, in, field, out);
 }
 
 bool node_json_opt_bool(struct node_json *j, const json_t *in, const char *field, bool otherwise)
@@ -313,8 +307,8 @@ void node_json_text_addr(struct node_json *j, const char *text, const char *what
         node_json_fail(j, what, "not an address");
 }
 
-void node_json_text_u256(struct node_json *j, const char *text, const char *what,
-                         struct exec_u256 *out)
+void node_json_text_word(struct node_json *j, const char *text, const char *what,
+                         struct td_wei *out)
 {
     parse_u256(j, what, text, strlen(text), out);
 }

@@ -13,7 +13,6 @@
 
 #include "base/core/arena.h"
 #include "base/core/types.h"
-#include "executor/u256.h"
 
 /* Sixteen times the largest public file; base/host/json_cost.h bounds the parsed form. */
 #define NODE_JSON_BYTES_MAX (32u << 20)
@@ -58,15 +57,11 @@ json_t *node_json_object(struct node_json *j, const json_t *in, const char *fiel
 json_t *node_json_array(struct node_json *j, const json_t *in, const char *field);
 
 /* "0x" and one or more hex digits; leading zeros are allowed, as those files have them. */
-void node_json_u256(struct node_json *j, const json_t *in, const char *field,
-                    struct exec_u256 *out);
+void node_json_word(struct node_json *j, const json_t *in, const char *field, struct td_wei *out);
 uint64_t node_json_u64(struct node_json *j, const json_t *in, const char *field);
 uint64_t node_json_opt_u64(struct node_json *j, const json_t *in, const char *field,
                            uint64_t otherwise);
 
-/* Leaves *out alone where the field is missing. */
-void node_json_opt_u256(struct node_json *j, const json_t *in, const char *field,
-                        struct exec_u256 *out);
 bool node_json_opt_bool(struct node_json *j, const json_t *in, const char *field, bool otherwise);
 
 /* Complain about a field that is none of `names`, which are separated by blanks. */
@@ -85,8 +80,8 @@ void node_json_opt_addr(struct node_json *j, const json_t *in, const char *field
  * a complaint. */
 void node_json_text_addr(struct node_json *j, const char *text, const char *what,
                          struct td_addr *out);
-void node_json_text_u256(struct node_json *j, const char *text, const char *what,
-                         struct exec_u256 *out);
+void node_json_text_word(struct node_json *j, const char *text, const char *what,
+                         struct td_wei *out);
 struct td_bytes node_json_value_bytes(struct node_json *j, const json_t *value, const char *what);
 
 /* The other way: a new string "0x…", which the caller owns.  NULL: no memory. */

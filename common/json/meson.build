@@ -1,5 +1,5 @@
 # Typed reading of JSON files, with the place of a mistake.
-common_json_deps = [executor, base_host, jansson]
+common_json_deps = [base_host, jansson]
 common_json_lib = static_library('common_json',
   'json.c',
   include_directories: root, dependencies: common_json_deps, c_args: fuzz_quiet_args)

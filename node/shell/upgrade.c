@@ -1,8 +1,11 @@
 /* This node's readiness for the next protocol version, for the core and the operator.  [P-16.3] */
 #include "base/core/versions.h"
+#include "common/config/options.h"
 #include "node/shell/shell_internal.h"
 
 _Static_assert(BFT_VERSION_KNOWN == EXEC_VERSION_MAX, "consensus orders what the executor runs");
+_Static_assert(NODE_OPTION_VERSION_MAX == EXEC_VERSION_MAX,
+               "a validator can vote for each version");
 
 static bool wants_raise(const struct node_shell *s)
 {

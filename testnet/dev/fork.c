@@ -8,8 +8,8 @@
 
 #include "base/core/hex.h"
 #include "base/core/versions.h"
+#include "chain/state/json_u256.h"
 #include "common/http/redact.h"
-#include "common/json/json.h"
 #include "settlement/client/cause.h"
 #include "testnet/dev/numbers.h"
 #include "testnet/network/rpc.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "common/json/json.h"
+#include "chain/state/json_u256.h"
 #include "executor/precompiles.h"
 #include "executor/system.h"
 #include "l1/calls/calls.h"

@@ -2,8 +2,8 @@
 
 #include <jansson.h>
 
+#include "chain/state/json_u256.h"
 #include "common/exit_codes.h"
-#include "common/json/json.h"
 #include "home/assets.h"
 #include "home/home.h"
 

@@ -22,7 +22,8 @@ MAY = {
 LAYERS = ["common", "chain", "home", "l1", "node", "services", "cli"]
 LIBRARY_UNITS = {*MAY, "executor/shared"} - {"sim"}
 MAY.update({layer: LIBRARY_UNITS | set(LAYERS[:row + 1]) for row, layer in enumerate(LAYERS)})
-MAY["common"] -= {"settlement"}  # which takes its HTTP client from there
+# It knows no chain, and settlement takes its HTTP client from there.  Faults are injected into storage.
+MAY["common"] = {"base/core", "base/host", "storage", "common"}
 MAY["testnet"] = {"base/core", "base/host", "executor", "testnet", *LAYERS}
 MAY["sdk"] = {"sdk"}
 # The one file that links the local network and the simulator, and the headers by which it does.
@@ -56,6 +57,8 @@ LIBRARIES = [
     (re.compile(r"isa-l(/|\.h$)"), {"node/shards", "chain/state"}),
     (re.compile(r"cuda|nvrtc|cublas"), {"prover/cuda"}),
 ]
+# l1 is a library: its callers choose the exit code, and print the error.
+COMMAND_ONLY = re.compile(r"\b(NODE_EXIT_\w+|node_cli_fail|std(?:err|out))\b|\bFILE\b[^;(){}]*\*err\b")
 GENERATED = {"td_version.h"}
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*(include|include_next|import)\b[ \t]*(?:"([^"\n]*)"|<([^>\n]*)>|(.*))', re.M)
 
@@ -168,6 +171,9 @@ def check(tree):
             if not path.startswith(("docs/", "tools/")):
                 faults.append(f"{path}:1: C outside every module of the layer table")
             continue
+        if unit == "l1":
+            faults += [f"{path}:{line_of(text, match.start())}: l1 is a library; leave `{match[0]}` to cli or services"
+                       for match in COMMAND_ONLY.finditer(text)]
         for match in INCLUDE.finditer(text):
             fault = _include_fault(path, unit, *match.groups()) or _folder_fault(path, match[2] or match[3], rows)
             if fault:
