@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install Hardhat into tests/hardhat:  tools/hardhat.sh WHAT
+# Install Hardhat into testnet/l1/hardhat:  tools/hardhat.sh WHAT
 #
 # Hardhat needs Node.js 22, and Debian 12 has 18.  Where the system's is too old and micromamba is there, conda-forge's
 # goes into build-nodejs/, where `tandem testnet` looks first.  Exits 77 like tools/npm.sh when neither is to be had.
@@ -20,4 +20,4 @@ if ! new_enough; then
     echo "0 passed, 0 failed, 1 skipped"
     exit 77
 fi
-tools/npm.sh "$1" tests/hardhat
+tools/npm.sh "$1" testnet/l1/hardhat

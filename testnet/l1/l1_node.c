@@ -100,8 +100,9 @@ bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct tes
 {
     char root[NODE_PATH_BYTES];
     begin_command(out, t);
-    if (!node_npm_root(root) || !join(out->paths[0], root, "tests/hardhat/node_modules/hardhat") ||
-        !join(out->paths[0], root, "tests/hardhat/serve.mjs"))
+    if (!node_npm_root(root) ||
+        !join(out->paths[0], root, "testnet/l1/hardhat/node_modules/hardhat") ||
+        !join(out->paths[0], root, "testnet/l1/hardhat/serve.mjs"))
         return false;
     /* tools/hardhat.sh puts a Node.js there when the system's is too old. */
     if (!join(out->program, root, "build-nodejs/bin/node")) {
@@ -121,7 +122,7 @@ bool testnet_l1_geth_command(struct testnet_l1_command *out, const struct testne
     char root[NODE_PATH_BYTES], path[NODE_PATH_BYTES];
     const char *named = getenv("GETH");
     begin_command(out, t);
-    if (!node_npm_root(root) || !join(path, root, "tests/lib/geth_control.py") ||
+    if (!node_npm_root(root) || !join(path, root, "testnet/l1/geth/control.py") ||
         !(named != NULL && named[0] != '\0' ? access(named, X_OK) == 0
                                             : join(path, root, "build-tools/bin/geth")))
         return false;
@@ -130,7 +131,7 @@ bool testnet_l1_geth_command(struct testnet_l1_command *out, const struct testne
     (void)join(out->paths[1], t->dir, "l1/geth");
     add(out, "env", out->paths[0]);
     add(out, "python3", "-Pm"); /* -P: no module comes from the current folder */
-    add(out, "tests.lib.geth_control", out->paths[1]);
+    add(out, "testnet.l1.geth.control", out->paths[1]);
     add(out, out->numbers[PORT], out->numbers[CONTROL_PORT]);
     return true;
 }

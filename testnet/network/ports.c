@@ -67,7 +67,7 @@ int testnet_ports_check(const struct testnet *t, const struct node_cli *cli, FIL
 
 /* Returns a descriptor that holds the range, or -1 if another process has it.  An abstract socket
  * is the lock: it has the ports' own scope, the network namespace, and leaves no file behind.
- * Children inherit it on purpose.  tests/lib/ports.py takes the same locks. */
+ * Children inherit it on purpose.  tools/lib/ports.py takes the same locks. */
 static int reserve(uint32_t first_port)
 {
     struct sockaddr_un name = {.sun_family = AF_UNIX};

@@ -3,17 +3,17 @@ import json
 import re
 
 from tests.advice.walk import SINGLE, Walk
-from tests.lib.abi import ETHER
 from tests.lib.anvil import bytecode
 from tests.lib.bridge import failing_deposit
 from tests.lib.cli import ALICE
-from tests.lib.ports import free_address
 from tests.lib.proofs import end_epoch, finalize
-from tests.lib.rpc import Refused
 from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import until
-from tests.lib.wallet import Key, unsigned
+from tools.lib.abi import ETHER
+from tools.lib.ports import free_address
+from tools.lib.rpc import Refused
+from tools.lib.waiting import until
+from tools.lib.wallet import Key, unsigned
 
 WITHDRAWALS = f"0x{0x8001:040x}"
 HEIR = "0x" + "e1" * 20

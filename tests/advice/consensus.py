@@ -4,9 +4,10 @@ import re
 import shutil
 import signal
 
-from tests.lib import hints, ports
+from tests.lib import hints
 from tests.lib.shell import PATIENCE_S, Operator, follows
-from tests.lib.waiting import until
+from tools.lib import ports
+from tools.lib.waiting import until
 
 LOST_GUARD, DIVERGENCE, DAMAGED = "Lost sign guard", "Divergence (exit 81)", "Damaged database (exit 82)"
 SAFETY_HALT, LOST_KEY = "Safety halt (exit 80)", "Lost validator key"

@@ -5,17 +5,18 @@ import shutil
 import unittest
 
 from tests.advice.walk import Walk
-from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.cli import ALICE, BINARY, BOB, NEW
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.governance import COUNCIL
 from tests.lib.paths import CONTRACTS, unpack_network
-from tests.lib.ports import free_address, listening
 from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.stored import Stored
 from tests.lib.tee import QUOTE
-from tests.lib.wallet import FIRST_KEY, Key
+from tools.lib.abi import BATCH, ETHER, calldata, topic
+from tools.lib.ports import free_address, listening
+from tools.lib.server import error
+from tools.lib.wallet import FIRST_KEY, Key
 
 
 class Contracts(Walk):

@@ -2,16 +2,16 @@
 import re
 
 from tests.advice.walk import SINGLE, Walk
-from tests.lib.abi import ETHER
 from tests.lib.cli import MISTYPED
 from tests.lib.committee import member_rpc
 from tests.lib.exits import settle_false_escape
 from tests.lib.network import ESCAPE_FINALITY_S, FINALITY_S, MEMBER, OVERDUE_S, SEAL_S, SETTLE
-from tests.lib.ports import free_address
 from tests.lib.proofs import end_epoch, finalize, prove
-from tests.lib.rpc import exchange, page, request
 from tests.lib.shell import PATIENCE_S, follows
-from tests.lib.waiting import until
+from tools.lib.abi import ETHER
+from tools.lib.ports import free_address
+from tools.lib.rpc import exchange, page, request
+from tools.lib.waiting import until
 
 
 class Halting(Walk):

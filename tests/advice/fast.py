@@ -3,15 +3,15 @@ import json
 import re
 
 from tests.advice.walk import SINGLE, Walk
-from tests.lib.abi import ETHER, calldata
 from tests.lib.anvil import bytecode
 from tests.lib.cli import ALICE, BOB
 from tests.lib.orders import ORDER, Orders
-from tests.lib.ports import free_address
 from tests.lib.proofs import end_epoch, finalize
-from tests.lib.rpc import page
 from tests.lib.shell import PATIENCE_S, follows
 from tests.lib.two_chains import Pair
+from tools.lib.abi import ETHER, calldata
+from tools.lib.ports import free_address
+from tools.lib.rpc import page
 
 REFUSING = "0x6003600a5f3960035ff35f5ffd"  # creation code of a contract that reverts
 OFFER = """[[offer]]

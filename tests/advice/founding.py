@@ -3,15 +3,15 @@ import re
 
 from tests.advice.networks import DEPLOYER
 from tests.advice.settlement import OnL1
-from tests.lib import ports
-from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.cli import ALICE, BOB, NEW
 from tests.lib.endpoint import Endpoint
 from tests.lib.network import SEAL_S, UPGRADE_S
 from tests.lib.paths import CONTRACTS, ROOT, unpack_network
 from tests.lib.shell import PATIENCE_S, follows
-from tests.lib.waiting import until
+from tools.lib import ports
+from tools.lib.abi import ETHER
+from tools.lib.waiting import until
 
 GOVERNOR = " --sender testnet/l1/deployer"
 

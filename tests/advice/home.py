@@ -4,10 +4,11 @@ import shutil
 import socket
 
 from tests.advice.consensus import LOST_KEY
-from tests.lib import hints, ports
+from tests.lib import hints
 from tests.lib.cli import ALICE, NEW
-from tests.lib.rpc import exchange
 from tests.lib.shell import Operator, follows
+from tools.lib import ports
+from tools.lib.rpc import exchange
 
 QUICK = "--storage.min_free_bytes=0 --prover.mode=off"
 

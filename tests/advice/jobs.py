@@ -7,10 +7,10 @@ import sqlite3
 from tests.advice.walk import Walk
 from tests.lib.blocks import chain
 from tests.lib.paths import CAST, FIXTURES, unpack_network
-from tests.lib.ports import free_address
-from tests.lib.process import run
-from tests.lib.rpc import page
 from tests.lib.shell import follows
+from tools.lib.ports import free_address
+from tools.lib.process import run
+from tools.lib.rpc import page
 
 
 class Jobs(Walk):

@@ -5,10 +5,10 @@ import shutil
 import socket
 import sqlite3
 
-from tests.lib import ports
 from tests.lib.cli import BINARY
 from tests.lib.paths import FIXTURES, ROOT
 from tests.lib.shell import Operator, follows
+from tools.lib import ports
 
 
 class Machine(Operator):

@@ -2,16 +2,17 @@
 import re
 import socket
 
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.advice.settlement import FAULT, OnL1
-from tests.lib import ports
-from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil
-from tests.lib.endpoint import Endpoint, error
-from tests.lib.geth import NO_GETH
-from tests.lib.paths import GETH, ROOT
-from tests.lib.rpc import Client
+from tests.lib.endpoint import Endpoint
+from tests.lib.paths import ROOT
 from tests.lib.shell import PATIENCE_S, follows
-from tests.lib.waiting import until
+from tools.lib import ports
+from tools.lib.abi import ETHER
+from tools.lib.rpc import Client
+from tools.lib.server import error
+from tools.lib.waiting import until
 
 DEPLOYER = "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720"  # the last development account
 FAULTS_MAX = 64
@@ -71,7 +72,7 @@ class Testnet(OnL1):
 
     @follows("Hardhat's node has none", "Hardhat has the prices itself", "Hardhat keeps no chain between runs")
     def test_hardhat(self):
-        if not (ROOT / "tests/hardhat/node_modules").exists():
+        if not (ROOT / "testnet/l1/hardhat/node_modules").exists():
             self.skipTest("it needs Hardhat (make npm-hardhat)")
         self.type(self.up + " --l1 hardhat --faults")
         reorg, reprice = (self.type(FAULT.format(fault), 69) for fault in ("l1 reorg 1", "l1 reprice"))

@@ -2,12 +2,13 @@
 import re
 import signal
 
+from testnet.l1.geth.beacon import Beacon
 from tests.advice.settlement import START, OnL1
-from tests.lib import ports
-from tests.lib.blobs import Beacon, blobs_on
+from tests.lib.blobs import blobs_on
 from tests.lib.endpoint import Endpoint
 from tests.lib.shell import PATIENCE_S, follows
-from tests.lib.waiting import until
+from tools.lib import ports
+from tools.lib.waiting import until
 
 
 class Sequencer(OnL1):

@@ -4,18 +4,18 @@ import signal
 
 from tests.advice.consensus import DIVERGENCE
 from tests.lib import hints
-from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, Anvil, build_contracts
 from tests.lib.cli import ALICE, BINARY, BOB, NEW
 from tests.lib.endpoint import Endpoint
 from tests.lib.network import DEPLOY, PROVER, SETTLE, UPGRADE_S
 from tests.lib.paths import ROOT, unpack_network
-from tests.lib.ports import flags, free_address, listening
 from tests.lib.postgres import Postgres
-from tests.lib.rpc import Refused
 from tests.lib.shell import PATIENCE_S, Operator, follows
-from tests.lib.waiting import until
-from tests.lib.wallet import pay
+from tools.lib.abi import ETHER
+from tools.lib.ports import flags, free_address, listening
+from tools.lib.rpc import Refused
+from tools.lib.waiting import until
+from tools.lib.wallet import pay
 
 SINGLE = ("--profile", "single", "--follower", 1, "--epoch-length", 64, "--faults")
 START = "tandem start --mempool.idle_wait=200ms"

@@ -1,9 +1,9 @@
 """Hints about the protocol versions that L1 lists."""
 from tests.advice.settlement import START, OnL1
 from tests.advice.walk import GOVERNOR
-from tests.lib.abi import calldata
 from tests.lib.network import UPGRADE_S
 from tests.lib.shell import follows
+from tools.lib.abi import calldata
 
 
 class Versions(OnL1):

@@ -15,7 +15,7 @@ import subprocess
 import sys
 import tarfile
 
-from tests.lib.crypto import sponge_256
+from tools.lib.crypto import sponge_256
 
 MASK = 2**64 - 1
 SKIP = 77

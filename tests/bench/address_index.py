@@ -9,9 +9,9 @@ import sys
 from tests.bench.figures import row
 from tests.bench.sequencer import GAS_LIMIT, SENDERS, fund, throughput
 from tests.lib.network import Network
-from tests.lib.process import run, stat, thread_seconds
-from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID
+from tools.lib.process import run, stat, thread_seconds
+from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID
 
 ROUNDS = 300
 

@@ -11,9 +11,9 @@ from typing import Any
 
 from tests.bench.figures import row
 from tests.lib.paths import ANVIL
-from tests.lib.ports import free_port
-from tests.lib.process import Process
-from tests.lib.rpc import request
+from tools.lib.ports import free_port
+from tools.lib.process import Process
+from tools.lib.rpc import request
 
 SENDER, CONTRACT = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266", "0x" + "c0" * 20
 COUNTER = "0x5f54600101805f555f5fa1"  # adds one to slot 0, and logs it

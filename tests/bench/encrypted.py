@@ -7,13 +7,13 @@ import statistics
 import time
 
 from tests.bench.figures import percentile, row
-from tests.lib.abi import ETHER
 from tests.lib.network import NODES, PATIENCE_S, Network
 from tests.lib.paths import WALLETS
-from tests.lib.process import run
-from tests.lib.rpc import Client
-from tests.lib.waiting import until
-from tests.lib.wallet import FIRST_KEY, Key, keys, pay, sign_many
+from tools.lib.abi import ETHER
+from tools.lib.process import run
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY, Key, keys, pay, sign_many
 
 ENVELOPES, PAYEE = f"0x{0x8005:040x}", "0x" + "d1" * 20
 LEAST_TARGET = 320_000  # half the least capacity

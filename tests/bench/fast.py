@@ -6,10 +6,10 @@ import random
 import time
 
 from tests.bench.figures import percentile, row
-from tests.lib.abi import ETHER
 from tests.lib.orders import FILLED, SETTLED, Orders
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import PATIENCE_S, until
+from tools.lib.abi import ETHER
+from tools.lib.waiting import PATIENCE_S, until
 
 L1_BLOCK_S, POLL_S = 12, 0.02
 AMOUNT, FEE = ETHER, ETHER // 100

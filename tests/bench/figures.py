@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.lib.counted import say
 from tests.lib.network import Network
 from tests.lib.paths import scratch
-from tests.lib.ports import free_base
+from tools.lib.ports import free_base
 
 
 class NoFigure(Exception):

@@ -14,7 +14,7 @@ import json
 import pathlib
 
 from tests.bench.prover_peers import corpus, proven
-from tests.lib.process import run
+from tools.lib.process import run
 
 # The corpus's files, and the greatest ratios of cells, core-seconds and units.
 WORKLOADS = {

@@ -14,7 +14,7 @@ import tempfile
 import time
 
 from tests.bench.figures import NoFigure
-from tests.lib.ports import free_port
+from tools.lib.ports import free_port
 
 REPLICAS = 4
 WARM_UP_S = 1

@@ -13,7 +13,7 @@ import subprocess
 
 from tests.bench.figures import row
 from tests.lib.postgres import Postgres
-from tests.lib.process import Process, stat
+from tools.lib.process import Process, stat
 
 RATE_TARGET = 10000
 

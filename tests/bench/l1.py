@@ -14,11 +14,12 @@ import threading
 import time
 
 from tests.bench.figures import row
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.network import Network
 from tests.lib.paths import scratch
-from tests.lib.rpc import fetch
-from tests.lib.waiting import until
+from tools.lib.rpc import fetch
+from tools.lib.server import error
+from tools.lib.waiting import until
 
 YEAR_BLOCKS = 365 * 7200
 ORIGIN = "0x938b5f32"  # origin()

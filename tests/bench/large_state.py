@@ -18,14 +18,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.bench.figures import kept, row
-from tests.lib import wallet
 from tests.lib.founded import Chain, Node
 from tests.lib.load import GENESIS, SENDERS, requests, transfers_a_second
 from tests.lib.paths import scratch
-from tests.lib.ports import free_base
-from tests.lib.process import run, thread_seconds
-from tests.lib.rpc import batches
-from tests.lib.waiting import wait_for
+from tools.lib import wallet
+from tools.lib.ports import free_base
+from tools.lib.process import run, thread_seconds
+from tools.lib.rpc import batches
+from tools.lib.waiting import wait_for
 
 LARGE, SMALL = 20_000_000, SENDERS + 700  # leaves
 FIRST_SENDER = 2**32

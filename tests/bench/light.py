@@ -7,7 +7,7 @@ import json
 from tests.bench.figures import at_most, percentile, row
 from tests.lib.light import script
 from tests.lib.paths import scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 TARGET_MS = 30
 

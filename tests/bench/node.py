@@ -22,7 +22,7 @@ import re
 import time
 
 from tests.bench.figures import NoFigure, percentile, row, started
-from tests.lib.process import cpu_s, run
+from tools.lib.process import cpu_s, run
 
 FINAL = re.compile(r"^(\S+Z) INFO consensus block final .* txs=(\d+) .* ms=(-?\d+)$", re.M)
 

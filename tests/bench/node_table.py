@@ -6,7 +6,7 @@ from pathlib import Path
 from tests.bench import large_state, ordering, sequencer
 from tests.bench.figures import NoFigure, at_least, at_most
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 PEERS = {
     "EVMONE": "a shared library of evmone and blst, with the exports that tests/bench/interpreter.c and "

@@ -16,7 +16,7 @@ import sys
 
 from tests.bench import hotstuff
 from tests.bench.figures import NoFigure
-from tests.lib.process import run
+from tools.lib.process import run
 
 MEMORY = "/dev/shm"
 LOW_RATE = 100

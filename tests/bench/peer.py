@@ -15,7 +15,7 @@ import sys
 
 from tests.lib.anvil import Anvil
 from tests.lib.paths import ANVIL
-from tests.lib.process import run
+from tools.lib.process import run
 
 ROUNDS = 9  # odd, as the other benchmarks' runs
 CALLER = "0x000000000000000000000000000000000000ca11"

@@ -19,7 +19,7 @@ import subprocess
 from tests.bench.figures import row
 from tests.lib.blocks import chain
 from tests.lib.paths import scratch
-from tests.lib.process import Process, cpu_s, run, thread_seconds
+from tools.lib.process import Process, cpu_s, run, thread_seconds
 
 CPU_TARGET, SERIAL_TARGET = 0.75, 0.05
 

@@ -12,13 +12,13 @@ import types
 
 from tests.bench.figures import row, started
 from tests.bench.sequencer import Pool, batch
-from tests.lib.abi import address_of, calldata, encode
-from tests.lib.crypto import keccak, rlp
 from tests.lib.paths import scratch
-from tests.lib.process import run
 from tests.lib.programs import ORDERS, SIGNED, VERIFY, assemble, build, examples, orders
-from tests.lib.waiting import until
-from tests.lib.wallet import FIRST_KEY, Key, sign_many
+from tools.lib.abi import address_of, calldata, encode
+from tools.lib.crypto import keccak, rlp
+from tools.lib.process import run
+from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY, Key, sign_many
 
 ME, TRADERS = Key(FIRST_KEY), [address_of(0x7000 + i) for i in range(1000)]
 AGGREGATION, UNIT = 138e6, 100  # cells

@@ -14,7 +14,7 @@ import statistics
 
 from tests.bench.figures import NoFigure, row
 from tests.lib.paths import ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 PEER_PERMUTATIONS = 2730  # fill 2^16 rows, as in bench_prover_machine
 KECCAK_ROUNDS = 3

@@ -26,9 +26,9 @@ from tests.bench.figures import NoFigure, at_least, at_most, kept, percentile, r
 from tests.lib.counted import say
 from tests.lib.network import Network
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import Process, cpu_s, run, thread_seconds
-from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID
+from tools.lib.process import Process, cpu_s, run, thread_seconds
+from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID
 
 CORES, LOG = 16, "--storage.form=log"
 POOLS = [f"--{name}={CORES}" for name in ("node.admission_threads", "node.execution_threads", "rpc.threads")]

@@ -26,8 +26,8 @@ import time
 from tests.bench.figures import NoFigure, percentile, row, started
 from tests.lib.anvil import Anvil
 from tests.lib.paths import ANVIL, WALLETS
-from tests.lib.process import run
-from tests.lib.wallet import CHAIN_ID
+from tools.lib.process import run
+from tools.lib.wallet import CHAIN_ID
 
 SENDERS = 256
 RATE = 1000

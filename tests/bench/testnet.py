@@ -12,7 +12,7 @@ import time
 
 from tests.bench.figures import row
 from tests.lib.network import Network
-from tests.lib.wallet import FRIEND
+from tools.lib.wallet import FRIEND
 
 TARGETS_S = {"four validators with L1, contracts and a prover, until `up` returns": 8,
              "the same with mock proofs": 8,

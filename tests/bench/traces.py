@@ -9,8 +9,8 @@ import time
 
 from tests.bench.figures import row, started
 from tests.lib.paths import WALLETS
-from tests.lib.process import run
-from tests.lib.rpc import Client
+from tools.lib.process import run
+from tools.lib.rpc import Client
 
 TRADERS, SWAPS_EACH = 10, 35
 ROUNDS = 25

@@ -6,11 +6,11 @@ import pathlib
 
 from tests.bench.figures import row
 from tests.bench.programs import ME, Chain
-from tests.lib.abi import ETHER, address_of, calldata, encode
 from tests.lib.anvil import compile_contract
-from tests.lib.crypto import keccak
 from tests.lib.paths import scratch
-from tests.lib.process import run
+from tools.lib.abi import ETHER, address_of, calldata, encode
+from tools.lib.crypto import keccak
+from tools.lib.process import run
 
 Calls = list[tuple[str, str, int]]
 FACTORY, OPENING, FLOOR = address_of(0x8004), "0x7d01", hex(10**9)

@@ -9,8 +9,8 @@ import unittest
 
 from tests.lib.blocks import chain
 from tests.lib.counted import run_counted
-from tests.lib.crypto import keccak
-from tests.lib.process import run
+from tools.lib.crypto import keccak
+from tools.lib.process import run
 
 TANDEM, FILE, *IMAGES = sys.argv[1:]
 

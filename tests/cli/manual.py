@@ -16,14 +16,14 @@ import sys
 import tempfile
 
 from tests.lib import anvil, machines
-from tests.lib.abi import ETHER, calldata
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.counted import check
 from tests.lib.machines import PATIENCE_S, commands
 from tests.lib.paths import ANVIL
-from tests.lib.process import enter_namespaces
-from tests.lib.rpc import Client
-from tests.lib.waiting import until
+from tools.lib.abi import ETHER, calldata
+from tools.lib.process import enter_namespaces
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
 
 PUBLIC, PRIVATE = "10.77.0.", "192.168.77."
 HOSTS = {"l1": 1, "founder": 10, "v1": 11, "nat": 12, "v3": 13, "v4": 14, "v5": 15, "signer": 20}

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from tests.lib.counted import run_counted
-from tests.lib.process import run
+from tools.lib.process import run
 
 BINARY = sys.argv.pop()
 

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted
-from tests.lib.process import run
+from tools.lib.process import run
 
 BINARY = sys.argv.pop()
 

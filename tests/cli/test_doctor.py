@@ -8,12 +8,12 @@ import sys
 import unittest
 from contextlib import closing
 
-from tests.lib import ports
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.cli import ALICE, BINARY, INPUTS, MISTYPED, Case
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, scratch
-from tests.lib.rpc import fetch
+from tools.lib import ports
+from tools.lib.rpc import fetch
 
 URL, PEER = "http://127.0.0.1:1", "ab" * 32 + "@"
 

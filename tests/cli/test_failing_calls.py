@@ -11,9 +11,9 @@ import sys
 
 from tests.lib.cli import BINARY, Case
 from tests.lib.counted import run_counted
-from tests.lib.process import Process, run
-from tests.lib.rpc import fetch
-from tests.lib.waiting import until
+from tools.lib.process import Process, run
+from tools.lib.rpc import fetch
+from tools.lib.waiting import until
 
 LIBRARY = os.path.abspath(sys.argv.pop())
 EXIT_IO = 74

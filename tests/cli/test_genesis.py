@@ -7,11 +7,11 @@ import re
 import shutil
 import sys
 
-from tests.lib.abi import ZERO
 from tests.lib.cli import ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, Case
 from tests.lib.counted import run_counted
-from tests.lib.ports import flags, listening
-from tests.lib.process import Process, run
+from tools.lib.abi import ZERO
+from tools.lib.ports import flags, listening
+from tools.lib.process import Process, run
 
 L1 = ["--l1-chain-id", "11155111", "--deployer", ALICE]
 

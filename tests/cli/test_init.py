@@ -5,9 +5,9 @@ import pathlib
 import shutil
 import sys
 
-from tests.lib.abi import ZERO
 from tests.lib.cli import ALICE, BOB, INPUTS, MISTYPED, NEW, Case
 from tests.lib.counted import run_counted
+from tools.lib.abi import ZERO
 
 
 class Init(Case):

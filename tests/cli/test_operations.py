@@ -11,8 +11,8 @@ from tests.lib import hints
 from tests.lib.cli import BINARY, Case
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
-from tests.lib.process import run
 from tools.check.table import Table
+from tools.lib.process import run
 
 # Decision records tell of their own time.
 PAGES = ["README.md", "CONTRIBUTING.md",

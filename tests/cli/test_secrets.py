@@ -7,13 +7,13 @@ import sys
 import tarfile
 import urllib.parse
 
-from tests.lib import ports
 from tests.lib.cli import ALICE, BINARY, NEW, Case
 from tests.lib.counted import run_counted
-from tests.lib.endpoint import Server, error, response
-from tests.lib.process import Process
-from tests.lib.rpc import page
-from tests.lib.waiting import until
+from tools.lib import ports
+from tools.lib.process import Process
+from tools.lib.rpc import page
+from tools.lib.server import Server, error, response
+from tools.lib.waiting import until
 
 LONG, HOST, QUERY, PASSWORD, SHORT = "Zq7long0123456789abcdefXy", "zq7h0st9k3y", "Zq7+query/key=", "Zq7pass", "Zq7"
 KEY = "0x" + "7a5e" * 16

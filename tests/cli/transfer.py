@@ -9,7 +9,7 @@ their definitions.
 import json
 import sys
 
-from tests.lib.crypto import G, keccak, point_mul, rlp, sign
+from tools.lib.crypto import G, keccak, point_mul, rlp, sign
 
 
 def path(nibbles, leaf):

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import urllib.request
 
-from tests.lib.waiting import scaled
+from tools.lib.waiting import scaled
 
 
 def check(condition, what):

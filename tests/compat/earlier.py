@@ -1,9 +1,9 @@
 """What `tandem l1 upgrade` of releases 0.2 and 0.3 did, from their pinned artifacts, for a development chain."""
 import json
 
-from tests.lib.abi import ZERO, address_of, calldata, encode, topic
 from tests.lib.governance import ADMIN
 from tests.lib.paths import ROOT
+from tools.lib.abi import ZERO, address_of, calldata, encode, topic
 
 CREATE2_DEPLOYER = "0x4e59b44847b379578588920ca78fbf26c0b4956c"
 DEPLOYER = "0xa0ee7a142d267c1f36714e4a8f75612f20a79720"  # of the stored networks, and their proposer

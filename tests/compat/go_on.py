@@ -5,7 +5,6 @@ upgraded, and the chain raises to protocol version 4."""
 import functools
 
 from tests.compat.upgrade import CAPACITY, activate
-from tests.lib.abi import ETHER
 from tests.lib.anvil import build_contracts
 from tests.lib.bridge import collect
 from tests.lib.counted import check, passed, skip_unless
@@ -13,6 +12,7 @@ from tests.lib.governance import upgrade_contracts
 from tests.lib.proofs import prove
 from tests.lib.stored import Stored
 from tests.lib.walk import arguments, play
+from tools.lib.abi import ETHER
 
 NETWORKS = {"0.2": "rollup", "0.3": "volition", "0.4": "volition"}
 

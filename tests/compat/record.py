@@ -13,20 +13,20 @@ import tarfile
 
 from tests.compat.layouts import layouts
 from tests.lib import programs
-from tests.lib.abi import ETHER, ZERO, calldata
-from tests.lib.anvil import build_contracts, bytecode
+from tests.lib.anvil import build_contracts, bytecode, cast
 from tests.lib.bridge import deposit, withdraw
 from tests.lib.committee import member_rpc
 from tests.lib.dev import Dev
 from tests.lib.network import PATIENCE_S, SETTLE
 from tests.lib.paths import FIXTURES, FORGE_OUT, ROOT, scratch
-from tests.lib.process import run
 from tests.lib.proofs import prove
-from tests.lib.rpc import Client, page
 from tests.lib.stored import GUESTS
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import until, wait_for
-from tests.lib.wallet import FRIEND, PAYEE, Key, cast, pay, unsigned
+from tools.lib.abi import ETHER, ZERO, calldata
+from tools.lib.process import run
+from tools.lib.rpc import Client, page
+from tools.lib.waiting import until, wait_for
+from tools.lib.wallet import FRIEND, PAYEE, Key, pay, unsigned
 
 TANDEM, FOLDER = pathlib.Path(sys.argv[1]).resolve(), FIXTURES / f"release-{sys.argv[2]}"
 PRESET = 9  # its dictionary spans all homes

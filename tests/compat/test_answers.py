@@ -5,11 +5,11 @@ import json
 import sys
 import unittest
 
-from tests.lib import ports
 from tests.lib.counted import run_counted
 from tests.lib.paths import FIXTURES, scratch, unpack_network
-from tests.lib.process import Process
-from tests.lib.rpc import Client
+from tools.lib import ports
+from tools.lib.process import Process
+from tools.lib.rpc import Client
 
 EXPECTED = json.loads((FIXTURES / "release-0.1/network/expected.json").read_text())
 HEAD = hex(EXPECTED["head"])

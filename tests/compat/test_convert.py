@@ -10,11 +10,11 @@ import sys
 import tarfile
 import unittest
 
-from tests.lib import ports
 from tests.lib.counted import run_counted
 from tests.lib.paths import FIXTURES, scratch, secret
-from tests.lib.process import FORM, Process, run
-from tests.lib.rpc import Client
+from tools.lib import ports
+from tools.lib.process import FORM, Process, run
+from tools.lib.rpc import Client
 
 TANDEM, OLD = (*sys.argv[1:], None)[:2]
 KEEP = {FORM: "keep"}

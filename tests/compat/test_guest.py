@@ -10,14 +10,14 @@ import sys
 import unittest
 
 from tests.compat.upgrade import CAPACITY
-from tests.lib import abi
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.blocks import write_witness
 from tests.lib.counted import run_counted
 from tests.lib.network import UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, ROOT, scratch
-from tests.lib.process import Process, run
 from tests.lib.stored import Stored, key_of
+from tools.lib import abi
+from tools.lib.process import Process, run
 
 TANDEM, *FILES = (pathlib.Path(word).resolve() for word in sys.argv[1:])
 MANIFESTS = ROOT / "executor/guest/released"

@@ -9,7 +9,6 @@ import sys
 import unittest
 
 from tests.compat import upgrade
-from tests.lib import abi
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.bridge import claim, collect
 from tests.lib.committee import ATTESTED, OFF_CHAIN, member_rpc
@@ -17,13 +16,14 @@ from tests.lib.counted import run_counted, skip_unless
 from tests.lib.dev import Dev
 from tests.lib.governance import govern, implementation
 from tests.lib.network import ESCAPE_FINALITY_S, PATIENCE_S
-from tests.lib.orders import FILL_S, FILLED, SETTLED
+from tests.lib.orders import FILLED, FILL_S, SETTLED
 from tests.lib.paths import ANVIL, CAST, FIXTURES, FORGE
-from tests.lib.process import run
-from tests.lib.rpc import Client
 from tests.lib.stored import GUESTS, Stored
-from tests.lib.waiting import until
-from tests.lib.wallet import FRIEND, PAYEE, pay
+from tools.lib import abi
+from tools.lib.process import run
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
+from tools.lib.wallet import FRIEND, PAYEE, pay
 
 RELEASE, NAME, TANDEM = sys.argv[1:]
 

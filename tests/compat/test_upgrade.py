@@ -11,15 +11,16 @@ import sys
 import unittest
 
 from tests.compat.earlier import ADD, DEPLOYER, ROLES, EarlierUpgrade
-from tests.lib.abi import ETHER, address_of, calldata, words
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.governance import IMPLEMENTATION
 from tests.lib.network import OVERDUE_S, PATIENCE_S, UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS, FORGE, ROOT, scratch, secret, unpack, unpack_network
-from tests.lib.process import Process, run
-from tests.lib.wallet import DEV_KEYS
+from tools.lib.abi import ETHER, address_of, calldata, words
+from tools.lib.process import Process, run
+from tools.lib.server import error
+from tools.lib.wallet import DEV_KEYS
 
 TANDEM, ALL = sys.argv[1], "--all" in sys.argv
 STRANGER, DAY_S = "0x" + "5a" * 20, 86400

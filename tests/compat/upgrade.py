@@ -1,11 +1,11 @@
 """`tandem l1 upgrade` and `verify` on the contracts of a stored network of an earlier release."""
-from tests.lib.abi import calldata
 from tests.lib.counted import expect
 from tests.lib.governance import upgrade_contracts
 from tests.lib.network import PATIENCE_S, UPGRADE_S
 from tests.lib.paths import secret
-from tests.lib.process import run
-from tests.lib.waiting import until
+from tools.lib.abi import calldata
+from tools.lib.process import run
+from tools.lib.waiting import until
 
 CAPACITY, INBOX_RATE = 2_000_000, 15_625
 RISKS = {"0.2": ["Chain is that of release 0.2", "Bridge is that of release 0.2",

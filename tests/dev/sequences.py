@@ -5,13 +5,13 @@ import argparse
 import random
 import sys
 
-from tests.lib.abi import ETHER, GWEI
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.bytecode import ALICE, BOB, NOTE, PLACE, REVERTS, STRANGER, data
 from tests.lib.counted import say, skip_unless
 from tests.lib.dev import Dev
 from tests.lib.paths import ANVIL
-from tests.lib.waiting import until
+from tools.lib.abi import ETHER, GWEI
+from tools.lib.waiting import until
 
 STEPS, START_S, WALL = 40, 4_000_000_000, "0x" + "c1" * 20
 # Clocks move by multiples of this, so that the seconds which really pass do not show.

@@ -4,14 +4,14 @@ import json
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, GWEI, calldata, words
 from tests.lib.anvil import NO_ANVIL, Anvil
+from tools.lib.abi import ETHER, GWEI, calldata, words
 from tests.lib.bytecode import (ALICE, BOB, LOCKED, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, data, deploy,
                                 send)
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.dev import Dev
 from tests.lib.paths import ANVIL
-from tests.lib.wallet import FIRST_KEY, Key
+from tools.lib.wallet import FIRST_KEY, Key
 
 TANDEM = sys.argv.pop()
 LATER = 4_000_000_000

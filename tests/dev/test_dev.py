@@ -7,20 +7,20 @@ import re
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, ZERO, calldata, words
-from tests.lib.anvil import TX_GAS_MAX
+from testnet.l1.geth.engine import TX_GAS_MAX
+from tools.lib.abi import ETHER, ZERO, calldata, words
 from tests.lib.bytecode import (ALICE, BOB, NOTE, PLACE, REVERTS, STRANGER, SURROUNDINGS, TOKEN, creation, data,
                                 deploy, send)
 from tests.lib.counted import run_counted
 from tests.lib.dev import Dev
 from tests.lib.network import Network
 from tests.lib.paths import ROOT, scratch
-from tests.lib.ports import free_address
-from tests.lib.process import Process, run
 from tests.lib.programs import assemble
-from tests.lib.rpc import exchange, request, websocket
-from tests.lib.waiting import until
-from tests.lib.wallet import FIRST_KEY, Key, unsigned
+from tools.lib.ports import free_address
+from tools.lib.process import Process, run
+from tools.lib.rpc import exchange, request, websocket
+from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY, Key, unsigned
 
 TANDEM = sys.argv.pop()
 BRIDGE = "0x" + "00" * 18 + "8001"

@@ -1,6 +1,6 @@
 """The senders, who sign transactions of every type, valid or not."""
-from tests.lib.crypto import keccak, rlp
-from tests.lib.wallet import CHAIN_ID, Key
+from tools.lib.crypto import keccak, rlp
+from tools.lib.wallet import CHAIN_ID, Key
 
 ETHER, CENT = 10**18, 10**16
 FRESH = "0x" + "f1" * 20  # is not in the genesis

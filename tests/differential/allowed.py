@@ -5,7 +5,7 @@ from typing import Callable, NamedTuple
 from tests.differential.chains import BLOCK_TXS
 from tests.differential.comparison import ABSENT, Difference
 from tests.differential.contracts import ENV_WORDS, STORE
-from tests.lib import abi
+from tools.lib import abi
 
 
 class Rule(NamedTuple):

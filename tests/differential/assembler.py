@@ -1,5 +1,5 @@
 """EVM code from text: numbers are pushed, `:x` is a label and `@x` its offset."""
-from tests.lib import abi
+from tools.lib import abi
 
 RUNS = {
     0x00: "STOP ADD MUL SUB DIV SDIV MOD SMOD ADDMOD MULMOD EXP SIGNEXTEND UNDEFINED",

@@ -2,8 +2,8 @@
 from tests.differential.accounts import ETHER, FRESH, alice, dave, nobody, poor
 from tests.differential.assembler import code_of, deploying, refusing, returning, word
 from tests.differential.contracts import ALLOC, BURN, ECHO, ENV, HASHES, LOGS, REFUSE, SCENES, STORE, WEALTH
-from tests.lib import abi
-from tests.lib.wallet import CHAIN_ID
+from tools.lib import abi
+from tools.lib.wallet import CHAIN_ID
 
 RUNNERS = "eth_call", "eth_estimateGas", "eth_createAccessList"
 CALL_TRACER = {"tracer": "callTracer"}

@@ -9,12 +9,12 @@ import shutil
 import signal
 import time
 
+from testnet.l1.geth.geth import Geth
 from tests.differential.assembler import word
-from tests.lib.geth import Geth
 from tests.lib.network import Network
-from tests.lib.process import run
-from tests.lib.rpc import fetch, request, websocket
-from tests.lib.waiting import until
+from tools.lib.process import run
+from tools.lib.rpc import fetch, request, websocket
+from tools.lib.waiting import until
 
 BASE_FEE = hex(1500)
 NO_HASH = "0x" + "ab" * 32

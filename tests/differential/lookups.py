@@ -4,8 +4,8 @@ from tests.differential.assembler import word
 from tests.differential.calls import A_CALL, CALL_TRACER, simulation
 from tests.differential.chains import NO_HASH
 from tests.differential.contracts import BOMB, DELEGATED, ENV, STORE
-from tests.lib import abi
-from tests.lib.rpc import request
+from tools.lib import abi
+from tools.lib.rpc import request
 
 PLAIN = {name: value for name, value in request("eth_chainId").items() if name != "params"}
 BODIES = {

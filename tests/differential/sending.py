@@ -3,9 +3,9 @@ from tests.differential.accounts import (CENT, ETHER, FRESH, POOL, alice, bob, c
                                          poor, raw)
 from tests.differential.assembler import assemble, deploying, refusing
 from tests.differential.contracts import ECHO, LOGS, SCENES, STORE
-from tests.lib import abi
-from tests.lib.crypto import N
-from tests.lib.wallet import CHAIN_ID
+from tools.lib import abi
+from tools.lib.crypto import N
+from tools.lib.wallet import CHAIN_ID
 
 replacer, skipper, careless, unprotected, generous, stingy, tipless, spender = POOL
 REPLACED = replacer.tx(FRESH, CENT, nonce=0)

@@ -6,6 +6,7 @@ import contextlib
 import sys
 import unittest
 
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.differential import calls, logs, lookups, sending, traces
 from tests.differential.accounts import FRESH, alice, raw
 from tests.differential.allowed import RULES
@@ -13,11 +14,10 @@ from tests.differential.chains import BLOCK_TXS, Chains
 from tests.differential.comparison import Comparison
 from tests.differential.contracts import ALLOC
 from tests.lib.counted import run_counted
-from tests.lib.crypto import keccak
-from tests.lib.geth import NO_GETH
-from tests.lib.paths import GETH, ROOT
-from tests.lib.rpc import request
-from tests.lib.waiting import until
+from tests.lib.paths import ROOT
+from tools.lib.crypto import keccak
+from tools.lib.rpc import request
+from tools.lib.waiting import until
 
 SHOWN = 30
 

@@ -7,7 +7,7 @@ unproven  the same loss while version 4 is committed but not proven, which retur
 import copy
 
 from tests.lib import hashes
-from tests.lib.abi import BATCH_FIELDS, ETHER
+from tests.lib.anvil import cast
 from tests.lib.bridge import await_request, failing_deposit, force_withdrawal, submit
 from tests.lib.bytecode import NOTE, PLACE, creation, data, deploy, send
 from tests.lib.counted import check, expect, passed
@@ -15,9 +15,10 @@ from tests.lib.dev import Dev
 from tests.lib.exits import delete_nodes, escape, rebuild_anew, serve
 from tests.lib.proofs import NO_PROVER, finalize
 from tests.lib.validators import NEWCOMERS, found_era, run_newcomers
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import PAYEE, Key, cast, unsigned
+from tools.lib.abi import BATCH_FIELDS, ETHER
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import PAYEE, Key, unsigned
 
 VERSION, LAST_BLOCK = map(BATCH_FIELDS.index, ("version", "lastBlock"))
 

@@ -5,8 +5,8 @@ import re
 import time
 
 from tests.lib.counted import say
-from tests.lib.process import cpu_s
-from tests.lib.waiting import wait_for
+from tools.lib.process import cpu_s
+from tools.lib.waiting import wait_for
 
 SAMPLED = 8  # nodes whose bytes are read; asking costs them time
 

@@ -7,10 +7,10 @@ import threading
 import time
 
 from tests.endurance.settlement import Contracts
-from tests.lib import wallet
 from tests.lib.counted import check, say
 from tests.lib.load import GENESIS, SENDERS, requests, transfers_a_second
-from tests.lib.waiting import wait_for
+from tools.lib import wallet
+from tools.lib.waiting import wait_for
 
 MEMORY_CAP = 2**30
 GROWER = bytes.fromhex(

@@ -4,9 +4,9 @@ import os
 import statistics
 
 from tests.endurance.settlement import Contracts
-from tests.lib import wallet
 from tests.lib.counted import check, say
-from tests.lib.waiting import wait_for
+from tools.lib import wallet
+from tools.lib.waiting import wait_for
 
 # Adds the call's value to slot 0; logs and returns the sum.
 COUNTER = bytes.fromhex("5f543401805f555f5260205fa060205ff3")

@@ -13,7 +13,7 @@ from tests.endurance.settlement import anvil
 from tests.lib.anvil import NO_ANVIL
 from tests.lib.founded import Chain
 from tests.lib.paths import ANVIL
-from tests.lib.ports import free_base
+from tools.lib.ports import free_base
 
 START_S_MAX, RATE_SHARE_MIN, JOIN_S_MAX = 5, 0.7, 180
 

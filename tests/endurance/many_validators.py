@@ -10,16 +10,16 @@ import threading
 import time
 
 from tests.endurance import costs
-from tests.lib import ports, wallet
-from tests.lib.abi import BATCH, ETHER
 from tests.lib.counted import check, expect, passed, say
 from tests.lib.network import EPOCH, NODES, PROVER, Network, settle_service
-from tests.lib.process import is_alive
 from tests.lib.proofs import NO_PROVER, prove
-from tests.lib.rpc import Refused
 from tests.lib.validators import mode
-from tests.lib.waiting import PATIENCE_S, wait_for
 from tests.lib.walk import arguments, network, play
+from tools.lib import ports, wallet
+from tools.lib.abi import BATCH, ETHER
+from tools.lib.process import is_alive
+from tools.lib.rpc import Refused
+from tools.lib.waiting import PATIENCE_S, wait_for
 
 STAKES = 1, 2, 3, 1, 5, 1, 2, 9  # in ether, for the founders in turn
 JOINS = 2

@@ -4,7 +4,7 @@ import threading
 
 from tests.lib.anvil import Anvil
 from tests.lib.settlement import Settlement
-from tests.lib.waiting import wait_for
+from tools.lib.waiting import wait_for
 
 
 def anvil(port):

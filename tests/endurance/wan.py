@@ -16,12 +16,12 @@ import threading
 import time
 
 from tests.endurance import router
-from tests.lib import wallet
 from tests.lib.counted import check, say, skip_unless
 from tests.lib.founded import Chain, percentile
-from tests.lib.process import enter_namespaces
-from tests.lib.rpc import Client, request, websocket
-from tests.lib.waiting import wait_for
+from tools.lib import wallet
+from tools.lib.process import enter_namespaces
+from tools.lib.rpc import Client, request, websocket
+from tools.lib.waiting import wait_for
 
 VALIDATORS, TOLERATED = 10, 3
 CONTROL = "10.79.0."  # RPC and metrics, without delay or faults

@@ -8,12 +8,13 @@ import sys
 import unittest
 
 from tests.lib.counted import run_counted
-from tests.lib.crypto import keccak
-from tests.lib.endpoint import Endpoint, Server
+from tests.lib.endpoint import Endpoint
 from tests.lib.home import ADDRESS, GENESIS, KEY
 from tests.lib.paths import scratch, secret
-from tests.lib.ports import flags, free_address, listening
-from tests.lib.process import run
+from tools.lib.crypto import keccak
+from tools.lib.ports import flags, free_address, listening
+from tools.lib.process import run
+from tools.lib.server import Server
 
 BINARY = sys.argv.pop()
 

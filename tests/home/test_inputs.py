@@ -12,9 +12,9 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import FIXTURES, ROOT, scratch, secret
-from tests.lib.ports import flags, listening
-from tests.lib.process import Process, run
-from tests.lib.rpc import exchange, request
+from tools.lib.ports import flags, listening
+from tools.lib.process import Process, run
+from tools.lib.rpc import exchange, request
 
 BINARY = os.path.abspath(sys.argv.pop())
 INPUTS = FIXTURES / "inputs"

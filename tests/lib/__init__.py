@@ -1,13 +1,9 @@
-"""What the Python tests share, one module for each job.
+"""What the Python tests share, one module for each job. It builds on tools.lib, which has processes and JSON-RPC.
 
-counted   results: the closing line, skips, checks of campaigns     abi       calldata and return values
-waiting   until()                                                   crypto    Keccak, secp256k1, RLP
-paths     the checkout, npm's programs, scratch folders             wallet    signed transactions, cast
-ports     free ports                                                anvil     an L1 and its compiled contracts
-process   run() a command; Process for a daemon                     endpoint  mock HTTP and JSON-RPC servers
-rpc       the HTTP, JSON-RPC and WebSocket client                   network   `tandem testnet`
-home      one validator's key and genesis file                      browser, postgres
-geth      a geth without peers; geth_errors has its texts           geth_l1   as an L1, by engine and geth_control
+counted   results: the closing line, skips, checks of campaigns     anvil     an L1, its compiled contracts, cast
+paths     the checkout, npm's programs, scratch folders             endpoint  mock JSON-RPC servers
+home      one validator's key and genesis file                      network   `tandem testnet`
+geth_l1   geth as an L1; geth_errors has its texts                  browser, postgres
 
 Scenarios on a network, of which a walk is made:
 

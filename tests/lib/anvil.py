@@ -4,19 +4,22 @@ import fcntl
 import json
 import pathlib
 
-from tests.lib import abi
-from tests.lib.paths import ANVIL, CONTRACTS, FORGE, FORGE_OUT, ROOT
-from tests.lib.ports import free_port
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client
+from testnet.l1.geth.engine import FINALITY_BLOCKS, TX_GAS_MAX
+from tests.lib.paths import ANVIL, CAST, CONTRACTS, FORGE, FORGE_OUT, ROOT
+from tools.lib import abi
+from tools.lib.ports import free_port
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client
 
 # As on Ethereum, but a block is final after FINALITY_BLOCKS more, as on a local network's L1.
 ETHEREUM = ("--hardfork", "osaka", "--gas-limit", 60_000_000, "--slots-in-an-epoch", 4)
-FINALITY_BLOCKS = 8
-TX_GAS_MAX = 1 << 24
 RETURNS_TRUE = "0x60015f5260205ff3"  # code that answers every call so
 NO_ANVIL = "no anvil for this machine among npm's packages (make npm)"
 NO_FOUNDRY = "no anvil, forge and cast for this machine among npm's packages (make npm)"
+
+
+def cast(*words) -> str:
+    return run(CAST, *words).stdout.strip()
 
 
 def build_contracts(tandem, folder=CONTRACTS):

@@ -3,8 +3,8 @@ import collections
 import json
 import pathlib
 
-from tests.lib.abi import ZERO, address_of, calldata, topic
 from tests.lib.counted import expect
+from tools.lib.abi import ZERO, address_of, calldata, topic
 
 BRIDGE, DEPOSIT = address_of(0x8001), "0x7e"
 Move = collections.namedtuple("Move", "kind sender to wei")

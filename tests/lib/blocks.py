@@ -1,7 +1,7 @@
 """Blocks to prove: transfers of ether from one account."""
 import json
 
-from tests.lib.process import run
+from tools.lib.process import run
 
 SENDER = "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf"  # of secret key 1
 

@@ -2,11 +2,11 @@
 import collections
 import functools
 
-from tests.lib.abi import ETHER, ZERO, calldata, topic
 from tests.lib.anvil import compile_contract
 from tests.lib.commands import Account
 from tests.lib.counted import check, expect
-from tests.lib.wallet import FRIEND
+from tools.lib.abi import ETHER, ZERO, calldata, topic
+from tools.lib.wallet import FRIEND
 
 SUBMIT = "submit(uint8,address,uint256,uint64,bytes)"
 

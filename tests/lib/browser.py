@@ -7,7 +7,7 @@ import select
 import subprocess
 import tempfile
 
-from tests.lib.waiting import DEADLINE_S, until
+from tools.lib.waiting import DEADLINE_S, until
 
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--no-proxy-server", "--hide-scrollbars",

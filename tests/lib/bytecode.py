@@ -1,5 +1,5 @@
 """Small contracts in bytecode, and the development accounts."""
-from tests.lib.abi import word
+from tools.lib.abi import word
 
 ALICE, BOB = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266", "0x70997970c51812dc3a010c7d01b50e0d17dc79c8"
 STRANGER, PLACE = "0x" + "5a" * 20, "0x" + "c0" * 20

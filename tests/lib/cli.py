@@ -4,10 +4,10 @@ import os
 import sys
 import unittest
 
-from tests.lib import ports
 from tests.lib.paths import ROOT, scratch, secret
-from tests.lib.process import Process, run
-from tests.lib.rpc import fetch
+from tools.lib import ports
+from tools.lib.process import Process, run
+from tools.lib.rpc import fetch
 
 BINARY = os.path.abspath(sys.argv.pop())
 INPUTS = ROOT / "tests/cli/inputs"

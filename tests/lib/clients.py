@@ -7,7 +7,7 @@ import sys
 
 from tests.lib.counted import say
 from tests.lib.paths import ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 SOURCES = ROOT / "tests/tools/clients"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "tandem/clients"

@@ -1,11 +1,12 @@
 """Commands of tandem on a local network, and the users who give them."""
 import json
 
-from tests.lib import abi
+from tests.lib.anvil import cast
 from tests.lib.paths import secret
-from tests.lib.process import Process, run
-from tests.lib.waiting import PATIENCE_S
-from tests.lib.wallet import Key, cast
+from tools.lib import abi
+from tools.lib.process import Process, run
+from tools.lib.waiting import PATIENCE_S
+from tools.lib.wallet import Key
 
 
 class Command(Process):

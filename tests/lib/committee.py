@@ -1,12 +1,12 @@
 """The data committee of a local validium, or of a chain with volition."""
 import signal
 
-from tests.lib.abi import words
 from tests.lib.counted import passed
 from tests.lib.exits import delete_nodes, rebuild_anew
 from tests.lib.network import MEMBER
-from tests.lib.rpc import Client
-from tests.lib.waiting import wait_for
+from tools.lib.abi import words
+from tools.lib.rpc import Client
+from tools.lib.waiting import wait_for
 
 MEMBERS = 4
 BYTE_PRICE_SLOT, BYTE_PRICE_BITS = 20, 96  # tests/settlement/l1/layout.txt

@@ -3,7 +3,7 @@ import sys
 import time
 import unittest
 
-from tests.lib.process import show_logs
+from tools.lib.process import show_logs
 
 BEGIN = time.monotonic()
 

@@ -3,7 +3,7 @@ import json
 import subprocess
 
 from tests.lib.anvil import L1
-from tests.lib.process import Process
+from tools.lib.process import Process
 
 
 class Dev(L1):

@@ -1,12 +1,10 @@
-"""Mock servers on 127.0.0.1: any HTTP server, a JSON-RPC endpoint with quirks, and a recording proxy."""
+"""Mock servers on 127.0.0.1: a JSON-RPC endpoint with quirks, and a recording proxy."""
 import collections
 import contextlib
 import json
-import ssl
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from tests.lib.rpc import Client, exchange
+from tools.lib.rpc import Client, exchange
+from tools.lib.server import Server, error, response
 
 Sent = collections.namedtuple("Sent", "nonce tip cap gas to data blobs cell_proofs")
 
@@ -37,65 +35,6 @@ def decode(text):
     fields = rlp_list(outer[0]) if wrapped else outer
     return Sent(*(int.from_bytes(f, "big") for f in fields[1:5]), "0x" + fields[5].hex(), fields[7],
                 len(rlp_list(fields[10])) if wrapped else 0, wrapped and len(outer) == 5)
-
-
-def error(message, code=-32000):
-    return {"error": {"code": code, "message": message}}
-
-
-def response(call, members):
-    return {**members, "jsonrpc": "2.0", "id": call["id"]}
-
-
-class Request(BaseHTTPRequestHandler):
-    """`call` is the JSON of a POST, and None for a GET."""
-    wbufsize = -1  # head and body in one packet
-
-    def reply(self, body, status=200, kind="application/json"):
-        body = body if isinstance(body, bytes) else json.dumps(body).encode()
-        self.send_response(status)
-        self.send_header("Content-Type", kind)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
-
-
-class Server:
-    """Calls handle(Request) until its context ends. `tls` is the files of a certificate and its key."""
-
-    def __init__(self, handle, keep_alive=False, tls=None, port=0):
-        class Handler(Request):
-            protocol_version = "HTTP/1.1" if keep_alive else "HTTP/1.0"
-
-            def do_POST(self):
-                self.call = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
-                handle(self)
-
-            do_GET = do_POST
-
-        class Quiet(ThreadingHTTPServer):
-            def finish_request(self, *request):
-                with contextlib.suppress(ConnectionError):  # the client was killed, or has left
-                    super().finish_request(*request)
-
-        self.server = Quiet(("127.0.0.1", port), Handler)
-        if tls:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(*tls)
-            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        self.address = f"127.0.0.1:{self.server.server_port}"
-        self.url = f"{'https' if tls else 'http'}://{self.address}"
-        threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.server.shutdown()
-        self.server.server_close()
 
 
 class Endpoint(Server):

@@ -2,13 +2,13 @@
 import contextlib
 import shutil
 
-from tests.lib.abi import BATCH, BATCH_FIELDS, ETHER, calldata
 from tests.lib.bridge import claim, collect, force_withdrawal
 from tests.lib.commands import Command
 from tests.lib.counted import expect
 from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PROOF_S
 from tests.lib.settlement import PROVE_GAS
-from tests.lib.waiting import PATIENCE_S
+from tools.lib.abi import BATCH, BATCH_FIELDS, ETHER, calldata
+from tools.lib.waiting import PATIENCE_S
 
 ESCAPE_PROVEN = "is proven, and can be settled at"
 

@@ -3,12 +3,12 @@ import json
 import pathlib
 import re
 
-from tests.lib.abi import ETHER
 from tests.lib.paths import secret
-from tests.lib.ports import flags
-from tests.lib.process import Process, run, show_logs
-from tests.lib.rpc import Client, fetch
-from tests.lib.wallet import CHAIN_ID
+from tools.lib.abi import ETHER
+from tools.lib.ports import flags
+from tools.lib.process import Process, run, show_logs
+from tools.lib.rpc import Client, fetch
+from tools.lib.wallet import CHAIN_ID
 
 
 def percentile(values, share):

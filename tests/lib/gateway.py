@@ -2,8 +2,8 @@
 import json
 
 from tests.lib.network import Network
-from tests.lib.process import stat
-from tests.lib.rpc import Client
+from tools.lib.process import stat
+from tools.lib.rpc import Client
 
 NO_PROCESS = {"pid": 0, "start": 0}
 

@@ -1,5 +1,5 @@
 """geth's errors, for mock endpoints. tests/testnet/geth_imitations.py provokes each on a real geth."""
-from tests.lib.endpoint import error
+from tools.lib.server import error
 
 NO_HEADER = error("header not found")
 NO_STATE = error(f"historical state {'12' * 32} is not available")

@@ -3,14 +3,13 @@ import argparse
 import json
 import sys
 
+from testnet.l1.geth.control import Control
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib.anvil import L1
 from tests.lib.counted import skip_unless
-from tests.lib.crypto import rlp
-from tests.lib.geth import NO_GETH
-from tests.lib.geth_control import Control
-from tests.lib.paths import GETH
-from tests.lib.rpc import Client
-from tests.lib.wallet import unsigned
+from tools.lib.crypto import rlp
+from tools.lib.rpc import Client
+from tools.lib.wallet import unsigned
 
 CONTROLLED = ("anvil_", "evm_", "control_", "eth_accounts", "eth_sendTransaction")
 

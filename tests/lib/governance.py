@@ -1,8 +1,8 @@
 """The timelock and the council of a local network."""
-from tests.lib.abi import address_of, calldata, topic
 from tests.lib.commands import Account
 from tests.lib.counted import expect
 from tests.lib.network import UPGRADE_S
+from tools.lib.abi import address_of, calldata, topic
 
 COUNCIL = [topic("tandem development council" + chr(member)) for member in range(12)]
 # The slots of ERC-1967.

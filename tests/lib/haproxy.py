@@ -2,7 +2,7 @@
 import shutil
 
 from tests.lib.paths import ROOT
-from tests.lib.process import Process
+from tools.lib.process import Process
 
 UNPACKED = ROOT / "build-tools/haproxy/usr"
 LIBRARIES = {"LD_LIBRARY_PATH": ":".join(map(str, UNPACKED.glob("lib/*-linux-gnu")))}

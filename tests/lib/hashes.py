@@ -10,8 +10,8 @@ import json
 import sys
 
 from tests.lib import clients
-from tests.lib.process import run
-from tests.lib.rpc import Client
+from tools.lib.process import run
+from tools.lib.rpc import Client
 
 FIELDS = ("hash", "transactionsRoot", "receiptsRoot", "logsBloom")
 PROGRAMS = {

@@ -5,7 +5,7 @@ import time
 from typing import Any
 
 from tests.lib.network import PROVER, Network
-from tests.lib.process import cpu_s
+from tools.lib.process import cpu_s
 
 
 class Journal:

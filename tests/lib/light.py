@@ -10,7 +10,7 @@ from tests.lib.counted import skip_unless
 from tests.lib.network import PATIENCE_S, Network
 from tests.lib.package import PACKAGE
 from tests.lib.paths import ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 SCRIPTS = PACKAGE / "tests/light"
 NO_NPM = 77  # tools/npm.sh's exit status

@@ -2,13 +2,13 @@
 import concurrent.futures
 import time
 
-from tests.lib import wallet
 from tests.lib.counted import check
 from tests.lib.network import Network
 from tests.lib.paths import WALLETS
-from tests.lib.process import run
-from tests.lib.rpc import batches, fetch
-from tests.lib.waiting import wait_for
+from tools.lib import wallet
+from tools.lib.process import run
+from tools.lib.rpc import batches, fetch
+from tools.lib.waiting import wait_for
 
 SENDERS, TRANSFERS_EACH, CLIENTS = 20_000, 3, 3
 GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**29, "nativeTarget": 2**40,

@@ -9,15 +9,16 @@ import signal
 import subprocess
 import time
 
-from tests.lib import ports
-from tests.lib.anvil import FINALITY_BLOCKS, build_contracts
+from testnet.l1.geth.engine import FINALITY_BLOCKS
+from tests.lib.anvil import build_contracts
 from tests.lib.commands import Account, Command
 from tests.lib.geth_l1 import local_l1
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import LOGS, Process, Result, at_exit, is_alive, run, show_logs
-from tests.lib.rpc import Client, page
 from tests.lib.settlement import Settlement
-from tests.lib.waiting import PATIENCE_S, scaled, until
+from tools.lib import ports
+from tools.lib.process import LOGS, Process, Result, at_exit, is_alive, run, show_logs
+from tools.lib.rpc import Client, page
+from tools.lib.waiting import PATIENCE_S, scaled, until
 
 NODES = 4  # by default
 EPOCH = 64  # blocks, in up_with_l1()

@@ -2,9 +2,9 @@
 import secrets
 import typing
 
-from tests.lib.abi import ZERO, calldata, encode, topic, word
-from tests.lib.crypto import keccak
-from tests.lib.wallet import Key, unsigned
+from tools.lib.abi import ZERO, calldata, encode, topic, word
+from tools.lib.crypto import keccak
+from tools.lib.wallet import Key, unsigned
 
 ORDER = "(uint64,uint64,address,address,uint256,address,uint256,uint64,bytes32)"
 SEND = "send(uint64,address,address,uint256,bytes,uint64)"

@@ -9,7 +9,7 @@ from tests.lib.anvil import artifact
 from tests.lib.counted import check
 from tests.lib.network import PATIENCE_S
 from tests.lib.paths import FORGE, ROOT
-from tests.lib.process import Process, run
+from tools.lib.process import Process, run
 
 PACKAGE = ROOT / "sdk/viem"
 COMPILED = {"advance": ["Advance"], "lockbox": ["Lockbox"], "mirror": ["Mirror"],

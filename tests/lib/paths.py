@@ -34,8 +34,6 @@ def _foundry(project, name):
 
 
 ANVIL, FORGE, CAST = _foundry(ROOT, "anvil"), _foundry(ROOT, "forge"), _foundry(WALLETS, "cast")
-_geth = pathlib.Path(os.environ.get("GETH") or ROOT / "build-tools/bin/geth").absolute()
-GETH = _geth if os.access(_geth, os.X_OK) else None
 
 
 @contextlib.contextmanager

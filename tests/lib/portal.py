@@ -8,9 +8,9 @@ from tests.lib.browser import SCREENS, Browser
 from tests.lib.commands import Account
 from tests.lib.network import PATIENCE_S
 from tests.lib.paths import ROOT
-from tests.lib.process import run
-from tests.lib.rpc import Client
-from tests.lib.waiting import until
+from tools.lib.process import run
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
 
 WALLET = """{
   window.asked = [];

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-from tests.lib.ports import free_port
+from tools.lib.ports import free_port
 
 USER, PASSWORD = "alice", "open-sesame"
 

@@ -5,10 +5,10 @@ import re
 import shutil
 import unittest
 
-from tests.lib.abi import word
 from tests.lib.anvil import compile_contract
 from tests.lib.paths import ROOT, WALLETS, scratch
-from tests.lib.process import run
+from tools.lib.abi import word
+from tools.lib.process import run
 
 PACKAGES = WALLETS / "dapps/node_modules"
 LIBRARY = PACKAGES / "ed25519-supercop/vendor/ed25519/src"

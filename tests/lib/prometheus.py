@@ -4,9 +4,9 @@ import re
 import shutil
 import urllib.parse
 
-from tests.lib.ports import free_address
-from tests.lib.process import Process
-from tests.lib.rpc import fetch
+from tools.lib.ports import free_address
+from tools.lib.process import Process
+from tools.lib.rpc import fetch
 
 NO_PROMETHEUS = "no Prometheus here (tools/deps.sh fleet)"
 HAS_PROMETHEUS = bool(shutil.which("prometheus") and shutil.which("promtool"))

@@ -3,7 +3,7 @@ import contextlib
 
 from tests.lib.counted import expect, passed, say
 from tests.lib.network import EPOCH, FINALITY_S, PROOF_S, SETTLE
-from tests.lib.waiting import wait_for
+from tools.lib.waiting import wait_for
 
 NO_PROVER = "--prover.mode=off"  # for a `tandem settle` that leaves all batches to one later proof
 CALLDATA = "--l1.data=calldata"  # a blob takes L1 and its sender many seconds

@@ -1,8 +1,8 @@
 """A Safe 1.4.1 on an L1 whose node sends for the owners."""
 import json
 
-from tests.lib.abi import ZERO, address_of, calldata, word
 from tests.lib.paths import ROOT
+from tools.lib.abi import ZERO, address_of, calldata, word
 
 SAFE = ROOT / "tests/e2e/dapps/node_modules/@safe-global/safe-contracts/build/artifacts/contracts"
 TRANSACTION = "address,uint256,bytes,uint8,uint256,uint256,uint256,address,address"

@@ -1,10 +1,10 @@
 """A chain's contracts on an L1 of the test's own."""
 import contextlib
 
-from tests.lib import abi
 from tests.lib.anvil import L1, RETURNS_TRUE
-from tests.lib.waiting import PATIENCE_S, wait_for
-from tests.lib.wallet import DEV_KEYS, Key, unsigned
+from tools.lib import abi
+from tools.lib.waiting import PATIENCE_S, wait_for
+from tools.lib.wallet import DEV_KEYS, Key, unsigned
 
 PROVEN = "Proven(uint64,bytes32)"
 PROVE_GAS = 2_000_000  # it depends on the block that takes the call, so an estimate can fall short

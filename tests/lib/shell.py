@@ -10,8 +10,8 @@ from tests.lib import hints
 from tests.lib.cli import BINARY, Case
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
-from tests.lib.process import Process, run
-from tests.lib.waiting import until
+from tools.lib.process import Process, run
+from tools.lib.waiting import until
 
 PATIENCE_S = 180
 DAEMON = re.compile(r"tandem (start|settle|signer|prover work)\b")

@@ -4,7 +4,7 @@ import os
 import re
 import sys
 
-from tests.lib.process import Result, run
+from tools.lib.process import Result, run
 
 UNAVAILABLE, UNSIMULATED, HUNG = 69, 85, 86
 

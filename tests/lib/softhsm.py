@@ -3,7 +3,7 @@ import base64
 import os
 
 from tests.lib.paths import secret
-from tests.lib.process import run
+from tools.lib.process import run
 
 MODULE, PIN = "/usr/lib/softhsm/libsofthsm2.so", "246810"
 # A key of secp256k1 in PKCS #8, before its 32 bytes.

@@ -5,9 +5,9 @@ import re
 import sqlite3
 import struct
 
-from tests.lib import ports
 from tests.lib.paths import FIXTURES, ROOT, unpack
 from tests.lib.two_chains import Pair
+from tools.lib import ports
 
 RELEASES = ("0.2", "0.3", "0.4")
 GUESTS = {"0.2": 2, "0.3": 3, "0.5": 4}  # the releases that brought a guest image, and its protocol version

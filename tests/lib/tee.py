@@ -2,13 +2,13 @@
 import os
 import pathlib
 
-from tests.lib.abi import BATCH, calldata
 from tests.lib.commands import Command
 from tests.lib.counted import check
 from tests.lib.governance import council_sends, govern
 from tests.lib.network import FINALITY_S
 from tests.lib.proofs import NO_PROVER, prove
-from tests.lib.waiting import PATIENCE_S
+from tools.lib.abi import BATCH, calldata
+from tools.lib.waiting import PATIENCE_S
 
 FINALIZED = "Finalized(uint64,bytes32,bytes32,bytes32)"
 QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"  # a real one

@@ -1,11 +1,11 @@
 """`tandem testnet up --chains 2`, driven as users drive it."""
 import contextlib
 
-from tests.lib.abi import ZERO
 from tests.lib.commands import Command
 from tests.lib.network import PROVER, Network
-from tests.lib.ports import free_base
-from tests.lib.rpc import Refused
+from tools.lib.abi import ZERO
+from tools.lib.ports import free_base
+from tools.lib.rpc import Refused
 
 DELIVERED, RETURNED = 1, 2
 

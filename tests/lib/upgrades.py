@@ -2,7 +2,6 @@
 import json
 import re
 
-from tests.lib.abi import calldata
 from tests.lib.bridge import force_withdrawal
 from tests.lib.counted import check, expect
 from tests.lib.exits import escape, rebuild, rebuild_anew, serve
@@ -10,8 +9,9 @@ from tests.lib.governance import upgrade_contracts
 from tests.lib.network import SETTLE
 from tests.lib.proofs import finalize
 from tests.lib.validators import start_era
-from tests.lib.waiting import wait_for
-from tests.lib.wallet import PAYEE
+from tools.lib.abi import calldata
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import PAYEE
 
 CAPACITY, INTERVAL_MS = 4_000_000, 1000
 FEE_HISTORY = 10  # blocks that `cast send` asks for; a node that was away during an escape lacks those before it

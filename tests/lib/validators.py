@@ -3,11 +3,11 @@ import contextlib
 import itertools
 import pathlib
 
-from tests.lib.abi import ETHER
 from tests.lib.network import SEAL_S
-from tests.lib.ports import listening
 from tests.lib.proofs import NO_PROVER
-from tests.lib.waiting import wait_for
+from tools.lib.abi import ETHER
+from tools.lib.ports import listening
+from tools.lib.waiting import wait_for
 
 NEWCOMERS = 4, 5  # the nodes of found_era(), which have the ports of n0 and n1
 REFILL_S = 10  # of the registry's allowance for new stake

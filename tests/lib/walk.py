@@ -6,11 +6,11 @@ import shutil
 import sys
 import tempfile
 
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib.anvil import NO_FOUNDRY, build_contracts
 from tests.lib.counted import say, skip_unless
-from tests.lib.geth import NO_GETH
 from tests.lib.network import Network
-from tests.lib.paths import ANVIL, CAST, FORGE, GETH
+from tests.lib.paths import ANVIL, CAST, FORGE
 
 SWITCH = {"action": "store_true"}
 PATHS = {"tandem": "the program", "old": "the program of the release that makes the network",

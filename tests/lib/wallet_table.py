@@ -7,10 +7,10 @@ import json
 from collections.abc import Callable
 from typing import NamedTuple
 
-from tests.lib.abi import ETHER
-from tests.lib.rpc import Client, Refused
-from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID, FEE_CAP, keys, sign_many, unsigned
+from tools.lib.abi import ETHER
+from tools.lib.rpc import Client, Refused
+from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID, FEE_CAP, keys, sign_many, unsigned
 
 RAN, REVERTED, DROPPED = "ran", "reverted", "dropped"
 CLEAR, ENCRYPTED, PACKAGE = PATHS = "the clear path", "/encrypted", "sendEncryptedTransaction"

@@ -3,10 +3,10 @@ import contextlib
 import sqlite3
 import struct
 
-from tests.lib.abi import BATCH, calldata, encode
-from tests.lib.crypto import keccak
-from tests.lib.process import run
-from tests.lib.waiting import PATIENCE_S, scaled, until
+from tools.lib.abi import BATCH, calldata, encode
+from tools.lib.crypto import keccak
+from tools.lib.process import run
+from tools.lib.waiting import PATIENCE_S, scaled, until
 
 PROVE_WRAPPED = f"proveWrapped(uint64,uint64,{BATCH},{BATCH},address,uint32[9],bytes)"
 CHAIN_DIGEST_SLOT = 11  # tests/settlement/l1/layout.txt

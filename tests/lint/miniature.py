@@ -6,7 +6,7 @@ import unittest
 from unittest import mock
 
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import Process, run
+from tools.lib.process import Process, run
 
 PASS = "echo 1 passed, 0 failed, 0 skipped"
 MAIN_TREE = '[setup.main]\nrun = "[ -f build/build.ninja ] || meson setup build"\nfolder = "build"\n'

@@ -49,7 +49,7 @@ CLEAN = {
         '\nTest(votes, direct)\n{\n    cr_expect(bft_votes() == 1);\n}\n\nTest(votes, by_helper)\n{\n'
         '    holds();\n}\n\nTest(votes, aborts, .signal = 6)\n{\n    bft_votes();\n}\n',
     "tests/lint/test_tool.py": "class T:\n    def test_it(self):\n        self.assertTrue(1)\n",
-    "tests/lib/rpc.py": 'REQUEST = {"jsonrpc": "2.0"}\n',
+    "tools/lib/rpc.py": 'REQUEST = {"jsonrpc": "2.0"}\n',
     "docs/internals/protocol.md": "# Protocol\n\n## Votes\n\n[P-4.2] A vote counts once.\n\nSee [P-4.2].\n",
     "docs/style.md": "# Style\n\nCitations look like [P-x.y]. See [the protocol](internals/protocol.md#votes).\n",
     "README.md": "# Tandem\n\nRead [the style](docs/style.md) or [below](#more) and `[no](link.md)`.\n\n## More\n",
@@ -76,6 +76,10 @@ PLANTED = {
     "library_uses_a_folder": ("harness", "tests/lib/bad.py", "import os, tests.bench.figures\n"),
     "another_walk": ("harness", "tests/testnet/bad.py", "from tests.testnet import eras\n"),
     "walk_in_its_folder": ("harness", "tests/tools/bad.py", "from . import exchange_walk\n"),
+    "module_that_has_left": ("harness", "tests/cli/bad.py", "from tests.lib.rpc import Client\n"),
+    "product_starts_a_test_file": ("harness", "testnet/bad.c", 'char path[] = "tests/hardhat/serve.mjs";\n'),
+    "product_starts_a_test_module": ("harness", "testnet/bad.c", 'char words[] = "python3 -m tests.lib.geth";\n'),
+    "product_imports_a_test_module": ("harness", "testnet/l1/bad.py", "from tests.lib import paths\n"),
     # layers: upward, sideways, to the binary, foreign headers, internals, and ways round the table
     "consensus_includes_storage": ("layers", "consensus/bad.c", '#include "storage/blocks.h"\n'),
     "consensus_includes_base_host": ("layers", "consensus/bad.c", '#include "base/host/log.h"\n'),

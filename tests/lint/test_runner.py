@@ -8,10 +8,10 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT
-from tests.lib.process import is_alive, run
-from tests.lib.waiting import until
 from tests.lint.miniature import MAIN_TREE, PASS, Miniature, row
 from tools.check.table import Table
+from tools.lib.process import is_alive, run
+from tools.lib.waiting import until
 
 DAEMON = "setsid sleep 600 & echo $! >build/pid.new; mv build/pid.new build/pid"
 MAIN = '#include "value.h"\nint main(void) { return VALUE; }\n'

@@ -4,7 +4,7 @@ import importlib
 import sys
 
 from tests.lib.counted import run_counted
-from tests.lib.process import enter_namespaces, run
+from tools.lib.process import enter_namespaces, run
 
 if __name__ == "__main__":
     enter_namespaces(sys.argv[-1] == "--inside")

@@ -3,17 +3,17 @@ import shutil
 import sys
 import unittest
 
-from tests.lib import ports
-from tests.lib.abi import ETHER
 from tests.lib.anvil import bytecode
 from tests.lib.cli import ALICE, BOB, NEW
 from tests.lib.committee import member_home, member_rpc
 from tests.lib.governance import COUNCIL
 from tests.lib.network import FILLER, MEMBER, RELAYER
 from tests.lib.paths import ROOT, WALLETS
-from tests.lib.rpc import Client
-from tests.lib.waiting import until
 from tests.manual.reader import Reader
+from tools.lib import ports
+from tools.lib.abi import ETHER
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
 
 ID, HASH = "0x5d0e1f6a", "0x5f1c…"
 OFFER = ('[[offer]]\nsource = 271828\ndestination = 271829\ntoken = "ether"\nflat_fee = "0.0001ether"\nrate = "0.05%"\n'

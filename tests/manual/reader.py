@@ -5,10 +5,10 @@ import re
 from tests.lib.cli import BINARY
 from tests.lib.network import UPGRADE_S, Network
 from tests.lib.paths import CAST, FORGE, secret
-from tests.lib.rpc import page
 from tests.lib.shell import Operator
-from tests.lib.waiting import until
 from tests.manual.sections import sections
+from tools.lib.rpc import page
+from tools.lib.waiting import until
 
 BASE = 8645
 # The file .shell has what the lines so far have changed in their shell.

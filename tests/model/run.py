@@ -17,7 +17,7 @@ import shutil
 import subprocess
 import sys
 
-from tests.lib.waiting import scaled
+from tools.lib.waiting import scaled
 
 SKIPPED = 77
 MEMORY_MIB = 4000

@@ -7,8 +7,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.process import Process
-from tests.lib.wallet import FIRST_KEY, Key, unsigned
+from tools.lib.process import Process
+from tools.lib.wallet import FIRST_KEY, Key, unsigned
 
 TANDEM = sys.argv.pop()
 HEIR = "0x" + "dead".zfill(40)

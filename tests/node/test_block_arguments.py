@@ -8,7 +8,7 @@ import unittest
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
-from tests.lib.wallet import PAYEE, pay
+from tools.lib.wallet import PAYEE, pay
 
 TANDEM = sys.argv.pop()
 B, CALL, RANGE = "BLOCK", {"to": PAYEE}, {"fromBlock": "BLOCK", "toBlock": "BLOCK"}

@@ -10,17 +10,17 @@ import shutil
 import sys
 import unittest
 
-from tests.lib import abi
 from tests.lib.browser import SCREENS, Browser
 from tests.lib.counted import run_counted
-from tests.lib.endpoint import Server, error
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
-from tests.lib.ports import free_port
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client, exchange, fetch, request
-from tests.lib.waiting import until
-from tests.lib.wallet import FIRST_KEY, Key, unsigned
+from tools.lib import abi
+from tools.lib.ports import free_port
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client, exchange, fetch, request
+from tools.lib.server import Server, error
+from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY, Key, unsigned
 
 TANDEM = sys.argv.pop()
 NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")

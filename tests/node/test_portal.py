@@ -8,17 +8,17 @@ import shutil
 import sys
 import unittest
 
-from tests.lib.abi import BATCH, address_of, topic
-from tests.lib.anvil import NO_FOUNDRY
+from tests.lib.anvil import NO_FOUNDRY, cast
 from tests.lib.counted import run_counted
-from tests.lib.endpoint import Server
 from tests.lib.network import SETTLE, Network
 from tests.lib.paths import ANVIL, CAST, scratch
 from tests.lib.portal import Portal
-from tests.lib.process import run
 from tests.lib.settlement import PROVEN
-from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID, FRIEND, PAYEE, cast
+from tools.lib.abi import BATCH, address_of, topic
+from tools.lib.process import run
+from tools.lib.server import Server
+from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID, FRIEND, PAYEE
 
 TANDEM = sys.argv.pop()
 MARKUP = "<img src=x onerror=broken=1>"

@@ -19,11 +19,11 @@ import unittest
 from tests.lib.counted import run_counted
 from tests.lib.home import ADDRESS, GENESIS
 from tests.lib.paths import scratch, secret
-from tests.lib.ports import flags, free_address, listening
-from tests.lib.process import Process, run
-from tests.lib.rpc import page
 from tests.lib.simulator import enter_simulator
-from tests.lib.waiting import until
+from tools.lib.ports import flags, free_address, listening
+from tools.lib.process import Process, run
+from tools.lib.rpc import page
+from tools.lib.waiting import until
 
 BINARY = sys.argv[-1]
 YIELDS = int(os.environ.get("YIELDS", 2))

@@ -15,11 +15,11 @@ import zlib
 from tests.lib.counted import run_counted
 from tests.lib.home import ADDRESS, GENESIS, KEY
 from tests.lib.paths import ROOT, scratch, secret
-from tests.lib.ports import SERVERS, free_port
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client, exchange, request, websocket
-from tests.lib.waiting import DEADLINE_S
-from tests.lib.wallet import CHAIN_ID, Key, sign_many, unsigned
+from tools.lib.ports import SERVERS, free_port
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client, exchange, request, websocket
+from tools.lib.waiting import DEADLINE_S
+from tools.lib.wallet import CHAIN_ID, Key, sign_many, unsigned
 
 BINARY = sys.argv[-1]
 

@@ -12,13 +12,13 @@ import tarfile
 import unittest
 
 from tests.lib.counted import run_counted
-from tests.lib.endpoint import response
 from tests.lib.home import ADDRESS, GENESIS, KEY
 from tests.lib.paths import scratch, secret
-from tests.lib.ports import flags, free_address, listening
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client, fetch
-from tests.lib.waiting import until
+from tools.lib.ports import flags, free_address, listening
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client, fetch
+from tools.lib.server import response
+from tools.lib.waiting import until
 
 BINARY = sys.argv[-1]
 

@@ -10,7 +10,7 @@ from tests.lib.bytecode import NOTE, data, deploy, send
 from tests.lib.counted import run_counted
 from tests.lib.dev import Dev
 from tests.lib.paths import FIXTURES, scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 FOLDER, NATIVE = map(pathlib.Path, sys.argv[1:])
 OF_THE_SYSTEM = ("ld-linux-aarch64.so.1", "libc.so.6", "libm.so.6", "libresolv.so.2", "libgcc_s.so.1")

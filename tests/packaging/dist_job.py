@@ -14,12 +14,12 @@ import sys
 import time
 import unittest
 
-from tests.lib.abi import ETHER
 from tests.lib.counted import run_counted, say, skip_unless
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client, page
 from tests.packaging.roots import PATIENCE_S, bare_root, inside
+from tools.lib.abi import ETHER
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client, page
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 PARTS = sys.argv[2:] or ["debian12", "debian13", "image"]

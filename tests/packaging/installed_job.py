@@ -17,12 +17,12 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.ports import free_base
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client
-from tests.lib.waiting import until
 from tests.packaging import roots
 from tests.packaging.prefix import dockerfile
+from tools.lib.ports import free_base
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
 
 PACKAGE = pathlib.Path(sys.argv[1]).resolve()
 MOCK = ["--prover", "mock"] * ("--no-proof" in sys.argv)

@@ -4,7 +4,7 @@ import re
 import sys
 
 from tests.lib.paths import ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 
 def stand_ins(folder):

@@ -3,7 +3,7 @@ import os
 import pathlib
 
 from tests.lib.paths import ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 # They are made once, and no test changes them.
 ROOTS = pathlib.Path(os.environ.get("ROOTS") or ROOT / "build/roots").absolute()

@@ -13,7 +13,7 @@ import completions
 import reference
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 # A line up to the cursor, what must be offered, what must not.

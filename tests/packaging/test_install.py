@@ -12,9 +12,9 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import COMPILED, ROOT, scratch
-from tests.lib.ports import free_base
-from tests.lib.process import run
 from tests.packaging.prefix import install, stand_ins
+from tools.lib.ports import free_base
+from tools.lib.process import run
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 LOCKED = json.loads((ROOT / "package-lock.json").read_text())["packages"]

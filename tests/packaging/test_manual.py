@@ -8,7 +8,7 @@ import unittest
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 SETTINGS = (ROOT / "mkdocs.yml").read_text().partition("\nnav:")[0]
 FILES = {

@@ -16,10 +16,10 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.ports import free_address
-from tests.lib.process import Process, run
-from tests.lib.waiting import DEADLINE_S, until
 from tests.packaging.prefix import dockerfile, install
+from tools.lib.ports import free_address
+from tools.lib.process import Process, run
+from tools.lib.waiting import DEADLINE_S, until
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 HOME = "/var/lib/tandem"

@@ -12,7 +12,7 @@ import unittest
 from tests.lib.blocks import write_runs
 from tests.lib.counted import run_counted
 from tests.lib.paths import FIXTURES, scratch
-from tests.lib.process import Process, run
+from tools.lib.process import Process, run
 
 TANDEM, BAD_WORKER = sys.argv[1:]
 

@@ -8,7 +8,7 @@ import unittest
 
 from tests.lib.blocks import write_witness
 from tests.lib.counted import run_counted
-from tests.lib.process import run
+from tools.lib.process import run
 
 TANDEM, GUEST = sys.argv[1:]
 

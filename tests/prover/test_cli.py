@@ -8,7 +8,7 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import FIXTURES, scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 OLD = FIXTURES / "release-0.1/proofs"
 # The end of the development set-up: G2's generator, and τ times that.

@@ -10,12 +10,12 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.ports import free_address
 from tests.lib.postgres import PASSWORD, USER, Postgres
-from tests.lib.process import Process, run
 from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, Prometheus
-from tests.lib.rpc import fetch
-from tests.lib.waiting import until
+from tools.lib.ports import free_address
+from tools.lib.process import Process, run
+from tools.lib.rpc import fetch
+from tools.lib.waiting import until
 
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()

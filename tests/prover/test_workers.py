@@ -15,8 +15,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import scratch
-from tests.lib.process import Process, run
-from tests.lib.waiting import until
+from tools.lib.process import Process, run
+from tools.lib.waiting import until
 
 BAD_WORKER = sys.argv.pop()
 OTHER_ELF = sys.argv.pop()

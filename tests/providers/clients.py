@@ -7,17 +7,18 @@ import json
 import random
 import sys
 
-from tests.lib.abi import ETHER, topic
-from tests.lib.blobs import Beacon, blobs_on, without_anvil_blobs
+from testnet.l1.geth.beacon import Beacon
+from tests.lib.blobs import blobs_on, without_anvil_blobs
 from tests.lib.commands import Account
 from tests.lib.counted import expect, say
 from tests.lib.dev import Dev
 from tests.lib.endpoint import Endpoint
 from tests.lib.package import Project
-from tests.lib.process import run
 from tests.lib.walk import arguments, network
-from tests.lib.wallet import pay
 from tests.providers.table import BEHAVIOURS, Provider
+from tools.lib.abi import ETHER, topic
+from tools.lib.process import run
+from tools.lib.wallet import pay
 
 OPTIONS = arguments(__doc__, only={"help": "the clients to try, with commas"})
 UNAVAILABLE = 69

@@ -4,8 +4,8 @@ import json
 import re
 import threading
 
-from tests.lib.endpoint import Server, error, response
-from tests.lib.rpc import exchange
+from tools.lib.rpc import exchange
+from tools.lib.server import Server, error, response
 
 # answer(call, true) gives the status and body in place of the true ones, or None where the behaviour has no meaning.
 # A client must outlast one that `is_temporary` by its words. For the others it may also say to try again later.

@@ -5,17 +5,17 @@ import json
 import re
 import time
 
-from tests.lib import ports
-from tests.lib.abi import ETHER, calldata
 from tests.lib.counted import expect, passed, skip_unless
 from tests.lib.governance import as_timelock, council_sends, govern, schedule
 from tests.lib.network import SETTLE
 from tests.lib.paths import ROOT
-from tests.lib.process import Process
 from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS, UNITS_S, Prometheus, shortened
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import until
 from tests.lib.walk import SWITCH, arguments, network, play
+from tools.lib import ports
+from tools.lib.abi import ETHER, calldata
+from tools.lib.process import Process
+from tools.lib.waiting import until
 
 OPTIONS = arguments(__doc__, short=SWITCH | {"help": "with a tenth of each rule's durations"},
                     only={"help": "the stages to play, with commas"})

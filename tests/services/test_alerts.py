@@ -7,9 +7,9 @@ import unittest
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
 from tests.lib.prometheus import HAS_PROMETHEUS, NO_PROMETHEUS
-from tests.lib.waiting import until
+from tools.lib.process import run
+from tools.lib.waiting import until
 
 BINARY = sys.argv.pop()
 MONITORING = ROOT / "docs/monitoring"

@@ -8,7 +8,7 @@ import tomllib
 from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import skip_unless
 from tests.lib.paths import FORGE, ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 CONTRACTS = "settlement/contracts"
 

@@ -1,6 +1,6 @@
 """An L1 of anvil's with verifiers of proofs on it: for tests of the contracts and of who talks to them."""
-from tests.lib.abi import encode, word
 from tests.lib.anvil import ETHEREUM, Anvil, artifact, bytecode, selector
+from tools.lib.abi import encode, word
 
 # As on L1: a transaction's gas is capped (EIP-7825), a contract's size too (EIP-170).
 CHAIN = (*ETHEREUM, "--block-time", 1, "--enable-tx-gas-limit")

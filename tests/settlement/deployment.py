@@ -1,7 +1,7 @@
 """The contracts of one chain on an anvil, deployed with a verifier that accepts everything."""
-from tests.lib.abi import ETHER, ZERO, encode, topic, word, words
 from tests.lib.anvil import artifact, selector
-from tests.lib.crypto import G, point_mul
+from tools.lib.abi import ETHER, ZERO, encode, topic, word, words
+from tools.lib.crypto import G, point_mul
 
 CHAIN_ID, DELAY_S, FINALITY_S, FREEZE_S = 4242, 1000, 100, 500
 ACCEPTS_ALL = bytes.fromhex("6760015f5260205ff35f5260086018f3")

@@ -8,11 +8,11 @@ import sys
 import time
 import unittest
 
-from tests.lib.abi import GWEI
 from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.paths import scratch
-from tests.lib.process import Process
-from tests.lib.waiting import scaled
+from tools.lib.abi import GWEI
+from tools.lib.process import Process
+from tools.lib.waiting import scaled
 
 DRIVE = sys.argv.pop()
 CHAIN = (*ETHEREUM, "--no-mining", "--enable-tx-gas-limit")

@@ -12,7 +12,7 @@ import unittest
 from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import FORGE, ROOT
-from tests.lib.process import run
+from tools.lib.process import run
 
 RUNS = int(sys.argv[1]) if len(sys.argv) > 1 else 10_000
 DEPTH = 12

@@ -10,10 +10,10 @@ import shutil
 import sys
 import unittest
 
-from tests.lib import abi
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, WALLETS, scratch
-from tests.lib.process import run
+from tools.lib import abi
+from tools.lib.process import run
 from tools import bindings
 
 DRIVE = sys.argv.pop()
@@ -38,7 +38,7 @@ CHANGES = [
 
 
 def sample(rng, item, kind=None):
-    """A random value: as tests.lib.abi takes it, as ethers takes it, and as abi_drive prints it."""
+    """A random value: as tools.lib.abi takes it, as ethers takes it, and as abi_drive prints it."""
     kind = kind or item["type"]
     array = re.fullmatch(r"(.*)\[(\d*)\]", kind)
     if array or kind == "tuple":

@@ -11,15 +11,15 @@ import threading
 import time
 import unittest
 
-from tests.lib.abi import GWEI
 from tests.lib.anvil import NO_ANVIL
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Server, error, response
 from tests.lib.paths import ANVIL
-from tests.lib.process import run
-from tests.lib.rpc import fetch
-from tests.lib.waiting import scaled, until
 from tests.settlement.drive import DRIVE, FINAL, Case, Chain, Drive, data
+from tools.lib.abi import GWEI
+from tools.lib.process import run
+from tools.lib.rpc import fetch
+from tools.lib.server import Server, error, response
+from tools.lib.waiting import scaled, until
 
 BUSY = 10
 

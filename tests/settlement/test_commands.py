@@ -9,13 +9,14 @@ import sqlite3
 import sys
 import unittest
 
-from tests.lib.abi import encode
 from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.geth_errors import REVERTED, above_allowance
 from tests.lib.paths import ANVIL, CONTRACTS, scratch, unpack, unpack_network
-from tests.lib.process import Process, run
+from tools.lib.abi import encode
+from tools.lib.process import Process, run
+from tools.lib.server import error
 
 TANDEM = sys.argv[1]
 ALL = "--all" in sys.argv

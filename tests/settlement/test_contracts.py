@@ -15,11 +15,11 @@ import unittest
 from tests.lib.anvil import NO_FOUNDRY, artifact, compile_contract
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import ANVIL, CONTRACTS as CONTRACTS_FOLDER, FORGE, FORGE_OUT, ROOT, scratch
-from tests.lib.process import run
-from tests.lib.rpc import Refused
 from tests.lib.wraps import Wrap, forge, hash_of
 from tests.settlement import transcripts
 from tests.settlement.chain import CHECKS, QUICK, Chain, Verifier, numbers
+from tools.lib.process import run
+from tools.lib.rpc import Refused
 
 VECTORS = pathlib.Path(sys.argv.pop()).resolve()
 WRAP_VECTORS = VECTORS.parents[1] / "prover/wrap/wrap_vectors"

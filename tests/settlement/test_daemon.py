@@ -10,16 +10,18 @@ import sys
 import threading
 import unittest
 
-from tests.lib.abi import ETHER, GWEI, calldata
+from testnet.l1.geth.beacon import Beacon
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
-from tests.lib.blobs import Beacon, blobs_on, without_anvil_blobs
+from tests.lib.blobs import blobs_on, without_anvil_blobs
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.geth_l1 import GethL1
 from tests.lib.network import PROOF_S, PROVER, Network
 from tests.lib.paths import ANVIL, CONTRACTS
-from tests.lib.process import Process, run
-from tests.lib.waiting import until
+from tools.lib.abi import ETHER, GWEI, calldata
+from tools.lib.process import Process, run
+from tools.lib.server import error
+from tools.lib.waiting import until
 from tests.settlement.upgraded import (BATCHES, CHAIN, CHOSEN, CHUNK, DAY_S, DEPLOYER, L1, PATIENCE_S, STRANGER, TANDEM,
                                        Case)
 

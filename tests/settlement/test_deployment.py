@@ -15,15 +15,16 @@ import sys
 import unittest
 
 from tests.lib import hints
-from tests.lib.abi import ETHER, address_of, calldata, topic
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.governance import ADMIN, IMPLEMENTATION
 from tests.lib.paths import ANVIL, CONTRACTS, ROOT, scratch, secret, unpack_network
-from tests.lib.process import Process, run
-from tests.lib.rpc import Refused
 from tests.lib.safe import SAFE, Safe
+from tools.lib.abi import ETHER, address_of, calldata, topic
+from tools.lib.process import Process, run
+from tools.lib.rpc import Refused
+from tools.lib.server import error
 
 TANDEM = sys.argv[1]
 PATIENCE_S = 240

@@ -9,9 +9,9 @@ from tests.lib.anvil import build_contracts
 from tests.lib.blocks import write_runs, write_witness
 from tests.lib.counted import run_counted
 from tests.lib.paths import scratch, secret
-from tests.lib.process import Process, run
-from tests.lib.wallet import FIRST_KEY
 from tests.settlement.chain import Chain, Verifier
+from tools.lib.process import Process, run
+from tools.lib.wallet import FIRST_KEY
 
 TANDEM = sys.argv.pop()
 STATEMENT_AT = 4 * (2 + 9 + 1) + 3  # a byte of the first word that a proof states

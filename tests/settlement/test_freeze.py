@@ -9,15 +9,15 @@ import struct
 import sys
 import unittest
 
-from tests.lib.abi import calldata, encode
 from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.crypto import keccak
 from tests.lib.network import PROOF_S, UPGRADE_S
 from tests.lib.paths import ANVIL, CONTRACTS
-from tests.lib.process import Process, run
 from tests.lib.stored import Stored, key_of, program_of
-from tests.lib.wallet import Key
+from tools.lib.abi import calldata, encode
+from tools.lib.crypto import keccak
+from tools.lib.process import Process, run
+from tools.lib.wallet import Key
 
 TANDEM, *CHOSEN = (word for word in sys.argv[1:] if word != "--prove")
 PROVEN, COMMITTED, DAYS_180 = 2, 5, 180 * 86400

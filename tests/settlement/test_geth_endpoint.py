@@ -7,15 +7,16 @@ import sys
 import time
 import unittest
 
-from tests.lib import ports
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib.anvil import Anvil
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, error
-from tests.lib.geth import NO_GETH
+from tests.lib.endpoint import Endpoint
 from tests.lib.geth_l1 import GethL1
-from tests.lib.paths import CONTRACTS, GETH, scratch, unpack_network
-from tests.lib.process import Process, run
-from tests.lib.rpc import page
+from tests.lib.paths import CONTRACTS, scratch, unpack_network
+from tools.lib import ports
+from tools.lib.process import Process, run
+from tools.lib.rpc import page
+from tools.lib.server import error
 
 TANDEM = sys.argv[1]
 BEHIND = "endpoints are behind"

@@ -9,16 +9,16 @@ import sys
 import unittest
 from unittest import mock
 
-from tests.lib import engine, ports
-from tests.lib.abi import GWEI
+from testnet.l1.geth import engine
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.crypto import rlp
-from tests.lib.geth import NO_GETH
-from tests.lib.paths import GETH
-from tests.lib.process import Process, run
-from tests.lib.rpc import page
-from tests.lib.wallet import DEV_KEYS, Key, unsigned
 from tests.settlement.upgraded import CHAIN, CHOSEN, INFINITY_OPENING, TANDEM, Case
+from tools.lib import ports
+from tools.lib.abi import GWEI
+from tools.lib.crypto import rlp
+from tools.lib.process import Process, run
+from tools.lib.rpc import page
+from tools.lib.wallet import DEV_KEYS, Key, unsigned
 
 BLOB_GAS = 1 << 17
 ANY_AGE = ("--l1.max_head_age", "0s")
@@ -157,7 +157,7 @@ class DearBlobs(GethCase):
             genesis["config"]["blobSchedule"]["bpo2"] = {"target": 0, "max": 6, "baseFeeUpdateFraction": BLOB_GAS // 4}
             return genesis
 
-        with mock.patch("tests.lib.geth_control.mainnet_genesis", steep):
+        with mock.patch("testnet.l1.geth.control.mainnet_genesis", steep):
             super().setUpClass()
 
     def price_out_a_commit(self):

@@ -10,14 +10,14 @@ import sys
 import unittest
 import unittest.mock
 
-from tests.lib.abi import ETHER, encode
 from tests.lib.anvil import Anvil, artifact
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import ANVIL, CONTRACTS, ROOT, scratch, secret
-from tests.lib.process import Process, run
-from tests.lib.rpc import Refused
-from tests.lib.waiting import until
 from tests.settlement.deployment import CHAIN_ID, DELAY_S, FREEZE_S, Deployment, call_of
+from tools.lib.abi import ETHER, encode
+from tools.lib.process import Process, run
+from tools.lib.rpc import Refused
+from tools.lib.waiting import until
 
 TANDEM = sys.argv[1]
 PROPOSER, STRANGER, PROVER, MEMBER = 0, 17, 18, 5

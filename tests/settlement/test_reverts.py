@@ -18,8 +18,8 @@ from typing import NamedTuple
 from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import FORGE, ROOT
-from tests.lib.process import run
 from tests.settlement.chain import QUICK
+from tools.lib.process import run
 
 ROUTINES = pathlib.Path(sys.argv.pop()).resolve()
 ONE_IN = int(sys.argv[1]) if sys.argv[1:] else 1

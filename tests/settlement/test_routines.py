@@ -6,7 +6,7 @@ import unittest
 from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import FORGE, ROOT, scratch
-from tests.lib.process import run
+from tools.lib.process import run
 
 ROUTINES = sys.argv.pop()
 TESTS = "tests/settlement/Routines.t.sol"

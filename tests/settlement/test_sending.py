@@ -8,14 +8,15 @@ import fcntl
 import sqlite3
 import sys
 
-from tests.lib.abi import ETHER, GWEI, calldata
 from tests.lib.anvil import NO_ANVIL
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.geth_errors import NO_HEADER, NO_STATE, RESERVED, REVERTED
 from tests.lib.paths import ANVIL
-from tests.lib.waiting import until
 from tests.settlement.drive import FINAL, Case, Chain, Drive, data
+from tools.lib.abi import ETHER, GWEI, calldata
+from tools.lib.server import error
+from tools.lib.waiting import until
 
 
 class Sending(Case):

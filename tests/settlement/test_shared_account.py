@@ -10,17 +10,17 @@ import re
 import sys
 import unittest
 
-from tests.lib import ports
-from tests.lib.abi import BATCH, GWEI, calldata, word
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint
 from tests.lib.gateway import start_gateway
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES
-from tests.lib.process import Process, run
-from tests.lib.rpc import page
-from tests.lib.waiting import until
 from tests.settlement.upgraded import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
+from tools.lib import ports
+from tools.lib.abi import BATCH, GWEI, calldata, word
+from tools.lib.process import Process, run
+from tools.lib.rpc import page
+from tools.lib.waiting import until
 
 SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
 OLD_VERIFIER = "0x82dc47734901ee7d4f4232f398752cb9dd5daccc"

@@ -7,13 +7,14 @@ import sys
 import unittest
 
 from tests.lib import wraps
-from tests.lib.abi import calldata, topic
 from tests.lib.counted import run_counted
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.network import OVERDUE_S, PATIENCE_S, PROVER, SETTLE, Network
 from tests.lib.paths import ROOT
-from tests.lib.waiting import until
 from tests.lib.wraps import DONE, FAILED
+from tools.lib.abi import calldata, topic
+from tools.lib.server import error
+from tools.lib.waiting import until
 
 TANDEM, VECTORS = sys.argv[1:]
 
@@ -97,7 +98,7 @@ class Wrapping(unittest.TestCase):
         daemon = net.start("settle", "--home", net.home(), budget)
         daemon.says("T4006.*an escape round is open[^,]", PATIENCE_S)  # for a commit, while its proof is unfinished
 
-    @unittest.skipUnless((ROOT / "tests/hardhat/node_modules/hardhat").exists(), "no Hardhat (make npm-hardhat)")
+    @unittest.skipUnless((ROOT / "testnet/l1/hardhat/node_modules/hardhat").exists(), "no Hardhat (make npm-hardhat)")
     def test_gas_at_the_prices_of_glamsterdam(self):
         self.start("--l1-profile", "glamsterdam")
         self.expect_gas(1_250_000)

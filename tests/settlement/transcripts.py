@@ -1,9 +1,9 @@
 """Compares the hashes that the verifier contracts compute on anvil with the transcripts' order in tools/checker."""
 from checker.verifiers.hashes import HashLog, plonk_challenges, stark_challenges
 from checker.verifiers.order import Shape
-from tests.lib.abi import encode
-from tests.lib.crypto import keccak
 from tests.settlement.chain import numbers
+from tools.lib.abi import encode
+from tools.lib.crypto import keccak
 
 # Collects the input of each KECCAK256 in calls of one depth.
 TRACER = """{

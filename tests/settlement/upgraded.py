@@ -6,14 +6,14 @@ import json
 import sys
 import unittest
 
-from tests.lib.abi import BATCH, calldata
 from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
 from tests.lib.endpoint import Endpoint
 from tests.lib.geth_l1 import GethL1, history_of, take_l1_option
 from tests.lib.network import Network
 from tests.lib.paths import CONTRACTS, scratch, unpack_network
-from tests.lib.process import Process, run
-from tests.lib.rpc import Refused
+from tools.lib.abi import BATCH, calldata
+from tools.lib.process import Process, run
+from tools.lib.rpc import Refused
 
 L1 = take_l1_option()
 TANDEM, BATCHES, *CHOSEN = sys.argv[1:]

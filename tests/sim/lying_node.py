@@ -10,8 +10,8 @@ import signal
 import sys
 import tomllib
 
-from tests.lib.endpoint import Server
-from tests.lib.rpc import exchange
+from tools.lib.rpc import exchange
+from tools.lib.server import Server
 
 TANDEM, LIES = os.environ["TANDEM"], os.environ["LIES"].split("+")
 PORT, OTHER = 9, "0x" + "11" * 32

@@ -5,8 +5,8 @@ import pathlib
 import sys
 
 from tests.lib.counted import skip_unless
-from tests.lib.process import environment
 from tests.lib.simulator import obstacle
+from tools.lib.process import environment
 
 TANDEM, *OPTIONS = sys.argv[1:]
 

@@ -11,8 +11,8 @@ import unittest
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.hints import blocks
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
 from tests.lib.simulator import digest, failed_checks, obstacle
+from tools.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 GUIDE = ROOT / "docs/use/simulator.md"

@@ -4,8 +4,8 @@ import sys
 
 from tests.lib.counted import skip_unless
 from tests.lib.paths import ROOT
-from tests.lib.process import run
 from tests.lib.simulator import obstacle
+from tools.lib.process import run
 
 skip_unless(not obstacle(sys.argv[1]), obstacle(sys.argv[1]))
 FILES = sorted((ROOT / "tests/sim/found").glob("*.toml"))

@@ -11,9 +11,9 @@ import unittest
 
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import Process, run
 from tests.lib.simulator import HUNG, UNAVAILABLE, UNSIMULATED, digest, obstacle
-from tests.lib.waiting import until
+from tools.lib.process import Process, run
+from tools.lib.waiting import until
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 PYTHON = [os.path.realpath(sys.executable), "-S", "-c"]

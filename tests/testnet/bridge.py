@@ -10,18 +10,18 @@ import signal
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, address_of, calldata, word
-from tests.lib.anvil import artifact, compile_contract
+from tests.lib.anvil import artifact, cast, compile_contract
 from tests.lib.bridge import claim, collect, failing_deposit, withdraw
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted
 from tests.lib.network import ALL_SETTLE
 from tests.lib.paths import FORGE_OUT, WALLETS
-from tests.lib.process import run
 from tests.lib.proofs import CALLDATA, finalize
-from tests.lib.waiting import until
 from tests.lib.walk import arguments, network
-from tests.lib.wallet import FIRST_KEY, Key, cast, unsigned
+from tools.lib.abi import ETHER, address_of, calldata, word
+from tools.lib.process import run
+from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY, Key, unsigned
 
 OPTIONS = arguments(__doc__)
 OP = 0x42 << 152  # where the OP Stack has its predeploys

@@ -7,19 +7,19 @@ import signal
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, ZERO, calldata, encode, topic
-from tests.lib.anvil import build_contracts, bytecode
+from tests.lib.anvil import build_contracts, bytecode, cast
 from tests.lib.bridge import SUBMIT, backing, deposit, withdraw
 from tests.lib.counted import run_counted
 from tests.lib.network import RELAYER, Network
 from tests.lib.paths import ROOT
-from tests.lib.process import run
 from tests.lib.proofs import CALLDATA, end_epoch, finalize
-from tests.lib.rpc import Refused, page
 from tests.lib.two_chains import DELIVERED, RETURNED, Pair
-from tests.lib.waiting import until
 from tests.lib.walk import SWITCH, arguments, network
-from tests.lib.wallet import DEV_KEYS, FRIEND, Key, cast
+from tools.lib.abi import ETHER, ZERO, calldata, encode, topic
+from tools.lib.process import run
+from tools.lib.rpc import Refused, page
+from tools.lib.waiting import until
+from tools.lib.wallet import DEV_KEYS, FRIEND, Key
 
 OPTIONS = arguments(__doc__, quick=SWITCH | {"help": "make two transfers, and kill no relayer"})
 # Creation code of a recipient that asks the precompile blake2f for 2^23 rounds, and runs out of native units.

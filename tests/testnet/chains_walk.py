@@ -5,7 +5,6 @@ The first chain is a rollup of four validators, the second a validium with one s
 of the validium's L2 bridge, of the transfer, of the withdrawal, and of the escape. One worker beside the first chain
 makes the first three. L1's clock is moved instead of waiting for delays. After each stage the bridge must hold for each
 chain exactly what this script has counted."""
-from tests.lib.abi import ETHER
 from tests.lib.anvil import bytecode
 from tests.lib.bridge import Books, collect, deposit, withdraw
 from tests.lib.committee import committee_stops, rebuild_from_last_member
@@ -15,7 +14,8 @@ from tests.lib.proofs import NO_PROVER, finalize
 from tests.lib.tee import finalize_attested
 from tests.lib.two_chains import DELIVERED, Pair
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND
+from tools.lib.abi import ETHER
+from tools.lib.wallet import FRIEND
 
 MESSAGE = "hello from the rollup"
 # What `tandem testnet up` deposits on the second chain: for ten accounts and the relayer.

@@ -9,11 +9,11 @@ import signal
 import sys
 import unittest
 
-from tests.lib import abi, wallet
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.process import FORM, Process, run
 from tests.lib.simulator import enter_simulator
+from tools.lib import abi, wallet
+from tools.lib.process import FORM, Process, run
 
 TANDEM, OLD = (*sys.argv[1:], None)[:2]
 os.environ.pop(FORM, None)  # this test chooses the forms

@@ -9,7 +9,7 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.waiting import until
+from tools.lib.waiting import until
 
 BINARY = sys.argv.pop()
 NEEDED, FEW, SPARE = 2880, 700, 128

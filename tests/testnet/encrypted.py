@@ -6,11 +6,11 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.process import run
-from tests.lib.rpc import Client, Refused, request, websocket
 from tests.lib.simulator import enter_simulator
-from tests.lib.waiting import until
-from tests.lib.wallet import FEE_CAP, Key, unsigned
+from tools.lib.process import run
+from tools.lib.rpc import Client, Refused, request, websocket
+from tools.lib.waiting import until
+from tools.lib.wallet import FEE_CAP, Key, unsigned
 
 BINARY = sys.argv.pop()
 PAYEE, ENVELOPES = "0x" + "d1" * 20, f"0x{0x8005:040x}"

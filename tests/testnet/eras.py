@@ -14,8 +14,7 @@ import shutil
 import sys
 import unittest
 
-from tests.lib.abi import BATCH_FIELDS, ETHER, address_of, calldata
-from tests.lib.anvil import RETURNS_TRUE
+from tests.lib.anvil import RETURNS_TRUE, cast
 from tests.lib.bridge import claim, force_withdrawal
 from tests.lib.counted import run_counted
 from tests.lib.exits import delete_nodes, escape, finish_escape, rebuild_anew, serve, settle_false_escape, start_escape
@@ -24,9 +23,10 @@ from tests.lib.network import EPOCH, OVERDUE_S, SEAL_S, SETTLE, Network
 from tests.lib.proofs import plan, prove
 from tests.lib.stored import Stored, key_of
 from tests.lib.validators import info, signatures, start_era, validator
-from tests.lib.waiting import PATIENCE_S, wait_for
 from tests.lib.walk import SWITCH, arguments, network
-from tests.lib.wallet import PAYEE, cast
+from tools.lib.abi import BATCH_FIELDS, ETHER, address_of, calldata
+from tools.lib.waiting import PATIENCE_S, wait_for
+from tools.lib.wallet import PAYEE
 
 OPTIONS = arguments(__doc__, prove=SWITCH, parts={"nargs": "*", "default": ["halt", "keep", "old", "escape"]})
 PARTS = OPTIONS.parts

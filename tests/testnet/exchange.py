@@ -6,7 +6,6 @@ import sys
 import unittest
 
 from tests.lib import programs
-from tests.lib.abi import ETHER, GWEI, ZERO, address_of, calldata, word
 from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.balances import BRIDGE, check_balances
 from tests.lib.bridge import await_request, deposit, submit, withdraw
@@ -14,8 +13,9 @@ from tests.lib.committee import set_byte_price, volition
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.network import Network
 from tests.lib.paths import CAST, FORGE
-from tests.lib.rpc import Client
-from tests.lib.wallet import FRIEND, PAYEE, Key, unsigned
+from tools.lib.abi import ETHER, GWEI, ZERO, address_of, calldata, word
+from tools.lib.rpc import Client
+from tools.lib.wallet import FRIEND, PAYEE, Key, unsigned
 
 TANDEM = sys.argv.pop()
 DEPOSIT, FORCED, SPEND = 0, 1, 2  # kinds of requests

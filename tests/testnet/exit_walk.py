@@ -5,19 +5,20 @@ Three proofs serve all stages: one of the first four stages' blocks, one of the 
 prover runs in between. L1's clock is moved instead of waiting for delays. After each stage the bridge must hold exactly
 what this script has counted going in and out.
 With --no-proof each proof is still planned, which runs the guest."""
-from tests.lib.abi import ETHER, ZERO, address_of, calldata
 from tests.lib.anvil import bytecode
+from tools.lib.abi import ETHER, ZERO, address_of, calldata
 from tests.lib.bridge import (Books, collect, collect_reward, compile_helpers, deposit_both, failing_deposit, new_user,
                               open_pool, withdraw)
+from tests.lib.anvil import cast
 from tests.lib.counted import check, expect, passed
 from tests.lib.exits import delete_nodes, leave, rebuild_anew
 from tests.lib.governance import ADMIN, council_sends, execute, implementation, schedule
 from tests.lib.network import NODES, UPGRADE_S
 from tests.lib.proofs import NO_PROVER, finalize
 from tests.lib.validators import NEWCOMERS, found_era, info, run_newcomers, validator
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, cast
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import FRIEND
 
 LONG_FREEZE_S = 300  # on a development chain
 CENSORED_BLOCKS = 10

@@ -6,16 +6,17 @@ import contextlib
 import signal
 import unittest
 
-from tests.lib.abi import ETHER, ZERO, calldata, encode
 from tests.lib.anvil import RETURNS_TRUE, bytecode
 from tests.lib.bridge import await_request, claim, submit, withdraw
 from tests.lib.counted import passed
-from tests.lib.endpoint import Endpoint, Server
+from tests.lib.endpoint import Endpoint
 from tests.lib.network import RELAYER
 from tests.lib.orders import DEADLINE_S, FILL_S, ORDER, SEND, Order
 from tests.lib.proofs import CALLDATA, end_epoch, finalize
 from tests.lib.two_chains import Pair
 from tests.lib.walk import arguments, network, play
+from tools.lib.abi import ETHER, ZERO, calldata, encode
+from tools.lib.server import Server
 
 OPTIONS = arguments(__doc__)
 REFUSING = "0x6003600a5f3960035ff35f5ffd"  # creation code of a contract that reverts

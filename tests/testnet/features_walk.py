@@ -4,7 +4,7 @@
 No proof is made. The guest runs all blocks, and L1's own verifier takes a wrap that is forged with the development
 set-up's public secret."""
 from tests.lib import programs, wraps
-from tests.lib.abi import ETHER, ZERO, address_of, calldata
+from tests.lib.anvil import cast
 from tests.lib.balances import check_balances
 from tests.lib.bridge import Books, collect, new_user
 from tests.lib.committee import attesters, volition
@@ -15,13 +15,14 @@ from tests.lib.package import Project
 from tests.lib.paths import scratch
 from tests.lib.portal import Portal, build_portal
 from tests.lib.proofs import CALLDATA, NO_PROVER, planner
-from tests.lib.rpc import Client
 from tests.lib.settlement import PROVEN
 from tests.lib.validators import signatures, start_era, validator
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE, Key, cast, pay
 from tests.lib.wallet_table import TO, Send, differences
+from tools.lib.abi import ETHER, ZERO, address_of, calldata
+from tools.lib.rpc import Client
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import FRIEND, PAYEE, Key, pay
 
 CAPACITY, INTERVAL_MS = 80_000_000, 250
 ARB_SYS, ENVELOPES = address_of(0x64), address_of(0x8005)

@@ -10,20 +10,21 @@ import signal
 import threading
 import time
 
-from tests.lib.abi import ETHER, GWEI, ZERO, address_of, calldata, encode, word
 from tests.lib.anvil import RETURNS_TRUE
 from tests.lib.bridge import SUBMIT, deposit
 from tests.lib.counted import expect, passed
-from tests.lib.endpoint import Endpoint, error
+from tests.lib.endpoint import Endpoint
 from tests.lib.governance import schedule
 from tests.lib.network import RELAYER
 from tests.lib.orders import DEADLINE_S, FILLED, ORDER, SEND, SETTLED, Orders
-from tests.lib.ports import free_port
-from tests.lib.rpc import page
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import until
 from tests.lib.walk import SWITCH, arguments, network, play
-from tests.lib.wallet import Key, unsigned
+from tools.lib.abi import ETHER, GWEI, ZERO, address_of, calldata, encode, word
+from tools.lib.ports import free_port
+from tools.lib.rpc import page
+from tools.lib.server import error
+from tools.lib.waiting import until
+from tools.lib.wallet import Key, unsigned
 
 OPTIONS = arguments(__doc__, only={"help": "the stages to play after the first, with commas"},
                     repriced=SWITCH | {"help": "on Hardhat, at Glamsterdam's prices"})

@@ -7,20 +7,20 @@ import re
 import sys
 import unittest
 
+from testnet.l1.geth.engine import L1_CHAIN_ID
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib import geth_errors
-from tests.lib.abi import ETHER, GWEI
 from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.crypto import rlp
-from tests.lib.engine import L1_CHAIN_ID
 from tests.lib.gateway import start_gateway
-from tests.lib.geth import NO_GETH
 from tests.lib.geth_l1 import GethL1
 from tests.lib.network import Network
-from tests.lib.paths import ANVIL, GETH
-from tests.lib.rpc import exchange, request
-from tests.lib.waiting import until
-from tests.lib.wallet import DEV_KEYS, Key, unsigned
+from tests.lib.paths import ANVIL
+from tools.lib.abi import ETHER, GWEI
+from tools.lib.crypto import rlp
+from tools.lib.rpc import exchange, request
+from tools.lib.waiting import until
+from tools.lib.wallet import DEV_KEYS, Key, unsigned
 
 TANDEM = sys.argv.pop()
 STATES = 129  # that geth keeps, and so the profile `mainnet`

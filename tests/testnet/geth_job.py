@@ -3,18 +3,18 @@
 committed in blobs through a reorg and a killed geth, proven and claimed. Then a node is rebuilt from L1."""
 import json
 
-from tests.lib.abi import BATCH, ETHER
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib.bridge import collect, deposit, new_user, withdraw
 from tests.lib.counted import check, expect, passed, skip_unless
 from tests.lib.exits import delete_nodes, rebuild, serve
-from tests.lib.geth import NO_GETH
 from tests.lib.network import EPOCH, NODES, PROVER, SETTLE
-from tests.lib.paths import GETH, WALLETS
-from tests.lib.process import run
+from tests.lib.paths import WALLETS
 from tests.lib.proofs import NO_PROVER, finalize
-from tests.lib.waiting import PATIENCE_S, wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND
+from tools.lib.abi import BATCH, ETHER
+from tools.lib.process import run
+from tools.lib.waiting import PATIENCE_S, wait_for
+from tools.lib.wallet import FRIEND
 
 WORKLOADS = "^(ERC-20|Uniswap V2 (?!addLiquidityETH)|WETH)"
 COMMITTED = f"Committed(uint64,bytes32,{BATCH})"

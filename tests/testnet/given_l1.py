@@ -3,13 +3,13 @@
 import sys
 import unittest
 
-from tests.lib.abi import ETHER
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ANVIL, FORGE
-from tests.lib.process import run
-from tests.lib.wallet import PAYEE
+from tools.lib.abi import ETHER
+from tools.lib.process import run
+from tools.lib.wallet import PAYEE
 
 BINARY = sys.argv.pop()
 

@@ -12,8 +12,8 @@ from tests.lib.counted import run_counted
 from tests.lib.network import PROVER, SETTLE, Network
 from tests.lib.paths import ANVIL
 from tests.lib.postgres import Postgres
-from tests.lib.process import Process, run
-from tests.lib.waiting import until, wait_for
+from tools.lib.process import Process, run
+from tools.lib.waiting import until, wait_for
 
 TANDEM = sys.argv.pop()
 SERVER = Postgres(tls=True)

@@ -12,7 +12,7 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import NODES, Network
-from tests.lib.waiting import until
+from tools.lib.waiting import until
 
 EVERYBODY_SHARE = 0.15  # of the kills take all four at once
 

@@ -15,9 +15,9 @@ from tests.lib.anvil import NO_FOUNDRY
 from tests.lib.counted import skip_unless
 from tests.lib.network import PATIENCE_S, SETTLE, Network
 from tests.lib.paths import CAST, FORGE
-from tests.lib.process import run
-from tests.lib.rpc import Refused
-from tests.lib.waiting import until
+from tools.lib.process import run
+from tools.lib.rpc import Refused
+from tools.lib.waiting import until
 
 SENDERS = 4
 TRANSFERS_PER_KILL = 150  # of each sender: more than fit into the longest life

@@ -6,14 +6,14 @@ import signal
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, address_of, calldata, words
 from tests.lib.anvil import NO_FOUNDRY, RETURNS_TRUE, build_contracts
 from tests.lib.counted import run_counted
 from tests.lib.geth_l1 import take_l1_option
 from tests.lib.network import DEPLOY, NODES, PATIENCE_S, Network
 from tests.lib.paths import ANVIL, CONTRACTS, FORGE
-from tests.lib.process import is_alive, run
-from tests.lib.waiting import until
+from tools.lib.abi import ETHER, address_of, calldata, words
+from tools.lib.process import is_alive, run
+from tools.lib.waiting import until
 
 L1 = take_l1_option()
 BINARY = sys.argv.pop()

@@ -11,7 +11,7 @@ import unittest
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, FORGE, ROOT, scratch, unpack_network
-from tests.lib.process import run
+from tools.lib.process import run
 
 BINARY = pathlib.Path(sys.argv.pop()).resolve()
 ARTIFACTS = sys.executable, ROOT / "packaging/artifacts.py"

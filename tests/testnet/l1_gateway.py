@@ -5,14 +5,14 @@ import json
 import sys
 import unittest
 
-from tests.lib.abi import GWEI
 from tests.lib.anvil import NO_ANVIL, Anvil
 from tests.lib.counted import run_counted
 from tests.lib.gateway import start_gateway
 from tests.lib.network import Network
 from tests.lib.paths import ANVIL
-from tests.lib.rpc import exchange, request
-from tests.lib.waiting import until
+from tools.lib.abi import GWEI
+from tools.lib.rpc import exchange, request
+from tools.lib.waiting import until
 
 TANDEM = sys.argv.pop()
 SENDER = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"

@@ -3,14 +3,14 @@
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, GWEI
+from testnet.l1.geth.control import creation
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib.anvil import ETHEREUM, NO_ANVIL, RETURNS_TRUE, Anvil
 from tests.lib.counted import run_counted
-from tests.lib.geth import NO_GETH
-from tests.lib.geth_control import creation
 from tests.lib.geth_l1 import GethL1
-from tests.lib.paths import ANVIL, GETH
-from tests.lib.rpc import Refused
+from tests.lib.paths import ANVIL
+from tools.lib.abi import ETHER, GWEI
+from tools.lib.rpc import Refused
 
 NOBODY = "0x" + "d0" * 20
 READS_SLOT_0 = "0x5f545f5260205ff3"

@@ -6,9 +6,9 @@ import sys
 from tests.lib.journal import Journal
 from tests.lib.network import Network
 from tests.lib.paths import WALLETS
-from tests.lib.process import run
-from tests.lib.waiting import wait_for
 from tests.lib.walk import SWITCH, arguments
+from tools.lib.process import run
+from tools.lib.waiting import wait_for
 
 
 def main() -> None:

@@ -8,9 +8,9 @@ from tests.lib.counted import run_counted
 from tests.lib.light import check_light_client, script
 from tests.lib.network import Network
 from tests.lib.paths import scratch
-from tests.lib.process import run
-from tests.lib.waiting import until
-from tests.lib.wallet import FRIEND, PAYEE, Key, pay, sign_many, unsigned
+from tools.lib.process import run
+from tools.lib.waiting import until
+from tools.lib.wallet import FRIEND, PAYEE, Key, pay, sign_many, unsigned
 
 BINARY = sys.argv.pop()
 

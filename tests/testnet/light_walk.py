@@ -5,20 +5,20 @@ The manual's example runs in Node.js and in Chromium. No proof is made."""
 import json
 import re
 
-from tests.lib.abi import ETHER, ZERO
 from tests.lib.bridge import deposit, failing_deposit, submit
 from tests.lib.browser import Browser
 from tests.lib.committee import volition
 from tests.lib.counted import check, expect, passed
-from tests.lib.endpoint import Server
 from tests.lib.light import bundle, check_light_client, script
 from tests.lib.network import ALL_SETTLE, EPOCH, NODES, settle_service
 from tests.lib.paths import ROOT
-from tests.lib.process import Process, run
 from tests.lib.validators import validator
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE, Key, pay, sign_many, unsigned
+from tools.lib.abi import ETHER, ZERO
+from tools.lib.process import Process, run
+from tools.lib.server import Server
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import FRIEND, PAYEE, Key, pay, sign_many, unsigned
 
 EXAMPLE = re.findall(r"```js\n(.*?)```", (ROOT / "docs/use/light-client.md").read_text(), re.S)[0]
 JOINER = NODES

@@ -7,9 +7,9 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import NODES, Network
-from tests.lib.process import run
 from tests.lib.simulator import enter_simulator
-from tests.lib.waiting import until
+from tools.lib.process import run
+from tools.lib.waiting import until
 
 BINARY = sys.argv.pop()
 

@@ -13,16 +13,16 @@ import sys
 import time
 import unittest
 
-from tests.lib.abi import calldata
+from tests.lib.anvil import cast
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import WALLETS
 from tests.lib.postgres import Postgres
-from tests.lib.process import run
-from tests.lib.waiting import until
 from tests.lib.walk import SWITCH, arguments
-from tests.lib.wallet import cast
+from tools.lib.abi import calldata
+from tools.lib.process import run
+from tools.lib.waiting import until
 
 OPTIONS = arguments(__doc__, postgres=SWITCH, hardhat=SWITCH)
 TANDEM = OPTIONS.tandem

@@ -7,16 +7,16 @@ import socket
 import sys
 import unittest
 
-from tests.lib.abi import ETHER
 from tests.lib.anvil import NO_ANVIL, build_contracts
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
 from tests.lib.paths import ANVIL
-from tests.lib.process import run
-from tests.lib.rpc import Client, page
 from tests.lib.simulator import enter_simulator
-from tests.lib.waiting import wait_for
-from tests.lib.wallet import FRIEND, PAYEE, Key
+from tools.lib.abi import ETHER
+from tools.lib.process import run
+from tools.lib.rpc import Client, page
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import FRIEND, PAYEE, Key
 
 BINARY = sys.argv.pop()
 SAYS_SO = "mock proofs: L1 accepts every batch without a proof"

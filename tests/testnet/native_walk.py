@@ -5,15 +5,15 @@ import random
 import re
 import struct
 
-from tests.lib.abi import address_of, calldata, words
 from tests.lib.counted import check, expect, say
 from tests.lib.paths import CAST, ROOT
-from tests.lib.process import run
 from tests.lib.programs import CHECK, ORDERS, SIGNED, VERIFY, examples, orders
 from tests.lib.proofs import stop_and_finalize
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import PAYEE
+from tools.lib.abi import address_of, calldata, words
+from tools.lib.process import run
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import PAYEE
 
 
 class Walk:

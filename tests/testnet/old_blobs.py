@@ -5,13 +5,14 @@ import random
 import sys
 import unittest
 
-from tests.lib.blobs import COLUMNS, Archiver, Beacon, Blobscan, beacon_root, blobs_on, without_anvil_blobs
+from testnet.l1.geth.beacon import COLUMNS, Beacon, beacon_root
+from tests.lib.blobs import Archiver, Blobscan, blobs_on, without_anvil_blobs
 from tests.lib.counted import run_counted
 from tests.lib.endpoint import Endpoint
 from tests.lib.exits import serve
 from tests.lib.network import SETTLE
-from tests.lib.process import run
 from tests.lib.walk import arguments, network
+from tools.lib.process import run
 
 OPTIONS = arguments(__doc__)
 BINARY = OPTIONS.tandem

@@ -5,13 +5,13 @@ import json
 import sys
 import unittest
 
-from tests.lib.abi import BATCH, calldata, topic
 from tests.lib.anvil import ETHEREUM, NO_FOUNDRY, Anvil, build_contracts
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.network import DEPLOY, NODES, PATIENCE_S, PROVER, UPGRADE_S, Network
 from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES, FORGE, secret, unpack_network
-from tests.lib.process import run
-from tests.lib.waiting import until
+from tools.lib.abi import BATCH, calldata, topic
+from tools.lib.process import run
+from tools.lib.waiting import until
 
 BINARY = sys.argv[1]
 EXPECTED = json.loads((FIXTURES / "release-0.1/network/expected.json").read_text())

@@ -8,15 +8,15 @@ import sys
 import time
 import unittest
 
-from tests.lib.abi import address_of, keccak
 from tests.lib.commands import Account
 from tests.lib.counted import run_counted
 from tests.lib.governance import COUNCIL, execute, schedule
 from tests.lib.network import SEAL_S, UPGRADE_S, Network
-from tests.lib.process import run
 from tests.lib.simulator import enter_simulator
 from tests.lib.validators import info
-from tests.lib.waiting import until, wait_for
+from tools.lib.abi import address_of, keccak
+from tools.lib.process import run
+from tools.lib.waiting import until, wait_for
 
 TANDEM = sys.argv[-1]
 DAY_S, NEWCOMER = 86400, 4

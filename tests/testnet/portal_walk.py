@@ -8,7 +8,6 @@ import contextlib
 import json
 from collections.abc import Iterator
 
-from tests.lib.abi import ETHER, ZERO, address_of, calldata, topic
 from tests.lib.anvil import build_contracts
 from tests.lib.bridge import compile_helpers, deposit, failing_deposit, open_pool
 from tests.lib.commands import Account
@@ -20,11 +19,12 @@ from tests.lib.package import Project
 from tests.lib.paths import scratch
 from tests.lib.portal import Portal, build_portal
 from tests.lib.proofs import CALLDATA, NO_PROVER, finalize, prove
-from tests.lib.rpc import page as fetch_page
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import until
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND
+from tools.lib.abi import ETHER, ZERO, address_of, calldata, topic
+from tools.lib.rpc import page as fetch_page
+from tools.lib.waiting import until
+from tools.lib.wallet import FRIEND
 
 ARB_SYS, MULTICALL3 = address_of(0x64), "0xcA11bde05977b3631167028862bE2a173976CA11"
 

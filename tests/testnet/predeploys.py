@@ -7,14 +7,14 @@ import shutil
 import sys
 import unittest
 
-from tests.lib import abi
 from tests.lib.anvil import NO_ANVIL, Anvil, bytecode
 from tests.lib.counted import run_counted, skip_unless
-from tests.lib.crypto import keccak, rlp
 from tests.lib.network import Network
 from tests.lib.paths import ANVIL, ROOT, scratch
-from tests.lib.process import run
-from tests.lib.wallet import DEV_KEYS, FRIEND, PAYEE, Key, unsigned
+from tools.lib import abi
+from tools.lib.crypto import keccak, rlp
+from tools.lib.process import run
+from tools.lib.wallet import DEV_KEYS, FRIEND, PAYEE, Key, unsigned
 from tools import predeploys as tool
 
 TANDEM = pathlib.Path(sys.argv[1]).resolve()

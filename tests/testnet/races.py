@@ -21,9 +21,9 @@ from tests.lib.committee import ATTESTED, MEMBERS, member_rpc, start_member, sto
 from tests.lib.counted import run_counted
 from tests.lib.network import MEMBER, NODES, Network
 from tests.lib.paths import ANVIL
-from tests.lib.rpc import page
-from tests.lib.waiting import until
-from tests.lib.wallet import DEV_KEYS, PAYEE, Key, sign_many
+from tools.lib.rpc import page
+from tools.lib.waiting import until
+from tools.lib.wallet import DEV_KEYS, PAYEE, Key, sign_many
 
 DEADLINE_S = 180  # a busy machine, and everything ten times slower
 WHO = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"

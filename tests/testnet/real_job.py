@@ -10,9 +10,9 @@ from tests.lib.anvil import build_contracts
 from tests.lib.journal import Journal
 from tests.lib.network import PATIENCE_S, Network
 from tests.lib.paths import ROOT, WALLETS
-from tests.lib.process import run
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments
+from tools.lib.process import run
+from tools.lib.waiting import wait_for
 
 REQUIRED = {"dapps": 52, "protocols": 19}  # the first workloads of each suite
 PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas on Ethereum

@@ -2,22 +2,22 @@
 """Two chains of release 0.2 are upgraded, and one goes through overload, a halt, a flawed verifier and a double
 certificate. After each stage the bridge holds what it should, and every earlier receipt is still there.
 It has six proofs."""
-from tests.lib.abi import BATCH, BATCH_FIELDS, ETHER, calldata, encode, topic, word
+from testnet.l1.geth.control import creation
 from tests.lib.anvil import RETURNS_TRUE
 from tests.lib.bridge import SUBMIT, Books, backing, claim, force_withdrawal
 from tests.lib.counted import check, expect
-from tests.lib.crypto import keccak
 from tests.lib.exits import escape, rebuild_anew
-from tests.lib.geth_control import creation
 from tests.lib.governance import as_timelock, council_sends, execute, schedule
 from tests.lib.network import EPOCH, PATIENCE_S, PROVER, RELAYER, SEAL_S, SETTLE, UPGRADE_S
 from tests.lib.proofs import finalize
 from tests.lib.two_chains import Pair
 from tests.lib.upgrades import Rehearsal
 from tests.lib.validators import info, signatures, validator
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import PAYEE, Key, sign_many
+from tools.lib.abi import BATCH, BATCH_FIELDS, ETHER, calldata, encode, topic, word
+from tools.lib.crypto import keccak
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import PAYEE, Key, sign_many
 
 # The honest validators' bound on unproven units. Empty blocks take 23 minutes to reach it.
 BOUND = 12_000_000

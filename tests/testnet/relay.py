@@ -7,8 +7,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.waiting import until
-from tests.lib.wallet import FIRST_KEY, Key, sign_many
+from tools.lib.waiting import until
+from tools.lib.wallet import FIRST_KEY, Key, sign_many
 
 BINARY = sys.argv.pop()
 

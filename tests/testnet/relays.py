@@ -9,13 +9,13 @@ import sys
 import tomllib
 import unittest
 
-from tests.lib import ports
 from tests.lib.counted import run_counted
 from tests.lib.haproxy import Haproxy
 from tests.lib.network import Network
 from tests.lib.paths import ROOT
-from tests.lib.process import Process, enter_namespaces, run
-from tests.lib.waiting import wait_for
+from tools.lib import ports
+from tools.lib.process import Process, enter_namespaces, run
+from tools.lib.waiting import wait_for
 
 MANUAL = (ROOT / "docs/operate/peers.md").read_text().split("## Behind relays")[1]
 OPTIONS, HAPROXY = re.findall(r"```\w+\n(.*?)```", MANUAL, re.S)[:2]

@@ -3,17 +3,17 @@
 shares, a restart and a change of the set, a follower syncs, and L1 finalizes it all."""
 import shutil
 
-from tests.lib.abi import ETHER
 from tests.lib.counted import check, expect
 from tests.lib.network import PATIENCE_S, PROVER
 from tests.lib.paths import WALLETS
-from tests.lib.process import run
 from tests.lib.proofs import stop_and_finalize
-from tests.lib.rpc import Client, Refused
 from tests.lib.validators import validator
-from tests.lib.waiting import until
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import PAYEE, pay
+from tools.lib.abi import ETHER
+from tools.lib.process import run
+from tools.lib.rpc import Client, Refused
+from tools.lib.waiting import until
+from tools.lib.wallet import PAYEE, pay
 
 LIAR, JOINER, FOLLOWER = 3, 4, 5
 

@@ -8,20 +8,20 @@ import sys
 import unittest
 import xml.etree.ElementTree
 
-from tests.lib import ports
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import Process, is_alive, run
-from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID, DEV_KEYS, Key
+from tools.lib import ports
+from tools.lib.process import Process, is_alive, run
+from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID, DEV_KEYS, Key
 
 TANDEM = pathlib.Path(sys.argv[1]).resolve()
 # The third payment waits until the built-in load has sent something, although no fault or expectation has a time.
 PAY = """
 import os
-from tests.lib.rpc import Client
-from tests.lib.waiting import until
-from tests.lib.wallet import DEV_KEYS, PAYEE, Key, unsigned
+from tools.lib.rpc import Client
+from tools.lib.waiting import until
+from tools.lib.wallet import DEV_KEYS, PAYEE, Key, unsigned
 rpc, key, run = Client(os.environ["RPC_URL"]), Key(os.environ["PRIVATE_KEY"]), int(os.environ["SCENARIO_RUN"])
 loader = Key(DEV_KEYS[0]).address
 before = rpc.nonce(loader)

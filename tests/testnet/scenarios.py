@@ -16,8 +16,8 @@ import xml.etree.ElementTree
 from tests.lib.counted import run_counted
 from tests.lib.geth_l1 import take_l1_option
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
 from tests.lib.simulator import digest, obstacle
+from tools.lib.process import run
 
 SCENARIOS = ROOT / "testnet/scenarios"
 L1 = take_l1_option()
@@ -73,7 +73,7 @@ def add(name):
             self.skipTest("its L1 profile runs on another node")
         if not SEEDS and 'kind = "power"' in (SCENARIOS / f"{name}.toml").read_text():
             self.skipTest("its faults need the simulator")
-        if name == "l1_repriced" and not (ROOT / "tests/hardhat/node_modules/hardhat").exists():
+        if name == "l1_repriced" and not (ROOT / "testnet/l1/hardhat/node_modules/hardhat").exists():
             self.skipTest("no Hardhat here (make npm-hardhat)")
         file = with_old_nodes(name, self.enterContext(scratch())) if OLD else SCENARIOS / f"{name}.toml"
         for seed in range(1, SEEDS + 1):

@@ -8,9 +8,9 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import Network
-from tests.lib.process import run
-from tests.lib.waiting import until
-from tests.lib.wallet import CHAIN_ID
+from tools.lib.process import run
+from tools.lib.waiting import until
+from tools.lib.wallet import CHAIN_ID
 
 TRANSFERS = sys.argv.pop()
 BINARY = sys.argv.pop()

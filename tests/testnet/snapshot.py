@@ -8,10 +8,10 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import NODES, Network
-from tests.lib.process import run
 from tests.lib.simulator import enter_simulator
-from tests.lib.waiting import until
-from tests.lib.wallet import pay
+from tools.lib.process import run
+from tools.lib.waiting import until
+from tools.lib.wallet import pay
 
 BINARY = sys.argv.pop()
 

@@ -6,14 +6,14 @@ import shutil
 import sys
 import unittest
 
-from tests.lib.abi import BATCH, ETHER, calldata
 from tests.lib.bridge import deposit
 from tests.lib.counted import run_counted
 from tests.lib.network import NODES, SETTLE
 from tests.lib.validators import info, mode, validator
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network
-from tests.lib.wallet import PAYEE
+from tools.lib.abi import BATCH, ETHER, calldata
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import PAYEE
 
 OPTIONS = arguments(__doc__)
 JOINER = NODES  # the spare node

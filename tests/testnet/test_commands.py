@@ -9,8 +9,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.ports import free_base
-from tests.lib.process import run
+from tools.lib.ports import free_base
+from tools.lib.process import run
 
 BINARY = sys.argv.pop()
 SOMEBODY = "0x" + "11" * 20

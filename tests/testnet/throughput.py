@@ -6,8 +6,8 @@ import time
 
 from tests.lib.load import swaps
 from tests.lib.network import Network
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments
+from tools.lib.waiting import wait_for
 
 
 def transfers(network: Network, rate: int, seconds: int) -> tuple[float, int]:

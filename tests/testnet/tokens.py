@@ -8,15 +8,15 @@ import sys
 import unittest
 
 from tests.lib import bridge
-from tests.lib.abi import ETHER
 from tests.lib.counted import run_counted, say
 from tests.lib.network import SETTLE, Network
 from tests.lib.paths import scratch, secret
-from tests.lib.process import run
 from tests.lib.simulator import enter_simulator
 from tests.lib.softhsm import PIN, SoftHsm
-from tests.lib.waiting import until
-from tests.lib.wallet import Key
+from tools.lib.abi import ETHER
+from tools.lib.process import run
+from tools.lib.waiting import until
+from tools.lib.wallet import Key
 
 FAULTY, TANDEM = (pathlib.Path(word).resolve() for word in sys.argv[-2:])
 KEY = "0x" + "5a" * 32

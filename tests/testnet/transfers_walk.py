@@ -8,7 +8,6 @@ import re
 import shutil
 import signal
 
-from tests.lib.abi import ETHER, ZERO, calldata
 from tests.lib.anvil import bytecode
 from tests.lib.bridge import claim, deposit, withdraw
 from tests.lib.counted import check, expect, passed
@@ -17,14 +16,15 @@ from tests.lib.orders import FILL_S, ORDER, Orders
 from tests.lib.package import Project
 from tests.lib.paths import scratch
 from tests.lib.portal import build_portal
-from tests.lib.ports import free_port
 from tests.lib.proofs import CALLDATA, NO_PROVER, end_epoch, finalize
-from tests.lib.rpc import page
 from tests.lib.two_chains import Pair
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE, Key
 from tests.lib.wallet_table import Send, differences
+from tools.lib.abi import ETHER, ZERO, calldata
+from tools.lib.ports import free_port
+from tools.lib.rpc import page
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import FRIEND, PAYEE, Key
 
 OFFER = """[[offer]]
 source = {}

@@ -12,9 +12,9 @@ import sys
 import tempfile
 
 from tests.lib.paths import ROOT
-from tests.lib.ports import free_base
-from tests.lib.process import environment, run
-from tests.lib.waiting import scaled
+from tools.lib.ports import free_base
+from tools.lib.process import environment, run
+from tools.lib.waiting import scaled
 
 BLOCK = re.compile(r"^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?", re.M | re.S)
 MARK = "--- end of block ---"

@@ -8,9 +8,9 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import NODES, Network
-from tests.lib.process import is_alive
-from tests.lib.waiting import until
-from tests.lib.wallet import pay
+from tools.lib.process import is_alive
+from tools.lib.waiting import until
+from tools.lib.wallet import pay
 
 BINARY = sys.argv.pop()
 TO = "0xc0ffee" + "00" * 17

@@ -5,14 +5,15 @@ chain from genesis to the same hashes, and one proof takes all batches of versio
 import pathlib
 from typing import Any
 
+from tests.lib.anvil import cast
 from tests.lib.counted import check, expect
 from tests.lib.exits import serve
 from tests.lib.network import EPOCH, NODES, PROVER, SETTLE, Network
 from tests.lib.paths import ROOT
 from tests.lib.proofs import prove
-from tests.lib.waiting import until, wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FIRST_KEY, PAYEE, cast
+from tools.lib.waiting import until, wait_for
+from tools.lib.wallet import FIRST_KEY, PAYEE
 
 
 class Walk:

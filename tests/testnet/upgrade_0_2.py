@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Two running chains of release 0.2 get this release's contracts. One raises to protocol version 4, falls back to
 version 2 by an escape, and raises again; the factory's chain goes on with the old program."""
-from tests.lib.abi import ETHER
 from tests.lib.bridge import claim, fees_paid
 from tests.lib.counted import check
 from tests.lib.governance import as_timelock, govern
@@ -9,8 +8,9 @@ from tests.lib.proofs import finalize
 from tests.lib.two_chains import Pair
 from tests.lib.upgrades import Rehearsal
 from tests.lib.validators import start_era
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
+from tools.lib.abi import ETHER
+from tools.lib.waiting import wait_for
 
 
 class Walk(Rehearsal):

@@ -4,18 +4,17 @@ protocol version 4. Withdrawals from before and after the upgrade are proven and
 chain. With --convert, the nodes change to the page log before the raise, and release 0.3 runs on a backup of one."""
 import signal
 
-from tests.lib.abi import ETHER
 from tests.lib.bridge import collect, deposit, withdraw
 from tests.lib.counted import check, passed
 from tests.lib.geth_l1 import GethL1
 from tests.lib.governance import schedule, upgrade_contracts
 from tests.lib.orders import FILL_S
-from tests.lib.process import Process, run
 from tests.lib.proofs import finalize
 from tests.lib.upgrades import Rehearsal
-from tests.lib.waiting import wait_for
 from tests.lib.walk import SWITCH, arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE
+from tools.lib.abi import ETHER
+from tools.lib.process import Process, run
+from tools.lib.wallet import FRIEND, PAYEE
 
 
 class Walk(Rehearsal):

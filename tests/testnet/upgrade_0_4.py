@@ -6,21 +6,22 @@ libraries recompute the blocks' hashes."""
 import os
 import re
 
+from testnet.l1.geth.geth import GETH
 from tests.lib import hashes
-from tests.lib.abi import BATCH_FIELDS, ETHER
+from tests.lib.anvil import cast
 from tests.lib.blocks import write_witness
 from tests.lib.bridge import claim, collect, deposit, withdraw
 from tests.lib.counted import check, expect, passed
 from tests.lib.governance import as_timelock, upgrade_contracts
 from tests.lib.network import SETTLE
-from tests.lib.paths import GETH
-from tests.lib.process import run
 from tests.lib.proofs import NO_PROVER, finalize, plan, planner
 from tests.lib.two_chains import Pair
 from tests.lib.upgrades import Rehearsal
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, PAYEE, cast
+from tools.lib.abi import BATCH_FIELDS, ETHER
+from tools.lib.process import run
+from tools.lib.waiting import wait_for
+from tools.lib.wallet import FRIEND, PAYEE
 
 OLD_ENTRY, NEW_ENTRY = 2, 3  # of the verifier hub
 

@@ -13,22 +13,22 @@ import shutil
 import sys
 import time
 
+from testnet.l1.geth.geth import GETH, NO_GETH
 from tests.lib import machines, prometheus
-from tests.lib.abi import ETHER
 from tests.lib.anvil import build_contracts
 from tests.lib.counted import check, expect, passed, skip_unless
 from tests.lib.founded import Chain
-from tests.lib.geth import NO_GETH
 from tests.lib.geth_l1 import GethL1
 from tests.lib.haproxy import LIBRARIES, UNPACKED, Haproxy
-from tests.lib.paths import GETH, ROOT, scratch
-from tests.lib.process import Process, enter_namespaces, run
+from tests.lib.paths import ROOT, scratch
 from tests.lib.safe import Safe
 from tests.lib.settlement import Settlement
 from tests.lib.softhsm import PIN, SoftHsm
-from tests.lib.waiting import until
 from tests.lib.walk import play
-from tests.lib.wallet import DEV_KEYS, PAYEE, Key, pay
+from tools.lib.abi import ETHER
+from tools.lib.process import Process, enter_namespaces, run
+from tools.lib.waiting import until
+from tools.lib.wallet import DEV_KEYS, PAYEE, Key, pay
 
 PAGE = "run-a-validator.md"
 GATEWAY, FOUNDERS = "10.0.0.254", "203.0.113.10"

@@ -6,14 +6,14 @@ import re
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, calldata, topic
+from tests.lib.anvil import cast
 from tests.lib.committee import PUBLISHED
 from tests.lib.counted import run_counted
-from tests.lib.rpc import Refused
 from tests.lib.validators import info, mode, validator
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network
-from tests.lib.wallet import cast
+from tools.lib.abi import ETHER, calldata, topic
+from tools.lib.rpc import Refused
+from tools.lib.waiting import wait_for
 
 OPTIONS = arguments(__doc__)
 LEAVER, LIAR, JOINER, SECOND = 1, 2, 4, 5

@@ -8,21 +8,21 @@ import json
 import shutil
 import signal
 
-from tests.lib.abi import BATCH, ETHER, calldata, encode
 from tests.lib.bridge import withdraw
+from tools.lib.abi import BATCH, ETHER, calldata, encode
 from tests.lib.committee import (ATTESTED, PUBLISHED, committee_stops, member_command, member_home, member_rpc,
                                  next_commit, rebuild_from_last_member, start_member, stop_members)
+from tests.lib.anvil import cast
 from tests.lib.counted import check, passed
-from tests.lib.crypto import keccak
 from tests.lib.endpoint import Endpoint
 from tests.lib.exits import leave, rebuild
 from tests.lib.governance import govern
 from tests.lib.proofs import NO_PROVER, prove
-from tests.lib.rpc import page
 from tests.lib.tee import QUOTE, expect_attested, finalize_attested, start_attester
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import cast
+from tools.lib.crypto import keccak
+from tools.lib.rpc import page
+from tools.lib.waiting import wait_for
 
 
 def refused(text, rpc, method, *params):

@@ -5,22 +5,23 @@ The books and the three proofs are those of exit_walk.py."""
 import shutil
 from typing import Any
 
-from tests.lib.abi import ETHER, GWEI, ZERO, calldata
 from tests.lib.bridge import Books, collect, collect_reward, deposit_both, new_user, withdraw
+from tools.lib.abi import ETHER, GWEI, ZERO, calldata
 from tests.lib.committee import (MEMBERS, attesters, member_home, member_rpc, set_byte_price, start_member,
                                  stop_members, volition)
+from tests.lib.anvil import cast
 from tests.lib.counted import check, expect, passed
 from tests.lib.exits import delete_nodes, leave, rebuild, rebuild_anew
 from tests.lib.governance import govern
 from tests.lib.network import OVERDUE_S, PATIENCE_S, Network
 from tests.lib.paths import WALLETS
 from tests.lib.portal import Portal, build_portal
-from tests.lib.process import run
 from tests.lib.proofs import NO_PROVER, finalize
 from tests.lib.validators import NEWCOMERS, found_era, run_newcomers, validator
-from tests.lib.waiting import until, wait_for
 from tests.lib.walk import arguments, network, play
-from tests.lib.wallet import FRIEND, cast
+from tools.lib.process import run
+from tools.lib.waiting import until, wait_for
+from tools.lib.wallet import FRIEND
 
 MISSING = "the off-chain storage is missing"
 

@@ -2,20 +2,20 @@
 """A network of release 0.2 changes to pairing proofs, falls back to a hash proof, escapes, and changes back.
 With --no-proof there is no wrap and no fallback: it shows the two changes, and that a forged wrap settles no escape."""
 from tests.lib import wraps
-from tests.lib.abi import BATCH, ETHER, calldata, topic
 from tests.lib.bridge import claim, force_withdrawal
 from tests.lib.counted import check, say
 from tests.lib.exits import escape, false_escape_batch, rebuild_anew
 from tests.lib.governance import upgrade_contracts
 from tests.lib.load import swaps
 from tests.lib.network import OVERDUE_S, PROVER, SETTLE
-from tests.lib.process import run
 from tests.lib.proofs import finalize
 from tests.lib.settlement import PROVEN
 from tests.lib.upgrades import Rehearsal
 from tests.lib.validators import start_era
-from tests.lib.waiting import wait_for
 from tests.lib.walk import arguments, network, play
+from tools.lib.abi import BATCH, ETHER, calldata, topic
+from tools.lib.process import run
+from tools.lib.waiting import wait_for
 
 BYTES_MAX, GAS_MAX = 2600, 1_000_000
 

@@ -8,13 +8,13 @@ import functools
 import re
 import typing
 
-from tests.lib import abi
 from tests.lib.bridge import await_request, submit
 from tests.lib.clients import CACHE, SOURCES, build
 from tests.lib.counted import expect
 from tests.lib.paths import ROOT
-from tests.lib.process import run
-from tests.lib.wallet import Key, unsigned
+from tools.lib import abi
+from tools.lib.process import run
+from tools.lib.wallet import Key, unsigned
 
 MANUAL = ROOT / "docs/use/libraries.md"
 WEI = 12345

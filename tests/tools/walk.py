@@ -13,17 +13,18 @@ import shutil
 import sys
 import traceback
 
-from tests.lib import abi, hints, ports
+from tests.lib import hints
 from tests.lib.anvil import build_contracts
 from tests.lib.counted import expect, say
-from tests.lib.crypto import keccak
 from tests.lib.dev import Dev
 from tests.lib.endpoint import Recorder
 from tests.lib.network import PATIENCE_S, Network
 from tests.lib.paths import ROOT, WALLETS
-from tests.lib.process import Process, enter_namespaces, run, show_logs
-from tests.lib.rpc import Client, fetch
 from tests.tools import libraries
+from tools.lib import abi, ports
+from tools.lib.crypto import keccak
+from tools.lib.process import Process, enter_namespaces, run, show_logs
+from tools.lib.rpc import Client, fetch
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGES = HERE / "node_modules"

@@ -13,7 +13,7 @@ from typing import Callable
 
 from tools.check import supervisor
 
-# A network takes up to three of the 29 ranges of ports in tests/lib/ports.py, and most take one.
+# A network takes up to three of the 29 ranges of ports in tools/lib/ports.py, and most take one.
 WAITING_TASKS_MAX = 10
 POLL_S = 0.02
 

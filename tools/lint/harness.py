@@ -1,23 +1,29 @@
-"""Python tests share code through tests/lib, and through nothing else that would grow a second copy of it."""
+"""Python tests share code through tests/lib and tools/lib, and through nothing else that would grow a second copy of
+it. The product uses nothing of the tests."""
+# tree.py has no annotations.
+# mypy: allow-untyped-calls
 import ast
 import re
 from typing import Iterator
 
-from tree import Tree
+from tree import Tree, line_of, without_comments
 
-TITLE = "Python tests use tests/lib"
+TITLE = "Python tests use tests/lib, and the product uses nothing of tests"
 RULES = {
     "path": (r"\bsys\.path\b|\baddsitedir\b", "changes the import path; import from tests.lib"),
-    "client": (r"""["']jsonrpc\\?["']""", "speaks JSON-RPC by itself; use tests.lib.rpc or tests.lib.endpoint"),
+    "client": (r"""["']jsonrpc\\?["']""", "speaks JSON-RPC by itself; use tools.lib.rpc or tests.lib.endpoint"),
     "import": (r"^\s*(from|import) .*\btest_\w+", "imports from a test; move what both need into a module"),
 }
+IMPORTERS = ("testnet/", "tests/", "tools/lib/")
 WALKS = "testnet"  # the folder in which every file is a program of its own
 EXEMPT = {
     "tests/lint/test_gates.py": set(RULES),  # its planted violations
-    "tests/lib/": {"client"},
+    "tools/lib/": {"client"},
     "tests/bench/sequencer.py": {"client"},  # a load generator, which must cost less than the server
     "tests/fixtures/release-0.1/": {"client"},  # it runs with that release's checkout alone
 }
+# A path or a module of Python.
+NAMES_A_TEST = re.compile(r'"(?:[^"\n]*[ /=])?tests(?:[/.]\w|/")')
 
 
 def imported(tree: Tree, path: str) -> Iterator[tuple[int, list[str]]]:
@@ -34,17 +40,29 @@ def imported(tree: Tree, path: str) -> Iterator[tuple[int, list[str]]]:
 
 def stray_imports(tree: Tree, path: str) -> Iterator[str]:
     for number, (top, *parts) in imported(tree, path):
-        if top != "tests" or parts[:1] == ["lib"]:
+        if top != "tests":
             continue
-        if parts[:1] != path.split("/")[1:2]:
+        if not path.startswith("tests/"):
+            yield f"{path}:{number}: imports from tests; move what both need into tools/lib"
+        elif parts[:1] == ["lib"]:
+            if parts[1:] and f"tests/lib/{parts[1]}.py" not in tree.paths:
+                yield f"{path}:{number}: tests/lib has no module {parts[1]}; see tools/lib"
+        elif parts[:1] != path.split("/")[1:2]:
             yield f"{path}:{number}: imports from another folder of tests; move what both need into tests/lib"
         elif parts[0] == WALKS or any(part.endswith("_walk") for part in parts):
             yield f"{path}:{number}: imports from a walk; move what both need into tests/lib"
 
 
+def tests_in_the_product(tree: Tree) -> list[str]:
+    texts = {path: without_comments(tree.text(path)) for path in tree.c_files() if not path.startswith("tests/")}
+    return [f"{path}:{line_of(text, match.start())}: names a file of tests; move that file out of there"
+            for path, text in texts.items() for match in NAMES_A_TEST.finditer(text)]
+
+
 def check(tree: Tree) -> list[str]:
-    tests = [path for path in tree.paths if path.startswith("tests/") and path.endswith(".py")]
-    return broken_rules(tree) + sorted({fault for path in tests for fault in stray_imports(tree, path)})
+    modules = [path for path in tree.paths if path.startswith(IMPORTERS) and path.endswith(".py")]
+    return (broken_rules(tree) + tests_in_the_product(tree)
+            + sorted({fault for path in modules for fault in stray_imports(tree, path)}))
 
 
 def broken_rules(tree: Tree) -> list[str]:

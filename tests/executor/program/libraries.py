@@ -8,11 +8,11 @@ import re
 import sys
 import tarfile
 
-from tests.lib.abi import calldata, encode
 from tests.lib.counted import expect, passed
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
 from tests.lib.programs import RUST, Project
+from tools.lib.abi import calldata, encode
+from tools.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv[-1]).resolve()
 MAIN = "\nvoid tandem_main(bool constructor) { use_dispatch(constructor); }\n"

@@ -7,13 +7,13 @@ import re
 import sys
 import unittest
 
-from tests.lib.abi import calldata, encode, topic, word
+from testnet.l1.geth.control import creation
 from tests.lib.counted import run_counted
-from tests.lib.crypto import keccak
-from tests.lib.geth_control import creation
 from tests.lib.paths import scratch
-from tests.lib.process import run
 from tests.lib.programs import needs_rust, project
+from tools.lib.abi import calldata, encode, topic, word
+from tools.lib.crypto import keccak
+from tools.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 EVERY = pathlib.Path(__file__).with_name("every.idl").read_text()

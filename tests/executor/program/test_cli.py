@@ -6,13 +6,13 @@ import sys
 import tarfile
 import unittest
 
-from tests.lib.abi import calldata, encode, topic, word
+from testnet.l1.geth.control import creation
 from tests.lib.counted import run_counted
-from tests.lib.crypto import keccak
-from tests.lib.geth_control import creation
 from tests.lib.paths import FIXTURES, ROOT
-from tests.lib.process import run
 from tests.lib.programs import EXAMPLES, needs_rust, project
+from tools.lib.abi import calldata, encode, topic, word
+from tools.lib.crypto import keccak
+from tools.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 INCREMENT, NUMBER = calldata("increment()"), calldata("number()")

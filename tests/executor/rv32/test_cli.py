@@ -7,7 +7,7 @@ import sys
 import tempfile
 import unittest
 
-from tests.lib.process import run
+from tools.lib.process import run
 
 ASSERT_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()

@@ -22,7 +22,7 @@ from checker.manuals import evm, keccak, poseidon2, program, riscv, secp256k1
 from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
 from tests.lib.counted import run_counted
 from tests.lib.paths import ANVIL, scratch
-from tests.lib.waiting import scaled
+from tools.lib.waiting import scaled
 
 VECTORS = Path(sys.argv[1])
 STATE_TESTS, POSEIDON2 = VECTORS / "eest_osaka.tar.xz", VECTORS / "poseidon2_koalabear.json"

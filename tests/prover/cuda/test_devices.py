@@ -10,8 +10,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import scratch
-from tests.lib.process import Process, run
-from tests.lib.waiting import scaled
+from tools.lib.process import Process, run
+from tools.lib.waiting import scaled
 
 STANDIN, HELLO_ELF, TANDEM = (pathlib.Path(sys.argv.pop()).resolve() for _ in range(3))
 ENV = dict(LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20), TANDEM_PROVER_IN_FLIGHT="4")

@@ -3,10 +3,10 @@ import functools
 import json
 import shutil
 
-from tests.lib import abi
 from tests.lib.anvil import artifact
 from tests.lib.paths import FORGE, FORGE_OUT, ROOT, scratch
-from tests.lib.process import run
+from tools.lib import abi
+from tools.lib.process import run
 
 TEST = "tests/settlement/model/replay/Replay.t.sol"
 PROFILE = {"FOUNDRY_PROFILE": "replay"}
@@ -41,7 +41,7 @@ def selectors():
 
 
 def typed(value, kind):
-    """A value of the model as tests.lib.abi takes it. Solidity's names may end in an underscore."""
+    """A value of the model as tools.lib.abi takes it. Solidity's names may end in an underscore."""
     if isinstance(value, list):
         return [typed(item, kind) for item in value]
     if isinstance(value, dict):

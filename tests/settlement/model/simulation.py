@@ -5,7 +5,7 @@ import pathlib
 import re
 import tempfile
 
-from tests.lib.process import run
+from tools.lib.process import run
 
 HERE = pathlib.Path(__file__).resolve().parent
 QUINT = HERE / "node_modules/.bin/quint"

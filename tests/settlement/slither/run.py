@@ -13,8 +13,8 @@ import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.paths import ROOT, scratch
-from tests.lib.process import run
 from tests.settlement.analysis import CONTRACTS, Fault, install, read_sources, solc
+from tools.lib.process import run
 
 HERE = pathlib.Path(__file__).resolve().parent
 # With all that they import. The proof verifiers need a review of their own.

@@ -13,9 +13,9 @@ import subprocess
 import sys
 
 from tests.lib.paths import FORGE, FORGE_OUT, ROOT
-from tests.lib.process import run
-from tests.lib.waiting import scaled
 from tests.settlement.analysis import CONTRACTS, Fault, install, read_sources, solc
+from tools.lib.process import run
+from tools.lib.waiting import scaled
 
 HERE = pathlib.Path(__file__).resolve().parent
 OUT = ROOT / "build/symbolic"

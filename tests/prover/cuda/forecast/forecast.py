@@ -9,10 +9,10 @@ import dataclasses
 import json
 import pathlib
 
-from tests.prover.cuda.forecast.model import CARDS, Card, Command, Turn, turn_of
 from tests.lib.paths import ROOT
-from tests.lib.process import run
+from tests.prover.cuda.forecast.model import CARDS, Card, Command, Turn, turn_of
 from tests.prover.cuda.sass.decode import decode
+from tools.lib.process import run
 
 HOST_CORES = 16
 JOINS = 1 / 3  # for each segment, since a join has four children

@@ -7,8 +7,8 @@ import unittest
 
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.paths import scratch
-from tests.lib.process import run
 from tests.prover.cuda.sass import decode
+from tools.lib.process import run
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve()
 

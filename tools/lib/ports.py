@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import socket
+from typing import Any
 
 # A node's servers, by their distance from its RPC port in a local network (testnet/network/network.h).
 SERVERS = {"p2p.listen": 22000, "rpc.http": 0, "rpc.ws": 1, "ops.listen": 1000}
@@ -16,13 +17,13 @@ _PORTS: collections.deque[socket.socket] = collections.deque()
 BASES_MAX, PORTS_MAX = 3, 64
 
 
-def of_node(base, node):
+def of_node(base: int, node: int) -> int:
     """Its RPC port in a local network."""
     tens, place = divmod(node - FIRST_NODES, 3)
     return base + 10 * node if node < FIRST_NODES else base + 10 * (tens + 1) + 2 * (place + 1)
 
 
-def free_base(ranges=1):
+def free_base(ranges: int = 1) -> int:
     """A base port whose whole range is free: ten ports a node from each of three places, all of them below those that
     the system gives to connections.  Other tests leave it alone, also while its nodes are down.  Each further range,
     for a second chain or ten more nodes, is 100 higher."""
@@ -43,25 +44,25 @@ def free_base(ranges=1):
     raise RuntimeError("no free ports")
 
 
-def free_port():
+def free_port() -> int:
     """It stays bound, and refuses connections until a server with SO_REUSEADDR listens there."""
     if len(_PORTS) == PORTS_MAX:
         _PORTS.popleft().close()
     _PORTS.append(holder := socket.socket())
     holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     holder.bind(("127.0.0.1", 0))
-    return holder.getsockname()[1]
+    return int(holder.getsockname()[1])
 
 
-def free_address():
+def free_address() -> str:
     return f"127.0.0.1:{free_port()}"
 
 
-def listening(rpc_port=None):
+def listening(rpc_port: int | None = None) -> dict[str, str]:
     """A node's four listening options: laid out as in a local network, or on any free ports."""
     return {option: f"127.0.0.1:{rpc_port + offset}" if rpc_port else free_address()
             for option, offset in SERVERS.items()}
 
 
-def flags(options):
+def flags(options: dict[str, Any]) -> list[str]:
     return [f"--{name}={value}" for name, value in options.items()]

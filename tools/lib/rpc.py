@@ -1,14 +1,17 @@
-"""The tests' client for HTTP, JSON-RPC and WebSocket. It uses no proxy. Whatever keeps an answer from arriving is an
+"""A client for HTTP, JSON-RPC and WebSocket. It uses no proxy. Whatever keeps an answer from arriving is an
 OSError."""
 import contextlib
 import http.client
 import json
+import operator
 import socket
 import urllib.parse
+from typing import Any, Generator, Iterable, Iterator, Union
 
-from tests.lib import abi
-from tests.lib.waiting import scaled, until
+from tools.lib import abi
+from tools.lib.waiting import scaled, until
 
+Url = Union[str, "Client"]
 REQUEST_S = 300
 BATCH_CALLS = 1000
 
@@ -17,7 +20,8 @@ class Refused(Exception):
     """A JSON-RPC error."""
 
 
-def exchange(url, body=None, headers=None, timeout=REQUEST_S) -> tuple[int, bytes]:
+def exchange(url: Url, body: Any = None, headers: dict[str, str] | None = None,
+             timeout: float = REQUEST_S) -> tuple[int, bytes]:
     """The status and body of the answer to a GET, or with a body to a POST. Any body but bytes is sent as JSON."""
     parts = urllib.parse.urlsplit(str(url))
     body = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
@@ -31,7 +35,7 @@ def exchange(url, body=None, headers=None, timeout=REQUEST_S) -> tuple[int, byte
             raise OSError(f"{url}: {cause!r}") from cause
 
 
-def fetch(url, body=None, timeout=REQUEST_S) -> bytes:
+def fetch(url: Url, body: Any = None, timeout: float = REQUEST_S) -> bytes:
     """Only status 200 is an answer."""
     status, answer = exchange(url, body, timeout=timeout)
     if status != 200:
@@ -39,7 +43,7 @@ def fetch(url, body=None, timeout=REQUEST_S) -> bytes:
     return answer
 
 
-def page(url) -> tuple[int, str]:
+def page(url: Url) -> tuple[int, str]:
     """Status and text; (0, "") while nothing listens."""
     try:
         status, answer = exchange(url, timeout=30)
@@ -48,17 +52,17 @@ def page(url) -> tuple[int, str]:
     return status, answer.decode()
 
 
-def request(method, *params, number=1):
+def request(method: str, *params: Any, number: int = 1) -> dict[str, Any]:
     return {"jsonrpc": "2.0", "id": number, "method": method, "params": params}
 
 
-def batches(method, params) -> list[bytes]:
+def batches(method: str, params: Iterable[Any]) -> list[bytes]:
     """Bodies of batch requests, with one call for each list in `params`."""
     calls = [request(method, *one, number=number) for number, one in enumerate(params)]
     return [json.dumps(calls[at:at + BATCH_CALLS]).encode() for at in range(0, len(calls), BATCH_CALLS)]
 
 
-def _result(method, reply):
+def _result(method: str, reply: dict[str, Any]) -> Any:
     if "error" in reply:
         raise Refused(f"{method}: {reply['error']}")
     return reply["result"]
@@ -67,32 +71,32 @@ def _result(method, reply):
 class Client:
     """client(method, *params) is the result, or raises Refused. As a string, a client is its URL."""
 
-    def __init__(self, url, timeout=REQUEST_S):
+    def __init__(self, url: Url, timeout: float = REQUEST_S) -> None:
         self.url, self.timeout = str(url), timeout
 
-    def __str__(self):
+    def __str__(self) -> str:
         return self.url
 
-    def __call__(self, method, *params):
+    def __call__(self, method: str, *params: Any) -> Any:
         return _result(method, self.reply(method, *params))
 
-    def reply(self, method, *params):
+    def reply(self, method: str, *params: Any) -> Any:
         """The whole response object."""
         return json.loads(fetch(self.url, request(method, *params), self.timeout))
 
-    def refusal(self, method, *params) -> str:
+    def refusal(self, method: str, *params: Any) -> str:
         """The error object as text; empty if the call succeeds."""
         return str(self.reply(method, *params).get("error", ""))
 
-    def reverts(self, contract, data, error) -> bool:
+    def reverts(self, contract: str, data: str, error: str) -> bool:
         """Whether the call fails with the custom error of that signature."""
         return abi.calldata(error) in self.refusal("eth_call", {"to": contract, "data": data}, "latest")
 
-    def replies(self, method, params):
+    def replies(self, method: str, params: Iterable[Any]) -> list[Any]:
         got = [reply for body in batches(method, params) for reply in json.loads(fetch(self.url, body, self.timeout))]
-        return sorted(got, key=lambda reply: reply["id"])
+        return sorted(got, key=operator.itemgetter("id"))
 
-    def many(self, method, params):
+    def many(self, method: str, params: Iterable[Any]) -> list[Any]:
         return [_result(method, reply) for reply in self.replies(method, params)]
 
     def height(self) -> int:
@@ -104,50 +108,51 @@ class Client:
             return self.height()
         return -1
 
-    def block(self, which="latest", full=False):
+    def block(self, which: int | str = "latest", full: bool = False) -> Any:
         return self("eth_getBlockByNumber", hex(which) if isinstance(which, int) else which, full)
 
     def time(self) -> int:
         return int(self.block()["timestamp"], 16)
 
-    def nonce(self, who, block="latest") -> int:
+    def nonce(self, who: str, block: str = "latest") -> int:
         return int(self("eth_getTransactionCount", who, block), 16)
 
-    def balance(self, who, block="latest", token=abi.ZERO) -> int:
+    def balance(self, who: str, block: str = "latest", token: str = abi.ZERO) -> int:
         if token == abi.ZERO:
             return int(self("eth_getBalance", who, block), 16)
         return self.read(token, "balanceOf(address)", who, block=block)[0]
 
-    def read(self, contract, signature, *values, block="latest") -> list[int]:
+    def read(self, contract: str, signature: str, *values: Any, block: str = "latest") -> list[int]:
         """The words that the function returns."""
         return abi.words(self("eth_call", {"to": contract, "data": abi.calldata(signature, *values)}, block))
 
-    def address(self, contract, signature, *values) -> str:
+    def address(self, contract: str, signature: str, *values: Any) -> str:
         """The address that the function returns."""
         return abi.address_of(self.read(contract, signature, *values)[0])
 
-    def storage(self, contract, slot: int) -> int:
+    def storage(self, contract: str, slot: int) -> int:
         return int(self("eth_getStorageAt", contract, hex(slot), "latest"), 16)
 
-    def logs(self, contract, *topics):
+    def logs(self, contract: str, *topics: Any) -> Any:
         return self("eth_getLogs", {"address": contract, "fromBlock": "0x0", "topics": topics})
 
-    def receipt(self, tx, **waiting):
+    def receipt(self, tx: str, **waiting: Any) -> Any:
         """Waits for it."""
         return until(f"the receipt of {tx} at {self}", lambda: self("eth_getTransactionReceipt", tx), **waiting)
 
 
 @contextlib.contextmanager
-def websocket(address, call, path="/", host=None, binary=False, timeout=None):
+def websocket(address: tuple[str, int], call: Any, path: str = "/", host: str | None = None, binary: bool = False,
+              timeout: float | None = None) -> Iterator[tuple[int, Iterator[Any]]]:
     """Sends a call to (host, port). Yields the upgrade's HTTP status and a generator of the messages,
     whose send() makes a further call."""
-    def send(opcode, payload):
+    def send(opcode: int, payload: bytes) -> None:
         size = len(payload)
         length = (bytes([0x80 | size]) if size < 126 else b"\xfe" + size.to_bytes(2) if size < 2**16 else
                   b"\xff" + size.to_bytes(8))
         s.sendall(bytes([0x80 | opcode]) + length + bytes(4) + payload)
 
-    def messages():
+    def messages() -> Generator[Any, Any, None]:
         while stream.readline().strip():
             pass
         send(2 if binary else 1, json.dumps(call).encode())

@@ -8,13 +8,17 @@ import os
 import pathlib
 import shutil
 import signal
+import tempfile
 import time
+from typing import Any
 
-from tests.lib.paths import GETH, scratch, secret
-from tests.lib.ports import free_port
-from tests.lib.process import Process, run
-from tests.lib.rpc import Client, exchange, request
+from tools.lib.ports import free_port
+from tools.lib.process import Process, run
+from tools.lib.rpc import Client, exchange, request
 
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+_geth = pathlib.Path(os.environ.get("GETH") or ROOT / "build-tools/bin/geth").absolute()
+GETH = _geth if os.access(_geth, os.X_OK) else None
 NO_GETH = "no geth: run `make geth`, or name one in $GETH"
 APIS = "eth,net,web3,txpool,debug,testing"
 START_S = 300
@@ -25,9 +29,9 @@ LAUNCH = ("setpriv", "--reset-env", "--pdeathsig", "TERM", GETH)
 _LAUNCHER = concurrent.futures.ThreadPoolExecutor(1)
 
 
-def _token(key) -> str:
+def _token(key: bytes) -> str:
     """The JSON Web Token that the Engine API asks for."""
-    def part(data):
+    def part(data: bytes) -> bytes:
         return base64.urlsafe_b64encode(data).rstrip(b"=")
     claims = part(b'{"alg":"HS256","typ":"JWT"}') + b"." + part(b'{"iat":%d}' % time.time())
     return (claims + b"." + part(hmac.digest(key, claims, "sha256"))).decode()
@@ -37,17 +41,19 @@ class Geth(Client, contextlib.ExitStack):
     """Runs until its context ends, with HTTP and WebSocket on `port`. A `folder` that has a chain keeps it, whatever
     `genesis` says. An `archive` keeps the state of every block."""
 
-    def __init__(self, genesis, *flags, folder=None, port=None, archive=False):
+    def __init__(self, genesis: dict[str, Any], *flags: Any, folder: Any = None, port: int | None = None,
+                 archive: bool = False) -> None:
         assert GETH, NO_GETH
         self.port, self.engine_port, self.key = port or free_port(), free_port(), os.urandom(32)
         Client.__init__(self, f"http://127.0.0.1:{self.port}")
         contextlib.ExitStack.__init__(self)
-        self.folder = pathlib.Path(folder or self.enter_context(scratch()))
+        self.folder = pathlib.Path(folder or self.enter_context(tempfile.TemporaryDirectory())).resolve()
         self.folder.mkdir(parents=True, exist_ok=True)
         self.command = (*LAUNCH, "--datadir", self.folder, "--cache", 64,
                         *(["--state.scheme", "hash", "--gcmode", "archive"] if archive else []))
         self.flags = ("--networkid", genesis["config"]["chainId"], *flags)
-        secret(self.folder / "jwt", self.key.hex())
+        (self.folder / "jwt").touch(0o600)
+        (self.folder / "jwt").write_text(self.key.hex())
         (self.folder / "geth.toml").write_text(NO_PEERS)
         if not (self.folder / "geth").exists():
             (self.folder / "genesis.json").write_text(json.dumps(genesis))
@@ -55,12 +61,12 @@ class Geth(Client, contextlib.ExitStack):
         self.start()
         self.callback(self.stop, kill=folder is None)
 
-    def reset(self):
+    def reset(self) -> None:
         """Leaves the stopped geth only the genesis."""
         shutil.rmtree(self.folder / "geth", ignore_errors=True)
         run(*self.command, "init", self.folder / "genesis.json")
 
-    def start(self):
+    def start(self) -> None:
         servers = [word for kind in ("http", "ws") for word in (
             f"--{kind}", f"--{kind}.addr=127.0.0.1", f"--{kind}.port={self.port}", f"--{kind}.api={APIS}")]
         servers.append("--http.corsdomain=http://127.0.0.1:*,http://localhost:*")  # for the portal
@@ -72,12 +78,12 @@ class Geth(Client, contextlib.ExitStack):
         self.process.until("geth", lambda: self("eth_chainId") and self("engine_exchangeCapabilities", []), START_S,
                            ignore=OSError)
 
-    def stop(self, kill=False):
+    def stop(self, kill: bool = False) -> None:
         """After a kill, geth comes back with the state of its last clean stop."""
         self.process.stop(signal.SIGKILL if kill else signal.SIGTERM)
         self.process.close()
 
-    def reply(self, method, *params):
+    def reply(self, method: str, *params: Any) -> Any:
         if not method.startswith("engine_"):
             return super().reply(method, *params)
         status, body = exchange(f"http://127.0.0.1:{self.engine_port}", request(method, *params),

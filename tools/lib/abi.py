@@ -1,7 +1,8 @@
 """Solidity's ABI, by Python's types."""
 import functools
+from typing import Any
 
-from tests.lib.crypto import keccak
+from tools.lib.crypto import keccak
 
 ETHER, GWEI = 10**18, 10**9
 ZERO = "0x" + "00" * 20
@@ -10,26 +11,26 @@ BATCH_FIELDS = ("number version epoch firstBlock lastBlock firstTime lastTime in
                 "preState postState lastBlockHash inputs inboxAcc messages imports daOn daOff").split()
 
 
-def word(value) -> bytes:
+def word(value: int | str) -> bytes:
     return (int(value, 16) if isinstance(value, str) else value).to_bytes(32, "big")
 
 
-def words(data) -> list[int]:
+def words(data: str) -> list[int]:
     """Of hex that begins with 0x."""
     return [int(data[at:at + 64], 16) for at in range(2, len(data), 64)]
 
 
-def address_of(number) -> str:
+def address_of(number: int) -> str:
     return f"0x{number:040x}"
 
 
-def is_dynamic(value):
+def is_dynamic(value: Any) -> bool:
     return isinstance(value, (bytes, list)) or (isinstance(value, tuple) and any(map(is_dynamic, value)))
 
 
-def encode(*values) -> bytes:
+def encode(*values: Any) -> bytes:
     """An int or a hex str is a word, a tuple is a struct or a fixed array, and a list and bytes vary in length."""
-    def one(value):
+    def one(value: Any) -> bytes:
         if isinstance(value, bytes):
             return word(len(value)) + value + bytes(-len(value) % 32)
         if isinstance(value, (list, tuple)):
@@ -44,16 +45,16 @@ def encode(*values) -> bytes:
 
 
 @functools.cache
-def topic(text) -> str:
+def topic(text: str) -> str:
     """The hash of a signature or a name."""
     return "0x" + keccak(text.encode()).hex()
 
 
-def canonical(items):
+def canonical(items: list[dict[str, Any]]) -> str:
     """The types of an ABI file's parameters, as a signature has them."""
     return "(" + ",".join(item["type"].replace("tuple", canonical(item.get("components", []))) for item in items) + ")"
 
 
-def calldata(signature, *values) -> str:
+def calldata(signature: str, *values: Any) -> str:
     """Without values, the selector."""
     return topic(signature)[:10] + encode(*values).hex()

@@ -11,9 +11,11 @@ import sys
 import tempfile
 import threading
 import time
+from typing import Any, Callable
 
-from tests.lib.waiting import scaled, until
+from tools.lib.waiting import scaled, until
 
+Settings = dict[str, Any] | None
 COMMAND_S, STOP_S = 900, 60
 LOGS: set[pathlib.Path] = set()  # whose ends show_logs() prints
 LOGS_SHOWN, LINES_SHOWN = 12, 8
@@ -22,37 +24,38 @@ FORM = "TANDEM_STORAGE_FORM"  # passed on, so that `log` runs every test on conv
 PASSED_ON = (FORM, "TANDEM_NODE_GUEST_CHECK")
 
 
-def environment(more=None):
+def environment(more: Settings = None) -> dict[str, str]:
     kept = {name: value for name, value in os.environ.items() if name in PASSED_ON or not name.startswith(SETTINGS)}
     return kept | {name: str(value) for name, value in (more or {}).items()}
 
 
-def at_exit(clean_up):
+def at_exit(clean_up: Callable[[], object]) -> None:
     """Also after SIGTERM or Ctrl-C, when unittest skips its own clean-ups."""
     if threading.current_thread() is threading.main_thread():
         signal.signal(signal.SIGTERM, signal.default_int_handler)
     atexit.register(clean_up)
 
 
-def show_logs():
+def show_logs() -> None:
     """The ends of those that were written last, on standard error."""
     written = [path for path in LOGS if path.is_file() and path.stat().st_size > 0]
     for path in sorted(written, key=lambda path: path.stat().st_mtime)[-LOGS_SHOWN:]:
         print(f"--- {path}", *path.read_text(errors="replace").splitlines()[-LINES_SHOWN:], sep="\n", file=sys.stderr)
 
 
-class Result(subprocess.CompletedProcess):
+class Result(subprocess.CompletedProcess[str]):
     def text(self) -> str:
         return (self.stdout or "") + (self.stderr or "")
 
-    def json(self):
+    def json(self) -> Any:
         return json.loads(self.stdout)
 
 
-def run(*words, code=0, env=None, timeout=COMMAND_S, **options) -> Result:
+def run(*words: Any, code: int | None = 0, env: Settings = None, timeout: float | None = COMMAND_S,
+        **options: Any) -> Result:
     """Runs a command to its end, which must have that exit status (None: any). `options` are subprocess.run's."""
-    streams = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-    stdin = {} if "input" in options else {"stdin": subprocess.DEVNULL}
+    streams: dict[str, Any] = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    stdin: dict[str, Any] = {} if "input" in options else {"stdin": subprocess.DEVNULL}
     done = subprocess.run([str(word) for word in words], env=environment(env), encoding="utf-8",
                           timeout=scaled(timeout), check=False, **streams | stdin | options)
     result = Result(done.args, done.returncode, done.stdout, done.stderr)
@@ -60,34 +63,35 @@ def run(*words, code=0, env=None, timeout=COMMAND_S, **options) -> Result:
     return result
 
 
-class Process(subprocess.Popen):
+class Process(subprocess.Popen[str]):
     """Runs beside the test until its context or this program ends, which kills it. Its output is added to the file
     `log`, by default a temporary one. `options` are Popen's."""
 
-    def __init__(self, *words, log=None, env=None, **options):
+    def __init__(self, *words: Any, log: Any = None, env: Settings = None, **options: Any) -> None:
         self.words = [str(word) for word in words]
         self.temporary = None if log else tempfile.NamedTemporaryFile(prefix=f"{os.path.basename(self.words[0])}-")
         self.log = pathlib.Path(self.temporary.name if self.temporary else log)
         with open(self.log, "a") as out:
-            super().__init__(self.words, env=environment(env), text=True,
-                             **{"stdin": subprocess.DEVNULL, "stdout": out, "stderr": out} | options)
+            streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": out, "stderr": out}
+            super().__init__(self.words, env=environment(env), text=True, **streams | options)
         LOGS.add(self.log)
         at_exit(self.close)
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: Any) -> None:
         self.close()
 
-    def close(self):
+    def close(self) -> None:
         atexit.unregister(self.close)
         self.stop(signal.SIGKILL)
-        for file in filter(None, (self.stdin, self.stdout, self.stderr, self.temporary)):
-            with contextlib.suppress(BrokenPipeError):
-                file.close()
+        for file in (self.stdin, self.stdout, self.stderr, self.temporary):
+            if file:
+                with contextlib.suppress(BrokenPipeError):
+                    file.close()
 
-    def wait(self, timeout=None):
+    def wait(self, timeout: float | None = None) -> int:
         return super().wait(scaled(timeout))
 
-    def stop(self, how=signal.SIGTERM, seconds=STOP_S) -> int:
+    def stop(self, how: int = signal.SIGTERM, seconds: float = STOP_S) -> int:
         """Its exit status; that of a kill if it has not ended in time."""
         self.send_signal(how)
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -101,15 +105,18 @@ class Process(subprocess.Popen):
     def report(self) -> str:
         return f"{' '.join(self.words)}\nended with {self.poll()}:\n{self.text()[-3000:]}"
 
-    def check_alive(self):
+    def check_alive(self) -> None:
         assert self.poll() is None, self.report()
 
-    def until(self, what, condition, *args, **options):
+    def until(self, what: str, condition: Callable[[], Any], *args: Any, **options: Any) -> Any:
         """As waiting.until, but fails as soon as this process has ended."""
-        return until(what, lambda: self.check_alive() or condition(), *args, **options)
+        def holds() -> Any:
+            self.check_alive()
+            return condition()
+        return until(what, holds, *args, **options)
 
-    def says(self, pattern, seconds=120) -> re.Match:
-        def found():
+    def says(self, pattern: str, seconds: float = 120) -> Any:
+        def found() -> re.Match[str] | None:
             ended = self.poll() is not None
             match = re.search(pattern, self.text())
             assert match or not ended, self.report()
@@ -117,19 +124,19 @@ class Process(subprocess.Popen):
         return until(f"{self.words[1:3]} says {pattern}", found, seconds)
 
 
-def stat(pid):
+def stat(pid: int) -> list[str]:
     """The fields of /proc/PID/stat after the name, of which 19 is the start time; none if it is gone."""
     with contextlib.suppress(FileNotFoundError, ProcessLookupError):
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return []
 
 
-def cpu_s(pid):
+def cpu_s(pid: int) -> float:
     """Of all its threads, also those that have ended. The clock's number is that of clock_getcpuclockid(3)."""
     return time.clock_gettime(~pid << 3 | 2)
 
 
-def thread_seconds(pid):
+def thread_seconds(pid: int) -> dict[tuple[int, str], float]:
     """The CPU time of each living thread, by its id and name."""
     found = {}
     for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
@@ -139,13 +146,13 @@ def thread_seconds(pid):
     return found
 
 
-def is_alive(pid, start=None):
+def is_alive(pid: int, start: int | None = None) -> bool:
     """With its start time, a later process of the same id does not count. A zombie with threads does."""
     fields = stat(pid)
     return bool(fields) and (fields[0] not in "ZX" or int(fields[17]) > 1) and start in (None, int(fields[19]))
 
 
-def enter_namespaces(inside, *programs):
+def enter_namespaces(inside: bool, *programs: Any) -> None:
     """Runs this program again, with --inside, as process 1 of a network and mounts of its own. All that it starts ends
     with it. The folders `programs` come first in PATH."""
     if not inside:

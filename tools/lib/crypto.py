@@ -1,4 +1,7 @@
 """Keccak, secp256k1 and RLP from their definitions, sharing no code with Tandem. Slow, and not for secret keys."""
+from typing import Any
+
+Point = Any  # (x, y), or None for the point at infinity
 MASK = 2**64 - 1
 P = 2**256 - 2**32 - 977
 N = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141
@@ -6,7 +9,7 @@ G = (0x79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798,
      0x483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8)
 
 
-def keccak_f(lanes):
+def keccak_f(lanes: list[list[int]]) -> None:
     """lanes[x][y]; rotation offsets from the (x, y) walk, iota constants from the LFSR."""
     lfsr = 1
     for _ in range(24):
@@ -30,11 +33,11 @@ def keccak_f(lanes):
             lfsr = (lfsr << 1) ^ (0x171 if lfsr & 0x80 else 0)
 
 
-def rotate(v, n):
+def rotate(v: int, n: int) -> int:
     return ((v << n) | (v >> (64 - n))) & MASK
 
 
-def sponge_256(data, suffix):
+def sponge_256(data: bytes, suffix: int) -> bytes:
     rate = 136
     lanes = [[0] * 5 for _ in range(5)]
     padded = bytearray(data) + bytes([suffix])
@@ -48,11 +51,11 @@ def sponge_256(data, suffix):
     return b"".join(lanes[i][0].to_bytes(8, "little") for i in range(4))
 
 
-def keccak(data):
+def keccak(data: bytes) -> bytes:
     return sponge_256(data, 0x01)
 
 
-def point_add(a, b):
+def point_add(a: Point, b: Point) -> Point:
     if a is None or b is None:
         return a or b
     if a[0] == b[0] and (a[1] + b[1]) % P == 0:
@@ -63,7 +66,7 @@ def point_add(a, b):
     return x, (slope * (a[0] - x) - a[1]) % P
 
 
-def point_mul(k, p):
+def point_mul(k: int, p: Point) -> Point:
     sum_ = None
     while k:
         if k & 1:
@@ -72,7 +75,7 @@ def point_mul(k, p):
     return sum_
 
 
-def sign(key, digest, nonce):
+def sign(key: int, digest: bytes, nonce: int) -> tuple[int, int, int]:
     """(y parity, r, s); the nonce need not be secret for a key that is public."""
     r_point = point_mul(nonce, G)
     r, parity = r_point[0] % N, r_point[1] & 1
@@ -80,13 +83,13 @@ def sign(key, digest, nonce):
     return (parity ^ 1, r, N - s) if s > N // 2 else (parity, r, s)
 
 
-def rlp(v):
+def rlp(v: Any) -> bytes:
     if isinstance(v, int):
         v = v.to_bytes((v.bit_length() + 7) // 8, "big")
     if isinstance(v, list):
         body, base = b"".join(rlp(item) for item in v), 0xc0
     elif len(v) == 1 and v[0] < 0x80:
-        return v
+        return bytes(v)
     else:
         body, base = v, 0x80
     if len(body) < 56:

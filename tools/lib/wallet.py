@@ -1,7 +1,8 @@
 """Transactions signed with keys that are no secret."""
-from tests.lib.crypto import G, N, keccak, point_add, point_mul, rlp
-from tests.lib.paths import CAST
-from tests.lib.process import run
+from typing import Any, Iterable
+
+from tools.lib.crypto import G, N, Point, keccak, point_add, point_mul, rlp
+from tools.lib.rpc import Client
 
 CHAIN_ID = 271828  # of a local network
 DEV_KEYS = (  # of the development accounts
@@ -24,55 +25,52 @@ NONCE = 0x7a6e
 NONCE_POINT, NONCE_INVERSE = point_mul(NONCE, G), pow(NONCE, -1, N)
 
 
-def cast(*words) -> str:
-    return run(CAST, *words).stdout.strip()
-
-
-def point_bytes(point):
-    return point[0].to_bytes(32) + point[1].to_bytes(32)
+def point_bytes(point: Point) -> bytes:
+    return b"".join(coordinate.to_bytes(32) for coordinate in point)
 
 
 class Key:
     """From an int or hex. `nonce` is that of its next transaction in sign_many()."""
 
-    def __init__(self, key, digest=None):
+    def __init__(self, key: int | str, digest: str | None = None) -> None:
         self.key, self.nonce = int(key, 16) if isinstance(key, str) else key, 0
         self.address = "0x" + (digest or keccak(point_bytes(point_mul(self.key, G))).hex())[-40:]
 
-    def signature(self, prefix, fields, digest=None):
+    def signature(self, prefix: int, fields: list[Any], digest: str | None = None) -> list[int]:
         """y parity, r and s."""
         r = NONCE_POINT[0] % N
         s = NONCE_INVERSE * (int(digest or keccak(bytes([prefix]) + rlp(fields)).hex(), 16) + r * self.key) % N
         high = s > N // 2
         return [(NONCE_POINT[1] & 1) ^ high, r, N - s if high else s]
 
-    def signed(self, fields, digest=None, kind=2) -> str:
+    def signed(self, fields: list[Any], digest: str | None = None, kind: int = 2) -> str:
         """A raw transaction with the nine fields that unsigned() makes; of kind 4, authorizations are the tenth."""
         return f"0x{kind:02x}" + rlp([*fields, *self.signature(kind, fields, digest)]).hex()
 
-    def authorization(self, delegate, nonce):
+    def authorization(self, delegate: str, nonce: int) -> list[Any]:
         """EIP-7702, for any chain."""
         fields = [0, bytes.fromhex(delegate[2:]), nonce]
         return [*fields, *self.signature(5, fields)]
 
 
-def unsigned(nonce, to, value, gas=21000, data=b"", chain=CHAIN_ID, tip=1, cap=FEE_CAP):
+def unsigned(nonce: int, to: str | None, value: int, gas: int = 21000, data: bytes = b"", chain: int = CHAIN_ID,
+             tip: int = 1, cap: int = FEE_CAP) -> list[Any]:
     """`to` None creates a contract."""
     return [chain, nonce, tip, cap, gas, bytes.fromhex(to[2:]) if to else b"", value, data, []]
 
 
-def pay(rpc, to, value) -> str:
+def pay(rpc: Client, to: str, value: int) -> str:
     """From the first development account, with the node's nonce and estimate. Returns the hash."""
     key = Key(FIRST_KEY)
     gas = int(rpc("eth_estimateGas", {"from": key.address, "to": to, "value": hex(value)}), 16)
     raw = key.signed(unsigned(rpc.nonce(key.address, "pending"), to, value, 2 * gas, chain=int(rpc("eth_chainId"), 16),
                               tip=10**9, cap=10**11))
-    sent = rpc("eth_sendRawTransaction", raw)
+    sent: str = rpc("eth_sendRawTransaction", raw)
     assert sent == "0x" + keccak(bytes.fromhex(raw[2:])).hex(), sent
     return sent
 
 
-def keys(rpc, first, count):
+def keys(rpc: Client, first: int, count: int) -> list[Key]:
     """Here and below a node's web3_sha3 does the hashing, for speed."""
     points = [point_mul(first, G)]
     while len(points) < count:
@@ -81,7 +79,7 @@ def keys(rpc, first, count):
     return [Key(first + i, digest) for i, digest in enumerate(digests)]
 
 
-def sign_many(rpc, calls, **fees):
+def sign_many(rpc: Client, calls: Iterable[Any], **fees: Any) -> list[str]:
     """A raw transaction for each (key, to, value, gas, data)."""
     fields = []
     for key, *call in calls:

@@ -1,34 +1,35 @@
 """The control port of an L1 on geth: anvil's development methods by POST, and a beacon API for blobs by GET.
-`tandem testnet up --l1 geth` runs this module. Usage: geth_control.py FOLDER GETH_PORT CONTROL_PORT"""
+`tandem testnet up --l1 geth` runs this module. Arguments: FOLDER GETH_PORT CONTROL_PORT"""
 import contextlib
 import signal
 import sys
 import threading
 import time
+from typing import Any
 
-from tests.lib import abi
-from tests.lib.anvil import FINALITY_BLOCKS, TX_GAS_MAX
-from tests.lib.blobs import Beacon
-from tests.lib.endpoint import error, response
-from tests.lib.engine import BUILDER, L1_CHAIN_ID, Engine, mainnet_genesis
-from tests.lib.geth import Geth
-from tests.lib.process import run
-from tests.lib.rpc import Refused
-from tests.lib.waiting import until
-from tests.lib.wallet import DEV_KEYS, Key, unsigned
+from testnet.l1.geth.beacon import Beacon
+from testnet.l1.geth.engine import BUILDER, FINALITY_BLOCKS, L1_CHAIN_ID, TX_GAS_MAX, Engine, mainnet_genesis
+from testnet.l1.geth.geth import Geth
+from tools.lib import abi
+from tools.lib.process import run
+from tools.lib.rpc import Refused
+from tools.lib.server import Request, error, response
+from tools.lib.waiting import until
+from tools.lib.wallet import DEV_KEYS, Key, unsigned
 
+Call = dict[str, Any]  # a transaction, as in JSON-RPC
 BALANCE = 10_000 * abi.ETHER  # of a development account, as on anvil
 CODE_KEY = "0x63"  # geth's database keeps code under "c" and its hash
 # On a short chain the index of logs only costs time, most of all at a stop.
 FLAGS = ("--engine.maxreorgdepth=0", "--history.logs.disable", "--verbosity=2")
 
 
-def creation(code) -> str:
+def creation(code: str) -> str:
     """Initialization code that deploys `code`."""
     return f"0x61{len(code) // 2 - 1:04x}80600a5f395ff3{code[2:]}"
 
 
-def relay(to, original) -> str:
+def relay(to: str, original: str) -> str:
     """Code that passes BUILDER's calls on to `to`. For other callers it runs the code at `original`."""
     return ("0x365f5f37" "5f5f365f"  # copy the calldata, and push the four memory arguments of a call
             f"3373{BUILDER.address[2:]}14603c57"  # if BUILDER calls, go to 0x3c
@@ -38,11 +39,11 @@ def relay(to, original) -> str:
 
 
 class ControlServer(Beacon):
-    def __init__(self, control, port):
+    def __init__(self, control: "Control", port: int) -> None:
         self.control = control
         super().__init__(control.engine.blobs, lambda: control.engine.head_time, port=port)
 
-    def handle(self, request):
+    def handle(self, request: Request) -> None:
         if request.call is None:
             return super().handle(request)
         members = self.control.answer(request.call["method"], request.call["params"])
@@ -53,7 +54,8 @@ class Control(contextlib.ExitStack):
     """Runs a geth with a block every `period` seconds, or at 0 only on request. `history` has the time and the raw
     transactions of each block that a new chain begins with, from the genesis on. `options` are Geth's."""
 
-    def __init__(self, *flags, period=1, lag=FINALITY_BLOCKS, history=None, control_port=0, **options):
+    def __init__(self, *flags: Any, period: float = 1, lag: int = FINALITY_BLOCKS, history: Any = None,
+                 control_port: int = 0, **options: Any) -> None:
         super().__init__()
         self.period, self.is_fed, self.lock, self.ended = period, True, threading.Lock(), threading.Event()
         self.keys = {key.address: key for key in map(Key, DEV_KEYS)}
@@ -65,7 +67,7 @@ class Control(contextlib.ExitStack):
         for timestamp, transactions in blocks:
             engine.add_block(transactions, timestamp)
         engine.await_index()
-        self.methods = {
+        self.methods: dict[str, Any] = {
             "anvil_addBalance": lambda who, wei: engine.add_block([], gifts=[(who, int(wei, 16))]),
             "anvil_dropAllTransactions": lambda: self.geth("debug_clearTxpool"),
             "anvil_getBlobByHash": lambda name: next((blob.data for blob in engine.blobs if blob.hash == name), None),
@@ -88,7 +90,7 @@ class Control(contextlib.ExitStack):
         self.callback(self.ticker.join)
         self.callback(self.ended.set)
 
-    def answer(self, method, params):
+    def answer(self, method: str, params: list[Any]) -> Any:
         """Other methods are geth's to answer."""
         if method.endswith("_setNextBlockBaseFeePerGas"):  # the gateway repeats it, and must not wait for blocks
             self.engine.wanted_fee = int(params[0], 16)
@@ -104,33 +106,33 @@ class Control(contextlib.ExitStack):
 
     # ---- blocks
 
-    def tick(self):
+    def tick(self) -> None:
         while not self.ended.wait(self.period - time.time() % self.period if self.period else 0.1):
             with self.lock:
                 if self.period and self.is_fed:
                     self.engine.mine()
 
-    def mine(self, blocks="0x1", seconds_apart="0x0"):
+    def mine(self, blocks: str = "0x1", seconds_apart: str = "0x0") -> str:
         for _ in range(int(blocks, 16)):
             self.engine.pass_time(int(seconds_apart, 16))
             self.engine.mine()
         return hex(self.engine.head)
 
-    def hurry(self):
+    def hurry(self) -> None:
         """Each block moves the clock, so it adds one only where it helps."""
         if self.is_fed:
             if not self.period or self.geth("txpool_status")["pending"] != "0x0":
                 self.engine.mine()
             self.engine.finalize()
 
-    def set(self, values):
+    def set(self, values: dict[str, Any]) -> None:
         owners = {"period": self, "lag": self.engine, "stall": self.engine, "hold": self.engine}
         for name, value in values.items():
             setattr(owners[name], name, value)
 
     # ---- the process
 
-    def stop(self, kill=False):
+    def stop(self, kill: bool = False) -> None:
         self.is_fed = False
         self.geth.stop(kill)
         # For a moment after its first answers geth does not catch SIGTERM yet, and so saves nothing.
@@ -140,28 +142,28 @@ class Control(contextlib.ExitStack):
             time.sleep(1)
             self.geth.stop()
 
-    def start(self):
+    def start(self) -> None:
         self.geth.start()
         if self.geth.height() == 0:  # with later blocks on its disk, it would wait for peers to finish a snap sync
             self.geth.stop(kill=True)
             self.geth.reset()
             self.geth.start()
 
-    def feed(self):
+    def feed(self) -> int:
         lost, self.is_fed = self.engine.feed(), True
         self.engine.await_index()
         return lost
 
     # ---- accounts
 
-    def set_balance(self, who, wei):
+    def set_balance(self, who: str, wei: str) -> None:
         """To within a gwei."""
         missing = int(wei, 16) - self.geth.balance(who)
         if missing <= -abi.GWEI:
             raise Refused(f"on geth a balance can only be raised, and {who} has more")
         self.engine.add_block([], gifts=[(who, missing)])
 
-    def set_code(self, contract, code):
+    def set_code(self, contract: str, code: str) -> None:
         """Replaces the code in the database of the stopped geth, for all contracts that share it. Its hash stays, and
         so every block remains valid."""
         if self.geth("eth_getCode", contract, "latest") == "0x":
@@ -172,10 +174,10 @@ class Control(contextlib.ExitStack):
         self.start()
         self.feed()
 
-    def set_storage(self, contract, slot, value):
+    def set_storage(self, contract: str, slot: str, value: str) -> None:
         self.run_as(contract, f"0x7f{abi.word(value).hex()}7f{abi.word(slot).hex()}55", {})  # PUSH32, PUSH32, SSTORE
 
-    def run_as(self, contract, code, call) -> str:
+    def run_as(self, contract: str, code: str, call: Call) -> Any:
         """Calls a contract that has this code for one block. Returns the transaction's hash."""
         original = self.geth("eth_getCode", contract, "latest")
         self.set_code(contract, code)
@@ -184,13 +186,13 @@ class Control(contextlib.ExitStack):
         finally:
             self.set_code(contract, original)
 
-    def include(self, call):
+    def include(self, call: Call) -> Any:
         """From BUILDER, in a block of its own. Returns the receipt."""
         raw = self.sign(BUILDER, call | {"gas": hex(TX_GAS_MAX), "nonce": hex(self.geth.nonce(BUILDER.address))})
         self.engine.add_block([raw])
         return self.geth("eth_getBlockReceipts", "latest")[0]
 
-    def sign(self, key, call) -> str:
+    def sign(self, key: Key, call: Call) -> str:
         number = {name: int(text, 16) for name, text in call.items() if name not in ("to", "data")}
         tip = number.get("maxPriorityFeePerGas", abi.GWEI)
         return key.signed(unsigned(
@@ -199,7 +201,7 @@ class Control(contextlib.ExitStack):
             bytes.fromhex(call.get("data", "0x")[2:]), L1_CHAIN_ID, tip,
             number.get("maxFeePerGas") or 2 * self.engine.next_fee() + tip))
 
-    def send(self, call) -> str:
+    def send(self, call: Call) -> Any:
         """From a development account into the pool, or from a contract into a block."""
         sender = call["from"].lower()
         if sender in self.keys:
