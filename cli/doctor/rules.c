@@ -272,16 +272,15 @@ static void check_named_files(struct rules *r)
     }
 }
 
-/* The file that `init` writes has the defaults in it, so only other values count. */
+/* Homes of earlier releases list every default, so only other values count. */
 static void print_unused(const struct node_config *c, FILE *out)
 {
-    static const enum node_option UNUSED[] = {NODE_OPT_PROVER_SELF_VERIFY, NODE_OPT_L1_CONTRACT};
     struct node_config defaults;
     bool any = false;
     node_config_init(&defaults);
-    for (size_t i = 0; i < COUNT(UNUSED); i++) {
-        const struct node_option_info *info = node_option_info(UNUSED[i]);
-        if (node_config_same(c, &defaults, UNUSED[i]))
+    for (enum node_option i = 0; i < NODE_OPTIONS_COUNT; i++) {
+        const struct node_option_info *info = node_option_info(i);
+        if (!node_option_is_obsolete(i) || node_config_same(c, &defaults, i))
             continue;
         fprintf(out, "%s%s.%s", any ? ", " : "no effect in this version: ", info->section,
                 info->key);

@@ -143,7 +143,7 @@ static int plan_config(struct node_init *n)
     if (exists && !n->any_chosen)
         return NODE_EXIT_OK;
     n->config_text = exists ? (char *)td_file_read(cli->file, NODE_TOML_BYTES_MAX, &len)
-                            : node_settings_template();
+                            : node_settings_template(n->chosen);
     if (n->config_text == NULL)
         return NODE_INIT_FAIL(n, NODE_EXIT_IO, "%s: %s", cli->file, strerror(errno));
     char *before = strdup(n->config_text);

@@ -9,6 +9,15 @@
 #include "base/host/escape.h"
 #include "base/host/quantity.h"
 
+/* The options that most operators change, which every new home therefore lists. */
+static const bool USUAL[NODE_OPTIONS_COUNT] = {
+    [NODE_OPT_NODE_NAME] = true,   [NODE_OPT_NODE_ROLE] = true,
+    [NODE_OPT_P2P_LISTEN] = true,  [NODE_OPT_P2P_EXTERNAL_ADDRESS] = true,
+    [NODE_OPT_P2P_PEERS] = true,   [NODE_OPT_RPC_HTTP] = true,
+    [NODE_OPT_OPS_LISTEN] = true,  [NODE_OPT_STORAGE_PRUNE] = true,
+    [NODE_OPT_PROVER_MODE] = true, [NODE_OPT_L1_ENDPOINTS] = true,
+};
+
 struct edit {
     char **text;
     const struct node_config *wanted;
@@ -33,20 +42,6 @@ static char *buffer_close(struct buffer *b)
 {
     TD_ASSERT(fclose(b->stream) == 0);
     return b->text;
-}
-
-char *node_settings_template(void)
-{
-    struct buffer b;
-    struct node_config defaults;
-    node_config_init(&defaults);
-    fputs("# Options of this node; what all nodes must have equal is in genesis.json.\n"
-          "# `tandem config check` reads this file, `tandem config show --origin` says what wins.\n"
-          "\n",
-          buffer_open(&b));
-    node_config_print_commented(&defaults, b.stream);
-    node_config_reset(&defaults);
-    return buffer_close(&b);
 }
 
 static void put_piece(void *out, const char *bytes, size_t len)
@@ -76,6 +71,31 @@ static void print_value(FILE *out, const struct node_config *c, enum node_option
         }
     }
     fputs(o->list ? "]" : "", out);
+}
+
+char *node_settings_template(const bool chosen[NODE_OPTIONS_COUNT])
+{
+    struct buffer b;
+    struct node_config defaults;
+    const char *section = "";
+    node_config_init(&defaults);
+    fputs("# Options of this node; what all nodes must have equal is in genesis.json.\n"
+          "# `tandem config defaults` lists all options, and `tandem config check` checks this "
+          "file.\n",
+          buffer_open(&b));
+    for (enum node_option option = 0; option < NODE_OPTIONS_COUNT; option++) {
+        const struct node_option_info *o = node_option_info(option);
+        if (!USUAL[option] && !chosen[option])
+            continue;
+        if (strcmp(section, o->section) != 0)
+            fprintf(b.stream, "\n[%s]\n", o->section);
+        section = o->section;
+        fprintf(b.stream, "%s = ", o->key);
+        print_value(b.stream, &defaults, option);
+        fprintf(b.stream, " # %s\n", o->summary);
+    }
+    node_config_reset(&defaults);
+    return buffer_close(&b);
 }
 
 static bool parse(struct node_config *c, const char *text)

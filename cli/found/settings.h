@@ -3,8 +3,9 @@
 
 #include "home/options.h"
 
-/* The file of a new home: every default under a comment.  NUL-terminated; the caller frees it. */
-char *node_settings_template(void);
+/* Returns the file of a new home: the chosen options and the ten usual ones, each with its default
+ * and its meaning.  The text ends with NUL, and the caller frees it. */
+char *node_settings_template(const bool chosen[NODE_OPTIONS_COUNT]);
 
 /* Make *text, a malloc'ed configuration file that parses, set `option` as `wanted` has it.  Each
  * edit is parsed back and kept only if it changes that option and no other.  False, and *text is

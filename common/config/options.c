@@ -302,3 +302,8 @@ const struct node_option_info *node_option_info(enum node_option option)
     TD_ASSERT(option < NODE_OPTIONS_COUNT);
     return &OPTIONS[option];
 }
+
+bool node_option_is_obsolete(enum node_option option)
+{
+    return option == NODE_OPT_PROVER_SELF_VERIFY || option == NODE_OPT_L1_CONTRACT;
+}

@@ -216,6 +216,9 @@ struct node_config_error {
 
 const struct node_option_info *node_option_info(enum node_option option);
 
+/* Whether the option has no effect, and is accepted only because earlier releases had it. */
+bool node_option_is_obsolete(enum node_option option);
+
 /* All defaults.  Aborts when there is no memory for them. */
 void node_config_init(struct node_config *c);
 void node_config_reset(struct node_config *c);
@@ -254,5 +257,5 @@ const struct node_option_item *node_config_item(const struct node_config *c,
 void node_config_print(const struct node_config *c, FILE *out, bool origins);
 
 /* The same without origins, each option under two comments: its meaning, and what it expects.
- * packaging/reference.py reads them. */
+ * Obsolete options are left out.  packaging/reference.py reads the comments. */
 void node_config_print_commented(const struct node_config *c, FILE *out);

@@ -153,6 +153,7 @@ class Home(Operator):
                 config = re.sub(rf"(?m)^#? ?{name} = .*", f"{name} = {value}", config, count=1)
             self.write("v/tandem.toml", config)
             return self.refusal(78)
+        self.write("v/tandem.toml", self.type("tandem config show --home v"))  # so that every option has a line
         self.set(refused({"role": '"follower"', "remote": f'"{"ab" * 32}@{ports.free_address()}"'}), "node.role")
         self.type("tandem init --signer.remote= --home v")
         self.set(refused({"archive": "true", "prune": 100000}), "storage.prune")

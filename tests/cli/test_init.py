@@ -4,6 +4,7 @@ amounts that other commands take.  Usage: test_init.py TANDEM"""
 import pathlib
 import shutil
 import sys
+import tomllib
 
 from tests.lib.cli import ALICE, BOB, INPUTS, MISTYPED, NEW, Case
 from tests.lib.counted import run_counted
@@ -43,6 +44,28 @@ class Init(Case):
         files = {p: p.read_bytes() for p in (self.folder / "v").rglob("*") if p.is_file()}
         self.assertEqual(self.register("v"), made, "the owner too stays")
         self.assertEqual({p: p.read_bytes() for p in files}, files)
+
+    def test_a_new_home_lists_the_chosen_options_and_the_usual_ten(self):
+        def listed(home):
+            text = (self.folder / home / "tandem.toml").read_text()
+            self.assertLessEqual(len(text.splitlines()), 40)
+            self.assertEqual([line for line in text.splitlines() if " = " in line and " # " not in line], [])
+            return {f"{section}.{key}" for section, table in tomllib.loads(text).items() for key in table}
+        usual = {"node.name", "node.role", "p2p.listen", "p2p.external_address", "p2p.peers", "rpc.http", "ops.listen",
+                 "storage.prune", "prover.mode", "l1.endpoints", "rpc.tx_fee_cap_gwei"}
+        self.assertExit(0, "init", "--home", "plain")
+        self.assertEqual(listed("plain"), usual)
+        self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
+        self.register("v", "--address", "node.example:4000", "--l1", "http://127.0.0.1:1", "--log.level=info")
+        self.assertEqual(listed("v") - usual, {"l1.keystore", "signer.password_file", "upgrade.version", "log.level"})
+        self.assertExit(0, "init", "--home", "plain", "--mempool.max_txs=7", "--rpc.max_conns=8", "--storage.prune=90000")
+        self.assertEqual([self.options("plain")[name] for name in ("mempool.max_txs", "rpc.max_conns", "storage.prune")],
+                         ["7", "8", "90000"])
+
+    def test_defaults_have_every_option_that_has_an_effect(self):
+        defaults = tomllib.loads(self.assertExit(0, "config", "defaults").stdout)
+        listed = {f"{section}.{key}" for section, table in defaults.items() for key in table}
+        self.assertEqual(set(self.options("none")) - listed, {"prover.self_verify", "l1.contract"})
 
     def test_mistakes_make_nothing(self):
         self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)

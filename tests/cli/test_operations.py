@@ -22,7 +22,8 @@ COMMAND = re.compile(r"(?:^ *(?:\$ )?|`|tandem )(?:build/)?(?<!-u )tandem ([a-z]
 FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
 # Words that follow "tandem" in a sentence or a key's seed.
 NO_COMMANDS = {"development", "software", "load", "needs"}
-GENESIS_FIELDS = {"l1.deployer", "l1.factory"}
+GENESIS_FIELDS = {"l1.contract", "l1.deployer", "l1.factory"}
+HIDDEN = {"testnet": {"filler", "gateway"}}
 GETH_OPTIONS = {"rpc.txfeecap"}
 
 
@@ -62,7 +63,7 @@ def subcommands(command):
     """None if it has none."""
     usage = tandem(command, "--help").stdout
     has_words = re.match(rf"usage: tandem {command} ([a-z]|COMMAND)", usage)
-    return set(re.findall(r"[a-z][a-z0-9-]*", usage)) if has_words else None
+    return set(re.findall(r"[a-z][a-z0-9-]*", usage)) | HIDDEN.get(command, set()) if has_words else None
 
 
 class Operations(Case):
