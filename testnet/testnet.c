@@ -11,7 +11,7 @@
 static const struct command {
     const char *name;
     int (*run)(FILE *out, FILE *err, int argc, char **argv);
-    const char *summary;
+    const char *summary; /* NULL: only `up` runs it, so the help leaves it out */
 } COMMANDS[] = {
     {"up", testnet_up, "start a network, or the one of the folder again; Ctrl-C stops it"},
     {"down", testnet_down, "stop it from another terminal"},
@@ -22,8 +22,8 @@ static const struct command {
     {"fault", testnet_fault, "kill, pause, partition, delay, …; clear and list them"},
     {"run", testnet_run, "a scenario of faults and what must come of it"},
     {"report", testnet_report, "compare all nodes' chains, and the blocks' rhythm"},
-    {"gateway", testnet_gateway, "nodes' way to L1, with its limits and faults; `up` starts it"},
-    {"filler", testnet_filler, "equip the chains, and fill fast transfers; `up` starts it"},
+    {"gateway", testnet_gateway, NULL},
+    {"filler", testnet_filler, NULL},
 };
 
 static const struct command SIM_COMMANDS[] = {
@@ -74,7 +74,8 @@ static void print_help(FILE *to)
 {
     fputs("usage: tandem testnet COMMAND [OPTION]…\n\n", to);
     for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++)
-        fprintf(to, "  %-7s %s\n", COMMANDS[i].name, COMMANDS[i].summary);
+        if (COMMANDS[i].summary != NULL)
+            fprintf(to, "  %-7s %s\n", COMMANDS[i].name, COMMANDS[i].summary);
     fputs("\nThe network lives in --dir DIR, $TANDEM_TESTNET or ./.testnet.  `tandem testnet "
           "COMMAND --help` says more.\n",
           to);

@@ -30,9 +30,8 @@ static bool is_running(const struct testnet *t)
 
 /* ---- for people */
 
-static void print_processes(FILE *out, const struct testnet *t)
+static void print_headline(FILE *out, const struct testnet *t)
 {
-    char url[TESTNET_URL_BYTES];
     fprintf(out, "✓ %" PRIu32 " validators", t->validators);
     if (t->followers > 0)
         fprintf(out, ", %" PRIu32 " followers", t->followers);
@@ -41,7 +40,22 @@ static void print_processes(FILE *out, const struct testnet *t)
                 t->mock     ? "! mock prover"
                 : t->proves ? "✓ prover"
                             : "– prover off");
-    fprintf(out, "\n  node  rpc                     p2p     ops     role\n");
+    fputc('\n', out);
+}
+
+static void print_slow_finality(FILE *out, const struct testnet *t)
+{
+    if (t->has_l1 && testnet_profile(t->l1_profile)->checkpoints)
+        fprintf(out,
+                "L1 finalizes a block after 13 to 19 minutes; skip that: tandem testnet fault l1 "
+                "mine 96 --dir %s\n",
+                t->dir);
+}
+
+static void print_processes(FILE *out, const struct testnet *t)
+{
+    char url[TESTNET_URL_BYTES];
+    fprintf(out, "  node  rpc                     p2p     ops     role\n");
     for (uint32_t i = 0; i < testnet_count(t); i++)
         fprintf(out, "  n%-4" PRIu32 " http://127.0.0.1:%-6u  %-6u  %-6u  %s\n", i,
                 (unsigned)testnet_http_port(t, i), (unsigned)testnet_p2p_port(t, i),
@@ -58,11 +72,6 @@ static void print_processes(FILE *out, const struct testnet *t)
     if (t->has_l1 && t->l1_profile != TESTNET_PROFILE_DEV)
         fprintf(out, "  L1    http://127.0.0.1:%-21u as n0 sees it, with the profile %s\n",
                 (unsigned)testnet_gateway_port(t, 0), testnet_profile(t->l1_profile)->name);
-    if (t->has_l1 && testnet_profile(t->l1_profile)->checkpoints)
-        fprintf(out,
-                "L1 finalizes a block after 13 to 19 minutes; skip that: tandem testnet fault l1 "
-                "mine 96 --dir %s\n",
-                t->dir);
 }
 
 static void print_accounts(FILE *out, const struct testnet *t)
@@ -81,7 +90,9 @@ static void print_accounts(FILE *out, const struct testnet *t)
 
 void testnet_status_print(FILE *out, const struct testnet *t)
 {
+    print_headline(out, t);
     print_processes(out, t);
+    print_slow_finality(out, t);
     if (t->upgrades)
         fprintf(out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
@@ -107,6 +118,39 @@ void testnet_status_print(FILE *out, const struct testnet *t)
             "Chain id %" PRIu64 "   Dashboard http://127.0.0.1:%u   Try: cast block-number -r "
             "http://127.0.0.1:%u\n",
             t->chain_id, (unsigned)testnet_ops_port(t, 0), (unsigned)testnet_http_port(t, 0));
+    fflush(out);
+}
+
+void testnet_status_print_brief(FILE *out, const struct testnet *t, const char *dir)
+{
+    const unsigned rpc = testnet_http_port(t, 0), ops = testnet_ops_port(t, 0);
+    char url[TESTNET_URL_BYTES];
+    struct testnet second;
+    struct td_secp *secp = td_secp_new();
+    TD_ASSERT(secp != NULL);
+    const struct testnet_account_text account = testnet_dev_account_text(secp, 0);
+    td_secp_free(secp);
+    print_headline(out, t);
+    fprintf(out, "  RPC        http" LOCAL "  chain id %" PRIu64 "\n", rpc, t->chain_id);
+    if (t->two_chains && testnet_chains_load(&second, t) == TD_OK)
+        fprintf(out, "  Chain 2    http" LOCAL "  chain id %" PRIu64 "\n",
+                (unsigned)testnet_http_port(&second, 0), t->chain_id + 1u);
+    testnet_l1_url(url, t);
+    if (t->has_l1)
+        fprintf(out, "  L1         %s  chain id %" PRIu64 "\n", url, t->l1_chain_id);
+    fprintf(out, "  Dashboard  http" LOCAL "\n  Portal     http" LOCAL "/portal\n", ops, ops);
+    fprintf(out, "  Account    %s  funded; key is public\n  Key        %s\n", account.address,
+            account.key);
+    if (t->has_l1)
+        testnet_backing_warn(out, t);
+    print_slow_finality(out, t);
+    if (t->mock)
+        fputs("! " NODE_MOCK_PROOFS_TEXT "\n", out);
+    fprintf(out, "Next: open the dashboard, or try `cast block-number -r http" LOCAL "`\n", rpc);
+    fputs("All nodes, contracts and accounts: tandem testnet status", out);
+    if (dir != NULL)
+        fprintf(out, " --dir %s", dir);
+    fputc('\n', out);
     fflush(out);
 }
 
@@ -217,8 +261,8 @@ int testnet_status(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_spec spec = {
         .command = "testnet status",
         .usage = "usage: tandem testnet status [--dir DIR] [--json]\n\n"
-                 "Addresses, contracts, accounts and prover, as `up` printed them.  Exit 1 when no "
-                 "node runs.",
+                 "All nodes, contracts, delays and accounts of the network.  Exit 1 when no node "
+                 "runs.",
         .flags = flags,
         .flag_count = 1};
     struct node_cli cli;

@@ -7,6 +7,7 @@
  *    kernel's signal to children whose parent died.  Not with --detach.
  * 2. A node that dies is said with the end of its log; the others go on.
  * 3. With --json, standard output gets one object once the network can be used, and nothing else.
+ * 4. A terminal gets a summary of the network.  A pipe gets all of it, since scripts read that.
  */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
@@ -158,7 +159,9 @@ static int start(struct up *u, struct testnet_live *live)
         code = start_services(u);
     if (code != NODE_EXIT_OK || u->stop)
         return code;
-    if (!u->cli.json) {
+    if (u->brief) {
+        testnet_status_print_brief(u->out, &u->net, u->dir);
+    } else if (!u->cli.json) {
         fprintf(u->out, "✓ ports free (base %" PRIu32 ")  ", u->net.base_port);
         testnet_status_print(u->out, &u->net);
     }
@@ -277,7 +280,6 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --chains 2           a second chain behind the same bridge, and a relayer; for it:\n"
             "                       --second-n, --second-profile, --second-data, "
             "--second-ordering\n"
-            "  --behind DIR         be the second chain of the network in DIR; --chains passes it\n"
             "  --filler on|off      of fast transfers, when the network is made; on unless it is\n"
             "                       large, or has --no-wait, --faults or an --l1-profile\n"
             "  --follower K         and K nodes that do not sign\n"
@@ -317,6 +319,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "stops it\n"
             "  --json               when the network can be used, print what `testnet status "
             "--json` does\n"
+            "  -v                   on a terminal, print all that `testnet status` does\n"
             "  --no-wait            longer batches; with --detach, return at the first blocks\n"
             "  --faults             links pass through a proxy, and nodes take faults: `tandem "
             "testnet fault`\n"
@@ -330,6 +333,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
     u->chains.restarts = u->restart;
     u->out = u->cli.json ? err : out;
     u->terminal = u->cli.color && !u->cli.json;
+    u->brief = isatty(fileno(out)) == 1 && !u->cli.json && !u->cli.verbose;
     if (code == NODE_EXIT_OK && !u->cli.help)
         code = run(u, out);
     if (u->signals >= 0)

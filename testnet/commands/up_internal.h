@@ -4,7 +4,7 @@
  *     up_options.c   what is wanted, and whether the folder's network is that
  *     up_children.c  signals, and the processes that have ended
  *     up_wait.c      until the network can be used
- *     up_live.c      the line that a network in the foreground shows
+ *     up_live.c      the lines that show progress
  *
  * Functions that return int return an exit code, whose reason is on `err`. */
 #pragma once
@@ -36,7 +36,8 @@ struct up {
     struct testnet_restarts restarts;
     bool deploy_failed;
     uint32_t living;
-    bool terminal;
+    bool terminal; /* lines can be drawn over */
+    bool brief;    /* a person reads `out`, and has not asked for details */
 };
 
 /* ---- up_options.c */
@@ -66,5 +67,9 @@ int up_wait_features(struct up *u);
 
 /* ---- up_live.c */
 
+/* Shows what a start waits for.  On a terminal the line replaces the previous one, and
+ * up_progress_clear must remove it before anything else is printed. */
+void up_progress(struct up *u, const char *text);
+void up_progress_clear(struct up *u);
 /* Shows heights and settlement until u->stop is set, or all nodes have ended. */
 int up_run_live(struct up *u, struct testnet_live *l);

@@ -1,4 +1,4 @@
-/* The line that `tandem testnet up` shows in the foreground. */
+/* The lines in which `tandem testnet up` shows its start, and then the running network. */
 #define _POSIX_C_SOURCE 200809L
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -26,6 +26,24 @@ static void put_cut(FILE *out, const char *text)
         if (column < width)
             fputc(*text, out);
     }
+}
+
+void up_progress(struct up *u, const char *text)
+{
+    up_progress_clear(u);
+    if (u->terminal)
+        put_cut(u->out, text);
+    else
+        fprintf(u->out, "%s\n", text);
+    fflush(u->out);
+}
+
+void up_progress_clear(struct up *u)
+{
+    if (!u->terminal)
+        return;
+    fputs("\r\033[J", u->out);
+    fflush(u->out);
 }
 
 static void show_live(struct up *u, struct testnet_live *l, uint32_t turn)

@@ -1,6 +1,9 @@
 /* What `tandem testnet up` waits for: blocks, contracts, the protocol version, and transfers. */
+#define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
+#include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "common/exit_codes.h"
 #include "testnet/commands/up_internal.h"
 #include "testnet/network/process.h"
@@ -29,27 +32,32 @@ int up_wait_blocks(struct up *u, struct testnet_live *l)
     uint64_t begin = td_clock_mono_ns(&l->clock), told = begin, before = UINT64_MAX;
     const uint32_t all = testnet_count(&u->net), slowdown = testnet_slowdown(&u->net);
     const uint32_t patience_ms = FIRST_BLOCK_MS * slowdown;
-    while (!u->stop && u->living == all) {
+    char text[80];
+    bool late = false;
+    while (!u->stop && u->living == all && !late) {
         up_wait_signals(u, WAIT_STEP_MS * (int)slowdown);
         testnet_live_look(l);
         if (l->faults == 0 && before == UINT64_MAX)
             before = u->existing ? l->final : 0;
         if (before != UINT64_MAX && all_above(l, before))
-            return NODE_EXIT_OK;
+            break;
         uint64_t now = td_clock_mono_ns(&l->clock);
-        if (now - begin > patience_ms * UINT64_C(1000000))
-            return node_cli_fail(&u->cli, u->err, NODE_EXIT_UNAVAILABLE,
-                                 "no block on every node after %u s; %" PRIu32 " of %" PRIu32
-                                 " nodes answer\nTheir logs: %s/nK/log",
-                                 patience_ms / 1000u, all - l->faults, all, u->net.dir);
+        late = now - begin > patience_ms * UINT64_C(1000000);
         if (now - told >= PROGRESS_NS) {
             told = now;
-            fprintf(u->out, "… %" PRIu32 " of %" PRIu32 " nodes answer, height %" PRIu64 "\n",
-                    all - l->faults, all, l->final);
-            fflush(u->out);
+            snprintf(text, sizeof text,
+                     "… %" PRIu32 " of %" PRIu32 " nodes answer, height %" PRIu64, all - l->faults,
+                     all, l->final);
+            up_progress(u, text);
         }
     }
-    return u->stop ? NODE_EXIT_OK : NODE_EXIT_UNAVAILABLE;
+    up_progress_clear(u);
+    if (late)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_UNAVAILABLE,
+                             "no block on every node after %u s; %" PRIu32 " of %" PRIu32
+                             " nodes answer\nTheir logs: %s/nK/log",
+                             patience_ms / 1000u, all - l->faults, all, u->net.dir);
+    return u->stop || u->living == all ? NODE_EXIT_OK : NODE_EXIT_UNAVAILABLE;
 }
 
 /* Whether L1 takes requests for the chain.  Its deployment then still waits for L1's finality. */
@@ -63,6 +71,19 @@ static bool is_started(const struct testnet *t)
     return testnet_rpc_view(url, &contracts.chain, abi_chain_epochs(&epochs)) && epochs > 0;
 }
 
+static void show_deployment(struct up *u, const char *log)
+{
+    char *text = NULL;
+    size_t len;
+    FILE *f = open_memstream(&text, &len);
+    TD_ASSERT(f != NULL);
+    fputs("… contracts: ", f);
+    testnet_last_line(f, log);
+    TD_ASSERT(fclose(f) == 0); /* memory only */
+    up_progress(u, text);
+    free(text);
+}
+
 /* A chain of release 0.1 has a bridge only when its upgrade has ended. */
 int up_wait_deployment(struct up *u, const struct testnet *t)
 {
@@ -72,10 +93,13 @@ int up_wait_deployment(struct up *u, const struct testnet *t)
     testnet_service_log(log, t, TESTNET_DEPLOY);
     for (uint64_t told = begin; !u->stop && testnet_alive(&t->services[TESTNET_DEPLOY]);) {
         const uint64_t now = td_clock_mono_ns(&clock);
-        if (u->service_reaped[TESTNET_L1])
+        if (u->service_reaped[TESTNET_L1]) {
+            up_progress_clear(u);
             return node_cli_fail(&u->cli, u->err, NODE_EXIT_UNAVAILABLE,
                                  "L1 ended before the contracts were there");
+        }
         if (now - begin > CONTRACTS_MS * UINT64_C(1000000)) {
+            up_progress_clear(u);
             node_cli_warn(&u->cli, u->err, "the contracts are not on L1 yet; progress is in %s",
                           log);
             break;
@@ -84,13 +108,11 @@ int up_wait_deployment(struct up *u, const struct testnet *t)
             told = now;
             if (!t->upgrades && !t->hurries && is_started(t))
                 break;
-            fputs("… contracts: ", u->out);
-            testnet_last_line(u->out, log);
-            fputc('\n', u->out);
-            fflush(u->out);
+            show_deployment(u, log);
         }
         up_wait_signals(u, WAIT_STEP_MS);
     }
+    up_progress_clear(u);
     up_wait_signals(u, 0);
     /* A network that has run before may well have its contracts. */
     return u->deploy_failed && !u->existing
@@ -159,9 +181,10 @@ static void wait_transfers(struct up *u)
 {
     if (!u->net.mock || !u->net.has_l1 || testnet_profile(u->net.l1_profile)->checkpoints)
         return;
-    fputs("… transfers between the chains open when each has a settled batch\n", u->out);
-    fflush(u->out);
-    if (!wait_until(u, testnet_chains_connected, &u->net, TRANSFERS_STEP_MS))
+    up_progress(u, "… transfers between the chains open when each has a settled batch");
+    const bool connected = wait_until(u, testnet_chains_connected, &u->net, TRANSFERS_STEP_MS);
+    up_progress_clear(u);
+    if (!connected)
         node_cli_warn(&u->cli, u->err,
                       "transfers between the chains are not open yet; see %s/l1/relay.log",
                       u->net.dir);

@@ -128,6 +128,26 @@ static void print_contract(FILE *out, const char *name, const struct td_addr *ad
     fprintf(out, "  %-11s %s\n", name, text);
 }
 
+static bool is_backed(const struct testnet *t)
+{
+    return testnet_is_second(t) || testnet_owns_l1(t) || t->backs || is_paid(t);
+}
+
+static void print_missing(FILE *out, const struct testnet *t)
+{
+    char amount[NODE_AMOUNT_TEXT_BYTES];
+    fprintf(out,
+            "  backing     %s is missing, so no ether can enter or leave: tandem l1 upgrade --back "
+            "--home %s/n0 --sender %s/l1/deployer\n",
+            node_amount_print(amount, &t->backing), t->dir, t->dir);
+}
+
+void testnet_backing_warn(FILE *out, const struct testnet *t)
+{
+    if (!is_backed(t))
+        print_missing(out, t);
+}
+
 void testnet_backing_print(FILE *out, const struct testnet *t)
 {
     char amount[NODE_AMOUNT_TEXT_BYTES];
@@ -142,15 +162,11 @@ void testnet_backing_print(FILE *out, const struct testnet *t)
         print_contract(out, "test token", &at.test_token);
     }
     node_amount_print(amount, &t->backing);
-    if (testnet_is_second(t) || testnet_owns_l1(t) || t->backs || is_paid(t))
+    if (is_backed(t))
         fprintf(out, "  backing     %s%s\n", amount,
                 testnet_is_second(t) ? "" : ", paid into the bridge by the deployer");
     else
-        fprintf(
-            out,
-            "  backing     %s is missing, so no ether can enter or leave: tandem l1 upgrade --back "
-            "--home %s/n0 --sender %s/l1/deployer\n",
-            amount, t->dir, t->dir);
+        print_missing(out, t);
     fputs("  council     12 published keys: keccak(\"tandem development council\" | byte 0 to 11)\n"
           "Development delays:\n",
           out);

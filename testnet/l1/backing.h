@@ -12,3 +12,5 @@ bool testnet_backing_give(const struct testnet *t, const char *key_file);
 
 /* Contracts, backing, council and delays, for people. */
 void testnet_backing_print(FILE *out, const struct testnet *t);
+/* Prints only the line about the backing, and only if that is missing. */
+void testnet_backing_warn(FILE *out, const struct testnet *t);

@@ -8,6 +8,7 @@ from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.endpoint import Endpoint
 from tests.lib.paths import ROOT
 from tests.lib.shell import PATIENCE_S, follows
+from tests.lib.terminal import run_on_terminal
 from tools.lib import ports
 from tools.lib.abi import ETHER
 from tools.lib.rpc import Client
@@ -50,6 +51,12 @@ class Testnet(OnL1):
         self.obey(screen, "tandem testnet fault")
         gateway = Client(re.search(r"(http\S+) +as n0 sees it", screen)[1])
         until("it is final", lambda: int(gateway("eth_getBlockByNumber", "finalized", False)["number"], 16) >= newest)
+
+    @follows("All nodes, contracts and accounts")
+    def test_the_summary_on_a_terminal(self):
+        summary = run_on_terminal(self.net.tandem, "testnet", "up", "--dir", self.net.dir, *self.flags.split())
+        self.said.append(summary)
+        self.assertIn("Contracts on L1", self.obey(summary, "tandem testnet status"))
 
     @follows("holds a network on another L1")
     def test_between_anvil_and_geth(self):

@@ -26,12 +26,15 @@ CASES = [
     ("tandem validator info ", set(), {"join"}),
     ("tandem prover ", {"work", "fleet"}, {"serve"}),
     ("tandem prover fleet ", {"status", "serve"}, {"work"}),
+    ("tandem testnet ", {"up", "run"}, {"gateway", "filler"}),
+    ("tandem testnet up --", {"--chains", "--l1.quorum"}, {"--behind", "--l1.contract", "--prover.self_verify"}),
     ("tandem testnet fault ", {"kill", "pause", "partition"}, {"up"}),
     ("tandem testnet fault kill n1 --", {"--at-failpoint"}, {"--faults"}),
     ("tandem start --home h --rpc.h", {"--rpc.http"}, {"--rpc.ws"}),
     ("tandem db check --", {"--database", "--log-level"}, {"--validator"}),
     ("tandem guest run --", {"--elf", "--help"}, {"--home"}),
 ]
+HIDDEN_FLAGS = {"--behind"}  # only Tandem itself passes them
 BASH = """source "$0"; read -ra COMP_WORDS <<<"$1"; [[ $1 == *" " ]] && COMP_WORDS+=("")
 COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tandem; printf '%s\\n' "${COMPREPLY[@]}" """
 # The completion system's own functions work only inside the line editor.
@@ -73,9 +76,9 @@ class Completions(unittest.TestCase):
                     for flag in re.findall(r'\.name = "(--?[a-z][a-z0-9-]*)"', source.read_text())}
         offered = {flag for command in self.tree.commands.values() for flag in command.flags}
         self.assertGreater(len(declared), 50)
-        self.assertEqual(declared - offered, set(), "flags that no --help names")
+        self.assertEqual(declared - offered, HIDDEN_FLAGS, "flags that no --help names")
         told = set(commands.FLAG.findall(self.pages["commands.md"]))
-        self.assertEqual(declared - told, set(), "flags that the reference lacks")
+        self.assertEqual(declared - told, HIDDEN_FLAGS, "flags that the reference lacks")
 
     def test_help_fits_a_terminal_and_begins_with_a_users_commands(self):
         lines = run(TANDEM, "--help").stdout.splitlines()

@@ -2,13 +2,15 @@
 """A local network end to end: four processes reach blocks, a transfer becomes final everywhere, a node killed
 with SIGKILL comes back, all nodes have one chain, and nothing is left running. Usage: up.py TANDEM"""
 import json
+import re
 import signal
 import sys
 import unittest
 
 from tests.lib.counted import run_counted
 from tests.lib.network import NODES, Network
-from tools.lib.process import is_alive
+from tests.lib.terminal import run_on_terminal
+from tools.lib.process import is_alive, run
 from tools.lib.waiting import until
 from tools.lib.wallet import pay
 
@@ -67,6 +69,23 @@ class Up(unittest.TestCase):
         self.tandem("down")
         self.assertEqual([pid for pid in self.pids if is_alive(pid)], [])
         self.tandem("down")
+
+    def test_a_terminal_gets_a_summary_and_a_pipe_everything(self):
+        net = self.net
+        net.callback(net.testnet, "down", code=None)
+        up = BINARY, "testnet", "up", "--dir", net.dir, "--base-port", net.base, "--l1", "off", "-n", 1, "--detach"
+        shown = run_on_terminal(*up)
+        told = net.testnet("status", "--json").json()
+        self.assertLessEqual(len(shown.splitlines()), 15, shown)
+        self.assertLessEqual(max(map(len, shown.replace(str(net.dir), "").splitlines())), 80, shown)
+        for part in told["rpc"], told["dashboard"], told["portal"], f"tandem testnet status --dir {net.dir}\n":
+            self.assertIn(part, shown)
+        self.assertEqual(re.findall(r"0x\w+", shown), [*told["accounts"][0].values()])
+        everything = self.tandem("status").removeprefix("Running: ")
+        self.assertIn(told["accounts"][9]["privateKey"], everything)
+        for again in lambda: run_on_terminal(*up, "-v"), lambda: run(*up).stdout:
+            self.tandem("down")
+            self.assertIn(everything, again())
 
     def test_load_is_included(self):
         self.up()
