@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/monitor/ask.h"
 #include "cli/monitor/top_frame.h"
@@ -26,7 +27,7 @@ static int ask(const struct node_cli *cli, struct node_ask *node, bool check, FI
         json_dumpf(root, out, JSON_COMPACT);
         fputc('\n', out);
     } else {
-        node_top_report(out, root, cli->color);
+        node_top_report(out, root, cli->color, isatty(fileno(out)) != 1);
     }
     const bool fails = check && !is_ready(root);
     json_decref(root);

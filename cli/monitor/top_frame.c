@@ -29,7 +29,7 @@ struct frame {
     FILE *out;
     struct node_top_size size;
     unsigned lines;
-    bool color, report;
+    bool color, report, piped;
 };
 
 /* Cut UTF-8 text to `most` columns, in place, and replace by '?' whatever a terminal would not just
@@ -142,12 +142,16 @@ static enum paint paint_of(const char *health)
 static void settlement(struct frame *f, const json_t *s)
 {
     const json_t *l1 = json_object_get(s, "l1"), *proving = json_object_get(l1, "proving");
-    if (!json_is_object(l1))
-        return;
-    line(f, PLAIN,
-         "final %-10" PRIu64 " committed %-9" PRIu64 " proven %-9" PRIu64 " settled %" PRIu64,
-         number(s, "latest"), number(l1, "committed"), number(s, "safe"),
-         number(l1, "final_block"));
+    if (json_is_object(l1))
+        line(f, PLAIN,
+             "final %-10" PRIu64 " committed %-9" PRIu64 " proven %-9" PRIu64 " settled %" PRIu64,
+             number(s, "latest"), number(l1, "committed"), number(s, "safe"),
+             number(l1, "final_block"));
+    else if (number(s, "safe") > 0)
+        line(f, PLAIN, "final %-10" PRIu64 " proven %" PRIu64, number(s, "latest"),
+             number(s, "safe"));
+    else
+        line(f, PLAIN, "final %" PRIu64, number(s, "latest"));
     if (yes(l1, "mock_proofs"))
         line(f, YELLOW, NODE_MOCK_PROOFS_TEXT);
     if (json_is_object(proving))
@@ -171,13 +175,13 @@ static void backlog(struct frame *f, const json_t *s)
 static void modes(struct frame *f, const json_t *s)
 {
     const json_t *rollup = json_object_get(s, "rollup"), *data = json_object_get(rollup, "data");
-    const char *tee = yes(rollup, "tee_factor") ? "on" : "off";
     if (strcmp(text(data, "mode"), "validium") == 0)
-        line(f, YELLOW,
-             "validium: data with a committee, %" PRIu64 " of %" PRIu64 " sign  TEE factor %s",
-             number(data, "quorum"), number(data, "members"), tee);
-    else if (json_is_object(data))
-        line(f, PLAIN, "rollup: data on L1  TEE factor %s", tee);
+        line(f, YELLOW, "validium: data with a committee, %" PRIu64 " of %" PRIu64 " sign",
+             number(data, "quorum"), number(data, "members"));
+    else if (number(data, "committee") > 0)
+        line(f, PLAIN, "volition: data on L1, except for off-chain balances");
+    if (yes(rollup, "tee_factor"))
+        line(f, PLAIN, "TEE factor on");
 }
 
 /* A follower has no duty, and an older node does not say. */
@@ -230,10 +234,13 @@ static void head(struct frame *f, const json_t *s)
              text(part, "reason"));
     duty(f, json_object_get(s, "duty"));
     line(f, PLAIN, "%s", "");
-    line(f, PLAIN,
-         "latest %-9" PRIu64 " safe %-9" PRIu64 " finalized %-9" PRIu64 " newest %s ago%s",
-         number(s, "latest"), number(s, "safe"), number(s, "finalized"),
-         span(age, number(s, "head_age_ms")), sync);
+    span(age, number(s, "head_age_ms"));
+    if (f->piped)
+        line(f, PLAIN,
+             "latest %-9" PRIu64 " safe %-9" PRIu64 " finalized %-9" PRIu64 " newest %s ago%s",
+             number(s, "latest"), number(s, "safe"), number(s, "finalized"), age, sync);
+    else
+        line(f, PLAIN, "newest block %s ago%s", age, sync);
     settlement(f, s);
     backlog(f, s);
     modes(f, s);
@@ -362,6 +369,8 @@ static void reading(struct frame *f, const json_t *s)
          span(age, number(origin, "age_ms")));
     if (!json_is_object(reader))
         line(f, PLAIN, "  this node does not read L1");
+    else if (number(reader, "missing_requests") == 0)
+        line(f, PLAIN, "  read up to block %" PRIu64, number(reader, "block"));
     else
         line(f, PLAIN, "  read up to block %" PRIu64 ", %" PRIu64 " requests not found yet",
              number(reader, "block"), number(reader, "missing_requests"));
@@ -425,9 +434,10 @@ static void standing(struct frame *f, const json_t *r)
              until(left, r, number(u, "ready_time")));
 }
 
-void node_top_report(FILE *out, const json_t *status, bool color)
+void node_top_report(FILE *out, const json_t *status, bool color, bool piped)
 {
-    struct frame f = {.out = out, .size = {UINT_MAX, LINE_BYTES}, .color = color, .report = true};
+    struct frame f = {
+        .out = out, .size = {UINT_MAX, LINE_BYTES}, .color = color, .report = true, .piped = piped};
     head(&f, status);
     details(&f, status);
     if (json_is_object(json_object_get(status, "l1_origin"))) {

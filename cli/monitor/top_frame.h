@@ -14,5 +14,6 @@ struct node_top_size {
  * closed with '\n' and, with `color`, clear to its end. */
 void node_top_frame(FILE *out, const json_t *status, struct node_top_size size, bool color);
 /* The same without a screen's limits, and with the node's details and those of L1.  The lines that
- * begin with `health` and `cause` are for scripts too. */
-void node_top_report(FILE *out, const json_t *status, bool color);
+ * begin with `health` and `cause` are for scripts too, and so is that of the block tags, which
+ * is there only if `piped`. */
+void node_top_report(FILE *out, const json_t *status, bool color, bool piped);

@@ -78,14 +78,16 @@ Test(top, shows_the_way_to_l1_names_and_missed_slots)
     free(text);
 }
 
-Test(top, shows_the_data_mode_and_the_tee_factor)
+Test(top, shows_the_data_mode_and_the_tee_factor_only_if_unusual)
 {
     static const char *const CASES[][2] = {
         {"{\"rollup\":{\"data\":{\"mode\":\"validium\",\"members\":4,\"quorum\":3},"
          "\"tee_factor\":true}}",
-         "\nvalidium: data with a committee, 3 of 4 sign  TEE factor on\n"},
-        {"{\"rollup\":{\"data\":{\"mode\":\"rollup\"},\"tee_factor\":false}}",
-         "\nrollup: data on L1  TEE factor off\n"}};
+         "\nvalidium: data with a committee, 3 of 4 sign\nTEE factor on\nepoch"},
+        {"{\"rollup\":{\"data\":{\"mode\":\"rollup\",\"committee\":1}}}",
+         "\nvolition: data on L1, except for off-chain balances\nepoch"},
+        {"{\"rollup\":{\"data\":{\"mode\":\"rollup\",\"committee\":0},\"tee_factor\":false}}",
+         "\nfinal 0\nepoch"}};
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         char *text = frame_of(CASES[i][0], (struct node_top_size){60, 120}, false);
         cr_expect(strstr(text, CASES[i][1]) != NULL, "no %s in\n%s", CASES[i][1], text);

@@ -11,6 +11,7 @@ from tests.lib.counted import run_counted
 from tests.lib.endpoint import Endpoint
 from tests.lib.home import ADDRESS, GENESIS, KEY
 from tests.lib.paths import scratch, secret
+from tests.lib.terminal import run_on_terminal
 from tools.lib.crypto import keccak
 from tools.lib.ports import flags, free_address, listening
 from tools.lib.process import run
@@ -374,6 +375,10 @@ class Home(unittest.TestCase):
                          "waits: no funds", "commit 3", "for another 2 h 0 min", "until 1ether of", "and 9 more"):
                 self.assertIn(part, text)
             self.assertEqual(json.loads(status(0, "--json")), told)
+            self.assertRegex(text, r"\nlatest 7 +safe 0 +finalized 0 ")
+            shown = run_on_terminal(BINARY, "status", f"--ops.listen={ops.address}", "--home", self.home)
+            self.assertRegex(shown, r"catching up to 90\nfinal 7 +committed 0 +proven 0 +settled 0\n")
+            self.assertNotRegex(shown, r"latest|safe|finalized|TEE|volition|\bera\b|not found yet")
             status(1, "--ready")
             told["health"] = "affected"
             status(0, "--ready")

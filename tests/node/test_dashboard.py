@@ -277,6 +277,25 @@ class Dashboard(unittest.TestCase):
             self.assertGreaterEqual(self.browser.shows(text).count(MARKUP), 6)
             self.look(name)
 
+    def test_the_bridge_shows_only_what_is_unusual(self):
+        def labels():
+            return self.browser.texts("#rollupcard:not([hidden]) dt")
+        usual = {"l1_time": 1767225600, "era": 0, "data": {"mode": "rollup", "committee": 0}, "tee_factor": False,
+                 "backing": {"balance_wei": str(10**18), "unbacked_wei": "0"}, "council_freeze_until": 0,
+                 "upgrades": [], "upgrades_complete": True}
+        self.proxy.answers = {"tandem_getWithdrawals": lambda: {"first": "0x0", "next": None, "withdrawals": []}}
+        self.browser.open(self.proxied)
+        for label, change in (("Era", {"era": 1}), ("TEE factor", {"tee_factor": True}),
+                              ("Era", {"era_closed": True}), ("Escape", {"escape": {"limit": 3}}),
+                              ("Data", {"data": {"mode": "rollup", "committee": 1}}),
+                              ("Freezes", {"fault_freeze": True}), ("Pending upgrades", {"upgrades_complete": False}),
+                              ("Backing", {"backing": {"balance_wei": "0", "unbacked_wei": "1"}})):
+            self.proxy.status = {"rollup": usual | change}
+            until(label, lambda: labels() == [label])
+        self.proxy.status = {"rollup": usual}
+        until("nothing unusual", lambda: not labels())
+        self.assertNotRegex(self.browser.shows("of 4 online"), "Bridge and governance|Withdrawals on their way")
+
     def test_operations_are_in_words_and_tokens_in_their_decimals(self):
         token, council = "0x" + "70" * 20, "0x" + "c1" * 20
         calls = f"{council} setMembers: replace the council by [{', '.join([token] * 12)}]\n{council} {MARKUP}"

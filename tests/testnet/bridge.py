@@ -106,7 +106,6 @@ class Bridge(unittest.TestCase):
         with Browser() as browser:
             browser.open(self.net.ops)
             browser.shows("0.000000000000000007 TEST")
-            browser.shows("ETH in the bridge")
             rows = browser.texts("#withdrawals tr")
             self.assertTrue(any(user.address[:10] in row and "waits for" in row for row in rows), rows)
 

@@ -1,4 +1,4 @@
-// The first page's cards on the bridge: withdrawals on their way, and what L1 says of era, freezes and upgrades.
+// The first page's cards on the bridge: withdrawals on their way, and whatever is unusual about the chain on L1.
 import { age, amount, count, hex, plural, scaled, time } from "./format.js";
 import { at, batchLink, dim, facts, link, make, shortAddress, shortCode, table, update, wide } from "./dom.js";
 import { callOptional } from "./node.js";
@@ -20,7 +20,7 @@ function freezesOf(r) {
     r.fault_freeze && make("div", "bad", "Fault freeze: nothing is proven or settled until governance resumes"),
     r.council_freeze_until && make("div", "bad",
       `The council has frozen settlement and payouts until ${moment(r, r.council_freeze_until)}`)].filter(Boolean);
-  return freezes.length ? freezes : "none";
+  return freezes.length > 0 && freezes;
 }
 
 // `calls` has a line for each call; one without its end was cut off.
@@ -31,6 +31,7 @@ function callsOf(operation) {
 }
 
 function upgradesOf(r) {
+  if (!r.upgrades.length && r.upgrades_complete) return false;
   const pending = r.upgrades.map(u => make("div", "warn", shortCode(u.id),
     u.ready_time > r.l1_time ? ` can be executed from ${moment(r, u.ready_time)}` : " can be executed now",
     callsOf(u)));
@@ -39,7 +40,7 @@ function upgradesOf(r) {
 
 function backingOf(backing) {
   if (!backing) return dim("the contracts of release 0.1 have no bridge");
-  return [`${amount(backing.balance_wei)} in the bridge`, backing.unbacked_wei !== "0" &&
+  return backing.unbacked_wei !== "0" && [`${amount(backing.balance_wei)} in the bridge`,
     make("div", "bad", `No ether leaves until ${amount(backing.unbacked_wei)} of the genesis are paid in`)];
 }
 
@@ -47,20 +48,24 @@ function dataOf(data) {
   if (data.mode === "rollup" && data.committee) {
     return ["rollup: the data is on L1, except for ", Object.assign(make("a", "", "off-chain balances"), { href: "portal" })];
   }
-  if (data.mode === "rollup") return "rollup: the data is on L1";
+  if (data.mode === "rollup") return false;
   return make("span", "warn", `validium: the data is with a committee. The validators and ${count(data.quorum)} of its ` +
     `${count(data.members)} members together can freeze funds, but not take them`);
 }
 
+// A fact is false while it is off or as usual.
 function showRollup(r) {
-  update(at("rollup"), [facts(
-    ["Era", [count(r.era), r.era_closed && make("span", "bad", ", closed: only escape goes on until a new one starts")]],
-    r.escape && ["Escape", make("span", "bad", `a round is open for requests below ${count(r.escape.limit)}`)],
+  const unusual = [
+    ["Era", (r.era > 0 || r.era_closed) &&
+      [count(r.era), r.era_closed && make("span", "bad", ", closed: only escape goes on until a new one starts")]],
+    ["Escape", r.escape && make("span", "bad", `a round is open for requests below ${count(r.escape.limit)}`)],
     ["Data", dataOf(r.data)],
-    ["TEE factor", r.tee_factor ? "on: settlement without an attestation takes the long delay" : "off"],
+    ["TEE factor", r.tee_factor && "on: settlement without an attestation takes the long delay"],
     ["Backing", backingOf(r.backing)],
     ["Freezes", freezesOf(r)],
-    ["Pending upgrades", upgradesOf(r)])]);
+    ["Pending upgrades", upgradesOf(r)]].filter(([, fact]) => fact);
+  at("rollupcard").hidden = !unusual.length;
+  update(at("rollup"), [facts(...unusual)]);
 }
 
 // A bridged token's decimals and symbol never change. They are in these slots of its L2Token.sol, the former beside
@@ -109,11 +114,12 @@ async function showWithdrawals(status) {
   const found = await fetchWithdrawals();
   const rows = found ? [...found.settled, ...found.pending].slice(-WITHDRAWALS_SHOWN).reverse() : [];
   await Promise.all(rows.filter(w => w.l2Token && !tokens.has(w.token)).map(readToken));
+  at("withdrawalcard").hidden = Boolean(found) && !rows.length;
   at("withdrawalcount").textContent = "Withdrawals on their way" +
     (found ? `: ${found.more ? "at least " : ""}${count(found.pending.length)}` : "");
   update(at("withdrawals"), [rows.length
     ? table(["What", "To", "State", "Batch", "Transaction"], rows.map(w => withdrawalRow(status, w)))
-    : make("p", "dim", found ? "None at the moment." : "This node cannot list them.")]);
+    : make("p", "dim", "This node cannot list them.")]);
 }
 
 let withdrawalsDue = 0;

@@ -36,7 +36,7 @@ function jobsBar(jobs) {
   return bar;
 }
 
-function showSettlement({ l1, safe, finalized }) {
+function showSettlement({ l1 }) {
   at("settlement").hidden = !l1;
   if (!l1) return;
   at("proving").textContent = l1.proving ? provingText(l1.proving) : "Nothing is being proven by this node.";
@@ -47,7 +47,6 @@ function showSettlement({ l1, safe, finalized }) {
   update(at("state"), [
     make("div", "", "Contract ", code(l1.contract)),
     make("div", "", "Settled state, after block ", blockLink(l1.final_block), ": ", code(l1.final_state)),
-    make("div", "", "Block tags: safe is ", blockLink(safe), ", finalized is ", blockLink(finalized)),
     l1.balance_gwei !== null && make("div", "", `Account balance: ${amount(BigInt(l1.balance_gwei) * 10n ** 9n)}`),
     trouble && make("div", "warn", trouble)].filter(Boolean));
   fill("sent", l1.transactions, t => [t.name, t.state, t.hash ? shortCode(t.hash) : "–"]);
