@@ -22,7 +22,7 @@ LIBRARY = "node_modules/@openzeppelin/contracts"
 # The contracts that get bindings, and what C calls them.
 CONTRACTS = {
     "Advance": "Advance", "Bridge": "Bridge", "Chain": "Chain", "ChainExtension": "Chain",
-    "Lockbox": "Lockbox", "Mirror": "Mirror",
+    "L2Token": "L2Token", "Lockbox": "Lockbox", "Mirror": "Mirror",
     "ChainFactory": "Factory", "Council": "Council", "Scheduler": "Scheduler", "FinalVerifier": "Verifier",
     "GenesisFiles": "Files", "IERC20Metadata": "Erc20", "L2Bridge": "L2Bridge", "MessageHub": "MessageHub",
     "ProxyAdmin": "ProxyAdmin", "Registry": "Registry", "Rewards": "Rewards", "TeeFactor": "Tee",

@@ -75,9 +75,12 @@ bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset,
     if (td_wei_cmp(have, need) >= 0)
         return true;
     session_end(s);
-    return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s has %s on %s, less than %s", account,
+    return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s has %s on %s, less than %s%s", account,
                         bridge_amount_print(had, asset, have), where,
-                        bridge_amount_print(needed, asset, need));
+                        bridge_amount_print(needed, asset, need),
+                        bridge_options(s)->token_is_mirror
+                            ? "\nOnly the mirror counts; get it at home with `tandem bridge wrap`"
+                            : "");
 }
 
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset, const struct td_wei *amount)

@@ -41,6 +41,7 @@ struct node_bridge_options {
     const char *chain, *message, *valid_for, *destination_rpc;
     const char *filler, *fee;
     bool force, fast;
+    bool token_is_mirror; /* never typed: node_bridge_run sets it, and `token` to the mirror */
 };
 
 /* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */

@@ -73,6 +73,22 @@ bool bridge_find_pinned(struct l1_session *s, enum node_pinned which, struct td_
 bool bridge_need_pinned(struct l1_session *s, enum node_pinned which, struct l1_rpc *rpc,
                         const char *layer);
 
+/* ---- mirror.c: tokens that were born on a chain */
+
+struct bridge_mirror {
+    uint64_t home;          /* the chain's id; 0: there is no such token */
+    struct td_addr token;   /* on that chain */
+    struct td_addr mirror;  /* on L1 */
+    struct td_addr bridged; /* the mirror on every chain */
+};
+
+/* Finds the token that has `address` as one of its three.  An address with code on L1 is taken as
+ * that contract's, and the address at home is known only there, from the first wrap on. */
+bool bridge_mirror_find(struct l1_session *s, const struct td_addr *address,
+                        struct bridge_mirror *out);
+/* Prints all three addresses, and puts them into s->result. */
+void bridge_mirror_say(struct l1_session *s, const struct bridge_mirror *m);
+
 /* ---- order.c and offers.c: --fast */
 
 struct bridge_order {

@@ -33,7 +33,8 @@ static const char USAGE[] =
     "  export    let a token that was born on this chain travel; see its --help\n"
     "  wrap      lock such a token, and get its mirror\n"
     "  unwrap    give the mirror back, and unlock the token\n\n"
-    "  --token ADDR     an ERC-20 token, by its address on L1; else ether\n"
+    "  --token ADDR     an ERC-20 token, by its address on L1; else ether.  One that was born on\n"
+    "                   this chain also by its own address, or its mirror's on L2\n"
     "  --to ADDR        the recipient; else the sender, or whom the message names\n" COMMON;
 
 static const char WITHDRAW_USAGE[] =
@@ -71,7 +72,7 @@ static const char LOCKBOX_USAGE[] =
     "  export  create the mirror, once for each token; it takes as long as a deposit\n"
     "  wrap    lock the token, and get as much of the mirror on this chain\n"
     "  unwrap  give the mirror back, and unlock the token\n\n"
-    "  --token ADDR     the token, by its address on this chain\n"
+    "  --token ADDR     the token's address on this chain, or its mirror's on L1 or L2\n"
     "  --sender, --l1, --rpc, --contract, --max-fee, --no-wait  as for `tandem bridge`";
 
 static const char FORCE_USAGE[] =

@@ -1,5 +1,6 @@
 /* `tandem bridge export`, `wrap` and `unwrap`: tokens that were born on a chain
  * (docs/use/own-tokens.md). */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/core/assert.h"
@@ -52,8 +53,6 @@ static bool find_mirror(struct l1_session *s, struct own_token *t)
         return false;
     t->bridged = node_l1_bridged_token(&t->l2_bridge, &t->mirror);
     session_put_address(s->result, "token", &t->asset.token);
-    session_put_address(s->result, "mirror", &t->mirror);
-    session_put_address(s->result, "l2Token", &t->bridged);
     if (!session_try_call(s, s->l2, L1_LATEST, &t->bridged,
                           abi_erc20_balance_of(t->lockbox, &supply), &exists))
         return false;
@@ -61,30 +60,47 @@ static bool find_mirror(struct l1_session *s, struct own_token *t)
     return true;
 }
 
+/* Sets t->asset.token to the address at home, whichever of the three was typed. */
+static bool read_token_option(struct l1_session *s, struct own_token *t,
+                              struct bridge_mirror *named)
+{
+    struct td_addr address;
+    if (!session_address_option(s, "--token", bridge_options(s)->token, &address) ||
+        !session_need_contract(s) || !session_need_node(s) ||
+        !bridge_mirror_find(s, &address, named))
+        return false;
+    t->asset.token = named->home != 0 ? named->token : address;
+    return named->home == 0 || named->home == s->chain_id ||
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "this is the mirror of a token of chain %" PRIu64
+                        "\nIt is wrapped and unwrapped only there, and travels as it is",
+                        named->home);
+}
+
 /* Without `checks` any token is taken, so that what is locked can always come out. */
 static bool open_token(struct l1_session *s, struct own_token *t, bool checks)
 {
     const struct node_bridge_options *o = bridge_options(s);
+    struct bridge_mirror named;
     *t = (struct own_token){.asset.on_l2 = true};
     if (o->token == NULL)
         return session_fail(s, NODE_EXIT_USAGE,
                             "--token ADDR names the token, by its address on its home chain");
     if (o->to != NULL)
         return session_fail(s, NODE_EXIT_USAGE, "--to: this command pays nobody but the sender");
-    return session_address_option(s, "--token", o->token, &t->asset.token) &&
-           session_need_contract(s) && session_need_node(s) &&
-           bridge_need_pinned(s, NODE_PINNED_LOCKBOX, s->l2, "L2") &&
-           bridge_find_pinned(s, NODE_PINNED_LOCKBOX, &t->lockbox) &&
-           session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&t->l2_bridge)) &&
-           (!checks || check_token(s, t)) && find_mirror(s, t) && bridge_asset_read(s, &t->asset);
-}
-
-static void say_mirror(struct l1_session *s, const struct own_token *t)
-{
-    char mirror[TD_ADDR_TEXT_BYTES], bridged[TD_ADDR_TEXT_BYTES];
-    td_addr_print(mirror, &t->mirror);
-    td_addr_print(bridged, &t->bridged);
-    session_say(s, "its mirror is %s on L1, and %s on every chain", mirror, bridged);
+    if (!(read_token_option(s, t, &named) &&
+          bridge_need_pinned(s, NODE_PINNED_LOCKBOX, s->l2, "L2") &&
+          bridge_find_pinned(s, NODE_PINNED_LOCKBOX, &t->lockbox) &&
+          session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&t->l2_bridge)) &&
+          (!checks || check_token(s, t)) && find_mirror(s, t)))
+        return false;
+    bridge_mirror_say(s,
+                      &(struct bridge_mirror){s->chain_id, t->asset.token, t->mirror, t->bridged});
+    if (named.home != 0 && !td_addr_eq(&named.mirror, &t->mirror))
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "--token names another mirror, which was exported with other metadata\n"
+                            "Nobody can get any of that one");
+    return bridge_asset_read(s, &t->asset);
 }
 
 bool bridge_export(struct l1_session *s)
@@ -101,7 +117,6 @@ bool bridge_export(struct l1_session *s)
     if (!open_token(s, &t, true))
         return false;
     td_addr_print(token, &t.asset.token);
-    say_mirror(s, &t);
     if (!session_begin(s, "export %s", token) || !session_started(s, &step, &started))
         return false;
     if (t.arrived && !started) {
@@ -175,10 +190,8 @@ static bool exchange(struct l1_session *s, bool wraps)
         return false;
     bridge_executed(s, &step);
     session_put_amount(s->result, "amount", &amount);
-    if (wraps) {
+    if (wraps)
         session_say(s, "%s are wrapped", bridge_amount_print(shown, &t.asset, &amount));
-        say_mirror(s, &t);
-    }
     return true;
 }
 

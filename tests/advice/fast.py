@@ -29,7 +29,7 @@ class Fast(Walk):
              "no filler offers this amount", "the best offer takes", "a trial of the payment",
              "the L2 node lists no orders", "--fast checks the destination first", "For a fast transfer or withdrawal",
              "To lock a token there", "the token's mirror has not arrived", "an unrepaid fill needs chain",
-             "has unrepaid fills of")
+             "has unrepaid fills of", "Only the mirror counts")
     def test_orders_and_mirrors(self):
         self.other = self.begin(*SINGLE, "--second-profile", "single", kind=Pair).other
         self.owner, self.listen = self.net.accounts[7], free_address()
@@ -143,3 +143,6 @@ class Fast(Walk):
         self.type(wrap)
         self.type("tandem bridge unwrap 2" + named)
         self.assertEqual(net.l2.balance(lockbox, token=token), 3 * ETHER)
+        withdraw = "tandem bridge withdraw 4" + named
+        self.type(f"{self.quote(self.type(withdraw, 1), 'tandem bridge wrap')} 1{named}")
+        self.type(withdraw)

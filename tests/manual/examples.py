@@ -50,9 +50,7 @@ class Examples(Reader):
         self.learn(filler=3, relayer=4, deployer=5)
         user = self.net.accounts[1]
         self.env |= {"TOKEN": user.create(self.net.l2, bytecode("TestToken"), [user.address]), "CONTRACT": BOB}
-        self.follow("use/own-tokens.md#Tokens born on a chain",
-                    {"$MIRROR": lambda: self.json("bridge", "export", "--token", self.env["TOKEN"], "--sender",
-                                                  "key")["mirror"]})
+        self.follow("use/own-tokens.md#Tokens born on a chain")
         self.env["TOKEN"] = self.net.token
         self.enter("tandem bridge deposit 250 --token $TOKEN --sender key")
         self.follow("use/chains.md#Transfer", {"424243": 271829})

@@ -178,9 +178,36 @@ class Walk(unittest.TestCase):
         self.assertEqual(self.bridge("wrap", "250", *own)["amount"], str(250 * ETHER))
         self.assertEqual([a.l2.balance(user.address, token=self.bridged), a.l2.balance(self.lockbox, token=self.token)],
                          [250 * ETHER] * 2)
-        self.refuses("came over the bridge", "wrap", "1", "--token", self.bridged)
         self.refuses("as the mirror, less than 251 TEST", "unwrap", "251", *own)
         passed("a token is exported once, and wrapped")
+
+    def three_addresses(self):
+        a = self.a
+        addresses = [address.lower() for address in (self.token, self.mirror, self.bridged)]
+        for named in addresses:
+            for words in ["export"], ["wrap", "2"], ["unwrap", "2"], ["claim", "--no-wait"]:
+                done = self.bridge(*words, "--token", named)
+                self.assertEqual([done[name].lower() for name in ("homeToken", "mirror", "l2Token")], addresses)
+                self.assertEqual(done["homeChain"], a.chain_id)
+            for words, held in (["withdraw"], "250 TEST on L2"), (["deposit"], "0 TEST on L1"):
+                said = self.refuses(f"{held}, less than 251 TEST\nOnly the mirror", *words, "251", "--token", named)
+                self.assertEqual([address for address in addresses if address not in said.lower()], [])
+            for to in named, self.mirror:
+                self.refuses("the token itself", "withdraw", "1", "--token", named, "--to", to)
+        abroad = self.b.accounts[1].run("bridge", "unwrap", "1", "--token", self.mirror, code=1)
+        self.assertIn(f"a token of chain {a.chain_id}", abroad["error"])
+
+        false = a.chain_id, self.token, (1, 2, 3)
+        signature = "(uint64,address,(bytes32,bytes32,uint8))"
+        self.other.send(a.l1, "--value", ETHER, self.lockbox, calldata("export" + signature, *false))
+        other_mirror = a.l1.address(self.lockbox, "mirrorOf" + signature, *false)
+        self.refuses("names another mirror", "wrap", "1", "--token", other_mirror)
+        says_mirror = self.node_that_says("eth_call", "0x" + encode(self.mirror).hex())
+        self.assertNotIn("its mirror", self.refuses("does not answer balanceOf", "deposit", "1", "--token",
+                                                    stranger(0x01), rpc=says_mirror))
+        self.bridge("deposit", "1", "--token", a.token)
+        self.refuses("came over the bridge", "wrap", "1", "--token", a.l2_token)
+        passed("each command takes any of the token's three addresses, and names all")
 
     def connect(self):
         a, b = self.a, self.b
@@ -264,7 +291,7 @@ class Walk(unittest.TestCase):
 
     def unfilled(self):
         a, fee = self.a, ("--fee", "1gwei")
-        self.late, self.late_transfer, _ = self.waiting("transfer", "30", "--token", self.mirror, *self.across, "--fee",
+        self.late, self.late_transfer, _ = self.waiting("transfer", "30", "--token", self.token, *self.across, "--fee",
                                                         "1", "--to", stranger(0xb1), method="tandem_getTransfer")
         self.plain, order = self.sent("withdraw", "2ether", *fee, "--to", stranger(0xa1))
         again = self.sent("withdraw", "2ether", *fee, "--to", stranger(0xa1))
@@ -273,7 +300,7 @@ class Walk(unittest.TestCase):
         self.own = [self.sent("withdraw", f"{n}ether", *fee)[0] for n in (3, 4)]
         self.standard = self.bridge("withdraw", "5ether")["l2Transaction"]
         self.tokens = self.sent("withdraw", "100", "--token", self.mirror, "--fee", "1")[0]
-        withdraw(self.user, "20", "--token", self.mirror)
+        withdraw(self.user, "20", "--token", self.bridged)
         self.for_twin = self.force_order_for_twin()
         finalize(a, end_epoch(a))
         early = self.bridge("claim", self.plain, "--no-wait")["claims"][0]
@@ -342,9 +369,9 @@ class Walk(unittest.TestCase):
 
     def token_returns(self):
         a, user = self.a, self.user
-        self.assertEqual(claim(user, "--token", self.mirror), [100 * ETHER, 20 * ETHER])
+        self.assertEqual(claim(user, "--token", self.token), [100 * ETHER, 20 * ETHER])
         self.assertEqual(a.l1.balance(user.address, token=self.mirror), 120 * ETHER)
-        self.bridge("deposit", "120", "--token", self.mirror)
+        self.bridge("deposit", "120", "--token", self.bridged)
         self.bridge("unwrap", "220", "--token", self.token)
         self.assertEqual([a.l2.balance(who, token=token) // ETHER for who, token in
                           ((user.address, self.token), (user.address, self.bridged), (self.lockbox, self.token))],
@@ -355,5 +382,5 @@ class Walk(unittest.TestCase):
 if __name__ == "__main__":
     with network(OPTIONS, Pair, proves=False) as pair:
         walk = Walk(pair)
-        play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.connect, walk.refusals, walk.filled,
-             walk.unfilled, walk.claims, walk.deliveries, walk.token_returns)
+        play(walk.before_the_contracts_exist, walk.export_and_wrap, walk.three_addresses, walk.connect, walk.refusals,
+             walk.filled, walk.unfilled, walk.claims, walk.deliveries, walk.token_returns)
