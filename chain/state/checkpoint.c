@@ -1,6 +1,7 @@
 /* Checkpoints: the changed pages go from the cache to the page log. */
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "base/host/scheduling.h"
 #include "chain/state/checkpoint_internal.h"
 
@@ -34,6 +35,7 @@ static void *work(void *arg)
 static enum td_error start(struct node_state *s)
 {
     struct node_state_log *l = s->log;
+    TD_ASSERT(!l->running && l->failed == TD_OK && l->appending_bytes == 0);
     l->batch.len = 0;
     l->batch.count = 0;
     for (const struct node_page *p = s->first_dirty; p != NULL; p = p->next_dirty)

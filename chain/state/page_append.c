@@ -211,6 +211,7 @@ enum td_error node_page_log_append(struct node_page_log *l, const struct node_pa
                                    struct store_error *why)
 {
     enum td_error err = TD_OK;
+    TD_ASSERT(!l->failed);
     for (uint32_t next = 0; next < b->count && err == TD_OK;) {
         const bool full = l->files[l->last].is.bytes >= file_bytes(l);
         if (full)
@@ -220,6 +221,7 @@ enum td_error node_page_log_append(struct node_page_log *l, const struct node_pa
         if (err == TD_OK)
             err = append_some(l, b, &next, why);
     }
+    l->failed = err != TD_OK;
     return err;
 }
 
@@ -289,6 +291,7 @@ static void give_up(struct node_page_log *l, uint32_t slot)
 {
     struct node_page_file *f = &l->files[slot];
     const int fd = f->fd;
+    TD_ASSERT(slot != l->last && f->live_bytes == 0);
     pthread_mutex_lock(&l->lock);
     while (f->readers > 0)
         pthread_cond_wait(&l->unread, &l->lock);
@@ -333,8 +336,10 @@ static bool has_room(const struct node_page_log *l, uint32_t slot)
 enum td_error node_page_log_clean(struct node_page_log *l, struct store_error *why)
 {
     enum td_error err = TD_OK;
+    TD_ASSERT(!l->failed);
     for (uint32_t slot; err == TD_OK && (slot = choose(l)) != l->last && has_room(l, slot);)
         err = clean_file(l, slot, why);
+    l->failed = err != TD_OK;
     return err;
 }
 
@@ -346,8 +351,8 @@ static int by_number(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-enum td_error node_page_log_sync(struct node_page_log *l, struct store_list *out,
-                                 struct store_error *why)
+static enum td_error sync_and_list(struct node_page_log *l, struct store_list *out,
+                                   struct store_error *why)
 {
     *out = (struct store_list){.pages = l->pages};
     const enum td_error err = sync_out(l, why);
@@ -364,4 +369,14 @@ enum td_error node_page_log_sync(struct node_page_log *l, struct store_list *out
             out->files[out->count++] = l->files[slot].is;
     qsort(out->files, out->count, sizeof *out->files, by_number);
     return TD_OK;
+}
+
+enum td_error node_page_log_sync(struct node_page_log *l, struct store_list *out,
+                                 struct store_error *why)
+{
+    TD_ASSERT(!l->failed);
+    TD_ASSERT(l->pages == 0 || l->places[l->pages - 1u].bytes > 0); /* what grew was appended */
+    const enum td_error err = sync_and_list(l, out, why);
+    l->failed = err != TD_OK;
+    return err;
 }

@@ -8,6 +8,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "base/core/assert.h"
 #include "chain/state/page_log_internal.h"
 
 #define FILE_BYTES_MIN (UINT32_C(4) << 20)
@@ -115,6 +116,7 @@ bool node_page_log_reserve(struct node_page_log *l, uint32_t entries)
 void node_page_log_place(struct node_page_log *l, uint32_t number, struct node_page_place place)
 {
     const struct node_page_place old = l->places[number];
+    TD_ASSERT(l->files[old.slot].live_bytes >= old.bytes);
     l->files[old.slot].live_bytes -= old.bytes;
     l->files[place.slot].live_bytes += place.bytes;
     l->live_bytes = l->live_bytes - old.bytes + place.bytes;
@@ -244,6 +246,7 @@ static bool acquire(struct node_page_log *l, struct node_page_place *place,
     if (found) {
         *place = l->places[number];
         struct node_page_file *f = &l->files[place->slot];
+        TD_ASSERT(f->fd >= 0 && f->live_bytes >= place->bytes);
         f->readers++;
         *file = *f;
     }
@@ -254,6 +257,7 @@ static bool acquire(struct node_page_log *l, struct node_page_place *place,
 static void release(struct node_page_log *l, uint32_t slot)
 {
     pthread_mutex_lock(&l->lock);
+    TD_ASSERT(l->files[slot].readers > 0);
     if (--l->files[slot].readers == 0 && l->files[slot].live_bytes == 0)
         pthread_cond_signal(&l->unread);
     pthread_mutex_unlock(&l->lock);

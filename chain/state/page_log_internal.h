@@ -51,6 +51,7 @@ struct node_page_log {
     int out; /* the open file for writing, or -1 */
     size_t unsynced_bytes;
     bool unsynced_name;
+    bool failed; /* an append, clean or sync has */
     struct node_disk_waiter disk;
     atomic_bool stop; /* any thread sets it, and writing ends with TD_E_CANCELLED */
 };

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "base/core/versions.h"
 #include "chain/batch/evictions.h"
 #include "consensus/absence.h"
@@ -122,6 +123,7 @@ static uint16_t signer_of(const struct shell_absence *a, uint16_t member, const 
 static bool keep(struct shell_absence *a, uint16_t member, uint16_t signer,
                  const struct td_sig *sig)
 {
+    TD_ASSERT(member < a->newest.set.count && signer < a->newest.set.count);
     struct charge *c = charge_of(a, member);
     if (c == NULL || bft_bitmap_has(&c->signers, signer))
         return false;
@@ -251,6 +253,7 @@ static void write_eviction(struct shell_absence *a, uint16_t member, struct char
 {
     const struct td_addr *validator = &a->newest.set.v[member].addr;
     struct node_eviction eviction = {.set = a->newest.number};
+    TD_ASSERT(c->wanted && bft_set_weight(&a->newest.set, &c->signers) >= a->newest.set.quorum);
     for (uint32_t i = 0; i < a->newest.set.count; i++)
         if (bft_bitmap_has(&c->signers, i))
             eviction.signatures[eviction.count++] = c->signatures[i];

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "node/shell/sole.h"
 
 #define MS_NS INT64_C(1000000)
@@ -23,6 +24,7 @@ static uint64_t max_of(uint64_t a, uint64_t b)
 void shell_catchup_step(struct shell_catchup *c, const struct shell_catchup_input *in)
 {
     const bool was_current = c->begun && c->state == NODE_SYNC_CURRENT;
+    TD_ASSERT(in->certified >= in->final);
     if (!c->begun)
         *c = (struct shell_catchup){.begun = true,
                                     .start_final = in->final,

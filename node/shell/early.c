@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "common/fault/fault.h"
 #include "node/shell/pacing.h"
 
@@ -17,6 +18,7 @@ void shell_early_persist(struct node_shell *s, const struct bft_effect *fx, bool
     struct shell_local *l = calloc(1, sizeof *l);
     if (l == NULL)
         return; /* it counts when it is durable */
+    TD_ASSERT(shell_withholds(s) || s->early.frame_count == 0);
     l->kind = BFT_EV_PERSISTED;
     l->u.persist_id = s->early.id = fx->u.persist.id;
     shell_local_put(s, l);
@@ -24,6 +26,7 @@ void shell_early_persist(struct node_shell *s, const struct bft_effect *fx, bool
 
 static void send_now(struct node_shell *s, const struct shell_withheld *f)
 {
+    TD_ASSERT(!shell_withholds(s));
     node_fault_reached(NODE_FAULT_BEFORE_SEND);
     if (f->peer == BFT_NO_PEER)
         p2p_broadcast(s->net, P2P_NO_PEER, f->class, f->key, f->body);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "base/core/rng.h"
 #include "base/core/versions.h"
 #include "base/host/secret.h"
@@ -91,6 +92,7 @@ void shell_gossip_flush(struct node_shell *s)
     struct shell_gossip *g = s->gossip;
     if (g->count == 0)
         return;
+    TD_ASSERT(g->count <= NODE_BUNDLE_TXS_MAX && g->writer.err == TD_OK);
     const struct td_bytes frame = td_bytes_of(g->frame, g->writer.len);
     if (td_protocol_has_bundles(s->final_version) && g->count > 1) {
         send_frame(s, frame);

@@ -1,5 +1,6 @@
 #include "node/shell/opening.h"
 
+#include "base/core/assert.h"
 #include "base/host/mem.h"
 #include "chain/blocks/record.h"
 #include "node/shell/clock.h"
@@ -502,6 +503,7 @@ bool shell_opening_pauses(const struct node_shell *s, const struct bft_effect *m
 
 const struct envelope_due *shell_opening_due(const struct node_shell *s)
 {
+    TD_ASSERT(s->opening->stage == STAGE_HELD || s->opening->stage == STAGE_OPENING);
     return &s->opening->work->due;
 }
 

@@ -52,8 +52,8 @@ enum bft_duty shell_opening_duty(struct node_shell *s, const struct bft_effect *
  * been. */
 bool shell_opening_pauses(const struct node_shell *s, const struct bft_effect *make,
                           enum bft_duty duty);
-/* Returns the opened envelopes; call it only for BFT_DUTY_OPEN.  They are borrowed until the next
- * block is executed. */
+/* Returns the due envelopes, which must have been selected, and for BFT_DUTY_OPEN their
+ * plaintexts.  They are borrowed until the next block is executed. */
 const struct envelope_due *shell_opening_due(const struct node_shell *s);
 /* Returns whether this node takes envelopes now, or why not. */
 enum node_offer shell_opening_offer(const struct node_shell *s);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/core/assert.h"
 #include "chain/batch/archive.h"
 #include "node/shell/sole.h"
 #include "node/shell/yield.h"
@@ -178,6 +179,7 @@ static void keep_inheritance(struct shell_remote *r, const struct node_signer_an
 
 static void tell_core(struct node_shell *s, const struct bft_guard *guard)
 {
+    TD_ASSERT((guard != NULL) == s->remote->attached);
     shell_step(s,
                &(struct bft_event){.kind = BFT_EV_SIGNER, .peer = BFT_NO_PEER, .u.guard = guard});
 }
@@ -410,6 +412,7 @@ static bool send_to_signer(struct shell_remote *r, struct signing *job)
         .kind = NODE_SIGNER_SIGN, .message = job->local->u.msg, .header = job->header};
     const struct bft_qc *lock;
     struct bft_entry entry;
+    TD_ASSERT(r->s->written >= r->s->epoch_serial);
     bft_durable_get(r->s->replica, &lock, &entry);
     if (request.message.kind != BFT_SIGNED_ATTEST && request.message.kind != BFT_SIGNED_BATCH &&
         (!news(&request.lock, &r->sent[0], lock, NULL) ||
